@@ -230,7 +230,7 @@ bool s3_parameter_is_field(const char *name)
                                   "x-amz-signature";
     char start[sizeof "x-amz-signedheaders" + 1] = ""; /* longer than all of those */
 
-    memcpy(start, name, strnlen(name, sizeof start - 1));
+    (void)snprintf(start, sizeof start, "%.*s", (int)sizeof start - 1, name);
     s3_lowercase(start);
     return (s3_starts_with(start, "x-amz-") && !s3_list_has(signing, ' ', start)) ||
            strcmp(start, "content-md5") == 0 || strcmp(start, "content-type") == 0;

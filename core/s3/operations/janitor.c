@@ -90,7 +90,10 @@ static void add_job(struct s3_janitor *janitor, const char *prefix)
 
 static void end_job(struct s3_janitor *janitor)
 {
-    struct job *job = dfs_container_of(dfs_list_pop(&janitor->jobs), struct job, link);
+    struct dfs_list *first = dfs_list_pop(&janitor->jobs);
+
+    DFS_ASSERT(first != NULL);
+    struct job *job = dfs_container_of(first, struct job, link);
 
     janitor->is_sweeping &= strcmp(job->prefix, S3_UPLOADS_ROOT) != 0;
     janitor->checked[0] = '\0';

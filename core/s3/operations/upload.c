@@ -39,7 +39,7 @@ static void on_file(struct s3_exchange *exchange)
     char name[sizeof "CRC64NVME:"] = "";
 
     found->exists = found->exists && strcmp(s3_object_get(&found->object, S3_KEY), exchange->head.key) == 0;
-    strncat(name, checksum, sizeof name - 1);
+    (void)snprintf(name, sizeof name, "%.*s", (int)sizeof name - 1, checksum);
     name[strcspn(name, ":")] = '\0';
     upload->algorithm = s3_algorithm_find(name);
     upload->is_composite = !s3_algorithm_is_crc(upload->algorithm) || strstr(checksum, ":COMPOSITE") != NULL;

@@ -71,13 +71,14 @@ static struct s3_account *vacancy(struct s3_accounts *accounts)
 
 struct s3_account *s3_account_use(struct s3_accounts *accounts, const struct s3_grant *grant)
 {
-    struct s3_account *account = grant->account[0] == '\0' ? &accounts->own : find(accounts, grant->account);
+    const bool is_own = grant->account[0] == '\0';
+    struct s3_account *account = is_own ? &accounts->own : find(accounts, grant->account);
 
-    if (account == NULL) {
+    if (!is_own && account == NULL) {
         if ((account = vacancy(accounts)) == NULL)
             return NULL;
         install(account, grant, false);
-    } else if (account != &accounts->own) {
+    } else if (!is_own) {
         offer(accounts, account, grant);
     }
     account->users++;
