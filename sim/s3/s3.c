@@ -2,6 +2,7 @@
 #include "sim/s3/internal.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/exemptions.h"
 
@@ -10,18 +11,19 @@
 struct dfs_s3_limits sim_s3_limits(const struct sim_scenario *scenario, const struct dfs_settings *settings)
 {
     const struct sim_s3_words *words = &scenario->s3;
-    struct dfs_s3_limits limits = {
-        .exchanges = (uint32_t)words->exchanges,
-        .accounts = (uint32_t)words->accounts,
-        .piece_bytes = (uint32_t)words->piece_bytes,
-        .small_bytes = (uint32_t)words->small_bytes,
-        .upload_bytes = (uint32_t)(settings->block_max_bytes + 2 * words->piece_bytes + words->spare_upload_bytes),
-        .download_bytes = (uint32_t)words->download_bytes,
-        .part_min_bytes = (uint64_t)words->part_min_bytes,
-        .silence_ns = (dfs_duration_ns)words->silence_ns,
-        .key_check_ns = (dfs_duration_ns)words->key_check_ns,
-        .sweep_ns = (dfs_duration_ns)words->sweep_ns,
-        .upload_keep_ns = (dfs_duration_ns)words->upload_keep_ns};
+    const uint64_t upload_min =
+        dfs_max((uint64_t)(settings->block_max_bytes + 2 * words->piece_bytes), (uint64_t)words->small_bytes + 1);
+    struct dfs_s3_limits limits = {.exchanges = (uint32_t)words->exchanges,
+                                   .accounts = (uint32_t)words->accounts,
+                                   .piece_bytes = (uint32_t)words->piece_bytes,
+                                   .small_bytes = (uint32_t)words->small_bytes,
+                                   .upload_bytes = (uint32_t)(upload_min + (uint64_t)words->spare_upload_bytes),
+                                   .download_bytes = (uint32_t)words->download_bytes,
+                                   .part_min_bytes = (uint64_t)words->part_min_bytes,
+                                   .silence_ns = (dfs_duration_ns)words->silence_ns,
+                                   .key_check_ns = (dfs_duration_ns)words->key_check_ns,
+                                   .sweep_ns = (dfs_duration_ns)words->sweep_ns,
+                                   .upload_keep_ns = (dfs_duration_ns)words->upload_keep_ns};
 
     if (words->gateways > 0)
         limits.buffer_bytes = dfs_s3_buffer_min(&limits) + (uint64_t)words->spare_buffer_bytes;

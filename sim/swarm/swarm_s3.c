@@ -11,8 +11,15 @@
 #define FAULT_PERCENT 45
 #define FAULTS_PER_GATEWAY 2
 
-static bool may_have_gateways(const struct sim_cluster_words *cluster)
+static bool may_have_gateways(const struct sim_scenario *scenario)
 {
+    const struct sim_cluster_words *cluster = &scenario->cluster;
+
+    /* Gateways turn on the checker `tree`, which does not know that a crash may undo an asynchronous PUT. */
+    for (size_t i = 0; i < scenario->works_count; i++) {
+        if (scenario->works[i].durability != 0)
+            return false;
+    }
     for (size_t i = 0; i < cluster->owns_count; i++) {
         if (cluster->owns[i].protocol != 0)
             return false;
@@ -90,7 +97,7 @@ void sim_swarm_s3(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
 
-    if (!may_have_gateways(&scenario->cluster) || !chance(swarm, DRAW_S3, 0, GATEWAYS_PERCENT))
+    if (!may_have_gateways(scenario) || !chance(swarm, DRAW_S3, 0, GATEWAYS_PERCENT))
         return;
     scenario->s3.gateways = chance(swarm, DRAW_S3, 1, 85) ? 2 : 1;
     if (may_add_mounts(scenario) && chance(swarm, DRAW_S3, 2, MOUNTS_PERCENT))
