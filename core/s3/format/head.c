@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/s3/format/text.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define METHOD_BYTES_MAX 16
