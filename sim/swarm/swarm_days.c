@@ -88,8 +88,8 @@ static void others_die(const struct day *day, int64_t after_ns)
         crash->streams = chance(day->swarm, DRAW_DAY, 150 + i, 50) ? 1 : 0;
         day->swarm->gone++;
     }
-    /* With too few servers, each commit fails after 20 s, and programs that lock one file wait for each other. */
-    if (day->swarm->scenario->cluster.mounts > 0 && day->swarm->data - day->swarm->gone < day->swarm->replication)
+    /* With too few servers, a PUT fails only after minutes, and programs that lock one file wait for each other. */
+    if (day->swarm->data - day->swarm->gone < day->swarm->replication)
         day->swarm->scenario->settle_ns = SLOW_SETTLE_NS;
 }
 
