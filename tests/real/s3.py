@@ -23,6 +23,7 @@ import tempfile
 from collections.abc import Iterator
 from typing import Any
 
+import accounts
 import harness
 import mount_rig
 from harness import expect, program, run, wait_until
@@ -139,6 +140,47 @@ def test_mount() -> None:
                 expect(facts.st_uid == os.getuid() and facts.st_mode & 0o600 == 0o600, f"{each}: {facts}")
             mount_rig.write(path, b" and a mount", "ab")
             expect_object(cluster.client, f"/{bucket}/d/object", b"from S3 and a mount")
+
+
+def client_with_scope(cluster: S3Cluster, name: str, scope: str) -> Client:
+    password = accounts.write(cluster, "password", "password\n")
+    code, _, err = accounts.auth(cluster, "user", "add", name, "--scope", scope, "--password-file", password)
+    expect(code == 0, err.decode())
+    key = json.loads(accounts.auth(cluster, "access", "add", name, "--json")[1])
+    return Client(cluster.client.address, key["key"], key["secret"])
+
+
+def begin_upload(client: Client, path: str) -> tuple[str, bytes]:
+    """With one part. Returns the target and the body that complete it."""
+    upload = client.request("POST", f"{path}?uploads").expect(200).texts("UploadId")[0]
+    etag = client.request("PUT", f"{path}?partNumber=1&uploadId={upload}", b"part").expect(200).fields["etag"]
+    part = f"<Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part>"
+    return f"{path}?uploadId={upload}", f"<CompleteMultipartUpload>{part}</CompleteMultipartUpload>".encode()
+
+
+def test_write_only_scope() -> None:
+    with S3Cluster() as cluster:
+        for name, scope in (("all", "w:/s3"), ("bucket", "w:/s3/bucket"), ("prefix", "w:/s3/bucket/prefix")):
+            client = client_with_scope(cluster, name, scope)
+            client.request("PUT", f"/bucket/{name}/large", bytes(MIB)).expect(200)
+            client.request("POST", *begin_upload(client, f"/bucket/{name}/parts")).expect(200)
+            client.request("DELETE", f"/bucket/{name}/absent").expect(204)
+            for method, target in (("GET", f"/{name}/large"), ("HEAD", f"/{name}/large"), ("GET", f"?prefix={name}/")):
+                client.request(method, f"/bucket{target}").expect(403)
+            expect_object(cluster.client, f"/bucket/{name}/large", bytes(MIB))
+            expect_object(cluster.client, f"/bucket/{name}/parts", b"part")
+
+
+def test_deleting_a_bucket_ends_its_uploads() -> None:
+    with S3Cluster(buckets=("bucket", "other")) as cluster:
+        ann = client_with_scope(cluster, "ann", "rw:/s3")
+        begin_upload(ann, "/bucket/key")
+        begin_upload(cluster.client, "/bucket/key")
+        kept = begin_upload(ann, "/other/key")
+        cluster.client.request("DELETE", "/bucket").expect(204)
+        wait_until(lambda: len(cluster.good("ls", "-r", ".s3/").splitlines()) == 2, 10, "one upload and part remain")
+        ann.request("POST", *kept).expect(200)
+        expect_object(ann, "/other/key", b"part")
 
 
 # Bad input -----------------------------------------------------------------------------------------------------------

@@ -52,6 +52,7 @@ struct meta_target {
     bool is_prefix;                  /* the path is the beginning of paths, and may end in '/' */
     bool may_be_file;                /* `at` may be a file, if the path is empty */
     bool may_pass;                   /* a scope on something below the path is enough */
+    bool admits_writers;             /* the mode 'w' is enough */
     bool is_in_reply;                /* MADE answers a retry with what is at this path */
 };
 

@@ -121,6 +121,7 @@ static bool is_allowed(const struct dfs_meta *meta, const struct meta_request *r
 
     DFS_ASSERT(target->modes != NULL && (!target->changes || strchr(target->modes, 'w') != NULL));
     return meta_scope_allows(request->peer, target->modes, path) ||
+           (target->admits_writers && meta_scope_allows(request->peer, "w", path)) ||
            (target->may_pass && dfs_scope_leads_through(request->peer->claims.scope, path.at, path.count));
 }
 

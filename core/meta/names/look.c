@@ -17,11 +17,15 @@
 
 struct meta_intent meta_intent_look(struct dfs_m_look *body)
 {
+    /* An account that may only write needs its bucket's inode for an upload. */
+    const bool is_bucket = body->is_object != 0 && body->kind == DFS_KIND_FOLDER;
+
     return (struct meta_intent){.session = &body->session,
                                 .session_rule = META_SESSION_OPTIONAL,
                                 .target = {.path = &body->path,
                                            .at = &body->at,
                                            .modes = "r",
+                                           .admits_writers = is_bucket,
                                            .past = body->is_object != 0 ? META_LIVE_ONLY : META_ALSO_PAST,
                                            .within = body->within_count > 0 ? body->within : NULL,
                                            .may_be_file = true,

@@ -1,4 +1,5 @@
 /* Buckets, which are the directories below the gateway's root. */
+#include "core/s3/operations/janitor.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/operations/walk.h"
@@ -42,17 +43,24 @@ void s3_create_bucket(struct s3_exchange *exchange)
 
 static void on_deleted(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
-    if (result->status == DFS_OK)
-        s3_respond(exchange, 204);
-    else
+    if (result->status != DFS_OK) {
         s3_fail(exchange,
                 s3_is_absent(result->status) ? s3_error(S3_NO_BUCKET, NULL) : s3_error_of_change(exchange, result));
+        return;
+    }
+    s3_janitor_purge_bucket(exchange->s3->janitor, exchange->bucket_entry);
+    s3_respond(exchange, 204);
+}
+
+static void unlink_bucket(struct s3_exchange *exchange)
+{
+    s3_ask(exchange, DFS_CLIENT_UNLINK,
+           &(struct dfs_m_unlink){.path = dfs_text_of(exchange->place.path), .kind = DFS_KIND_FOLDER}, on_deleted);
 }
 
 void s3_delete_bucket(struct s3_exchange *exchange)
 {
-    s3_ask(exchange, DFS_CLIENT_UNLINK,
-           &(struct dfs_m_unlink){.path = dfs_text_of(exchange->place.path), .kind = DFS_KIND_FOLDER}, on_deleted);
+    s3_look_bucket(exchange, &exchange->place, unlink_bucket);
 }
 
 static void respond_head(struct s3_exchange *exchange)

@@ -16,6 +16,7 @@
 struct job {
     struct dfs_list link;
     char prefix[S3_UPLOAD_PATH_BYTES];
+    uint64_t deleted_bucket; /* 0: none */
 };
 
 struct removal {
@@ -62,9 +63,14 @@ static void sweep_soon(struct s3_janitor *janitor)
 
 static void on_page(struct s3_call *call, const struct dfs_client_result *result);
 
+static const struct job *running_job(const struct s3_janitor *janitor)
+{
+    return dfs_container_of_const(janitor->jobs.next, struct job, link);
+}
+
 static void list(struct s3_janitor *janitor, const char *after)
 {
-    const struct job *job = dfs_container_of(janitor->jobs.next, struct job, link);
+    const struct job *job = running_job(janitor);
 
     s3_call_start(
         client_of(janitor), &janitor->call, DFS_CLIENT_LIST_OBJECTS,
@@ -73,7 +79,7 @@ static void list(struct s3_janitor *janitor, const char *after)
         on_page);
 }
 
-static void add_job(struct s3_janitor *janitor, const char *prefix)
+static void add_job(struct s3_janitor *janitor, const char *prefix, uint64_t deleted_bucket)
 {
     if (janitor->jobs_count == JOBS_MAX) {
         sweep_soon(janitor);
@@ -82,6 +88,7 @@ static void add_job(struct s3_janitor *janitor, const char *prefix)
     struct job *job = dfs_alloc(sizeof *job);
 
     strcpy(job->prefix, prefix);
+    job->deleted_bucket = deleted_bucket;
     janitor->is_sweeping |= strcmp(prefix, S3_UPLOADS_ROOT) == 0;
     dfs_list_push(&janitor->jobs, &job->link);
     if (janitor->jobs_count++ == 0)
@@ -147,12 +154,11 @@ static bool has_expired(const struct s3_janitor *janitor, const struct dfs_w_ite
 }
 
 /* Splits .s3/user-ACCOUNT/BUCKET/ from a path, and returns what follows. NULL: it has another form. */
-static const char *below_bucket(const char *path)
+static const char *below_bucket(const char *path, uint64_t *ret_bucket)
 {
     const char *at = s3_starts_with(path, S3_UPLOADS_ROOT "user-") ? strchr(path + strlen(S3_UPLOADS_ROOT), '/') : NULL;
-    uint64_t bucket;
 
-    at = at != NULL ? s3_digits_parse(at + 1, &bucket) : NULL;
+    at = at != NULL ? s3_digits_parse(at + 1, ret_bucket) : NULL;
     return at != NULL && *at == '/' && strlen(path) + strlen(S3_UPLOAD_FILES) < S3_UPLOAD_PATH_BYTES ? at + 1 : NULL;
 }
 
@@ -178,7 +184,8 @@ static enum verdict judge_part(struct s3_janitor *janitor, const char *path, con
 static enum verdict judge(struct s3_janitor *janitor, const struct dfs_w_item *item)
 {
     const char *path = item->name.at;
-    const char *rest = item->kind == DFS_KIND_FILE ? below_bucket(path) : NULL;
+    uint64_t bucket = 0;
+    const char *rest = item->kind == DFS_KIND_FILE ? below_bucket(path, &bucket) : NULL;
     char parts[S3_UPLOAD_PATH_BYTES];
 
     if (rest != NULL && s3_starts_with(rest, S3_UPLOAD_PARTS))
@@ -186,11 +193,12 @@ static enum verdict judge(struct s3_janitor *janitor, const struct dfs_w_item *i
     if (rest == NULL || !s3_starts_with(rest, S3_UPLOAD_FILES))
         return KEEP;
     const char *id = rest + strlen(S3_UPLOAD_FILES);
+    const bool has_lost_bucket = bucket != 0 && bucket == running_job(janitor)->deleted_bucket;
 
-    if (!s3_upload_id_is_valid(id, strlen(id)) || !has_expired(janitor, item))
+    if (!s3_upload_id_is_valid(id, strlen(id)) || !(has_lost_bucket || has_expired(janitor, item)))
         return KEEP;
     (void)snprintf(parts, sizeof parts, "%.*s" S3_UPLOAD_PARTS "%s/", (int)(rest - path), path, id);
-    add_job(janitor, parts);
+    add_job(janitor, parts, 0);
     return REMOVE;
 }
 
@@ -242,7 +250,7 @@ static void on_sweep(struct client_timer *timer)
     if (janitor->is_sweeping || !janitor->s3->keys.own->is_known)
         sweep_within(janitor, DFS_SECONDS);
     else
-        add_job(janitor, S3_UPLOADS_ROOT);
+        add_job(janitor, S3_UPLOADS_ROOT, 0);
 }
 
 struct s3_janitor *s3_janitor_new(struct dfs_s3 *s3)
@@ -279,7 +287,12 @@ void s3_janitor_start(struct s3_janitor *janitor)
 
 void s3_janitor_purge(struct s3_janitor *janitor, const struct s3_upload *upload)
 {
-    add_job(janitor, upload->parts);
+    add_job(janitor, upload->parts, 0);
+}
+
+void s3_janitor_purge_bucket(struct s3_janitor *janitor, uint64_t bucket)
+{
+    add_job(janitor, S3_UPLOADS_ROOT "user-", bucket);
 }
 
 uint32_t s3_janitor_jobs(const struct s3_janitor *janitor)

@@ -15,6 +15,8 @@ void s3_janitor_free(struct s3_janitor *janitor);
 void s3_janitor_start(struct s3_janitor *janitor);
 /* The upload may have ended. */
 void s3_janitor_purge(struct s3_janitor *janitor, const struct s3_upload *upload);
+/* The bucket with this inode was deleted, which ends the uploads of all accounts. If this fails, they expire. */
+void s3_janitor_purge_bucket(struct s3_janitor *janitor, uint64_t bucket);
 /* Jobs that are running or waiting. */
 uint32_t s3_janitor_jobs(const struct s3_janitor *janitor);
 
