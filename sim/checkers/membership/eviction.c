@@ -345,17 +345,18 @@ const struct sim_checker sim_checker_eviction_time = {.name = "eviction_time",
                                                                 .traces = 1u << DFS_TRACE_EVICTED,
                                                                 .trace = time_trace,
                                                                 .messages = messages,
-                                                                .messages_count = 5,
+                                                                .messages_count = sizeof messages / sizeof messages[0],
                                                                 .metadata_changed = on_metadata,
                                                                 .fault = on_fault,
                                                                 .end = end}};
 
-const struct sim_checker sim_checker_no_false_eviction = {.name = "no_false_eviction",
-                                                          .state_bytes = sizeof(struct state),
-                                                          .hooks = {.init = init,
-                                                                    .close = close_state,
-                                                                    .traces = 1u << DFS_TRACE_EVICTED,
-                                                                    .trace = false_trace,
-                                                                    .messages = messages,
-                                                                    .messages_count = 5,
-                                                                    .metadata_changed = on_metadata}};
+const struct sim_checker sim_checker_no_false_eviction = {
+    .name = "no_false_eviction",
+    .state_bytes = sizeof(struct state),
+    .hooks = {.init = init,
+              .close = close_state,
+              .traces = 1u << DFS_TRACE_EVICTED,
+              .trace = false_trace,
+              .messages = messages,
+              .messages_count = sizeof messages / sizeof messages[0],
+              .metadata_changed = on_metadata}};

@@ -128,7 +128,10 @@ static void on_access_key(struct sim_run *run, void *arg, const struct sim_seen 
     if (done == NULL || done->token.count == 0)
         return;
     note_token(run, arg, seen, done->token, done->expires_s);
-    if (!is_cut_to_root(done->scope))
+    const struct sim_node *to = seen->message->to == NULL ? NULL : sim_cluster_node(run->cluster, seen->message->to);
+
+    /* A script makes gateway accounts with other roots, and checks their scopes itself. */
+    if (to != NULL && to->gateway != NULL && !is_cut_to_root(done->scope))
         sim_run_violation(run, "authority", seen->message->from,
                           "gave a gateway a token with the scope \"%.*s\", which exceeds the gateway's root",
                           (int)done->scope.count, done->scope.at);
