@@ -175,16 +175,20 @@ static void parts_are_found_by_number(void **state)
     assert_int_equal(s3_object_find_part(&object, 7, 2, &range, &count).code, S3_INVALID_PART);
     for (size_t i = 0; i < 200; i++)
         size += parts[i].length = (uint64_t)draw_below(&sequence, 3) << 31;
-    s3_object_set_parts(&object, "id", parts, 200);
-    for (uint64_t i = 0, offset = 0; i < 200; offset += parts[i++].length) {
+    s3_object_set_parts(&object, "id", parts, 200); /* the sizes take more than 1 KiB */
+    assert_int_equal(s3_object_find_part(&object, size, 1, &range, &count).code, S3_NOT_IMPLEMENTED);
+    for (size_t i = 70; i < 200; i++)
+        size -= parts[i].length;
+    s3_object_set_parts(&object, "id", parts, 70);
+    for (uint64_t i = 0, offset = 0; i < 70; offset += parts[i++].length) {
         assert_int_equal(s3_object_find_part(&object, size, i + 1, &range, &count).code, S3_OK);
-        assert_true(range.first == offset && range.count == parts[i].length && count == 200);
+        assert_true(range.first == offset && range.count == parts[i].length && count == 70);
     }
     assert_int_equal(s3_object_find_part(&object, size, 0, &range, &count).code, S3_INVALID_PART);
-    assert_int_equal(s3_object_find_part(&object, size, 201, &range, &count).code, S3_INVALID_PART);
+    assert_int_equal(s3_object_find_part(&object, size, 71, &range, &count).code, S3_INVALID_PART);
     assert_int_equal(s3_object_find_part(&object, size - 1, 1, &range, &count).code, S3_NOT_IMPLEMENTED);
     s3_text_format(&object.values[S3_HEADERS], "%04000d", 0);
-    s3_object_set_parts(&object, "id", parts, 200); /* the sizes no longer fit */
+    s3_object_set_parts(&object, "id", parts, 70); /* the sizes no longer fit */
     assert_true(s3_object_fits(&object, 0) && s3_object_is_of_upload(&object, "id"));
     assert_false(s3_object_is_of_upload(&object, "i"));
     assert_int_equal(s3_object_find_part(&object, size, 1, &range, &count).code, S3_NOT_IMPLEMENTED);
