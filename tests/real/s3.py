@@ -29,7 +29,7 @@ import mount_rig
 from harness import expect, program, run, wait_until
 from s3_harness import UNSIGNED, Client, S3Cluster, client_of
 
-COVERS = ["apps/s3/*", "apps/cli/local/*", "ci/image"]
+COVERS = ["apps/s3/*", "apps/cli/local/*"]
 
 MIB = 1 << 20
 EXPECT = "Expect: 100-continue\r\n"
