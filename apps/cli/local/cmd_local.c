@@ -280,7 +280,7 @@ static int fail_inactive(struct cli_session *session, const struct local_cluster
     return cli_fail("local up", DFS_TIMEOUT, words);
 }
 
-/* Without a stored owner, the directories belong to whoever mounts them. */
+/* Without a stored owner, the directories belong to the user who mounts them. */
 static int make_buckets(const struct local_options *local, struct cli_session *session)
 {
     int rc = 0;

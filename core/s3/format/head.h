@@ -51,7 +51,7 @@ bool s3_parameter_is_field(const char *name);
 /* Adds those to the fields, which have precedence, and turns their names to lowercase. */
 struct s3_error s3_head_adopt_parameters(struct s3_head *head);
 
-/* Whether these may stand in a header. */
+/* Whether these are valid in an HTTP header. */
 bool s3_field_name_is_valid(const char *name);
 bool s3_field_value_is_valid(const char *value);
 
