@@ -6,7 +6,24 @@
 struct copy {
     struct dfs_client_clone clone;
     struct dfs_w_source source;
+    struct lib_kept_properties properties;
 };
+
+static bool on_properties(struct lib_call *call, const struct dfs_client_result **result)
+{
+    struct copy *copy = call->request;
+
+    call->next = NULL;
+    if ((*result)->status == DFS_OK)
+        lib_properties_keep(&copy->properties, (*result)->message);
+    else if ((*result)->status != DFS_NOT_FOUND) /* the file has moved or is gone; the clone finds out which */
+        return false;
+    copy->clone.put.properties = copy->properties.at;
+    copy->clone.put.properties_count = copy->properties.count;
+    call->code = DFS_CLIENT_CLONE;
+    call->argument.clone = copy->clone;
+    return true;
+}
 
 static bool on_source(struct lib_call *call, const struct dfs_client_result **result)
 {
@@ -27,8 +44,10 @@ static bool on_source(struct lib_call *call, const struct dfs_client_result **re
         copy->clone.put.sets = DFS_SETS_ALL;
         copy->clone.put.attributes = item->attributes;
     }
-    call->code = DFS_CLIENT_CLONE;
-    call->argument.clone = copy->clone;
+    call->code = DFS_CLIENT_PROPERTIES;
+    call->argument.properties =
+        (struct dfs_m_properties){.path = dfs_text_of(call->texts[2]), .version = item->version};
+    call->next = on_properties;
     return true;
 }
 

@@ -174,6 +174,14 @@ void lib_take_xattrs(struct lib_call *call, const struct dfs_m_xattrs_done *done
 /* To be freed with dfs_properties_free. */
 struct dfs_properties *lib_properties(const struct dfs_m_properties_done *m);
 
+/* The properties of a reply, for a later request. */
+struct lib_kept_properties {
+    struct dfs_w_property at[DFS_PROPERTIES_MAX]; /* they point into `texts` */
+    uint32_t count;
+    char texts[DFS_PROPERTIES_BYTES_MAX];
+};
+void lib_properties_keep(struct lib_kept_properties *ret_kept, const struct dfs_m_properties_done *m);
+
 /* Copies a text and its end. Returns what follows in the buffer. */
 char *lib_put_text(char *at, const struct dfs_text *text);
 

@@ -29,6 +29,31 @@ struct dfs_properties *lib_properties(const struct dfs_m_properties_done *m)
     return properties;
 }
 
+static struct dfs_text keep_text(char **at, struct dfs_text text)
+{
+    const struct dfs_text kept = {*at, text.count};
+
+    if (text.count > 0)
+        memcpy(*at, text.at, text.count);
+    *at += text.count;
+    return kept;
+}
+
+void lib_properties_keep(struct lib_kept_properties *ret_kept, const struct dfs_m_properties_done *m)
+{
+    char *at = ret_kept->texts;
+
+    ret_kept->count = 0;
+    for (uint32_t i = 0; i < m->properties_count; i++) {
+        const struct dfs_w_property *from = &m->properties[i];
+
+        if ((size_t)(at - ret_kept->texts) + from->name.count + from->value.count > sizeof ret_kept->texts)
+            return; /* servers enforce this limit */
+        ret_kept->at[ret_kept->count].name = keep_text(&at, from->name);
+        ret_kept->at[ret_kept->count++].value = keep_text(&at, from->value);
+    }
+}
+
 void dfs_properties_free(struct dfs_properties *properties)
 {
     dfs_free(properties);

@@ -828,12 +828,13 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     LIST(S, within, past, 1)
 /* states: one for each item, for clients of version 6. folder: the directory itself, without its name.
- * is_filtered: the scope may hide some names. */
+ * is_filtered: the scope may hide some names. implied: the positions of the directories that exist only while they are
+ * not empty; it is left empty for a session. */
 #define DFS_FIELDS_M_FOLDER_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, items, item, DFS_LIST_PAGE_MAX) \
     LIST(S, states, state, DFS_LIST_PAGE_MAX) PART(S, lease, lease) \
     PART(S, folder, item) PART(S, folder_state, state) DFS_BOOL(NUM, S, is_filtered) \
-    LIST(S, pasts, past, DFS_LIST_PAGE_MAX)
+    LIST(S, pasts, past, DFS_LIST_PAGE_MAX) LIST(S, implied, number, DFS_LIST_PAGE_MAX)
 /* Makes a folder or a symbolic link. Like the next three it is answered by MADE.
  * entry: an inode number from WRITE_LEASED, or 0. A directory that is made with one comes with its write lease.
  * umasked: the bits that the umask has removed from the mode. A default ACL of the parent gives them back.
@@ -855,11 +856,11 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     TEXT(S, to_path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, if_absent) DFS_BOOL(NUM, S, in_folder) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_U64(NUM, S, to_at)
 /* Removes a file or link (kind FILE), which goes to the trash, or an empty folder. in_folder: the folder around it stays, even if it becomes empty.
- * if_version: only this version; 0: any. is_object, discards: see "the S3 gateway" below. */
+ * if_version: only this version; 0: any. is_object and the next two: see "the S3 gateway" below. */
 #define DFS_FIELDS_M_UNLINK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FILE, DFS_KIND_FOLDER) \
     DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, if_version) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
-    DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards)
+    DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards) DFS_U16(NUM, S, bucket_bytes)
 /* item: as it is now; zeros after a refusal and after UNLINK. is_new: CREATE has made the file. lease: on a new directory, or on the parent of that file.
  * unlinked: the entry of a file that has lost this name, and has `names_left` others; 0: none, or this is a retry.
  * touched_ns: the time that the change has given the directories around it; 0: not known. */
@@ -1298,7 +1299,8 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
  * is_object in PUT_OPEN_2: the commit acts like a rename onto the path, so it creates a new inode, which takes its owner
  * and mode from the replaced file or from its directory. In MAKE: the directory takes them from its parent, and one that
  * exists becomes explicit (EXISTS only if it is already). New parents do the same in both. In UNLINK: only a regular
- * file is found, and a directory that is not empty becomes implied.
+ * file is found, and a directory that is not empty becomes implied. bucket_bytes: unless it is 0, this much of the path
+ * names a directory that becomes explicit, so that it outlasts its last object.
  *
  * required: this path must exist when the change is applied, or it fails with NOT_FOUND. It names a directory if it
  * ends in '/', and otherwise a regular file. consumed: the same for a file that the commit also removes, without the

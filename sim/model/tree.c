@@ -639,6 +639,11 @@ static enum dfs_status unlink_object(struct sim_tree *tree, struct sim_tree_name
         return DFS_PRECONDITION_FAILED;
     if (place == SIM_TREE_ROOT || (tree->nodes[place].may_have_snapshots && told == DFS_NOT_EMPTY))
         return DFS_NOT_EMPTY;
+    if (request->bucket_bytes > 0) {
+        const struct dfs_text bucket = {request->path.at, request->bucket_bytes};
+
+        tree->nodes[sim_tree_find(tree, names, bucket, DFS_KIND_FOLDER)].made = true;
+    }
     if (is_folder && !is_empty(tree, place))
         tree->nodes[place].made = tree->nodes[place].may_have_snapshots = false;
     else

@@ -128,6 +128,7 @@ struct sim_tree_request {
     bool is_object;
     bool recursive;
     bool skips_below;
+    uint16_t bucket_bytes;
     struct dfs_text required;
     struct dfs_text consumed;
 };

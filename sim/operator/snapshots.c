@@ -304,6 +304,7 @@ static void check_item(struct sim_snapshotter *self, const struct sim_facts *fac
 static void check_page(struct sim_snapshotter *self, const struct dfs_m_folder_page *page)
 {
     const struct sim_copied *next = next_listed(self, self->after);
+    uint32_t implied = 0;
     uint32_t i = 0;
 
     SIM_TRUE(&self->console, page->pasts_count == page->items_count && page->states_count == page->items_count);
@@ -313,7 +314,10 @@ static void check_page(struct sim_snapshotter *self, const struct dfs_m_folder_p
         SIM_TRUE(&self->console,
                  dfs_text_equal(page->items[i].name, (struct dfs_text){name, (uint32_t)strcspn(name, "/")}));
         check_item(self, &next->facts, &page->items[i], &page->states[i], &page->pasts[i]);
+        if (next->facts.is_implied != 0)
+            SIM_TRUE(&self->console, implied < page->implied_count && page->implied[implied++].value == i);
     }
+    SIM_EQUAL(&self->console, page->implied_count, implied);
     SIM_EQUAL(&self->console, page->items_count, i);
     SIM_TRUE(&self->console, page->more != 0 || next == NULL);
 }

@@ -56,9 +56,10 @@ const char *sim_facts_differ(const struct sim_facts *a, const struct sim_facts *
         const char *name;
         size_t offset;
         size_t bytes;
-    } members[] = {MEMBER(file),       MEMBER(folder), MEMBER(entry),  MEMBER(version),    MEMBER(size_bytes),
-                   MEMBER(names),      MEMBER(mode),   MEMBER(uid),    MEMBER(gid),        MEMBER(modified_ns),
-                   MEMBER(changed_ns), MEMBER(kind),   MEMBER(xattrs), MEMBER(properties), MEMBER(content)};
+    } members[] = {MEMBER(file),       MEMBER(folder),      MEMBER(entry),      MEMBER(version),
+                   MEMBER(size_bytes), MEMBER(names),       MEMBER(mode),       MEMBER(uid),
+                   MEMBER(gid),        MEMBER(modified_ns), MEMBER(changed_ns), MEMBER(kind),
+                   MEMBER(xattrs),     MEMBER(properties),  MEMBER(content),    MEMBER(is_implied)};
 #undef MEMBER
 
     for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
@@ -74,6 +75,7 @@ static struct sim_facts folder_facts(const struct meta_folder *folder)
                               .entry = folder->entry,
                               .names = 1,
                               .changed_ns = folder->changed_ns,
+                              .is_implied = !folder->made,
                               .kind = DFS_KIND_FOLDER};
 
     sim_facts_attributes(&facts, folder->attributes);

@@ -31,6 +31,7 @@ struct sim_facts {
     uint64_t modified_ns;
     uint64_t changed_ns;
     uint64_t kind;
+    uint64_t is_implied;
     /* Hashes. */
     uint64_t xattrs;
     uint64_t properties;

@@ -40,8 +40,8 @@ def expect_object(client: Client, path: str, content: bytes) -> None:
     expect(client.request("GET", path).expect(200).body == content, f"{path} has other content")
 
 
-def keys(client: Client) -> list[str]:
-    return client.request("GET", "/bucket?list-type=2").expect(200).texts("Key")
+def keys(client: Client, bucket: str = "bucket") -> list[str]:
+    return client.request("GET", f"/{bucket}?list-type=2").expect(200).texts("Key")
 
 
 def wait_for_connections(cluster: S3Cluster, count: int) -> None:
@@ -142,6 +142,45 @@ def test_mount() -> None:
             expect_object(cluster.client, f"/{bucket}/d/object", b"from S3 and a mount")
 
 
+def test_bucket_made_by_put() -> None:
+    with S3Cluster() as cluster:
+        cluster.good("put", __file__, "s3/implied/d/file")
+        cluster.client.request("DELETE", "/implied/d/file").expect(204)
+        expect(keys(cluster.client, "implied") == [], "the bucket is not empty")
+
+
+def test_copies_have_the_same_keys() -> None:
+    wanted = ["explicit/", "explicit/a", "implied/deep/b", "kept/c"]
+    with S3Cluster() as cluster:
+        client = cluster.client
+        for key in wanted:
+            client.request("PUT", f"/bucket/{key}", b"" if key.endswith("/") else b"old").expect(200)
+        cluster.good("cp", "-r", "s3/bucket", "s3/live")
+        cluster.good("snapshot", "create", "s3/bucket", "one")
+        for key in ("explicit/", "implied/deep/b"):
+            client.request("DELETE", f"/bucket/{key}").expect(204)
+        client.request("PUT", "/bucket/kept/c", b"new").expect(200)
+        client.request("PUT", "/bucket/kept/").expect(200)
+        cluster.good("snapshot", "restore", "s3/bucket", "one")
+        cluster.good("cp", "-r", "s3/bucket/.snapshots/one", "s3/past")
+        for bucket in ("live", "bucket", "past"):
+            expect(keys(client, bucket) == wanted, f"{bucket}: {keys(client, bucket)}")
+        expect(cluster.good("snapshot", "diff", "s3/bucket", "one").strip() == "", "the restore left differences")
+
+
+def test_cp_keeps_metadata() -> None:
+    with S3Cluster() as cluster:
+        client = cluster.client
+        etag = client.request("PUT", "/bucket/a", b"text", {"x-amz-meta-color": "red"}).expect(200).fields["etag"]
+        cluster.good("snapshot", "create", "s3/bucket", "one")
+        cluster.good("cp", "s3/bucket/a", "s3/bucket/live")
+        client.request("PUT", "/bucket/a", b"other").expect(200)
+        cluster.good("cp", "s3/bucket/.snapshots/one/a", "s3/bucket/a")
+        for key in ("live", "a"):
+            fields = client.request("HEAD", f"/bucket/{key}").expect(200).fields
+            expect(fields["etag"] == etag and fields["x-amz-meta-color"] == "red", f"{key}: {fields}")
+
+
 def client_with_scope(cluster: S3Cluster, name: str, scope: str) -> Client:
     password = accounts.write(cluster, "password", "password\n")
     code, _, err = accounts.auth(cluster, "user", "add", name, "--scope", scope, "--password-file", password)
@@ -163,7 +202,9 @@ def test_write_only_scope() -> None:
         for name, scope in (("all", "w:/s3"), ("bucket", "w:/s3/bucket"), ("prefix", "w:/s3/bucket/prefix")):
             client = client_with_scope(cluster, name, scope)
             client.request("PUT", f"/bucket/{name}/large", bytes(MIB)).expect(200)
-            client.request("POST", *begin_upload(client, f"/bucket/{name}/parts")).expect(200)
+            complete = begin_upload(client, f"/bucket/{name}/parts")
+            client.request("POST", *complete).expect(200)
+            client.request("POST", *complete).expect(404)
             client.request("DELETE", f"/bucket/{name}/absent").expect(204)
             for method, target in (("GET", f"/{name}/large"), ("HEAD", f"/{name}/large"), ("GET", f"?prefix={name}/")):
                 client.request(method, f"/bucket{target}").expect(403)

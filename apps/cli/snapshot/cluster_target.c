@@ -189,9 +189,25 @@ static enum dfs_status set_attributes(const struct cluster_target *to, const str
     return status == DFS_OK ? remote_call(to->remote, DFS_CLIENT_SET_ATTRIBUTES, &attributes, NULL, NULL) : status;
 }
 
+/* An explicit directory is an S3 key, so a copy must not gain or lose that property. */
 static enum dfs_status finish_directory(struct target *target, const struct change *change)
 {
-    return set_attributes(cluster_of(target), change, true);
+    const struct cluster_target *to = cluster_of(target);
+    char full[TREE_PATH_BYTES];
+    const struct dfs_text path = dfs_text_of(tree_path(to->path, change->path, full));
+    const struct dfs_m_make make = {.path = path, .kind = DFS_KIND_FOLDER, .is_object = 1};
+    const struct dfs_m_unlink imply = {.path = path, .kind = DFS_KIND_FOLDER, .is_object = 1};
+    enum dfs_status status = DFS_OK;
+
+    if (change->old.is_implied && !change->new.is_implied)
+        status = remote_call(to->remote, DFS_CLIENT_MAKE, &make, NULL, NULL);
+    if (status == DFS_OK || status == DFS_EXISTS)
+        status = set_attributes(to, change, true);
+    if (status != DFS_OK || !change->new.is_implied)
+        return status;
+    status = remote_call(to->remote, DFS_CLIENT_UNLINK, &imply, NULL, NULL);
+    /* It is implied already, or stays explicit for its snapshots or its quota. */
+    return status == DFS_NOT_FOUND || status == DFS_NOT_EMPTY || status == DFS_DENIED ? DFS_OK : status;
 }
 
 /* Files ------------------------------------------------------------------------------------------------------------ */
@@ -233,7 +249,7 @@ static enum dfs_status reserve(const struct cluster_target *to, const struct cha
 static enum dfs_status build_regular(struct cluster_target *to, const struct build *build, const char *full,
                                      struct made *ret_made)
 {
-    struct tree_properties properties;
+    struct lib_kept_properties properties;
     enum dfs_status status = tree_properties(to->target.source, build->change->path, &build->change->new, &properties);
     const struct dfs_m_set_properties request = {
         .path = dfs_text_of(full), .properties = properties.at, .properties_count = properties.count};

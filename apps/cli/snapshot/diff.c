@@ -139,8 +139,8 @@ static enum dfs_status compare_xattrs(const struct diff *diff, struct change *ch
 
 static enum dfs_status compare_properties(const struct diff *diff, struct change *change)
 {
-    struct tree_properties old;
-    struct tree_properties new;
+    struct lib_kept_properties old;
+    struct lib_kept_properties new;
     enum dfs_status status = tree_properties(diff->old, change->path, &change->old, &old);
 
     if (status == DFS_OK)
@@ -195,7 +195,8 @@ static void mark_touched(const struct diff *diff)
         if (change->differs && change->parent != NULL && !is_passed(diff, change->parent))
             change->parent->is_touched = true;
         if (change->new.kind == DFS_KIND_FOLDER && !is_passed(diff, change) &&
-            change->old.attributes.modified_ns != change->new.attributes.modified_ns)
+            (change->old.attributes.modified_ns != change->new.attributes.modified_ns ||
+             change->old.is_implied != change->new.is_implied))
             change->is_touched = true;
     }
 }

@@ -12,7 +12,7 @@ struct change {
     uint32_t depth;
     size_t children; /* that are in the diff */
     bool differs;    /* a directory's time alone does not count */
-    bool is_touched; /* a directory whose time differs, or will once its entries are changed */
+    bool is_touched; /* a directory whose time or `is_implied` differs, or will once its entries are changed */
     bool is_known;   /* it is unchanged, with everything below it */
 };
 

@@ -116,7 +116,7 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
 
     pages->more = page->more != 0 && page->items_count > 0;
     pages->is_partial = page->is_filtered != 0 || page->states_count != page->items_count;
-    for (uint32_t i = 0; i < page->items_count && !pages->is_partial; i++) {
+    for (uint32_t i = 0, implied = 0; i < page->items_count && !pages->is_partial; i++) {
         const struct dfs_w_item *item = &page->items[i];
         const char *end = item->kind == DFS_KIND_FOLDER ? "/" : "";
 
@@ -127,6 +127,10 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
         listing->at[listing->count++] =
             (struct tree_entry){join_text(pages->path, item->name, end),
                                 item_of(item, &page->states[i], i < page->pasts_count ? &page->pasts[i] : NULL)};
+        if (implied < page->implied_count && page->implied[implied].value == i) {
+            listing->at[listing->count - 1].item.is_implied = true;
+            implied++;
+        }
     }
 }
 
@@ -197,34 +201,13 @@ enum dfs_status tree_xattrs(const struct tree *tree, const char *path, const str
     return remote_call(tree->remote, DFS_CLIENT_XATTRS, &request, take_xattrs, ret_xattrs);
 }
 
-static struct dfs_text keep_text(char **at, struct dfs_text text)
-{
-    const struct dfs_text kept = {*at, text.count};
-
-    if (text.count > 0)
-        memcpy(*at, text.at, text.count);
-    *at += text.count;
-    return kept;
-}
-
 static void take_properties(void *ctx, const struct dfs_client_result *result)
 {
-    struct tree_properties *all = ctx;
-    const struct dfs_m_properties_done *done = result->message;
-    char *at = all->texts;
-
-    for (uint32_t i = 0; i < done->properties_count; i++) {
-        const struct dfs_w_property *from = &done->properties[i];
-
-        if ((size_t)(at - all->texts) + from->name.count + from->value.count > sizeof all->texts)
-            return; /* servers enforce this limit */
-        all->at[all->count].name = keep_text(&at, from->name);
-        all->at[all->count++].value = keep_text(&at, from->value);
-    }
+    lib_properties_keep(ctx, result->message);
 }
 
 enum dfs_status tree_properties(const struct tree *tree, const char *path, const struct tree_item *item,
-                                struct tree_properties *ret_properties)
+                                struct lib_kept_properties *ret_properties)
 {
     struct address at;
 

@@ -8,12 +8,14 @@
 #define DFS_APPS_CLI_TREE_H
 
 #include "apps/cli/snapshot/listing.h"
+#include "apps/lib/lib.h"
 #include "core/wire/xattrs.h"
 
 struct tree_item {
     uint8_t kind; /* enum dfs_kind; ANY: there is nothing */
     bool has_xattrs;
     bool has_holes;
+    bool is_implied; /* a directory that exists only while it is not empty; only listings say so */
     uint16_t other_names;
     struct dfs_w_past past; /* `entry` is always set; tick 0: it is live */
     struct dfs_w_attributes attributes;
@@ -38,12 +40,6 @@ struct tree_entry {
 struct tree_listing {
     struct tree_entry *at;
     size_t count;
-};
-
-struct tree_properties {
-    struct dfs_w_property at[DFS_PROPERTIES_MAX]; /* they point into `texts` */
-    uint32_t count;
-    char texts[DFS_PROPERTIES_BYTES_MAX];
 };
 
 /* `snapshot` NULL: what is at the path, which may also lead into a snapshot. The tree keeps both pointers. */
@@ -77,6 +73,6 @@ void tree_listing_close(struct tree_listing *listing);
 enum dfs_status tree_xattrs(const struct tree *tree, const char *path, const struct tree_item *item,
                             struct dfs_xattrs_text *ret_xattrs);
 enum dfs_status tree_properties(const struct tree *tree, const char *path, const struct tree_item *item,
-                                struct tree_properties *ret_properties);
+                                struct lib_kept_properties *ret_properties);
 
 #endif

@@ -280,7 +280,8 @@
     NUM(S, until, uint64_t, 8, 1, UINT64_MAX) DFS_BOOL(NUM, S, is_gone) DFS_U64(NUM, S, since) DFS_U64(NUM, S, number) \
     ID(S, file) DFS_U64(NUM, S, entry) DFS_U64(NUM, S, version) DFS_U64(NUM, S, size_bytes) DFS_U16(NUM, S, names) \
     NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns) \
-    DFS_U64(NUM, S, changed_ns) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) LIST(S, properties, property, DFS_PROPERTIES_MAX)
+    DFS_U64(NUM, S, changed_ns) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) LIST(S, properties, property, DFS_PROPERTIES_MAX) \
+    DFS_BOOL(NUM, S, is_implied)
 /* As HOSTS_DONE. auth_turn: of the primary auth server. auth_edition: includes every acknowledged change of accounts and
  * keys; 0: editions are not recorded. Older servers drop both fields, which only turns automatic handover off. */
 #define META_FIELDS_R_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -115,11 +115,15 @@ static void page_fill(const struct dfs_meta *meta, const struct meta_peer *peer,
         page->states[page->items_count] = meta_state_of_found(meta, &found);
         if (found.version != NULL)
             page->states[page->items_count].is_read_only = !meta_claims_cover(meta, peer, 'w', found.version);
-        bytes += META_ITEM_BYTES + item->name.count + item->target.count;
+        const bool is_implied = page->implied != NULL && found.folder != NULL && !found.folder->made;
+
+        bytes += META_ITEM_BYTES + item->name.count + item->target.count + is_implied * sizeof *page->implied;
         if (bytes > META_PAGE_BYTES_MAX) {
             page->more = 1;
             return;
         }
+        if (is_implied)
+            page->implied[page->implied_count++].value = page->items_count;
         page->items_count++;
     }
 }
@@ -151,6 +155,10 @@ struct meta_result meta_on_read_folder(struct dfs_meta *meta, struct meta_reques
     page.items = dfs_arena_take(&meta->scratch, (size_t)most + 1, sizeof *page.items);
     page.states = dfs_arena_take(&meta->scratch, (size_t)most + 1, sizeof *page.states);
     DFS_ASSERT(page.items != NULL && page.states != NULL);
+    if (body->session == 0 && request->peer->version >= DFS_PROTOCOL_7) {
+        page.implied = dfs_arena_take(&meta->scratch, most, sizeof *page.implied);
+        DFS_ASSERT(page.implied != NULL);
+    }
     page_fill(meta, request->peer,
               meta_order_above(&meta->ns->paths, found.folder->first, body->after.at, body->after.count), body, most,
               &page);

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#define PAST_BYTES 32
+#define PAST_BYTES 36 /* with its place in `implied` */
 
 struct meta_result meta_look_past(struct dfs_meta *meta, const struct meta_request *request,
                                   const struct dfs_m_look *body)
@@ -60,6 +60,8 @@ static void fill(const struct dfs_meta *meta, const struct meta_peer *peer, cons
         page->more = at == meta_entries_max(meta, body->limit) || bytes > META_PAGE_BYTES_MAX;
         if (page->more != 0)
             return;
+        if (body->session == 0 && meta_past_is_implied(meta->ns, &seen.past))
+            page->implied[page->implied_count++].value = at;
         page->states_count = page->pasts_count = ++page->items_count;
     }
 }
@@ -79,7 +81,8 @@ struct meta_result meta_read_past_folder(struct dfs_meta *meta, const struct met
     page.items = dfs_arena_take(&meta->scratch, room, sizeof *page.items);
     page.states = dfs_arena_take(&meta->scratch, room, sizeof *page.states);
     page.pasts = dfs_arena_take(&meta->scratch, room, sizeof *page.pasts);
-    DFS_ASSERT(page.items != NULL && page.states != NULL && page.pasts != NULL);
+    page.implied = dfs_arena_take(&meta->scratch, room, sizeof *page.implied);
+    DFS_ASSERT(page.items != NULL && page.states != NULL && page.pasts != NULL && page.implied != NULL);
     fill(meta, request->peer, body, folder.view, &page);
     meta_seen_describe(meta, &folder, &page.folder, &page.folder_state, &past);
     page.folder.name = dfs_text_of("");

@@ -8,6 +8,7 @@
 #include "core/meta/persist/folders.h"
 #include "core/meta/snapshots/take.h"
 #include "core/meta/tree/read.h"
+#include "core/meta/tree/save.h"
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/view.h"
 
@@ -181,6 +182,7 @@ struct meta_result meta_on_set_schedule(struct dfs_meta *meta, struct meta_reque
     checked = check_schedule(&meta->ns->snapshots, body, before);
     if (checked.status != DFS_OK)
         return checked;
+    meta_save_implied(meta, folder);
     meta_append_group(meta);
     meta_append_format(meta, META_FORMAT_SNAPSHOTS);
     meta_folder_keep(meta, folder);

@@ -13,6 +13,11 @@
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_peer *peer,
                                const struct dfs_m_unlink *body, const struct meta_found *found, const char **ret_words)
 {
+    if (body->bucket_bytes > 0 &&
+        (body->is_object == 0 || body->bucket_bytes >= body->path.count || body->path.at[body->bucket_bytes] != '/')) {
+        *ret_words = "the bucket must be a directory above the object";
+        return DFS_BAD_REQUEST;
+    }
     if (body->is_object != 0 && (found->folder != NULL ? !found->folder->made : found->version == NULL))
         return DFS_NOT_FOUND;
     if (!meta_found_is_any(found)) {
@@ -64,6 +69,8 @@ struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *re
     meta_append_group(meta);
     if (body->in_folder != 0 && meta_folder_around(meta, body->path, &around) == DFS_OK)
         meta_folder_keep(meta, around);
+    if (body->bucket_bytes > 0)
+        meta_folder_keep(meta, meta_namespace_folder(meta->ns, body->path.at, body->bucket_bytes));
     if (found.folder != NULL)
         meta_folder_unmake(meta, found.folder);
     else

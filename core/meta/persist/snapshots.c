@@ -119,6 +119,7 @@ struct meta_r_row meta_row_record(const struct dfs_meta *meta, const struct meta
                                .version = meaning->version,
                                .size_bytes = meaning->size_bytes,
                                .names = (uint16_t)meta_past_names(meta->ns, past),
+                               .is_implied = meta_past_is_implied(meta->ns, past),
                                .mode = attributes.mode,
                                .uid = attributes.uid,
                                .gid = attributes.gid,
@@ -160,7 +161,8 @@ static enum dfs_status add_row(struct meta_namespace *ns, struct meta_slot slot,
     if (record->is_folder != 0)
         meaning.subject.number = record->number;
     meta_properties_pack(all, record->properties_count, packed);
-    meta_rows_add(&ns->rows, &ns->owners, slot, &meaning, &attributes, record->names, packed, bytes);
+    meta_rows_add(&ns->rows, &ns->owners, slot, &meaning, &attributes, record->names, record->is_implied != 0, packed,
+                  bytes);
     return DFS_OK;
 }
 

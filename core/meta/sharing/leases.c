@@ -11,6 +11,7 @@
 #include "core/meta/sessions/write_lease.h"
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/read.h"
+#include "core/meta/tree/save.h"
 
 /* With more reservations of other sessions than this, a lease is refused rather than checked. */
 #define RESERVATIONS_CHECKED_MAX 16384
@@ -113,6 +114,7 @@ static void acquire(struct dfs_meta *meta, const struct meta_peer *peer, struct 
         reply->lease = meta_lease_grant(meta, session, found.folder);
     if (reply->lease.id == 0)
         return;
+    meta_save_implied(meta, found.folder);
     meta_append_group(meta);
     if (session->first_entry == 0 || session->first_entry == body->used_up)
         assign_entries(meta, session);

@@ -6,6 +6,7 @@
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/sessions/write_lease.h"
+#include "core/meta/tree/save.h"
 
 #include <string.h>
 
@@ -75,6 +76,7 @@ bool meta_snapshot_has_waited(struct dfs_meta *meta, const struct dfs_id *operat
 
 uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_order *order)
 {
+    meta_save_implied(meta, order->folder);
     const struct meta_r_snapshot record = {.tick = meta->ns->sequence + 1,
                                            .folder = order->folder->number,
                                            .name = order->name,

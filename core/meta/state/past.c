@@ -43,6 +43,13 @@ struct meta_attributes meta_past_attributes(const struct meta_namespace *ns, con
                                     .gid = owner->gid};
 }
 
+bool meta_past_is_implied(const struct meta_namespace *ns, const struct meta_past *past)
+{
+    if (past->row != NULL)
+        return past->row->is_implied;
+    return past->is_folder && past->path != NULL && !meta_folder_at(&ns->folders, past->path->current)->made;
+}
+
 uint32_t meta_past_names(const struct meta_namespace *ns, const struct meta_past *past)
 {
     if (past->is_folder)

@@ -28,6 +28,8 @@ struct meta_slot meta_past_slot(const struct meta_past *past, char key[DFS_PATH_
 /* Of a file. NULL: it is missing, which only a damaged journal can cause. */
 struct meta_version *meta_past_version(const struct meta_namespace *ns, const struct meta_past *past);
 struct meta_attributes meta_past_attributes(const struct meta_namespace *ns, const struct meta_past *past);
+/* Whether it is a directory that existed only because it was not empty. */
+bool meta_past_is_implied(const struct meta_namespace *ns, const struct meta_past *past);
 /* How many names the file had. */
 uint32_t meta_past_names(const struct meta_namespace *ns, const struct meta_past *past);
 

@@ -87,7 +87,7 @@ static uint64_t allocated_bytes(const struct meta_row *row)
 
 void meta_rows_add(struct meta_rows *rows, struct meta_owners *owners, struct meta_slot slot,
                    const struct meta_meaning *meaning, const struct meta_attributes *attributes, uint16_t names,
-                   const uint8_t *properties, size_t properties_bytes)
+                   bool is_implied, const uint8_t *properties, size_t properties_bytes)
 {
     DFS_ASSERT(slot.key_bytes > 0 && slot.key_bytes <= UINT16_MAX && properties_bytes <= UINT16_MAX);
     struct meta_row *row = dfs_alloc(sizeof *row + slot.key_bytes + properties_bytes);
@@ -96,6 +96,7 @@ void meta_rows_add(struct meta_rows *rows, struct meta_owners *owners, struct me
                              .meaning = *meaning,
                              .modified_ns = attributes->modified_ns,
                              .names = names,
+                             .is_implied = is_implied,
                              .key_bytes = (uint16_t)slot.key_bytes,
                              .properties_bytes = (uint16_t)properties_bytes};
     memcpy(row->text, slot.key, slot.key_bytes);

@@ -48,7 +48,8 @@ struct meta_row {
     uint16_t names; /* of the file, also outside the snapshot */
     uint16_t key_bytes;
     uint16_t properties_bytes;
-    char text[]; /* the key, and the packed properties (properties.h) */
+    bool is_implied; /* of a directory: it existed only because it was not empty */
+    char text[];     /* the key, and the packed properties (properties.h) */
 };
 
 struct meta_rows {
@@ -63,7 +64,7 @@ void meta_rows_close(struct meta_rows *rows, struct meta_owners *owners);
 /* Adds a row, unless the slot has one with the same `until`. `properties` are packed; everything is copied. */
 void meta_rows_add(struct meta_rows *rows, struct meta_owners *owners, struct meta_slot slot,
                    const struct meta_meaning *meaning, const struct meta_attributes *attributes, uint16_t names,
-                   const uint8_t *properties, size_t properties_bytes);
+                   bool is_implied, const uint8_t *properties, size_t properties_bytes);
 void meta_rows_remove(struct meta_rows *rows, struct meta_owners *owners, struct meta_row *row);
 
 static inline struct meta_slot meta_row_slot(const struct meta_row *row)

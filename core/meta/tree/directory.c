@@ -19,7 +19,8 @@ static void unmake(struct dfs_meta *meta, const struct meta_folder *folder, cons
     /* Its trash may keep it, and a new directory of that name then takes it over, but not its inode number. */
     if (folder->first == 0 && folder->names > 0)
         record.entry = ++record.newest;
-    record.touched_ns = meta->wall;
+    if (folder->first == 0) /* otherwise its parent keeps the entry */
+        record.touched_ns = meta->wall;
     if (name != NULL)
         record.name = *name;
     meta_append(meta, META_RECORD_FOLDER, &record);

@@ -127,3 +127,14 @@ void meta_save_above(struct dfs_meta *meta, const struct meta_path *name)
     if (meta->ns->snapshots.by_tick.count > 0)
         (void)save_above(meta, name, &budget);
 }
+
+void meta_save_implied(struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    uint32_t budget = UINT32_MAX;
+
+    if (folder->made || meta->ns->snapshots.by_tick.count == 0)
+        return;
+    const struct meta_path *name = meta_path_at(&meta->ns->paths, folder->path);
+
+    (void)(save_above(meta, name, &budget) && save_name(meta, name, &budget));
+}

@@ -18,4 +18,7 @@ bool meta_save(struct dfs_meta *meta, struct dfs_text path, uint32_t *budget) DF
 /* Saves the directories above a name, whose times are about to change. */
 void meta_save_above(struct dfs_meta *meta, const struct meta_path *name);
 
+/* Saves a directory that is about to become explicit, unless it is so already. */
+void meta_save_implied(struct dfs_meta *meta, const struct meta_folder *folder);
+
 #endif

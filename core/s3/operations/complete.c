@@ -241,8 +241,11 @@ static void on_upload(struct s3_exchange *exchange)
     struct completion *completion = (struct completion *)exchange->work;
     struct s3_walk *walk = &completion->walk;
 
-    if (!exchange->found.exists) { /* the request may be a repetition */
-        s3_look(exchange, exchange->place.path, false, on_object);
+    if (!exchange->found.exists) { /* the request may be a repetition, which only a reader may learn */
+        if (s3_account_may(exchange->account, 'r', exchange->place.path))
+            s3_look(exchange, exchange->place.path, false, on_object);
+        else
+            s3_fail_code(exchange, S3_NO_UPLOAD);
         return;
     }
     for (enum s3_property i = 0; i < S3_PROPERTY_COUNT; i++)

@@ -92,7 +92,11 @@ static struct s3_error send(struct entry *entry, bool looks, uint64_t if_version
     if (!s3_account_may(exchange->account, 'w', place.path))
         return s3_error(S3_ACCESS_DENIED, NULL);
     const struct dfs_m_look look = s3_look_request(place.path, place.is_directory);
-    const struct dfs_m_unlink unlink = {.path = look.path, .kind = look.kind, .if_version = if_version, .is_object = 1};
+    const struct dfs_m_unlink unlink = {.path = look.path,
+                                        .kind = look.kind,
+                                        .if_version = if_version,
+                                        .is_object = 1,
+                                        .bucket_bytes = (uint16_t)place.bucket_bytes};
 
     if (looks)
         s3_call_start(client, &entry->call, DFS_CLIENT_LOOK, &look, on_looked);

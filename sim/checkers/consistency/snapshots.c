@@ -67,6 +67,7 @@ static struct sim_facts facts_of(const struct dfs_meta *meta, const struct meta_
                               .size_bytes = past->meaning.size_bytes,
                               .names = meta_past_names(meta->ns, past),
                               .changed_ns = past->meaning.changed_ns,
+                              .is_implied = meta_past_is_implied(meta->ns, past),
                               .kind = DFS_KIND_FOLDER};
 
     sim_facts_attributes(&facts, meta_past_attributes(meta->ns, past));

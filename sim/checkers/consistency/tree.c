@@ -469,6 +469,7 @@ static bool request_of(struct sim_watch *watch, uint32_t number, const void *bod
                                          .kind = (enum dfs_kind)m->kind,
                                          .in_folder = m->in_folder != 0,
                                          .is_object = m->is_object != 0,
+                                         .bucket_bytes = m->bucket_bytes,
                                          .if_number = m->if_version};
         return true;
     }

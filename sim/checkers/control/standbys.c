@@ -197,6 +197,7 @@ static uint64_t rows_digest(const struct dfs_meta *meta)
                                    owner->mode,
                                    owner->uid,
                                    owner->gid,
+                                   row->is_implied,
                                    dfs_hash64(0, owner->xattrs, owner->xattrs_bytes),
                                    dfs_hash64(0, row->text, (size_t)row->key_bytes + row->properties_bytes)};
 

@@ -473,6 +473,28 @@ static void a_directory_becomes_explicit_and_implied(void **state)
     assert_non_null(look(ann, "dir/file", DFS_KIND_FILE));
 }
 
+static enum dfs_status erase_in_bucket(const char *path, uint16_t bucket_bytes)
+{
+    return ask(ann, DFS_MSG_UNLINK,
+               &(struct dfs_m_unlink){.operation = crig_operation(&r),
+                                      .path = T(path),
+                                      .kind = DFS_KIND_FOLDER,
+                                      .is_object = 1,
+                                      .bucket_bytes = bucket_bytes});
+}
+
+static void a_bucket_outlasts_its_last_object(void **state)
+{
+    (void)state;
+    assert_ok(make("root/bucket/prefix/d", ""));
+    assert_status(erase_in_bucket("root/bucket/prefix/d", 10), DFS_BAD_REQUEST);
+    assert_status(erase_in_bucket("root/bucket/prefix/d", 20), DFS_BAD_REQUEST);
+    assert_ok(erase_in_bucket("root/bucket/prefix/d", 11));
+    restart_server(false);
+    assert_null(look(ann, "root/bucket/prefix", DFS_KIND_FOLDER));
+    assert_true(look(ann, "root/bucket", DFS_KIND_FOLDER)->is_explicit);
+}
+
 static void a_directory_with_a_quota_or_snapshots_stays_explicit(void **state)
 {
     (void)state;
@@ -598,6 +620,7 @@ int main(void)
         object_test(snapshots_keep_what_is_discarded_or_consumed),
         object_test(quotas_count_the_net_effect),
         object_test(a_directory_becomes_explicit_and_implied),
+        object_test(a_bucket_outlasts_its_last_object),
         object_test(a_directory_with_a_quota_or_snapshots_stays_explicit),
         object_test(properties_survive_changes_of_names_and_attributes),
         object_test(properties_survive_no_edit),
