@@ -61,7 +61,7 @@
     X(OLDER_JOURNAL, 3, "the metadata server has older metadata than this data server has already seen") \
     X(STORE_LOST, 3, "the data directory is missing; its disk may not be mounted") \
     X(FENCED, 3, "the data server has lost contact with the metadata server and rejects writes") \
-    X(REFUSED, 3, "the replica is in use, so the data server cannot remove it") \
+    X(REFUSED, 3, "refused, for example because it is unsafe now, was not confirmed, or a server is too old") \
     X(IO, 3, "disk I/O error") \
     X(ABORTED, 3, "cancelled") \
     X(INTERNAL, 3, "internal error") \

@@ -663,6 +663,7 @@
  * unwritable_bytes: the part of capacity_bytes, beside own_bytes, on disks that accept no writes and so report no free space.
  * snapshot_ms: wall time of the newest snapshot. retained_bytes: the sizes of the versions that only snapshots keep. */
 #define DFS_RELEASES_MAX 16
+enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUSTER }; /* of the newest backup */
 #define DFS_FIELDS_M_HEALTH_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_HEALTH_2_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, health, DFS_WORDS_BYTES_MAX) LIST(S, nodes, number, DFS_NODE_STATE_COUNT) \
@@ -680,7 +681,8 @@
     DFS_U32(NUM, S, release) LIST(S, metadata_releases, number, DFS_METADATA_MAX) \
     LIST(S, auth_releases, number, DFS_METADATA_MAX) LIST(S, data_releases, release_count, DFS_RELEASES_MAX) \
     PART(S, disk, disk) LIST(S, metadata_disks, disk, DFS_METADATA_MAX) DFS_U64(NUM, S, unwritable_bytes) \
-    DFS_U32(NUM, S, snapshots) DFS_U32(NUM, S, schedules) DFS_U64(NUM, S, snapshot_ms) DFS_U64(NUM, S, retained_bytes)
+    DFS_U32(NUM, S, snapshots) DFS_U32(NUM, S, schedules) DFS_U64(NUM, S, snapshot_ms) DFS_U64(NUM, S, retained_bytes) \
+    DFS_U8(NUM, S, backup_kind)
 
 /* Lists the blocks that belong to no file, with one group for each epoch. Needs mode 'a' on the whole cluster. */
 #define DFS_FIELDS_M_LOST(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U64(NUM, S, after)

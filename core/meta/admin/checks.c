@@ -53,7 +53,6 @@ static const struct {
 };
 
 #define OR_REMOVE(remedy) (remedy "; if that host is permanently lost, run dfs control remove NAME")
-#define BACK_UP "back up the cluster nightly with dfs cluster backup"
 #define MANAGED_ETCD "dfs-control compacts and defragments etcd; check journalctl -u dfs-control on the control hosts"
 
 /* For clusters with control hosts, whose servers and etcd members are not configured by hand. */
@@ -77,8 +76,6 @@ static const char *const control_remedies[META_CHECK_COUNT] = {
     [META_CHECK_ETCD_CERTIFICATE] = "dfs-control renews this certificate; check journalctl -u dfs-control on that host",
     [META_CHECK_FIRST_AUTH_AWAY] = OR_REMOVE("start dfs-auth there; if it is running, check its log"),
     [META_CHECK_SECOND_AUTH_AWAY] = OR_REMOVE("start dfs-auth there; if it is running, check its log"),
-    [META_CHECK_NO_BACKUP] = BACK_UP,
-    [META_CHECK_OLD_BACKUP] = BACK_UP,
 };
 
 bool meta_has_control_hosts(const struct dfs_meta *meta)

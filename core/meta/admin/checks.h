@@ -83,9 +83,9 @@
     X(QUOTA_NEARLY_FULL, "delete files and empty the trash, or raise the limit with dfs quota set") \
     X(SCHEDULE_FAILED, "delete snapshots with dfs snapshot delete, or shorten --keep of the directory's schedules") \
     X(SNAPSHOT_LIMIT, "find old snapshots with dfs snapshot list, and delete them") \
-    X(NO_BACKUP, "back up the metadata nightly with dfs meta backup FILE") \
+    X(NO_BACKUP, "back up the cluster nightly with dfs cluster backup") \
     X(BACKUP_HOST_GONE, "run dfs cluster backup on another control host, and enable dfs-backup.timer there") \
-    X(OLD_BACKUP, "back up the metadata nightly with dfs meta backup FILE")
+    X(OLD_BACKUP, "back up the cluster nightly with dfs cluster backup")
 
 enum meta_check_name {
 #define X(name, remedy) META_CHECK_##name,

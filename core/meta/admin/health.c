@@ -468,6 +468,14 @@ static void add_auth(const struct dfs_meta *meta, struct dfs_arena *arena, struc
                         hello->away[0] != '\0' ? "not responding" : hello->probe.others[i].failure);
 }
 
+/* Only dfs cluster backup connects with a metadata server's certificate. */
+static enum dfs_backup_kind backup_kind(const struct meta_r_backup *backup)
+{
+    if (backup->wall_ms == 0)
+        return DFS_BACKUP_UNKNOWN;
+    return dfs_id_is_zero(&backup->host) ? DFS_BACKUP_METADATA : DFS_BACKUP_CLUSTER;
+}
+
 void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_public,
                  struct dfs_m_health_done *ret_done)
 {
@@ -487,6 +495,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
         .repair_bytes_per_s = meta->transfers->rate_per_s,
         .epoch = meta->epoch,
         .backup_ms = meta->records->backup.wall_ms,
+        .backup_kind = (uint8_t)backup_kind(&meta->records->backup),
         .notes = said,
         .checked = true,
         .checks = found.at,
