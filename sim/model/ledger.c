@@ -588,13 +588,28 @@ static bool is_any_hole(struct sim_ledger *ledger, const struct sim_operation *g
     return fits;
 }
 
+static bool answer_object(const struct sim_ledger *ledger, struct sim_operation *get, struct sim_ledger_violation *ret)
+{
+    struct sim_put object = {.size_bytes = 0};
+    const uint8_t *bytes =
+        ledger->object_bytes != NULL ? ledger->object_bytes(ledger->object_arg, &get->file, &object.size_bytes) : NULL;
+    const uint64_t first = get->kind == SIM_OP_GET ? 0 : get->first;
+
+    get->has_wrong_bytes =
+        bytes != NULL && (get->got_bytes != expected_bytes(get, &object) ||
+                          (get->got_bytes > 0 && memcmp(get->got, bytes + first, get->got_bytes) != 0));
+    return !get->has_wrong_bytes ||
+           violated(ret, "acked_data", get,
+                    "returned different data than the object was stored with (%" PRIu64 " bytes)", get->got_bytes);
+}
+
 static bool answer_get(struct sim_ledger *ledger, struct sim_operation *get, struct sim_ledger_violation *ret)
 {
     if (!get->got_all)
         return violated(ret, "acked_data", get, "returned OK with incomplete data (%" PRIu64 " bytes)", get->got_bytes);
     /* The few bytes of a program's file may equal those of an unrelated PUT. */
     if ((!dfs_id_is_zero(&get->listed) || ledger->has_gateways) && !sim_ledger_has_stored(ledger, &get->file))
-        return answer_version(get, ret);
+        return answer_version(get, ret) && answer_object(ledger, get, ret);
     if (is_any_hole(ledger, get))
         return answer_version(get, ret);
     const uint32_t place = put_of(ledger, get);

@@ -174,6 +174,9 @@ struct sim_ledger {
     bool has_programs;
     /* So do gateways, at the ledger's own paths and at any time. sim/s3 judges their files. */
     bool has_gateways;
+    /* With gateways: the content that a file in a bucket had at its commit, and its size. NULL: it is not known. */
+    const uint8_t *(*object_bytes)(const void *arg, const struct dfs_id *file, uint64_t *ret_size);
+    const void *object_arg;
     /* A restricted account changes files. What its requests do depends on its scope, which the checker `tree` ignores. */
     bool has_scopes;
     struct sim_files files; /* the records of all files, in which checkers have parts too */

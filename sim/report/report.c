@@ -235,6 +235,14 @@ static void print_expectations(FILE *out, const json_t *expectations)
     }
 }
 
+static void print_s3(FILE *out, const json_t *s3)
+{
+    if (s3 != NULL)
+        (void)fprintf(out, "  S3 requests  %lld accepted, %lld refused, %lld uncertain; %lld objects stored\n",
+                      (long long)integer(s3, "accepted"), (long long)integer(s3, "refused"),
+                      (long long)integer(s3, "uncertain"), (long long)integer(s3, "objects"));
+}
+
 static void print_random_faults(FILE *out, const json_t *faults)
 {
     const long long asked = integer(faults, "asked");
@@ -361,6 +369,7 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
                       sim_grouped((uint64_t)integer(result, "messages"), messages), text(result, "trace_hash"));
     print_operations(out, json_object_get(result, "operations"));
     sim_report_times(out, "  latency      ", json_object_get(result, "operations"));
+    print_s3(out, json_object_get(stats, "s3"));
     print_random_faults(out, json_object_get(stats, "random_faults"));
     print_leaders(out, json_object_get(result, "leaders"));
     print_evictions(out, json_object_get(result, "evictions"));

@@ -5,6 +5,7 @@
 #include "sim/report/report.h"
 #include "sim/run/expect.h"
 #include "sim/run/run.h"
+#include "sim/s3/s3.h"
 #include "sim/world/exemptions.h"
 
 #include <inttypes.h>
@@ -228,6 +229,14 @@ static json_t *stats_json(const struct sim_run *run)
         (void)json_object_set_new(
             stats, "random_faults",
             json_pack("{s:I, s:I}", "asked", (json_int_t)random.asked, "applied", (json_int_t)random.applied));
+    if (run->s3 != NULL) {
+        const struct sim_s3_counts s3 = sim_s3_counts(run->s3);
+
+        (void)json_object_set_new(stats, "s3",
+                                  json_pack("{s:I, s:I, s:I, s:I}", "accepted", (json_int_t)s3.accepted, "refused",
+                                            (json_int_t)s3.refused, "uncertain", (json_int_t)s3.uncertain, "objects",
+                                            (json_int_t)s3.objects));
+    }
     json_t *events = json_object();
 
     for (unsigned event = 0; event < SIM_EVENT_COUNT; event++) {

@@ -166,9 +166,8 @@ struct sim_s3 {
     size_t effects_count;
     struct sim_s3_removal *removals;
     size_t removals_count;
-    uint64_t operations; /* that have begun */
-    uint64_t programs;   /* the same */
-    uint64_t accepted;
+    uint64_t operations;               /* that have begun */
+    uint64_t programs;                 /* the same */
     uint32_t running[SIM_CLIENTS_MAX]; /* programs, by mount */
     bool was_idle[SIM_GATEWAYS_MAX];   /* after the workload */
     bool is_overloaded;                /* a server has refused work */

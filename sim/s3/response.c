@@ -111,7 +111,6 @@ void sim_s3_on_response(struct sim_exchange *exchange)
     request->status = exchange->status;
     read_error(request);
     request->outcome = outcome_of(request);
-    s3->accepted += request->outcome == SIM_S3_ACCEPTED;
     const uint64_t words[] = {request->number, request->status, exchange->count};
 
     sim_world_hash_add(s3->run->world, words, sizeof words);

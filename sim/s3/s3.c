@@ -109,6 +109,23 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
            (find_unfinished(arg, why, room) == NULL || sim_run_time(run) + DFS_SECONDS >= end);
 }
 
+struct sim_s3_counts sim_s3_counts(const struct sim_s3 *s3)
+{
+    struct sim_s3_counts counts = {.accepted = 0};
+
+    for (size_t i = 0; i < s3->requests_count; i++) {
+        const struct sim_s3_request *request = s3->requests[i];
+        const bool is_accepted = request->outcome == SIM_S3_ACCEPTED;
+
+        counts.accepted += is_accepted;
+        counts.refused += request->outcome == SIM_S3_REFUSED;
+        counts.objects +=
+            is_accepted && (request->verb == SIM_S3_COMPLETE || (request->verb == SIM_S3_PUT && request->size > 0));
+    }
+    counts.uncertain = s3->requests_count - counts.accepted - counts.refused;
+    return counts;
+}
+
 void sim_s3_finish(struct sim_s3 *s3)
 {
     char why[DFS_PATH_BYTES_MAX];
@@ -126,8 +143,8 @@ void sim_s3_finish(struct sim_s3 *s3)
             sim_host_stop(run->cluster->gateways[i].host);
     }
     sim_s3_judge_all_changes(s3);
-    if (s3->accepted == 0)
-        sim_run_verdict(run, SIM_VACUOUS, "no S3 request succeeded");
+    if (sim_s3_counts(s3).objects == 0)
+        sim_run_verdict(run, SIM_VACUOUS, "no S3 request stored an object with content");
 }
 
 /* Hooks ------------------------------------------------------------------------------------------------------------ */
@@ -161,6 +178,14 @@ static void on_status(struct sim_run *run, void *s3, const struct sim_seen *seen
             reply->status == DFS_UNAVAILABLE || reply->status == DFS_NO_SPACE || reply->status == DFS_NOT_ENOUGH_NODES;
 }
 
+static const uint8_t *object_bytes(const void *history, const struct dfs_id *id, uint64_t *ret_size)
+{
+    const struct sim_s3_file *file = dfs_map_find(&((const struct sim_s3_history *)history)->files, id);
+
+    *ret_size = file != NULL ? file->size : 0;
+    return file != NULL ? file->bytes : NULL;
+}
+
 struct sim_s3 *sim_s3_new(struct sim_run *run)
 {
     static const struct sim_message_hook messages[] = {{DFS_MSG_STATUS, SIM_SENT, on_status}};
@@ -176,6 +201,8 @@ struct sim_s3 *sim_s3_new(struct sim_run *run)
     s3->words = &run->scenario->s3;
     dfs_arena_init(&s3->arena, SIZE_MAX);
     sim_s3_history_init(&s3->history, run, &judges);
+    run->ledger.object_bytes = object_bytes;
+    run->ledger.object_arg = &s3->history;
     sim_run_listen(run, "s3", &hooks, s3);
     return s3;
 }

@@ -12,9 +12,17 @@
 
 struct dfs_s3_limits sim_s3_limits(const struct sim_scenario *scenario, const struct dfs_settings *settings);
 
-/* Adds its listener. NULL: the scenario has no gateways. The next two accept NULL. */
+/* Adds its listener. NULL: the scenario has no gateways. sim_s3_free and sim_s3_finish accept NULL. */
 struct sim_s3 *sim_s3_new(struct sim_run *run);
 void sim_s3_free(struct sim_s3 *s3); /* after the world */
+
+struct sim_s3_counts {
+    uint64_t accepted;
+    uint64_t refused;
+    uint64_t uncertain; /* without a response, or with status 500 */
+    uint64_t objects;   /* the accepted requests that stored an object with content */
+};
+struct sim_s3_counts sim_s3_counts(const struct sim_s3 *s3);
 
 /* Makes the last checks, and stops the gateways, so that their sweeps do not disturb the audit. */
 void sim_s3_finish(struct sim_s3 *s3);

@@ -168,6 +168,14 @@ def test_copies_have_the_same_keys() -> None:
         expect(cluster.good("snapshot", "diff", "s3/bucket", "one").strip() == "", "the restore left differences")
 
 
+def test_not_modified_renews_caches() -> None:
+    with S3Cluster() as cluster:
+        stored = {"cache-control": "max-age=60", "x-amz-meta-color": "red"}
+        etag = cluster.client.request("PUT", "/bucket/a", b"text", stored).expect(200).fields["etag"]
+        fields = cluster.client.request("HEAD", "/bucket/a", fields={"if-none-match": etag}).expect(304).fields
+        expect(fields["cache-control"] == "max-age=60" and "x-amz-meta-color" not in fields, f"{fields}")
+
+
 def test_cp_keeps_metadata() -> None:
     with S3Cluster() as cluster:
         client = cluster.client

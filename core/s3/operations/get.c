@@ -42,19 +42,28 @@ static bool is_override(const char *parameter)
            s3_header_is_stored(parameter + strlen(OVERRIDE));
 }
 
-static void add_stored_headers(struct s3_exchange *exchange)
+static bool is_for_caches(const char *name)
+{
+    return strcmp(name, "cache-control") == 0 || strcmp(name, "expires") == 0;
+}
+
+/* A 304 response repeats only the headers that renew a cache's copy. */
+static void add_stored_headers(struct s3_exchange *exchange, bool is_not_modified)
 {
     const struct s3_head *head = &exchange->head;
-    bool has_type = override_of(exchange, "content-type") != NULL;
+    bool has_type = is_not_modified || override_of(exchange, "content-type") != NULL;
     struct s3_pairs pairs;
 
     for (size_t i = 0; i < head->parameters_count; i++) {
-        if (is_override(head->parameters[i].name))
-            s3_add_field(exchange, head->parameters[i].name + strlen(OVERRIDE), head->parameters[i].value);
+        const char *name = head->parameters[i].name;
+
+        if (is_override(name) && (!is_not_modified || is_for_caches(name + strlen(OVERRIDE))))
+            s3_add_field(exchange, name + strlen(OVERRIDE), head->parameters[i].value);
     }
     for (s3_pairs_init(&pairs, s3_object_get(&exchange->found.object, S3_HEADERS)); s3_pairs_next(&pairs);) {
         if (!s3_field_name_is_valid(pairs.name) || !s3_header_is_stored(pairs.name) ||
-            !s3_field_value_is_valid(pairs.value) || override_of(exchange, pairs.name) != NULL)
+            !s3_field_value_is_valid(pairs.value) || override_of(exchange, pairs.name) != NULL ||
+            (is_not_modified && !is_for_caches(pairs.name)))
             continue;
         s3_add_field(exchange, pairs.name, pairs.value);
         has_type |= strcmp(pairs.name, "content-type") == 0;
@@ -94,7 +103,7 @@ static void respond(struct s3_exchange *exchange)
     char text[80];
 
     add_validators(exchange);
-    add_stored_headers(exchange);
+    add_stored_headers(exchange, false);
     s3_add_field(exchange, "Accept-Ranges", "bytes");
     s3_add_field(exchange, "X-Content-Type-Options", "nosniff");
     if (tags > 0)
@@ -243,6 +252,7 @@ static void on_found(struct s3_exchange *exchange)
 
     if (code == S3_NOT_MODIFIED) {
         add_validators(exchange);
+        add_stored_headers(exchange, true);
         s3_respond_spooled(exchange, s3_code_status(code), found->item.size_bytes);
         return;
     }

@@ -294,6 +294,39 @@ static void a_file_that_only_a_get_can_read_is_lost(void **state)
     sim_scenario_close(&scenario);
 }
 
+static enum sim_verdict_kind verdict_with_gateways(const char *faults)
+{
+    struct dfs_conf_error error = {.text = ""};
+    struct sim_scenario scenario;
+    char text[512];
+
+    (void)snprintf(text, sizeof text,
+                   "{\"dfs_scenario\":1,\"duration\":\"20s\",\"cluster\":{\"data\":3,\"clients\":1,\"features\":true},"
+                   "\"s3\":{\"requests\":60,\"flaws\":0,\"size\":{\"between\":[\"1KB\",\"20KB\"]}},\"faults\":[%s]}",
+                   faults);
+    if (sim_scenario_read(&scenario, "story", text, strlen(text), 1, &error) != DFS_OK)
+        fail_msg("%s", error.text);
+    struct sim_run *run = sim_run_new(&scenario, &(struct sim_run_options){.seed = 1});
+
+    sim_run_go(run);
+    const enum sim_verdict_kind verdict = run->verdict;
+
+    sim_run_free(run);
+    sim_scenario_close(&scenario);
+    return verdict;
+}
+
+#define STOP_GATEWAYS "{\"at\":\"19s\",\"crash\":\"gateways\"}"
+#define ROT "{\"at\":\"19500ms\",\"bit_rot\":{\"host\":\"data\",\"blocks\":500,\"undetectable\":true}}"
+
+static void the_bytes_of_s3_objects_are_compared(void **state)
+{
+    (void)state;
+    assert_int_equal(verdict_with_gateways(STOP_GATEWAYS), SIM_PASS);
+    assert_int_equal(verdict_with_gateways(STOP_GATEWAYS "," ROT), SIM_FAIL);
+    assert_int_equal(verdict_with_gateways("{\"at\":\"1ms\",\"disk_full\":\"data\"}"), SIM_VACUOUS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -308,6 +341,7 @@ int main(void)
         cmocka_unit_test(files_that_are_only_queued_do_not_count),
         cmocka_unit_test(preloaded_files_outside_the_sample_count),
         cmocka_unit_test(a_file_that_only_a_get_can_read_is_lost),
+        cmocka_unit_test(the_bytes_of_s3_objects_are_compared),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
