@@ -165,7 +165,8 @@ def test_copies_have_the_same_keys() -> None:
         cluster.good("cp", "-r", "s3/bucket/.snapshots/one", "s3/past")
         for bucket in ("live", "bucket", "past"):
             expect(keys(client, bucket) == wanted, f"{bucket}: {keys(client, bucket)}")
-        expect(cluster.good("snapshot", "diff", "s3/bucket", "one").strip() == "", "the restore left differences")
+        again = cluster.json("snapshot", "restore", "s3/bucket", "one")
+        expect(again["added"] + again["modified"] + again["removed"] == 0, f"the restore left differences: {again}")
 
 
 def test_not_modified_renews_caches() -> None:
