@@ -143,7 +143,12 @@ void sim_s3_finish(struct sim_s3 *s3)
             sim_host_stop(run->cluster->gateways[i].host);
     }
     sim_s3_judge_all_changes(s3);
-    if (sim_s3_counts(s3).objects == 0)
+    const struct sim_s3_counts counts = sim_s3_counts(s3);
+
+    /* The swarm may draw a cluster that soon cannot store anything, and then tests the refusals. */
+    if (counts.accepted == 0)
+        sim_run_verdict(run, SIM_VACUOUS, "no S3 request succeeded");
+    else if (counts.objects == 0 && run->scenario->drawn[0] == '\0')
         sim_run_verdict(run, SIM_VACUOUS, "no S3 request stored an object with content");
 }
 
