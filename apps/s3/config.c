@@ -11,7 +11,7 @@
 #include <string.h>
 
 #define LISTEN_DEFAULT "127.0.0.1:7480"
-#define HTTP_DEFAULT "127.0.0.1:7413"
+#define HTTP_DEFAULT "127.0.0.1:7490"
 #define DOMAIN_DEFAULT "localhost"
 
 #define LOWERCASE "abcdefghijklmnopqrstuvwxyz"
