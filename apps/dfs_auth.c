@@ -198,6 +198,11 @@ static enum dfs_status run_offline(struct dfs_daemon_config *config, const char 
     while (status == DFS_OK && !offline.done && dfs_real_mono() < until && dfs_real_poll(offline.real, POLL_MS)) {
         /* write the changes */
     }
+    if (status == DFS_OK && !offline.done && dfs_real_mono() >= until) {
+        dfs_why_set(ret_why, "the change was not written to %.300s within 30 s; check that disk, and retry",
+                    config->data_dir);
+        status = DFS_TIMEOUT;
+    }
     dfs_real_end(offline.real);
     dfs_control_free(offline.control); /* ends requests that are still open */
     dfs_auth_free(auth);

@@ -1,7 +1,5 @@
 #include "apps/cli/cli.h"
 
-#include "apps/common/os/output.h"
-#include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/conf/settings.h"
 #include "core/conf/units.h"
@@ -17,43 +15,6 @@
 #include <unistd.h>
 
 /* Options ---------------------------------------------------------------------------------------------------------- */
-
-void cli_options_init(struct cli_options *cli, const char *command, const struct dfs_option *list, size_t count)
-{
-    DFS_ASSERT(count >= CLI_OPTIONS_COMMON);
-    *cli = (struct cli_options){.command = command};
-    (void)snprintf(cli->program, sizeof cli->program, "dfs: %s", command);
-    cli->options = (struct dfs_options){.program = cli->program, .list = list, .count = count};
-}
-
-static void help(const struct cli_options *cli)
-{
-    const struct cli_command *command = cli_find(cli->command);
-
-    if (command != NULL)
-        (void)printf("usage: dfs %s%s%s\n%s\n\n", cli->command, command->usage[0] != '\0' ? " " : "", command->usage,
-                     command->help);
-    dfs_options_help(cli->options.list, cli->options.count);
-}
-
-int cli_options_next(struct cli_options *cli, int argc, char **argv)
-{
-    const int first = (int)cli->options.count - CLI_OPTIONS_COMMON;
-    int at;
-
-    cli->options.program = cli->program; /* the struct may have been copied */
-    while ((at = dfs_options_next(&cli->options, argc, argv)) >= first) {
-        if (at - first == CLI_OPTION_PROFILE) {
-            cli->profile = cli->options.value;
-        } else if (at - first == CLI_OPTION_JSON) {
-            cli->json = true;
-        } else {
-            help(cli);
-            exit(dfs_output_end("dfs", 0));
-        }
-    }
-    return at;
-}
 
 int cli_bad_usage(const struct cli_options *cli, const char *format, ...)
 {
@@ -91,11 +52,17 @@ int cli_read_word(const struct cli_options *cli, const char *option, const char 
 
 static int read_time(const struct cli_options *cli, const char *option, bool is_signed, struct timespec *ret_time)
 {
-    struct tm tm = {.tm_isdst = -1};
-    const char *end = strptime(cli->options.value, "%Y-%m-%d %H:%M:%S", &tm);
+    static const char *const formats[] = {"%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d"};
+    const char *end = NULL;
+    size_t tried = 0;
     uint64_t ms = 0;
+    struct tm tm;
 
-    if (end != NULL && *end == '.' && end[1] != '\0') {
+    while (end == NULL && tried < sizeof formats / sizeof formats[0]) {
+        tm = (struct tm){.tm_isdst = -1};
+        end = strptime(cli->options.value, formats[tried++], &tm);
+    }
+    if (end != NULL && tried <= 2 && *end == '.' && end[1] != '\0') {
         end++;
         for (uint64_t unit = 100; unit > 0 && *end >= '0' && *end <= '9'; unit /= 10)
             ms += unit * (uint64_t)(*end++ - '0');
@@ -105,8 +72,9 @@ static int read_time(const struct cli_options *cli, const char *option, bool is_
 
     if (end == NULL || *end != '\0' || (seconds < 0 && !is_signed) || tm.tm_mday != day)
         return cli_bad_usage(
-            cli, "--%s: invalid time \"%s\": expected \"2026-03-01 12:00:00\" or \"2026-03-01 12:00:00.250\"", option,
-            dfs_quote_text(cli->options.value).text);
+            cli,
+            "--%s: invalid time \"%s\": expected \"2026-03-01\", \"2026-03-01 12:00:00\" or \"2026-03-01 12:00:00.250\"",
+            option, dfs_quote_text(cli->options.value).text);
     *ret_time = (struct timespec){.tv_sec = seconds, .tv_nsec = (long)(ms * DFS_MILLISECONDS)};
     return -1;
 }
@@ -143,15 +111,15 @@ int cli_read_parallel(struct cli_options *cli)
 
 int cli_check_arguments(const struct cli_options *cli, int min, int max, const char *what)
 {
-    const struct cli_command *command = cli_find(cli->command);
-    const char *usage = command != NULL ? command->usage : "";
+    const char *name = cli_running()->command->name;
+    const char *usage = cli_running()->command->usage;
 
     if (cli->options.arguments_count < min)
-        return cli_bad_usage(cli, "missing %s; usage: dfs %s %s", what, cli->command, usage);
+        return cli_bad_usage(cli, "missing %s; usage: dfs %s %s", what, name, usage);
     if (cli->options.arguments_count > max)
         return cli_bad_usage(cli, "unexpected argument \"%s\"; usage: dfs %s%s%s",
-                             dfs_quote_text(cli->options.arguments[max]).text, cli->command,
-                             usage[0] != '\0' ? " " : "", usage);
+                             dfs_quote_text(cli->options.arguments[max]).text, name, usage[0] != '\0' ? " " : "",
+                             usage);
     return -1;
 }
 
@@ -177,8 +145,7 @@ const char *cli_path(const char *typed)
     return typed;
 }
 
-/* Suggests a valid path: without empty components and ".", and with ".." followed. */
-static void nearest_path(const char *path, char ret_near[DFS_PATH_BYTES_MAX + 1])
+void cli_nearest_path(const char *path, char ret_near[DFS_PATH_BYTES_MAX + 1])
 {
     size_t length = 0;
 
@@ -215,7 +182,7 @@ int cli_take_path(const struct cli_options *cli, const char *typed, const char *
                        dfs_quote_text(path).text, DFS_PATH_BYTES_MAX, bytes);
         return cli_fail(cli->command, DFS_TOO_LARGE, words);
     }
-    nearest_path(path, near);
+    cli_nearest_path(path, near);
     if (strcmp(near, path) != 0 && meta_path_is_valid(near, strlen(near)))
         return cli_bad_usage(cli, "invalid path \"%s\"; did you mean \"%s\"?", dfs_quote_text(path).text,
                              dfs_quote_text(near).text);
@@ -282,14 +249,17 @@ static const struct {
     {DFS_BLOCK_CORRUPT, "; see dfs explain"},
 };
 
-static const char *advice(enum dfs_status status, const char *words)
+/* Where the status's own text begins, if the words end with it; otherwise NULL. */
+static const char *find_own(enum dfs_status status, const char *words)
 {
     const char *own = dfs_status_words(status);
     const size_t bytes = strlen(words);
-    const size_t own_bytes = strlen(own);
 
-    if (bytes < own_bytes || strcmp(words + bytes - own_bytes, own) != 0)
-        return "";
+    return bytes >= strlen(own) && strcmp(words + bytes - strlen(own), own) == 0 ? words + bytes - strlen(own) : NULL;
+}
+
+static const char *advice(enum dfs_status status)
+{
     for (size_t i = 0; i < sizeof advices / sizeof advices[0]; i++)
         if (advices[i].status == status)
             return advices[i].words;
@@ -315,18 +285,28 @@ static const char *without_head(const char *what, const char *words)
 
 int cli_fail(const char *what, enum dfs_status status, const char *words)
 {
+    const struct cli_running *running = cli_running();
+    const size_t capitals = strspn(what, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    const bool is_request = running->command != NULL && capitals > 1 && capitals == strcspn(what, " ");
     char line[CLI_WORDS_BYTES];
     char head[DFS_PATH_BYTES_MAX + 64];
-    size_t head_bytes = strlen(what);
 
     if (words == NULL || words[0] == '\0')
         words = dfs_status_words(status);
     words = without_head(what, words);
-    dfs_quote_into(line, sizeof line, words, strlen(words));
+    const char *own = find_own(status, words);
+    const bool is_absent = own != NULL && status == DFS_NOT_FOUND && running->absent != NULL;
+    const char *ending = is_absent ? running->absent : advice(status);
+
+    dfs_quote_into(line, sizeof line, words, is_absent ? (size_t)(own - words) : strlen(words));
+    what += is_request ? capitals : 0;
+    size_t head_bytes = strlen(what);
+
     while (head_bytes > 0 && what[head_bytes - 1] == ' ') /* "LIST " of everything */
         head_bytes--;
     dfs_quote_into(head, sizeof head, what, head_bytes);
-    (void)fprintf(stderr, "dfs: %s: %s: %s%s\n", head, dfs_status_name(status), line, advice(status, words));
+    (void)fprintf(stderr, "dfs: %s%s: %s: %s%s\n", is_request ? running->command->name : "", head,
+                  dfs_status_name(status), line, own != NULL ? ending : "");
     return dfs_status_exit_code(status);
 }
 

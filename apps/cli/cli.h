@@ -3,11 +3,12 @@
  *
  * Exit codes are those of core/base/status.h: 0 success, 1 the answer is no (as of fsck), 2 wrong command line or
  * configuration, 3 a failure of the cluster, the network or a disk. A failure is one line on standard error:
- * `dfs: PUT a/b: NOT_FOUND: what, where, what to do`.
+ * `dfs: put a/b: NOT_FOUND: what, where, what to do`.
  */
 #ifndef DFS_APPS_CLI_CLI_H
 #define DFS_APPS_CLI_CLI_H
 
+#include "apps/cli/commands.h"
 #include "apps/lib/profile.h"
 #include "apps/options/options.h"
 #include "core/client/client.h"
@@ -24,22 +25,8 @@
 
 /* Commands --------------------------------------------------------------------------------------------------------- */
 
-struct cli_command {
-    const char *name;
-    const char *usage; /* behind "dfs NAME " */
-    const char *help;
-    int (*run)(int argc, char **argv); /* argv[0] is the command's name; the exit code */
-};
-
-struct cli_group {
-    const char *name;
-    const struct cli_command *commands;
-    size_t count;
-    const char *note; /* a sentence for its help */
-};
-
-const struct cli_command *cli_group_find(const struct cli_group *group, const char *name); /* or NULL */
-int cli_group_run(const struct cli_group *group, int argc, char **argv);
+/* The function of a group whose subcommands all have their own. It is called only to show the help or a mistake. */
+int cli_group(int argc, char **argv);
 
 int cli_login(int argc, char **argv);
 int cli_logout(int argc, char **argv);
@@ -58,7 +45,11 @@ int cli_touch(int argc, char **argv);
 int cli_set(int argc, char **argv);
 int cli_df(int argc, char **argv);
 int cli_versions(int argc, char **argv);
-int cli_node(int argc, char **argv);
+int cli_node_list(int argc, char **argv);
+int cli_node_drain(int argc, char **argv);
+int cli_node_undrain(int argc, char **argv);
+int cli_node_safe_to_stop(int argc, char **argv);
+int cli_node_forget(int argc, char **argv);
 int cli_nodes(int argc, char **argv);
 int cli_rebalance(int argc, char **argv);
 int cli_replication(int argc, char **argv);
@@ -72,7 +63,6 @@ int cli_mv(int argc, char **argv);
 int cli_rm(int argc, char **argv);
 int cli_restore(int argc, char **argv);
 int cli_trash(int argc, char **argv);
-int cli_snapshot(int argc, char **argv);
 int cli_mirror(int argc, char **argv);
 int cli_meta(int argc, char **argv);
 int cli_lost(int argc, char **argv);
@@ -81,16 +71,19 @@ int cli_config(int argc, char **argv);
 int cli_features(int argc, char **argv);
 int cli_local(int argc, char **argv);
 int cli_ca(int argc, char **argv);
+int cli_ca_revoke(int argc, char **argv);
 int cli_cluster(int argc, char **argv);
 int cli_control(int argc, char **argv);
 int cli_node_join(int argc, char **argv);
 int cli_mount(int argc, char **argv);
 int cli_umount(int argc, char **argv);
 
-/* The command with this name ("put", "node drain"), for usage lines; NULL: there is none. */
-const struct cli_command *cli_find(const char *name);
-const struct cli_command *cli_node_find(const char *name); /* of `dfs node` */
-const struct cli_command *cli_snapshot_find(const char *name);
+/* What the process is doing, for messages. */
+struct cli_running {
+    const struct cli_command *command; /* NULL: none has read its options */
+    const char *absent;                /* explains NOT_FOUND; may be NULL */
+};
+const struct cli_running *cli_running(void);
 
 /* Options ---------------------------------------------------------------------------------------------------------- */
 
@@ -103,6 +96,12 @@ enum { CLI_OPTION_PROFILE, CLI_OPTION_JSON, CLI_OPTION_HELP, CLI_OPTIONS_COMMON 
         "help", 'h', NULL, "show this help" \
     }
 
+/* Linux users type it out of habit, and would otherwise get the help. */
+#define CLI_OPTION_HUMAN \
+    { \
+        "human-readable", 'h', NULL, "no effect: sizes always have units" \
+    }
+
 /* The option --parallel of the commands that move files; cli_read_parallel reads its value. */
 #define CLI_OPTION_PARALLEL \
     { \
@@ -112,7 +111,9 @@ enum { CLI_OPTION_PROFILE, CLI_OPTION_JSON, CLI_OPTION_HELP, CLI_OPTIONS_COMMON 
 struct cli_options {
     struct dfs_options options;
     const char *command;
-    char program[48]; /* "dfs: put" */
+    const char *subcommand; /* as the table spells it, once all options are read; "": none */
+    uint32_t given;         /* a bit for each position in the list of options */
+    char program[48];       /* "dfs: put" */
     const char *profile;
     bool json;
     int64_t parallel;     /* overrides the profile's setting; 0: not given */
@@ -126,8 +127,10 @@ int cli_meta_leader(const struct cli_options *cli);
 void cli_options_init(struct cli_options *cli, const char *command, const struct dfs_option *list, size_t count);
 
 /* Like dfs_options_next, but handles the common options itself. Returns DFS_OPTIONS_END, DFS_OPTIONS_BAD, or the
- * position of an option of this command. --help prints the help and ends the process. */
+ * position of an option of this command. --help prints the help and ends the process. For a group, DFS_OPTIONS_END also
+ * means that the first argument, if any, is a subcommand to which all given options apply. */
 int cli_options_next(struct cli_options *cli, int argc, char **argv);
+bool cli_is(const struct cli_options *cli, const char *subcommand);
 
 /* Prints "dfs: COMMAND: ..." and returns exit code 2. */
 int cli_bad_usage(const struct cli_options *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -148,6 +151,9 @@ int cli_check_arguments(const struct cli_options *cli, int min, int max, const c
 
 /* A path in the cluster, or a prefix of one, without leading slashes. Points into `typed`. */
 const char *cli_path(const char *typed);
+
+/* The path without empty components and ".", and with ".." followed. */
+void cli_nearest_path(const char *path, char ret_near[DFS_PATH_BYTES_MAX + 1]);
 
 /* Like cli_path, but checks that it is a valid path. Returns -1, or the exit code after printing the nearest valid
  * path. */
@@ -216,8 +222,8 @@ int cli_session_end(struct cli_session *session, struct cli_job *job, const char
 /* Looks for a folder. OK: it is there. NOT_FOUND: it is not. REFUSED: metadata runs an older version, which knows no folders. */
 struct dfs_fault cli_session_find_folder(struct cli_session *session, const char *path);
 
-/* For people who have just given a file this path: says on a terminal that a folder has it too, into which they may have meant to put the file. */
-void cli_session_say_beside(struct cli_session *session, const char *command, const char *path);
+/* For a prefix that has matched nothing: warns, unless it names an empty directory. */
+void cli_session_warn_unmatched(struct cli_session *session, const char *prefix);
 
 /* Begins a command for which the library has no function, or no result. `take`, which may be NULL, gets the answer; it must not use the session. */
 void cli_session_start(struct cli_session *session, struct cli_job *job, enum dfs_client_command code,
@@ -236,7 +242,8 @@ void cli_session_keep_login(struct cli_session *session);
 
 /* Printing --------------------------------------------------------------------------------------------------------- */
 
-/* Prints "dfs: WHAT: STATUS: text" and returns the exit code. */
+/* Prints "dfs: WHAT: STATUS: text" and returns the exit code. A first word of WHAT in capitals, which names a request, is
+ * replaced by the running command. */
 int cli_fail(const char *what, enum dfs_status status, const char *words);
 
 /* Print the value as JSON on standard output, the second with a line end. Both take the value. */

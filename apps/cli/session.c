@@ -241,19 +241,20 @@ struct dfs_fault cli_session_find_folder(struct cli_session *session, const char
     return job.result.fault;
 }
 
-void cli_session_say_beside(struct cli_session *session, const char *command, const char *path)
+void cli_session_warn_unmatched(struct cli_session *session, const char *prefix)
 {
-    const struct dfs_quoted name = dfs_quote_text(path);
-    char typed[CLI_SHOWN_BYTES];
+    const char *command = cli_running()->command->name;
+    const size_t bytes = strlen(prefix);
+    char near[DFS_PATH_BYTES_MAX + 1];
 
-    if (isatty(STDERR_FILENO) != 1 || session->interrupts > 0 ||
-        cli_session_find_folder(session, path).status != DFS_OK)
+    if (bytes == 0 || bytes > DFS_PATH_BYTES_MAX || session->interrupts > 0)
         return;
-    (void)cli_shell_word(path, typed);
-    (void)fprintf(stderr,
-                  "dfs: %s: warning: \"%s\" is now a file, although the directory \"%s/\" also exists; to move the "
-                  "file into that directory: dfs mv %s %s/\n",
-                  command, name.text, name.text, typed, typed);
+    cli_nearest_path(prefix, near);
+    if (strlen(near) + (prefix[bytes - 1] == '/') != bytes)
+        (void)fprintf(stderr, "dfs: %s: warning: nothing matches \"%s\"; did you mean \"%s\"?\n", command,
+                      dfs_quote_text(prefix).text, near[0] != '\0' ? dfs_quote_text(near).text : "/");
+    else if (cli_session_find_folder(session, near).status != DFS_OK)
+        (void)fprintf(stderr, "dfs: %s: warning: nothing matches \"%s\"\n", command, dfs_quote_text(prefix).text);
 }
 
 /* Login ------------------------------------------------------------------------------------------------------------ */

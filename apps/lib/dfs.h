@@ -24,7 +24,7 @@
  * `size` to their sizeof.
  *
  * Errors. Each call returns a status, and `ret_fault` describes what failed, where, and what to do. The list of
- * statuses below explains how to handle each. A call fails if it makes no progress for the profile's `give_up_after`,
+ * statuses below explains how to handle each. A call fails if it makes no progress for `give_up_after_ms` (see below),
  * or for 30 seconds if the cluster is unreachable. It never blocks indefinitely. If memory runs out or an internal
  * assertion fails, the library prints a line to standard error and aborts the process.
  *
@@ -190,7 +190,7 @@ struct dfs_connect_options {
     const char *user;
     const char *password;
 
-    uint64_t give_up_after_ms; /* 0: use the profile's setting */
+    uint64_t give_up_after_ms; /* 0: four times the profile's request_timeout */
     uint32_t parallel;         /* blocks to transfer concurrently. 0: use the profile's setting */
 
     /* Drive the connection with dfs_dispatch instead of a library thread. See "Event loop integration". */

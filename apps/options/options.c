@@ -40,10 +40,15 @@ static void refuse(const struct dfs_options *options, const char *typed, bool va
         (void)fprintf(stderr, "%s: unknown option -%c; see --help\n", options->program, optopt);
 }
 
+static bool is_recursive(const struct dfs_option *option)
+{
+    return strcmp(option->name, "recursive") == 0;
+}
+
 int dfs_options_next(struct dfs_options *options, int argc, char **argv)
 {
     struct option longs[DFS_OPTIONS_MAX + 1] = {0};
-    char shorts[2 * DFS_OPTIONS_MAX + 2] = ":";
+    char shorts[2 * DFS_OPTIONS_MAX + 3] = ":";
     size_t used = 1;
     int found;
 
@@ -58,6 +63,8 @@ int dfs_options_next(struct dfs_options *options, int argc, char **argv)
             shorts[used++] = option->letter;
         if (option->letter != 0 && option->value != NULL)
             shorts[used++] = ':';
+        if (is_recursive(option))
+            shorts[used++] = 'R';
     }
     shorts[used] = '\0';
     if (!options->started) {
@@ -67,6 +74,7 @@ int dfs_options_next(struct dfs_options *options, int argc, char **argv)
     }
     found = getopt_long(argc, argv, shorts, longs, NULL);
     options->value = optarg;
+    options->is_letter = found < FOUND_FIRST;
     if (found == -1) {
         options->arguments = argv + optind;
         options->arguments_count = argc - optind;
@@ -77,7 +85,8 @@ int dfs_options_next(struct dfs_options *options, int argc, char **argv)
         return DFS_OPTIONS_BAD;
     }
     for (size_t i = 0; i < options->count; i++)
-        if (found == FOUND_FIRST + (int)i || found == options->list[i].letter)
+        if (found == FOUND_FIRST + (int)i || found == options->list[i].letter ||
+            (found == 'R' && is_recursive(&options->list[i])))
             return (int)i;
     dfs_unreachable("getopt returned an option that is not in the option table");
 }
@@ -107,9 +116,14 @@ void dfs_options_help(const struct dfs_option *list, size_t count)
         width = bytes > width ? bytes : width;
     }
     for (size_t i = 0; i < count; i++) {
-        if (list[i].help == NULL)
+        struct dfs_option option = list[i];
+
+        if (option.help == NULL)
             continue;
-        (void)form(&list[i], letters, text, sizeof text);
+        for (size_t earlier = 0; earlier < i; earlier++)
+            if (list[earlier].letter == option.letter)
+                option.letter = 0;
+        (void)form(&option, letters, text, sizeof text);
         (void)printf("  %-*s  ", (int)width, text);
         for (const char *at = list[i].help; *at != '\0'; at++) {
             (void)putchar(*at);

@@ -3,7 +3,7 @@
  * list for --help.
  *
  * `--name VALUE`, `--name=VALUE`, a name cut short where that is unambiguous, one letter where the row has one, and
- * arguments between them.
+ * arguments between them. Of two rows with one letter, the first has it. --recursive is also -R, as in Linux.
  */
 #ifndef DFS_APPS_OPTIONS_OPTIONS_H
 #define DFS_APPS_OPTIONS_OPTIONS_H
@@ -34,6 +34,7 @@ struct dfs_options {
     const struct dfs_option *list;
     size_t count;
     const char *value; /* of the option just found */
+    bool is_letter;    /* that option was given in its short form */
     char **arguments;
     int arguments_count;
     bool started;

@@ -15,6 +15,10 @@ if [ "$name" = dfs ]; then
     "$program" --help | sed -n 's/^  \([a-z]*\) .*/\1/p' | while read -r command; do
         printf '.SS %s\n.nf\n' "$command"
         "$program" "$command" --help | escaped
+        "$program" "$command" --help | sed -n 's/^  \([a-z][a-z-]*\) .*/\1/p' | while read -r subcommand; do
+            echo
+            "$program" "$command" "$subcommand" --help | escaped
+        done
         printf '.fi\n'
     done
 elif [ "$name" != mount.dfs ] && [ "$name" != dfs-control ]; then

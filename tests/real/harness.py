@@ -42,7 +42,7 @@ BLOCK_FILE = re.compile(r"[0-9a-f-]{36}-[0-9a-f]{8}-[0-9a-f]{8}")
 RETRYING = (" (retrying)\n", " (trying again)\n")
 
 # `dfs status` gives up after seconds, also when the machine is only busy.
-NO_ANSWER = re.compile(rb"STATUS: (UNREACHABLE|UNAVAILABLE|TIMEOUT)")
+NO_ANSWER = re.compile(rb"(?:STATUS|status): (UNREACHABLE|UNAVAILABLE|TIMEOUT)")
 
 
 # For clusters in which a server is to be evicted: after 2.5 intervals, so that a server that waits for the processor for seconds is not.

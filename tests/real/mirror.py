@@ -480,7 +480,7 @@ def test_unreadable_file() -> None:
         source.good("snapshot", "create", "data", "s")
         source.set("profile", "request_timeout", "5s")
         code, _, err = source.dfs("mirror", "data", local, "--local")
-        expect(code == 3 and b"MIRROR lost" in err and b"incomplete" in err, f"exit {code}: {err!r}")
+        expect(code == 3 and b"mirror lost" in err and b"incomplete" in err, f"exit {code}: {err!r}")
         expect(not os.path.exists(f"{local}/s"), "an incomplete copy was published")
         expect_content(f"{local}/.partial/good", b"good")
         source.good("rm", "data/lost")

@@ -101,7 +101,7 @@ def beside_folders(cluster: Cluster) -> None:
         while piece := os.read(ours, 10000):
             said += piece.decode()
     os.close(ours)
-    expect(said.count("dfs mv albums albums/") == 2 and said.count('warning: "albums" is now a file, although') == 2,
+    expect(said.count("dfs mv albums albums/") == 2 and said.count('warning: "albums" is now a file beside') == 2,
            f"on a terminal: {said}")
     expect(listed(cluster) == ["albums", "albums/"] and listed(cluster, "albums") == ["albums/albums"], "the path is what was typed")
     cluster.good("chmod", "600", "albums")

@@ -191,8 +191,8 @@ def test_a_login_outlasts_its_token() -> None:
         with open(profile, "w", encoding="utf-8") as file:
             json.dump({**keys, "token": "", "token_expires_s": 1}, file)
         site.dfs("ls", code=3, says="log in again")
-        site.dfs("ls", "a", code=3, says="LIST a: LOGIN_FAILED: auth server")  # the path is named once
-        site.dfs("ls", code=3, says="LIST: LOGIN_FAILED: auth server")
+        site.dfs("ls", "a", code=3, says="ls a: LOGIN_FAILED: auth server")  # the path is named once
+        site.dfs("ls", code=3, says="ls: LOGIN_FAILED: auth server")
 
         # A login in the same second as a logout can be renewed.
         for _ in range(3):

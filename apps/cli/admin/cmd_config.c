@@ -82,12 +82,8 @@ static int take_assignment(const struct cli_options *cli, struct command *comman
 
 static int take_arguments(const struct cli_options *cli, struct command *command)
 {
-    const char *word = cli->options.arguments_count > 0 ? cli->options.arguments[0] : "list";
-    const int verb = strcmp(word, "ls") == 0 ? VERB_LIST : dfs_words_find(VERBS, word);
+    const int verb = dfs_words_find(VERBS, cli->subcommand);
 
-    if (verb < 0)
-        return cli_bad_usage(cli, "unknown command \"%s\"%s", dfs_quote_text(word).text,
-                             dfs_words_suggest_bars(word, VERBS).text);
     command->verb = (enum verb)verb;
     if (verb == VERB_LIST)
         return cli_check_arguments(cli, 0, 1, "list");

@@ -134,13 +134,12 @@ static int enable_acls(const struct cli_options *cli, bool yes, json_t *report)
 }
 
 static const struct dfs_option features_list[] = {
-    {"yes", 0, NULL, "with enable: proceed even if old clients were seen; a feature cannot be disabled again"},
+    {"yes", 0, NULL, "proceed even if old clients were seen; a feature cannot be disabled again"},
     CLI_OPTIONS,
 };
 
 int cli_features(int argc, char **argv)
 {
-    static const char *const verbs[] = {"ls", "enable"};
     struct cli_options cli;
     bool yes = false;
     int at;
@@ -150,16 +149,12 @@ int cli_features(int argc, char **argv)
         yes = true;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    const char *verb = cli.options.arguments_count > 0 ? cli.options.arguments[0] : "ls";
-    const bool enables = strcmp(verb, "enable") == 0;
+    const bool enables = cli_is(&cli, "enable");
     const char *feature = cli.options.arguments_count > 1 ? cli.options.arguments[1] : "extents";
     int rc = cli_check_arguments(&cli, 0, enables ? 2 : 1, "enable");
 
     if (rc >= 0)
         return rc;
-    if (!enables && strcmp(verb, "ls") != 0)
-        return cli_bad_usage(&cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
-                             dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
     if (dfs_words_find(FEATURES, feature) < 0)
         return cli_bad_usage(&cli, "unknown feature \"%s\"%s", dfs_quote_text(feature).text,
                              dfs_words_suggest_bars(feature, FEATURES).text);

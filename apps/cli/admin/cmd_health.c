@@ -200,6 +200,8 @@ int cli_fsck(int argc, char **argv)
     if (rc == 0 && with_snapshots && session.interrupts == 0)
         rc = check_snapshots(&session, &fsck, &progress);
     cli_progress_end(&progress);
+    if (rc == 0 && fsck.files == 0)
+        cli_session_warn_unmatched(&session, prefix);
     if (rc == 0 && session.interrupts == 0)
         rc = cli_list_low_files(&session, what, prefix, fsck.low);
     if (rc == 0) {
@@ -312,7 +314,7 @@ static unsigned long long number_of(json_t *object, const char *key)
 }
 
 /* "3 days ago", in the largest unit that fits. */
-static void print_backup_age(uint64_t backup_ms, bool has_control_hosts)
+static void print_backup_age(uint64_t backup_ms, const char *kind)
 {
     static const struct {
         const char *name;
@@ -324,16 +326,17 @@ static void print_backup_age(uint64_t backup_ms, bool has_control_hosts)
     size_t unit = 0;
 
     if (backup_ms == 0) {
-        (void)printf("backup   none since the cluster was created or restored; run %s\n",
-                     has_control_hosts ? "dfs cluster backup" : "dfs meta backup FILE");
+        (void)printf("backup   none since the cluster was created or restored; run dfs cluster backup\n");
         return;
     }
     while (unit < 3 && age_s < units[unit].seconds)
         unit++;
     const uint64_t count = age_s / units[unit].seconds;
 
-    (void)printf("backup   %s, %llu %s%s ago\n", cli_time(backup_ms, taken), (unsigned long long)count,
-                 units[unit].name, count == 1 ? "" : "s");
+    (void)printf("backup   %s, %llu %s%s ago%s\n", cli_time(backup_ms, taken), (unsigned long long)count,
+                 units[unit].name, count == 1 ? "" : "s",
+                 strcmp(kind, "other") == 0 ? "; it may lack the CA, accounts and secrets, so run dfs cluster backup"
+                                            : "");
 }
 
 static void print_snapshots(json_t *snapshots)
@@ -565,7 +568,7 @@ static void print_health(json_t *health)
     }
     print_snapshots(json_object_get(health, "snapshots"));
     if (json_object_get(health, "last_backup_ms") != NULL)
-        print_backup_age(number_of(health, "last_backup_ms"), json_array_size(hosts) > 0);
+        print_backup_age(number_of(health, "last_backup_ms"), cli_text_of(health, "last_backup_kind"));
     print_versions(json_object_get(health, "versions"));
     json_array_foreach(json_object_get(health, "notes"), i, note) if (!is_said(checks, json_string_value(note)))(void)
         printf("note     %s\n", json_string_value(note));

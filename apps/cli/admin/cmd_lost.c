@@ -232,15 +232,13 @@ static int remove_mark(const struct cli_options *cli, const char *typed, bool ye
 enum { LOST_YES };
 
 static const struct dfs_option lost_list[] = {
-    [LOST_YES] = {"yes", 0, NULL, "with rm: do not ask for confirmation"},
+    [LOST_YES] = {"yes", 0, NULL, "do not ask for confirmation"},
     CLI_OPTIONS,
 };
 
 int cli_lost(int argc, char **argv)
 {
-    static const char *const verbs[] = {"ls", "rm"};
     struct cli_options cli;
-    const char *verb;
     bool yes = false;
     int at;
     int rc;
@@ -250,17 +248,10 @@ int cli_lost(int argc, char **argv)
         yes = true;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 1, 2, "subcommand (ls or rm)");
-    if (rc >= 0)
-        return rc;
-    verb = cli.options.arguments[0];
-    if (strcmp(verb, "ls") == 0) {
+    if (cli_is(&cli, "ls")) {
         rc = cli_check_arguments(&cli, 1, 1, "ls");
         return rc >= 0 ? rc : list(&cli);
     }
-    if (strcmp(verb, "rm") != 0)
-        return cli_bad_usage(&cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
-                             dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
     rc = cli_check_arguments(&cli, 2, 2, "argument MARK (see dfs lost ls)");
     return rc >= 0 ? rc : remove_mark(&cli, cli.options.arguments[1], yes);
 }

@@ -95,16 +95,14 @@ static int restore_from(const struct cli_options *cli, const char *from, const c
 enum { META_DIR };
 
 static const struct dfs_option meta_list[] = {
-    [META_DIR] = {"dir", 0, "DIRECTORY", "restore: the target directory (the \"data_dir\" of dfs-meta)"},
+    [META_DIR] = {"dir", 0, "DIRECTORY", "the target directory (the \"data_dir\" of dfs-meta)"},
     CLI_OPTIONS,
 };
 
 int cli_meta(int argc, char **argv)
 {
-    static const char *const verbs[] = {"backup", "restore", "leader"};
     const char *directory = NULL;
     struct cli_options cli;
-    const char *verb;
     int at;
     int rc;
 
@@ -113,18 +111,12 @@ int cli_meta(int argc, char **argv)
         directory = cli.options.value;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    if (cli.options.arguments_count > 0 && strcmp(cli.options.arguments[0], "leader") == 0)
-        return directory == NULL ? cli_meta_leader(&cli) : cli_bad_usage(&cli, "--dir applies only to restore");
-    rc = cli_check_arguments(&cli, 2, 2, "subcommand (backup, restore or leader) or argument FILE");
+    if (cli_is(&cli, "leader"))
+        return cli_meta_leader(&cli);
+    rc = cli_check_arguments(&cli, 2, 2, "argument FILE");
     if (rc >= 0)
         return rc;
-    verb = cli.options.arguments[0];
-    if (strcmp(verb, "restore") == 0)
+    if (cli_is(&cli, "restore"))
         return restore_from(&cli, cli.options.arguments[1], directory);
-    if (strcmp(verb, "backup") != 0)
-        return cli_bad_usage(&cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
-                             dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
-    if (directory != NULL)
-        return cli_bad_usage(&cli, "--dir applies only to restore; a backup is read from the running server");
     return backup_to(&cli, cli.options.arguments[1]);
 }

@@ -1,11 +1,13 @@
 /*
- * dfs node: what an operator does with data servers. Each subcommand is a row of `subcommands`. dfs nodes, drain and undrain are older names of three of them.
+ * dfs node: what an operator does with data servers. dfs nodes, drain and undrain are older names of three of them.
  */
 #include "apps/cli/admin/servers.h"
 #include "apps/common/status/json.h"
+#include "core/base/mem.h"
 #include "core/conf/words.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -65,15 +67,29 @@ static void print_server(json_t *labels, json_t *server)
     print_address_and_version(server);
 }
 
+static int by_name(const void *a, const void *b)
+{
+    json_t *left = *(json_t *const *)a;
+    json_t *right = *(json_t *const *)b;
+    const int order = strverscmp(cli_text_of(left, "name"), cli_text_of(right, "name"));
+
+    return order != 0 ? order : strcmp(cli_text_of(left, "node"), cli_text_of(right, "node"));
+}
+
 static void print_servers(json_t *servers)
 {
+    const size_t count = json_array_size(servers);
+    json_t **sorted = dfs_alloc_zero_array(count + 1, sizeof(json_t *));
     json_t *labels = cli_server_labels(servers);
-    json_t *server;
-    size_t i;
 
+    for (size_t i = 0; i < count; i++)
+        sorted[i] = json_array_get(servers, i);
+    qsort(sorted, count, sizeof(json_t *), by_name);
     (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8s  %10s  %-21s  %s\n", "NAME", "STATE", "ZONE",
                  "DFS USES", "OTHERS USE", "FREE", "CAPACITY", "BLOCKS", "HEARTBEAT", "ADDRESS", "VERSION");
-    json_array_foreach(servers, i, server) print_server(labels, server);
+    for (size_t i = 0; i < count; i++)
+        print_server(labels, sorted[i]);
+    dfs_free(sorted);
     json_decref(labels);
 }
 
@@ -398,7 +414,7 @@ static int warn_of_control_hosts(struct cli_session *session, const struct cli_o
     return rc;
 }
 
-static int node_safe_to_stop(int argc, char **argv)
+int cli_node_safe_to_stop(int argc, char **argv)
 {
     struct without without = {.paths = NULL};
     struct typed typed = {.count = 0};
@@ -465,7 +481,7 @@ static int find_to_forget(struct cli_session *session, const char *what, const c
     return rc;
 }
 
-static int node_forget(int argc, char **argv)
+int cli_node_forget(int argc, char **argv)
 {
     struct dfs_m_forget order = {.force = false};
     struct cli_session session;
@@ -500,46 +516,19 @@ static int node_forget(int argc, char **argv)
 
 /* The subcommands -------------------------------------------------------------------------------------------------- */
 
-static int node_list(int argc, char **argv)
+int cli_node_list(int argc, char **argv)
 {
     return list("node list", argc, argv);
 }
 
-static int node_drain(int argc, char **argv)
+int cli_node_drain(int argc, char **argv)
 {
     return drain("node drain", true, argc, argv);
 }
 
-static int node_undrain(int argc, char **argv)
+int cli_node_undrain(int argc, char **argv)
 {
     return drain("node undrain", false, argc, argv);
-}
-
-static const struct cli_command subcommands[] = {
-    {"join", "HOST --token TOKEN --disk DIR", "Create a data server on this host and add it to a cluster.",
-     cli_node_join},
-    {"list", "", "List the data servers, including evicted ones.", node_list},
-    {"drain", "NAME [--wait]", "Copy a data server's blocks to other servers, so that it can be removed.", node_drain},
-    {"undrain", "NAME", "Cancel a drain, so that the data server accepts blocks again.", node_undrain},
-    {"safe-to-stop", "NAME...", "Check whether these data servers can be stopped now; exit with 1 if not.",
-     node_safe_to_stop},
-    {"forget", "NAME [--yes] [--revoke]", "Permanently remove a data server or a metadata server.", node_forget},
-};
-
-static const struct cli_group group = {
-    .name = "node",
-    .commands = subcommands,
-    .count = sizeof subcommands / sizeof subcommands[0],
-    .note = "NAME is a data server's name, its ID, or the first eight digits of its ID."};
-
-const struct cli_command *cli_node_find(const char *name)
-{
-    return cli_group_find(&group, name);
-}
-
-int cli_node(int argc, char **argv)
-{
-    return cli_group_run(&group, argc, argv);
 }
 
 /* Older names ------------------------------------------------------------------------------------------------------ */

@@ -11,7 +11,7 @@
 
 enum { OPTION_RECURSIVE, OPTION_WAIT };
 static const struct dfs_option options[] = {
-    [OPTION_RECURSIVE] = {"recursive", 'r', NULL, "set: change all files below a directory"},
+    [OPTION_RECURSIVE] = {"recursive", 'r', NULL, "change all files below a directory"},
     [OPTION_WAIT] = {"wait", 0, NULL, "wait until all replicas have been added or deleted"},
     CLI_OPTIONS,
 };
@@ -177,11 +177,10 @@ static int read_arguments(const struct cli_options *cli, struct dfs_m_replicatio
                           char ret_path[DFS_PATH_BYTES_MAX + 1])
 {
     const int count = cli->options.arguments_count;
-    const char *verb = count > 0 ? cli->options.arguments[0] : "";
     int first = 0;
     int rc;
 
-    if (strcmp(verb, "set") == 0) {
+    if (cli_is(cli, "set")) {
         rc = cli_check_arguments(cli, 3, 3, "arguments N and PATH (/ for the whole cluster)");
         if (rc >= 0)
             return rc;
@@ -194,7 +193,7 @@ static int read_arguments(const struct cli_options *cli, struct dfs_m_replicatio
         ask->replicas = (uint8_t)(number[0] - '0');
         first = 2;
     } else {
-        ask->action = strcmp(verb, "raise") == 0 ? DFS_REPLICATION_RAISE : DFS_REPLICATION_ASK;
+        ask->action = cli_is(cli, "raise") ? DFS_REPLICATION_RAISE : DFS_REPLICATION_ASK;
         ask->is_recursive = 1;
         first = ask->action == DFS_REPLICATION_RAISE;
         rc = cli_check_arguments(cli, 0, first + 1, "argument PATH");

@@ -206,13 +206,12 @@ static int end(const struct cli_options *cli, const char *typed, bool yes)
 enum { OPTION_FILES, OPTION_YES };
 static const struct dfs_option sessions_list[] = {
     [OPTION_FILES] = {"files", 0, NULL, "also list the files that each client last reported as open"},
-    [OPTION_YES] = {"yes", 0, NULL, "with end: do not ask for confirmation"},
+    [OPTION_YES] = {"yes", 0, NULL, "do not ask for confirmation"},
     CLI_OPTIONS,
 };
 
 int cli_sessions(int argc, char **argv)
 {
-    static const char *const verbs[] = {"ls", "end"};
     struct cli_options cli;
     bool open_files = false;
     bool yes = false;
@@ -223,16 +222,10 @@ int cli_sessions(int argc, char **argv)
         *(at == OPTION_YES ? &yes : &open_files) = true;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    const char *verb = cli.options.arguments_count > 0 ? cli.options.arguments[0] : "ls";
-    int rc;
+    const bool ends = cli_is(&cli, "end");
+    const int rc = cli_check_arguments(&cli, ends ? 2 : 0, ends ? 2 : 1, "argument ID (see dfs sessions)");
 
-    if (strcmp(verb, "ls") == 0) {
-        rc = cli_check_arguments(&cli, 0, 1, "ls");
-        return rc >= 0 ? rc : list(&cli, open_files);
-    }
-    if (strcmp(verb, "end") != 0)
-        return cli_bad_usage(&cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
-                             dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
-    rc = cli_check_arguments(&cli, 2, 2, "argument ID (see dfs sessions)");
+    if (rc < 0 && !ends)
+        return list(&cli, open_files);
     return rc >= 0 ? rc : end(&cli, cli.options.arguments[1], yes);
 }

@@ -36,6 +36,11 @@ static const struct dfs_option change_list[] = {
     [CHANGE_RECURSIVE] = {"recursive", 'r', NULL, "change directories and their contents recursively"},
     CLI_OPTIONS,
 };
+static const struct dfs_option chown_list[] = {
+    [CHANGE_RECURSIVE] = {"recursive", 'r', NULL, "change directories and their contents recursively"},
+    {"no-dereference", 'h', NULL, "change a symbolic link itself, which is the default"},
+    CLI_OPTIONS,
+};
 
 /* "u+x" changes the mode that is there, so that is asked for first. */
 static void looked(void *ctx, struct dfs_result *result)
@@ -66,14 +71,13 @@ static void start_chmod(struct cli_session *session, struct paths *paths, struct
 }
 
 /* Returns -1, or the exit code. `what`: the first argument. */
-static int take_options(struct change *change, const char *name, const char *what, int argc, char **argv)
+static int take_options(struct change *change, const char *what, int argc, char **argv)
 {
     struct cli_options *cli = &change->paths.cli;
     int at;
 
-    cli_options_init(cli, name, change_list, sizeof change_list / sizeof change_list[0]);
     while ((at = cli_options_next(cli, argc, argv)) >= 0)
-        change->paths.recursive = true;
+        change->paths.recursive |= at == CHANGE_RECURSIVE;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     return cli_check_arguments(cli, 2, INT32_MAX, cli->options.arguments_count == 0 ? what : "argument PATH");
@@ -85,7 +89,9 @@ int cli_chmod(int argc, char **argv)
         .paths = {.verb = "CHMOD", .start = start_chmod},
         .attributes = {.size = sizeof change.attributes, .sets = DFS_SETS_MODE},
     };
-    const int rc = take_options(&change, "chmod", "argument MODE", argc, argv);
+
+    cli_options_init(&change.paths.cli, "chmod", change_list, sizeof change_list / sizeof change_list[0]);
+    const int rc = take_options(&change, "argument MODE", argc, argv);
 
     if (rc >= 0)
         return rc;
@@ -145,10 +151,12 @@ static int read_owner(const struct cli_options *cli, const char *typed, struct d
 int cli_chown(int argc, char **argv)
 {
     struct change change = {
-        .paths = {.verb = "CHOWN", .start = start_set},
+        .paths = {.verb = "CHOWN", .start = start_set, .with_links = true},
         .attributes = {.size = sizeof change.attributes},
     };
-    int rc = take_options(&change, "chown", "argument USER[:GROUP]", argc, argv);
+
+    cli_options_init(&change.paths.cli, "chown", chown_list, sizeof chown_list / sizeof chown_list[0]);
+    int rc = take_options(&change, "argument USER[:GROUP]", argc, argv);
 
     if (rc < 0)
         rc = read_owner(&change.paths.cli, change.paths.cli.options.arguments[0], &change.attributes);
@@ -159,7 +167,8 @@ int cli_chown(int argc, char **argv)
 
 enum { TOUCH_DATE, TOUCH_NO_CREATE };
 static const struct dfs_option touch_list[] = {
-    [TOUCH_DATE] = {"date", 'd', "TIME", "use this time, such as \"2026-03-01 12:00:00\", instead of the current time"},
+    [TOUCH_DATE] = {"date", 'd', "TIME",
+                    "use this time, such as 2026-03-01 or \"2026-03-01 12:00:00\", instead of now"},
     [TOUCH_NO_CREATE] = {"no-create", 'c', NULL, "do not create missing files"},
     CLI_OPTIONS,
 };

@@ -1,11 +1,13 @@
 /* dfs df: how much the cluster holds, and how much more it can. */
 #include "apps/cli/cli.h"
+#include "core/base/minmax.h"
 
 #include <stdio.h>
 
 enum { DF_TRASH };
 static const struct dfs_option df_list[] = {
     [DF_TRASH] = {"trash", 0, NULL, "also show the total size of the versions in the trash"},
+    CLI_OPTION_HUMAN,
     CLI_OPTIONS,
 };
 
@@ -13,6 +15,38 @@ static void take_space(void *ctx, const struct dfs_client_result *result)
 {
     if (result->status == DFS_OK && result->number == DFS_MSG_SPACE_DONE)
         *(struct dfs_m_space_done *)ctx = *(const struct dfs_m_space_done *)result->message;
+}
+
+/* As a mount does, shows the quota that has the fewest bytes left. */
+static void take_space_at(void *ctx, const struct dfs_client_result *result)
+{
+    struct dfs_m_space_done *space = ctx;
+
+    take_space(space, result);
+    for (uint32_t i = 0; i < space->quotas_count; i++) {
+        const struct dfs_w_quota *quota = &space->quotas[i];
+        const uint64_t left = quota->bytes_max - dfs_min(quota->bytes, quota->bytes_max);
+
+        if (quota->bytes_max == DFS_UNLIMITED || (i > 0 && left >= space->usable_bytes))
+            continue;
+        space->usable_bytes = dfs_min(left, space->usable_bytes);
+        space->capacity_bytes = quota->bytes + space->usable_bytes;
+        space->files = quota->files;
+    }
+}
+
+static int ask_at(struct cli_session *session, const char *path, struct dfs_m_space_done *ret_space)
+{
+    char what[DFS_PATH_BYTES_MAX + 16];
+    struct cli_job job = {.is_done = false};
+
+    (void)snprintf(what, sizeof what, "df %s", path);
+    job.id = dfs_start_stat(session->dfs, path, 0, cli_job_done, &job);
+    const int rc = cli_session_end(session, &job, what);
+
+    return rc != 0 ? rc
+                   : cli_session_do(session, what, DFS_CLIENT_SPACE, &(struct dfs_m_space){.path = dfs_text_of(path)},
+                                    take_space_at, ret_space);
 }
 
 static void print_space(const struct dfs_m_space_done *space)
@@ -53,6 +87,7 @@ int cli_df(int argc, char **argv)
     struct dfs_m_space_done space = {.files = 0};
     struct cli_session session;
     struct cli_options cli;
+    char path[DFS_PATH_BYTES_MAX + 1];
     bool shows_trash = false;
     int at;
     int rc;
@@ -62,13 +97,16 @@ int cli_df(int argc, char **argv)
         shows_trash = shows_trash || at == DF_TRASH;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 0, 0, "nothing");
+    rc = cli_check_arguments(&cli, 0, 1, "argument PATH");
+    if (rc < 0 && cli.options.arguments_count > 0)
+        rc = cli_take_folder(&cli, cli.options.arguments[0], path);
     if (rc >= 0)
         return rc;
     rc = cli_session_open(&session, &cli, true, "df");
     if (rc != 0)
         return rc;
-    rc = cli_session_do(&session, "df", DFS_CLIENT_SPACE, NULL, take_space, &space);
+    rc = cli.options.arguments_count > 0 ? ask_at(&session, path, &space)
+                                         : cli_session_do(&session, "df", DFS_CLIENT_SPACE, NULL, take_space, &space);
     if (rc == 0 && cli.json)
         print_json(&space);
     else if (rc == 0)

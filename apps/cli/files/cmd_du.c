@@ -6,11 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { DU_DEPTH, DU_ACCOUNT };
+enum { DU_DEPTH, DU_ACCOUNT, DU_SUMMARIZE };
 
 static const struct dfs_option du_list[] = {
     [DU_DEPTH] = {"depth", 'd', "N", "also show the directories up to N levels below"},
     [DU_ACCOUNT] = {"account", 0, NULL, "the arguments are accounts; default: your own"},
+    [DU_SUMMARIZE] = {"summarize", 's', NULL, "show only a total for each argument, which is the default"},
+    CLI_OPTION_HUMAN,
     CLI_OPTIONS,
 };
 
@@ -84,7 +86,9 @@ static int read_options(struct cli_options *cli, int argc, char **argv, struct d
     while ((at = cli_options_next(cli, argc, argv)) >= 0) {
         if (at == DU_ACCOUNT)
             du->of = DFS_OF_ACCOUNT;
-        else if (dfs_count_parse(cli->options.value, &du->depth, &why) != DFS_OK || du->depth < 0)
+        else if (at == DU_SUMMARIZE)
+            du->depth = 0;
+        else if (at == DU_DEPTH && (dfs_count_parse(cli->options.value, &du->depth, &why) != DFS_OK || du->depth < 0))
             return cli_bad_usage(cli, "--depth: expected a number of levels, such as 1");
     }
     if (at == DFS_OPTIONS_BAD)

@@ -9,6 +9,7 @@ enum { LS_LONG, LS_RECURSIVE };
 static const struct dfs_option ls_list[] = {
     [LS_LONG] = {"long", 'l', NULL, "show mode, owner, size, time, version, blocks and link targets"},
     [LS_RECURSIVE] = {"recursive", 'r', NULL, "list subdirectories recursively"},
+    CLI_OPTION_HUMAN,
     CLI_OPTIONS,
 };
 
@@ -145,11 +146,29 @@ static int list(struct ls *ls, const char *prefix)
     return rc == 0 && !ls->any ? list_pages(ls, prefix) : rc;
 }
 
+static const char *prefix_at(const struct cli_options *cli, int index)
+{
+    return cli->options.arguments_count > 0 ? cli_path(cli->options.arguments[index]) : "";
+}
+
+static int list_all(struct ls *ls, const struct cli_options *cli)
+{
+    int rc = 0;
+
+    for (int i = 0; rc == 0 && (i == 0 || i < cli->options.arguments_count); i++) {
+        (void)snprintf(ls->what, sizeof ls->what, "LIST %s", prefix_at(cli, i));
+        ls->any = false;
+        rc = list(ls, prefix_at(cli, i));
+        if (rc == 0 && !ls->any)
+            cli_session_warn_unmatched(&ls->session, prefix_at(cli, i));
+    }
+    return rc;
+}
+
 int cli_ls(int argc, char **argv)
 {
     struct ls ls = {.is_long = false};
     struct cli_options cli;
-    const char *prefix;
     int at;
     int rc;
 
@@ -160,18 +179,15 @@ int cli_ls(int argc, char **argv)
     }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 0, 1, "argument PREFIX");
-    if (rc >= 0)
-        return rc;
-    prefix = cli.options.arguments_count == 1 ? cli_path(cli.options.arguments[0]) : "";
-    if (strlen(prefix) > DFS_PATH_BYTES_MAX)
-        return cli_fail("ls", DFS_TOO_LARGE, "path too long: the limit is 1024 bytes");
-    (void)snprintf(ls.what, sizeof ls.what, "LIST %s", prefix);
+    for (int i = 0; i < cli.options.arguments_count; i++)
+        if (strlen(prefix_at(&cli, i)) > DFS_PATH_BYTES_MAX)
+            return cli_fail("ls", DFS_TOO_LARGE, "path too long: the limit is 1024 bytes");
+    (void)snprintf(ls.what, sizeof ls.what, "LIST %s", prefix_at(&cli, 0));
     rc = cli_session_open(&ls.session, &cli, true, ls.what);
     if (rc != 0)
         return rc;
     ls.json = cli.json ? json_array() : NULL;
-    rc = list(&ls, prefix);
+    rc = list_all(&ls, &cli);
     if (cli.json && rc == 0)
         cli_print_json(ls.json);
     else

@@ -1,4 +1,4 @@
-/* dfs mkdir, rmdir, ln, mv: names of files, links and folders. */
+/* dfs mkdir, rmdir, ln: names of files, links and folders. */
 #include "apps/cli/files/entry.h"
 #include "apps/cli/files/link.h"
 #include "apps/cli/files/paths.h"
@@ -154,86 +154,6 @@ int cli_ln(int argc, char **argv)
         job.result.entry.target = link.type == LINK_SYMBOLIC ? link.target : NULL;
         cli_print_json_line(entry_json(path, &job.result.entry));
     }
-    cli_session_close(&session);
-    return rc;
-}
-
-/* dfs mv ----------------------------------------------------------------------------------------------------------- */
-
-enum { MV_IF_ABSENT };
-static const struct dfs_option mv_list[] = {
-    [MV_IF_ABSENT] = {"if-absent", 0, NULL, "fail if the new path already exists"},
-    CLI_OPTIONS,
-};
-
-struct move {
-    const char *path;
-    const char *to_path;
-    bool if_absent;
-    bool is_folder; /* a '/' behind the path says so; otherwise a file of the same path is meant */
-};
-
-static int move(struct cli_session *session, const struct move *move, uint64_t *ret_version)
-{
-    struct cli_job job = {.result = {.fault = {.status = DFS_NOT_FOUND}}};
-    char what[DFS_PATH_BYTES_MAX + 16];
-    int rc;
-
-    (void)snprintf(what, sizeof what, "MOVE %s", move->path);
-    if (!move->is_folder) {
-        job.id = dfs_start_move(session->dfs, move->path, move->to_path, move->if_absent, cli_job_done, &job);
-        cli_session_wait(session, &job);
-    }
-    if (job.result.fault.status == DFS_NOT_FOUND) {
-        struct cli_job folder = {.is_done = false};
-
-        folder.id = dfs_start_rename(session->dfs, move->path, move->to_path, move->if_absent, cli_job_done, &folder);
-        cli_session_wait(session, &folder);
-        if (move->is_folder || folder.result.fault.status != DFS_REFUSED)
-            job = folder;
-    } else if (job.result.fault.status == DFS_OK) {
-        cli_session_say_beside(session, "mv", move->to_path);
-    }
-    rc = cli_session_end(session, &job, what);
-    *ret_version = job.result.entry.version;
-    return rc;
-}
-
-int cli_mv(int argc, char **argv)
-{
-    struct move wanted = {.if_absent = false};
-    char path[DFS_PATH_BYTES_MAX + 1];
-    char to_path[PATHS_TARGET_BYTES];
-    struct cli_session session;
-    struct cli_options cli;
-    uint64_t version = 0;
-    const char *typed;
-    int at;
-    int rc;
-
-    cli_options_init(&cli, "mv", mv_list, sizeof mv_list / sizeof mv_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        wanted.if_absent = true;
-    if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 2, 2, cli.options.arguments_count == 0 ? "argument PATH" : "argument TO");
-    if (rc >= 0)
-        return rc;
-    typed = cli.options.arguments[0];
-    rc = cli_take_folder(&cli, typed, path);
-    if (rc < 0)
-        rc = paths_target(&cli, cli.options.arguments[1], path, to_path);
-    if (rc >= 0)
-        return rc;
-    wanted.path = path;
-    wanted.to_path = to_path;
-    wanted.is_folder = typed[0] != '\0' && typed[strlen(typed) - 1] == '/';
-    rc = cli_session_open(&session, &cli, true, "MOVE");
-    if (rc != 0)
-        return rc;
-    rc = move(&session, &wanted, &version);
-    if (rc == 0 && cli.json)
-        cli_print_json_line(json_pack("{s:s, s:o}", "path", to_path, "version", cli_json_number(version)));
     cli_session_close(&session);
     return rc;
 }

@@ -3,7 +3,6 @@
 
 #include "core/base/mem.h"
 #include "core/conf/units.h"
-#include "core/conf/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,10 +11,10 @@
 enum { QUOTA_SIZE, QUOTA_FILES, QUOTA_LINKS, QUOTA_ACCOUNT };
 
 static const struct dfs_option quota_list[] = {
-    [QUOTA_SIZE] = {"size", 0, "SIZE", "with set: the most data, such as 10GB, or \"unlimited\""},
-    [QUOTA_FILES] = {"files", 0, "N", "with set: the most files, or \"unlimited\""},
-    [QUOTA_LINKS] = {"links", 0, "N", "with set --account: the most hard links, or \"unlimited\""},
-    [QUOTA_ACCOUNT] = {"account", 0, NULL, "NAME is an account instead of a directory; with list: show only accounts"},
+    [QUOTA_SIZE] = {"size", 0, "SIZE", "the most data, such as 10GB, or \"unlimited\""},
+    [QUOTA_FILES] = {"files", 0, "N", "the most files, or \"unlimited\""},
+    [QUOTA_LINKS] = {"links", 0, "N", "with --account: the most hard links, or \"unlimited\""},
+    [QUOTA_ACCOUNT] = {"account", 0, NULL, "for accounts instead of directories"},
     CLI_OPTIONS,
 };
 
@@ -123,24 +122,19 @@ static int read_limit(const struct cli_options *cli, int option, uint64_t *ret_l
 
 static int read_arguments(const struct cli_options *cli, struct quota *quota)
 {
-    static const char *const verbs[] = {"list", "set", "unset"};
-    const char *verb = cli->options.arguments_count > 0 ? cli->options.arguments[0] : "list";
-    const bool lists = strcmp(verb, "list") == 0 || strcmp(verb, "ls") == 0;
-    const bool sets = strcmp(verb, "set") == 0;
+    const bool lists = cli_is(cli, "list");
+    const bool sets = cli_is(cli, "set");
 
-    if (!lists && !sets && strcmp(verb, "unset") != 0)
-        return cli_bad_usage(cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
-                             dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
-    if (sets !=
-        (quota->max_bytes != DFS_UNCHANGED || quota->max_files != DFS_UNCHANGED || quota->max_links != DFS_UNCHANGED))
-        return cli_bad_usage(cli, sets ? "set needs --size, --files or --links"
-                                       : "--size, --files and --links apply only to set");
+    if (sets && quota->max_bytes == DFS_UNCHANGED && quota->max_files == DFS_UNCHANGED &&
+        quota->max_links == DFS_UNCHANGED)
+        return cli_bad_usage(cli, "set needs --size, --files or --links");
     if (quota->max_links != DFS_UNCHANGED && quota->of != DFS_OF_ACCOUNT)
         return cli_bad_usage(cli, "--links needs --account; in a directory, --files counts every hard link");
     if (lists)
         return cli_check_arguments(cli, 0, 1, "list");
     if (cli->options.arguments_count != 2 || cli->options.arguments[1][0] == '\0')
-        return cli_bad_usage(cli, "%s needs one directory (/ for the whole cluster), or --account NAME", verb);
+        return cli_bad_usage(cli, "%s needs one directory (/ for the whole cluster), or --account NAME",
+                             cli->subcommand);
     if (!sets)
         quota->max_bytes = quota->max_files = DFS_UNLIMITED;
     if (!sets && quota->of == DFS_OF_ACCOUNT)

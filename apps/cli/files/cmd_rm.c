@@ -7,10 +7,11 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { RM_RECURSIVE, RM_YES };
+enum { RM_RECURSIVE, RM_YES, RM_FORCE };
 static const struct dfs_option rm_list[] = {
-    [RM_RECURSIVE] = {"recursive", 'r', NULL, "remove the directory PATH and its contents, after confirmation"},
+    [RM_RECURSIVE] = {"recursive", 'r', NULL, "remove directories and their contents, after confirmation"},
     [RM_YES] = {"yes", 0, NULL, "with -r: do not ask for confirmation"},
+    [RM_FORCE] = {"force", 'f', NULL, "ignore missing paths, and ask for confirmation only to remove /"},
     CLI_OPTIONS,
 };
 
@@ -185,17 +186,17 @@ static int remove_all(struct rm *rm, uint64_t *ret_since_ms)
     return rc;
 }
 
-static void say_removed(const struct rm *rm, uint64_t since_ms)
+static void say_removed(const struct rm *rm, const char *typed, uint64_t since_ms)
 {
     const struct transfer *files = &rm->files;
     char since[CLI_TIME_BYTES];
     char folder[CLI_SHOWN_BYTES];
 
     transfer_say_missing(files, "rm", "removed", NULL, 0);
-    if (files->done == 0 || rm->cli.json)
+    if (files->done == 0 || rm->cli.json || (files->skips_missing && since_ms == 0 && !files->gone_is_done))
         return;
     (void)printf("%zu file%s removed; to undo: dfs restore -r %s", files->done, files->done == 1 ? "" : "s",
-                 cli_shell_word(rm->cli.options.arguments[0], folder));
+                 cli_shell_word(typed, folder));
     if (since_ms > 0)
         (void)printf(" --since \"%s\"", cli_time_exact(since_ms, since));
     (void)printf("\n");
@@ -211,34 +212,62 @@ static int take_file(struct rm *rm, const char *typed)
     return rc;
 }
 
+/* `rm` is a copy, so that each directory has its own question and its own command to undo the removal. */
+static int remove_tree(struct rm rm, const char *typed)
+{
+    uint64_t since_ms = 0;
+
+    rm.yes = rm.yes || (rm.files.skips_missing && cli_path(typed)[0] != '\0');
+    int rc = cli_can_ask(&rm.cli, rm.yes, "rm -r removes a directory with all its contents");
+
+    if (rc < 0)
+        rc = take_folder(&rm, typed);
+    if (rc < 0) {
+        rc = rm.files.count + rm.folders.count > 0 ? remove_all(&rm, &since_ms) : 0;
+        say_removed(&rm, typed, since_ms);
+    }
+    transfer_close(&rm.files);
+    transfer_close(&rm.folders);
+    return rc;
+}
+
+static int remove_trees(const struct rm *rm)
+{
+    const struct dfs_options *options = &rm->cli.options;
+    char folder[DFS_PATH_BYTES_MAX + 1];
+    int rc = -1;
+
+    for (int i = 0; i < options->arguments_count && rc < 0; i++)
+        rc = cli_take_folder(&rm->cli, options->arguments[i], folder);
+    for (int i = 0; i < options->arguments_count && rc <= 0; i++)
+        rc = remove_tree(*rm, options->arguments[i]);
+    return rc;
+}
+
 int cli_rm(int argc, char **argv)
 {
     static const struct transfer_words words[] = {
         {DFS_IS_A_FOLDER, "is a directory; use -r to remove it with its contents"}, {DFS_OK, NULL}};
     struct rm rm = {.files = {.words = words}};
-    uint64_t since_ms = 0;
     bool recursive = false;
     int at;
-    int rc;
 
     cli_options_init(&rm.cli, "rm", rm_list, sizeof rm_list / sizeof rm_list[0]);
     while ((at = cli_options_next(&rm.cli, argc, argv)) >= 0) {
         recursive = recursive || at == RM_RECURSIVE;
         rm.yes = rm.yes || at == RM_YES;
+        rm.files.skips_missing = rm.files.skips_missing || at == RM_FORCE;
     }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&rm.cli, 1, recursive ? 1 : INT32_MAX, "argument PATH");
+    int rc = cli_check_arguments(&rm.cli, 1, INT32_MAX, "argument PATH");
+
     if (rc < 0 && recursive)
-        rc = cli_can_ask(&rm.cli, rm.yes, "rm -r removes a directory with all its contents");
+        return remove_trees(&rm);
     for (int i = 0; i < rm.cli.options.arguments_count && rc < 0; i++)
-        rc = recursive ? take_folder(&rm, rm.cli.options.arguments[i]) : take_file(&rm, rm.cli.options.arguments[i]);
-    if (rc < 0) {
-        rc = rm.files.count + rm.folders.count > 0 ? remove_all(&rm, recursive ? &since_ms : NULL) : 0;
-        if (recursive)
-            say_removed(&rm, since_ms);
-    }
+        rc = take_file(&rm, rm.cli.options.arguments[i]);
+    if (rc < 0)
+        rc = remove_all(&rm, NULL);
     transfer_close(&rm.files);
-    transfer_close(&rm.folders);
     return rc;
 }

@@ -266,14 +266,30 @@ static int show_entry(struct cli_session *session, const struct cli_options *cli
     return rc;
 }
 
+static int stat_one(struct cli_session *session, const struct cli_options *cli, const char *path, uint64_t version)
+{
+    struct known known = {.target = ""};
+    const struct dfs_entry *entry = &known.job.result.entry;
+    char what[DFS_PATH_BYTES_MAX + 16];
+
+    (void)snprintf(what, sizeof what, "STAT %s", path);
+    if (version != 0)
+        return stat_file(session, cli, what, path, version, entry);
+    known.job.id = dfs_start_stat(session->dfs, path, 0, take_known, &known);
+    const int rc = cli_session_end(session, &known.job, what);
+
+    if (rc != 0)
+        return rc;
+    return entry_kind(entry) != DFS_KIND_FILE ? show_entry(session, cli, what, path, entry)
+                                              : stat_file(session, cli, what, path, 0, entry);
+}
+
 int cli_stat(int argc, char **argv)
 {
     uint64_t version = 0;
-    struct known known = {.target = ""};
-    const struct dfs_entry *entry = &known.job.result.entry;
     struct cli_session session;
     struct cli_options cli;
-    char typed[DFS_PATH_BYTES_MAX + 2];
+    char path[DFS_PATH_BYTES_MAX + 2];
     char what[DFS_PATH_BYTES_MAX + 16];
     int at;
     int rc;
@@ -286,23 +302,21 @@ int cli_stat(int argc, char **argv)
     }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 1, 1, "argument PATH");
-    if (rc < 0)
-        rc = cli_take_entry(&cli, cli.options.arguments[0], typed);
+    rc = cli_check_arguments(&cli, 1, version != 0 ? 1 : INT32_MAX, "argument PATH");
+    for (int i = cli.options.arguments_count; rc < 0 && i-- > 0;)
+        rc = cli_take_entry(&cli, cli.options.arguments[i], path);
     if (rc >= 0)
         return rc;
-    (void)snprintf(what, sizeof what, "STAT %s", typed);
+    (void)snprintf(what, sizeof what, "STAT %s", path);
     rc = cli_session_open(&session, &cli, true, what);
     if (rc != 0)
         return rc;
-    if (version == 0) {
-        known.job.id = dfs_start_stat(session.dfs, typed, 0, take_known, &known);
-        rc = cli_session_end(&session, &known.job, what);
+    for (int i = 0; i < cli.options.arguments_count && session.interrupts == 0; i++) {
+        (void)cli_take_entry(&cli, cli.options.arguments[i], path);
+        const int one = stat_one(&session, &cli, path, version);
+
+        rc = one > rc ? one : rc;
     }
-    if (rc == 0 && version == 0 && entry_kind(entry) != DFS_KIND_FILE)
-        rc = show_entry(&session, &cli, what, typed, entry);
-    else if (rc == 0)
-        rc = stat_file(&session, &cli, what, typed, version, entry);
     cli_session_close(&session);
     return rc;
 }

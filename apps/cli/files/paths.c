@@ -43,7 +43,7 @@ static void add_parents(struct transfer *files, const char *path)
     }
 }
 
-static int add_below(struct cli_session *session, struct transfer *files, const char *path)
+static int add_below(struct cli_session *session, struct transfer *files, const char *path, bool with_links)
 {
     const size_t bytes = strlen(path);
     char folder[DFS_PATH_BYTES_MAX + 2];
@@ -53,7 +53,7 @@ static int add_below(struct cli_session *session, struct transfer *files, const 
     (void)snprintf(folder, sizeof folder, "%.*s", (int)(bytes - (bytes > 0 && path[bytes - 1] == '/')), path);
     rc = below_read_folder(session, folder, &below);
     for (size_t i = 0; i < below.count; i++)
-        if (below.entries[i].kind != DFS_KIND_LINK)
+        if (with_links || below.entries[i].kind != DFS_KIND_LINK)
             transfer_add(files, "", below.entries[i].path, 0);
     below_close(&below);
     return rc;
@@ -82,7 +82,7 @@ int paths_run(struct paths *paths, int first)
         const size_t given = files.count;
 
         for (size_t i = 0; i < given && paths->recursive && rc == 0; i++)
-            rc = add_below(&session, &files, files.files[i].path);
+            rc = add_below(&session, &files, files.files[i].path, paths->with_links);
         if (rc == 0)
             rc = transfer_run(&session, &files, start, done, paths, true);
         cli_session_close(&session);

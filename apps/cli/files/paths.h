@@ -14,7 +14,8 @@ struct paths {
     const struct transfer_words *words;
     bool only_folders; /* otherwise a folder's path ends in '/' if the user has typed that: a file may have the same */
     bool with_parents; /* first the folders above each path */
-    bool recursive;    /* also everything below each path that is a folder; links are left out */
+    bool recursive;    /* also everything below each path that is a folder */
+    bool with_links;   /* including the symbolic links there */
 };
 
 /* Runs it for the arguments from `first` on. With --json prints what is at each path then. Returns the exit code. */

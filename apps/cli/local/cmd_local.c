@@ -47,20 +47,20 @@ enum {
 };
 
 static const struct dfs_option local_list[] = {
-    [LOCAL_DATA] = {"data", 0, "N", "up: number of data servers in a new cluster; default: 4"},
+    [LOCAL_DATA] = {"data", 0, "N", "number of data servers in a new cluster; default: 4"},
     [LOCAL_METADATA] = {"metadata", 0, "N",
-                        "up: number of metadata servers in a new cluster; default: 1; more than one requires etcd"},
+                        "number of metadata servers in a new cluster; default: 1; more than one requires etcd"},
     [LOCAL_DIR] = {"dir", 0, "DIR", "the cluster's directory; default: ~/.local/share/dfs/local"},
-    [LOCAL_CONFIG] = {"config", 0, "KEY=VALUE", "up: change a setting in every program that uses it; can be repeated"},
+    [LOCAL_CONFIG] = {"config", 0, "KEY=VALUE", "change a setting in every program that uses it; can be repeated"},
     [LOCAL_WITH_S3] = {"s3", 0, NULL,
-                       "up: add an S3 gateway, and print its access key;\n"
+                       "add an S3 gateway, and print its access key;\n"
                        "$DFS_S3_ACCESS_KEY and $DFS_S3_SECRET_KEY replace the random key"},
     [LOCAL_LISTEN] = {"s3-listen", 0, "ADDRESS",
-                      "up --s3: serve HTTP at this HOST:PORT; default: " LOCAL_S3_LISTEN "; port 0 picks one"},
-    [LOCAL_BUCKET] = {"bucket", 0, "NAME", "up --s3: create this bucket unless it exists; can be repeated"},
+                      "with --s3: serve HTTP at this HOST:PORT; default: " LOCAL_S3_LISTEN "; port 0 picks one"},
+    [LOCAL_BUCKET] = {"bucket", 0, "NAME", "with --s3: create this bucket unless it exists; can be repeated"},
     [LOCAL_FOREGROUND] = {"foreground", 0, NULL,
-                          "up: log to standard error until SIGTERM or Ctrl-C; fail if a server exits"},
-    [LOCAL_FAULTS] = {"faults", 0, NULL, "up: let tests inject faults into the servers, and log all events to files"},
+                          "log to standard error until SIGTERM or Ctrl-C; fail if a server exits"},
+    [LOCAL_FAULTS] = {"faults", 0, NULL, "let tests inject faults into the servers, and log all events to files"},
     CLI_OPTIONS,
 };
 
@@ -758,27 +758,19 @@ static char *default_directory(void)
 
 int cli_local(int argc, char **argv)
 {
-    static const char *const verbs[] = {"up", "down", "status"};
     struct local_options *local = dfs_alloc_zero(sizeof *local);
     const char *directory = NULL;
-    const char *verb;
     int rc = take_options(local, argc, argv, &directory);
 
     if (rc < 0)
-        rc = cli_check_arguments(&local->cli, 1, 1, "subcommand (up, down or status)");
+        rc = cli_check_arguments(&local->cli, 1, 1, "subcommand");
     if (rc < 0) {
-        verb = local->cli.options.arguments[0];
         local->cluster.claim = -1;
         local->cluster.directory = directory != NULL ? dfs_path_absolute(directory) : default_directory();
-        if (strcmp(verb, "up") == 0)
+        if (cli_is(&local->cli, "up"))
             rc = up(local);
-        else if (strcmp(verb, "down") == 0)
-            rc = down(local);
-        else if (strcmp(verb, "status") == 0)
-            rc = status_of(local);
         else
-            rc = cli_bad_usage(&local->cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
-                               dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
+            rc = cli_is(&local->cli, "down") ? down(local) : status_of(local);
         local_close(&local->cluster);
     }
     dfs_wipe(&local->key, sizeof local->key);

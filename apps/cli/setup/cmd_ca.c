@@ -22,12 +22,12 @@
 enum { CA_OUT, CA_NODE, CA_PUBLIC_KEY, CA_CONFIG, CA_OPTIONS };
 
 static const struct dfs_option ca_list[] = {
-    [CA_OUT] = {"out", 0, "FILE", "issue: write the certificate and its private key to this new file"},
-    [CA_NODE] = {"node", 0, "ID", "issue: the ID of an existing server; default: a new ID"},
-    [CA_PUBLIC_KEY] = {"public-key", 0, "FILE", "issue: sign this public key (PEM) instead of generating a key pair"},
+    [CA_OUT] = {"out", 0, "FILE", "write the certificate and its private key to this new file"},
+    [CA_NODE] = {"node", 0, "ID", "the ID of an existing server; default: a new ID"},
+    [CA_PUBLIC_KEY] = {"public-key", 0, "FILE", "sign this public key (PEM) instead of generating a key pair"},
     [CA_CONFIG] = {"config", 'c', "FILE",
-                   "issue: the auth server's configuration; default: " SERVICE_CONFIG_DIR "/auth.json.\n"
-                   "list: use this control host's certificate instead of a login"},
+                   "this control host's auth.json; to issue, the default is " SERVICE_CONFIG_DIR "/auth.json.\n"
+                   "To list, the host's certificate then replaces a login"},
     CLI_OPTIONS,
 };
 
@@ -383,48 +383,33 @@ static int list(const struct order *order)
 }
 
 /* The same as dfs node forget --revoke. */
-static int revoke_one(int argc, char **argv)
+int cli_ca_revoke(int argc, char **argv)
 {
     static char option[] = "--revoke";
-    char **changed = dfs_alloc_zero_array((size_t)argc + 1, sizeof *changed);
+    char **changed = dfs_alloc_zero_array((size_t)argc + 2, sizeof *changed);
     int rc;
 
     memcpy(changed, argv, (size_t)argc * sizeof *changed);
     changed[argc] = option;
-    rc = cli_node_find("forget")->run(argc + 1, changed);
+    rc = cli_node_forget(argc + 1, changed);
     dfs_free(changed);
     return rc;
 }
 
 int cli_ca(int argc, char **argv)
 {
-    static const struct {
-        const char *name;
-        int (*run)(const struct order *order);
-    } verbs[] = {{"show", show}, {"issue", issue}, {"renew", renew}, {"list", list}};
-    const char *names[sizeof verbs / sizeof verbs[0]];
     struct cli_options cli;
     struct order order = {.cli = &cli};
-    const char *verb;
     int at;
-    int rc;
 
-    if (argc > 1 && strcmp(argv[1], "revoke") == 0)
-        return revoke_one(argc - 1, argv + 1);
     cli_options_init(&cli, "ca", ca_list, sizeof ca_list / sizeof ca_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         order.given[at] = cli.options.value;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 1, 1000, "subcommand (show, issue, renew, list or revoke)");
-    if (rc >= 0)
-        return rc;
-    verb = cli.options.arguments[0];
-    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
-        names[i] = verbs[i].name;
-        if (strcmp(verb, names[i]) == 0)
-            return verbs[i].run(&order);
-    }
-    return cli_bad_usage(&cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
-                         dfs_words_suggest(verb, names, sizeof verbs / sizeof verbs[0]).text);
+    if (cli_is(&cli, "show"))
+        return show(&order);
+    if (cli_is(&cli, "issue"))
+        return issue(&order);
+    return cli_is(&cli, "renew") ? renew(&order) : list(&order);
 }

@@ -51,35 +51,29 @@ enum {
 
 static const struct dfs_option cluster_list[] = {
     [CLUSTER_ADDRESS] = {"address", 0, "HOST[:PORT]",
-                         "init, auth, restore: the name at which others reach this host; default: its host "
+                         "the name at which others reach this host; default: its host "
                          "name.\n"
                          "The auth server listens on PORT (default: " DFS_PORT_AUTH
                          "), the metadata server on PORT+1.\n"
                          "With several control hosts, etcd and dfs-control use PORT-3 to PORT-1"},
     [CLUSTER_CONFIG_DIR] = {"config-dir", 0, "DIR",
                             "directory for configuration files, keys and certificates; default: " SERVICE_CONFIG_DIR},
-    [CLUSTER_DATA_DIR] = {"data-dir", 0, "DIR",
-                          "init, restore: directory for the servers' data; default: " SERVICE_DATA_DIR},
-    [CLUSTER_CA] = {"ca", 0, "FILE",
-                    "init: use your own CA certificate chain, with the root last; default: create a CA"},
-    [CLUSTER_CA_KEY] = {"ca-key", 0, "FILE", "init: the private key of the first certificate in --ca"},
+    [CLUSTER_DATA_DIR] = {"data-dir", 0, "DIR", "directory for the servers' data; default: " SERVICE_DATA_DIR},
+    [CLUSTER_CA] = {"ca", 0, "FILE", "use your own CA certificate chain, with the root last; default: create a CA"},
+    [CLUSTER_CA_KEY] = {"ca-key", 0, "FILE", "the private key of the first certificate in --ca"},
     [CLUSTER_NO_FEATURES] =
         {"no-features", 0, NULL,
-         "init: leave extents and snapshots off, so that clients of 0.2 can read all files; see dfs features"},
+         "leave extents and snapshots off, so that clients of 0.2 can read all files; see dfs features"},
     [CLUSTER_EXPIRES] = {"expires", 0, "TIME", "lifetime of the join token; default: " TOKEN_LIFE},
-    [CLUSTER_REPLACE] = {"replace", 0, "NAME", "token: for dfs node join --replace, as the existing data server NAME"},
-    [CLUSTER_OUT] = {"out", 0, "DIR", "metadata, auth: write the new server's files to this new directory"},
-    [CLUSTER_LOST] = {"lost", 0, "NUMBER",
-                      "for dfs cluster secret: mark secret NUMBER as lost, so that dfs-meta starts without it"},
-    [CLUSTER_PASSPHRASE_FILE] = {"passphrase-file", 0, "FILE",
-                                 "backup, verify, restore: read the passphrase from FILE; default: ask for it"},
-    [CLUSTER_RECIPIENT] = {"recipient", 0, "KEY",
-                           "backup: encrypt to this age or SSH public key, or to all keys in this file"},
-    [CLUSTER_KEEP] = {"keep", 0, "N", "backup into a directory: delete all but this cluster's newest N archives"},
-    [CLUSTER_IDENTITY] = {"identity", 0, "FILE", "verify, restore: the private key of a recipient"},
-    [CLUSTER_SECRETS] = {"secrets", 0, "DIR",
-                         "verify, restore: for a file of dfs meta backup, the CA, secrets and auth/"},
-    [CLUSTER_FILES] = {"files", 0, NULL, "verify: list the files instead of a summary"},
+    [CLUSTER_REPLACE] = {"replace", 0, "NAME", "for dfs node join --replace, as the existing data server NAME"},
+    [CLUSTER_OUT] = {"out", 0, "DIR", "write the new server's files to this new directory"},
+    [CLUSTER_LOST] = {"lost", 0, "NUMBER", "mark secret NUMBER as lost, so that dfs-meta starts without it"},
+    [CLUSTER_PASSPHRASE_FILE] = {"passphrase-file", 0, "FILE", "read the passphrase from FILE; default: ask for it"},
+    [CLUSTER_RECIPIENT] = {"recipient", 0, "KEY", "encrypt to this age or SSH public key, or to all keys in this file"},
+    [CLUSTER_KEEP] = {"keep", 0, "N", "with DIR: delete all but this cluster's newest N archives"},
+    [CLUSTER_IDENTITY] = {"identity", 0, "FILE", "the private key of a recipient"},
+    [CLUSTER_SECRETS] = {"secrets", 0, "DIR", "for a file of dfs meta backup, the CA, secrets and auth/"},
+    [CLUSTER_FILES] = {"files", 0, NULL, "list the files instead of a summary"},
     CLI_OPTIONS,
 };
 
@@ -475,46 +469,33 @@ static int token(struct plan *plan)
 
 /* dfs cluster backup, verify, restore ------------------------------------------------------------------------------ */
 
-#define BIT(name) (1u << CLUSTER_##name)
-#define KEY_OPTIONS (BIT(PASSPHRASE_FILE) | BIT(RECIPIENT) | BIT(IDENTITY) | BIT(SECRETS))
-#define READ_OPTIONS (BIT(CONFIG_DIR) | BIT(PASSPHRASE_FILE) | BIT(IDENTITY) | BIT(SECRETS))
-
 static const struct archive_verb {
     const char *name;
-    unsigned options;
     int (*run)(const struct cli_options *cli, const struct backup_options *options);
-} archive_verbs[] = {
-    {"backup", BIT(CONFIG_DIR) | BIT(PASSPHRASE_FILE) | BIT(RECIPIENT) | BIT(KEEP), cluster_backup},
-    {"verify", READ_OPTIONS | BIT(FILES), cluster_verify},
-    {"restore", READ_OPTIONS | BIT(ADDRESS) | BIT(DATA_DIR), cluster_restore},
-};
+} archive_verbs[] = {{"backup", cluster_backup}, {"verify", cluster_verify}, {"restore", cluster_restore}};
 
-static int check_options(const struct plan *plan, const char *verb, unsigned allowed)
+static int check_one_key(const struct plan *plan)
 {
+    static const int keys[] = {CLUSTER_PASSPHRASE_FILE, CLUSTER_RECIPIENT, CLUSTER_IDENTITY, CLUSTER_SECRETS};
     const char *key = NULL;
 
-    for (unsigned i = 0; i < CLUSTER_OPTIONS; i++) {
-        if (plan->given[i] == NULL)
-            continue;
-        if ((allowed & 1u << i) == 0)
-            return cli_bad_usage(plan->cli, "--%s does not apply to %s", cluster_list[i].name,
-                                 dfs_quote_text(verb).text);
-        if ((KEY_OPTIONS & 1u << i) == 0)
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        if (plan->given[keys[i]] == NULL)
             continue;
         if (key != NULL)
-            return cli_bad_usage(plan->cli, "--%s cannot be combined with --%s", key, cluster_list[i].name);
-        key = cluster_list[i].name;
+            return cli_bad_usage(plan->cli, "--%s cannot be combined with --%s", key, cluster_list[keys[i]].name);
+        key = cluster_list[keys[i]].name;
     }
     return -1;
 }
 
 static int run_archive_verb(struct plan *plan, const struct archive_verb *verb)
 {
-    int rc = check_options(plan, verb->name, verb->options);
+    int rc = check_one_key(plan);
 
     if (rc < 0)
         rc = cli_check_arguments(plan->cli, 2, 2, "argument FILE");
-    if (rc < 0 && (verb->options & BIT(ADDRESS)) != 0)
+    if (rc < 0 && cli_is(plan->cli, "restore"))
         rc = check_plan(plan);
     if (rc >= 0)
         return rc;
@@ -537,10 +518,6 @@ static int run_archive_verb(struct plan *plan, const struct archive_verb *verb)
 
 static int scenario(const struct plan *plan)
 {
-    const int rc = check_options(plan, "scenario", 0);
-
-    if (rc >= 0)
-        return rc;
     if (plan->cli->options.arguments_count > 1)
         return cli_bad_usage(plan->cli, "scenario prints to standard output; run: dfs cluster scenario > FILE");
     return cli_cluster_scenario(plan->cli);
@@ -548,8 +525,6 @@ static int scenario(const struct plan *plan)
 
 int cli_cluster(int argc, char **argv)
 {
-    static const char *const verbs[] = {"init",   "token",  "secret",  "metadata", "auth",
-                                        "backup", "verify", "restore", "scenario"};
     struct plan plan = {.port = 0};
     struct cli_options cli;
     const char *verb;
@@ -561,27 +536,17 @@ int cli_cluster(int argc, char **argv)
         plan.given[at] = option_or(cli.options.value, "");
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 1, 2,
-                             "subcommand (init, token, secret, metadata, auth, backup, verify, restore or scenario)");
+    rc = cli_check_arguments(&cli, 1, 2, "subcommand");
     if (rc >= 0)
         return rc;
     plan.cli = &cli;
     plan.config_dir = option_or(plan.given[CLUSTER_CONFIG_DIR], SERVICE_CONFIG_DIR);
-    verb = cli.options.arguments[0];
+    verb = cli.subcommand;
     for (size_t i = 0; i < sizeof archive_verbs / sizeof archive_verbs[0]; i++)
         if (strcmp(verb, archive_verbs[i].name) == 0)
             return run_archive_verb(&plan, &archive_verbs[i]);
     if (strcmp(verb, "scenario") == 0)
         return scenario(&plan);
-    rc = check_options(&plan, verb, ~(KEY_OPTIONS | BIT(KEEP) | BIT(FILES)));
-    if (rc >= 0)
-        return rc;
-    if (plan.given[CLUSTER_LOST] != NULL && strcmp(verb, "secret") != 0)
-        return cli_bad_usage(&cli, "--lost applies only to dfs cluster secret");
-    if (plan.given[CLUSTER_REPLACE] != NULL && strcmp(verb, "token") != 0)
-        return cli_bad_usage(&cli, "--replace applies only to dfs cluster token");
-    if (plan.given[CLUSTER_NO_FEATURES] != NULL && strcmp(verb, "init") != 0)
-        return cli_bad_usage(&cli, "--no-features applies only to dfs cluster init");
     if (strcmp(verb, "metadata") == 0 || strcmp(verb, "auth") == 0) {
         if (cli.options.arguments_count != 2 || plan.given[CLUSTER_OUT] == NULL)
             return cli_bad_usage(&cli, "%s: requires the argument HOST and the option --out DIR", verb);
@@ -594,9 +559,6 @@ int cli_cluster(int argc, char **argv)
                            : cluster_auth(&cli, plan.config_dir, cli.options.arguments[1], plan.address,
                                           plan.given[CLUSTER_OUT]);
         }
-        if (plan.given[CLUSTER_ADDRESS] != NULL)
-            return cli_bad_usage(&cli, "--address applies only to init and auth; give the new metadata server's "
-                                       "address as the argument HOST");
         return cluster_metadata(&cli, plan.config_dir, cli.options.arguments[1], plan.given[CLUSTER_OUT]);
     }
     if (cli.options.arguments_count > 1)
@@ -609,8 +571,5 @@ int cli_cluster(int argc, char **argv)
     }
     if (strcmp(verb, "token") == 0)
         return token(&plan);
-    if (strcmp(verb, "secret") == 0)
-        return cluster_secret(&cli, plan.config_dir, plan.given[CLUSTER_LOST]);
-    return cli_bad_usage(&cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
-                         dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
+    return cluster_secret(&cli, plan.config_dir, plan.given[CLUSTER_LOST]);
 }

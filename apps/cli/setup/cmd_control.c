@@ -38,18 +38,17 @@ enum {
 };
 
 static const struct dfs_option option_list[] = {
-    [OPTION_EXPIRES] = {"expires", 0, "TIME", "token: its lifetime, at most 24h; default: " TOKEN_LIFE},
-    [OPTION_WITNESS] = {"witness", 0, NULL, "token, join: the new host runs only etcd, and receives no secrets"},
-    [OPTION_TOKEN] = {"token", 0, "TOKEN", "join: the token, which dfs control token created on HOST"},
-    [OPTION_TOKEN_FILE] = {"token-file", 0, "FILE", "join: read the token from FILE; default: standard input"},
+    [OPTION_EXPIRES] = {"expires", 0, "TIME", "the token's lifetime, at most 24h; default: " TOKEN_LIFE},
+    [OPTION_WITNESS] = {"witness", 0, NULL, "the new host runs only etcd, and receives no secrets"},
+    [OPTION_TOKEN] = {"token", 0, "TOKEN", "the token, which dfs control token created on HOST"},
+    [OPTION_TOKEN_FILE] = {"token-file", 0, "FILE", "read the token from FILE; default: standard input"},
     [OPTION_ADDRESS] = {"address", 0, "HOST[:PORT]",
-                        "join: where others reach this host; default: the address of its connection.\n"
+                        "where others reach this host; default: the address of its connection.\n"
                         "It uses the ports from PORT-3 to PORT+1 (default PORT: " DFS_PORT_AUTH ")"},
-    [OPTION_DATA_DIR] = {"data-dir", 0, "DIR", "join: directory for the servers' data; default: " SERVICE_DATA_DIR},
-    [OPTION_YES] = {"yes", 0, NULL, "recover: do not ask for confirmation"},
-    [OPTION_FORCE] = {"force", 0, NULL,
-                      "recover: continue even if this host's metadata or accounts are damaged or outdated"},
-    [OPTION_LOST] = {"lost", 0, "NAME", "recover: do not wait for this data server (name or ID); can be repeated"},
+    [OPTION_DATA_DIR] = {"data-dir", 0, "DIR", "directory for the servers' data; default: " SERVICE_DATA_DIR},
+    [OPTION_YES] = {"yes", 0, NULL, "do not ask for confirmation"},
+    [OPTION_FORCE] = {"force", 0, NULL, "continue even if this host's metadata or accounts are damaged or outdated"},
+    [OPTION_LOST] = {"lost", 0, "NAME", "do not wait for this data server (name or ID); can be repeated"},
     [OPTION_CONFIG_DIR] = {"config-dir", 0, "DIR", "this host's configuration directory; default: " SERVICE_CONFIG_DIR},
     CLI_OPTIONS,
 };
@@ -508,25 +507,19 @@ static int run_recover(struct command *command)
 
 static int run(struct command *command, int argc, char **argv)
 {
-    static const char *const names[] = {"token", "join", "list", "remove", "recover"};
     static const struct {
         int (*run)(struct command *);
         int least;
         int most;
         const char *argument;
-        unsigned options; /* as bits, beside --config-dir */
     } verbs[] = {
-        {run_token, 1, DFS_METADATA_MAX - 1, "argument NAME (of the new host)",
-         1u << OPTION_EXPIRES | 1u << OPTION_WITNESS},
-        {run_join, 1, 1, "argument HOST (on which the token was created)",
-         ~(1u << OPTION_EXPIRES | 1u << OPTION_YES | 1u << OPTION_FORCE | 1u << OPTION_LOST)},
-        {run_list, 0, 0, "", 0},
-        {run_remove, 1, 1, "argument NAME", 0},
-        {run_recover, 0, 0, "", 1u << OPTION_YES | 1u << OPTION_FORCE | 1u << OPTION_LOST},
+        {run_token, 1, DFS_METADATA_MAX - 1, "argument NAME (of the new host)"},
+        {run_join, 1, 1, "argument HOST (on which the token was created)"},
+        {run_list, 0, 0, ""},
+        {run_remove, 1, 1, "argument NAME"},
+        {run_recover, 0, 0, ""},
     };
-    const size_t count = sizeof verbs / sizeof verbs[0];
     struct cli_options *cli = &command->cli;
-    size_t verb = 0;
     int at;
 
     cli_options_init(cli, "control", option_list, sizeof option_list / sizeof option_list[0]);
@@ -537,18 +530,9 @@ static int run(struct command *command, int argc, char **argv)
     }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    if (cli->options.arguments_count == 0)
-        return cli_check_arguments(cli, 1, 1, "subcommand (token, join, list, remove or recover)");
-    const char *typed = cli->options.arguments[0];
+    const int verb = dfs_words_find("token|join|list|remove|recover", cli->subcommand);
 
-    while (verb < count && strcmp(typed, names[verb]) != 0)
-        verb++;
-    if (verb == count)
-        return cli_bad_usage(cli, "unknown command \"%s\"%s", dfs_quote_text(typed).text,
-                             dfs_words_suggest(typed, names, count).text);
-    for (at = 0; at < OPTION_CONFIG_DIR; at++)
-        if (command->given[at] != NULL && (verbs[verb].options >> at & 1) == 0)
-            return cli_bad_usage(cli, "--%s does not apply to dfs control %s", option_list[at].name, typed);
+    DFS_ASSERT(verb >= 0);
     const int rc = cli_check_arguments(cli, 1 + verbs[verb].least, 1 + verbs[verb].most, verbs[verb].argument);
 
     command->directory = option_or(command, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);

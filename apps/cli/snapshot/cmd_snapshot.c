@@ -88,7 +88,7 @@ static int send_order(struct order *order, enum dfs_client_command code, const v
     return 0;
 }
 
-static int snapshot_create(int argc, char **argv)
+int cli_snapshot_create(int argc, char **argv)
 {
     enum { KEEP, PROTECT };
     static const struct dfs_option list[] = {
@@ -114,7 +114,7 @@ static int snapshot_create(int argc, char **argv)
     return send_order(&order, DFS_CLIENT_SET_SNAPSHOT, &request, "created snapshot");
 }
 
-static int snapshot_delete(int argc, char **argv)
+int cli_snapshot_delete(int argc, char **argv)
 {
     static const struct dfs_option list[] = {CLI_OPTIONS};
     struct order order = {.tick = 0};
@@ -130,7 +130,7 @@ static int snapshot_delete(int argc, char **argv)
         "deleted snapshot");
 }
 
-static int snapshot_schedule(int argc, char **argv)
+int cli_snapshot_schedule(int argc, char **argv)
 {
     enum { EVERY, KEEP, OFF };
     static const struct dfs_option list[] = {
@@ -260,7 +260,7 @@ static int show(const struct cli_options *cli, const char *folder)
     return rc;
 }
 
-static int snapshot_list(int argc, char **argv)
+int cli_snapshot_list(int argc, char **argv)
 {
     static const struct dfs_option list[] = {CLI_OPTIONS};
     char folder[DFS_PATH_BYTES_MAX + 1];
@@ -277,30 +277,3 @@ static int snapshot_list(int argc, char **argv)
 }
 
 /* The table -------------------------------------------------------------------------------------------------------- */
-
-static const struct cli_command subcommands[] = {
-    {"create", "DIR NAME [--keep 30d] [--protect]", "Take a snapshot, which appears as DIR/.snapshots/NAME.",
-     snapshot_create},
-    {"list", "[DIR]", "List the snapshots and schedules that cover DIR, or all that you may read.", snapshot_list},
-    {"delete", "DIR NAME", "Delete a snapshot, and free the data that only it keeps.", snapshot_delete},
-    {"schedule", "DIR NAME --every 1h --keep 2d | --off", "Take protected snapshots periodically.", snapshot_schedule},
-    {"diff", "DIR OLD [NEW]", "List the paths that differ from a newer snapshot, or from the present.",
-     cli_snapshot_diff},
-    {"restore", "DIR NAME [PATH]", "Return DIR, or PATH within it, to the state of a snapshot.", cli_snapshot_restore},
-    {"du", "DIR", "Show how much data each snapshot has that the next one lacks.", cli_snapshot_du},
-};
-
-static const struct cli_group group = {.name = "snapshot",
-                                       .commands = subcommands,
-                                       .count = sizeof subcommands / sizeof subcommands[0],
-                                       .note = "DIR is a directory in the cluster; / is the top directory."};
-
-const struct cli_command *cli_snapshot_find(const char *name)
-{
-    return cli_group_find(&group, name);
-}
-
-int cli_snapshot(int argc, char **argv)
-{
-    return cli_group_run(&group, argc, argv);
-}

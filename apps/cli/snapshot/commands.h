@@ -5,6 +5,10 @@
 #include "apps/cli/cli.h"
 
 /* argv[0] is the subcommand. */
+int cli_snapshot_create(int argc, char **argv);
+int cli_snapshot_list(int argc, char **argv);
+int cli_snapshot_delete(int argc, char **argv);
+int cli_snapshot_schedule(int argc, char **argv);
 int cli_snapshot_diff(int argc, char **argv);
 int cli_snapshot_du(int argc, char **argv);
 int cli_snapshot_restore(int argc, char **argv);

@@ -1,4 +1,5 @@
 /* dfs cp: copies of files and directories within the cluster. */
+#include "apps/cli/files/beside.h"
 #include "apps/cli/files/paths.h"
 #include "apps/cli/snapshot/copy_tree.h"
 #include "apps/cli/snapshot/tree.h"
@@ -210,6 +211,7 @@ static int copy_all(struct cp *cp, struct cli_session *session)
 {
     int worst = transfer_run(session, &cp->transfer, start_file, file_done, cp, !cp->cli.json);
 
+    beside_check(session, &cp->transfer);
     transfer_say_missing(&cp->transfer, "cp", "copied", NULL, 0);
     for (size_t i = 0; i < cp->directories.count; i++) {
         const struct copy_tree copy = {.source = cp->directories.files[i].local,

@@ -1,4 +1,5 @@
 /* dfs put: local files, directories or standard input into the cluster. */
+#include "apps/cli/files/beside.h"
 #include "apps/cli/files/entry.h"
 #include "apps/cli/files/link.h"
 #include "apps/cli/transfer/put_tree.h"
@@ -286,6 +287,8 @@ static void target_looked(void *ctx, struct dfs_result *result)
     const struct link_spec link = {.type = LINK_UPLOAD, .target = job->file->local, .how = put->how};
     const enum dfs_status status = result->fault.status;
 
+    if (status == DFS_OK && result->entry.is_folder)
+        beside_warn(job->file->local, job->file->path);
     if (status == DFS_OK && result->entry.links > 1)
         link_start(job->dfs, job->file->path, &link, cli_job_done, &job->job);
     else if (status == DFS_UNREACHABLE || status == DFS_TIMEOUT || status == DFS_ABORTED)
@@ -375,8 +378,7 @@ static int run(struct put *put, const struct cli_options *cli, struct transfer *
         others = put_tree_end(tree, &session, transfer);
         rc = others > rc ? others : rc;
     }
-    if (transfer->count == 1 && transfer->done == 1 && !put->recursive)
-        cli_session_say_beside(&session, "put", transfer->files[0].path);
+    beside_check(&session, transfer);
     cli_session_close(&session);
     return rc;
 }

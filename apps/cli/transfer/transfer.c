@@ -127,6 +127,11 @@ static int fail(struct cli_session *session, struct transfer *transfer, const st
         words_of(transfer, DFS_IS_A_FOLDER) != NULL &&
         cli_session_find_folder(session, job->file->path).status == DFS_OK)
         return cli_fail(job->what, DFS_IS_A_FOLDER, words_of(transfer, DFS_IS_A_FOLDER));
+    if (result->fault.status == DFS_NOT_FOUND && transfer->skips_missing) {
+        transfer->failed--;
+        transfer->done++;
+        return 0;
+    }
     if (result->local_error != DFS_LOCAL_CHANGED)
         return cli_fail(job->what, result->fault.status, result->fault.words);
     transfer->changed++;

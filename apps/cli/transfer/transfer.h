@@ -46,6 +46,7 @@ struct transfer {
     size_t count;
     size_t capacity;
     bool gone_is_done;                  /* a file that is not there any more counts as done */
+    bool skips_missing;                 /* such a file is skipped silently, unless a directory has its name */
     bool is_bottom_up;                  /* a directory waits for the paths below it, which precede it */
     const struct transfer_words *words; /* the last one has none. NULL: each status has its own words */
     /* Outcomes. */

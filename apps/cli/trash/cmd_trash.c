@@ -105,17 +105,15 @@ static int empty(const struct cli_options *cli, const struct trash *trash, bool 
 
 enum { TRASH_YES };
 static const struct dfs_option trash_list[] = {
-    [TRASH_YES] = {"yes", 0, NULL, "with empty: do not ask for confirmation"},
+    [TRASH_YES] = {"yes", 0, NULL, "do not ask for confirmation"},
     CLI_OPTIONS,
 };
 
 int cli_trash(int argc, char **argv)
 {
-    static const char *const verbs[] = {"ls", "empty"};
     char path[DFS_PATH_BYTES_MAX + 1] = "";
     struct cli_options cli;
     struct trash trash;
-    const char *verb;
     bool is_empty;
     bool yes = false;
     int at;
@@ -126,14 +124,10 @@ int cli_trash(int argc, char **argv)
         yes = true;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 1, 2, "subcommand (ls or empty)");
+    rc = cli_check_arguments(&cli, 1, 2, "subcommand");
     if (rc >= 0)
         return rc;
-    verb = cli.options.arguments[0];
-    is_empty = strcmp(verb, "empty") == 0;
-    if (!is_empty && strcmp(verb, "ls") != 0)
-        return cli_bad_usage(&cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
-                             dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
+    is_empty = cli_is(&cli, "empty");
     if (is_empty)
         rc = cli_can_ask(&cli, yes, "emptying the trash deletes files permanently");
     if (rc < 0 && cli.options.arguments_count == 2)

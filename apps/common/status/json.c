@@ -50,6 +50,10 @@ static void add_notes(json_t *health, const struct dfs_m_health_done *done)
     for (uint32_t i = 0; i < done->notes_count; i++)
         (void)json_array_append_new(notes, dfs_json_text(&done->notes[i].words));
     (void)json_object_set_new(health, "last_backup_ms", dfs_json_number(done->backup_ms));
+    (void)json_object_set_new(health, "last_backup_kind",
+                              done->backup_kind == DFS_BACKUP_UNKNOWN
+                                  ? json_null()
+                                  : json_string(done->backup_kind == DFS_BACKUP_CLUSTER ? "cluster" : "other"));
     (void)json_object_set_new(health, "notes", notes);
     if (done->checked == 0)
         return;

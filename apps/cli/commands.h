@@ -1,0 +1,45 @@
+/* commands.h - the table of all commands and subcommands of `dfs`, and the help that it generates. */
+#ifndef DFS_APPS_CLI_COMMANDS_H
+#define DFS_APPS_CLI_COMMANDS_H
+
+#include "apps/options/options.h"
+#include "core/conf/words.h"
+
+/*
+ * A subcommand follows its group in the table, and its name has two words. Either it has a function of its own, or the
+ * group's function runs it, with those of the group's options that `options` names.
+ */
+struct cli_command {
+    const char *name;  /* "put", "node drain" */
+    const char *usage; /* what follows "dfs NAME " */
+    const char *help;
+    int (*run)(int argc, char **argv); /* argv[0] is the last word of the name; returns the exit code */
+    const char *absent;                /* explains NOT_FOUND; NULL: the status's own text */
+
+    /* Of a group. */
+    const char *fallback; /* the subcommand if none is given; NULL: one is required; "": the group has a use itself */
+    const char *note;     /* ends its help; may be NULL */
+
+    /* Of a subcommand without a function: long names with bars between them; NULL: none. */
+    const char *options;
+    const char *ignored; /* earlier releases accepted these without an effect, so they only cause a warning */
+};
+
+/* These return NULL if there is none. */
+const struct cli_command *cli_find(const char *name);
+/* `word` may also be a synonym: ls for list, or rm and delete for remove. */
+const struct cli_command *cli_find_subcommand(const struct cli_command *group, const char *word);
+
+bool cli_is_group(const struct cli_command *command);
+const char *cli_last_word(const struct cli_command *command);
+bool cli_has_option(const struct cli_command *subcommand, const char *name);
+
+/* What follows "unknown command" in a message. `group` NULL: among the commands. */
+struct dfs_why cli_suggest_command(const struct cli_command *group, const char *word);
+
+/* These print to standard output. `list` has all options that the command's function reads, and ends with the
+ * `common` ones that every command accepts. */
+void cli_print_overview(void);
+void cli_print_help(const struct cli_command *command, const struct dfs_option *list, size_t count, size_t common);
+
+#endif

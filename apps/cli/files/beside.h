@@ -1,0 +1,13 @@
+/* beside.h - a file and a directory can have the same path, which people who type `mv a dir` rarely intend. */
+#ifndef DFS_APPS_CLI_BESIDE_H
+#define DFS_APPS_CLI_BESIDE_H
+
+#include "apps/cli/transfer/transfer.h"
+
+/* Warns that a file was stored at `path`, which is also a directory. `source` is where it came from. */
+void beside_warn(const char *source, const char *path);
+
+/* Does so for each transferred file that has a directory's path, except those found in a tree. */
+void beside_check(struct cli_session *session, const struct transfer *transfer);
+
+#endif
