@@ -145,10 +145,10 @@ void sim_s3_finish(struct sim_s3 *s3)
     sim_s3_judge_all_changes(s3);
     const struct sim_s3_counts counts = sim_s3_counts(s3);
 
-    /* The swarm may draw a cluster that soon cannot store anything, and then tests the refusals. */
+    /* A cluster may stop storing after a few other files, and then the run tests the gateways' refusals. */
     if (counts.accepted == 0)
         sim_run_verdict(run, SIM_VACUOUS, "no S3 request succeeded");
-    else if (counts.objects == 0 && run->scenario->drawn[0] == '\0')
+    else if (counts.objects == 0 && run->ledger.put_acknowledged == 0)
         sim_run_verdict(run, SIM_VACUOUS, "no S3 request stored an object with content");
 }
 
