@@ -235,7 +235,6 @@ static const struct {
     const char *words;
 } advices[] = {
     {DFS_NOT_FOUND, "; see dfs ls, dfs versions and dfs node list"},
-    {DFS_EXISTS, "; see dfs versions"},
     {DFS_PRECONDITION_FAILED, "; see dfs versions"},
     {DFS_DENIED, "; see dfs whoami"},
     {DFS_TOKEN_MISSING, "; log in with: dfs login USER"},
@@ -295,10 +294,11 @@ int cli_fail(const char *what, enum dfs_status status, const char *words)
         words = dfs_status_words(status);
     words = without_head(what, words);
     const char *own = find_own(status, words);
-    const bool is_absent = own != NULL && status == DFS_NOT_FOUND && running->absent != NULL;
-    const char *ending = is_absent ? running->absent : advice(status);
+    const char *plainer = status == DFS_NOT_FOUND ? running->absent : status == DFS_EXISTS ? "it already exists" : NULL;
+    const bool is_replaced = own != NULL && plainer != NULL;
+    const char *ending = is_replaced ? plainer : advice(status);
 
-    dfs_quote_into(line, sizeof line, words, is_absent ? (size_t)(own - words) : strlen(words));
+    dfs_quote_into(line, sizeof line, words, is_replaced ? (size_t)(own - words) : strlen(words));
     what += is_request ? capitals : 0;
     size_t head_bytes = strlen(what);
 

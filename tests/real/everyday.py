@@ -49,7 +49,8 @@ def test_each_subcommand_has_its_own_help() -> None:
 
 
 def test_h_beside_arguments_is_no_success() -> None:
-    for words, wanted in (("rm -h", 0), ("trash ls -h", 0), ("rm a --help", 0), ("rm -h a", 2), ("trash empty a -h", 2)):
+    cases = {"rm -h": 0, "trash ls -h": 0, "rm a --help": 0, "rm -h a": 2, "trash empty a -h": 2}
+    for words, wanted in cases.items():
         code, out, _ = offline(*words.split())
         expect(code == wanted and out.startswith("usage: "), f"{words}: exit {code}")
 
@@ -97,7 +98,8 @@ def check_linux_options(cluster: Cluster) -> None:
     cluster.good("chown", "-h", ":4322", "d/link")
     cluster.good("chmod", "-R", "go-r", "d")
     listing = cluster.good("ls", "-lh", "d", "e").decode()
-    expect(re.search(r"-rw------- +4321:.*2020-01-01 00:00:00.* d/f\n.* 4321:4322 .* d/link.*\n.* e/g\n", listing), listing)
+    wanted = r"-rw------- +4321:.*2020-01-01 00:00:00.* d/f\n.* 4321:4322 .* d/link.*\n.* e/g\n"
+    expect(re.search(wanted, listing), listing)
     expect(cluster.good("stat", "d/f", "e/g").count(b"version") >= 2, "stat of two files")
     expect(cluster.good("du", "-sh", "d") == cluster.good("du", "d"), "du -sh")
     expect(cluster.good("df", "-h").split()[0] == b"size", "df -h")
@@ -108,7 +110,10 @@ def check_linux_options(cluster: Cluster) -> None:
     expect(cluster.dfs("rm", "-f", "nope", "e/g") == (0, b"", b""), "rm -f")
     expect(cluster.dfs("rm", "-rf", "nope") == (0, b"", b""), "rm -rf of nothing")
     expect("--yes" in said(cluster, 2, "rm", "-rf", "/"), "rm -rf / must ask")
-    cluster.good("rm", "-rf", "d", "archive", "empty")
+    cluster.good("touch", "both")
+    cluster.good("touch", "both/f")
+    cluster.good("rm", "-rf", "d", "archive", "empty", "both")
+    cluster.good("rm", "both")
     expect(paths(cluster, "-R") == [], f"left: {paths(cluster, '-R')}")
 
 

@@ -19,6 +19,7 @@ static const struct dfs_option du_list[] = {
 struct du {
     struct cli_session session;
     struct cli_usage_table table;
+    char what[DFS_PATH_BYTES_MAX + 8];
     enum dfs_usage_of of;
     int64_t depth;
     int rc; /* of the last failure */
@@ -34,7 +35,7 @@ static bool finish(struct du *du, struct cli_job *job, bool may_be_missing)
 
     if (status == DFS_OK || (may_be_missing && is_missing))
         return status == DFS_OK;
-    du->rc = cli_session_end(&du->session, job, "du");
+    du->rc = cli_session_end(&du->session, job, du->what);
     du->is_over = !is_missing && status != DFS_DENIED;
     return false;
 }
@@ -44,6 +45,7 @@ static bool show(struct du *du, const char *name, bool may_be_missing)
     struct cli_job job = {.is_done = false};
     struct dfs_usage usage;
 
+    (void)snprintf(du->what, sizeof du->what, "du %s", name);
     job.id = dfs_start_get_usage(du->session.dfs, du->of, name, &usage, cli_job_done, &job);
     if (!finish(du, &job, may_be_missing))
         return false;

@@ -187,6 +187,12 @@ static void keep_result(struct transfer_file *file, const struct dfs_result *res
     file->has_xattrs = result->entry.has_xattrs;
 }
 
+/* A file may remain at the path of a directory. */
+static bool is_gone(const struct transfer *transfer, enum dfs_status status)
+{
+    return status == DFS_NOT_FOUND || (status == DFS_NOT_A_FOLDER && transfer->is_bottom_up);
+}
+
 /* Handles jobs that have ended. Returns the worst exit code so far. */
 static int reap(struct cli_session *session, struct transfer *transfer, struct running *running, transfer_done done,
                 void *ctx, struct cli_progress *progress, int worst)
@@ -204,7 +210,7 @@ static int reap(struct cli_session *session, struct transfer *transfer, struct r
         keep_result(job->file, &job->job.result);
         running->finished_bytes += job->file->bytes != DFS_SIZE_UNKNOWN ? job->file->bytes : job->job.result.count;
         cli_progress_end(progress);
-        if (*status == DFS_OK || (*status == DFS_NOT_FOUND && transfer->gone_is_done)) {
+        if (*status == DFS_OK || (is_gone(transfer, *status) && transfer->gone_is_done)) {
             transfer->done++;
             transfer->out_of_reach = 0;
             if (done != NULL && dfs_output_is_open())

@@ -31,6 +31,11 @@ static uint64_t bytes_of(const struct trash *trash)
 
 /* dfs trash ls ----------------------------------------------------------------------------------------------------- */
 
+static const char *nothing(const struct cli_options *cli)
+{
+    return cli->options.arguments_count > 1 ? "the trash has nothing at this path" : "the trash is empty";
+}
+
 static void print_trash(const struct cli_options *cli, const struct trash *trash)
 {
     json_t *list = cli->json ? json_array() : NULL;
@@ -58,7 +63,7 @@ static void print_trash(const struct cli_options *cli, const struct trash *trash
     if (list != NULL)
         cli_print_json(list);
     else if (trash->count == 0)
-        (void)printf("the trash is empty\n");
+        (void)printf("%s\n", nothing(cli));
     else
         (void)printf("%zu version%s, %s\n", trash->count, cli_plural(trash->count), cli_size(bytes_of(trash), size));
 }
@@ -96,7 +101,9 @@ static int empty(const struct cli_options *cli, const struct trash *trash, bool 
         rc = cli_bad_usage(cli, "nothing was deleted");
     else if (trash->count > 0)
         rc = purge(cli, trash, &done);
-    if (rc == 0 && !cli->json)
+    if (rc == 0 && !cli->json && trash->count == 0)
+        (void)printf("0 versions deleted; %s\n", nothing(cli));
+    else if (rc == 0 && !cli->json)
         (void)printf("%zu version%s deleted; the data servers are freeing the space\n", done, done == 1 ? "" : "s");
     return rc;
 }
