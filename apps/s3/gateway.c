@@ -18,6 +18,8 @@
 #define PARALLEL_DEFAULT 64
 /* Clients such as boto3 wait 60 s for a response, and should get 503 before that. */
 #define GIVE_UP_DEFAULT_NS (40 * DFS_SECONDS)
+/* Hashing is most of an upload's work, so threads are used even on two CPUs. */
+#define IO_THREADS_MIN 2u
 
 #define PROTOCOL_MIN 7
 
@@ -247,6 +249,8 @@ static int make_machine(struct gateway *gateway, const struct lib_account *accou
 
     dfs_real_config_init(&host);
     lib_account_host(account, &host);
+    if (account->profile.settings.io_threads == 0)
+        host.io_threads = (unsigned)dfs_max(host.io_threads, IO_THREADS_MIN);
     host.ctx = gateway;
     host.log = dfs_daemon_log;
     host.answer = on_answer;

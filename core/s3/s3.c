@@ -107,6 +107,8 @@ dfs_time_ns dfs_s3_step(struct dfs_s3 *s3, const struct dfs_event *event)
     s3_clients_on_event(&s3->clients, event);
     if (event->kind == DFS_EV_COMMAND)
         on_command(s3, event->command.id, (enum dfs_s3_command)event->command.code, event->command.argument);
+    if (event->kind == DFS_EV_SOURCE)
+        s3_body_on_hashed(s3, event->local.token);
     dfs_client_clock_fire(&s3->clock);
     s3_clients_run(&s3->clients);
     dfs_list_each(at, &s3->streams)

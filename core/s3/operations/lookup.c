@@ -136,7 +136,7 @@ void s3_fail_commit(struct s3_exchange *exchange, const struct dfs_client_result
     const struct s3_conditions conditions = s3_conditions_of(&exchange->head);
     const struct s3_error error = s3_error_of(exchange, result);
 
-    exchange->body.is_open = false;
+    exchange->body.is_open = exchange->body.awaits_hashes = false;
     dfs_list_remove(&exchange->body.link);
     dfs_client_timer_stop(&exchange->silence);
     if (error.code == S3_NO_KEY && exchange->target.precondition != DFS_IF_VERSION)

@@ -1,6 +1,7 @@
 #include "core/s3/server/body.h"
 
 #include "core/base/minmax.h"
+#include "core/s3/server/hasher.h"
 
 #define FRAMING_ROOM 4096 /* after the last byte, for the end of aws-chunked */
 
@@ -33,6 +34,40 @@ static void on_granted(struct s3_spool *spool)
     s3_wake(dfs_container_of(spool, struct s3_exchange, spool), true);
 }
 
+static void swap(struct s3_hash *a, struct s3_hash *b)
+{
+    const struct s3_hash kept = *a;
+
+    *a = *b;
+    *b = kept;
+}
+
+/* Lends the payload's hashes to the hasher, or takes them back. Signed chunks need their SHA-256 as they arrive. */
+static void swap_hashes(struct s3_payload *payload, struct s3_hasher *hasher)
+{
+    swap(&payload->md5_hash, &hasher->md5);
+    swap(&payload->checksum_hash, &hasher->checksum);
+    if (!payload->is_signed)
+        swap(&payload->sha256_hash, &hasher->sha256);
+}
+
+/* Continues once the hasher has caught up. */
+static void verify(struct s3_exchange *exchange)
+{
+    struct s3_request_body *body = &exchange->body;
+    struct s3_hasher *hasher = exchange->spool.hasher;
+
+    if (hasher != NULL) {
+        s3_hasher_advance(hasher, &exchange->s3->env, body->payload.count, true);
+        body->awaits_hashes = hasher->offset < body->payload.count;
+        if (body->awaits_hashes)
+            return;
+        swap_hashes(&body->payload, hasher);
+    }
+    if (!s3_failed(exchange, s3_payload_end(&body->payload)))
+        body->then(exchange);
+}
+
 static void end(struct s3_exchange *exchange)
 {
     struct s3_request_body *body = &exchange->body;
@@ -41,8 +76,41 @@ static void end(struct s3_exchange *exchange)
     dfs_list_remove(&body->link);
     s3_spool_stop_waiting(&exchange->spool);
     dfs_client_timer_stop(&exchange->silence);
-    if (!s3_failed(exchange, s3_payload_end(&body->payload)))
-        body->then(exchange);
+    verify(exchange);
+}
+
+static void hash_more(struct s3_exchange *exchange)
+{
+    const uint64_t count = exchange->body.payload.count;
+
+    if (exchange->spool.hasher != NULL)
+        s3_hasher_advance(exchange->spool.hasher, &exchange->s3->env, count, count == s3_spool_end(&exchange->spool));
+}
+
+/* Called when the first piece is full. */
+static void widen(struct s3_exchange *exchange)
+{
+    struct s3_payload *payload = &exchange->body.payload;
+    const struct dfs_s3 *s3 = exchange->s3;
+    const uint64_t most = dfs_min(payload->length, payload->bytes_max);
+
+    if (s3->env.local->offload != NULL && exchange->spool.hasher == NULL)
+        swap_hashes(payload, s3_hasher_new(&exchange->spool, payload->count));
+    s3_spool_reserve(&exchange->spool, dfs_min(most, s3->config.limits.upload_bytes), on_granted);
+}
+
+void s3_body_on_hashed(struct dfs_s3 *s3, uint64_t token)
+{
+    struct s3_spool *spool = s3_hasher_on_done(&s3->buffers, token);
+
+    if (spool == NULL)
+        return;
+    struct s3_exchange *exchange = dfs_container_of(spool, struct s3_exchange, spool);
+
+    if (exchange->body.is_open)
+        hash_more(exchange);
+    else if (exchange->body.awaits_hashes)
+        verify(exchange);
 }
 
 void s3_body_receive(struct s3_exchange *exchange, s3_then then, s3_then progress)
@@ -82,10 +150,9 @@ void s3_body_on_bytes(struct s3_exchange *exchange, const struct dfs_s3_bytes *b
         return;
     if (s3_spool_has_progressed(&exchange->spool, before, body->payload.count))
         dfs_client_timer_set_after(&exchange->silence, s3->config.limits.silence_ns);
+    hash_more(exchange);
     if (s3_body_room(exchange) == 0 && exchange->spool.window == 1) {
-        const uint64_t most = dfs_min(body->payload.length, body->payload.bytes_max);
-
-        s3_spool_reserve(&exchange->spool, dfs_min(most, s3->config.limits.upload_bytes), on_granted);
+        widen(exchange);
     } else if (s3_body_room(exchange) == 0) {
         dfs_client_timer_stop(&exchange->silence);
         dfs_list_push(&s3->streams, &body->link);
@@ -103,7 +170,9 @@ void s3_body_on_end(struct s3_exchange *exchange)
 
 void s3_body_release(struct s3_exchange *exchange, uint64_t offset)
 {
-    s3_spool_release(&exchange->spool, offset);
+    const struct s3_hasher *hasher = exchange->spool.hasher;
+
+    s3_spool_release(&exchange->spool, hasher != NULL ? dfs_min(offset, hasher->offset) : offset);
     if (s3_body_room(exchange) == 0)
         return;
     dfs_list_remove(&exchange->body.link);

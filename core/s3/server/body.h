@@ -25,4 +25,7 @@ size_t s3_body_room(const struct s3_exchange *exchange);
 void s3_body_on_bytes(struct s3_exchange *exchange, const struct dfs_s3_bytes *bytes);
 void s3_body_on_end(struct s3_exchange *exchange);
 
+/* For the EV_SOURCE of a hasher's job. */
+void s3_body_on_hashed(struct dfs_s3 *s3, uint64_t token);
+
 #endif

@@ -43,8 +43,9 @@ struct s3_target {
 
 struct s3_request_body {
     struct s3_payload payload;
-    bool is_open;   /* it is being received */
-    bool has_ended; /* for the host */
+    bool is_open;       /* it is being received */
+    bool has_ended;     /* for the host */
+    bool awaits_hashes; /* it was received, and `then` is still to be called */
     s3_then then;
     s3_then progress;     /* NULL: all of it is buffered */
     struct dfs_list link; /* s3->streams */

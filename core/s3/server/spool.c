@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/s3/server/hasher.h"
 
 static uint64_t cost_of(uint32_t piece_bytes, uint64_t pieces)
 {
@@ -28,6 +29,7 @@ void s3_buffers_init(struct s3_buffers *buffers, const struct dfs_s3_limits *lim
                             .reservable_bytes = limits->buffer_bytes - cost_of(limits->piece_bytes, limits->exchanges)};
     dfs_buf_pool_init(&buffers->pool, limits->buffer_bytes);
     dfs_list_init(&buffers->waiting);
+    dfs_list_init(&buffers->hashing);
 }
 
 void s3_buffers_stop_granting(struct s3_buffers *buffers)
@@ -39,6 +41,10 @@ void s3_buffers_stop_granting(struct s3_buffers *buffers)
 void s3_buffers_close(struct s3_buffers *buffers)
 {
     DFS_ASSERT(buffers->reserved_bytes == 0 && dfs_list_empty(&buffers->waiting));
+    dfs_list_each(at, &buffers->hashing)
+    {
+        (void)s3_hasher_on_done(buffers, dfs_container_of(at, struct s3_hasher, link)->token);
+    }
     dfs_buf_pool_close(&buffers->pool);
 }
 
@@ -132,6 +138,8 @@ void s3_spool_close(struct s3_spool *spool)
         return;
     const bool frees_room = spool->window > 1 || s3_spool_is_waiting(spool);
 
+    if (spool->hasher != NULL)
+        s3_hasher_close(spool->hasher);
     for (uint32_t i = 0; i < spool->window; i++)
         dfs_buf_unref(spool->pieces[i]);
     dfs_free(spool->pieces);

@@ -16,6 +16,9 @@ struct s3_buffers {
     uint64_t reserved_bytes;
     struct dfs_list waiting; /* s3_spool */
     uint64_t round;          /* of granting */
+    struct dfs_list hashing; /* s3_hasher, with a job in another thread */
+    uint32_t hashing_count;
+    uint64_t last_token;
 };
 
 /* What one account has reserved. */
@@ -34,6 +37,7 @@ struct s3_spool {
     struct dfs_buf **pieces;
     struct dfs_list link; /* buffers->waiting */
     void (*granted)(struct s3_spool *spool);
+    struct s3_hasher *hasher; /* may be NULL */
 };
 
 uint64_t s3_buffers_min(const struct dfs_s3_limits *limits);
