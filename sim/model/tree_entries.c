@@ -26,13 +26,27 @@ static uint32_t by_entry(const struct sim_tree *tree, uint64_t entry, bool is_go
     return SIM_TREE_NONE;
 }
 
+/* A mount keeps the inode numbers that it has learned when the metadata server starts on another directory. */
+static uint32_t by_entry_elsewhere(const struct sim_tree *tree, uint64_t entry)
+{
+    for (uint32_t i = 1; i < tree->count; i++) {
+        const struct sim_tree_node *node = &tree->nodes[i];
+
+        if (sim_tree_is_there(node) && node->entry == 0 && node->entry_elsewhere == entry)
+            return i;
+    }
+    return SIM_TREE_NONE;
+}
+
 static uint32_t place_of(const struct sim_tree *tree, uint64_t entry, enum dfs_status told)
 {
     const uint32_t place = entry == ROOT_ENTRY ? SIM_TREE_ROOT : by_entry(tree, entry, false);
     const uint32_t gone = place == SIM_TREE_NONE ? by_entry(tree, entry, true) : SIM_TREE_NONE;
 
-    if (gone == SIM_TREE_NONE || told == DFS_NOT_FOUND)
+    if (place != SIM_TREE_NONE || told == DFS_NOT_FOUND)
         return place;
+    if (gone == SIM_TREE_NONE)
+        return by_entry_elsewhere(tree, entry);
     /* A directory that comes back has its old entry if the trash has kept it. */
     const uint32_t back = sim_tree_come_back(tree, gone);
 

@@ -272,6 +272,19 @@ void sim_trees_note(struct sim_trees *trees, dfs_time_ns asked_at, dfs_time_ns n
     }
 }
 
+/* A past tree lacks the inode numbers that only later answers have shown. */
+static void hint_entries(struct sim_tree *past, const struct sim_tree *present)
+{
+    for (uint32_t i = 1; i < past->count; i++) {
+        struct sim_tree_node *node = &past->nodes[i];
+
+        for (uint32_t k = 1; node->birth != 0 && node->entry == 0 && k < present->count; k++) {
+            if (present->nodes[k].birth == node->birth && present->nodes[k].entry != 0)
+                node->entry_elsewhere = present->nodes[k].entry;
+        }
+    }
+}
+
 void sim_trees_go_back(struct sim_trees *trees, dfs_time_ns to, bool or_now)
 {
     size_t from = trees->past_count;
@@ -285,6 +298,8 @@ void sim_trees_go_back(struct sim_trees *trees, dfs_time_ns to, bool or_now)
         from--;
     if (trees->count == 0)
         return;
+    for (size_t i = from; i < trees->past_count; i++)
+        hint_entries(&trees->past[i].tree, &trees->all[0]);
     if (!or_now) {
         const uint32_t count = trees->count;
 

@@ -96,7 +96,7 @@ class Site:
 
 def test_a_cluster_without_features() -> None:
     with Site() as site:
-        site.dfs("cluster", "token", "--no-features", code=2, says="only to dfs cluster init")
+        site.dfs("cluster", "token", "--no-features", code=2, says="does not apply to dfs cluster token")
         site.init("--no-features")
         code, _, err = run(program("dfs-meta"), "--config", site.path("first", "meta.json"), "--no-features")
         expect(code == 2 and b"requires --make-store" in err, f"dfs-meta --no-features: exit {code}: {err!r}")

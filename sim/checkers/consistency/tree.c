@@ -31,6 +31,8 @@ struct asked {
     bool may_wait;  /* metadata reads no more from a client to which it owes many answers: it may have got this later */
     bool is_composed;
     bool has_happened;     /* no request has asked for it, so it gets no answer */
+    uint64_t truncated;    /* of such a truncation: the number of its empty version */
+    bool may_precede;      /* it was decided in the step of a truncation, perhaps before that */
     bool may_detach;       /* it may give its name another inode: a RESTORE, or the COMMIT of an old client */
     uint64_t arrival;      /* counts requests */
     bool is_parked;        /* after the previous step */
@@ -603,9 +605,8 @@ struct leaving {
 };
 
 /* It comes before the requests of this step, which may have ended a lapsed session to take its name. */
-static void on_left(void *arg, const struct sim_tree_request *leave)
+static struct asked *add_happened(const struct leaving *leaving, const struct sim_tree_request *leave)
 {
-    const struct leaving *leaving = arg;
     struct dfs_list *all = &leaving->state->asked;
     struct dfs_list *before = all;
 
@@ -615,6 +616,12 @@ static void on_left(void *arg, const struct sim_tree_request *leave)
 
     asked->has_happened = true;
     dfs_list_insert(before, &asked->link);
+    return asked;
+}
+
+static void on_left(void *arg, const struct sim_tree_request *leave)
+{
+    (void)add_happened(arg, leave);
 }
 
 static void on_write_lease(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
@@ -673,6 +680,33 @@ static const struct meta_version *truncated_version(const struct dfs_meta *meta,
     return NULL;
 }
 
+static void add_truncation(struct sim_run *run, struct state *state, const struct meta_version *empty)
+{
+    struct asked *edit =
+        add_happened(&(struct leaving){run, state},
+                     &(struct sim_tree_request){.verb = SIM_TREE_EDIT, .at = empty->entry, .operation = empty->file.id});
+
+    edit->truncated = empty->version;
+    for (struct dfs_list *at = edit->link.next; at != &state->asked; at = at->next)
+        dfs_container_of(at, struct asked, link)->may_precede = true;
+}
+
+/* Among the requests of one step, the version in an answer shows whether a truncation of its file came later. */
+static void postpone_truncations(struct state *state, struct asked *answered, const struct dfs_w_item *item)
+{
+    if (!answered->may_precede || item == NULL)
+        return;
+    for (struct dfs_list *at = state->asked.next; at != &answered->link;) {
+        struct asked *asked = dfs_container_of(at, struct asked, link);
+
+        at = at->next;
+        if (asked->asks.at == item->entry && asked->truncated > item->version) {
+            dfs_list_remove(&asked->link);
+            dfs_list_insert(answered->link.next, &asked->link);
+        }
+    }
+}
+
 /* The checkers of programs judge whether it was right to commit one. */
 static void find_truncations(struct sim_run *run, struct state *state, const struct dfs_meta *meta)
 {
@@ -686,9 +720,7 @@ static void find_truncations(struct sim_run *run, struct state *state, const str
 
         state->truncations[i].has_name = newest != NULL && newest->trash == 0;
         if (empty != NULL)
-            on_left(
-                &(struct leaving){run, state},
-                &(struct sim_tree_request){.verb = SIM_TREE_EDIT, .at = truncation.entry, .operation = empty->file.id});
+            add_truncation(run, state, empty);
         if (newest == NULL || newest->generation == truncation.generation)
             state->truncations[i] = state->truncations[--state->truncations_count];
     }
@@ -1027,6 +1059,7 @@ static void on_answer(struct sim_run *run, void *arg, const struct sim_seen *see
             return; /* it stays until its folder is known */
         folder_find(state, asked);
     } else if (is_about_names(asked, answer.status)) {
+        postpone_truncations(state, asked, answer.item);
         pass_earlier(run, state, asked);
         judge(run, state, asked, &answer);
     }
