@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
+#include "core/wire/snapshot.h"
 
 #include <string.h>
 
@@ -27,6 +28,9 @@ static dfs_duration_ns past_left(const struct dfs_files *files, const struct fil
 {
     const dfs_duration_ns age_ns = files->clock.now - node->cached_at;
 
+    /* A new snapshot may take the name of a deleted one at any time. */
+    if (node->is_named && node->parent->past.tick == DFS_TICK_INDEX)
+        return 0;
     return node->is_named && age_ns < PAST_CACHED_NS ? PAST_CACHED_NS - age_ns : 0;
 }
 

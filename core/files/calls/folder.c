@@ -321,12 +321,21 @@ static void answer(struct reading *reading, uint32_t from)
 
 static void resume(struct reading *reading, const char *after);
 
+/* readdir(3) takes ENOENT for the end of the directory, so a backup would see a deleted snapshot as an empty one. */
+static void fail(struct reading *reading, enum dfs_status status, const char *words)
+{
+    const bool is_deleted = status == DFS_NOT_FOUND && dfs_files_node_is_past(reading->base.node);
+
+    end(reading, &(struct dfs_files_result){.status = is_deleted ? DFS_PRECONDITION_FAILED : status,
+                                            .words = is_deleted ? "the snapshot of the directory was deleted" : words});
+}
+
 static void on_page(struct files_call *call, const struct dfs_client_result *result)
 {
     struct reading *reading = dfs_container_of(call, struct reading, base.call);
 
     if (result->status != DFS_OK) {
-        end(reading, &(struct dfs_files_result){.status = result->status, .words = result->words});
+        fail(reading, result->status, result->words);
         return;
     }
     page_take(reading, result->message);
@@ -348,7 +357,7 @@ static void ask(struct reading *reading, char *after)
     }
     reading->base.text = after;
     if (status != DFS_OK) {
-        end(reading, &(struct dfs_files_result){.status = status});
+        fail(reading, status, NULL);
         return;
     }
     dfs_files_prefetch_leases(files, reading->base.node);
