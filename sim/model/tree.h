@@ -43,7 +43,7 @@ struct sim_tree_node {
     bool is_gone;
     uint64_t entry;
     uint64_t entry_elsewhere; /* that it had on the metadata server's other directory; a hint while `entry` is 0 */
-    uint64_t replaced_entry; /* of the inode that an object has replaced; `entry` must differ from it */
+    uint64_t replaced_entry;  /* of the inode that an object has replaced; `entry` must differ from it */
     uint64_t version;
     struct dfs_id file;
     uint64_t holders; /* a bit for each session that holds its reservation; 0: it is not reserved */

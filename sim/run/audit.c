@@ -34,6 +34,8 @@ void sim_audit(struct sim_run *run, enum sim_audit_pass pass)
     sim_audit_read(run, &readers, &list);
     sim_audit_judge(run, pass, &readers, &list);
     dfs_free(list.at);
+    if (pass != SIM_AUDIT_CURRENT)
+        sim_audit_snapshots(run);
     if (is_thorough && readers.untouched)
         sim_audit_fsck(run, readers.clients[0]);
 }

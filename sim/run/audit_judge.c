@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/meta/state/namespace.h"
+#include "core/meta/state/past.h"
 #include "sim/nemesis/lasting.h"
 #include "sim/nemesis/loss.h"
 #include "sim/nemesis/nemesis.h"
@@ -326,4 +327,27 @@ void sim_audit_judge(struct sim_run *run, enum sim_audit_pass pass, const struct
         sim_run_unchecked(run, "metadata",
                           "the disk of the only metadata server is damaged, so files may not survive its restart");
     report_gaps(&judging, pass);
+}
+
+/* A backup may bring back a snapshot whose blocks were rightly deleted. */
+void sim_audit_snapshots(struct sim_run *run)
+{
+    const struct meta_namespace *ns = sim_audit_namespace(run);
+    char name[DFS_PATH_BYTES_MAX + 1];
+    const struct meta_version *stored;
+
+    if (ns == NULL || ns->retained == 0 || run->options.no_audit || sim_nemesis_was_outdated(run->nemesis, 0))
+        return;
+    for (meta_version_no next = 1; (stored = meta_namespace_each(ns, &next)) != NULL;) {
+        struct sim_audit_file file = {.trashed = stored->version, .listed = stored->file.id};
+
+        if (stored->path == 0 || !meta_version_is_retained(ns, stored) || !meta_version_is_regular(stored) ||
+            !meta_past_has_version(ns, stored, NULL, NULL))
+            continue;
+        name[meta_path_write(ns, meta_version_path(ns, stored), name)] = '\0';
+        if (loss_of(run, &file) != SIM_LOSS_GONE)
+            continue;
+        file.path = sim_ledger_path(&run->ledger, name);
+        lose(run, &file, DFS_DATA_LOST);
+    }
 }

@@ -682,9 +682,9 @@ static const struct meta_version *truncated_version(const struct dfs_meta *meta,
 
 static void add_truncation(struct sim_run *run, struct state *state, const struct meta_version *empty)
 {
-    struct asked *edit =
-        add_happened(&(struct leaving){run, state},
-                     &(struct sim_tree_request){.verb = SIM_TREE_EDIT, .at = empty->entry, .operation = empty->file.id});
+    struct asked *edit = add_happened(
+        &(struct leaving){run, state},
+        &(struct sim_tree_request){.verb = SIM_TREE_EDIT, .at = empty->entry, .operation = empty->file.id});
 
     edit->truncated = empty->version;
     for (struct dfs_list *at = edit->link.next; at != &state->asked; at = at->next)

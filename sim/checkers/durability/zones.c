@@ -13,6 +13,7 @@
 #include "core/wire/grant.h"
 #include "sim/checkers/checkers.h"
 #include "sim/replicas/copies.h"
+#include "sim/replicas/forged.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/exemptions.h"
 
@@ -369,7 +370,8 @@ static void check_trim_on(struct sim_run *run, enum level level, const struct si
             others++;
         }
     }
-    if (others < wanted || count_of(left) >= wanted || (left & domain_bit(run, level, victim)) != 0)
+    if (others < wanted || count_of(left) >= wanted || (left & domain_bit(run, level, victim)) != 0 ||
+        sim_forged_state(run, block, victim) == SIM_FORGED_KNOWN)
         return;
     sim_run_violation(run, "zones", sim_cluster_meta_host(run->cluster),
                       "the wrong surplus replica of block %u is being deleted: it is the only replica in the %s of "

@@ -294,16 +294,11 @@ static void a_file_that_only_a_get_can_read_is_lost(void **state)
     sim_scenario_close(&scenario);
 }
 
-static enum sim_verdict_kind verdict_with_gateways(const char *faults)
+static enum sim_verdict_kind verdict_of(const char *text)
 {
     struct dfs_conf_error error = {.text = ""};
     struct sim_scenario scenario;
-    char text[512];
 
-    (void)snprintf(text, sizeof text,
-                   "{\"dfs_scenario\":1,\"duration\":\"20s\",\"cluster\":{\"data\":3,\"clients\":1,\"features\":true},"
-                   "\"s3\":{\"requests\":60,\"flaws\":0,\"size\":{\"between\":[\"1KB\",\"20KB\"]}},\"faults\":[%s]}",
-                   faults);
     if (sim_scenario_read(&scenario, "story", text, strlen(text), 1, &error) != DFS_OK)
         fail_msg("%s", error.text);
     struct sim_run *run = sim_run_new(&scenario, &(struct sim_run_options){.seed = 1});
@@ -316,6 +311,17 @@ static enum sim_verdict_kind verdict_with_gateways(const char *faults)
     return verdict;
 }
 
+static enum sim_verdict_kind verdict_with_gateways(const char *faults)
+{
+    char text[512];
+
+    (void)snprintf(text, sizeof text,
+                   "{\"dfs_scenario\":1,\"duration\":\"20s\",\"cluster\":{\"data\":3,\"clients\":1,\"features\":true},"
+                   "\"s3\":{\"requests\":60,\"flaws\":0,\"size\":{\"between\":[\"1KB\",\"20KB\"]}},\"faults\":[%s]}",
+                   faults);
+    return verdict_of(text);
+}
+
 #define STOP_GATEWAYS "{\"at\":\"19s\",\"crash\":\"gateways\"}"
 #define ROT "{\"at\":\"19500ms\",\"bit_rot\":{\"host\":\"data\",\"blocks\":500,\"undetectable\":true}}"
 
@@ -325,6 +331,18 @@ static void the_bytes_of_s3_objects_are_compared(void **state)
     assert_int_equal(verdict_with_gateways(STOP_GATEWAYS), SIM_PASS);
     assert_int_equal(verdict_with_gateways(STOP_GATEWAYS "," ROT), SIM_FAIL);
     assert_int_equal(verdict_with_gateways("{\"at\":\"1ms\",\"disk_full\":\"data\"}"), SIM_VACUOUS);
+}
+
+#define IN_SNAPSHOT \
+    "{\"dfs_scenario\":1,\"duration\":\"1s\",\"cluster\":{\"data\":1,\"clients\":1,\"replication\":1,\"features\":true}," \
+    "\"script\":[\"client a; a PUT path=d/f data=a100; a SET_SNAPSHOT path=d name=s\"," \
+    "\"a REMOVE path=d/f; a PURGE path=d/f"
+
+static void a_file_that_only_a_snapshot_keeps_counts(void **state)
+{
+    (void)state;
+    assert_int_equal(verdict_of(IN_SNAPSHOT "\"]}"), SIM_PASS);
+    assert_int_equal(verdict_of(IN_SNAPSHOT "; d1 damage *-00000000-* -1; d1 delete *-00000000-*\"]}"), SIM_FAIL);
 }
 
 int main(void)
@@ -341,6 +359,7 @@ int main(void)
         cmocka_unit_test(files_that_are_only_queued_do_not_count),
         cmocka_unit_test(preloaded_files_outside_the_sample_count),
         cmocka_unit_test(a_file_that_only_a_get_can_read_is_lost),
+        cmocka_unit_test(a_file_that_only_a_snapshot_keeps_counts),
         cmocka_unit_test(the_bytes_of_s3_objects_are_compared),
     };
 
