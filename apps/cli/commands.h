@@ -15,6 +15,7 @@ struct cli_command {
     const char *help;
     int (*run)(int argc, char **argv); /* argv[0] is the last word of the name; returns the exit code */
     const char *absent;                /* explains NOT_FOUND; NULL: the status's own text */
+    bool refuses_empty;                /* an empty argument, as from an unset variable, would mean the whole cluster */
 
     /* Of a group. */
     const char *fallback; /* the subcommand if none is given; NULL: one is required; "": the group has a use itself */

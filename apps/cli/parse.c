@@ -101,6 +101,17 @@ static bool take_subcommand(struct cli_options *cli)
     return false;
 }
 
+static bool check_empty(const struct cli_options *cli)
+{
+    for (int i = 0; running.command->refuses_empty && i < cli->options.arguments_count; i++) {
+        if (cli->options.arguments[i][0] == '\0') {
+            (void)cli_bad_usage(cli, "an argument is empty; for the top directory, use /");
+            return false;
+        }
+    }
+    return true;
+}
+
 int cli_options_next(struct cli_options *cli, int argc, char **argv)
 {
     const int first = (int)cli->options.count - CLI_OPTIONS_COMMON;
@@ -120,7 +131,7 @@ int cli_options_next(struct cli_options *cli, int argc, char **argv)
         if (strcmp(cli->options.list[at].name, "version") == 0)
             running.absent = "no such file or version; see dfs versions";
     }
-    return at == DFS_OPTIONS_END && !take_subcommand(cli) ? DFS_OPTIONS_BAD : at;
+    return at == DFS_OPTIONS_END && !(take_subcommand(cli) && check_empty(cli)) ? DFS_OPTIONS_BAD : at;
 }
 
 int cli_group(int argc, char **argv)

@@ -2,10 +2,12 @@
 #include "apps/lib/lib.h"
 
 #include "core/base/mem.h"
+#include "core/wire/acl.h"
 
 struct copy {
     struct dfs_client_clone clone;
     struct dfs_w_source source;
+    uint64_t version;
     struct lib_kept_properties properties;
 };
 
@@ -23,6 +25,32 @@ static bool on_properties(struct lib_call *call, const struct dfs_client_result 
     call->code = DFS_CLIENT_CLONE;
     call->argument.clone = copy->clone;
     return true;
+}
+
+static bool ask_properties(struct lib_call *call)
+{
+    const struct copy *copy = call->request;
+
+    call->code = DFS_CLIENT_PROPERTIES;
+    call->argument.properties =
+        (struct dfs_m_properties){.path = dfs_text_of(call->texts[2]), .version = copy->version};
+    call->next = on_properties;
+    return true;
+}
+
+/* With an ACL, the group bits of the mode are its mask, which may grant more than the group has. */
+static bool on_xattrs(struct lib_call *call, const struct dfs_client_result **result)
+{
+    const struct dfs_m_xattrs_done *done = (*result)->message;
+    struct dfs_w_attributes *attributes = &((struct copy *)call->request)->clone.put.attributes;
+    struct dfs_xattr acl;
+
+    call->next = NULL;
+    if ((*result)->status != DFS_OK)
+        return false;
+    if (dfs_xattrs_find(done->xattrs, DFS_XATTR_ACCESS_ACL, &acl) && dfs_acl_is_valid(&acl))
+        attributes->mode = dfs_acl_mode_without(&acl, attributes->mode);
+    return ask_properties(call);
 }
 
 static bool on_source(struct lib_call *call, const struct dfs_client_result **result)
@@ -44,10 +72,12 @@ static bool on_source(struct lib_call *call, const struct dfs_client_result **re
         copy->clone.put.sets = DFS_SETS_ALL;
         copy->clone.put.attributes = item->attributes;
     }
-    call->code = DFS_CLIENT_PROPERTIES;
-    call->argument.properties =
-        (struct dfs_m_properties){.path = dfs_text_of(call->texts[2]), .version = item->version};
-    call->next = on_properties;
+    copy->version = item->version;
+    if (!call->keeps_attributes || ((const struct dfs_m_looked *)(*result)->message)->state.has_xattrs == 0)
+        return ask_properties(call);
+    call->code = DFS_CLIENT_XATTRS;
+    call->argument.xattrs = (struct dfs_m_xattrs){.path = dfs_text_of(call->texts[2]), .kind = DFS_KIND_FILE};
+    call->next = on_xattrs;
     return true;
 }
 

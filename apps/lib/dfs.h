@@ -323,7 +323,7 @@ enum dfs_status dfs_put_stream(struct dfs *dfs, dfs_reader *read, void *ctx, con
  * Copies a regular file atomically. The copy shares the blocks of the source, so no data moves, except that of blocks
  * that are less protected than new ones or used only in part. Without the feature "extents", all data moves. `how` is
  * as for an upload, with the source in the place of the local file. Properties are copied, but extended attributes
- * are not.
+ * are not. Without the source's ACL, the group keeps only its own rights.
  *
  * DFS_BAD_REQUEST  the source is a symbolic link, FIFO or socket.
  * DFS_TOO_LARGE    more than 8,192 ranges between holes would have to move.

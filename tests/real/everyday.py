@@ -117,6 +117,35 @@ def check_linux_options(cluster: Cluster) -> None:
     expect(paths(cluster, "-R") == [], f"left: {paths(cluster, '-R')}")
 
 
+def test_an_empty_argument_is_not_the_whole_cluster() -> None:
+    for words in ("rm -r --yes", "trash empty --yes", "chmod -R 777", "chown -R 5", "replication set 1 -r", "touch"):
+        code, _, err = offline(*words.split(), "")
+        expect(code == 2 and "an argument is empty" in err, f"{words}: exit {code}: {err}")
+    expect("an argument is empty" in offline("snapshot", "restore", "", "nightly")[2], "snapshot restore")
+
+
+def test_nothing_is_hidden_or_opened_silently() -> None:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+        cluster.good("mkdir", "-p", "src/sub", "private/sub", "empty", "v1")
+        cluster.good("touch", "src/sub/f", "file", "x")
+        cluster.good("chmod", "700", "private", "private/sub")
+        cluster.good("cp", "-r", "src/.", "private")
+        modes = [cluster.json("stat", path)["mode"] for path in ("private", "private/sub")]
+        expect(modes == ["0700", "0700"] and paths(cluster, "-r", "private") == ["private/sub/f"], f"{modes}")
+
+        cluster.good("snapshot", "create", "src", "s")
+        cluster.good("mv", "src/sub", "src/moved")
+        cluster.good("ln", "-s", "moved", "src/sub")
+        expect("has the name of this directory" in said(cluster, 3, "snapshot", "restore", "src", "s", "sub/f"), "link")
+        expect(paths(cluster, "src") == ["src/moved/", "src/sub"], "the restore has hidden the link")
+        expect("hides the file or link" in said(cluster, 0, "cp", "file", "src/sub/"), "cp through a link")
+        expect("hides the file or link" in said(cluster, 0, "mv", "v1", "file"), "a directory beside a file")
+        expect("replaced the empty directory" in said(cluster, 0, "mv", "private", "empty"), "mv onto a directory")
+
+        said(cluster, 3, "rm", "-rf", "src", "x/", "empty")  # the snapshot keeps src
+        expect(paths(cluster) == ["file", "file/", "src/", "x"], f"left: {paths(cluster)}")
+
+
 def test_files() -> None:
     with Cluster(config=[harness.NEVER_EVICTS]) as cluster:
         check_spellings(cluster)

@@ -232,6 +232,15 @@ def test_narrow_scope() -> None:
             expect(found == [7, "EACCES"], f"passing through: {found}")
 
 
+def check_cp(cluster: Cluster, mount: Mount) -> None:
+    write(mount.file("secret"), b"content")
+    os.setxattr(mount.file("secret"), ACCESS, encode("u::6,u:5001:6,g::0,m::6,o::0"))
+    cluster.good("cp", "secret", "plain")
+    cluster.good("cp", "-r", "secret", "whole")
+    expect(cluster.json("stat", "plain")["mode"] == "0600", "the group must not get the mask")
+    expect(acls_of(mount.file("whole")) == acls_of(mount.file("secret")), "cp -r of a file")
+
+
 def test_put_and_get() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         source = local_directory(cluster, "source")
@@ -259,6 +268,7 @@ def test_put_and_get() -> None:
             expect(describe(mount.file("t/d/f")) == describe(f"{source}/d/f"), "the file in a mount")
             expect(acls_of(mount.file("t/d/new")) == {ACCESS: encode("u::6,u:5001:7,g::5,g:6003:5,m::4,o::0")}, "put")
             expect_content(mount.file("t/d/f"), b"content")
+            check_cp(cluster, mount)
 
 
 if __name__ == "__main__":

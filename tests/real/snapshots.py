@@ -71,6 +71,19 @@ def test_commands() -> None:
         wait_until(lambda: not cluster.stored(), 30, "the snapshot's blocks are deleted")
 
 
+def test_fsck_names_the_snapshots_that_it_cannot_check() -> None:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+        for path in ("long/" + "/".join(["x" * 200] * 5) + "/" + "y" * 10, "real/.snapshots/file", "sound/file"):
+            put(cluster, path, b"content")
+        cluster.good("snapshot", "create", "long", "one")
+        cluster.good("snapshot", "schedule", "real", "hourly", "--every", "1h", "--keep", "1d")
+        wait_until(lambda: len(names(cluster)) == 2, 30, "the schedule takes a snapshot")
+        cluster.good("snapshot", "create", "sound", "one")
+        code, out, err = cluster.dfs("fsck", "--snapshots")
+        expect(code == 3 and b"TOO_LARGE" in err and b"hides it" in err, f"exit {code}: {err!r}")
+        expect(out.startswith(b"4 files"), f"the live files and the last snapshot: {out!r}")
+
+
 def test_bad_input() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         put(cluster, "p/a", b"a")

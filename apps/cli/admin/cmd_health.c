@@ -146,21 +146,44 @@ static int check_prefix(struct cli_session *session, const char *prefix, struct 
     return rc;
 }
 
+static void take_is_past(void *ctx, const struct dfs_client_result *result)
+{
+    *(bool *)ctx = result->status == DFS_OK && ((const struct dfs_m_looked *)result->message)->pasts_count > 0;
+}
+
+static int check_snapshot(struct cli_session *session, const struct tree_snapshot *snapshot, struct fsck *fsck,
+                          struct cli_progress *progress)
+{
+    char index[2 * DFS_PATH_BYTES_MAX];
+    char prefix[3 * DFS_PATH_BYTES_MAX];
+    bool is_past = false;
+    struct cli_job job;
+
+    (void)snprintf(index, sizeof index, "%s%s" DFS_SNAPSHOTS_NAME, snapshot->path,
+                   snapshot->path[0] != '\0' ? "/" : "");
+    (void)snprintf(prefix, sizeof prefix, "%s/%s/", index, snapshot->name);
+    cli_session_start(session, &job, DFS_CLIENT_LOOK, &(struct dfs_m_look){.path = dfs_text_of(index)}, take_is_past,
+                      &is_past);
+    cli_session_wait(session, &job);
+    if (job.result.fault.status != DFS_OK || is_past)
+        return check_prefix(session, prefix, fsck, progress);
+    (void)snprintf(prefix, sizeof prefix, "FSCK %s/%s/", index, snapshot->name);
+    return cli_fail(prefix, DFS_EXISTS, "not checked, because a real " DFS_SNAPSHOTS_NAME " hides it; rename that");
+}
+
+/* A snapshot that cannot be checked does not keep the others from being checked. */
 static int check_snapshots(struct cli_session *session, struct fsck *fsck, struct cli_progress *progress)
 {
-    char prefix[2 * DFS_PATH_BYTES_MAX];
     struct tree_snapshots snapshots;
-    int rc = tree_snapshots_of_session(session, &snapshots);
+    int worst = tree_snapshots_of_session(session, &snapshots);
 
-    for (size_t i = 0; rc == 0 && session->interrupts == 0 && i < snapshots.count; i++) {
-        const struct tree_snapshot *at = &snapshots.at[i];
+    for (size_t i = 0; session->interrupts == 0 && (worst == 0 || !session->trouble_said) && i < snapshots.count; i++) {
+        const int rc = check_snapshot(session, &snapshots.at[i], fsck, progress);
 
-        (void)snprintf(prefix, sizeof prefix, "%s%s" DFS_SNAPSHOTS_NAME "/%s/", at->path,
-                       at->path[0] != '\0' ? "/" : "", at->name);
-        rc = check_prefix(session, prefix, fsck, progress);
+        worst = rc > worst ? rc : worst;
     }
     tree_snapshots_close(&snapshots);
-    return rc;
+    return worst;
 }
 
 int cli_fsck(int argc, char **argv)
@@ -197,8 +220,9 @@ int cli_fsck(int argc, char **argv)
     fsck.low = json_array();
     cli_progress_begin(&progress, true);
     rc = check_prefix(&session, prefix, &fsck, &progress);
-    if (rc == 0 && with_snapshots && session.interrupts == 0)
-        rc = check_snapshots(&session, &fsck, &progress);
+    const int unchecked =
+        rc == 0 && with_snapshots && session.interrupts == 0 ? check_snapshots(&session, &fsck, &progress) : 0;
+
     cli_progress_end(&progress);
     if (rc == 0 && fsck.files == 0)
         cli_session_warn_unmatched(&session, prefix);
@@ -207,6 +231,7 @@ int cli_fsck(int argc, char **argv)
     if (rc == 0) {
         print_fsck(&fsck, cli.json);
         rc = fsck.under + fsck.missing + fsck.corrupt > 0 ? 1 : 0; /* the command worked, but the answer is no */
+        rc = unchecked != 0 ? unchecked : rc;
     }
     json_decref(fsck.paths);
     json_decref(fsck.misplaced);

@@ -55,3 +55,29 @@ void beside_check(struct cli_session *session, const struct transfer *transfer)
     }
     dfs_free(jobs);
 }
+
+void beside_check_directory(struct cli_session *session, const char *path)
+{
+    struct cli_job job;
+
+    if (path[0] == '\0' || session->interrupts > 0)
+        return;
+    cli_session_start(session, &job, DFS_CLIENT_LOOK,
+                      &(struct dfs_m_look){.path = dfs_text_of(path), .kind = DFS_KIND_FILE}, NULL, NULL);
+    cli_session_wait(session, &job);
+    if (job.result.fault.status == DFS_OK)
+        (void)fprintf(stderr,
+                      "dfs: %s: warning: the directory \"%s/\" now hides the file or link of that name in mounts; dfs "
+                      "does not follow symbolic links\n",
+                      cli_running()->command->name, dfs_quote_text(path).text);
+}
+
+void beside_check_parent(struct cli_session *session, const struct transfer *transfer)
+{
+    const char *path = transfer->count > 0 && is_checked(&transfer->files[0]) ? transfer->files[0].path : "";
+    const char *slash = strrchr(path, '/');
+    char parent[DFS_PATH_BYTES_MAX + 1];
+
+    (void)snprintf(parent, sizeof parent, "%.*s", slash != NULL ? (int)(slash - path) : 0, path);
+    beside_check_directory(session, parent);
+}

@@ -10,4 +10,10 @@ void beside_warn(const char *source, const char *path);
 /* Does so for each transferred file that has a directory's path, except those found in a tree. */
 void beside_check(struct cli_session *session, const struct transfer *transfer);
 
+/* Warns if a file or link has the path of the directory `path`. */
+void beside_check_directory(struct cli_session *session, const char *path);
+
+/* Does so for the directory of the first file, which the transfer may have implied. */
+void beside_check_parent(struct cli_session *session, const struct transfer *transfer);
+
 #endif

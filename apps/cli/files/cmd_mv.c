@@ -22,6 +22,17 @@ static bool ends_in_slash(const char *typed)
     return typed[0] != '\0' && typed[strlen(typed) - 1] == '/';
 }
 
+static void warn_of_target(struct cli_session *session, const char *path, bool has_replaced)
+{
+    if (has_replaced)
+        (void)fprintf(stderr,
+                      "dfs: mv: warning: this has replaced the empty directory \"%s\", with its attributes and any "
+                      "quota; to move into a directory, end its path with /\n",
+                      dfs_quote_text(path).text);
+    else
+        beside_check_directory(session, path);
+}
+
 /* A file and a directory can have the same path. The file is meant unless `is_directory`. Returns the exit code. */
 static int move(struct mv *mv, struct transfer_file *one, bool is_directory)
 {
@@ -37,9 +48,12 @@ static int move(struct mv *mv, struct transfer_file *one, bool is_directory)
     }
     if (job.result.fault.status == DFS_NOT_FOUND) {
         struct cli_job rename = {.is_done = false};
+        const bool replaces = cli_session_find_folder(session, one->path).status == DFS_OK;
 
         rename.id = dfs_start_rename(session->dfs, one->local, one->path, mv->if_absent, cli_job_done, &rename);
         cli_session_wait(session, &rename);
+        if (rename.result.fault.status == DFS_OK && strcmp(one->local, one->path) != 0)
+            warn_of_target(session, one->path, replaces);
         if (is_directory || rename.result.fault.status != DFS_REFUSED)
             job = rename;
     }
@@ -101,6 +115,7 @@ static int move_all(struct mv *mv, const char *directory)
         worst = rc > worst ? rc : worst;
     }
     beside_check(&mv->session, &mv->moves);
+    beside_check_parent(&mv->session, &mv->moves);
     return worst;
 }
 

@@ -21,6 +21,7 @@ struct rm {
     struct transfer folders; /* the innermost first */
     uint64_t *versions;      /* that were removed, for each file; 0: none */
     bool yes;
+    bool is_interrupted;
 };
 
 /* Files ------------------------------------------------------------------------------------------------------------ */
@@ -76,15 +77,16 @@ static void add_folders(struct transfer *folders, const struct below *below, con
 }
 
 /* Reads the folder in a session of its own, so that Ctrl-C ends the question that follows. */
-static int read_folder(const struct cli_options *cli, const char *folder, struct below *ret_below)
+static int read_folder(struct rm *rm, const char *folder, struct below *ret_below)
 {
     struct cli_session session;
-    int rc = cli_session_open(&session, cli, true, "REMOVE");
+    int rc = cli_session_open(&session, &rm->cli, true, "REMOVE");
 
     *ret_below = (struct below){.count = 0};
     if (rc != 0)
         return rc;
     rc = below_read_folder(&session, folder, ret_below);
+    rm->is_interrupted = session.interrupts > 0;
     cli_session_close(&session);
     return rc;
 }
@@ -107,12 +109,13 @@ static bool is_agreed(const char *folder, const struct transfer *files)
 static int take_folder(struct rm *rm, const char *typed)
 {
     char folder[DFS_PATH_BYTES_MAX + 1];
+    const bool names_directory = typed[strlen(typed) - 1] == '/';
     struct below below;
     int rc = cli_take_folder(&rm->cli, typed, folder);
 
     if (rc >= 0)
         return rc;
-    rc = read_folder(&rm->cli, folder, &below);
+    rc = read_folder(rm, folder, &below);
     rc = rc == 0 ? -1 : rc;
     for (size_t i = 0; i < below.count && rc < 0; i++)
         if (!below.entries[i].is_folder)
@@ -123,7 +126,7 @@ static int take_folder(struct rm *rm, const char *typed)
         add_folders(&rm->folders, &below, folder);
     if (rc < 0 && rm->files.count > 0)
         rm->files.gone_is_done = true; /* somebody else may remove them, too */
-    else if (rc < 0 && rm->folders.count == 0 && folder[0] != '\0')
+    else if (rc < 0 && rm->folders.count == 0 && folder[0] != '\0' && !(rm->files.skips_missing && names_directory))
         transfer_add(&rm->files, "", folder, 0);
     below_close(&below);
     return rc;
@@ -181,6 +184,7 @@ static int remove_all(struct rm *rm, uint64_t *ret_since_ms)
         rc = transfer_run(&session, &rm->folders, start_folder, NULL, rm, true);
     if (ret_since_ms != NULL)
         *ret_since_ms = begin_of_removal(&session, rm);
+    rm->is_interrupted = session.interrupts > 0;
     dfs_free(rm->versions);
     cli_session_close(&session);
     return rc;
@@ -213,7 +217,7 @@ static int take_file(struct rm *rm, const char *typed)
 }
 
 /* `rm` is a copy, so that each directory has its own question and its own command to undo the removal. */
-static int remove_tree(struct rm rm, const char *typed)
+static int remove_tree(struct rm rm, const char *typed, bool *ret_is_interrupted)
 {
     uint64_t since_ms = 0;
 
@@ -226,6 +230,7 @@ static int remove_tree(struct rm rm, const char *typed)
         rc = rm.files.count + rm.folders.count > 0 ? remove_all(&rm, &since_ms) : 0;
         say_removed(&rm, typed, since_ms);
     }
+    *ret_is_interrupted = rm.is_interrupted;
     transfer_close(&rm.files);
     transfer_close(&rm.folders);
     return rc;
@@ -235,12 +240,18 @@ static int remove_trees(const struct rm *rm)
 {
     const struct dfs_options *options = &rm->cli.options;
     char folder[DFS_PATH_BYTES_MAX + 1];
+    bool is_interrupted = false;
     int rc = -1;
 
     for (int i = 0; i < options->arguments_count && rc < 0; i++)
         rc = cli_take_folder(&rm->cli, options->arguments[i], folder);
-    for (int i = 0; i < options->arguments_count && rc <= 0; i++)
-        rc = remove_tree(*rm, options->arguments[i]);
+    if (rc >= 0)
+        return rc;
+    for (int i = 0; i < options->arguments_count && !is_interrupted; i++) {
+        const int one = remove_tree(*rm, options->arguments[i], &is_interrupted);
+
+        rc = one > rc ? one : rc;
+    }
     return rc;
 }
 

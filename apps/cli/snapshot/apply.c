@@ -9,7 +9,7 @@
 enum phase { REMOVE_FILES, REMOVE_DIRECTORIES, MAKE_DIRECTORIES, BUILD, LINK, FINISH_DIRECTORIES, PHASES };
 
 struct step {
-    const struct change *change;
+    struct change *change;
     size_t number;          /* in the diff */
     const char *existing;   /* another name of the file, to link to */
     const struct step *via; /* which builds that name; NULL: it is there already */

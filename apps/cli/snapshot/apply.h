@@ -24,7 +24,7 @@ struct target;
 struct target_ops {
     /* NULL: the target starts empty instead of equal to the old side, and needs a diff with lists_all. */
     enum dfs_status (*remove)(struct target *target, const struct change *change);
-    enum dfs_status (*make_directory)(struct target *target, const struct change *change);
+    enum dfs_status (*make_directory)(struct target *target, struct change *change);
     enum dfs_status (*build)(struct target *target, const struct build *build);
     enum dfs_status (*link)(struct target *target, const char *existing, const char *path);
     enum dfs_status (*finish_directory)(struct target *target, const struct change *change);

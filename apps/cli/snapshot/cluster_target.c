@@ -57,6 +57,28 @@ static enum dfs_status remove_name(struct target *target, const struct change *c
     return unlink_path(cluster_of(target), change->path);
 }
 
+/* Whether the source has a file and a directory of this name. Otherwise a copy must not put one beside the other,
+ * because a mount would then hide the file. */
+static bool has_both(const struct cluster_target *to, const char *path)
+{
+    char other[TREE_PATH_BYTES];
+    struct tree_item item;
+
+    if (path[0] == '\0')
+        return false;
+    (void)snprintf(other, sizeof other, "%.*s%s", (int)strlen(path) - tree_is_directory(path), path,
+                   tree_is_directory(path) ? "" : "/");
+    const bool exists = tree_look(to->target.source, other, &item) == DFS_OK;
+
+    dfs_free(item.target);
+    return exists;
+}
+
+static enum dfs_status refuse_beside(void)
+{
+    return fault_set(DFS_IS_A_FOLDER, "a directory has the name of this file; remove it");
+}
+
 /* A request that adds a name. `path` points into `request`. */
 struct addition {
     enum dfs_client_command code;
@@ -94,7 +116,9 @@ static enum dfs_status replace(const struct cluster_target *to, const char *path
     status = unlink_path(to, path);
     if (status == DFS_OK)
         status = remote_call(to->remote, addition.code, addition.request, take_made, ret_made);
-    return status == DFS_EXISTS ? add_beside(to, path, addition, ret_made) : status;
+    if (status != DFS_EXISTS)
+        return status;
+    return has_both(to, path) ? add_beside(to, path, addition, ret_made) : refuse_beside();
 }
 
 static enum dfs_status link_name(struct target *target, const char *existing, const char *path)
@@ -130,7 +154,7 @@ enum dfs_status cluster_make_directory(const struct remote *remote, const char *
                                                     .attributes = {mode, DFS_NOBODY, DFS_NOBODY, 0}});
 }
 
-static enum dfs_status make_directory(struct target *target, const struct change *change)
+static enum dfs_status make_directory(struct target *target, struct change *change)
 {
     const struct cluster_target *to = cluster_of(target);
     char full[TREE_PATH_BYTES];
@@ -138,9 +162,16 @@ static enum dfs_status make_directory(struct target *target, const struct change
                                  .kind = DFS_KIND_FOLDER,
                                  .attributes = change->new.attributes,
                                  .in_folder = change->parent != NULL};
-    const enum dfs_status status = make_folder(to->remote, &request);
+    const struct dfs_m_look look = {.path = request.path, .kind = DFS_KIND_FOLDER};
     struct made made;
 
+    /* Only a directory that existed can have another one in it. */
+    if (to->merges && change->parent != NULL && change->parent->was_there && !is_index(change->path))
+        change->was_there = remote_call(to->remote, DFS_CLIENT_LOOK, &look, NULL, NULL) == DFS_OK;
+    const enum dfs_status status = change->was_there ? DFS_OK : make_folder(to->remote, &request);
+
+    if (status == DFS_EXISTS && !has_both(to, change->path))
+        return fault_set(DFS_EXISTS, "a file or link has the name of this directory; remove it");
     if (status != DFS_EXISTS && !(status == DFS_READ_ONLY && is_index(change->path)))
         return status;
     return add_beside(to, change->path, (struct addition){DFS_CLIENT_MAKE, &request, &request.path}, &made);
@@ -199,6 +230,8 @@ static enum dfs_status finish_directory(struct target *target, const struct chan
     const struct dfs_m_unlink imply = {.path = path, .kind = DFS_KIND_FOLDER, .is_object = 1};
     enum dfs_status status = DFS_OK;
 
+    if (change->was_there)
+        return DFS_OK;
     if (change->old.is_implied && !change->new.is_implied)
         status = remote_call(to->remote, DFS_CLIENT_MAKE, &make, NULL, NULL);
     if (status == DFS_OK || status == DFS_EXISTS)
@@ -258,8 +291,8 @@ static enum dfs_status build_regular(struct cluster_target *to, const struct bui
         status = store(to, build, full, true, ret_made);
     if (status == DFS_READ_ONLY && is_index(build->change->path) && reserve(to, build->change, full) == DFS_OK)
         status = store(to, build, full, true, ret_made);
-    if (status == DFS_IS_A_FOLDER) /* the file belongs beside it */
-        status = store(to, build, full, false, ret_made);
+    if (status == DFS_IS_A_FOLDER)
+        status = has_both(to, build->change->path) ? store(to, build, full, false, ret_made) : refuse_beside();
     to->target.meter.bytes += ret_made->copied_bytes;
     if (status != DFS_OK || properties.count == 0)
         return status;

@@ -11,6 +11,7 @@ struct cluster_target {
     enum dfs_durability durability;
     bool shares_all; /* as in dfs_client_clone */
     bool if_absent;  /* an existing file is an error */
+    bool merges;     /* existing directories keep their attributes */
 
     /* NULL: the source is in this cluster, and files are clones. Otherwise a directory for the parts of large files,
      * which the caller creates and empties. Parts that an interrupted run has left there are used. */

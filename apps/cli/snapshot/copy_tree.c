@@ -34,12 +34,15 @@ static int run_copy(void *ctx)
     to.durability = copy->durability;
     to.shares_all = copy->shares_all;
     to.if_absent = copy->if_absent;
+    to.merges = true;
     if (tree_open(&run->remote, copy->source, NULL, &source) != DFS_OK)
         return fault_report("COPY", copy->source);
+    const struct dfs_m_look look = {.path = dfs_text_of(copy->target), .kind = DFS_KIND_FOLDER};
     bool is_good = diff_run(&diff);
 
+    diff.at[0]->was_there = remote_call(&run->remote, DFS_CLIENT_LOOK, &look, NULL, NULL) == DFS_OK;
     /* A target that cannot be written gets one message, not one for each file. */
-    if (is_good && cluster_make_directory(&run->remote, copy->target, 0700) != DFS_OK) {
+    if (is_good && !diff.at[0]->was_there && cluster_make_directory(&run->remote, copy->target, 0700) != DFS_OK) {
         diff_close(&diff);
         return fault_report("COPY", copy->target);
     }

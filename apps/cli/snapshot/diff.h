@@ -13,6 +13,7 @@ struct change {
     size_t children; /* that are in the diff */
     bool differs;    /* a directory's time alone does not count */
     bool is_touched; /* a directory whose time or `is_implied` differs, or will once its entries are changed */
+    bool was_there;  /* set by a target: the directory existed, although the old side lacks it */
     bool is_known;   /* it is unchanged, with everything below it */
 };
 

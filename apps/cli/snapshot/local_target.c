@@ -348,7 +348,7 @@ static enum dfs_status build_file(struct target *target, const struct build *bui
     return status;
 }
 
-static enum dfs_status make_directory(struct target *target, const struct change *change)
+static enum dfs_status make_directory(struct target *target, struct change *change)
 {
     struct place place;
     enum dfs_status status = place_open(local_of(target)->root, change->path, &place);

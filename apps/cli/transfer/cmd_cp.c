@@ -1,6 +1,7 @@
 /* dfs cp: copies of files and directories within the cluster. */
 #include "apps/cli/files/beside.h"
 #include "apps/cli/files/paths.h"
+#include "apps/cli/files/xattrs.h"
 #include "apps/cli/snapshot/copy_tree.h"
 #include "apps/cli/snapshot/tree.h"
 #include "apps/cli/transfer/transfer.h"
@@ -207,11 +208,41 @@ static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
                      cli_size(result->copied_bytes, sizes[1]), (unsigned long long)ms);
 }
 
+/* With -r, a file that is named itself keeps as much as one in a directory. Returns the exit code. */
+static int copy_xattrs(struct cli_session *session, const struct transfer_file *file)
+{
+    struct dfs_m_set_xattr request = {.path = dfs_text_of(file->path), .kind = DFS_KIND_FILE, .action = DFS_XATTR_SET};
+    struct cli_job job = {.is_done = false};
+    struct dfs_xattrs_text xattrs = {.count = 0};
+    char what[TRANSFER_WHAT_BYTES];
+    struct dfs_xattr xattr;
+
+    (void)snprintf(what, sizeof what, "COPY %s", file->local);
+    job.id = xattrs_start_read(session->dfs, file->local, false, &xattrs, cli_job_done, &job);
+    cli_session_wait(session, &job);
+    /* An older server has none. */
+    int rc = job.result.fault.status == DFS_REFUSED ? 0 : cli_session_end(session, &job, what);
+    struct dfs_text rest = dfs_xattrs_view(&xattrs);
+
+    for (const char *at = rest.at; rc == 0 && dfs_xattrs_next(&rest, &xattr); at = rest.at) {
+        request.xattr = (struct dfs_text){at, (uint32_t)(rest.at - at)};
+        rc = cli_session_do(session, what, DFS_CLIENT_SET_XATTR, &request, NULL, NULL);
+    }
+    return rc;
+}
+
 static int copy_all(struct cp *cp, struct cli_session *session)
 {
     int worst = transfer_run(session, &cp->transfer, start_file, file_done, cp, !cp->cli.json);
 
+    for (size_t i = 0; cp->is_recursive && i < cp->transfer.count && !session->cancelled; i++) {
+        const struct transfer_file *file = &cp->transfer.files[i];
+        const int rc = file->state == TRANSFER_DONE ? copy_xattrs(session, file) : 0;
+
+        worst = rc > worst ? rc : worst;
+    }
     beside_check(session, &cp->transfer);
+    beside_check_parent(session, &cp->transfer);
     transfer_say_missing(&cp->transfer, "cp", "copied", NULL, 0);
     for (size_t i = 0; i < cp->directories.count; i++) {
         const struct copy_tree copy = {.source = cp->directories.files[i].local,

@@ -379,6 +379,8 @@ static int run(struct put *put, const struct cli_options *cli, struct transfer *
         rc = others > rc ? others : rc;
     }
     beside_check(&session, transfer);
+    if (isatty(STDERR_FILENO) == 1) /* for a job that may only write, each lookup would be audited as denied */
+        beside_check_parent(&session, transfer);
     cli_session_close(&session);
     return rc;
 }
