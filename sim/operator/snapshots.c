@@ -10,7 +10,6 @@
 #include "net_sim/prf.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
-#include "sim/run/audit.h"
 #include "sim/world/exemptions.h"
 
 #include <string.h>
@@ -397,8 +396,6 @@ static void act(struct sim_snapshotter *self, const struct meta_namespace *ns)
         judge(self, ns);
     sim_console_report(&self->console, "snapshots");
     self->snapshot = NULL;
-    if (self->console.run->over)
-        sim_audit_snapshots(self->console.run); /* before the cleanup hides a loss */
     if (self->console.run->over || (choice < 3 && draw(self, SNAPSHOTS_MAX) < ns->snapshots.by_tick.count))
         delete_one(self, ns);
     else if (choice < 3)

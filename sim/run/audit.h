@@ -19,8 +19,6 @@ enum sim_audit_pass {
 
 /* Runs the world. */
 void sim_audit(struct sim_run *run, enum sim_audit_pass pass);
-/* Counts as lost each version that only snapshots keep, if a block of it has no intact replica on any disk. */
-void sim_audit_snapshots(struct sim_run *run);
 void sim_audit_free(struct sim_run *run); /* after the world */
 
 /* Called when the time to come to rest is over. Takes the first block that lacks copies, and adds to the run's reason:

@@ -50,7 +50,8 @@ static int run_copy(void *ctx)
     if (is_good)
         print_result(copy, &diff, to.target.meter.bytes);
     else
-        (void)fprintf(stderr, "dfs: cp: the copy of \"%s\" is incomplete\n", dfs_quote_text(copy->source).text);
+        (void)fprintf(stderr, "dfs: cp: the copy of \"%s\" is incomplete; remove it before you retry\n",
+                      dfs_quote_text(copy->source).text);
     diff_close(&diff);
     return is_good ? 0 : dfs_status_exit_code(DFS_IO);
 }

@@ -334,7 +334,8 @@ static void the_bytes_of_s3_objects_are_compared(void **state)
 }
 
 #define IN_SNAPSHOT \
-    "{\"dfs_scenario\":1,\"duration\":\"1s\",\"cluster\":{\"data\":1,\"clients\":1,\"replication\":1,\"features\":true}," \
+    "{\"dfs_scenario\":1,\"duration\":\"1s\",\"cluster\":{\"data\":1,\"clients\":1,\"replication\":1," \
+    "\"features\":true}," \
     "\"script\":[\"client a; a PUT path=d/f data=a100; a SET_SNAPSHOT path=d name=s\"," \
     "\"a REMOVE path=d/f; a PURGE path=d/f"
 
