@@ -322,6 +322,30 @@ def test_names_retention_and_damage() -> None:
         expect(os.stat(source.file("outside/inside")).st_nlink == 1, "a symbolic link was followed")
 
 
+def test_verify_hard_links() -> None:
+    with new_cluster() as cluster:
+        local = cluster.file("copies")
+        cluster.good("put", "-", "data/a", stdin=b"the same bytes")
+        cluster.good("ln", "data/a", "data/linked")
+        cluster.good("cp", "data/a", "data/separate")
+        cluster.good("snapshot", "create", "data", "first")
+        cluster.good("mirror", "data", local, "--local", "--verify")
+
+        os.remove(f"{local}/first/linked")
+        shutil.copy2(f"{local}/first/a", f"{local}/first/linked")
+        os.remove(f"{local}/first/separate")
+        os.link(f"{local}/first/a", f"{local}/first/separate")
+        code, _, err = cluster.dfs("mirror", "data", local, "--local", "--verify")
+        expect(code == 1 and b"linked: the original is a hard link" in err and b"separate: the copy is a hard" in err,
+               f"{code}: {err!r}")
+
+        # The manual's remedy is to delete what was reported.
+        os.remove(f"{local}/first/linked")
+        os.remove(f"{local}/first/separate")
+        cluster.good("snapshot", "create", "data", "second")
+        cluster.good("mirror", "data", local, "--local", "--verify")
+
+
 def account(cluster: Cluster, name: str, scope: str) -> str:
     """Returns its profile."""
     password, profile = cluster.file("password"), str(cluster.file(f"{name}/profile.json"))

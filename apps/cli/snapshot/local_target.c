@@ -55,6 +55,7 @@ static enum dfs_status describe(const struct place *place, struct tree_item *ret
     if (fstatat(place->parent, place->name, &found, AT_SYMLINK_NOFOLLOW) != 0 ||
         (S_ISLNK(found.st_mode) && readlinkat(place->parent, place->name, target, sizeof target - 1) < 0))
         return fault_errno(place->name);
+    ret_item->past.entry = found.st_ino;
     ret_item->size_bytes = (uint64_t)found.st_size;
     ret_item->kind = S_ISREG(found.st_mode)    ? DFS_KIND_FILE
                      : S_ISDIR(found.st_mode)  ? DFS_KIND_FOLDER

@@ -1,4 +1,4 @@
-/* verify.h - checks that a target's base has every name of a tree, with the same kind, link target and bytes. */
+/* verify.h - checks that a target's base has every name of a tree, with the same kind, links and bytes. */
 #ifndef DFS_APPS_CLI_VERIFY_H
 #define DFS_APPS_CLI_VERIFY_H
 
