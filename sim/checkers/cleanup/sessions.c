@@ -4,6 +4,7 @@
  * A run is not at rest while the leader has a hidden version, or a reservation that no lapsed session holds. Both are
  * invisible to clients, so this reads the leader's private state.
  */
+#include "core/files/files_internal.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/space.h"
@@ -90,6 +91,18 @@ static const struct meta_version *leftover(struct sim_run *run)
     return NULL;
 }
 
+/* A closed file keeps its reservation while write-behind retries its commit, which can outlast a session timeout. */
+static bool has_queued_changes(const struct sim_cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->options.mounts; i++) {
+        const struct dfs_files *files = sim_host_machine(cluster->clients[i].host);
+
+        if (files != NULL && files->queue.count > 0)
+            return true;
+    }
+    return false;
+}
+
 /* A dead client delays the freeing by its session's timeout, which begins anew at a failover. */
 static dfs_time_ns overdue_at(const struct sim_run *run, const struct state *state)
 {
@@ -107,7 +120,8 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
         state->waits_since = 0;
         return true;
     }
-    state->waits_since = state->waits_since == 0 ? now : state->waits_since;
+    if (state->waits_since == 0 || has_queued_changes(run->cluster))
+        state->waits_since = now;
     (void)snprintf(why, room,
                    "the metadata server still keeps a temporary file version or a reserved file name for a mount");
     return now >= overdue_at(run, state) || overdue_at(run, state) + DFS_SECONDS > end;
