@@ -125,7 +125,7 @@ void dfs_options_help(const struct dfs_option *list, size_t count)
                 option.letter = 0;
         (void)form(&option, letters, text, sizeof text);
         (void)printf("  %-*s  ", (int)width, text);
-        for (const char *at = list[i].help; *at != '\0'; at++) {
+        for (const char *at = option.help; *at != '\0'; at++) {
             (void)putchar(*at);
             if (*at == '\n')
                 (void)printf("%*s", (int)width + 4, "");
