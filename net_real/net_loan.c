@@ -48,7 +48,7 @@ static void done(struct dfs_pool_job *job)
 
 bool dfs_conn_may_lend(const struct dfs_net_conn *conn, size_t count)
 {
-    return count >= DFS_REAL_LOAN_BYTES_MIN && conn->phase == DFS_CONN_OPEN && dfs_real_has_io_threads(conn->net->real);
+    return count >= DFS_REAL_LOAN_BYTES_MIN && conn->phase == DFS_CONN_OPEN && dfs_real_lends_frames(conn->net->real);
 }
 
 void dfs_conn_lend(struct dfs_net_conn *conn, const struct dfs_loan *loan)

@@ -383,6 +383,11 @@ bool dfs_real_has_io_threads(const struct dfs_real *real)
     return real->io_open && !real->is_ending;
 }
 
+bool dfs_real_lends_frames(const struct dfs_real *real)
+{
+    return dfs_real_has_io_threads(real) && !real->config.keeps_frames;
+}
+
 void dfs_real_offload(struct dfs_real *real, void (*work)(void *ctx), void (*done)(void *ctx), void *ctx)
 {
     struct offload *offload = dfs_alloc(sizeof *offload);

@@ -95,6 +95,7 @@ struct dfs_real_config {
     const char *congestion;   /* TCP congestion control; NULL or "": the system's default, but reno on loopback */
     unsigned disk_threads;    /* threads of the pool for files */
     unsigned io_threads;      /* for large frames and dfs_real_offload; 0: the loop's thread does that work */
+    bool keeps_frames;        /* the loop's thread sends and receives large frames even with `io_threads` */
     unsigned connections_max; /* accepted connections, without those of nodes of the cluster */
     unsigned handshake_ms;    /* time for an accepted connection until the peer is known */
     unsigned connect_ms;      /* the same for an outgoing one, from its begin */
@@ -174,6 +175,8 @@ void dfs_real_command(struct dfs_real *real, uint64_t id, uint32_t code, const v
 
 /* Whether dfs_real_offload may be called. false once dfs_real_end has begun. */
 bool dfs_real_has_io_threads(const struct dfs_real *real);
+/* Whether those threads also send and receive large frames. */
+bool dfs_real_lends_frames(const struct dfs_real *real);
 
 /* Calls `work(ctx)` in an I/O thread, and then `done(ctx)` on the loop's thread, outside any step; dfs_real_end waits for
  * both. `work` must not block for long. `done` may release buffers of the machine. */

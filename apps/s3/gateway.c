@@ -249,6 +249,7 @@ static int make_machine(struct gateway *gateway, const struct lib_account *accou
 
     dfs_real_config_init(&host);
     lib_account_host(account, &host);
+    host.keeps_frames = host.io_threads == 0; /* on so few CPUs, moving frames to threads slows downloads */
     if (account->profile.settings.io_threads == 0)
         host.io_threads = (unsigned)dfs_max(host.io_threads, IO_THREADS_MIN);
     host.ctx = gateway;
