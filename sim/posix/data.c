@@ -700,6 +700,34 @@ static bool is_read(const struct sim_posix_call *call)
                                             call->request.kind == SIM_POSIX_SEEK || sim_posix_is_file_stat(call));
 }
 
+/* A file that is created with O_EXCL replaces what has replaced it before its first commit, so that it appears whole. */
+static void apply_exclusive_creation(struct check *check, uint64_t entry)
+{
+    const struct sim_posix_history *history = check->history;
+
+    for (const struct sim_posix_call *open = history->calls; open < history->calls + history->calls_count; open++) {
+        struct change *change = &check->changes[open - history->calls];
+
+        if (open->entry != entry || open->request.kind != SIM_POSIX_OPEN || open->result != SIM_POSIX_OK ||
+            (open->request.flags & SIM_POSIX_EXCLUSIVE) == 0 || open->is_posix || change->kind != NO_CHANGE)
+            continue;
+        const struct sim_posix_call *commit = sim_posix_next_commit(history, open);
+        const uint64_t until = commit != NULL && commit->result == SIM_POSIX_OK ? commit->ended : SIM_POSIX_NEVER;
+
+        for (size_t i = 0; i < check->count && change->kind == NO_CHANGE; i++) {
+            if (!is_replacement(check->file[i]) || is_same_node(check->file[i]->call, open) ||
+                check->file[i]->may_at > until)
+                continue;
+            *change = (struct change){.call = open,
+                                      .kind = TRUNCATION,
+                                      .may_at = check->file[i]->may_at,
+                                      .certain_at = SIM_POSIX_NEVER,
+                                      .is_doubtful = true};
+            check->file[check->count++] = change;
+        }
+    }
+}
+
 static void select_file(struct check *check, uint64_t entry)
 {
     check->count = 0;
@@ -709,6 +737,7 @@ static void select_file(struct check *check, uint64_t entry)
         if (change->kind != NO_CHANGE && (change->call->entry == entry || change->call->entry == 0))
             check->file[check->count++] = change;
     }
+    apply_exclusive_creation(check, entry);
     apply_timer(check);
     apply_needed_truncations(check);
 }

@@ -178,7 +178,8 @@ static struct files_node *update(struct dfs_files *files, struct files_node *nod
     } else if (dirty != NULL && dirty->phase == FILES_DIRTY_UPLOADING) {
         node->newest_seen = item->version; /* it may be this very commit */
         take_entry_state(node, seen->state);
-    } else if (dirty != NULL && dfs_files_dirty_overrides(dirty)) {
+    } else if (dirty != NULL &&
+               (dfs_files_dirty_stays_whole(dirty, seen->state->generation) || dfs_files_dirty_overrides(dirty))) {
         node->state.is_removed = seen->state->is_removed;
         take_entry_state(node, seen->state);
     } else if (must_freeze(files, node, seen)) {

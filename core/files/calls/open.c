@@ -131,6 +131,7 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
     if (is_new && !dfs_files_has_changes(node)) {
         dfs_files_dirty_set(dfs_files_dirty_of(files, node), 0, &node->attributes);
         node->dirty->was_created_empty = access.truncates;
+        node->dirty->was_created_exclusively = node->is_exclusive && !access.truncates;
     } else if (access.truncates) {
         truncate_at_open(dfs_files_dirty_of(files, node), &access);
     }

@@ -56,7 +56,9 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
 
     if (has_failed(rebase, result))
         return;
-    if (dfs_id_equal(&looked->item.file, &rebase->onto)) {
+    if (dfs_files_dirty_stays_whole(dirty, looked->state.generation)) {
+        dirty->must_rebase = false;
+    } else if (dfs_id_equal(&looked->item.file, &rebase->onto)) {
         const struct files_sighting seen = {&looked->item, &looked->state, rebase->turn, dirty->files->clock.now};
 
         dirty->must_rebase = false;

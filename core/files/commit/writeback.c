@@ -324,7 +324,7 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     dirty->sessions_lost = dirty->hidden_conflicts = 0;
     upload_end(upload);
     files->stores_async = files->stores_async || !is_durable;
-    node->is_exclusive = false;
+    node->is_exclusive = dirty->was_created_exclusively = false;
     if (done->touched_ns != 0 && node->is_named && node->parent->queued == 0)
         dfs_files_folder_touch(node->parent, done->touched_ns);
     (void)dfs_files_node_use(node);

@@ -115,7 +115,7 @@ void dfs_files_dirty_reset(struct files_dirty *dirty)
     dirty->sets = 0;
     dirty->lost = DFS_OK;
     dirty->sent_to = 0;
-    dirty->has_refused_write = false;
+    dirty->has_refused_write = dirty->was_created_exclusively = false;
     dirty->is_over_quota = false;
     dirty->refuses_until = 0;
     dirty->is_commit_due = false;
@@ -541,11 +541,20 @@ static void move_appended(struct files_dirty *dirty, uint64_t to)
     dirty->size_bytes = to + bytes;
 }
 
+bool dfs_files_dirty_stays_whole(struct files_dirty *dirty, uint32_t generation)
+{
+    if (!dirty->was_created_exclusively || !dirty->edits.has_offsets || generation == dirty->node->state.generation)
+        return false;
+    dirty->was_created_exclusively = false;
+    dirty->edits.replaces = true;
+    return true;
+}
+
 void dfs_files_dirty_forget_truncation(struct files_dirty *dirty)
 {
     DFS_ASSERT(dirty->upload == NULL);
     dirty->edits.replaces = dirty->was_created_empty = dirty->truncation.is_announced = false;
-    dirty->truncation.has_looked = false;
+    dirty->truncation.has_looked = dirty->was_created_exclusively = false;
     if (dirty->is_spilled && dirty->edits.cut_to == 0) { /* nothing of the spill is left */
         dirty->is_spilled = dirty->must_rebase = false;
         dirty->is_behind = true;
@@ -591,6 +600,7 @@ void dfs_files_dirty_rebase(struct files_dirty *dirty, const struct dfs_id *base
     if (!is_foreign)
         return;
     dirty->was_created_empty &= size_bytes == 0; /* a replacement would bring these bytes back some day */
+    dirty->was_created_exclusively &= dirty->node->size_bytes == 0;
     drop_clean(dirty, dirty->pins == 0 && dirty->upload == NULL);
     move_appended(dirty, most(dirty->base_bytes, dirty->edits.least_bytes));
 }

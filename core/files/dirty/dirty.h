@@ -98,7 +98,8 @@ struct files_dirty {
     struct files_users authors; /* of the changes since it last had none */
     dfs_time_ns unreserved_at;  /* when the server was asked and said that its reservation is gone; or 0 */
 
-    bool was_created_empty; /* with O_TRUNC: the first write at an offset makes it a replacement */
+    bool was_created_empty;       /* with O_TRUNC: the first write at an offset makes it a replacement */
+    bool was_created_exclusively; /* with O_EXCL, and no host has committed content yet */
     bool has_refused_write; /* the last write found no room, so the file is incomplete and must not be committed */
 
     bool is_over_quota;        /* a quota has refused the last upload */
@@ -232,6 +233,9 @@ void dfs_files_dirty_rebase(struct files_dirty *dirty, const struct dfs_id *base
 /* Forgets all changes. No fill or upload may run. */
 void dfs_files_dirty_reset(struct files_dirty *dirty);
 
+/* The file was seen with this generation. If another host has replaced it while this one was writing it after an O_EXCL
+ * create, the changes become a replacement, so that the two are not mixed. Returns whether they just did. */
+bool dfs_files_dirty_stays_whole(struct files_dirty *dirty, uint32_t generation);
 /* The server has committed the announced truncation, so the changes no longer replace the file. No upload may run. */
 void dfs_files_dirty_forget_truncation(struct files_dirty *dirty);
 /* Removes these uncommitted appended bytes, and moves the later ones up. No upload may run. */

@@ -174,10 +174,25 @@ static struct meta_attributes attributes_of(const struct dfs_meta *meta, const s
     return attributes;
 }
 
+/* Replacing an empty file starts no generation, unless another host must learn that the file it is creating was replaced. */
+static uint32_t generation_of(const struct dfs_meta *meta, const struct meta_upload *upload,
+                              const struct meta_commit *commit)
+{
+    const struct meta_version *previous = commit->previous;
+    const struct meta_hold *hold = meta_version_is_reserved(previous) && commit->composition->size_bytes > 0
+                                       ? meta_holds_of_entry(meta->sessions, previous->entry, 0)
+                                       : NULL;
+
+    if (!replaces(upload, &commit->body->edit))
+        return previous->generation;
+    while (hold != NULL && (!hold->reserves || hold->session == upload->session))
+        hold = meta_holds_of_entry(meta->sessions, previous->entry, hold->session);
+    return hold != NULL ? previous->generation % META_GENERATION_MASK + 1 : meta_generation_after(previous);
+}
+
 static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct meta_upload *upload,
                                       const struct meta_commit *commit, struct dfs_xattrs_text *room)
 {
-    const struct meta_version *previous = commit->previous;
     const struct dfs_m_put_commit *body = commit->body;
     const bool is_same = follows_regular(commit) && !upload->is_object;
     const struct meta_attributes attributes = attributes_of(meta, upload, commit, room);
@@ -195,9 +210,7 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
         .copies_wanted = upload->file_copies,
         .ack = upload->ack,
         .durability = upload->durability,
-        .generation = !is_same                        ? 0
-                      : replaces(upload, &body->edit) ? meta_generation_after(previous)
-                                                      : previous->generation,
+        .generation = is_same ? generation_of(meta, upload, commit) : 0,
         .is_spilled = meta_edit_is_hidden(&body->edit),
         .is_sliced = commit->composition->tree != NULL,
         .root = commit->composition->root,
