@@ -1231,12 +1231,13 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
 /* The figures are of this page, after the change. last: empty on the last page. files_with: at index N - 1, the files
  * whose weakest block is to have N replicas. short_blocks, surplus_blocks: have yet to gain or lose replicas.
  * shared_blocks: keep more for another version. low: the low files; status is unused. cluster_low: of all files,
- * if the client may read them all. */
+ * if the client may read them all. A walk of the root ends with the old versions, which old_changed and old_low count;
+ * `last` then begins with a slash. */
 #define DFS_FIELDS_M_REPLICATION_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, last, DFS_PATH_BYTES_MAX) DFS_U32(NUM, S, files) DFS_U32(NUM, S, changed) \
     LIST(S, files_with, number, DFS_REPLICAS_MAX) DFS_U64(NUM, S, blocks) DFS_U64(NUM, S, short_blocks) \
     DFS_U64(NUM, S, surplus_blocks) DFS_U64(NUM, S, shared_blocks) LIST(S, low, fsck_path, DFS_LIST_PAGE_MAX) \
-    DFS_U8(NUM, S, setting) DFS_U64(NUM, S, cluster_low)
+    DFS_U8(NUM, S, setting) DFS_U64(NUM, S, cluster_low) DFS_U32(NUM, S, old_changed) DFS_U32(NUM, S, old_low)
 
 /* Version 7: dfs cluster scenario ----------------------------------------------------------------------------------- */
 

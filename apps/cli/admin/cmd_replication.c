@@ -21,6 +21,8 @@ struct totals {
     uint64_t files;
     uint64_t changed;
     uint64_t low;
+    uint64_t old_changed;
+    uint64_t old_low;
     uint64_t files_with[DFS_REPLICAS_MAX];
     uint64_t blocks;
     uint64_t short_blocks;
@@ -42,6 +44,8 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     totals->files += page->files;
     totals->changed += page->changed;
     totals->low += page->low_count;
+    totals->old_changed += page->old_changed;
+    totals->old_low += page->old_low;
     totals->blocks += page->blocks;
     totals->short_blocks += page->short_blocks;
     totals->surplus_blocks += page->surplus_blocks;
@@ -95,7 +99,7 @@ int cli_list_low_files(struct cli_session *session, const char *what, const char
     /* Most clusters have none, which the first page shows to a client that may read everything. */
     if (totals.cluster_low == 0 && prefix[0] == '\0')
         return rc;
-    while (rc == 0 && totals.after[0] != '\0' && session->interrupts == 0)
+    while (rc == 0 && totals.after[0] != '\0' && totals.after[0] != '/' && session->interrupts == 0)
         rc = ask_page(session, what, ask, &totals);
     return rc;
 }
@@ -110,6 +114,7 @@ static int wait_until_done(struct cli_session *session, const char *what, struct
                            struct totals *totals)
 {
     const uint64_t changed = totals->changed;
+    const uint64_t old_changed = totals->old_changed;
     struct cli_progress progress;
     int rc = 0;
 
@@ -127,6 +132,7 @@ static int wait_until_done(struct cli_session *session, const char *what, struct
     }
     cli_progress_end(&progress);
     totals->changed = changed;
+    totals->old_changed = old_changed;
     if (rc == 0 && pending_blocks(totals) > 0)
         return cli_fail(what, DFS_ABORTED, "stopped waiting; the replicas still change in the background");
     return rc;
@@ -141,11 +147,13 @@ static json_t *totals_json(const struct totals *totals)
             (void)json_array_append_new(levels, json_pack("{s:i, s:o}", "replicas", (int)i + 1, "files",
                                                           cli_json_number(totals->files_with[i])));
     }
-    return json_pack("{s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "setting", (int)totals->setting, "files",
-                     cli_json_number(totals->files), "changed_files", cli_json_number(totals->changed), "low_files",
-                     cli_json_number(totals->low), "by_replicas", levels, "blocks", cli_json_number(totals->blocks),
-                     "short_blocks", cli_json_number(totals->short_blocks), "surplus_blocks",
-                     cli_json_number(totals->surplus_blocks), "shared_blocks", cli_json_number(totals->shared_blocks));
+    return json_pack("{s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "setting", (int)totals->setting,
+                     "files", cli_json_number(totals->files), "changed_files", cli_json_number(totals->changed),
+                     "low_files", cli_json_number(totals->low), "by_replicas", levels, "blocks",
+                     cli_json_number(totals->blocks), "short_blocks", cli_json_number(totals->short_blocks),
+                     "surplus_blocks", cli_json_number(totals->surplus_blocks), "shared_blocks",
+                     cli_json_number(totals->shared_blocks), "changed_old_versions",
+                     cli_json_number(totals->old_changed), "low_old_versions", cli_json_number(totals->old_low));
 }
 
 static void print_totals(const struct totals *totals, bool has_changed)
@@ -153,6 +161,9 @@ static void print_totals(const struct totals *totals, bool has_changed)
     if (has_changed)
         (void)printf("changed %llu of %llu file%s\n", (unsigned long long)totals->changed,
                      (unsigned long long)totals->files, cli_plural(totals->files));
+    if (totals->old_changed > 0)
+        (void)printf("changed %llu version%s in snapshots or the trash\n", (unsigned long long)totals->old_changed,
+                     cli_plural(totals->old_changed));
     (void)printf("%8s  %10s\n", "REPLICAS", "FILES");
     for (unsigned i = 0; i < DFS_REPLICAS_MAX; i++) {
         if (totals->files_with[i] > 0 || i + 1 == totals->setting)
@@ -170,6 +181,10 @@ static void print_totals(const struct totals *totals, bool has_changed)
     if (totals->low > 0)
         (void)printf("files from before the setting was raised: %llu; fix them with dfs replication raise\n",
                      (unsigned long long)totals->low);
+    if (totals->old_low > 0)
+        (void)printf("versions in snapshots or the trash from before the setting was raised: %llu; fix them with dfs "
+                     "replication raise\n",
+                     (unsigned long long)totals->old_low);
 }
 
 /* Returns -1, or the exit code. */

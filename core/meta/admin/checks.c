@@ -27,6 +27,8 @@
 /* Lost blocks that one answer looks at, to leave out those of removed files. Further ones count. */
 #define LOST_LOOKS_MAX 16384
 
+#define AFFECTED_BYTES 112
+
 /* A disk is nearly full when less than this part of it can still be used. */
 #define NEARLY_FULL_PART 10
 
@@ -194,13 +196,32 @@ static void check_blocks(const struct saying *saying)
             "%u blocks are under-replicated, and no other data server can accept a replica", unplaced);
 }
 
-static void check_replication(const struct saying *saying)
+/* Writes the subject of a sentence, and its "is" or "are". false: nothing is affected. */
+static bool describe(struct meta_affected affected, char ret_words[AFFECTED_BYTES])
 {
-    const uint64_t low = meta_low_files(saying->meta);
+    const unsigned long long files = affected.files;
+    const unsigned long long old = affected.old_versions;
+    int count = 0;
 
-    if (low > 0)
-        say(saying, META_CHECK_LOW_REPLICATION, NULL, "%llu file%s stored with fewer than the cluster's %u replicas",
-            (unsigned long long)low, low == 1 ? " is" : "s are", saying->meta->config.replication);
+    if (files > 0)
+        count =
+            snprintf(ret_words, AFFECTED_BYTES, "%llu file%s %s", files, files == 1 ? "" : "s", old > 0 ? "and " : "");
+    if (old > 0)
+        count += snprintf(ret_words + count, AFFECTED_BYTES - (size_t)count,
+                          "%llu version%s in snapshots or the trash ", old, old == 1 ? "" : "s");
+    (void)snprintf(ret_words + count, AFFECTED_BYTES - (size_t)count, "%s", files + old == 1 ? "is" : "are");
+    return files + old > 0;
+}
+
+static void check_files(const struct saying *saying)
+{
+    char affected[AFFECTED_BYTES];
+
+    if (describe(meta_unreadable_files(saying->meta), affected))
+        say(saying, META_CHECK_LOST_SECRET, NULL, "%s encrypted with a data secret that was declared lost", affected);
+    if (describe(meta_low_files(saying->meta), affected))
+        say(saying, META_CHECK_LOW_REPLICATION, NULL, "%s stored with fewer than the cluster's %u replicas", affected,
+            saying->meta->config.replication);
 }
 
 /* Data servers --------------------------------------------------------------------------------------------- */
@@ -736,7 +757,7 @@ void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
     check_clients(&saying);
     check_quotas(&saying);
     check_snapshots(&saying);
-    check_replication(&saying);
+    check_files(&saying);
     /* After those: an answer has room for a limited number of checks. */
     for (uint32_t i = 0; i < meta->nodes->count; i++)
         check_server(&saying, meta->nodes->by_index[meta->nodes->by_id[i]]);

@@ -11,6 +11,9 @@
 #define META_CHECK_MAP(X) \
     X(LOST_BLOCKS, "bring the failed data servers back; dfs fsck lists the affected files, with --snapshots also " \
                    "old ones; delete these files with dfs rm only if those servers are permanently lost") \
+    X(LOST_SECRET, \
+      "if you find the secret, put it back into data.secrets; otherwise delete what dfs fsck --snapshots " \
+      "lists, and empty the trash") \
     X(ONE_COPY, "keep all data servers running until these blocks are re-replicated") \
     X(FEW_COPIES, \
       "add a data server, or free some space on one; dfs explain PATH shows why a file is under-replicated") \

@@ -57,6 +57,8 @@ static const char *words_of(const struct dfs_meta *meta, uint64_t lost, const bo
         return "starting: waiting for the data servers to rejoin";
     if (lost > 0)
         return "some blocks have no replica on any running data server";
+    if (fails[META_CHECK_LOST_SECRET])
+        return "some files cannot be decrypted";
     if (meta->safety->safe_mode)
         return "repair is paused: too many data servers failed at once";
     if (meta->repair->one_copy > 0)
@@ -116,6 +118,19 @@ static bool note_no_changes(const struct dfs_meta *meta, char ret_words[DFS_WORD
 
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s", why != NULL ? why : "");
     return why != NULL;
+}
+
+/* A note and not a check, because deleting a lost file must clear LOST_BLOCKS. */
+static bool note_lost_trash(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const uint64_t lost = meta->repair->lost - meta_lost_blocks(meta);
+
+    (void)snprintf(
+        ret_words, DFS_WORDS_BYTES_MAX,
+        "some versions in the trash cannot be restored: %llu of their blocks ha%s no replica on any available "
+        "data server",
+        (unsigned long long)lost, lost == 1 ? "s" : "ve");
+    return lost > 0 && meta->nodes->warm;
 }
 
 static bool note_plain(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
@@ -312,9 +327,9 @@ static bool note_old_servers(const struct dfs_meta *meta, char ret_words[DFS_WOR
 }
 
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes, note_refusals,     note_history,     note_stopped,       note_unreadable,
-    note_overloaded, note_drained,      note_few_hosts,   note_misplaced,     note_plain,
-    note_joining,    note_availability, note_old_servers, note_many_replicas, note_etcd_release};
+    note_no_changes,   note_refusals,    note_lost_trash,    note_history,     note_stopped, note_unreadable,
+    note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,   note_plain,   note_joining,
+    note_availability, note_old_servers, note_many_replicas, note_etcd_release};
 #define NOTES (sizeof notes / sizeof notes[0])
 
 /* Checks and room ------------------------------------------------------------------------------------------ */

@@ -3,6 +3,8 @@
  *
  * The client drives the walk, and a page may be repeated, so a failover needs no state. Only administrators change it:
  * fewer replicas endanger data, and more use space that no quota counts.
+ *
+ * A walk of the whole cluster goes on with all old versions, because snapshots keep some that no current file leads to.
  */
 #include "core/meta/copies/replication.h"
 
@@ -17,9 +19,13 @@
 #include "core/meta/tree/scope.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* What an entry of `low` adds to its path. */
 #define PATH_BYTES 3
+
+/* "/EPOCH/N", which is no path: the last entry of the trash that was examined. Only that epoch's leader has it there. */
+#define OLD_CURSOR_BYTES 40
 
 struct pass {
     const struct dfs_m_replication *body;
@@ -150,6 +156,56 @@ static void walk_page(struct dfs_meta *meta, const struct meta_peer *peer, struc
     }
 }
 
+static void examine_old(struct dfs_meta *meta, struct pass *pass, struct meta_version *version)
+{
+    struct dfs_m_replication_page *page = &pass->page;
+    const uint32_t blocks = meta_version_blocks(meta, version);
+
+    if (pass->body->action != DFS_REPLICATION_ASK)
+        page->old_changed += change_version(meta, pass, version);
+    page->old_low += meta_version_is_low(meta, version);
+    pass->work += blocks;
+    for (uint32_t i = 0; i < blocks; i++) {
+        const meta_block_no number = meta_version_block(meta, version, i);
+        const uint32_t live = meta_block_live(meta, number);
+        const bool is_short = live > 0 && live < meta_blockmap_block(meta->map, number)->file->copies_wanted;
+
+        page->blocks += is_short;
+        page->short_blocks += is_short;
+    }
+}
+
+static void walk_old_page(struct dfs_meta *meta, struct pass *pass)
+{
+    const struct dfs_text after = pass->body->after;
+    char *cursor = dfs_arena_take(&meta->scratch, OLD_CURSOR_BYTES, 1);
+    char given[OLD_CURSOR_BYTES] = "";
+
+    DFS_ASSERT(cursor != NULL);
+    const size_t stem = (size_t)snprintf(cursor, OLD_CURSOR_BYTES, "/%llu/", (unsigned long long)meta->epoch);
+
+    if (after.count > 0 && after.count < sizeof given)
+        memcpy(given, after.at, after.count);
+    uint64_t no = 0;
+
+    for (size_t i = stem; strncmp(given, cursor, stem) == 0 && given[i] >= '0' && given[i] <= '9'; i++)
+        no = no * 10 + (uint64_t)(given[i] - '0');
+    for (; no < meta->ns->trash.used; no++, pass->work++) {
+        const meta_version_no number = meta_trash_at(meta->ns, (meta_trash_no)no + 1)->version;
+
+        if (pass->work >= meta->config.bounds.fsck_blocks) {
+            (void)snprintf(cursor + stem, OLD_CURSOR_BYTES - stem, "%llu", (unsigned long long)no);
+            pass->page.last = dfs_text_of(cursor);
+            return;
+        }
+        struct meta_version *version = number != 0 ? meta_version_at(meta->ns, number) : NULL;
+
+        if (version != NULL && version->path != 0 && meta_version_is_regular(version) &&
+            meta_version_blocks(meta, version) > 0)
+            examine_old(meta, pass, version);
+    }
+}
+
 struct meta_result meta_on_replication(struct dfs_meta *meta, struct meta_request *request,
                                        const struct dfs_m_replication *body)
 {
@@ -168,9 +224,12 @@ struct meta_result meta_on_replication(struct dfs_meta *meta, struct meta_reques
         return refusal;
     pass.page.low = dfs_arena_take(&meta->scratch, DFS_LIST_PAGE_MAX, sizeof *pass.page.low);
     DFS_ASSERT(pass.page.low != NULL);
-    walk_page(meta, request->peer, &pass, path);
+    if (body->after.count == 0 || body->after.at[0] != '/')
+        walk_page(meta, request->peer, &pass, path);
+    if (path.count == 0 && pass.page.last.count == 0 && meta_scope_allows(request->peer, modes_for(body), path))
+        walk_old_page(meta, &pass);
     if (meta_scope_allows(request->peer, "r", dfs_text_of("")))
-        pass.page.cluster_low = meta_low_files(meta);
+        pass.page.cluster_low = meta_low_files(meta).files;
     (void)snprintf(what, sizeof what, "replication %s to %u", body->replicas != 0 ? "set" : "raised", replicas);
     if (body->action != DFS_REPLICATION_ASK && body->after.count == 0)
         meta_audit(meta, request->peer, what, path.count > 0 ? path.at : "/", dfs_max(path.count, 1));

@@ -1,6 +1,7 @@
 #include "core/meta/persist/replication.h"
 
 #include "core/base/minmax.h"
+#include "core/meta/persist/seal.h"
 #include "core/meta/persist/slices.h"
 #include "core/meta/state/tally.h"
 
@@ -16,7 +17,9 @@ bool meta_choice_is_valid(uint8_t choice)
 static void recount(struct dfs_meta *meta, struct meta_version *version)
 {
     const bool is_lowered = (version->file.choice & META_CHOICE_BELOW) != 0;
-    const uint8_t least = is_lowered ? 0 : meta_version_traits(meta, version).copies_least;
+    const uint8_t least = meta_seal_lost_secret_of(meta, version) != 0 ? META_COUNTED_UNREADABLE
+                          : is_lowered                                 ? 0
+                                       : meta_version_traits(meta, version).copies_least;
 
     if (least == version->file.counted)
         return;
@@ -30,13 +33,25 @@ bool meta_version_is_low(const struct dfs_meta *meta, const struct meta_version 
     return version->file.counted != 0 && version->file.counted < meta->config.replication;
 }
 
-uint64_t meta_low_files(const struct dfs_meta *meta)
+static struct meta_affected counted_in(const struct meta_namespace *ns, uint32_t from, uint32_t to)
 {
-    uint64_t count = 0;
+    struct meta_affected affected = {.files = 0};
 
-    for (uint32_t replicas = 1; replicas < meta->config.replication; replicas++)
-        count += meta->ns->files_by_replicas[replicas];
-    return count;
+    for (uint32_t i = from; i < to; i++) {
+        affected.files += ns->by_replicas.current[i];
+        affected.old_versions += ns->snapshots.by_tick.count > 0 ? ns->by_replicas.old[i] : 0;
+    }
+    return affected;
+}
+
+struct meta_affected meta_low_files(const struct dfs_meta *meta)
+{
+    return counted_in(meta->ns, 1, meta->config.replication);
+}
+
+struct meta_affected meta_unreadable_files(const struct dfs_meta *meta)
+{
+    return counted_in(meta->ns, META_COUNTED_UNREADABLE, META_COUNTED_UNREADABLE + 1);
 }
 
 /* Surveys ---------------------------------------------------------------------------------------------------------- */

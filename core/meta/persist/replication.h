@@ -52,7 +52,15 @@ void meta_replication_inherit(const struct dfs_meta *meta, const struct meta_ver
 
 /* Whether some block of the version has fewer replicas than the cluster's setting, although nobody chose that. */
 bool meta_version_is_low(const struct dfs_meta *meta, const struct meta_version *version);
-/* The current files for which that holds. O(1). */
-uint64_t meta_low_files(const struct dfs_meta *meta);
+
+/* Old versions count only while the cluster has snapshots. Without any, they all expire soon. */
+struct meta_affected {
+    uint64_t files;
+    uint64_t old_versions;
+};
+
+/* The versions that are low, and those that need a lost data secret. O(1). */
+struct meta_affected meta_low_files(const struct dfs_meta *meta);
+struct meta_affected meta_unreadable_files(const struct dfs_meta *meta);
 
 #endif

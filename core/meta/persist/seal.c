@@ -7,6 +7,7 @@
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/settings.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/persist/slices.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -192,9 +193,21 @@ bool meta_seal_check(struct dfs_meta *meta)
     return false;
 }
 
-/* The number of a lost secret that the version needs; 0: none. */
-static uint32_t lost_secret_of(const struct dfs_meta *meta, const struct meta_version *version)
+static bool has_lost_from(const struct dfs_meta *meta, uint32_t number)
 {
+    for (uint32_t i = 0; i < meta->config.lost_secrets_count; i++) {
+        if (meta->config.lost_secrets[i].number >= number)
+            return true;
+    }
+    return false;
+}
+
+uint32_t meta_seal_lost_secret_of(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    const uint32_t oldest = meta->config.lost_secrets_count > 0 ? meta_version_traits(meta, version).oldest_secret : 0;
+
+    if (oldest == 0 || !has_lost_from(meta, oldest))
+        return 0;
     for (uint32_t i = 0; i < meta_version_blocks(meta, version); i++) {
         const uint32_t number = meta_seal_number(meta_blockmap_block(meta->map, meta_version_block(meta, version, i)));
 
@@ -213,7 +226,7 @@ void meta_seal_log_unreadable(struct dfs_meta *meta)
     unsigned long long count = 0;
 
     while (meta->config.lost_secrets_count > 0 && (version = meta_namespace_each(meta->ns, &next)) != NULL) {
-        const uint32_t number = version->path != 0 && version->trash == 0 ? lost_secret_of(meta, version) : 0;
+        const uint32_t number = version->path != 0 && version->trash == 0 ? meta_seal_lost_secret_of(meta, version) : 0;
 
         if (number == 0 || ++count > UNREADABLE_LOGGED_MAX)
             continue;

@@ -41,7 +41,7 @@ struct meta_file {
     uint8_t copies_wanted;
     uint8_t ack : 2;        /* enum dfs_ack */
     uint8_t durability : 2; /* enum dfs_durability */
-    uint8_t counted : 4;    /* its index in files_by_replicas; not journaled */
+    uint8_t counted : 4;    /* its index in meta_by_replicas; not journaled */
     uint8_t choice;         /* of replication (replication.h) */
     uint8_t flags;          /* META_FILE_... */
 };
@@ -147,6 +147,13 @@ struct meta_trash {
     uint64_t removed_ms;         /* wall, for people */
 };
 
+/* Versions by the replication of their weakest block. At 0: those without blocks, or lowered on purpose. */
+#define META_COUNTED_UNREADABLE (DFS_REPLICAS_MAX + 1) /* those that need a lost data secret */
+struct meta_by_replicas {
+    uint64_t current[META_COUNTED_UNREADABLE + 1];
+    uint64_t old[META_COUNTED_UNREADABLE + 1]; /* in the trash, or hidden */
+};
+
 struct meta_namespace {
     struct meta_paths paths;
     struct meta_folders folders;
@@ -164,8 +171,7 @@ struct meta_namespace {
     meta_total trash_bytes;    /* the sum of the sizes of the versions in the trash */
     meta_total retained_bytes; /* the part of that, and the number of versions, which only snapshots keep */
     uint32_t retained;
-    /* Current files by the replication of their weakest block. At 0: those without blocks, or lowered on purpose. */
-    uint64_t files_by_replicas[DFS_REPLICAS_MAX + 1];
+    struct meta_by_replicas by_replicas;
     uint32_t nameless; /* versions */
     bool replaying;
 };

@@ -28,6 +28,14 @@ static void add_above(struct meta_namespace *ns, meta_path_no path, struct meta_
     }
 }
 
+static void count_replicas(struct meta_by_replicas *counts, const struct meta_version *version, int sign)
+{
+    if (version->trash != 0)
+        counts->old[version->file.counted] += sign > 0 ? 1 : UINT64_MAX;
+    else if (meta_version_is_public(version))
+        counts->current[version->file.counted] += sign > 0 ? 1 : UINT64_MAX;
+}
+
 void meta_tally_version(struct meta_namespace *ns, const struct meta_version *version, int sign)
 {
     if (ns->replaying || version->path == 0)
@@ -36,8 +44,7 @@ void meta_tally_version(struct meta_namespace *ns, const struct meta_version *ve
     const struct meta_usage usage = usage_now(version);
 
     add_above(ns, version->path, usage, sign);
-    if (usage.files > 0)
-        ns->files_by_replicas[version->file.counted] += sign > 0 ? 1 : UINT64_MAX;
+    count_replicas(&ns->by_replicas, version, sign);
     if (account != NULL)
         account->usage.trash_bytes += sign * usage.trash_bytes;
 }
@@ -73,7 +80,7 @@ void meta_tally_reset(struct meta_namespace *ns)
     struct meta_folder *folder;
     meta_folder_no no = 0;
 
-    memset(ns->files_by_replicas, 0, sizeof ns->files_by_replicas);
+    memset(&ns->by_replicas, 0, sizeof ns->by_replicas);
     while ((folder = meta_folders_each(&ns->folders, &no)) != NULL)
         folder->usage = (struct meta_usage){.files = 0};
     for (struct meta_account *at = meta_accounts_from(&ns->accounts, 0); at != NULL; at = meta_account_next(at))
@@ -84,16 +91,17 @@ bool meta_tally_is_sound(const struct meta_namespace *ns)
 {
     struct meta_usage *sums = dfs_alloc_zero_array((size_t)ns->folders.pool.used + 1, sizeof *sums);
     const struct meta_folder *folder;
-    uint64_t by_replicas[DFS_REPLICAS_MAX + 1] = {0};
+    struct meta_by_replicas by_replicas = {.current = {0}};
 
     for (meta_version_no number = 1; number <= ns->versions.used; number++) {
         const struct meta_version *version = meta_version_at(ns, number);
 
-        if (version->path != 0)
-            meta_usage_add(&sums[meta_path_at(&ns->paths, version->path)->folder], usage_now(version), 1);
-        by_replicas[version->file.counted] += version->path != 0 && usage_now(version).files > 0;
+        if (version->path == 0)
+            continue;
+        meta_usage_add(&sums[meta_path_at(&ns->paths, version->path)->folder], usage_now(version), 1);
+        count_replicas(&by_replicas, version, 1);
     }
-    bool is_sound = memcmp(by_replicas, ns->files_by_replicas, sizeof by_replicas) == 0;
+    bool is_sound = memcmp(&by_replicas, &ns->by_replicas, sizeof by_replicas) == 0;
 
     for (meta_folder_no no = META_ROOT; (folder = meta_folders_each(&ns->folders, &no)) != NULL;)
         meta_usage_add(&sums[meta_path_at(&ns->paths, folder->path)->folder], folder->usage, 1);

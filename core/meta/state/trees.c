@@ -297,8 +297,9 @@ struct meta_traits meta_file_traits(const struct meta_file *file)
 {
     const struct meta_version *origin = dfs_container_of_const(file, struct meta_version, file);
 
-    return (struct meta_traits){
-        .copies_wanted = file->copies_wanted, .copies_least = file->copies_wanted, .has_sealed = origin->secret != 0};
+    return (struct meta_traits){.copies_wanted = file->copies_wanted,
+                                .copies_least = file->copies_wanted,
+                                .oldest_secret = (uint8_t)origin->secret};
 }
 
 void meta_traits_add(struct meta_traits *traits, struct meta_traits more)
@@ -306,7 +307,8 @@ void meta_traits_add(struct meta_traits *traits, struct meta_traits more)
     traits->copies_wanted = (uint8_t)dfs_max(traits->copies_wanted, more.copies_wanted);
     if (traits->copies_least == 0 || more.copies_least < traits->copies_least)
         traits->copies_least = more.copies_least;
-    traits->has_sealed |= more.has_sealed;
+    if (more.oldest_secret != 0 && (traits->oldest_secret == 0 || more.oldest_secret < traits->oldest_secret))
+        traits->oldest_secret = more.oldest_secret;
     traits->has_partial |= more.has_partial;
 }
 

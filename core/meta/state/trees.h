@@ -31,8 +31,8 @@ struct meta_traits {
     /* The most and the fewest replicas that any of them has. Pages miss later changes (persist/replication.h). */
     uint8_t copies_wanted;
     uint8_t copies_least;
-    bool has_sealed;
-    bool has_partial; /* a slice that is not a whole block */
+    uint8_t oldest_secret; /* the lowest number of a data secret; 0: none is sealed */
+    bool has_partial;      /* a slice that is not a whole block */
 };
 
 struct meta_page {

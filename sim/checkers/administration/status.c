@@ -16,11 +16,12 @@ static const char *contradiction(const struct sim_run *run, const struct dfs_m_h
     const uint32_t present = nodes[DFS_NODE_JOINING].value + nodes[DFS_NODE_ACTIVE].value +
                              nodes[DFS_NODE_SUSPECT].value + nodes[DFS_NODE_DRAINING].value;
     const bool is_at_risk = has(health, "STARTING") || has(health, "LOST_BLOCKS") || health->one_copy > 0;
-    const bool is_unwell =
-        is_at_risk || health->under > 0 || nodes[DFS_NODE_SUSPECT].value > 0 || has(health, "SAFE_MODE") ||
-        has(health, "METADATA_DISK_FULL") || has(health, "METADATA_FILES_GONE") || has(health, "NO_SERVERS") ||
-        has(health, "FEW_SERVERS") || has(health, "CLUSTER_FULL") || has(health, "SERVER_DISK") ||
-        has(health, "SERVER_UNREACHABLE") || has(health, "SERVER_READ_ERRORS") || has(health, "SERVER_HUNG");
+    const bool is_unwell = is_at_risk || health->under > 0 || nodes[DFS_NODE_SUSPECT].value > 0 ||
+                           has(health, "SAFE_MODE") || has(health, "LOST_SECRET") ||
+                           has(health, "METADATA_DISK_FULL") || has(health, "METADATA_FILES_GONE") ||
+                           has(health, "NO_SERVERS") || has(health, "FEW_SERVERS") || has(health, "CLUSTER_FULL") ||
+                           has(health, "SERVER_DISK") || has(health, "SERVER_UNREACHABLE") ||
+                           has(health, "SERVER_READ_ERRORS") || has(health, "SERVER_HUNG");
     const struct {
         bool holds;
         const char *otherwise;
