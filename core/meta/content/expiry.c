@@ -9,6 +9,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/space.h"
+#include "core/meta/persist/trash.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/tree/inode.h"
@@ -165,6 +166,7 @@ void meta_version_purge(struct dfs_meta *meta, struct meta_version *version)
     }
     meta_append_group(meta);
     meta_version_hide(meta, version);
+    meta_trash_at(meta->ns, version->trash)->is_purged = 1;
 }
 
 static dfs_time_ns expire_trash(struct dfs_meta *meta)
@@ -178,8 +180,12 @@ static dfs_time_ns expire_trash(struct dfs_meta *meta)
             return DFS_NEVER; /* a session may have opened it unreported; meta_sessions_step wakes the server */
         struct meta_version *version = meta_version_at(meta->ns, meta_namespace_due(meta->ns)->version);
         const bool is_open = is_pinned(meta, version);
+        const bool is_needed = is_open || meta_rows_pin(&meta->ns->rows, &version->file.id);
+        const dfs_duration_ns hold_ns = is_needed ? 0 : meta_trash_hold_ns(meta, version);
 
-        if (!is_open && !meta_rows_pin(&meta->ns->rows, &version->file.id))
+        if (hold_ns > 0)
+            meta_namespace_due_set(meta->ns, version, meta->now + hold_ns);
+        else if (!is_needed)
             meta_version_expire(meta, version);
         else if (!meta_version_is_hidden(version))
             meta_version_purge(meta, version);

@@ -70,6 +70,10 @@ bool meta_epochs_assign(struct meta_epochs *epochs, const struct meta_epoch *ent
     }
     *known = *entry;
     known->stem = stem;
+    if (entry->beyond && entry->number != 0 && entry->number >= epochs->left_number) {
+        epochs->left_number = entry->number;
+        epochs->left_ms = entry->ended_ms;
+    }
     return true;
 }
 

@@ -44,6 +44,9 @@ struct meta_epochs {
     size_t count;
     size_t room;
     struct dfs_map by_stem;
+    /* The newest epoch that went on beyond this journal, as after a restore, and its ended_ms. 0: none. */
+    uint64_t left_number;
+    uint64_t left_ms;
 };
 
 void meta_epochs_init(struct meta_epochs *epochs);

@@ -1,5 +1,7 @@
 #include "core/meta/persist/trash.h"
 
+#include "core/meta/journal/epochs.h"
+
 /* After a start at least one part of so many is left of trash_keep: time to see that a setting, or the clock of an old journal, is wrong. */
 #define TRASH_LEFT_PART 10
 
@@ -53,9 +55,23 @@ void meta_trash_keep_changed(struct dfs_meta *meta, dfs_duration_ns before_ns)
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL) {
         const dfs_time_ns due = version->trash != 0 ? meta_trash_at(meta->ns, version->trash)->due : 0;
 
-        if (due > meta->now && !meta_version_is_hidden(version) && (version->file.flags & META_FILE_EXPIRING) == 0)
+        if (due > meta->now && due != DFS_NEVER && (version->file.flags & META_FILE_EXPIRING) == 0)
             set_due(meta, version, before_ns - dfs_time_min(before_ns, due - meta->now));
     }
+}
+
+dfs_duration_ns meta_trash_hold_ns(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    const struct meta_epochs *epochs = meta->epochs;
+    const uint64_t until_ms = epochs->left_ms + meta->config.trash_keep_ns / DFS_MILLISECONDS;
+    const uint64_t served_ms = meta_served_ms(meta);
+
+    if (epochs->left_number == 0 || served_ms >= until_ms || !meta_version_is_hidden(version) ||
+        meta_trash_at(meta->ns, version->trash)->is_purged != 0)
+        return 0;
+    const struct meta_epoch *epoch = meta_epochs_of_file(epochs, &version->file.id);
+
+    return epoch != NULL && epoch->number > epochs->left_number ? 0 : (until_ms - served_ms) * DFS_MILLISECONDS;
 }
 
 uint64_t meta_trash_since_ms(const struct dfs_meta *meta, const struct meta_version *version)

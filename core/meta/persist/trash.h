@@ -21,4 +21,8 @@ void meta_trash_keep_changed(struct dfs_meta *meta, dfs_duration_ns before_ns);
 /* For TRASHED, while serving. */
 uint64_t meta_trash_since_ms(const struct dfs_meta *meta, const struct meta_version *version);
 
+/* How long a version that is due must still be kept, because a backup was restored and a newer one may need it. That
+ * concerns versions from before the restore that would bypass the trash, such as those of an expired snapshot. */
+dfs_duration_ns meta_trash_hold_ns(const struct dfs_meta *meta, const struct meta_version *version);
+
 #endif

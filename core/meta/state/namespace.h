@@ -144,7 +144,8 @@ struct meta_trash {
     meta_trash_no older;
     struct dfs_heap_item by_due; /* in namespace.due */
     dfs_time_ns due;             /* mono: when it may expire */
-    uint64_t removed_ms;         /* wall, for people */
+    uint64_t removed_ms : 63;    /* wall, for people */
+    uint64_t is_purged : 1;      /* on request, or after its time in the trash; not journaled */
 };
 
 /* Versions by the replication of their weakest block. At 0: those without blocks, or lowered on purpose. */
