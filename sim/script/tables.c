@@ -136,10 +136,10 @@ static const struct dfs_layout client_part =
     LAYOUT(NUM(version), NUM(first), NUM(count), NUM(length_bytes), NUM(crc32c));
 #undef TYPE
 #define TYPE struct dfs_client_put
-static const struct dfs_layout client_put =
-    LAYOUT(STRING(path), NUM(size_bytes), NUM(ack), NUM(durability), NUM(precondition), NUM(if_version),
-           NUM(block_size_bytes), NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from), NUM(grows),
-           NUM(entry), NUM(session), NAMED(edit, dfs_layout_edit), NUM(is_patch), LIST(patches, dfs_layout_patch));
+static const struct dfs_layout client_put = LAYOUT(
+    STRING(path), NUM(size_bytes), NUM(ack), NUM(durability), NUM(precondition), NUM(if_version), NUM(block_size_bytes),
+    NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from), NUM(grows), NUM(entry), NUM(session),
+    NAMED(edit, dfs_layout_edit), NUM(is_patch), LIST(patches, dfs_layout_patch), NUM(is_object));
 #undef TYPE
 #define TYPE struct dfs_client_clone
 static const struct dfs_layout client_clone =

@@ -14,6 +14,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/persist/slices.h"
 #include "core/meta/state/walk.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
@@ -39,6 +40,9 @@ static bool change_version(struct dfs_meta *meta, struct pass *pass, struct meta
     pass->work += 1 + meta_version_blocks(meta, version);
     if (pass->body->action == DFS_REPLICATION_RAISE && !meta_version_is_low(meta, version))
         return false;
+    if (version->trash != 0 && meta_rows_pin(&meta->ns->rows, &version->file.id) &&
+        meta_choice_replicas(pass->choice) < meta_version_traits(meta, version).copies_wanted)
+        return false; /* a snapshot keeps its protection */
     meta_append_group(meta);
     meta_append_format(meta, META_FORMAT_REPLICATION);
     return meta_replication_choose(meta, version, pass->choice);

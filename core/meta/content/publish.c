@@ -255,6 +255,8 @@ static void append_current(struct dfs_meta *meta, const struct meta_upload *uplo
     }
     if (commit->previous == NULL || upload->is_object)
         file->touched_ns = meta->wall / DFS_MILLISECONDS * DFS_MILLISECONDS; /* as the file's */
+    if (follows_regular(commit))
+        meta_replication_inherit(meta, commit->previous, file);
     meta_append_group(meta);
     const struct dfs_id clone = meta_inode_prepare_create(meta, path);
 
