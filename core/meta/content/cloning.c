@@ -20,13 +20,13 @@ static bool may_hold(const struct dfs_meta *meta, const struct meta_peer *peer, 
            strcmp(account->name, peer->claims.subject) == 0 || meta_scope_allows(peer, "a", dfs_text_of(""));
 }
 
-/* Copying it fails, so nobody takes the clone for a good copy. */
+/* Copying it fails, so nobody takes the clone for a good copy. A server that is down may never return. */
 static bool is_lost(const struct dfs_meta *meta, meta_block_no block)
 {
     uint16_t nodes[DFS_REPLICAS_MAX];
 
     return meta_seal_is_lost(meta, meta_seal_number(meta_blockmap_block(meta->map, block))) ||
-           (meta_block_readable(meta, block, nodes) == 0 && meta_nodes_are_all_here(meta));
+           (meta_block_readable(meta, block, nodes) == 0 && meta_nodes_have_reported(meta));
 }
 
 bool meta_may_share(const struct dfs_meta *meta, const struct meta_peer *peer, uint8_t durability, meta_block_no block)
