@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
+import concurrent.futures
 import glob
+import itertools
 import json
 import os
 import random
@@ -555,6 +557,74 @@ def test_diff_du_restore_and_cp() -> None:
             expect(os.listdir(f"{top}/moved") == ["large"], "restore has not kept to its path")
             cluster.good("snapshot", "restore", "data", "b", "moved")
             expect(read(f"{top}/moved/sparse") == read(f"{after}/moved/sparse"), "the directory was not restored")
+
+
+def test_attributes_that_are_easily_lost() -> None:
+    if os.geteuid() != 0:
+        raise Skipped("only root can set a file capability")
+    capability = struct.pack("<5I", 0x02000001, 1 << 13, 0, 0, 0)
+    with new_cluster() as cluster, Mount(cluster, "--xattrs") as mount:
+        top = mount.file("data")
+        os.mkdir(top)
+        write(f"{top}/program", b"code")
+        os.setxattr(f"{top}/program", "security.capability", capability)
+        write(f"{top}/tagged", b"content")
+        os.setxattr(f"{top}/tagged", "user.large", bytes(4050))  # more than ext4 stores
+        cluster.good("snapshot", "create", "data", "s")
+        cluster.good("cp", "-r", "data", "copy")
+        os.remove(f"{top}/program")
+        cluster.good("snapshot", "restore", "data", "s")
+        for path in (f"{top}/program", mount.file("copy/program")):
+            expect(os.getxattr(path, "security.capability") == capability, f"the capability of {path}")
+        cluster.good("mirror", "data", cluster.file("local"), "--local")
+        expect_content(cluster.file("local/s/tagged"), b"content")
+
+
+def test_a_running_restore_opens_nothing() -> None:
+    """Once a directory has files, it must grant no more than it did in the snapshot."""
+    denies_group = struct.pack("<I", 2) + b"".join(
+        struct.pack("<HHI", tag, rights, who & 0xffffffff)
+        for tag, rights, who in ((1, 7, -1), (2, 7, 1234), (4, 0, -1), (16, 7, -1), (32, 0, -1)))
+    with new_cluster() as cluster:
+        cluster.good("features", "enable", "acls", "--yes")
+        with Mount(cluster) as mount:
+            top = mount.file("data")
+            for name in ("removed", "opened"):
+                os.makedirs(f"{top}/{name}", 0o700)
+                for number in range(300):
+                    write(f"{top}/{name}/{number}", b"")
+            os.setxattr(f"{top}/removed", "system.posix_acl_access", denies_group)
+            cluster.good("snapshot", "create", "data", "s")
+            cluster.good("rm", "-r", "--yes", "data/removed", "data/opened")
+            os.mkdir(f"{top}/opened")
+            os.chmod(f"{top}/opened", 0o777)
+            with subprocess.Popen([program("dfs"), "snapshot", "restore", "data", "s"], stdout=subprocess.DEVNULL,
+                                  env={**os.environ, "DFS_PROFILE": cluster.path("profile.json")}) as restore:
+                while restore.poll() is None:
+                    for path in (f"{top}/removed", f"{top}/opened"):
+                        is_filled = os.path.exists(f"{path}/0")
+                        is_open = is_filled and os.stat(path).st_mode & 0o077 != 0
+                        expect(not is_open or "system.posix_acl_access" in os.listxattr(path), f"{path} is open")
+            expect(cluster.good("snapshot", "diff", "data", "s") == b"", "the restore is incomplete")
+
+
+def test_cp_keeps_properties_with_their_bytes() -> None:
+    with new_cluster() as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
+        os.mkdir(cluster.file("many"))
+        for number in range(200):  # they delay the copy of z
+            write(cluster.file(f"many/{number}"), b"")
+        cluster.good("put", "-r", cluster.file("many"), "data")
+        for edition in "ab":
+            cluster.good("put", "-", edition, stdin=edition.encode())
+            cluster.good("set", edition, f"edition={edition}")
+        cluster.good("cp", "a", "data/z")
+        for number in range(6):
+            copying = pool.submit(cluster.good, "cp", "-r", "data", f"copy{number}")
+            for edition in itertools.takewhile(lambda _, job=copying: not job.done(), itertools.cycle("ba")):
+                cluster.good("cp", edition, "data/z")
+            copying.result()
+            edition = cluster.json("stat", f"copy{number}/z")["properties"]["edition"]
+            expect(cluster.good("get", f"copy{number}/z", "-") == edition.encode(), "the properties of another version")
 
 
 def test_bad_input() -> None:

@@ -186,7 +186,7 @@ static bool is_in_phase(const struct apply *apply, const struct step *step, enum
     if (change->new.kind == DFS_KIND_ANY)
         return !starts_empty && change->parent != NULL && phase == (is_directory ? REMOVE_DIRECTORIES : REMOVE_FILES);
     if (phase == MAKE_DIRECTORIES)
-        return is_directory && (starts_empty || change->old.kind == DFS_KIND_ANY);
+        return is_directory && is_written(apply, change);
     if (phase == FINISH_DIRECTORIES)
         return is_directory && (is_written(apply, change) || change->is_touched);
     if (is_directory || !is_written(apply, change))

@@ -7,6 +7,8 @@
 
 #include <stdio.h>
 
+#define MODE_OWNER 0700u
+
 static struct cluster_target *cluster_of(struct target *target)
 {
     return dfs_container_of(target, struct cluster_target, target);
@@ -133,6 +135,121 @@ static enum dfs_status link_name(struct target *target, const char *existing, co
     return replace(to, path, (struct addition){DFS_CLIENT_LINK, &request, &request.to_path}, &made);
 }
 
+/* Attributes ------------------------------------------------------------------------------------------------------- */
+
+/* Sets or removes those of `these` that `others` lacks, or has with another value. */
+static enum dfs_status change_xattrs(const struct cluster_target *to, struct dfs_m_set_xattr request,
+                                     const struct dfs_xattrs_text *these, const struct dfs_xattrs_text *others)
+{
+    struct dfs_text rest = dfs_xattrs_view(these);
+    enum dfs_status status = DFS_OK;
+    struct dfs_xattr xattr;
+    struct dfs_xattr other;
+
+    for (const char *at = rest.at; status == DFS_OK && dfs_xattrs_next(&rest, &xattr); at = rest.at) {
+        request.xattr = (struct dfs_text){at, (uint32_t)(rest.at - at)};
+        if (!dfs_xattrs_find(dfs_xattrs_view(others), xattr.name, &other) || other.value_bytes != xattr.value_bytes ||
+            memcmp(other.value, xattr.value, xattr.value_bytes) != 0)
+            status = remote_call(to->remote, DFS_CLIENT_SET_XATTR, &request, NULL, NULL);
+    }
+    return status;
+}
+
+/* With an ACL, the group bits are its mask, so they must not be set before it is. */
+static struct dfs_w_attributes first_attributes(const struct tree_item *item)
+{
+    struct dfs_w_attributes attributes = item->attributes;
+
+    attributes.mode &= item->has_xattrs && item->kind != DFS_KIND_LINK ? MODE_OWNER : UINT32_MAX;
+    return attributes;
+}
+
+static enum dfs_status change_attributes(const struct cluster_target *to, const char *path, uint32_t sets,
+                                         struct dfs_w_attributes attributes)
+{
+    char full[TREE_PATH_BYTES];
+    const struct dfs_m_set_attributes request = {.path = dfs_text_of(tree_path(to->path, path, full)),
+                                                 .kind = kind_of(path),
+                                                 .sets = sets,
+                                                 .attributes = attributes};
+
+    return remote_call(to->remote, DFS_CLIENT_SET_ATTRIBUTES, &request, NULL, NULL);
+}
+
+/* Gives the entry its owner, and denies everyone else until its permissions are complete. */
+static enum dfs_status restrict_to_owner(const struct cluster_target *to, const struct change *change)
+{
+    struct dfs_w_attributes attributes = change->new.attributes;
+
+    attributes.mode &= MODE_OWNER;
+    return change_attributes(to, change->path, DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID, attributes);
+}
+
+struct both_xattrs {
+    struct dfs_xattrs_text present;
+    struct dfs_xattrs_text wanted;
+};
+
+static enum dfs_status read_xattrs(const struct cluster_target *to, const struct change *change, bool has_xattrs,
+                                   struct both_xattrs *ret_both)
+{
+    const struct tree live = {.remote = to->remote, .path = to->path};
+    const enum dfs_status status = tree_xattrs(to->target.source, change->path, &change->new, &ret_both->wanted);
+
+    return status != DFS_OK
+               ? status
+               : tree_xattrs(&live, change->path, &(struct tree_item){.has_xattrs = has_xattrs}, &ret_both->present);
+}
+
+static bool acls_differ(const struct both_xattrs *both)
+{
+    struct dfs_xattr present = {.value_bytes = 0};
+    struct dfs_xattr wanted = {.value_bytes = 0};
+    const bool has_present = dfs_xattrs_find(dfs_xattrs_view(&both->present), DFS_XATTR_ACCESS_ACL, &present);
+    const bool has_wanted = dfs_xattrs_find(dfs_xattrs_view(&both->wanted), DFS_XATTR_ACCESS_ACL, &wanted);
+
+    if (!has_present || !has_wanted)
+        return has_present != has_wanted;
+    return present.value_bytes != wanted.value_bytes || memcmp(present.value, wanted.value, wanted.value_bytes) != 0;
+}
+
+/* A file got its owner when it was stored. Setting that again would remove its capability. */
+static enum dfs_status set_attributes(const struct cluster_target *to, const struct change *change, bool has_xattrs)
+{
+    char full[TREE_PATH_BYTES];
+    struct dfs_m_set_xattr request = {.path = dfs_text_of(tree_path(to->path, change->path, full)),
+                                      .kind = kind_of(change->path),
+                                      .action = DFS_XATTR_REMOVE};
+    const uint32_t sets = change->new.kind == DFS_KIND_FILE ? DFS_SETS_MODE | DFS_SETS_MODIFIED : DFS_SETS_ALL;
+    struct both_xattrs both;
+    enum dfs_status status = read_xattrs(to, change, has_xattrs, &both);
+
+    if (status == DFS_OK && acls_differ(&both))
+        status = restrict_to_owner(to, change);
+    if (status == DFS_OK) /* removals first, so that no intermediate state exceeds the limits */
+        status = change_xattrs(to, request, &both.present, &both.wanted);
+    request.action = DFS_XATTR_SET;
+    if (status == DFS_OK)
+        status = change_xattrs(to, request, &both.wanted, &both.present);
+    return status == DFS_OK ? change_attributes(to, change->path, sets, change->new.attributes) : status;
+}
+
+/* Directories ------------------------------------------------------------------------------------------------------ */
+
+/* What is put into an existing directory must not be exposed by the permissions that it is about to lose. */
+static enum dfs_status prepare_directory(const struct cluster_target *to, const struct change *change)
+{
+    const struct dfs_w_attributes *old = &change->old.attributes;
+    const struct dfs_w_attributes *new = &change->new.attributes;
+    struct both_xattrs both;
+    enum dfs_status status = read_xattrs(to, change, change->old.has_xattrs, &both);
+
+    if (status == DFS_OK &&
+        ((old->mode & ~new->mode) != 0 || old->uid != new->uid || old->gid != new->gid || acls_differ(&both)))
+        status = restrict_to_owner(to, change);
+    return status == DFS_NOT_FOUND && change->old.is_implied ? DFS_OK : status; /* it went with its last file */
+}
+
 /* EXISTS: a file has the name. */
 static enum dfs_status make_folder(const struct remote *remote, const struct dfs_m_make *request)
 {
@@ -160,11 +277,13 @@ static enum dfs_status make_directory(struct target *target, struct change *chan
     char full[TREE_PATH_BYTES];
     struct dfs_m_make request = {.path = dfs_text_of(tree_path(to->path, change->path, full)),
                                  .kind = DFS_KIND_FOLDER,
-                                 .attributes = change->new.attributes,
+                                 .attributes = first_attributes(&change->new),
                                  .in_folder = change->parent != NULL};
     const struct dfs_m_look look = {.path = request.path, .kind = DFS_KIND_FOLDER};
     struct made made;
 
+    if (change->old.kind == DFS_KIND_FOLDER)
+        return prepare_directory(to, change);
     /* Only a directory that existed can have another one in it. */
     if (to->merges && change->parent != NULL && change->parent->was_there && !is_index(change->path))
         change->was_there = remote_call(to->remote, DFS_CLIENT_LOOK, &look, NULL, NULL) == DFS_OK;
@@ -175,49 +294,6 @@ static enum dfs_status make_directory(struct target *target, struct change *chan
     if (status != DFS_EXISTS && !(status == DFS_READ_ONLY && is_index(change->path)))
         return status;
     return add_beside(to, change->path, (struct addition){DFS_CLIENT_MAKE, &request, &request.path}, &made);
-}
-
-/* Attributes ------------------------------------------------------------------------------------------------------- */
-
-/* Sets or removes those of `these` that `others` lacks, or has with another value. */
-static enum dfs_status change_xattrs(const struct cluster_target *to, struct dfs_m_set_xattr request,
-                                     const struct dfs_xattrs_text *these, const struct dfs_xattrs_text *others)
-{
-    struct dfs_text rest = dfs_xattrs_view(these);
-    enum dfs_status status = DFS_OK;
-    struct dfs_xattr xattr;
-    struct dfs_xattr other;
-
-    for (const char *at = rest.at; status == DFS_OK && dfs_xattrs_next(&rest, &xattr); at = rest.at) {
-        request.xattr = (struct dfs_text){at, (uint32_t)(rest.at - at)};
-        if (!dfs_xattrs_find(dfs_xattrs_view(others), xattr.name, &other) || other.value_bytes != xattr.value_bytes ||
-            memcmp(other.value, xattr.value, xattr.value_bytes) != 0)
-            status = remote_call(to->remote, DFS_CLIENT_SET_XATTR, &request, NULL, NULL);
-    }
-    return status;
-}
-
-static enum dfs_status set_attributes(const struct cluster_target *to, const struct change *change, bool has_xattrs)
-{
-    const struct tree live = {.remote = to->remote, .path = to->path};
-    char full[TREE_PATH_BYTES];
-    const struct dfs_m_set_attributes attributes = {.path = dfs_text_of(tree_path(to->path, change->path, full)),
-                                                    .kind = kind_of(change->path),
-                                                    .sets = DFS_SETS_ALL,
-                                                    .attributes = change->new.attributes};
-    struct dfs_m_set_xattr request = {.path = attributes.path, .kind = attributes.kind, .action = DFS_XATTR_REMOVE};
-    struct dfs_xattrs_text present;
-    struct dfs_xattrs_text wanted;
-    enum dfs_status status = tree_xattrs(to->target.source, change->path, &change->new, &wanted);
-
-    if (status == DFS_OK)
-        status = tree_xattrs(&live, change->path, &(struct tree_item){.has_xattrs = has_xattrs}, &present);
-    if (status == DFS_OK) /* removals first, so that no intermediate state exceeds the limits */
-        status = change_xattrs(to, request, &present, &wanted);
-    request.action = DFS_XATTR_SET;
-    if (status == DFS_OK)
-        status = change_xattrs(to, request, &wanted, &present);
-    return status == DFS_OK ? remote_call(to->remote, DFS_CLIENT_SET_ATTRIBUTES, &attributes, NULL, NULL) : status;
 }
 
 /* An explicit directory is an S3 key, so a copy must not gain or lose that property. */
@@ -246,7 +322,7 @@ static enum dfs_status finish_directory(struct target *target, const struct chan
 /* Files ------------------------------------------------------------------------------------------------------------ */
 
 static enum dfs_status store(struct cluster_target *to, const struct build *build, const char *full, bool in_folder,
-                             struct made *ret_made)
+                             const struct lib_kept_properties *properties, struct made *ret_made)
 {
     const struct tree_item *item = &build->change->new;
     const struct dfs_w_source source = {.file = item->file, .length = item->size_bytes};
@@ -255,7 +331,9 @@ static enum dfs_status store(struct cluster_target *to, const struct build *buil
                                                    .precondition = to->if_absent ? DFS_IF_ABSENT : DFS_IF_ANY,
                                                    .in_folder = in_folder,
                                                    .sets = DFS_SETS_ALL,
-                                                   .attributes = item->attributes,
+                                                   .attributes = first_attributes(item),
+                                                   .properties = properties->at,
+                                                   .properties_count = properties->count,
                                                    .separates_links = true},
                                            .sources = &source,
                                            .sources_count = 1,
@@ -284,19 +362,16 @@ static enum dfs_status build_regular(struct cluster_target *to, const struct bui
 {
     struct lib_kept_properties properties;
     enum dfs_status status = tree_properties(to->target.source, build->change->path, &build->change->new, &properties);
-    const struct dfs_m_set_properties request = {
-        .path = dfs_text_of(full), .properties = properties.at, .properties_count = properties.count};
 
     if (status == DFS_OK)
-        status = store(to, build, full, true, ret_made);
+        status = store(to, build, full, true, &properties, ret_made);
     if (status == DFS_READ_ONLY && is_index(build->change->path) && reserve(to, build->change, full) == DFS_OK)
-        status = store(to, build, full, true, ret_made);
+        status = store(to, build, full, true, &properties, ret_made);
     if (status == DFS_IS_A_FOLDER)
-        status = has_both(to, build->change->path) ? store(to, build, full, false, ret_made) : refuse_beside();
+        status =
+            has_both(to, build->change->path) ? store(to, build, full, false, &properties, ret_made) : refuse_beside();
     to->target.meter.bytes += ret_made->copied_bytes;
-    if (status != DFS_OK || properties.count == 0)
-        return status;
-    return remote_call(to->remote, DFS_CLIENT_SET_PROPERTIES, &request, NULL, NULL);
+    return status;
 }
 
 static enum dfs_status build_special(const struct cluster_target *to, const struct change *change, const char *full,
@@ -304,7 +379,7 @@ static enum dfs_status build_special(const struct cluster_target *to, const stru
 {
     const struct tree_item *item = &change->new;
     struct dfs_m_make_special special = {
-        .path = dfs_text_of(full), .kind = item->kind, .attributes = item->attributes, .in_folder = 1};
+        .path = dfs_text_of(full), .kind = item->kind, .attributes = first_attributes(item), .in_folder = 1};
 
     if (item->kind != DFS_KIND_LINK)
         return replace(to, change->path, (struct addition){DFS_CLIENT_MAKE_SPECIAL, &special, &special.path}, ret_made);

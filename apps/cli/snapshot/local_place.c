@@ -1,6 +1,7 @@
 #include "apps/cli/snapshot/local_place.h"
 
 #include "core/base/escape.h"
+#include "core/wire/acl.h"
 #include "net_real/local_file.h"
 
 #include <errno.h>
@@ -8,10 +9,14 @@
 #include <fts.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #define PROC_PATH_BYTES (TREE_PATH_BYTES + 32)
+
+/* A disk with more free blocks than this has room for any extended attribute. */
+#define ROOM_BLOCKS_MIN 1024
 
 /* Of NAME, NAME.dfs-file, NAME.dfs-file.dfs-file and so on, files take in order those that are no directories. */
 static void avoid_directories(struct place *place)
@@ -84,18 +89,38 @@ static void warn_once(atomic_bool *was_said, const char *what, const char *remed
         (void)fprintf(stderr, "dfs: warning: %s were not copied: %s; %s\n", what, reason, remedy);
 }
 
-static enum dfs_status set_xattrs(const char *path, struct dfs_text all, unsigned classes)
+/* ext4 also reports ENOSPC when a file's attributes exceed one block. */
+static bool is_too_large(const char *path)
+{
+    const int error = errno;
+    struct statvfs disk;
+    const bool has_room = error == ENOSPC && statvfs(path, &disk) == 0 && disk.f_bavail > ROOM_BLOCKS_MIN;
+
+    errno = error;
+    return error == E2BIG || error == ERANGE || has_room;
+}
+
+/* Narrows *mode if an access ACL cannot be set. */
+static enum dfs_status set_xattrs(const char *path, struct dfs_text all, unsigned classes, mode_t *mode)
 {
     static atomic_bool was_said;
+    static atomic_bool was_size_said;
     struct dfs_xattr xattr;
 
     while (dfs_xattrs_next(&all, &xattr)) {
         if ((dfs_xattr_class(xattr.name) & classes) == 0 ||
             lsetxattr(path, xattr.name, xattr.value, xattr.value_bytes, 0) == 0)
             continue;
-        if (errno != ENOTSUP && errno != EPERM)
+        if (errno == ENOTSUP || errno == EPERM)
+            warn_once(&was_said, "some extended attributes or ACLs",
+                      "run as root, on a file system that supports them");
+        else if (is_too_large(path))
+            warn_once(&was_size_said, "some large extended attributes or ACLs",
+                      "use a file system that allows more, such as XFS");
+        else
             return fault_errno(xattr.name);
-        warn_once(&was_said, "some extended attributes or ACLs", "run as root, on a file system that supports them");
+        if (strcmp(xattr.name, DFS_XATTR_ACCESS_ACL) == 0 && dfs_acl_is_valid(&xattr))
+            *mode = dfs_acl_mode_without(&xattr, *mode);
     }
     return DFS_OK;
 }
@@ -119,10 +144,10 @@ enum dfs_status place_set_attributes(int parent, const char *name, const struct 
         mode &= ~(mode_t)S_ISUID;
     if (item->kind == DFS_KIND_FILE && item->attributes.gid == DFS_NOBODY)
         mode &= ~(mode_t)S_ISGID;
-    enum dfs_status status = set_xattrs(proc_path(parent, name, path), xattrs, DFS_XATTRS_ALL & ~DFS_XATTRS_ACL);
+    enum dfs_status status = set_xattrs(proc_path(parent, name, path), xattrs, DFS_XATTRS_ALL & ~DFS_XATTRS_ACL, &mode);
 
     if (status == DFS_OK) /* last, because an ACL may take write permission away */
-        status = set_xattrs(path, xattrs, DFS_XATTRS_ACL);
+        status = set_xattrs(path, xattrs, DFS_XATTRS_ACL, &mode);
     if (status != DFS_OK)
         return status;
     if (item->kind != DFS_KIND_LINK && fchmodat(parent, name, mode, AT_SYMLINK_NOFOLLOW) != 0)

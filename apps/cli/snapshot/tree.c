@@ -215,8 +215,16 @@ enum dfs_status tree_properties(const struct tree *tree, const char *path, const
     if (item->kind != DFS_KIND_FILE)
         return DFS_OK;
     address_of(tree, path, item, &at);
-    const struct dfs_m_properties request = {
-        .path = dfs_text_of(at.path), .within = &at.within, .within_count = at.within_count};
+    struct dfs_m_properties request = {.path = dfs_text_of(at.path),
+                                       .version = at.within_count > 0 ? 0 : item->version,
+                                       .within = &at.within,
+                                       .within_count = at.within_count};
+    const enum dfs_status status =
+        remote_call(tree->remote, DFS_CLIENT_PROPERTIES, &request, take_properties, ret_properties);
 
-    return remote_call(tree->remote, DFS_CLIENT_PROPERTIES, &request, take_properties, ret_properties);
+    if (status != DFS_NOT_FOUND || request.version == 0)
+        return status;
+    /* A mount's edits leave no version in the trash. The file may still exist, but its properties are of other bytes. */
+    request.version = 0;
+    return remote_call(tree->remote, DFS_CLIENT_PROPERTIES, &request, NULL, NULL);
 }
