@@ -41,6 +41,7 @@ class Load(threading.Thread):
         self.store, self.pause_s = store, pause_s
         self.stored, self.longest = 0, 0.0
         self.done = threading.Event()
+        self.has_finished = False
         self.start()
 
     def run(self) -> None:
@@ -49,6 +50,7 @@ class Load(threading.Thread):
             self.store(f"load/{self.name}-{self.stored}", content(self.stored))
             self.longest = max(self.longest, time.monotonic() - began)
             self.stored += 1
+        self.has_finished = True
 
     def goes_on(self) -> None:
         goal = self.stored + 3
@@ -77,6 +79,7 @@ def check_loads(client: Host, loads: list[Load]) -> None:
     for load in loads:
         load.done.set()
         load.join()
+        expect(load.has_finished, f"an operation of {load.name} failed")
     client.run("dfs get -r load /tmp/back")
     found = {path.name: path for path in pathlib.Path(client.root, "tmp/back").rglob("*")}
     for load in loads:
