@@ -129,6 +129,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                           [suite.hosts("soak/control-hosts", "hosts_control"),
                            suite.hosts("soak/control-backup", "hosts_backup"),
                            suite.hosts("soak/control-failover", "hosts_failover")]),
+        "upgrade-hosts": ("the previous release's packages are upgraded as in the manual, under load",
+                          [suite.hosts("soak/upgrade-hosts", "hosts_upgrade")]),
         "partial-failures": ("partial failures, joins, removals, reboots and upgrades on five hosts, for TIME",
                              [suite.hosts("soak/partial-failures", "hosts_soak",
                                           f"DFS_SOAK_SEED={now} DFS_SOAK_SECONDS={seconds}")]),

@@ -51,3 +51,20 @@ def old_programs(commit: str, *more_targets: str) -> str | None:
                   f"-DCMAKE_C_COMPILER_LAUNCHER={shutil.which('ccache') or ''}")
         cmake("--build", build, "--target", "dfs", "dfs-auth", "dfs-data", "dfs-meta", *more_targets)
     return os.path.join(build, "bin")
+
+
+def old_packages(commit: str) -> str | None:
+    """The directory with the client, server and mount packages of a release, or None if this clone lacks it."""
+    packaged = ("dfs", "dfs-auth", "dfs-meta", "dfs-data", "dfs-control", "mount.dfs")
+    programs = old_programs(commit, *(f"{name}-manual" for name in packaged))
+    if not programs:
+        return None
+    build = os.path.dirname(programs)
+    packages = os.path.join(os.path.dirname(build), "packages")
+    with open(f"{build}.lock", "wb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not os.path.exists(packages):
+            cmake("-E", "chdir", build, "cpack", "-G", "DEB", "-B", f"{packages}.new",
+                  "-D", "CPACK_COMPONENTS_ALL=dfs-client;dfs-server;dfs-mount")
+            os.rename(f"{packages}.new", packages)
+    return packages
