@@ -2,6 +2,7 @@
 #include "apps/mount/requests.h"
 
 #include "apps/mount/thread.h"
+#include "core/base/mem.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -115,6 +116,18 @@ static bool undoes_failed_write(fuse_req_t request, uint32_t sets, const struct 
            mount_thread_is_writing(fuse_req_ctx(request)->pid);
 }
 
+uint32_t *mount_groups_of(fuse_req_t request, size_t *ret_count)
+{
+    const int wanted = fuse_req_getgroups(request, 0, NULL);
+    const int room = wanted > 0 ? wanted : 0;
+    gid_t *groups = dfs_alloc_zero_array((size_t)room + 1, sizeof *groups);
+    const int found = room > 0 ? fuse_req_getgroups(request, room, groups + 1) : 0;
+
+    groups[0] = fuse_req_ctx(request)->gid;
+    *ret_count = 1 + (size_t)(found < 0 ? 0 : found < room ? found : room);
+    return groups;
+}
+
 static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted, int sets, struct fuse_file_info *file)
 {
     struct dfs_files_set argument = {.node = node,
@@ -132,11 +145,20 @@ static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted,
     argument.sets |= (sets & (FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_MTIME_NOW)) != 0 ? DFS_SETS_MODIFIED : 0;
     if ((sets & FUSE_SET_ATTR_MTIME_NOW) != 0)
         argument.attributes.modified_ns = dfs_real_wall();
-    /* No access time is kept, but setting it changes the ctime. */
-    if ((argument.sets == 0 && (sets & FUSE_SET_ATTR_ATIME) == 0) || undoes_failed_write(request, argument.sets, file))
+    const bool is_empty =
+        argument.sets == 0 && (sets & FUSE_SET_ATTR_ATIME) == 0; /* an access time changes the ctime */
+    /* Before a write to a set-ID file, the kernel sends a new mode, or an empty request. */
+    const bool may_clear =
+        fuse_req_ctx(request)->uid != 0 && (is_empty || (sets & FUSE_SET_ATTR_SIZE) != 0 ||
+                                            (argument.sets == DFS_SETS_MODE && (wanted->st_mode & S_ISGID) != 0));
+    uint32_t *groups = may_clear ? mount_groups_of(request, &argument.groups_count) : NULL;
+
+    argument.groups = groups;
+    if ((is_empty && !may_clear) || undoes_failed_write(request, argument.sets, file))
         on_getattr(request, node, file);
     else
         mount_call_start(mount_call_of(request, reply_attributes), DFS_FILES_SET_ATTRIBUTES, &argument);
+    dfs_free(groups);
 }
 
 static void reply_space(struct mount_call *call, const struct dfs_files_result *result)

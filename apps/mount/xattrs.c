@@ -94,20 +94,6 @@ static void reply_set(struct mount_call *call, const struct dfs_files_result *re
     (void)fuse_reply_err(call->request, result->status == DFS_NO_SPACE ? ENOSPC : mount_errno(call->mount, result));
 }
 
-/* libfuse 3.14 does not pass on the kernel's request to clear set-group-ID, so the machine needs the caller's groups.
- * If they cannot be read, only the primary one counts. The result is freed with dfs_free. */
-static uint32_t *groups_of(fuse_req_t request, size_t *ret_count)
-{
-    const int wanted = fuse_req_getgroups(request, 0, NULL);
-    const int room = wanted > 0 ? wanted : 0;
-    gid_t *groups = dfs_alloc_zero_array((size_t)room + 1, sizeof *groups);
-    const int found = room > 0 ? fuse_req_getgroups(request, room, groups + 1) : 0;
-
-    groups[0] = fuse_req_ctx(request)->gid;
-    *ret_count = 1 + (size_t)(found < 0 ? 0 : found < room ? found : room);
-    return groups;
-}
-
 /* The kernel has already refused a name over 255 bytes (ERANGE) and a value over 64 KiB (E2BIG). */
 static void on_setxattr(fuse_req_t request, fuse_ino_t node, const char *name, const char *value, size_t bytes,
                         int flags)
@@ -121,7 +107,7 @@ static void on_setxattr(fuse_req_t request, fuse_ino_t node, const char *name, c
                                        .value_bytes = bytes,
                                        .is_unprivileged =
                                            fuse_req_ctx(request)->uid != 0 && strcmp(name, DFS_XATTR_ACCESS_ACL) == 0};
-    uint32_t *groups = argument.is_unprivileged ? groups_of(request, &argument.groups_count) : NULL;
+    uint32_t *groups = argument.is_unprivileged ? mount_groups_of(request, &argument.groups_count) : NULL;
 
     argument.groups = groups;
     if (flags == (XATTR_CREATE | XATTR_REPLACE))

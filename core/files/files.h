@@ -180,6 +180,9 @@ struct dfs_files_set {
     uint64_t size_bytes;
     bool only_extends;       /* as fallocate(2): a longer file keeps its length */
     struct dfs_w_span zeros; /* with only_extends: what the file then has of this range becomes a hole */
+    /* Of an unprivileged caller, or NULL. A file loses set-group-ID if its group is none of them. */
+    const uint32_t *groups;
+    size_t groups_count;
 };
 struct dfs_files_rename {
     uint64_t parent;

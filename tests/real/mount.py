@@ -105,6 +105,15 @@ def test_set_id() -> None:
                                extra_groups=[], check=True, timeout=harness.COMMAND_S)
                 modes = os.stat(mount.file(name)).st_mode & 0o7777, int(cluster.json("stat", name)["mode"], 8)
                 expect(modes == (after, after), f"{name} by user {user}: modes {modes} instead of {after}")
+        # Without execute permission for the group, only its members keep set-group-ID.
+        for groups, before, after in (([], 0o6666, 0o666), ([], 0o2666, 0o666), ([0], 0o6666, 0o2666)):
+            for change in ("truncate -s 1 plain", "fallocate -l 9999 plain"):
+                write(mount.file("plain"), b"data")
+                os.chmod(mount.file("plain"), before)
+                subprocess.run(change.split(), cwd=mount.path, user=65534, group=65534, extra_groups=groups, check=True,
+                               timeout=harness.COMMAND_S)
+                mode = os.stat(mount.file("plain")).st_mode & 0o7777
+                expect(mode == after, f"{change} with the groups {groups}: mode {before:o} became {mode:o}")
 
 
 def test_two_hosts() -> None:

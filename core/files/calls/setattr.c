@@ -12,6 +12,8 @@
 #include "core/files/state/barrier.h"
 #include "core/files/state/mode.h"
 
+#define SET_GROUP 02000u /* S_ISGID */
+
 struct set {
     struct files_request base; /* other: the directory while the server is asked, or as in current.h */
     struct dfs_files_set wanted;
@@ -296,6 +298,32 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
     dfs_files_change_start(request, &change, set_there);
 }
 
+bool dfs_files_is_outside_group(const struct dfs_files *files, const struct files_node *node, const uint32_t *groups,
+                                size_t groups_count)
+{
+    struct dfs_files_attributes attributes;
+
+    dfs_files_attributes(files, node, &attributes);
+    for (size_t i = 0; i < groups_count; i++) {
+        if (groups[i] == attributes.gid)
+            return false;
+    }
+    return true;
+}
+
+/* FUSE clears set-group-ID only if the group may execute the file. */
+static void clear_set_group(const struct dfs_files *files, const struct files_node *node, struct dfs_files_set *wanted)
+{
+    const uint32_t mode = (wanted->sets & DFS_SETS_MODE) != 0 ? wanted->attributes.mode : node->attributes.mode;
+
+    if (wanted->groups != NULL && node->kind == DFS_KIND_FILE && (mode & SET_GROUP) != 0 &&
+        dfs_files_is_outside_group(files, node, wanted->groups, wanted->groups_count)) {
+        wanted->sets |= DFS_SETS_MODE;
+        wanted->attributes.mode = mode & ~SET_GROUP;
+    }
+    wanted->groups = NULL; /* the caller frees them */
+}
+
 void dfs_files_on_set_attributes(struct dfs_files *files, uint64_t id, const struct dfs_files_set *wanted)
 {
     struct files_node *node = dfs_files_node_of(files, id, wanted->node);
@@ -312,6 +340,7 @@ void dfs_files_on_set_attributes(struct dfs_files *files, uint64_t id, const str
     set->base.node = dfs_files_node_use(node);
     set->base.go = set_go;
     set->wanted = *wanted;
+    clear_set_group(files, node, &set->wanted);
     if (truncates)
         truncate_after_appends(set);
     else

@@ -189,19 +189,6 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
     dfs_files_call_start(&request->files->adapter, &request->call, DFS_CLIENT_SET_XATTR, &set, on_set);
 }
 
-static bool is_outside_group(const struct dfs_files *files, const struct files_node *node,
-                             const struct dfs_files_xattr *wanted)
-{
-    struct dfs_files_attributes attributes;
-
-    dfs_files_attributes(files, node, &attributes);
-    for (size_t i = 0; i < wanted->groups_count; i++) {
-        if (wanted->groups[i] == attributes.gid)
-            return false;
-    }
-    return true;
-}
-
 /* cp -a and tar set a minimal ACL, and remove the default one, for files that have neither. That is a chmod or nothing,
  * which write-behind need not wait for. Returns whether the request has ended. */
 static bool takes_shortcut(struct setting *setting)
@@ -245,7 +232,8 @@ void dfs_files_on_set_xattr(struct dfs_files *files, uint64_t id, const struct d
     if (status == DFS_OK && dfs_xattrs_find(dfs_xattrs_view(&setting->text), wanted->name, &setting->xattr)) {
         setting->sets_mode = wanted->action != DFS_XATTR_REMOVE && strcmp(wanted->name, DFS_XATTR_ACCESS_ACL) == 0 &&
                              dfs_acl_is_valid(&setting->xattr);
-        setting->clears_set_group = wanted->is_unprivileged && is_outside_group(files, node, wanted);
+        setting->clears_set_group =
+            wanted->is_unprivileged && dfs_files_is_outside_group(files, node, wanted->groups, wanted->groups_count);
     }
     if (status != DFS_OK || !takes_shortcut(setting))
         set_go(&setting->base, status, NULL);
