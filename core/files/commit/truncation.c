@@ -84,6 +84,6 @@ void dfs_files_truncation_end(struct files_dirty *dirty, bool is_committed)
         dfs_files_tell(
             &files->adapter, DFS_CLIENT_TRUNCATING,
             &(struct dfs_m_truncating){.session = truncation->session, .entry = dirty->node->entry, .withdraws = 1});
-    truncation->session = 0;
+    truncation->session = truncation->recut_bytes = 0;
     truncation->has_waited = truncation->has_looked = truncation->is_announced = false;
 }

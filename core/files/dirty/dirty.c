@@ -396,6 +396,8 @@ void dfs_files_dirty_truncate(struct files_dirty *dirty, uint64_t size_bytes)
     edits->least_bytes = size_bytes;
     edits->append_from = size_bytes;
     edits->replaces = edits->replaces || size_bytes == 0;
+    if (dirty->truncation.recut_bytes == 0 || size_bytes < dirty->truncation.recut_bytes)
+        dirty->truncation.recut_bytes = size_bytes;
     if (size_bytes == 0) { /* it also erases what has followed an earlier one */
         dfs_files_call_drop(&dirty->files->adapter, &dirty->truncation.call);
         dirty->truncation.is_announced = dirty->truncation.has_looked = false;
@@ -552,6 +554,8 @@ bool dfs_files_dirty_stays_whole(struct files_dirty *dirty, uint32_t generation)
 
 void dfs_files_dirty_forget_truncation(struct files_dirty *dirty)
 {
+    const uint64_t cut_to = dirty->truncation.recut_bytes != 0 ? dirty->truncation.recut_bytes : UINT64_MAX;
+
     DFS_ASSERT(dirty->upload == NULL);
     dirty->edits.replaces = dirty->was_created_empty = dirty->truncation.is_announced = false;
     dirty->truncation.has_looked = dirty->was_created_exclusively = false;
@@ -562,9 +566,9 @@ void dfs_files_dirty_forget_truncation(struct files_dirty *dirty)
         dirty->base_size_bytes = dirty->node->size_bytes;
     }
     if (!dirty->is_spilled)
-        dirty->edits.cut_to = UINT64_MAX;
+        dirty->edits.cut_to = cut_to;
     dirty->edits.keeps_previous |= dirty->edits.append_from > 0; /* these writes may cover the other host's */
-    dirty->spill.cut_to = UINT64_MAX;
+    dirty->spill.cut_to = cut_to;
 }
 
 void dfs_files_dirty_retract(struct files_dirty *dirty, const struct files_extents *removed)

@@ -61,6 +61,7 @@ struct files_truncation {
     uint64_t epoch;    /* of the metadata server, as far as it was known then */
     uint32_t generation;
     bool was_empty;
+    uint64_t recut_bytes; /* the shortest length to which the file was truncated afterward; 0: none */
 };
 
 struct files_upload;
