@@ -175,6 +175,20 @@ static bool may_write_through(const struct sim_posix_history *history, const str
            may_be_replaced_since(history, change, open_since(history, change, SIM_POSIX_READS, SIM_POSIX_READS));
 }
 
+/* Once the last reader of the old content has closed, a write makes the inode follow the file. That needs a commit. */
+static bool may_thaw(const struct sim_posix_history *history, const struct sim_posix_call *write, uint64_t since)
+{
+    for (const struct sim_posix_call *call = history->calls; call < write && write->request.kind == SIM_POSIX_WRITE;
+         call++) {
+        if (call->request.kind == SIM_POSIX_CLOSE && call->host == write->host && call->node == write->node &&
+            call->ended + SIM_POSIX_RELEASE_NS >= since &&
+            (sim_posix_open_flags(history, call) & SIM_POSIX_WRITES) == 0 &&
+            may_be_replaced_since(history, write, history->calls[call->open].began))
+            return true;
+    }
+    return false;
+}
+
 /* The timer commits a write that extends the file, if its descriptor has committed before. */
 static bool may_be_timed(const struct sim_posix_history *history, const struct sim_posix_call *write, uint64_t since)
 {
@@ -220,7 +234,7 @@ uint64_t sim_posix_may_commit_at(const struct sim_posix_history *history, uint32
         const uint64_t ended = call->ended + (kind == SIM_POSIX_CLOSE ? SIM_POSIX_RELEASE_NS : 0);
 
         if ((ended >= since || call->result == SIM_POSIX_FAILED) &&
-            (commits || truncates_at_once || may_write_through(history, call)))
+            (commits || truncates_at_once || may_write_through(history, call) || may_thaw(history, call, since)))
             return call->began > since ? call->began : since;
     }
     return SIM_POSIX_NEVER;
