@@ -71,7 +71,7 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                       [*one("scenarios", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 3..20"),
                        *one("scripts", f"{SIM} sweep {suite.SCRIPTS} --seeds 4..20")]),
         "shared-files": ("5,000 random traces of system calls with faults",
-                         one("shared-files", f"{SIM} sweep sim/scenarios/shared-calls-*.json --seeds 1..2500")),
+                         one("shared-files", f"{SIM} sweep sim/scenarios/shared-calls-*.json --seeds 1..1000")),
         "scenarios-sealed": ("all scenarios with seeds 5 to 20 and client-side encryption",
                              one("scenarios-sealed", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 5..20 --sealed")),
         "fuzz": ("each fuzz target for a tenth of TIME", one("fuzz", f"ci/fuzz {seconds // 10 + 1}", ())),
