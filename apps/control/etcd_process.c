@@ -5,7 +5,9 @@
 #include "core/base/assert.h"
 #include "net_real/real.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <ftw.h>
 #include <signal.h>
 #include <stdio.h>
@@ -138,11 +140,23 @@ enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags
     return status;
 }
 
+bool etcd_process_has_data(const char *directory)
+{
+    DIR *wal = opendir(control_path(directory, "member/wal").text);
+    bool has_segment = wal == NULL && errno != ENOENT; /* etcd reports what else is wrong */
+
+    for (const struct dirent *entry; wal != NULL && !has_segment && (entry = readdir(wal)) != NULL;)
+        has_segment = fnmatch("*.wal", entry->d_name, 0) == 0;
+    if (wal != NULL)
+        (void)closedir(wal);
+    return has_segment;
+}
+
 static enum dfs_status start(struct etcd_process *process, const struct control_local *local,
                              const struct control_hosts *hosts, int own, struct dfs_why *ret_why)
 {
     const struct control_path data_dir = etcd_process_data_dir(local, process->generation);
-    const enum control_etcd_mode mode = control_etcd_mode(hosts, own, control_has(data_dir.text, "member/wal"));
+    const enum control_etcd_mode mode = control_etcd_mode(hosts, own, etcd_process_has_data(data_dir.text));
     struct control_etcd etcd;
 
     if (mode == CONTROL_ETCD_OFF)

@@ -19,6 +19,8 @@ enum dfs_status etcd_process_tend(struct etcd_process *process, const struct con
 void etcd_process_stop(struct etcd_process *process);
 
 struct control_path etcd_process_data_dir(const struct control_local *local, uint32_t generation);
+/* Whether etcd would find its log there. If not, it starts empty, and would vote as if it had acknowledged nothing. */
+bool etcd_process_has_data(const char *directory);
 /* Deletes the directory with all that is in it, as far as possible. */
 void etcd_process_remove_data(const char *directory);
 

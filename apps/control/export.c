@@ -211,7 +211,7 @@ enum dfs_status export_journal(const char *directory, const char *file, struct d
         return dfs_file_failed(file, errno, ret_why);
     control_cached_hosts(directory, &hosts);
     job.data_dir = etcd_process_data_dir(&job.local, hosts.flags / CONTROL_GENERATION);
-    if (control_has(job.data_dir.text, "member/wal"))
+    if (etcd_process_has_data(job.data_dir.text))
         status = export_member(&job);
     if (close(job.fd) != 0 && status == DFS_OK)
         status = dfs_file_failed(file, errno, ret_why);

@@ -244,6 +244,19 @@ def test_restores() -> None:
         wait_until(lambda: h1.hosts()["h2"]["state"] == "up", 10, "a host joins the restored one")
 
 
+def test_a_member_without_its_log_does_not_vote() -> None:
+    with Site() as site:
+        h1 = site.start()
+        h2, _ = site.host("h2").join(h1), site.host("h3").join(h1)
+        h1.wait_for_voters(3)
+        wait_until(lambda: all("voter" in host["etcd"] for host in h2.hosts().values()), 30, "h2 knows that it votes")
+        h2.kill()
+        for file in [path for path in (h2.top / "var/etcd").rglob("*") if path.is_file()]:
+            file.unlink()  # the directories stay
+        h2.start()
+        wait_until(lambda: "is missing; mount its disk" in h2.log("control"), 30, "h2 refuses to start etcd")
+
+
 def test_failover_right_after_joining() -> None:
     """The standbys have had no time to learn etcd's new members."""
     with Site() as site:
