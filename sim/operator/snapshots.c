@@ -36,6 +36,7 @@ struct sim_snapshotter {
     struct sim_console console;
     uint64_t draws;
     uint32_t names;
+    bool has_seen_any;
     dfs_time_ns cleans_since; /* 0: not yet */
     struct known *known;
     size_t known_count;
@@ -367,6 +368,8 @@ static void judge(struct sim_snapshotter *self, const struct meta_namespace *ns)
     struct sim_console *console = &self->console;
     const struct dfs_m_looked *looked = console->reply;
 
+    if (console->status == DFS_DATA_LOST) /* the snapshot may be deleted before the audit can count the loss */
+        sim_run_unchecked(console->run, "operator", "a read of \"%.100s\" in a snapshot found no replica", self->path);
     if (!is_definite(console->status) || self->changes != self->snapshot->changes ||
         (self->is_by_path && self->place != place_of(ns, self->snapshot->taken.folder)))
         return;
@@ -396,6 +399,7 @@ static void act(struct sim_snapshotter *self, const struct meta_namespace *ns)
         judge(self, ns);
     sim_console_report(&self->console, "snapshots");
     self->snapshot = NULL;
+    self->has_seen_any |= ns->snapshots.by_tick.count > 0;
     if (self->console.run->over || (choice < 3 && draw(self, SNAPSHOTS_MAX) < ns->snapshots.by_tick.count))
         delete_one(self, ns);
     else if (choice < 3)
@@ -433,6 +437,8 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     struct sim_snapshotter *self = arg;
     const struct meta_namespace *ns = served(run);
 
+    if (!self->has_seen_any)
+        sim_run_unchecked(run, "operator", "the operator took no snapshot; that needs \"features\"");
     self->cleans_since = self->cleans_since == 0 ? sim_world_now(run->world) : self->cleans_since;
     (void)snprintf(why, room, "the operator is still deleting snapshots");
     return ns == NULL ||

@@ -25,4 +25,8 @@ void sim_audit_free(struct sim_run *run); /* after the world */
  * which servers have it, what metadata says of it, and which hosts have a fault. */
 void sim_audit_stuck(struct sim_run *run);
 
+/* Counts as lost each version that only snapshots keep, if a block of it has no intact replica on any disk. The audit
+ * does this too, but the operator has deleted its snapshots by then. */
+void sim_audit_snapshots(struct sim_run *run);
+
 #endif

@@ -62,8 +62,6 @@ void sim_audit_read_mount(struct sim_run *run, uint32_t client);
 /* audit_judge.c */
 void sim_audit_judge(struct sim_run *run, enum sim_audit_pass pass, const struct sim_audit_readers *readers,
                      const struct sim_audit_list *list);
-/* Counts as lost each version that only snapshots keep, if a block of it has no intact replica on any disk. */
-void sim_audit_snapshots(struct sim_run *run);
 
 /* audit_cause.c. The fault that most probably explains the loss of `version`, which may be NULL; "": none does. */
 void sim_audit_cause(struct sim_run *run, const struct sim_version *version, bool is_forgotten, char *text,

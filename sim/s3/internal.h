@@ -170,6 +170,7 @@ struct sim_s3 {
     uint64_t programs;                 /* the same */
     uint32_t running[SIM_CLIENTS_MAX]; /* programs, by mount */
     bool was_idle[SIM_GATEWAYS_MAX];   /* after the workload */
+    bool has_timed;                    /* some request was held to `within` */
     bool is_overloaded;                /* a server has refused work */
     bool is_finished;
 };

@@ -230,11 +230,12 @@ static bool is_quiet(const struct sim_s3 *s3)
 
 static void judge_service(const struct sim_s3_request *request)
 {
-    const struct sim_s3 *s3 = request->s3;
+    struct sim_s3 *s3 = request->s3;
     const dfs_duration_ns took = sim_world_now(s3->run->world) - request->sent_at;
 
     if (request->flaw != SIM_S3_SOUND || s3->is_finished || may_have_lost_key(request) || !is_quiet(s3))
         return;
+    s3->has_timed = true;
     if (request->status >= 500 || !request->exchange.is_complete)
         sim_s3_violation(request, "resources", "failed with %u %s before any fault or overload: %s", request->status,
                          request->code, request->code[0] != '\0' ? sim_s3_element(request, "Message") : "-");

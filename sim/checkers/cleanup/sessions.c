@@ -8,9 +8,11 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/space.h"
+#include "core/meta/persist/trash.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/sessions.h"
 #include "sim/checkers/checkers.h"
+#include "sim/nemesis/nemesis.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/exemptions.h"
 
@@ -84,8 +86,13 @@ static const struct meta_version *leftover(struct sim_run *run)
         meta_no_changes_now(meta) != NULL || meta_journal_is_full(meta->journal))
         return NULL;
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL) {
-        if (version->path != 0 && (meta_version_is_hidden(version) ||
-                                   (meta_version_is_reserved(version) && !is_held_by_lapsed(meta, version->entry))))
+        if (version->path == 0 ||
+            (meta_version_is_hidden(version) &&
+             SIM_EXEMPT(run, SESSIONS_RESTORED,
+                        meta_trash_hold_ns(meta, version) > 0 && sim_nemesis_was_outdated(run->nemesis, 0))))
+            continue;
+        if (meta_version_is_hidden(version) ||
+            (meta_version_is_reserved(version) && !is_held_by_lapsed(meta, version->entry)))
             return version;
     }
     return NULL;

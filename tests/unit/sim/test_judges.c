@@ -546,6 +546,9 @@ static void a_result_says_what_was_not_checked(void **state)
     shows(FINAL("", "'expect':[{'never_evicted':'c1'}],'script':['sleep 1s']"), SIM_VACUOUS, "script was skipped");
     shows(FINAL("", "'settle':'5s','expect':[{'event':'evicted','to':'1h','at_most':0}]"), SIM_PASS, "\"window\":");
     shows(FINAL("", "'workload':[" WRITE(CALLS("write 0 8; close")) "]"), SIM_VACUOUS, "all calls of step 0");
+    shows(FINAL("", "'operator':{'snapshots':'100ms'},'workload':[]"), SIM_PASS, "took no snapshot");
+    shows(FINAL(FEATURES, "'s3':{'remove_key':'10m'}"), SIM_PASS, "no access key was removed");
+    shows(FINAL(FEATURES, "'s3':{'within':'1ns','exchanges':32}"), SIM_PASS, "no request was held to");
 #undef MANY
 }
 
