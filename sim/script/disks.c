@@ -110,11 +110,13 @@ static void load(struct sim_script *script, struct sim_host *host, const struct 
         node, sim_cluster_disk_new(node->cluster, node, snapshot != NULL ? snapshot->disk : NULL));
 }
 
-/* disk full|missing|slow|slow_syncs: until "heal". */
+/* disk full|no_inodes|missing|slow|slow_syncs: until "heal". */
 static void break_disk(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
     if (strcmp(words->at[0], "full") == 0)
         sim_disk_full(sim_host_disk(host), true);
+    else if (strcmp(words->at[0], "no_inodes") == 0)
+        sim_disk_lack_inodes(sim_host_disk(host), true);
     else if (strcmp(words->at[0], "missing") == 0)
         sim_disk_vanish(sim_host_disk(host), true);
     else if (strcmp(words->at[0], "slow_syncs") == 0)

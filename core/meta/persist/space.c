@@ -22,6 +22,9 @@
 /* A small segment, the outcomes that a checkpoint repeats, and what others write meanwhile. */
 #define ROOM_LEAST_BYTES (8u * 1024 * 1024)
 
+/* For a checkpoint and new segments. A disk with fewer counts as full. */
+#define INODES_NEEDED 16
+
 /* A disk is nearly full with less than this part of it free, unless that is plenty. */
 #define LOW_PART 10
 #define PLENTY_BYTES UINT64_C(2000000000)
@@ -127,7 +130,7 @@ void meta_space_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
     space->asked = false;
     space->due = dfs_time_add(meta->now, LOOK_EVERY_NS);
     if (done->status == DFS_OK) {
-        space->free_bytes = done->free_bytes;
+        space->free_bytes = done->inodes != 0 && done->free_inodes < INODES_NEEDED ? 0 : done->free_bytes;
         space->capacity_bytes = done->capacity_bytes;
         space->needed_bytes = room_needed(meta);
     }
@@ -142,7 +145,7 @@ void meta_space_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
     }
     if (!is_running(meta) || done->status != DFS_OK || meta_checkpoint_is_running(meta))
         return; /* a checkpoint uses the room that is kept for it */
-    if (done->free_bytes < space->needed_bytes) {
+    if (space->free_bytes < space->needed_bytes) {
         free_some(meta);
     } else if (space->is_short) {
         space->is_short = false;
