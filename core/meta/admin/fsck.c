@@ -1,6 +1,6 @@
 /*
- * FSCK: a file, or every file below a folder, a page at a time: copies wanted, whole, missing, bad. Figures are of the
- * page; the asker adds them up.
+ * FSCK: a file, every file below a folder, or else all with that prefix, a page at a time: copies wanted, whole,
+ * missing, bad. Figures are of the page; the asker adds them up.
  */
 #include "core/base/assert.h"
 #include "core/meta/admit/admit.h"
@@ -127,10 +127,16 @@ static void check_live(struct checking *checking, const struct meta_peer *peer, 
     const struct meta_namespace *ns = checking->meta->ns;
     const struct dfs_text folder = meta_folder_of(body->prefix);
     const struct dfs_text *from = body->after.count > 0 ? &body->after : &folder;
+    const bool is_stem = folder.count == body->prefix.count &&
+                         meta_namespace_folder(ns, folder.at, folder.count) == NULL &&
+                         meta_namespace_current(ns, folder.at, folder.count) == NULL;
     struct meta_walk walk;
 
     for (meta_walk_seek(&walk, ns, from->at, from->count, body->after.count > 0);
-         meta_walk_is_inside(&walk, folder.at, folder.count); meta_walk_next(&walk)) {
+         is_stem
+             ? walk.path != NULL && walk.text_bytes >= folder.count && memcmp(walk.text, folder.at, folder.count) == 0
+             : meta_walk_is_inside(&walk, folder.at, folder.count);
+         meta_walk_next(&walk)) {
         if (dfs_scope_allows(peer->claims.scope, 'r', walk.text, walk.text_bytes) &&
             !examine(checking, meta_path_current(ns, walk.path), dfs_text_of(""),
                      (struct dfs_text){walk.text, (uint32_t)walk.text_bytes}))
