@@ -529,7 +529,8 @@ static enum dfs_status move_file(struct sim_tree *tree, struct sim_tree_names *n
 static enum dfs_status link_file(struct sim_tree *tree, struct sim_tree_names *names,
                                  const struct sim_tree_request *request, uint32_t *ret_place)
 {
-    const uint32_t place = sim_tree_find_for(tree, names, request, request->kind);
+    const uint32_t file = sim_tree_find_for(tree, names, request, DFS_KIND_FILE); /* a directory may share its name */
+    const uint32_t place = file != SIM_TREE_NONE ? file : sim_tree_find_for(tree, names, request, request->kind);
     const enum dfs_status around = request->in_folder ? around_status(tree, names, request->to_path) : DFS_OK;
 
     if (place == SIM_TREE_NONE)

@@ -53,7 +53,9 @@ struct meta_intent meta_intent_link(struct dfs_m_link *body)
 
 struct meta_result meta_on_link(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_link *body)
 {
-    const struct meta_found source = meta_find_for(meta, body->session, body->at, body->path, DFS_KIND_ANY);
+    const struct meta_found file = meta_find_for(meta, body->session, body->at, body->path, DFS_KIND_FILE);
+    const struct meta_found source = /* a directory may have the same name */
+        file.version != NULL ? file : meta_find_for(meta, body->session, body->at, body->path, DFS_KIND_ANY);
     const bool is_first = is_first_name(body, source.version);
     const char *words;
     enum dfs_status status = refusal(meta, body, &source, &words);
