@@ -42,7 +42,7 @@
 
 static void machine_config(const struct dfs_daemon_config *from, struct dfs_auth_config *config)
 {
-    *config = (struct dfs_auth_config){.cluster = from->cluster};
+    *config = (struct dfs_auth_config){.cluster = from->cluster, .presence_ns = 7 * DFS_SECONDS};
     dfs_setup_auth(&from->settings, config);
     config->follows = from->follow[0] != '\0';
     (void)snprintf(config->follow_name, sizeof config->follow_name, "%.*s", (int)strcspn(from->follow, ", "),

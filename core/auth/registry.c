@@ -24,6 +24,7 @@
 #define DISK_ACCOUNTS (UINT64_C(1) << 32)
 #define DISK_KEYS (UINT64_C(2) << 32)
 #define DISK_RANK (UINT64_C(4) << 32)
+#define DISK_PRESENCE (UINT64_C(8) << 32)
 
 /* A first server that was heard within this time runs still. */
 #define RUNS_STILL_NS (3 * DFS_SECONDS)
@@ -43,6 +44,7 @@ struct job {
     struct dfs_list link; /* registry->jobs */
     bool is_text;
     bool is_replicated; /* part of a copy from the primary */
+    bool is_rewrite;    /* of a deleted file; its text is made when it starts */
     bool is_order;      /* of the metadata leader; its code is PROMOTE */
     dfs_time_ns due;    /* the end of waiting for the metadata leader */
     enum dfs_auth_family family;
@@ -366,7 +368,13 @@ static bool start_text(struct dfs_auth_registry *registry, struct job *job)
     enum dfs_status status = DFS_OK;
     struct dfs_lines copy = {0}; /* for the readers, which write into the text */
 
-    if (registry->rank.place == DFS_AUTH_FIRST) { /* made so while the text waited */
+    if (job->is_rewrite && job->family == DFS_AUTH_ACCOUNTS) {
+        dfs_accounts_write(&registry->accounts, &job->text);
+    } else if (job->is_rewrite && job->family == DFS_AUTH_KEYS) {
+        dfs_signing_keys_write(&registry->keys, &job->text);
+    } else if (job->is_rewrite) {
+        dfs_auth_rank_write(&registry->rank, &job->text);
+    } else if (registry->rank.place == DFS_AUTH_FIRST) { /* made so while the text waited */
         text_ended(registry, DFS_REFUSED);
         return false;
     }
@@ -881,6 +889,47 @@ static void save_failed(struct dfs_auth_registry *registry, enum dfs_status stat
     }
 }
 
+static struct job *text_job_add(struct dfs_auth_registry *registry, enum dfs_auth_family family)
+{
+    job_add(registry, 0, DFS_AUTH_RELOAD, NULL);
+    struct job *job = dfs_container_of(registry->jobs.prev, struct job, link);
+
+    job->is_text = true;
+    job->family = family;
+    registry->texts++;
+    return job;
+}
+
+/* The next start would not find deleted files, so they are written again while memory still has them. */
+static void on_presence(struct dfs_auth_registry *registry, const struct dfs_disk_done *done)
+{
+    registry->presence_at = dfs_time_add(registry->clock->now, registry->config->presence_ns);
+    /* A rewrite raises the edition, which must not hide that acknowledged changes are missing. */
+    if (done->status != DFS_OK || registry->jobs_count > 0 || !dfs_auth_registry_is_ready(registry) ||
+        (registry->rank.place == DFS_AUTH_FIRST && registry->order.recorded > dfs_auth_registry_edition(registry)))
+        return;
+    for (int family = 0; family < DFS_AUTH_FAMILY_COUNT; family++) {
+        if (!dfs_auth_store_is_missing(store_of(registry, (enum dfs_auth_family)family), done))
+            continue;
+        text_job_add(registry, (enum dfs_auth_family)family)->is_rewrite = true;
+        dfs_trace_note(registry->env, DFS_IO,
+                       "a file was deleted from the auth server's directory; recreating it from memory");
+    }
+    jobs_go_on(registry);
+}
+
+static dfs_time_ns step_presence(struct dfs_auth_registry *registry)
+{
+    if (registry->config->presence_ns == 0 || registry->config->only_commands || !dfs_auth_registry_is_ready(registry))
+        return DFS_NEVER;
+    if (registry->clock->now >= registry->presence_at) {
+        registry->presence_at = DFS_NEVER;
+        registry->env->disk->submit(registry->env->ctx,
+                                    &(struct dfs_disk_op){.verb = DFS_DISK_LIST, .token = DISK_PRESENCE});
+    }
+    return registry->presence_at;
+}
+
 void dfs_auth_registry_on_disk(struct dfs_auth_registry *registry, const struct dfs_disk_done *done)
 {
     const enum dfs_auth_family family = (done->token & DISK_KEYS) != 0   ? DFS_AUTH_KEYS
@@ -891,6 +940,10 @@ void dfs_auth_registry_on_disk(struct dfs_auth_registry *registry, const struct 
 
     if (done->token == DISK_ACCOUNTS || done->token == DISK_KEYS || done->token == DISK_RANK)
         return; /* a removal, whose end changes nothing */
+    if (done->token == DISK_PRESENCE) {
+        on_presence(registry, done);
+        return;
+    }
     if (store->phase == DFS_AUTH_STORE_LISTING && done->status == DFS_OK && !registry->keys_loaded &&
         registry->refused == DFS_OK)
         judge_directory(registry, done);
@@ -938,15 +991,11 @@ static void name_primary(struct dfs_auth_registry *registry, const char *name)
 static void queue_text(struct dfs_auth_registry *registry, enum dfs_auth_family family, struct dfs_lines *take_text,
                        bool is_replicated)
 {
-    job_add(registry, 0, DFS_AUTH_RELOAD, NULL);
-    struct job *job = dfs_container_of(registry->jobs.prev, struct job, link);
+    struct job *job = text_job_add(registry, family);
 
-    job->is_text = true;
     job->is_replicated = is_replicated;
-    job->family = family;
     job->text = *take_text;
     *take_text = (struct dfs_lines){0};
-    registry->texts++;
     jobs_go_on(registry);
 }
 
@@ -1088,7 +1137,7 @@ void dfs_auth_registry_obey(struct dfs_auth_registry *registry, const struct dfs
     queue_order(registry);
 }
 
-dfs_time_ns dfs_auth_registry_step(struct dfs_auth_registry *registry)
+static dfs_time_ns step_orders(struct dfs_auth_registry *registry)
 {
     if (!registry->rank.is_managed)
         return DFS_NEVER;
@@ -1101,6 +1150,13 @@ dfs_time_ns dfs_auth_registry_step(struct dfs_auth_registry *registry)
 
     return dfs_time_min(job != NULL && job->due > now ? job->due : DFS_NEVER,
                         registry->quiet_until > now ? registry->quiet_until : lease_due);
+}
+
+dfs_time_ns dfs_auth_registry_step(struct dfs_auth_registry *registry)
+{
+    const dfs_time_ns due = step_orders(registry);
+
+    return dfs_time_min(due, step_presence(registry));
 }
 
 void dfs_auth_registry_replaced(struct dfs_auth_registry *registry)

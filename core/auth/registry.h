@@ -68,6 +68,7 @@ struct dfs_auth_registry {
     enum dfs_status texts_failure; /* of the newest one that failed; OK: none since the caller has reset it */
     bool cannot_write;             /* the last write failed */
     dfs_time_ns probe_at;          /* from then on, an order makes a managed server rewrite its rank to test the disk */
+    dfs_time_ns presence_at;       /* when the directory is listed next; DFS_NEVER: that is under way */
     bool stopping;
     uint64_t stop_command; /* answered when all jobs have ended; 0: none */
 
@@ -96,7 +97,7 @@ void dfs_auth_registry_done(struct dfs_auth_registry *registry, uint64_t command
 void dfs_auth_registry_obey(struct dfs_auth_registry *registry, const struct dfs_m_auth_order *order,
                             dfs_time_ns asked_at);
 
-/* Refuses changes that have waited too long for the metadata leader. Returns the next deadline, by clock->now. */
+/* Refuses changes that have waited too long for the metadata leader, and rewrites files that were deleted. Returns the next deadline, by clock->now. */
 dfs_time_ns dfs_auth_registry_step(struct dfs_auth_registry *registry);
 
 /* The edition of the accounts and keys if they are complete, or else 0. */

@@ -53,6 +53,9 @@ dfs_time_ns dfs_auth_report_step(struct dfs_auth_report *report)
                                            .settled = report->followed->settled,
                                            .recorded = registry->order.recorded,
                                            .wall_s = dfs_auth_registry_now_s(registry),
+                                           .misses_primary =
+                                               registry->rank.place == DFS_AUTH_FOLLOWS &&
+                                               registry->clock->mono - registry->heard_at > DFS_AUTH_LEASE_NS,
                                            .cannot_write = registry->cannot_write && registry->rank.is_managed};
     const bool is_waiting =
         !dfs_list_empty(&report->followed->held) && registry->order.enforced < registry->order.recorded;

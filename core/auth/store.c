@@ -140,6 +140,17 @@ static uint64_t parse_version(const struct dfs_auth_store *store, const char *na
     return *at == '\0' || *ret_temporary ? version : 0;
 }
 
+bool dfs_auth_store_is_missing(const struct dfs_auth_store *store, const struct dfs_disk_done *listing)
+{
+    for (uint64_t i = 0; i < listing->count; i++) {
+        bool temporary = false;
+
+        if (parse_version(store, listing->entries[i].name, &temporary) >= store->version && !temporary)
+            return false;
+    }
+    return store->version != 0;
+}
+
 static void remember_version(struct dfs_auth_store *store, uint64_t version)
 {
     size_t place = 0;

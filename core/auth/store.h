@@ -79,6 +79,9 @@ void dfs_auth_store_save(struct dfs_auth_store *store, struct dfs_lines *take_li
 /* An answer of the disk with this store's token. */
 enum dfs_auth_store_outcome dfs_auth_store_step(struct dfs_auth_store *store, const struct dfs_disk_done *done);
 
+/* Whether it has read or saved a version, and this listing of the directory has none that is as new. */
+bool dfs_auth_store_is_missing(const struct dfs_auth_store *store, const struct dfs_disk_done *listing);
+
 /* Appends the last line of a file. `name` is its family. */
 void dfs_auth_trailer_add(struct dfs_lines *lines, const char *name, const char *cluster);
 /* Whether the last line describes the text before it. Cuts that line off. *ret_ours: it names no other cluster. */

@@ -778,12 +778,14 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* Reports and orders alternate; core/auth/README.md has the protocol, and core/auth/rank.h turns and editions.
  * edition: of the accounts and keys on its disk; 0: it has no complete copy. is_managed: as in its rank on disk.
  * settled: the edition that a primary asks to have recorded. recorded: as in its last order. cannot_write: its last
- * write failed. An order lets a managed server serve logins for DFS_AUTH_LEASE_NS from when it sent the report. */
+ * write failed. misses_primary: a secondary has not heard from it for DFS_AUTH_LEASE_NS. An order lets a managed server
+ * serve logins for DFS_AUTH_LEASE_NS from when it sent the report. */
 #define DFS_AUTH_REPORT_EVERY_NS (2 * DFS_SECONDS)
 #define DFS_AUTH_LEASE_NS (5 * DFS_SECONDS)
 #define DFS_FIELDS_M_AUTH_REPORT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, is_primary) DFS_BOOL(NUM, S, is_managed) DFS_U64(NUM, S, turn) DFS_U64(NUM, S, edition) \
-    DFS_U64(NUM, S, settled) DFS_U64(NUM, S, recorded) DFS_BOOL(NUM, S, cannot_write) DFS_U64(NUM, S, wall_s)
+    DFS_U64(NUM, S, settled) DFS_U64(NUM, S, recorded) DFS_BOOL(NUM, S, cannot_write) DFS_U64(NUM, S, wall_s) \
+    DFS_BOOL(NUM, S, misses_primary)
 /* is_primary: the receiver is at `primary`. turn, recorded: as auth_turn and auth_edition in the journal's HOSTS.
  * enforced: at most `recorded`; no managed server serves logins from an older edition.
  * has_wrong_clock: the receiver's tokens and revocations would be misdated, so it must make none. */
@@ -820,10 +822,12 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     LIST(S, within, past, 1) DFS_BOOL(NUM, S, is_object)
 /* is_async: the file has blocks, and was stored with durability "async". lease: on the directory that has the name.
- * is_explicit: the directory stays when it is empty. */
+ * is_explicit: the directory stays when it is empty. was_truncated: the truncation that this session has announced for
+ * the file counts as committed. */
 #define DFS_FIELDS_M_LOOKED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     PART(S, item, item) DFS_BOOL(NUM, S, is_async) PART(S, state, state) PART(S, lease, lease) \
-    LIST(S, pasts, past, 1) LIST(S, properties, property, DFS_PROPERTIES_MAX) DFS_BOOL(NUM, S, is_explicit)
+    LIST(S, pasts, past, 1) LIST(S, properties, property, DFS_PROPERTIES_MAX) DFS_BOOL(NUM, S, is_explicit) \
+    DFS_BOOL(NUM, S, was_truncated)
 /* What lies in a folder, behind the name `after`; that of a folder ends in '/'. */
 #define DFS_FIELDS_M_READ_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, after, DFS_PATH_BYTES_MAX) NUM(S, limit, uint32_t, 4, 1, DFS_LIST_PAGE_MAX) \
@@ -878,9 +882,11 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
  * upload. secret: as PUT_PLAN_2 said it of that upload. at: the file that the upload edits or replaces, wherever it is at the
  * commit; `path` and the precondition are then not used. is_patch: see the part EDIT; REFUSED without DFS_FEATURE_EXTENTS.
  * rewrites: the version of which the upload has unchanged bytes, whose replication and encryption it keeps; or zeros.
- * separates_links: other hard links of the file at `path` keep their content. fills_reservation: with IF_ABSENT, a name
- * that a mount has only reserved counts as absent. is_object and the next three: see "the S3 gateway" below.
+ * separates_links: other hard links of the file at `path` keep their content; with DFS_SEPARATES_ALL, so do its open
+ * descriptors. fills_reservation: with IF_ABSENT, a name that a mount has only reserved counts as absent. is_object and
+ * the next three: see "the S3 gateway" below.
  * is_exact: the commit is REFUSED if its sources use a block only in part, as after a compaction since PLAN_CLONE. */
+#define DFS_SEPARATES_ALL 2
 #define DFS_FIELDS_M_PUT_OPEN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) \
     DFS_U64(NUM, S, size_bytes) NUM(S, ack, uint8_t, 1, 0, DFS_ACK_LAST) \
@@ -889,7 +895,7 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     ID(S, file) NUM(S, placed, uint32_t, 4, 0, DFS_BLOCKS_PER_FILE_MAX) DFS_U32(NUM, S, secret) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     DFS_BOOL(NUM, S, is_patch) NUM(S, spare, uint8_t, 1, 0, DFS_SPARE_LAST) ID(S, rewrites) \
-    DFS_BOOL(NUM, S, separates_links) DFS_BOOL(NUM, S, fills_reservation) \
+    NUM(S, separates_links, uint8_t, 1, 0, DFS_SEPARATES_ALL) DFS_BOOL(NUM, S, fills_reservation) \
     DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards) TEXT(S, required, DFS_PATH_BYTES_MAX + 1) \
     TEXT(S, consumed, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_exact)
 /* As PUT_PLAN, of an upload whose blocks the client seals. key: of the file, from which those of its blocks are derived. secret: the number of the data secret

@@ -192,6 +192,7 @@ static void heal(struct sim_script *script, struct sim_host *host, const struct 
     script_traffic_heal(script, host);
     if (sim_host_disk(host) != NULL) {
         sim_disk_full(sim_host_disk(host), false);
+        sim_disk_lack_inodes(sim_host_disk(host), false);
         sim_disk_vanish(sim_host_disk(host), false);
         sim_disk_slow(sim_host_disk(host), 1);
         sim_disk_sync_slow(sim_host_disk(host), 1);

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Users, scopes, tokens: by dfs-auth with and without a running server, by dfs login."""
 
+import glob
 import json
 import os
 import shutil
@@ -164,6 +165,21 @@ def test_plain_transport():
             json.dump(profile, file)
         expect(cluster.good("get", "x", "-", profile=other) == content, "read by TLS")
         expect(b"data_transport is plain" in cluster.good("status"), "dfs status")
+
+
+def test_deleted_files_are_written_again():
+    with Cluster(data=3) as cluster:
+        def stored():
+            return [path for family in ("accounts", "keys") for path in glob.glob(cluster.path(f"auth/{family}-*[0-9]"))
+                    if ".tmp-" not in path]
+
+        cluster.good("put", "-", "x", stdin=b"1")
+        for path in stored():
+            os.remove(path)
+        wait_until(lambda: len(stored()) == 2, 30, "the accounts and keys are on the disk again")
+        cluster.kill("auth")
+        cluster.up()
+        expect(cluster.good("get", "x", "-") == b"1", "the account and its token still work")
 
 
 def test_reload():

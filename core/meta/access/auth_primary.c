@@ -20,6 +20,8 @@
 #define SILENT_NS (2 * DFS_AUTH_REPORT_EVERY_NS + DFS_SECONDS)
 /* The auth server's clock may be slower. */
 #define LEASE_NS (DFS_AUTH_LEASE_NS + DFS_AUTH_LEASE_NS / 10)
+/* A secondary finds a new primary sooner. */
+#define MISSED_NS (20 * DFS_SECONDS)
 #define RETRY_NS DFS_SECONDS
 #define RETRY_OLD_NS (10 * DFS_SECONDS)
 
@@ -227,6 +229,24 @@ const char *meta_auth_primary_carry_over(const struct dfs_meta *meta, const stru
     return NULL;
 }
 
+static bool misses_primary(const struct dfs_meta *meta, const struct meta_auth_server *server)
+{
+    return server->report.misses_primary && server->misses_since != 0 && meta->fair - server->misses_since >= MISSED_NS;
+}
+
+bool meta_auth_primary_is_unreachable(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
+{
+    uint32_t missing = 0;
+
+    for (const struct meta_auth_server *server = primary->servers; server < primary->servers + primary->count;
+         server++) {
+        if (server->report.wall_s != 0 && !server->report.is_primary && !misses_primary(meta, server))
+            return false;
+        missing += misses_primary(meta, server);
+    }
+    return missing > 1; /* a single one may be at fault itself */
+}
+
 const char *meta_auth_primary_defect(const struct dfs_meta *meta, const struct meta_auth_primary *primary,
                                      const struct dfs_addr *addr)
 {
@@ -234,6 +254,8 @@ const char *meta_auth_primary_defect(const struct dfs_meta *meta, const struct m
 
     if (report->cannot_write)
         return "it cannot write to its disk";
+    if (misses_primary(meta, server_at(primary, addr)))
+        return "it cannot reach the primary";
     /* It has seen the recorded edition, so this is no change that is still on its way. */
     return meta->hosts->record.auth_edition != 0 && report->edition < report->recorded
                ? "it lacks the latest account changes, and refuses logins"
@@ -385,6 +407,10 @@ void meta_auth_primary_on_message(struct dfs_meta *meta, struct meta_auth_primar
     server->is_old = false;
     server->report = *(const struct dfs_m_auth_report *)in->body;
     note_clock(meta, server);
+    if (!server->report.misses_primary || !server_at(primary, &primary->addr)->report.is_primary)
+        server->misses_since = 0;
+    else if (server->misses_since == 0)
+        server->misses_since = meta->fair;
     stop_recording_if_unsafe(meta, primary);
     if (dfs_addr_equal(&server->addr, &primary->addr))
         on_primary_report(meta, primary, &server->report);

@@ -15,6 +15,7 @@ struct meta_auth_server {
     meta_peer_name peer;
     dfs_time_ns connect_at;
     dfs_time_ns leased_until;        /* it may serve logins until then, by an order of this leader or an earlier one */
+    dfs_time_ns misses_since;        /* it reports that it cannot reach a primary that works; 0: it does not */
     bool is_old;                     /* it has replied with its keys */
     struct dfs_m_auth_report report; /* on the open connection; all zeros: none */
     int64_t skews_s[2]; /* of its clock against this server's, in the last two reports; 0: within the limit */
@@ -41,6 +42,8 @@ const char *meta_auth_primary_carry_over(const struct dfs_meta *meta, const stru
 /* Why the running auth server at `addr` cannot do its job, as a clause; NULL: no reason is known. */
 const char *meta_auth_primary_defect(const struct dfs_meta *meta, const struct meta_auth_primary *primary,
                                      const struct dfs_addr *addr);
+/* The primary works, but no running secondary can reach it. */
+bool meta_auth_primary_is_unreachable(const struct dfs_meta *meta, const struct meta_auth_primary *primary);
 /* By how much the clock of the auth server at `addr` is ahead of this server's; 0: they agree, or that is not known. */
 int64_t meta_auth_primary_skew_s(const struct meta_auth_primary *primary, const struct dfs_addr *addr);
 /* Most control hosts agree on another time than this server's. */

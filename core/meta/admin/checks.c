@@ -662,6 +662,7 @@ static void check_auth(const struct saying *saying)
     const char *first = meta_hello_first_auth_away(saying->meta);
     const char *defect =
         meta_auth_primary_defect(saying->meta, &saying->meta->hello->primary, &saying->meta->config.auth);
+    const bool is_unreachable = meta_auth_primary_is_unreachable(saying->meta, &saying->meta->hello->primary);
     char whose[DFS_HOST_TEXT_BYTES + 16] = "auth server: ";
 
     if (saying->meta->config.auth_others.count > 0 || meta_has_control_hosts(saying->meta))
@@ -672,9 +673,12 @@ static void check_auth(const struct saying *saying)
         check_primary_auth(saying, defect != NULL ? defect : first);
     else if (meta_auth_primary_is_overdue(saying->meta, &saying->meta->hello->primary))
         check_primary_auth(saying, "it cannot accept changes");
+    else if (is_unreachable)
+        say(saying, META_CHECK_FIRST_AUTH_UNREACHABLE, NULL, "%sthe primary is running, but no secondary can reach it",
+            whose);
     check_certificate(saying, NULL, whose, saying->meta->hello->certificate_s);
     check_clock(saying, whose, meta_auth_primary_skew_s(&saying->meta->hello->primary, &saying->meta->config.auth));
-    for (uint32_t i = 0; i < saying->meta->config.auth_others.count; i++)
+    for (uint32_t i = 0; i < saying->meta->config.auth_others.count && !is_unreachable; i++)
         check_other_auth(saying, i, why == NULL && first == NULL);
 }
 

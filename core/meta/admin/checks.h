@@ -17,8 +17,9 @@
     X(ONE_COPY, "keep all data servers running until these blocks are re-replicated") \
     X(FEW_COPIES, \
       "add a data server, or free some space on one; dfs explain PATH shows why a file is under-replicated") \
-    X(LOW_REPLICATION, "run dfs replication raise; dfs fsck lists the files. To keep fewer replicas on purpose, run " \
-                       "dfs replication set N PATH") \
+    X(LOW_REPLICATION, \
+      "run dfs replication raise; dfs fsck lists the current files. To keep fewer replicas on purpose, run " \
+      "dfs replication set N PATH") \
     X(REJECTED_REPLICAS, "wait until dfs replaces the damaged replicas with intact ones; if dfs fsck reports a file " \
                          "as BLOCK_LOST, store it again") \
     X(NO_SERVERS, "start the data servers; if they cannot join, check their logs") \
@@ -47,8 +48,8 @@
     X(STARTING, "wait; data servers join automatically") \
     X(SAFE_MODE, \
       "look for a common cause of the failures; normal repair resumes automatically once the failures stop") \
-    X(METADATA_DISK_FULL, "free some space on the metadata server's disk") \
-    X(METADATA_DISK_NEARLY_FULL, "free some space on that server's metadata disk, or enlarge it") \
+    X(METADATA_DISK_FULL, "free some space or inodes on the metadata server's disk") \
+    X(METADATA_DISK_NEARLY_FULL, "free some space or inodes on that server's metadata disk, or enlarge it") \
     X(METADATA_DISK_FAILING, \
       "check that the disk is mounted and writable; see the kernel log and the log of dfs-meta " \
       "on that host") \
@@ -78,6 +79,8 @@
     X(AUTH_AWAY, "start dfs-auth there; if it is running, check its log and that the metadata server can reach it") \
     X(FIRST_AUTH_AWAY, \
       "start dfs-auth there; if that host is permanently lost, promote a secondary with dfs-auth promote") \
+    X(FIRST_AUTH_UNREACHABLE, "open that server's port in every firewall; until then, the next change of an account " \
+                              "stops the logins at all secondaries") \
     X(SECOND_AUTH_AWAY, \
       "start dfs-auth there; if it is running, check its log; if that host is permanently lost, remove its " \
       "address from \"auth\" in the metadata server's configuration") \
