@@ -162,6 +162,7 @@ struct dfs_files {
     struct dfs_list blocked; /* requests that wait because the stage is full */
     uint64_t blocked_bytes;  /* in the stage when one of them was last tried */
     bool lacks_extents;      /* the cluster has said that it does not accept patches */
+    bool stores_acls;        /* or that it accepts these */
     bool lacks_unnamed;      /* the metadata server was too old for unnamed files when the mount started */
     bool has_short_blocks;   /* the cluster has refused a long one */
     bool stores_async;       /* some commit was not on stable storage when it ended */

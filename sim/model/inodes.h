@@ -63,6 +63,12 @@ struct sim_inode_version {
     struct dfs_id file;
 };
 
+static inline bool sim_inodes_has_xattrs(const struct sim_inode_version *version)
+{
+    return (version->xattrs[SIM_XATTR_ACL] | version->xattrs[SIM_XATTR_CAPABILITY] |
+            version->xattrs[SIM_XATTR_TRUSTED]) != 0;
+}
+
 struct sim_trashed {
     struct sim_inode_version version;
     uint32_t name;
@@ -77,6 +83,7 @@ struct sim_descriptor {
     bool is_frozen;                  /* other descriptors follow no edits after a replacement */
     bool was_replaced;               /* by somebody else, since it was opened */
     bool has_other_mode;             /* the inode has had one since then */
+    bool had_xattrs;                 /* or those; libdfs does not pass on the group bits of such a file */
     bool may_be_denied;              /* the guest's: somebody has moved the file to where the guest may not read */
     uint32_t names;                  /* a bit for each name that the file has had since it was opened */
     struct sim_inode_version newest; /* of the inode, even if that has no name */

@@ -157,6 +157,11 @@ static void take_entry_state(struct files_node *node, const struct dfs_w_state *
     dfs_files_node_take_xattrs(node, state);
 }
 
+static bool may_forget_truncation(const struct files_dirty *dirty)
+{
+    return dirty != NULL && dirty->truncation.is_announced && dirty->upload == NULL && !dirty->is_spilled;
+}
+
 /* Returns the node that shows the file from now on, with a use; NULL: there are too many. */
 static struct files_node *update(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
 {
@@ -168,7 +173,7 @@ static struct files_node *update(struct dfs_files *files, struct files_node *nod
         return node; /* the reply was overtaken */
     if (node->queued > 0 && files->queue.answering != node && (node->is_unborn || node->kind == DFS_KIND_FOLDER))
         return node; /* the server is behind */
-    if (dirty != NULL && dirty->truncation.is_announced && dirty->upload == NULL && !dirty->is_spilled &&
+    if (may_forget_truncation(dirty) &&
         seen->state->generation == dfs_generation_truncated(dirty->truncation.generation))
         dfs_files_dirty_forget_truncation(dirty);
     if (node->kind == DFS_KIND_FOLDER) {
@@ -413,6 +418,9 @@ static void entry_seen(struct files_request *request, const struct dfs_m_looked 
     const struct dfs_text name = looked->item.name;
     const bool is_secondary = !node->is_primary && !node->is_frozen;
 
+    /* After further changes, the generation no longer shows it. */
+    if (looked->was_truncated != 0 && may_forget_truncation(node->dirty) && seen->turn > node->dirty->truncation.turn)
+        dfs_files_dirty_forget_truncation(node->dirty);
     struct files_node *primary = dfs_files_observe(files, seen);
 
     if (node->is_frozen && primary != NULL)

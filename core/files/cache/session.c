@@ -214,6 +214,12 @@ static void renew(struct dfs_files *files, const char *event)
     trace_state(files, event);
 }
 
+static void note_features(struct dfs_files *files, uint32_t features)
+{
+    files->lacks_extents = (features & DFS_FEATURE_EXTENTS) == 0;
+    files->stores_acls = (features & DFS_FEATURE_ACLS) != 0;
+}
+
 static void note_changed(struct dfs_files *files, const struct dfs_m_renewed *renewed)
 {
     const struct files_session *session = &files->session;
@@ -258,7 +264,7 @@ static void on_renewed(struct files_call *call, const struct dfs_client_result *
         wake_waiting(session, result);
         return;
     }
-    files->lacks_extents = (renewed->features & DFS_FEATURE_EXTENTS) == 0;
+    note_features(files, renewed->features);
     note_changed(files, renewed);
     note_repeatable(session, renewed);
     if ((session->is_repeat && renewed->was_repeated == 0) ||
@@ -291,7 +297,7 @@ static void on_opened(struct files_call *call, const struct dfs_client_result *r
         session->id = opened->session;
         session->unlocked_at = 0;
         session->block_bytes = opened->block_bytes;
-        files->lacks_extents = (opened->features & DFS_FEATURE_EXTENTS) == 0;
+        note_features(files, opened->features);
         session->alive_at = session->sent_at;
         session->newest = session->echoed = (struct files_stamp){.at = files->clock.now};
         session->retry_at = 0;

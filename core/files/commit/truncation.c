@@ -28,6 +28,7 @@ static void on_announced(struct files_call *call, const struct dfs_client_result
 
     dfs_files_session_check(dirty->files, dirty->truncation.session, result->status);
     dirty->truncation.is_announced |= result->status == DFS_OK;
+    dirty->truncation.turn = dirty->files->nodes.turn;
     /* The truncation also applies to versions that this host had not seen. */
     if (result->status == DFS_PRECONDITION_FAILED && !dirty->truncation.is_announced && dirty->edits.replaces)
         dfs_files_call_start(

@@ -59,7 +59,7 @@ void dfs_files_by_path_found(struct files_dirty *dirty, uint64_t entry)
         return;
     dirty->sets |= DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID;
     /* The group bits may be the mask of an ACL, which the other file does not get. */
-    if (dirty->node->state.has_xattrs != 0)
+    if (dirty->files->stores_acls && dirty->node->state.has_xattrs != 0)
         dirty->node->attributes.mode &= ~070u | dirty->node->attributes.mode << 3;
     if (entry == 0 && !dirty->edits.has_offsets)
         start_over(dirty);

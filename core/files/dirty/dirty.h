@@ -57,6 +57,7 @@ struct files_truncation {
     bool has_waited;
     bool has_looked;   /* after a refusal: `generation` and `was_empty` are newer than the node's */
     bool is_announced; /* the server has accepted it, and may commit it at any time */
+    uint64_t turn;     /* when that became known */
     uint64_t session;  /* in which it was last sent; 0: none */
     uint64_t epoch;    /* of the metadata server, as far as it was known then */
     uint32_t generation;

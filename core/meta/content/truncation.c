@@ -10,10 +10,14 @@
 #include "core/wire/acl.h"
 
 /* An empty version has the generation of what follows it, so that alone would not tell them apart. */
+static bool has_content(const struct meta_version *inode, uint32_t generation, bool was_empty)
+{
+    return meta_version_is_regular(inode) && inode->generation == generation && (!was_empty || inode->size_bytes == 0);
+}
+
 static bool fits(const struct meta_version *inode, uint32_t generation, bool was_empty)
 {
-    return inode->trash == 0 && meta_version_is_regular(inode) && inode->generation == generation &&
-           (!was_empty || inode->size_bytes == 0);
+    return inode->trash == 0 && has_content(inode, generation, was_empty);
 }
 
 static uint64_t path_hash(const struct dfs_meta *meta, const struct meta_version *inode)
@@ -75,7 +79,9 @@ void meta_truncation_retire_superseded(struct dfs_meta *meta, uint64_t session, 
     struct meta_truncation *at;
 
     for (uint64_t after = 0; (at = meta_truncations_of_entry(meta->sessions, inode->entry, after)) != NULL;) {
-        at->is_committed |= at->session != session && inode->trash == 0 && !fits(inode, at->generation, at->was_empty);
+        /* A removed file gets no empty version, but one that is empty needs none. */
+        at->is_committed |= at->session != session && (!has_content(inode, at->generation, at->was_empty) ||
+                                                       (inode->trash != 0 && at->was_empty));
         after = at->session;
     }
 }

@@ -3,6 +3,7 @@
  */
 #include "core/base/assert.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/truncation.h"
 #include "core/meta/names/look_past.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/apply.h"
@@ -54,6 +55,7 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
     if (found.version != NULL) {
         looked.state.is_read_only = !meta_claims_cover(meta, request->peer, 'w', found.version);
         looked.is_async = looked.state.is_async;
+        looked.was_truncated = meta_truncation_is_committed(meta, body->session, found.version->entry);
         found.version->marks |= body->session == 0 ? META_VERSION_SEEN : 0;
     }
     if (body->is_object != 0 && found.version != NULL)
