@@ -264,6 +264,7 @@ static int make_machine(struct gateway *gateway, const struct lib_account *accou
         return refuse(gateway, DFS_BAD_CONFIG, "profile", fault.words);
     set_client_defaults(config->profile, &machine.client);
     machine.limits.buffer_bytes = (uint64_t)config->buffer_bytes;
+    machine.limits.probe_ns = 5 * DFS_SECONDS;
     const struct dfs_env env = dfs_real_env(gateway->real);
 
     gateway->s3 = dfs_s3_new(&machine, &env);

@@ -127,7 +127,7 @@ struct dfs_client_put {
     uint64_t session;
     struct dfs_w_edit edit;
     struct dfs_id rewrites; /* as in PUT_OPEN_2, like the next two */
-    bool separates_links;
+    uint8_t separates_links;
     bool fills_reservation;
     bool is_awaited; /* a program waits for this edit, so a small one uses a spare plan (spares.h) */
     /* The source holds only the bytes of these patches, DFS_PATCHES_MAX at most; copied. `edit` describes the rest, and

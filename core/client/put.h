@@ -44,7 +44,7 @@ struct client_put {
     enum dfs_precondition precondition;
     uint64_t if_version;
     struct dfs_id rewrites;
-    bool separates_links;
+    uint8_t separates_links;
     bool fills_reservation;
     bool is_object;
     bool discards;

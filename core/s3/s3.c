@@ -3,6 +3,7 @@
 
 #include "core/base/mem.h"
 #include "core/s3/operations/janitor.h"
+#include "core/s3/operations/probe.h"
 #include "core/s3/operations/route.h"
 #include "core/s3/server/body.h"
 
@@ -36,6 +37,7 @@ struct dfs_s3 *dfs_s3_new(const struct dfs_s3_config *config, const struct dfs_e
     s3_accounts_init(&s3->accounts, &s3->clients, limits->accounts);
     s3_keys_init(&s3->keys, &s3->accounts, &s3->clock, limits->key_check_ns, s3->seed);
     s3->janitor = s3_janitor_new(s3);
+    s3->probe = s3_probe_new(s3);
     dfs_map_init(&s3->exchanges_by_id, offsetof(struct s3_exchange, id), sizeof(uint64_t), 0);
     dfs_list_init(&s3->exchanges);
     dfs_list_init(&s3->streams);
@@ -53,6 +55,7 @@ void dfs_s3_free(struct dfs_s3 *s3)
         s3_exchange_free(dfs_container_of(at, struct s3_exchange, link));
     }
     s3_janitor_free(s3->janitor);
+    s3_probe_free(s3->probe);
     s3_keys_close(&s3->keys);
     s3_accounts_close(&s3->accounts);
     s3_clients_close(&s3->clients);
@@ -78,6 +81,7 @@ static void on_command(struct dfs_s3 *s3, uint64_t id, enum dfs_s3_command code,
         s3_client_tell(s3->accounts.own.client, DFS_CLIENT_SET_TOKEN, argument);
         s3_key_refresh(s3->keys.own);
         s3_janitor_start(s3->janitor);
+        s3_probe_start(s3->probe);
         return;
     case DFS_S3_REQUEST:
         s3_route(s3_exchange_new(s3, id), argument);
@@ -153,7 +157,7 @@ const char *dfs_s3_trouble(const struct dfs_s3 *s3, bool *ret_is_final)
 
     *ret_is_final = s3->keys.is_refused;
     if (s3->keys.own->is_known)
-        return NULL;
+        return s3_probe_is_cut_off(s3->probe) ? "no metadata server responds; see dfs status" : NULL;
     return trouble != NULL && !s3->keys.is_refused ? trouble : s3->keys.trouble;
 }
 

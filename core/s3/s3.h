@@ -27,6 +27,7 @@ struct dfs_s3_limits {
     dfs_duration_ns key_check_ns;   /* between two lookups of an access key that is in use */
     dfs_duration_ns sweep_ns;       /* between two searches for leftover parts */
     dfs_duration_ns upload_keep_ns; /* an unfinished multipart upload expires after this time */
+    dfs_duration_ns probe_ns;       /* between two checks that the metadata server responds; 0: none */
 };
 
 #define DFS_S3_LIMITS \

@@ -43,11 +43,12 @@ void sim_s3_judge_commit(struct sim_s3_request *request, const struct sim_s3_nam
     const struct sim_s3_history *history = &request->s3->history;
     const struct sim_s3_name *before = sim_s3_at(history, sim_s3_now(history) - 1, name->path);
     const char *user = sim_access_keys[request->access].user;
+    const bool is_self_copy = request->verb == SIM_S3_COPY && strcmp(request->source, request->path) == 0;
 
     sim_s3_add_effect(request, name->file);
     if (strcmp(name->path, request->path) != 0)
         sim_s3_violation(request, "s3_object", "has its properties on a new file at %s", name->path);
-    if (before->file != NULL && before->entry == name->entry)
+    if (before->file != NULL && before->entry == name->entry && !is_self_copy)
         sim_s3_violation(request, "s3_object", "has its properties on a new version of an existing inode");
     if (sim_s3_at(history, sim_s3_now(history) - 1, request->bucket_path)->kind == SIM_S3_ABSENT)
         sim_s3_violation(request, "s3_object", "revived a deleted bucket");

@@ -140,6 +140,11 @@ def test_mount() -> None:
                 expect(facts.st_uid == os.getuid() and facts.st_mode & 0o600 == 0o600, f"{each}: {facts}")
             mount_rig.write(path, b" and a mount", "ab")
             expect_object(cluster.client, f"/{bucket}/d/object", b"from S3 and a mount")
+        with open(path, "ab", buffering=0) as log:
+            cluster.client.request("PUT", "/created/d/object", b"", {
+                "x-amz-copy-source": "/created/d/object", "x-amz-metadata-directive": "REPLACE"}).expect(200)
+            log.write(b", later")
+        expect_object(cluster.client, "/created/d/object", b"from S3 and a mount, later")
 
 
 def test_bucket_made_by_put() -> None:
@@ -403,6 +408,18 @@ def test_tls() -> None:
             second.request("GET", "/").expect(200)
             first.request("GET", "/", over=kept).expect(200)
         expect(cluster.metrics()["dfs_s3_certificate_end_seconds"] > 0, "no expiry time")
+
+
+def test_readiness_follows_the_metadata_server() -> None:
+    with S3Cluster() as cluster:
+        def readiness() -> int | None:
+            return harness.http_status(cluster.setting("s3", "http"), "/readyz")
+
+        expect(readiness() == 200, "it is not ready")
+        cluster.kill("meta")
+        wait_until(lambda: readiness() == 503, 60, "the gateway is not ready without the metadata server")
+        cluster.up()
+        wait_until(lambda: readiness() == 200, 60, "it is ready again, without any request")
 
 
 def test_drain() -> None:

@@ -334,7 +334,7 @@ static enum dfs_status store(struct cluster_target *to, const struct build *buil
                                                    .attributes = first_attributes(item),
                                                    .properties = properties->at,
                                                    .properties_count = properties->count,
-                                                   .separates_links = true},
+                                                   .separates_links = DFS_SEPARATES_ALL},
                                            .sources = &source,
                                            .sources_count = 1,
                                            .shares_all = to->shares_all};

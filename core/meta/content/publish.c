@@ -141,7 +141,7 @@ static bool follows_regular(const struct meta_commit *commit)
 /* A symbolic link, FIFO or socket stays what it is under its other names. */
 static bool keeps_inode(const struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit)
 {
-    return follows_regular(commit) && !upload->is_object &&
+    return follows_regular(commit) && !upload->is_new_inode &&
            (!upload->separates_links || meta_inode_names(meta->ns, commit->previous) == 1);
 }
 
@@ -174,7 +174,7 @@ static struct meta_attributes attributes_of(const struct dfs_meta *meta, const s
     return attributes;
 }
 
-/* Replacing an empty file starts no generation, unless another host must learn that the file it is creating was replaced. */
+/* Replacing an empty file starts no generation, unless a host that is creating it must learn of that. */
 static uint32_t generation_of(const struct dfs_meta *meta, const struct meta_upload *upload,
                               const struct meta_commit *commit)
 {
@@ -194,7 +194,7 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
                                       const struct meta_commit *commit, struct dfs_xattrs_text *room)
 {
     const struct dfs_m_put_commit *body = commit->body;
-    const bool is_same = follows_regular(commit) && !upload->is_object;
+    const bool is_same = follows_regular(commit) && !upload->is_new_inode;
     const struct meta_attributes attributes = attributes_of(meta, upload, commit, room);
 
     return (struct meta_r_file_2){
@@ -253,7 +253,7 @@ static void append_current(struct dfs_meta *meta, const struct meta_upload *uplo
         meta_inode_set_content(meta, commit->request, path, file, how_it_ends(meta, upload, commit));
         return;
     }
-    if (commit->previous == NULL || upload->is_object)
+    if (commit->previous == NULL || upload->is_new_inode)
         file->touched_ns = meta->wall / DFS_MILLISECONDS * DFS_MILLISECONDS; /* as the file's */
     if (follows_regular(commit))
         meta_replication_inherit(meta, commit->previous, file);

@@ -261,6 +261,7 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     upload->copies_wanted = protection.copies;
     upload->file_copies = protection.copies_wanted;
     upload->answers_early = upload->ack == DFS_ACK_QUORUM && peer->version >= DFS_PROTOCOL_5;
+    upload->is_new_inode = body->at == 0 && (body->separates_links == DFS_SEPARATES_ALL || body->is_object != 0);
     upload->separates_links =
         body->at == 0 && (body->separates_links != 0 || body->is_object != 0 || knows_no_links(peer, body));
     upload->fills_reservation = body->fills_reservation != 0;

@@ -86,6 +86,7 @@ struct meta_upload {
     uint8_t copies_wanted;
     uint8_t file_copies; /* more, if a rewrite has found too few servers (content/rewrite.h) */
     bool composed; /* it has new blocks of a file, of any lengths; the commit says which blocks the file consists of */
+    bool is_new_inode;    /* DFS_SEPARATES_ALL, or an object */
     bool separates_links; /* as in PUT_OPEN_2, or its client knows no hard links */
     bool fills_reservation;
     bool is_object; /* as in PUT_OPEN_2, like the next three */

@@ -11,6 +11,7 @@ struct copy {
     struct s3_upload upload;
     bool replaces_headers;
     bool replaces_tags;
+    bool is_conditional; /* on the version of the source, which is also the target */
 };
 
 static void begin(struct s3_exchange *exchange);
@@ -29,6 +30,8 @@ static void respond(struct s3_exchange *exchange, const char *etag, dfs_wall_ns 
 
 static void on_cloned(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
+    const bool has_raced = result->status == DFS_NOT_FOUND || (result->status == DFS_PRECONDITION_FAILED &&
+                                                               ((const struct copy *)exchange->work)->is_conditional);
     char etag[S3_ETAG_BYTES];
 
     if (result->status == DFS_OK) {
@@ -36,7 +39,7 @@ static void on_cloned(struct s3_exchange *exchange, const struct dfs_client_resu
         const bool has_item = result->item != NULL && result->item->changed_ns != 0;
 
         respond(exchange, etag, has_item ? result->item->changed_ns : exchange->s3->clock.wall);
-    } else if (result->status != DFS_NOT_FOUND || result->may_be_committed) {
+    } else if (!has_raced || result->may_be_committed) {
         s3_fail_commit(exchange, result);
     } else if (++exchange->tries < S3_TRIES_MAX) {
         begin(exchange); /* finds out whether the source, the bucket or the upload is gone */
@@ -80,9 +83,20 @@ static struct s3_error choose_range(const struct s3_exchange *exchange, struct s
                : s3_error(S3_TOO_LARGE, "A part has at most 5 GiB.");
 }
 
+/* This is how clients change metadata. Programs that have the file open must not lose it, nor their latest writes. */
+static void keep_inode(struct copy *copy, uint64_t version, struct dfs_client_put *put)
+{
+    put->is_object = false;
+    copy->is_conditional = put->precondition == DFS_IF_ANY;
+    if (copy->is_conditional) {
+        put->precondition = DFS_IF_VERSION;
+        put->if_version = version;
+    }
+}
+
 static void on_source(struct s3_exchange *exchange)
 {
-    const struct copy *copy = (const struct copy *)exchange->work;
+    struct copy *copy = (struct copy *)exchange->work;
     const struct s3_conditions conditions = s3_conditions_of_source(&exchange->head);
     const struct s3_found *found = &exchange->found;
     struct s3_range range = {0, found->item.size_bytes, false};
@@ -115,6 +129,8 @@ static void on_source(struct s3_exchange *exchange)
         .sources_count = range.count > 0};
 
     clone.put.from = copy->source.path;
+    if (copy->part == 0 && !copy->source.is_directory && strcmp(copy->source.path, exchange->place.path) == 0)
+        keep_inode(copy, found->item.version, &clone.put);
     s3_ask(exchange, DFS_CLIENT_CLONE, &clone, on_cloned);
 }
 

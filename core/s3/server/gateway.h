@@ -28,6 +28,7 @@ struct dfs_s3 {
     struct s3_accounts accounts;
     struct s3_keys keys;
     struct s3_janitor *janitor;
+    struct s3_probe *probe;
     struct dfs_map exchanges_by_id;
     struct dfs_list exchanges;
     struct dfs_list streams; /* exchanges whose upload has filled its window */
