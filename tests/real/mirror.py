@@ -9,6 +9,7 @@ import itertools
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -298,8 +299,8 @@ def test_names_retention_and_damage() -> None:
         source.good("ln", "-s", "nowhere", "link")
         source.good("rm", "data/x")
         source.good("mv", "link", "data/x")
-        source.good("snapshot", "create", "data", "daily")
         time.sleep(1.1)
+        source.good("snapshot", "create", "data", "daily")
         for target in targets:
             code, out, err = source.dfs("mirror", "data", *target, "--only", "d", "--keep", "1s", "--json")
             made, removed = map(json.loads, out.splitlines())
@@ -387,6 +388,7 @@ def copied(cluster: Cluster, *words: str) -> list[str]:
 def test_older_snapshots_are_copied_too() -> None:
     with new_cluster() as cluster:
         for name in ("v1", "v10", "w"):
+            time.sleep(1.1 * (name == "w"))  # for --keep
             cluster.good("put", "-", "data/a", stdin=name.encode())
             cluster.good("snapshot", "create", "data", name)
         for target in ((cluster.file("local"), "--local"), to(cluster)):
@@ -578,6 +580,67 @@ def test_attributes_that_are_easily_lost() -> None:
             expect(os.getxattr(path, "security.capability") == capability, f"the capability of {path}")
         cluster.good("mirror", "data", cluster.file("local"), "--local")
         expect_content(cluster.file("local/s/tagged"), b"content")
+
+
+def test_wrong_attributes_and_old_snapshots_are_noticed() -> None:
+    with new_cluster() as cluster:
+        local = cluster.file("local")
+        cluster.good("put", "-", "data/a", stdin=b"a")
+        cluster.good("chmod", "600", "data/a")
+        cluster.good("snapshot", "create", "data", "first")
+        cluster.good("mirror", "data", local, "--local")
+        os.chmod(f"{local}/first/a", 0o666)
+        cluster.good("snapshot", "create", "data", "second")
+        cluster.bad(3, "no mirror yet", "mirror", "data", cluster.file("unmounted"), "--local", "--existing")
+        time.sleep(1.1)
+        cluster.bad(3, "older than --max-age", "mirror", "data", local, "--local", "--max-age", "1s")
+        expect(os.stat(f"{local}/second/a").st_mode & 0o777 == 0o600, "the copy has inherited a wrong mode")
+        cluster.good("mirror", "data", local, "--local", "--existing", "--max-age", "100d", "--keep", "100d")
+        with open(f"{local}/.state", encoding="utf-8") as file:
+            state = file.read()
+        with open(f"{local}/.state", "w", encoding="utf-8") as file:  # as if this host's clock had jumped ahead
+            file.write(re.sub(r'("copied_ms": *)\d+', r"\g<1>1", state))
+        removed = lines(cluster, "mirror", "data", local, "--local", "--keep", "100d")
+        expect(removed == [], "a wrong clock removes copies")
+        code, _, err = cluster.dfs("mirror", "data", *to(cluster))
+        expect(code == 0 and b"in the same cluster" in err, f"exit {code}: {err!r}")
+
+
+def test_awkward_names_stop_nothing() -> None:
+    with new_cluster() as cluster:
+        for path in ("data/a", "data/" + "\u00e9" * 150 + "/" + "x" * 256):
+            cluster.good("put", "-", path, stdin=b"content")
+        cluster.good("ln", "data/a", "data/c")
+        cluster.good("put", "-", "data/a/b", stdin=b"below")
+        cluster.good("snapshot", "create", "data", "s")
+        cluster.good("cp", "-r", "data", "copy")
+        expect(cluster.good("get", "copy/c", "-") == b"content", "a hard link of a file that has a directory's name")
+        code, _, err = cluster.dfs("mirror", "data", cluster.file("local"), "--local", "--verify")
+        expect(code == 0 and b"are shortened" in err, f"exit {code}: {err!r}")
+        expect([read(path) for path in glob.glob(cluster.file("local/s/*long*/*long*"))] == [b"content"], "long names")
+
+
+def test_restore_spares_open_files() -> None:
+    with new_cluster() as cluster, Mount(cluster, "--posix") as mount:
+        cluster.good("put", "-", "data/f", stdin=b"secret")
+        cluster.good("snapshot", "create", "data", "s")
+        cluster.good("rm", "data/f")
+        with open(mount.file("data/f"), "w+b", buffering=0) as other:
+            other.write(b"another file")
+            os.fsync(other.fileno())
+            cluster.good("snapshot", "restore", "data", "s")
+            expect(read(mount.file("data/f")) == b"secret", "the file was not restored")
+            expect(os.pread(other.fileno(), 100, 0) == b"another file", "the descriptor shows the restored file")
+
+
+def test_partial_results_are_named() -> None:
+    with new_cluster() as cluster:
+        for path in ("albums/2025/a", "albums/2026/b", "albums/old"):
+            cluster.good("put", "-", path, stdin=b"x")
+        expect(cluster.json("fsck", "albums/20")["files"] == 2, "fsck does not match a prefix")
+        code, _, err = cluster.dfs("get", "-r", "albums", cluster.file("got"),
+                                   profile=account(cluster, "ann", "r:/albums/2025"))
+        expect(code == 0 and b"may read only part" in err, f"exit {code}: {err!r}")
 
 
 def test_a_running_restore_opens_nothing() -> None:

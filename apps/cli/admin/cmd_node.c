@@ -369,12 +369,43 @@ static bool has_name(json_t *list, const char *name)
     return false;
 }
 
-static bool is_argument(const struct cli_options *cli, const char *name)
+/* The names of the typed servers and of their hosts, as the keys of an object. */
+struct places {
+    const struct typed *typed;
+    json_t *names;
+    uint32_t next;
+};
+
+static void take_places(void *ctx, const struct dfs_client_result *result)
 {
+    struct places *places = ctx;
+    const struct dfs_m_domains_page *page = result->message;
+
+    if (result->status != DFS_OK || result->number != DFS_MSG_DOMAINS_PAGE)
+        return;
+    places->next = page->next;
+    for (const struct dfs_w_domain *at = page->servers; at < page->servers + page->servers_count; at++)
+        for (uint32_t i = 0; i < places->typed->count; i++)
+            if (at->host.count > 0 && dfs_id_equal(&at->node, &places->typed->nodes[i].node))
+                (void)json_object_setn_new(places->names, at->host.at, at->host.count, json_true());
+}
+
+/* An older metadata server does not tell the hosts. */
+static json_t *places_of(struct cli_session *session, const struct cli_options *cli, const struct typed *typed)
+{
+    struct places places = {.typed = typed, .names = json_object()};
+
     for (int i = 0; i < cli->options.arguments_count; i++)
-        if (strcmp(cli->options.arguments[i], name) == 0)
-            return true;
-    return false;
+        (void)json_object_set_new(places.names, cli->options.arguments[i], json_true());
+    do {
+        const struct dfs_m_domains from = {.next = places.next};
+        struct cli_job job;
+
+        places.next = 0;
+        cli_session_start(session, &job, DFS_CLIENT_DOMAINS, &from, take_places, &places);
+        cli_session_wait(session, &job);
+    } while (places.next != 0);
+    return places.names;
 }
 
 static bool has_failed_member(json_t *control, const char *host)
@@ -387,12 +418,13 @@ static bool has_failed_member(json_t *control, const char *host)
     return false;
 }
 
-/* The verdict is about data servers. Stopping their whole hosts may also stop the control hosts of the same names. */
-static int warn_of_control_hosts(struct cli_session *session, const struct cli_options *cli)
+/* The verdict is about data servers. Stopping their whole hosts may also stop control hosts. */
+static int warn_of_control_hosts(struct cli_session *session, const struct cli_options *cli, const struct typed *typed)
 {
     json_t *control = NULL;
     const int rc = cli_session_do(session, "SAFE-TO-STOP", DFS_CLIENT_HEALTH, NULL, take_control, &control);
     json_t *hosts = json_object_get(control, "control_hosts");
+    json_t *places = json_array_size(hosts) > 0 ? places_of(session, cli, typed) : NULL;
     size_t named = 0;
     size_t failed = 0;
     char others[64] = "";
@@ -400,8 +432,8 @@ static int warn_of_control_hosts(struct cli_session *session, const struct cli_o
     for (size_t i = 0; i < json_array_size(hosts); i++) {
         const char *name = cli_text_of(json_array_get(hosts, i), "name");
 
-        named += is_argument(cli, name);
-        failed += !is_argument(cli, name) && has_failed_member(control, name);
+        named += json_object_get(places, name) != NULL;
+        failed += json_object_get(places, name) == NULL && has_failed_member(control, name);
     }
     if (failed > 0)
         (void)snprintf(others, sizeof others, ", and etcd is failing on %zu more", failed);
@@ -410,6 +442,7 @@ static int warn_of_control_hosts(struct cli_session *session, const struct cli_o
                       "warning: these names include %zu of %zu control hosts%s; stop only their data servers, because "
                       "the cluster stops without a majority of its control hosts\n",
                       named, json_array_size(hosts), others);
+    json_decref(places);
     json_decref(control);
     return rc;
 }
@@ -433,7 +466,7 @@ int cli_node_safe_to_stop(int argc, char **argv)
     if (rc == 0)
         rc = look_without(&session, "SAFE-TO-STOP", &typed, &without);
     if (rc == 0)
-        rc = warn_of_control_hosts(&session, &cli);
+        rc = warn_of_control_hosts(&session, &cli, &typed);
     if (rc == 0) {
         rc = without.unreadable > 0 || without.refusal[0] != '\0' ? 1 : 0;
         print_verdict(&without, rc == 0, cli.json);

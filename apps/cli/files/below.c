@@ -164,6 +164,23 @@ int below_read_folder(struct cli_session *session, const char *folder, struct be
     return read_all(session, folder, "", ret_below);
 }
 
+static void take_is_filtered(void *ctx, const struct dfs_client_result *result)
+{
+    *(bool *)ctx = result->status == DFS_OK && result->number == DFS_MSG_FOLDER_PAGE &&
+                   ((const struct dfs_m_folder_page *)result->message)->is_filtered != 0;
+}
+
+bool below_is_filtered(struct cli_session *session, const char *folder)
+{
+    const struct dfs_m_read_folder request = {.path = dfs_text_of(folder), .after = dfs_text_of(""), .limit = 1};
+    bool is_filtered = false;
+    struct cli_job job;
+
+    cli_session_start(session, &job, DFS_CLIENT_READ_FOLDER, &request, take_is_filtered, &is_filtered);
+    cli_session_wait(session, &job);
+    return is_filtered;
+}
+
 void below_close(struct below *below)
 {
     for (size_t i = 0; i < below->pages_count; i++)

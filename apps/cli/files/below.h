@@ -21,6 +21,8 @@ int below_read(struct cli_session *session, const char *folder, const char *pref
 /* The same of a whole folder, with `top`. */
 int below_read_folder(struct cli_session *session, const char *folder, struct below *ret_below);
 
+/* Whether the account's scope may hide some entries of the folder. Older servers do not tell. */
+bool below_is_filtered(struct cli_session *session, const char *folder);
 void below_close(struct below *below);
 
 #endif

@@ -2,14 +2,28 @@
 #include "apps/cli/snapshot/commands.h"
 #include "apps/cli/snapshot/mirror.h"
 #include "core/conf/units.h"
+#include "net_real/real.h"
 
-enum { MIRROR_TO_PROFILE, MIRROR_LOCAL, MIRROR_ONLY, MIRROR_KEEP, MIRROR_BANDWIDTH, MIRROR_VERIFY };
+#include <stdio.h>
+
+enum {
+    MIRROR_TO_PROFILE,
+    MIRROR_LOCAL,
+    MIRROR_EXISTING,
+    MIRROR_ONLY,
+    MIRROR_KEEP,
+    MIRROR_MAX_AGE,
+    MIRROR_BANDWIDTH,
+    MIRROR_VERIFY
+};
 
 static const struct dfs_option mirror_list[] = {
     [MIRROR_TO_PROFILE] = {"to-profile", 0, "FILE", "TARGET is a directory in the cluster of this profile"},
     [MIRROR_LOCAL] = {"local", 0, NULL, "TARGET is a local directory"},
+    [MIRROR_EXISTING] = {"existing", 0, NULL, "fail if TARGET is no mirror yet, as when its disk is not mounted"},
     [MIRROR_ONLY] = {"only", 0, "PREFIX", "copy, and with --keep remove, only snapshots whose names begin with PREFIX"},
     [MIRROR_KEEP] = {"keep", 0, "DURATION", "remove copies made longer ago, except the newest; default: keep all"},
+    [MIRROR_MAX_AGE] = {"max-age", 0, "DURATION", "fail, after copying, if the newest snapshot is older than this"},
     [MIRROR_BANDWIDTH] = {"bandwidth", 0, "RATE", "read at most this fast from the source, such as 10MB/s"},
     [MIRROR_VERIFY] = {"verify", 0, NULL, "then compare every byte of the newest copy with its snapshot"},
     CLI_OPTIONS,
@@ -20,7 +34,9 @@ struct command {
     struct mirror_options options;
     const char *to_profile;
     bool is_local;
+    bool is_same_cluster;
     int64_t bytes_per_s;
+    uint64_t age_max_ms; /* 0: any */
     char directory[DFS_PATH_BYTES_MAX + 1];
     char target[DFS_PATH_BYTES_MAX + 1];
     struct cli_session source;
@@ -34,6 +50,8 @@ static int take_option(struct command *command, int at)
 
     if (at == MIRROR_KEEP)
         return cli_read_duration(&command->cli, "keep", &command->options.keep_ms);
+    if (at == MIRROR_MAX_AGE)
+        return cli_read_duration(&command->cli, "max-age", &command->age_max_ms);
     if (at == MIRROR_BANDWIDTH && dfs_rate_parse(value, &command->bytes_per_s, &why) != DFS_OK)
         return cli_bad_usage(&command->cli, "--bandwidth: %s", why.text);
     if (at == MIRROR_BANDWIDTH && command->bytes_per_s <= 0)
@@ -43,6 +61,7 @@ static int take_option(struct command *command, int at)
     if (at == MIRROR_ONLY)
         command->options.only = value;
     command->is_local |= at == MIRROR_LOCAL;
+    command->options.must_exist |= at == MIRROR_EXISTING;
     command->options.verifies |= at == MIRROR_VERIFY;
     return -1;
 }
@@ -91,7 +110,8 @@ static enum dfs_status check_other(struct command *command, const struct dfs_id 
 
     if (status != DFS_OK)
         return status;
-    if (dfs_id_equal(&cluster, source) &&
+    command->is_same_cluster = dfs_id_equal(&cluster, source);
+    if (command->is_same_cluster &&
         (tree_contains(command->directory, command->target) || tree_contains(command->target, command->directory)))
         return fault_set(DFS_BAD_USAGE, "the directory and the target overlap; choose a target outside the directory");
     (void)remote_call(&remote, DFS_CLIENT_FEATURES, NULL, take_features, &features);
@@ -112,6 +132,19 @@ static enum dfs_status check_any(const struct tree_snapshots *snapshots, const c
     return fault_set(DFS_NOT_FOUND, "the directory has no snapshots; use dfs snapshot create or dfs snapshot schedule");
 }
 
+/* Nor after the snapshots have stopped. */
+static enum dfs_status check_age(const struct tree_snapshots *snapshots, const char *only, uint64_t age_max_ms)
+{
+    const uint64_t now_ms = dfs_real_wall() / DFS_MILLISECONDS;
+
+    for (size_t i = 0; i < snapshots->count; i++)
+        if (strncmp(snapshots->at[i].name, only, strlen(only)) == 0 &&
+            snapshots->at[i].created_ms + age_max_ms >= now_ms)
+            return DFS_OK;
+    return fault_set(DFS_NOT_FOUND,
+                     "the newest snapshot is older than --max-age; check its schedule with dfs snapshot list");
+}
+
 static int run(void *ctx)
 {
     struct command *command = ctx;
@@ -130,6 +163,10 @@ static int run(void *ctx)
         rc = fault_report("MIRROR", options.target);
     else
         rc = mirror_run(&options, &snapshots);
+    if (rc == 0 && command->age_max_ms > 0 && check_age(&snapshots, options.only, command->age_max_ms) != DFS_OK)
+        rc = fault_report("MIRROR", options.directory);
+    if (rc == 0 && command->is_same_cluster)
+        (void)fputs("dfs: mirror: warning: the target is in the same cluster, and would be lost with it\n", stderr);
     options.store->ops->close(options.store);
     tree_snapshots_close(&snapshots);
     return rc;

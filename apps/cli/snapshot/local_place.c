@@ -1,12 +1,14 @@
 #include "apps/cli/snapshot/local_place.h"
 
 #include "core/base/escape.h"
+#include "core/base/hash.h"
 #include "core/wire/acl.h"
 #include "net_real/local_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
+#include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -14,6 +16,9 @@
 #include <unistd.h>
 
 #define PROC_PATH_BYTES (TREE_PATH_BYTES + 32)
+
+/* What is kept of a name that is too long. It leaves room for a hash, and for PLACE_SHADOWED. */
+#define SHORTENED_BYTES 200
 
 /* A disk with more free blocks than this has room for any extended attribute. */
 #define ROOM_BLOCKS_MIN 1024
@@ -36,6 +41,25 @@ static void avoid_directories(struct place *place)
     }
 }
 
+/* S3 keys can be longer than a local name. One such key must not stop the copies of all other files. */
+static void shorten(char *name)
+{
+    static atomic_bool was_said;
+    const size_t bytes = strlen(name);
+    size_t kept = SHORTENED_BYTES;
+
+    if (bytes <= NAME_MAX)
+        return;
+    const unsigned long long hash = dfs_hash64(0, name, bytes);
+
+    while (kept > 0 && ((unsigned char)name[kept] & 0xc0) == 0x80) /* within a UTF-8 character */
+        kept--;
+    (void)snprintf(name + kept, NAME_MAX - kept, ".dfs-long-%016llx", hash);
+    if (!atomic_exchange(&was_said, true))
+        (void)fprintf(stderr, "dfs: warning: names of more than %d bytes are shortened, such as \"%s\"\n", NAME_MAX,
+                      dfs_quote_text(name).text);
+}
+
 enum dfs_status place_open(int root, const char *path, struct place *ret_place)
 {
     char local[TREE_PATH_BYTES];
@@ -50,6 +74,7 @@ enum dfs_status place_open(int root, const char *path, struct place *ret_place)
             *slash = '\0';
         if (strcmp(name, "..") == 0)
             return fault_set(DFS_BAD_REQUEST, "the server has sent an invalid name");
+        shorten(name);
         if (slash == NULL)
             break;
         const int next = openat(ret_place->parent, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -153,6 +178,19 @@ enum dfs_status place_set_attributes(int parent, const char *name, const struct 
     if (item->kind != DFS_KIND_LINK && fchmodat(parent, name, mode, AT_SYMLINK_NOFOLLOW) != 0)
         return fault_errno("chmod");
     return utimensat(parent, name, times, AT_SYMLINK_NOFOLLOW) == 0 ? DFS_OK : fault_errno("utimensat");
+}
+
+bool place_has_attributes(int parent, const char *name, const struct tree_item *item)
+{
+    const struct dfs_w_attributes *wanted = &item->attributes;
+    char path[PROC_PATH_BYTES];
+    struct stat found;
+
+    return fstatat(parent, name, &found, AT_SYMLINK_NOFOLLOW) == 0 &&
+           (wanted->uid == DFS_NOBODY || found.st_uid == wanted->uid) &&
+           (wanted->gid == DFS_NOBODY || found.st_gid == wanted->gid) &&
+           (item->kind == DFS_KIND_LINK || (found.st_mode & 07777) == wanted->mode) &&
+           (!item->has_xattrs || llistxattr(proc_path(parent, name, path), NULL, 0) > 0);
 }
 
 enum dfs_status place_make_directory(int parent, const char *name)

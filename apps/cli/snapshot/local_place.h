@@ -19,6 +19,8 @@ void place_close(struct place *place);
 /* Sets the owner, extended attributes, mode and time. What this user or file system cannot set causes one warning. */
 enum dfs_status place_set_attributes(int parent, const char *name, const struct tree_item *item,
                                      struct dfs_text xattrs);
+/* Whether it has the item's owner and mode, and some extended attribute if the item has any. */
+bool place_has_attributes(int parent, const char *name, const struct tree_item *item);
 
 /* Makes a private directory that passes no ACL on, or takes the one that is there. */
 enum dfs_status place_make_directory(int parent, const char *name);

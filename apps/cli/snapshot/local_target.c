@@ -322,6 +322,18 @@ static enum dfs_status set_attributes(const struct target *target, const struct 
     return status == DFS_OK ? place_set_attributes(parent, name, &change->new, dfs_xattrs_view(&xattrs)) : status;
 }
 
+/* The base may be from a run without root, or may have been altered. Its copy of the file is corrected too. */
+static enum dfs_status correct_linked(struct target *target, const struct change *change)
+{
+    struct place place;
+    enum dfs_status status = place_open(local_of(target)->root, change->path, &place);
+
+    if (status == DFS_OK && !place_has_attributes(place.parent, place.name, &change->new))
+        status = set_attributes(target, change, place.parent, place.name);
+    place_close(&place);
+    return status;
+}
+
 static enum dfs_status build_file(struct target *target, const struct build *build)
 {
     struct staged file = {.to = local_of(target), .change = build->change};
@@ -333,7 +345,7 @@ static enum dfs_status build_file(struct target *target, const struct build *bui
     /* If that fails, as when the inode has too many links, the file is copied. */
     if (base != NULL && build->is_identical &&
         link_between(file.to->base, base->path, file.to->root, file.change->path) == DFS_OK)
-        return DFS_OK;
+        return correct_linked(target, file.change);
     dfs_id_print(&item->file, id);
     (void)snprintf(file.name, sizeof file.name, "%s-%llu", id, (unsigned long long)item->past.entry);
     (void)snprintf(file.mark, sizeof file.mark, "%s.done", file.name);

@@ -112,6 +112,9 @@ static enum dfs_status load_copies(struct mirror *mirror)
     mirror->copies = (struct copies){.at = NULL};
     if (status == DFS_OK && state != NULL)
         status = copies_decode(state, mirror->is.directory, &mirror->copies);
+    if (status == DFS_OK && state == NULL && mirror->is.must_exist)
+        status =
+            fault_set(DFS_NOT_FOUND, "the target is no mirror yet; mount its disk, or start one without --existing");
     json_decref(state);
     return status;
 }
@@ -379,6 +382,16 @@ static int verify(const struct mirror *mirror)
                : cli_fail("VERIFY", DFS_NOT_FOUND, "the source no longer has any snapshot that was copied; create one");
 }
 
+/* Both this host's clock and the source's must say so, because either may be wrong. */
+static bool has_expired(const struct mirror *mirror, const struct copy *copy)
+{
+    bool has_successor = false;
+
+    for (size_t i = 0; i < mirror->snapshots->count; i++)
+        has_successor |= mirror->snapshots->at[i].created_ms > copy->created_ms + mirror->is.keep_ms;
+    return has_successor && copy->copied_ms + mirror->is.keep_ms < now_ms();
+}
+
 /* Of the copies that --only chooses, it spares the newest, and the base of the next. */
 static int expire(struct mirror *mirror)
 {
@@ -388,7 +401,7 @@ static int expire(struct mirror *mirror)
     while (end > 0 && !is_chosen(mirror, copies->at[end - 1].name))
         end--;
     for (size_t i = 0; mirror->is.keep_ms > 0 && i + 1 < end;) {
-        if (!is_chosen(mirror, copies->at[i].name) || copies->at[i].copied_ms + mirror->is.keep_ms >= now_ms() ||
+        if (!is_chosen(mirror, copies->at[i].name) || !has_expired(mirror, &copies->at[i]) ||
             newest_shared(mirror) == &copies->at[i]) {
             i++;
             continue;

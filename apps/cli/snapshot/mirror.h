@@ -11,6 +11,7 @@ struct mirror_options {
     const char *target; /* for messages */
     const char *only;   /* the prefix of the snapshots' names */
     uint64_t keep_ms;   /* 0: forever */
+    bool must_exist;
     bool verifies;
     bool json;
 };

@@ -224,7 +224,7 @@ enum dfs_status tree_properties(const struct tree *tree, const char *path, const
 
     if (status != DFS_NOT_FOUND || request.version == 0)
         return status;
-    /* A mount's edits leave no version in the trash. The file may still exist, but its properties are of other bytes. */
+    /* A mount's edits leave no version in the trash. The file may exist, but its properties are of other bytes. */
     request.version = 0;
     return remote_call(tree->remote, DFS_CLIENT_PROPERTIES, &request, NULL, NULL);
 }

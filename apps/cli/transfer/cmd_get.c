@@ -307,6 +307,10 @@ static int get_folder(struct get *get, const struct cli_options *cli)
     tree.below.top.path = folder;
     tree.above = folder[0] != '\0' ? strlen(folder) + 1 : 0;
     is_there = tree.below.top.kind == DFS_KIND_FOLDER || tree.below.count > 0;
+    if (rc == 0 && is_there && below_is_filtered(&session, folder))
+        (void)fprintf(stderr,
+                      "dfs: get: warning: your account may read only part of \"%s\"; the copy may lack the rest\n",
+                      folder[0] != '\0' ? dfs_quote_text(folder).text : "/");
     if (rc == 0 && is_there)
         rc = write_tree(get, &session, &tree);
     below_close(&tree.below);
