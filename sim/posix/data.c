@@ -700,7 +700,7 @@ static bool is_read(const struct sim_posix_call *call)
                                             call->request.kind == SIM_POSIX_SEEK || sim_posix_is_file_stat(call));
 }
 
-/* A file that is created with O_EXCL replaces what has replaced it before its first commit, so that it appears whole. */
+/* A file created with O_EXCL replaces what has replaced it before its first commit, so that it appears whole. */
 static void apply_exclusive_creation(struct check *check, uint64_t entry)
 {
     const struct sim_posix_history *history = check->history;

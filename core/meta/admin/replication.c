@@ -25,7 +25,7 @@
 /* What an entry of `low` adds to its path. */
 #define PATH_BYTES 3
 
-/* "/EPOCH/N", which is no path: the last entry of the trash that was examined. Only that epoch's leader has it there. */
+/* "/EPOCH/N", which is no path: the last trash entry that was examined. Only that epoch's leader has it there. */
 #define OLD_CURSOR_BYTES 40
 
 struct pass {
