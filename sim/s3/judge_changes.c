@@ -38,17 +38,22 @@ void sim_s3_add_effect(struct sim_s3_request *request, const struct sim_s3_file 
 
 /* New files -------------------------------------------------------------------------------------------------------- */
 
+/* It keeps the inode, so all hard links get the new file. */
+static bool is_self_copy(const struct sim_s3_request *request)
+{
+    return request->verb == SIM_S3_COPY && strcmp(request->source, request->path) == 0;
+}
+
 void sim_s3_judge_commit(struct sim_s3_request *request, const struct sim_s3_name *name)
 {
     const struct sim_s3_history *history = &request->s3->history;
     const struct sim_s3_name *before = sim_s3_at(history, sim_s3_now(history) - 1, name->path);
     const char *user = sim_access_keys[request->access].user;
-    const bool is_self_copy = request->verb == SIM_S3_COPY && strcmp(request->source, request->path) == 0;
 
     sim_s3_add_effect(request, name->file);
     if (strcmp(name->path, request->path) != 0)
         sim_s3_violation(request, "s3_object", "has its properties on a new file at %s", name->path);
-    if (before->file != NULL && before->entry == name->entry && !is_self_copy)
+    if (before->file != NULL && before->entry == name->entry && !is_self_copy(request))
         sim_s3_violation(request, "s3_object", "has its properties on a new version of an existing inode");
     if (sim_s3_at(history, sim_s3_now(history) - 1, request->bucket_path)->kind == SIM_S3_ABSENT)
         sim_s3_violation(request, "s3_object", "revived a deleted bucket");
@@ -97,7 +102,9 @@ static void on_created(void *arg, const struct sim_s3_name *name)
     } else if (request->verb == SIM_S3_CREATE_UPLOAD) {
         sim_s3_judge_completion(request, name);
     } else {
-        sim_s3_judge_commit(request, name);
+        const struct sim_s3_name *own = sim_s3_at(&s3->history, sim_s3_now(&s3->history), request->path);
+
+        sim_s3_judge_commit(request, is_self_copy(request) && own->file == name->file ? own : name);
         if (!has_its_content(request, name->file))
             sim_s3_violation(request, "s3_object",
                              "has its tag on a file with other bytes, ETag or headers (%" PRIu64 " bytes, ETag %s)",

@@ -79,6 +79,7 @@ static bool is_held_by_lapsed(const struct dfs_meta *meta, uint64_t entry)
 static const struct meta_version *leftover(struct sim_run *run)
 {
     struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+    const bool was_restored = sim_nemesis_was_outdated(run->nemesis, 0) || sim_nemesis_may_end_sessions(run->nemesis);
     const struct meta_version *version;
     meta_version_no number = 1;
 
@@ -88,8 +89,7 @@ static const struct meta_version *leftover(struct sim_run *run)
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL) {
         if (version->path == 0 ||
             (meta_version_is_hidden(version) &&
-             SIM_EXEMPT(run, SESSIONS_RESTORED,
-                        meta_trash_hold_ns(meta, version) > 0 && sim_nemesis_was_outdated(run->nemesis, 0))))
+             SIM_EXEMPT(run, SESSIONS_RESTORED, was_restored && meta_trash_hold_ns(meta, version) > 0)))
             continue;
         if (meta_version_is_hidden(version) ||
             (meta_version_is_reserved(version) && !is_held_by_lapsed(meta, version->entry)))
