@@ -97,7 +97,8 @@ void dfs_auth_registry_done(struct dfs_auth_registry *registry, uint64_t command
 void dfs_auth_registry_obey(struct dfs_auth_registry *registry, const struct dfs_m_auth_order *order,
                             dfs_time_ns asked_at);
 
-/* Refuses changes that have waited too long for the metadata leader, and rewrites files that were deleted. Returns the next deadline, by clock->now. */
+/* Refuses changes that have waited too long for the metadata leader, and rewrites files that were deleted. Returns
+ * the next deadline, by clock->now. */
 dfs_time_ns dfs_auth_registry_step(struct dfs_auth_registry *registry);
 
 /* The edition of the accounts and keys if they are complete, or else 0. */

@@ -39,8 +39,8 @@ bool meta_seal_check(struct dfs_meta *meta);
 uint32_t meta_seal_number(const struct meta_block *block);
 /* Whether the secret with this number was declared lost. No key can be derived from it. */
 bool meta_seal_is_lost(const struct dfs_meta *meta, uint32_t number);
-/* The number of a lost secret that the version needs; 0: none. Examines the blocks only of a version that is sealed with
- * a secret as old as a lost one. Not during a replay. */
+/* The number of a lost secret that the version needs; 0: none. Examines the blocks only of a version that is sealed
+ * with a secret as old as a lost one. Not during a replay. */
 uint32_t meta_seal_lost_secret_of(const struct dfs_meta *meta, const struct meta_version *version);
 /* Logs the current files that cannot be read because of lost secrets. Not during a replay. */
 void meta_seal_log_unreadable(struct dfs_meta *meta);
