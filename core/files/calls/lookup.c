@@ -299,6 +299,14 @@ static void folder_looked_up(struct files_call *call, const struct dfs_client_re
         looked_up(call, result->status == DFS_OK ? &absent : result);
 }
 
+/* The server refuses such a path, and the answer must not depend on what is cached. */
+static bool is_too_long(const struct dfs_files *files, const struct files_name *name)
+{
+    char path[DFS_PATH_BYTES_MAX + 1];
+
+    return dfs_files_path_of(&files->nodes, name->parent, name->text, path) == DFS_TOO_LARGE;
+}
+
 static void lookup_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct lookup *lookup = dfs_container_of(request, struct lookup, base);
@@ -310,7 +318,7 @@ static void lookup_go(struct files_request *request, enum dfs_status status, con
     if (node != NULL && (dfs_files_dircache_left(files, node) > 0 || is_written_here(files, node, 0))) {
         node->looked_at = files->clock.now;
         end_found(lookup, node);
-    } else if (!name->is_beside && dfs_files_dircache_lacks(files, name)) {
+    } else if (!name->is_beside && dfs_files_dircache_lacks(files, name) && !is_too_long(files, name)) {
         end_absent(lookup);
     } else if (dfs_files_barrier_for(request, name->parent)) {
         dfs_files_prefetch_on_miss(files, name);
