@@ -116,18 +116,6 @@ static bool undoes_failed_write(fuse_req_t request, uint32_t sets, const struct 
            mount_thread_is_writing(fuse_req_ctx(request)->pid);
 }
 
-uint32_t *mount_groups_of(fuse_req_t request, size_t *ret_count)
-{
-    const int wanted = fuse_req_getgroups(request, 0, NULL);
-    const int room = wanted > 0 ? wanted : 0;
-    gid_t *groups = dfs_alloc_zero_array((size_t)room + 1, sizeof *groups);
-    const int found = room > 0 ? fuse_req_getgroups(request, room, groups + 1) : 0;
-
-    groups[0] = fuse_req_ctx(request)->gid;
-    *ret_count = 1 + (size_t)(found < 0 ? 0 : found < room ? found : room);
-    return groups;
-}
-
 static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted, int sets, struct fuse_file_info *file)
 {
     struct dfs_files_set argument = {.node = node,
@@ -151,7 +139,9 @@ static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted,
     const bool may_clear =
         fuse_req_ctx(request)->uid != 0 && (is_empty || (sets & FUSE_SET_ATTR_SIZE) != 0 ||
                                             (argument.sets == DFS_SETS_MODE && (wanted->st_mode & S_ISGID) != 0));
-    uint32_t *groups = may_clear ? mount_groups_of(request, &argument.groups_count) : NULL;
+    uint32_t *groups =
+        may_clear ? mount_thread_groups(fuse_req_ctx(request)->pid, fuse_req_ctx(request)->gid, &argument.groups_count)
+                  : NULL;
 
     argument.groups = groups;
     if ((is_empty && !may_clear) || undoes_failed_write(request, argument.sets, file))

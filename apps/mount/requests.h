@@ -28,8 +28,4 @@ void mount_release(struct mount *mount, uint64_t handle);
 struct fuse_entry_param mount_entry_of(const struct mount *mount, const struct dfs_files_attributes *from);
 struct dfs_files_make mount_make_of(fuse_req_t request, fuse_ino_t parent, const char *name, mode_t mode);
 
-/* libfuse 3.14 does not pass on the kernel's request to clear set-group-ID, so the machine needs the caller's groups.
- * If they cannot be read, only the primary one counts. The result is freed with dfs_free. */
-uint32_t *mount_groups_of(fuse_req_t request, size_t *ret_count);
-
 #endif

@@ -1,5 +1,7 @@
 #include "apps/mount/thread.h"
 
+#include "core/base/mem.h"
+
 #include <fcntl.h>
 #include <signal.h>
 #include <stdint.h>
@@ -50,6 +52,34 @@ enum mount_thread_fate mount_thread_fate(pid_t thread)
     }
     (void)fclose(status);
     return (pending & ~harmless) != 0 ? MOUNT_THREAD_DIES : MOUNT_THREAD_LIVES;
+}
+
+uint32_t *mount_thread_groups(pid_t thread, gid_t primary, size_t *ret_count)
+{
+    FILE *status = open_proc(thread, "status");
+    uint32_t *groups = dfs_grow_array(NULL, 0, sizeof *groups);
+    char *line = NULL;
+    size_t room = 0;
+    size_t count = 0;
+
+    groups[count++] = primary;
+    while (status != NULL && getline(&line, &room, status) > 0) {
+        if (strncmp(line, "Groups:", strlen("Groups:")) != 0)
+            continue;
+        for (char *at = line + strlen("Groups:"), *end;; at = end) {
+            const unsigned long group = strtoul(at, &end, 10);
+
+            if (end == at)
+                break;
+            groups = dfs_grow_array(groups, count, sizeof *groups);
+            groups[count++] = (uint32_t)group;
+        }
+    }
+    free(line);
+    if (status != NULL)
+        (void)fclose(status);
+    *ret_count = count;
+    return groups;
 }
 
 struct system_call {

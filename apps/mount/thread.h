@@ -8,12 +8,17 @@
 #define DFS_APPS_MOUNT_THREAD_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 enum mount_thread_fate { MOUNT_THREAD_HIDDEN, MOUNT_THREAD_LIVES, MOUNT_THREAD_DIES };
 
 /* Whether a pending signal will terminate it. */
 enum mount_thread_fate mount_thread_fate(pid_t thread);
+
+/* Its groups, or only `primary` if they are not known. Free them with dfs_free. libfuse 3.14 does not pass on the
+ * kernel's request to clear set-group-ID, and its fuse_req_getgroups searches a buffer that it has not terminated. */
+uint32_t *mount_thread_groups(pid_t thread, gid_t primary, size_t *ret_count);
 
 /* These return false if that is not known. */
 bool mount_thread_is_writing(pid_t thread);
