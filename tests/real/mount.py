@@ -280,8 +280,8 @@ def test_ends() -> None:
             expect(run(program("dfs"), "umount", "--lazy", mount.path)[0] == 0 and not is_mounted(mount.path), "dfs umount --lazy")
             expect(lazy.read() == b"written", "a file that is still open after umount --lazy")
         expect(mount.wait() == 0, f"mount.dfs after the last close: {mount.log()}")
-        left = [path for path, _, _ in os.walk(cluster.file("cache"))][1:]
-        expect(os.listdir(cluster.file("cache")) == [], f"the cache is not empty afterwards: {left}")
+        # The mount that ran in the background shares the cache, and nothing has waited for its exit.
+        harness.wait_until(lambda: os.listdir(cluster.file("cache")) == [], 120, "the cache is empty afterwards")
 
 
 def in_background(cluster: Any, place: str) -> None:
