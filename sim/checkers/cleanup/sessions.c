@@ -75,17 +75,23 @@ static bool is_held_by_lapsed(const struct dfs_meta *meta, uint64_t entry)
     return false;
 }
 
+static void note_restore(void *arg, const struct sim_begun_fault *begun)
+{
+    *(bool *)arg |= begun->fault->restored || begun->fault->journal == SIM_JOURNAL_RECOVERED;
+}
+
 /* NULL: there is none, or the leader cannot free anything now. */
 static const struct meta_version *leftover(struct sim_run *run)
 {
     struct dfs_meta *meta = sim_cluster_meta(run->cluster);
-    const bool was_restored = sim_nemesis_was_outdated(run->nemesis, 0) || sim_nemesis_may_end_sessions(run->nemesis);
+    bool was_restored = sim_nemesis_was_outdated(run->nemesis, 0);
     const struct meta_version *version;
     meta_version_no number = 1;
 
     if (meta == NULL || !dfs_meta_is_ready(meta) || meta->records->least_reader < META_FORMAT_SESSIONS ||
         meta_no_changes_now(meta) != NULL || meta_journal_is_full(meta->journal))
         return NULL;
+    sim_nemesis_each(run->nemesis, note_restore, &was_restored);
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL) {
         if (version->path == 0 ||
             (meta_version_is_hidden(version) &&
