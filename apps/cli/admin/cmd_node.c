@@ -369,7 +369,7 @@ static bool has_name(json_t *list, const char *name)
     return false;
 }
 
-/* The names of the typed servers and of their hosts, as the keys of an object. */
+/* The names of the servers on the command line and of their hosts, as the keys of an object. */
 struct places {
     const struct typed *typed;
     json_t *names;
@@ -390,7 +390,7 @@ static void take_places(void *ctx, const struct dfs_client_result *result)
                 (void)json_object_setn_new(places->names, at->host.at, at->host.count, json_true());
 }
 
-/* An older metadata server does not tell the hosts. */
+/* An older metadata server does not report hosts, so only the arguments count then. */
 static json_t *places_of(struct cli_session *session, const struct cli_options *cli, const struct typed *typed)
 {
     struct places places = {.typed = typed, .names = json_object()};

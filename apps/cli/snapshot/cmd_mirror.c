@@ -132,7 +132,7 @@ static enum dfs_status check_any(const struct tree_snapshots *snapshots, const c
     return fault_set(DFS_NOT_FOUND, "the directory has no snapshots; use dfs snapshot create or dfs snapshot schedule");
 }
 
-/* Nor after the snapshots have stopped. */
+/* A timer must not report success after the snapshots have stopped. */
 static enum dfs_status check_age(const struct tree_snapshots *snapshots, const char *only, uint64_t age_max_ms)
 {
     const uint64_t now_ms = dfs_real_wall() / DFS_MILLISECONDS;

@@ -1,6 +1,6 @@
 /*
- * FSCK: a file, every file below a folder, or else all with that prefix, a page at a time: copies wanted, whole,
- * missing, bad. Figures are of the page; the asker adds them up.
+ * FSCK: counts the replicas of a file, of all files below a directory, or else of all files with that prefix. Each
+ * reply covers one page, and the client adds them up.
  */
 #include "core/base/assert.h"
 #include "core/meta/admit/admit.h"

@@ -4,7 +4,7 @@
  * The client drives the walk, and a page may be repeated, so a failover needs no state. Only administrators change it:
  * fewer replicas endanger data, and more use space that no quota counts.
  *
- * A walk of the whole cluster goes on with all old versions, because snapshots keep some that no current file leads to.
+ * A request for the whole cluster also covers all old versions, because snapshots keep some that have no current file.
  */
 #include "core/meta/copies/replication.h"
 
