@@ -8,7 +8,9 @@
 #define ENTRY_BYTES 8
 #define NO_ID UINT32_MAX
 
+#define SET_USER 04000u
 #define SET_GROUP 02000u
+#define GROUP_EXECUTES 010u
 
 /* Entries are sorted by these. */
 enum tag { TAG_OWNER = 1, TAG_USER = 2, TAG_OWNING_GROUP = 4, TAG_GROUP = 8, TAG_MASK = 16, TAG_OTHER = 32 };
@@ -104,6 +106,11 @@ static void fill_in(struct dfs_xattr *acl, uint32_t mode)
     set_permissions(acl, 0, mode >> 6);
     set_permissions(acl, last - 1, mode >> 3);
     set_permissions(acl, last, mode);
+}
+
+uint32_t dfs_mode_without_set_id(uint32_t mode)
+{
+    return mode & ~(SET_USER | ((mode & GROUP_EXECUTES) != 0 ? SET_GROUP : 0));
 }
 
 bool dfs_acl_surely_grants(const struct dfs_xattr *acl, uint32_t file_gid, uint32_t uid, uint32_t gid, uint32_t wanted)

@@ -28,6 +28,9 @@ uint32_t dfs_acl_mode(const struct dfs_xattr *acl, uint32_t mode, bool clears_se
 /* The mode for a copy that cannot have this access ACL: the group gets its own rights, not those of the mask. */
 uint32_t dfs_acl_mode_without(const struct dfs_xattr *acl, uint32_t mode);
 
+/* The mode after an unprivileged write: without set-user-ID, and without set-group-ID if the group may execute. */
+uint32_t dfs_mode_without_set_id(uint32_t mode);
+
 /* Whether an access ACL, with its mode filled in, grants `wanted` (4: read, 2: write) to a user who is not the owner,
  * whatever supplementary groups that user has. `gid`: the user's primary group. */
 bool dfs_acl_surely_grants(const struct dfs_xattr *acl, uint32_t file_gid, uint32_t uid, uint32_t gid, uint32_t wanted);

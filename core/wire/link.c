@@ -373,7 +373,7 @@ enum dfs_status dfs_datagram_decode(const uint8_t *bytes, size_t count, uint32_t
     if (count < DFS_FRAME_HEADER_BYTES || dfs_frame_decode(bytes, &frame) != DFS_OK ||
         frame.body_bytes != count - DFS_FRAME_HEADER_BYTES)
         return DFS_BAD_REQUEST;
-    if (frame.type != DFS_MSG_HEARTBEAT && frame.type != DFS_MSG_HEARTBEAT_ACK)
+    if (frame.type != DFS_MSG_HEARTBEAT && frame.type != DFS_MSG_HEARTBEAT_ACK && frame.type != DFS_MSG_STANDBY_PROBE)
         return DFS_BAD_REQUEST;
     struct dfs_rd r = dfs_rd_make(bytes + DFS_FRAME_HEADER_BYTES, frame.body_bytes);
 

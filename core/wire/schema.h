@@ -340,7 +340,8 @@
             OBJECTS_PAGE, INTENT, DFS_QUIET, "list") \
     REPLY(242, OBJECTS_PAGE, objects_page, V7, "A paginated list of objects.") \
     MESSAGE(243, ACCESS_KEY, access_key, V7, "A gateway asks the auth server about an S3 access key.") \
-    MESSAGE(244, ACCESS_KEY_DONE, access_key_done, V7, "The secret of an access key, and a token for its account.")
+    MESSAGE(244, ACCESS_KEY_DONE, access_key_done, V7, "The secret of an access key, and a token for its account.") \
+    MESSAGE(245, STANDBY_PROBE, standby_probe, V7, "The leader tests the heartbeat port of a standby, which replies (UDP).")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -576,6 +577,9 @@
     DFS_U64(NUM, S, incarnation) \
     DFS_U64(NUM, S, sequence) DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, journal) DFS_U64(NUM, S, applied) \
     FIXED(S, mac, 16)
+/* The standby `node` returns it with `is_reply`. It has no tag: the nonce ties a reply to its probe. */
+#define DFS_FIELDS_M_STANDBY_PROBE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, node) DFS_U64(NUM, S, nonce) DFS_BOOL(NUM, S, is_reply)
 
 /* BLOCK_DATA frames with the same request id follow, in order, up to `length_bytes`. hop: the place of the receiver in
  * grant.replicas. attempt: a higher one replaces a lower one of the same block. */
@@ -732,12 +736,13 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
  * unreadable: no other server has a good copy that it can send; `paths` has some of their files. thin: fewer copies than wanted are on
  * other servers that keep them, in thin_bytes the bytes to copy for that. wanted: the most copies that one of them needs.
  * keepers: other servers that keep copies. room_bytes: what those have room for. refusal: why files could not be stored
- * without these servers; empty: they could. nowhere_else: no other server, running or not, has a good copy. */
+ * without these servers; empty: they could. nowhere_else: no other server, running or not, has a good copy.
+ * orphans: blocks on these servers that only newer metadata knows; the same in each page. */
 #define DFS_FIELDS_M_WITHOUT_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, next) DFS_U64(NUM, S, blocks) DFS_U64(NUM, S, unreadable) DFS_U64(NUM, S, thin) \
     DFS_U64(NUM, S, thin_bytes) DFS_U32(NUM, S, wanted) DFS_U32(NUM, S, keepers) DFS_U64(NUM, S, room_bytes) \
     DFS_U64(NUM, S, repair_bytes_per_s) TEXT(S, refusal, DFS_WORDS_BYTES_MAX) LIST(S, paths, fsck_path, 16) \
-    DFS_U64(NUM, S, nowhere_else)
+    DFS_U64(NUM, S, nowhere_else) DFS_U64(NUM, S, orphans)
 /* Begins or ends moving blocks to emptier data servers, or asks how far it is. */
 enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, DFS_REBALANCE_LAST = DFS_REBALANCE_END };
 #define DFS_FIELDS_M_REBALANCE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -916,7 +921,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_PUT_COMMIT_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, epoch) \
     DFS_BOOL(NUM, S, last) DFS_U64(NUM, S, size_bytes) DFS_U32(NUM, S, blocks) DFS_U32(NUM, S, digest) \
-    LIST(S, receipts, receipt, DFS_RECEIPT_PAGE_MAX) NUM(S, sets, uint32_t, 4, 0, DFS_SETS_ALL) PART(S, attributes, attributes) \
+    LIST(S, receipts, receipt, DFS_RECEIPT_PAGE_MAX) NUM(S, sets, uint32_t, 4, 0, DFS_SETS_ALL | DFS_SETS_NO_SET_ID) \
+    PART(S, attributes, attributes) \
     TEXT(S, from, DFS_PATH_BYTES_MAX) LIST(S, runs, run, DFS_RUNS_PAGE_MAX) LIST(S, properties, property, DFS_PROPERTIES_MAX) \
     DFS_BOOL(NUM, S, once) PART(S, edit, edit) \
     DFS_U32(NUM, S, first_patch) LIST(S, patches, patch, DFS_PATCHES_PAGE_MAX) \

@@ -92,6 +92,8 @@ enum dfs_kind {
 #define DFS_SETS_GID 4u
 #define DFS_SETS_MODIFIED 8u
 #define DFS_SETS_ALL 15u
+/* Only in a commit, since version 7: the file keeps its present mode, but for the bits that a write clears. */
+#define DFS_SETS_NO_SET_ID 16u
 
 /* No program has set the user or the group. A mount shows those of its options instead. */
 #define DFS_NOBODY UINT32_MAX

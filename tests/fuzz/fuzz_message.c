@@ -62,7 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t count)
     if (count < DFS_FRAME_HEADER_BYTES)
         return 0;
     if (dfs_datagram_decode(bytes, count, &number, &value) == DFS_OK)
-        DFS_ASSERT(number == DFS_MSG_HEARTBEAT || number == DFS_MSG_HEARTBEAT_ACK);
+        DFS_ASSERT(number == DFS_MSG_HEARTBEAT || number == DFS_MSG_HEARTBEAT_ACK || number == DFS_MSG_STANDBY_PROBE);
     (void)dfs_frame_decode(bytes, &frame);
     /* The second byte selects the message, whatever the header says. */
     const struct dfs_layout *layout = dfs_message_layout(bytes[1] % (DFS_MSG_NUMBER_MAX + 1u));

@@ -130,6 +130,7 @@ static bool in_words(const struct teller *teller, const struct sim_seen *seen, s
     case DFS_MSG_HEARTBEAT_ACK:
     case DFS_MSG_PROBE:
     case DFS_MSG_PROBED:
+    case DFS_MSG_STANDBY_PROBE:
     case DFS_MSG_BLOCK_DATA:
     case DFS_MSG_BLOCK_EVENTS:
         return false;
