@@ -223,9 +223,14 @@ enum dfs_status dfs_accounts_set(struct dfs_accounts *accounts, const char *user
     return DFS_OK;
 }
 
+bool dfs_account_has_expired(const struct dfs_account *account, uint64_t now_s)
+{
+    return account->expires_s != 0 && now_s >= account->expires_s;
+}
+
 bool dfs_account_is_live(const struct dfs_account *account, uint64_t now_s)
 {
-    return !account->disabled && (account->expires_s == 0 || now_s < account->expires_s);
+    return !account->disabled && !dfs_account_has_expired(account, now_s);
 }
 
 /* A later gateway of the same name must not receive the secrets of a removed one. */
@@ -237,12 +242,17 @@ static void remove_orphaned_keys(struct dfs_accounts *accounts)
                 remove_key(&accounts->all[i], k - 1);
 }
 
-void dfs_accounts_expire(struct dfs_accounts *accounts, uint64_t now_s)
+void dfs_accounts_expire(struct dfs_accounts *accounts, const char *user, uint64_t now_s)
 {
+    const bool is_full = accounts->count >= DFS_ACCOUNTS_MAX;
     size_t kept = 0;
 
     for (size_t i = 0; i < accounts->count; i++) {
-        if (accounts->all[i].expires_s != 0 && now_s >= accounts->all[i].expires_s)
+        const struct dfs_account *account = &accounts->all[i];
+        const bool may_go = is_full || strcmp(account->scope, DFS_SCOPE_JOIN) == 0 ||
+                            (user != NULL && strcmp(account->user, user) == 0);
+
+        if (may_go && dfs_account_has_expired(account, now_s))
             account_close(&accounts->all[i]);
         else
             accounts->all[kept++] = accounts->all[i];

@@ -59,6 +59,9 @@ void dfs_accounts_copy(const struct dfs_accounts *from, struct dfs_accounts *ret
 
 const struct dfs_account *dfs_accounts_find(const struct dfs_accounts *accounts, const char *user, size_t user_bytes);
 
+/* It then counts as removed. */
+bool dfs_account_has_expired(const struct dfs_account *account, uint64_t now_s);
+
 /* Whether the account may still log in. */
 bool dfs_account_is_live(const struct dfs_account *account, uint64_t now_s);
 
@@ -94,8 +97,9 @@ enum dfs_status dfs_accounts_remove_key(struct dfs_accounts *accounts, const cha
 /* Also removes the access keys that were issued for it as a gateway. NOT_FOUND. */
 enum dfs_status dfs_accounts_remove(struct dfs_accounts *accounts, const char *user) DFS_MUST_CHECK;
 
-/* Removes accounts that have expired, so that old join tokens do not pile up. */
-void dfs_accounts_expire(struct dfs_accounts *accounts, uint64_t now_s);
+/* Prepares a change of `user` (may be NULL): removes that account if it has expired, and all expired join tokens. Other
+ * expired accounts stay until the table is full, because the clock may be wrong. */
+void dfs_accounts_expire(struct dfs_accounts *accounts, const char *user, uint64_t now_s);
 
 void dfs_accounts_write(const struct dfs_accounts *accounts, struct dfs_lines *lines);
 

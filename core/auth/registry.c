@@ -198,7 +198,7 @@ static bool start_user_set(struct dfs_auth_registry *registry, const struct job 
 
     registry->env->rng->random(registry->env->ctx, DFS_RNG_KEY, salt, sizeof salt);
     dfs_accounts_copy(&registry->accounts, next);
-    dfs_accounts_expire(next, dfs_auth_registry_now_s(registry));
+    dfs_accounts_expire(next, job->user, dfs_auth_registry_now_s(registry));
     if (is_gateway)
         status = dfs_gateway_scope(next, job->user, job->root, job->scope, gateway_scope, &words);
     if (status == DFS_OK)
@@ -229,7 +229,7 @@ static bool start_access(struct dfs_auth_registry *registry, const struct job *j
 
     dfs_accounts_copy(&registry->accounts, next);
     if (job->code == DFS_AUTH_ACCESS_ADD) {
-        dfs_accounts_expire(next, dfs_auth_registry_now_s(registry));
+        dfs_accounts_expire(next, job->user, dfs_auth_registry_now_s(registry));
         status = dfs_access_add(next, job->user, job->gateway, job->key, job->secret, &words);
     } else if (job->key != NULL) {
         status = dfs_accounts_remove_key(next, job->key);
@@ -900,7 +900,7 @@ static struct job *text_job_add(struct dfs_auth_registry *registry, enum dfs_aut
     return job;
 }
 
-/* The next start would not find deleted files, so they are written again while memory still has them. */
+/* The next start would not find deleted or truncated files, so they are written again while memory still has them. */
 static void on_presence(struct dfs_auth_registry *registry, const struct dfs_disk_done *done)
 {
     registry->presence_at = dfs_time_add(registry->clock->now, registry->config->presence_ns);
@@ -913,7 +913,7 @@ static void on_presence(struct dfs_auth_registry *registry, const struct dfs_dis
             continue;
         text_job_add(registry, (enum dfs_auth_family)family)->is_rewrite = true;
         dfs_trace_note(registry->env, DFS_IO,
-                       "a file was deleted from the auth server's directory; recreating it from memory");
+                       "a file in the auth server's directory was deleted or truncated; recreating it from memory");
     }
     jobs_go_on(registry);
 }
@@ -1187,6 +1187,8 @@ static void list_users(struct dfs_auth_registry *registry, uint64_t id, bool lis
         struct dfs_auth_user user = {
             .user = account->user, .scope = account->scope, .expires_s = account->expires_s, .root = account->root};
 
+        if (dfs_account_has_expired(account, dfs_auth_registry_now_s(registry)))
+            continue;
         if (!lists_keys)
             users[result.users_count++] = user;
         for (size_t k = 0; lists_keys && k < account->access_count; k++) {

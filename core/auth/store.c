@@ -144,8 +144,10 @@ bool dfs_auth_store_is_missing(const struct dfs_auth_store *store, const struct 
 {
     for (uint64_t i = 0; i < listing->count; i++) {
         bool temporary = false;
+        const uint64_t version = parse_version(store, listing->entries[i].name, &temporary);
 
-        if (parse_version(store, listing->entries[i].name, &temporary) >= store->version && !temporary)
+        if (!temporary &&
+            (version > store->version || (version == store->version && listing->entries[i].bytes >= store->bytes)))
             return false;
     }
     return store->version != 0;
@@ -256,13 +258,14 @@ void dfs_auth_trailer_add(struct dfs_lines *lines, const char *name, const char 
 }
 
 /* Removes the files of interrupted saves, but not in the directory of another cluster. */
-static enum dfs_auth_store_outcome loaded(struct dfs_auth_store *store, bool ours)
+static enum dfs_auth_store_outcome loaded(struct dfs_auth_store *store, bool ours, uint64_t bytes)
 {
     if (!ours)
         return end(store, DFS_AUTH_STORE_FAILED, DFS_WRONG_CLUSTER, "disk");
     for (size_t i = 0; i < store->stale_count; i++)
         submit_remove(store, store->stale[i]);
     store->version = store->versions[store->reading];
+    store->bytes = bytes;
     return end(store, DFS_AUTH_STORE_LOADED, DFS_OK, "disk");
 }
 
@@ -276,8 +279,10 @@ static enum dfs_auth_store_outcome on_read(struct dfs_auth_store *store, const s
             read_piece(store);
             return DFS_AUTH_STORE_BUSY;
         }
+        const uint64_t bytes = store->lines.count;
+
         if (dfs_auth_trailer_cut(&store->lines, store->family, store->cluster, &ours))
-            return loaded(store, ours);
+            return loaded(store, ours, bytes);
     }
     /* This version is damaged, or another process has removed it meanwhile. */
     dfs_lines_close(&store->lines);
@@ -350,6 +355,7 @@ static enum dfs_auth_store_outcome on_published_durably(struct dfs_auth_store *s
     }
     store->versions_count = 0;
     store->version = store->writing;
+    store->bytes = store->written;
     remember_version(store, store->writing);
     return end(store, DFS_AUTH_STORE_SAVED, DFS_OK, "disk");
 }

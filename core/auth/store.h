@@ -59,6 +59,7 @@ struct dfs_auth_store {
     size_t stale_count;
     uint64_t newest;  /* the highest number ever seen, even of a damaged version */
     uint64_t version; /* the number of the version that was read or saved last; 0: none */
+    uint64_t bytes;   /* of that version's file */
     uint64_t writing; /* the number of the version that is being saved */
     char temporary[DFS_FILE_NAME_BYTES_MAX];
     struct dfs_lines lines; /* what was read, or is being written */
@@ -79,7 +80,8 @@ void dfs_auth_store_save(struct dfs_auth_store *store, struct dfs_lines *take_li
 /* An answer of the disk with this store's token. */
 enum dfs_auth_store_outcome dfs_auth_store_step(struct dfs_auth_store *store, const struct dfs_disk_done *done);
 
-/* Whether it has read or saved a version, and this listing of the directory has none that is as new. */
+/* Whether it has read or saved a version, and this listing of the directory has none that is as new and not
+ * truncated. */
 bool dfs_auth_store_is_missing(const struct dfs_auth_store *store, const struct dfs_disk_done *listing);
 
 /* Appends the last line of a file. `name` is its family. */

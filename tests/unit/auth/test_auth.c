@@ -468,6 +468,24 @@ static void a_join_token_admits_data_servers_and_nothing_else(void **state)
     assert_string_equal(desk->answer.users, "ann=rw:/home/ann;bob=r:/;");
 }
 
+static void a_wrong_clock_erases_no_account(void **state)
+{
+    struct desk *desk = *state;
+    const struct dfs_auth_user guest = {
+        .user = "guest", .password = "sesame", .scope = "r:/", .expires_s = FORGE_NOW_S + 3600};
+
+    fake_command(&desk->f, 500, DFS_AUTH_USER_SET, &guest);
+    fake_disk_run(&desk->f);
+    desk->f.wall += 7200 * DFS_SECONDS;
+    assert_int_equal(command(desk, DFS_AUTH_USER_SET, "bob", "x", "r:/"), DFS_OK);
+    assert_int_equal(command(desk, DFS_AUTH_USER_SET, "guest", "x", NULL), DFS_BAD_REQUEST);
+    assert_int_equal(command(desk, DFS_AUTH_USER_LIST, NULL, NULL, NULL), DFS_OK);
+    assert_string_equal(desk->answer.users, "bob=r:/;");
+    assert_int_equal(login_status(desk, "guest", "sesame"), DFS_LOGIN_FAILED);
+    desk->f.wall -= 7200 * DFS_SECONDS;
+    assert_int_equal(login_status(desk, "guest", "sesame"), DFS_OK);
+}
+
 #define REPLACE_TOKEN "replace-11111111-1111-4111-8111-111111111111-x"
 
 /* A roster of the test. Without a standing, the leader has not answered. */
@@ -1114,6 +1132,7 @@ int main(void)
         STORY(a_removed_user_or_a_new_password_ends_the_renewals),
         STORY(revocation_separates_old_and_new_tokens_if_the_clock_stands_or_steps_back),
         STORY(a_join_token_admits_data_servers_and_nothing_else),
+        STORY(a_wrong_clock_erases_no_account),
         STORY(an_identity_is_reissued_only_to_a_listed_server),
         STORY(a_node_renews_its_own_certificate_only),
         STORY(a_kept_login_needs_no_password_for_its_time),
