@@ -9,10 +9,10 @@ import signal
 import sys
 
 import harness
-from harness import Cluster, expect, program, run, wait_until
+from harness import Cluster, digest, expect, program, run, wait_until
 
 COVERS = ["apps/dfs_auth.c", "apps/cli/cmd_login.c", "apps/common/auth/auth_control.*", "apps/common/os/password.*",
-          "apps/common/*/ask*"]
+          "apps/common/*/ask*", "apps/common/daemon/kept_file.*"]
 
 
 def auth(cluster, *words):
@@ -180,6 +180,27 @@ def test_deleted_files_are_written_again():
         cluster.kill("auth")
         cluster.up()
         expect(cluster.good("get", "x", "-") == b"1", "the account and its token still work")
+
+
+def test_emptied_files_are_written_again():
+    with Cluster(data=3) as cluster:
+        cluster.good("put", "-", "x", stdin=b"1")
+        secrets = {path: digest(path) for path in (cluster.path("root.secret"), cluster.path("data.secrets"))}
+        emptied = [path for family in ("auth/accounts", "auth/keys", "meta/journal")
+                   for path in glob.glob(cluster.path(f"{family}-*[0-9]"))]
+        expect(len(emptied) >= 3, f"the files are found: {emptied}")
+        for path in (*emptied, cluster.path("root.secret")):
+            os.truncate(path, 0)
+        os.remove(cluster.path("data.secrets"))
+        wait_until(lambda: not any(os.path.exists(path) for path in emptied if "journal" not in path) and
+                   "have been rewritten" in cluster.log("meta") and cluster.log("meta").count("recreated it") == 2,
+                   60, "all files are written again")
+        expect({path: digest(path) for path in secrets} == secrets, "the secrets are the same")
+        expect(all(os.stat(path).st_mode & 0o077 == 0 for path in secrets), "only their owner can read them")
+        cluster.kill("auth")
+        cluster.kill("meta")
+        cluster.up()
+        expect(cluster.good("get", "x", "-") == b"1", "the account, its token and the file are still there")
 
 
 def test_reload():

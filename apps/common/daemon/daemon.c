@@ -8,6 +8,7 @@
 #include "apps/common/daemon/http.h"
 #include "apps/common/daemon/line_socket.h"
 #include "apps/common/daemon/metrics_access.h"
+#include "apps/common/daemon/kept_file.h"
 #include "apps/common/daemon/monitor.h"
 #include "apps/common/daemon/notify.h"
 #include "apps/common/daemon/orders.h"
@@ -47,6 +48,8 @@ struct daemon {
     bool no_features;
 
     struct dfs_data_secrets *secrets; /* of the running machine, and for the one that follows a failover */
+    struct dfs_kept_file root_file;
+    struct dfs_kept_file secrets_file;
     struct dfs_real *real;
     void *machine; /* NULL before the start and after the end */
     struct dfs_addr listen;
@@ -148,6 +151,8 @@ static void reload_secrets(struct daemon *daemon, const char *file)
 
     if (dfs_data_secrets_extend(file, secrets, &why) != DFS_OK)
         dfs_log(DFS_LOG_ERROR, "reload", "%s; keeping the current data secrets", why.text);
+    else
+        dfs_kept_file_load(&daemon->secrets_file, file);
     for (uint32_t i = before; i < secrets->count; i++) {
         dfs_real_command(daemon->real, COMMAND_ADD_SECRET, DFS_META_ADD_SECRET, &secrets->list[i]);
         dfs_log(DFS_LOG_INFO, "reload", "loaded data secret %u", (unsigned)secrets->list[i].number);
@@ -240,6 +245,8 @@ static void on_tick(void *ctx)
         dfs_real_command(daemon->real, COMMAND_SET_AUTH_HTTP, DFS_META_SET_AUTH_HTTP, &daemon->auth_beside.http);
     if (daemon->role->role != DFS_ROLE_DATA)
         check_orders(daemon);
+    dfs_kept_file_check(&daemon->root_file, dfs_real_mono());
+    dfs_kept_file_check(&daemon->secrets_file, dfs_real_mono());
 }
 
 /* Another server has taken over. Whoever shares a journal goes on as its standby. */
@@ -688,6 +695,10 @@ static int serve(struct daemon *daemon)
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGXFSZ, SIG_IGN); /* a write beyond "ulimit -f" then fails, as on a full disk */
     daemon->secrets = &start.data_secrets;
+    if (daemon->role->role == DFS_ROLE_META) {
+        dfs_kept_file_load(&daemon->root_file, daemon->config.root_secret);
+        dfs_kept_file_load(&daemon->secrets_file, daemon->config.data_secrets);
+    }
     rc = open_real(daemon, &start);
     if (rc == 0 && dfs_real_env(daemon->real).disk != NULL) {
         char self[DFS_ID_TEXT_BYTES];
@@ -717,6 +728,8 @@ static int serve(struct daemon *daemon)
     dfs_events_close(daemon->events);
     dfs_log_flush();
     daemon->secrets = NULL;
+    dfs_kept_file_close(&daemon->root_file);
+    dfs_kept_file_close(&daemon->secrets_file);
     dfs_wipe(&start, sizeof start);
     return rc;
 }

@@ -132,26 +132,30 @@ bool meta_checkpoint_is_running(const struct dfs_meta *meta)
     return meta->checkpoint->asked || meta->checkpoint->phase != CHECKPOINT_IDLE;
 }
 
-static bool is_listed(const char *name, const struct dfs_disk_entry *entries, uint64_t count)
+static bool is_listed(const char *name, uint64_t bytes_min, const struct dfs_disk_entry *entries, uint64_t count)
 {
     for (uint64_t i = 0; i < count; i++)
         if (strcmp(entries[i].name, name) == 0)
-            return true;
+            return entries[i].bytes >= bytes_min;
     return false;
 }
 
-bool meta_checkpoint_has_files(const struct dfs_meta *meta, const struct dfs_disk_entry *entries, uint64_t count)
+bool meta_checkpoint_has_files(const struct dfs_meta *meta, uint64_t segment_bytes,
+                               const struct dfs_disk_entry *entries, uint64_t count)
 {
     const struct meta_checkpoint *checkpoint = meta->checkpoint;
     char name[DFS_FILE_NAME_BYTES_MAX];
 
     for (size_t i = 0; i < checkpoint->segments.count; i++) {
-        meta_segment_name(checkpoint->segments.at[i], name);
-        if (checkpoint->segments.at[i] >= checkpoint->newest_segment && !is_listed(name, entries, count))
+        const uint64_t segment = checkpoint->segments.at[i];
+
+        meta_segment_name(segment, name);
+        if (segment >= checkpoint->newest_segment &&
+            !is_listed(name, segment == meta->journal->segment.number ? segment_bytes : 0, entries, count))
             return false;
     }
     meta_checkpoint_name(checkpoint->newest, name);
-    return checkpoint->newest == 0 || is_listed(name, entries, count);
+    return checkpoint->newest == 0 || is_listed(name, checkpoint->newest_bytes, entries, count);
 }
 
 void meta_checkpoint_pin(struct dfs_meta *meta, struct meta_checkpoint_pin *ret_pin)

@@ -36,6 +36,7 @@ dfs_time_ns meta_presence_step(struct dfs_meta *meta)
         return presence->due;
     presence->asked = true;
     presence->segment = meta->journal->segment.number;
+    presence->bytes = meta_journal_is_shared(meta->journal) ? 0 : meta_journal_synced_bytes(meta->journal);
     meta->env.disk->submit(meta->env.ctx, &op);
     return DFS_NEVER;
 }
@@ -49,7 +50,7 @@ void meta_presence_lost(struct dfs_meta *meta)
     }
     if (!meta->presence->lost)
         dfs_trace_note(&meta->env, DFS_IO,
-                       "files were deleted from the metadata directory; recreating them from memory");
+                       "files were deleted from the metadata directory, or truncated; recreating them from memory");
     set_lost(meta, true);
     if (!meta_checkpoint_is_running(meta))
         meta_checkpoint_ask(meta);
@@ -66,7 +67,7 @@ void meta_presence_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *do
     if (!meta_is_serving(meta) || done->status != DFS_OK || meta_checkpoint_is_running(meta) ||
         presence->segment != meta->journal->segment.number)
         return;
-    if (!presence->lost && meta_checkpoint_has_files(meta, done->entries, done->count))
+    if (!presence->lost && meta_checkpoint_has_files(meta, presence->bytes, done->entries, done->count))
         return;
     meta_presence_lost(meta);
 }

@@ -15,6 +15,7 @@ struct meta_presence {
     bool asked;       /* the answer is on its way */
     dfs_time_ns due;  /* mono: the directory is not listed before */
     uint64_t segment; /* the newest then */
+    uint64_t bytes;   /* how many of it were synced then */
 };
 
 void meta_presence_init(struct dfs_meta *meta);

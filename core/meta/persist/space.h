@@ -40,7 +40,7 @@ const char *meta_no_changes_now(const struct dfs_meta *meta);
 bool meta_change_must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request);
 
 #define META_WORDS_FILES_REMOVED \
-    "files were deleted from the metadata directory: changes are blocked until the files are rewritten"
+    "files were deleted from the metadata directory, or truncated: changes are blocked until they are rewritten"
 #define META_WORDS_JOURNAL_FULL \
     "the journal in etcd is full: changes are blocked until enough metadata servers have written a snapshot, " \
     "but reads continue"
