@@ -544,7 +544,7 @@ static void on_event(struct dfs_meta *meta, const struct dfs_event *event)
             meta_dispatch(meta, event);
         return;
     case DFS_EV_DATAGRAM:
-        if (meta_is_serving(meta))
+        if (!meta_standby_probes_on_datagram(meta, &meta->servers->probes, event) && meta_is_serving(meta))
             meta_members_on_datagram(meta, event->datagram.from, event->datagram.bytes, event->datagram.count);
         return;
     case DFS_EV_DISK:

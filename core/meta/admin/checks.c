@@ -38,6 +38,8 @@
 /* A cluster has time for its first backup, and for the next ones. */
 #define FIRST_BACKUP_MS (UINT64_C(24) * 3600 * 1000)
 #define OLD_BACKUP_MS (7 * FIRST_BACKUP_MS)
+/* A control host takes one every night. */
+#define OLD_CLUSTER_BACKUP_MS (2 * FIRST_BACKUP_MS)
 
 /* A write by an old client, or a lock request, counts as recent for this long. */
 #define OLD_CLIENT_NS (600 * DFS_SECONDS)
@@ -506,7 +508,10 @@ static void check_running_standby(const struct saying *saying, const struct meta
     char whose[META_SERVER_LABEL_BYTES + 32];
 
     (void)snprintf(whose, sizeof whose, "the metadata server %s: ", label);
-    if (meta_standby_is_unreachable(&meta->servers->probes, server))
+    if (meta_standby_misses_datagrams(&meta->servers->probes, server))
+        say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL,
+            "%sit is running, but its UDP port does not respond, so it could not receive heartbeats", whose);
+    else if (meta_standby_is_unreachable(&meta->servers->probes, server))
         say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL, "%sit is running, but the leader cannot connect to it",
             whose);
     if (host == NULL || meta_auth_primary_skew_s(&meta->hello->primary, &host->auth) == 0) /* once for each host */
@@ -687,6 +692,7 @@ static void check_backup(const struct saying *saying)
     const struct dfs_meta *meta = saying->meta;
     const uint64_t wall_ms = meta->wall / DFS_MILLISECONDS;
     const uint64_t backup_ms = meta->records->backup.wall_ms;
+    const uint64_t old_ms = dfs_id_is_zero(&meta->records->backup.host) ? OLD_BACKUP_MS : OLD_CLUSTER_BACKUP_MS;
 
     if (meta->ns->versions.count == 0)
         return;
@@ -697,7 +703,7 @@ static void check_backup(const struct saying *saying)
     else if (meta_hosts_revokes(meta->hosts, &meta->records->backup.host))
         say(saying, META_CHECK_BACKUP_HOST_GONE, NULL,
             "the last backup was taken on a control host that has been removed, and may be lost with it");
-    else if (backup_ms != 0 && wall_ms > backup_ms + OLD_BACKUP_MS)
+    else if (backup_ms != 0 && wall_ms > backup_ms + old_ms)
         say(saying, META_CHECK_OLD_BACKUP, NULL, "the last recorded metadata backup is %llu days old",
             (unsigned long long)((wall_ms - backup_ms) / FIRST_BACKUP_MS));
 }

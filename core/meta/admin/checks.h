@@ -58,8 +58,8 @@
     X(OTHER_JOURNAL, "put the newest metadata directory back, or restore a backup with dfs meta restore") \
     X(STANDBY_GONE, "restart that metadata server and check its log; if it is permanently lost, run dfs node " \
                     "forget") \
-    X(STANDBY_UNREACHABLE, "open that server's port in every firewall, or correct \"advertise\" in its " \
-                           "configuration; until then a failover to it interrupts the service") \
+    X(STANDBY_UNREACHABLE, "open that server's port for TCP and UDP in every firewall, or correct \"advertise\" " \
+                           "in its configuration; until then a failover to it interrupts the service") \
     X(DUPLICATE_SERVER, "stop one of the two processes; every metadata server needs its own certificate") \
     X(ETCD_LOST_DATA, "stop dfs-meta on that host, and run dfs-meta --recover-journal there") \
     X(JOURNAL_AWAY, "start the etcd members that are down; check their logs and the network between them and the " \
@@ -91,7 +91,7 @@
     X(SNAPSHOT_LIMIT, "find old snapshots with dfs snapshot list, and delete them") \
     X(NO_BACKUP, "back up the cluster nightly with dfs cluster backup") \
     X(BACKUP_HOST_GONE, "run dfs cluster backup on another control host, and enable dfs-backup.timer there") \
-    X(OLD_BACKUP, "back up the cluster nightly with dfs cluster backup")
+    X(OLD_BACKUP, "back up the cluster nightly with dfs cluster backup; if a timer does, see journalctl -u dfs-backup")
 
 enum meta_check_name {
 #define X(name, remedy) META_CHECK_##name,

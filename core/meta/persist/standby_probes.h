@@ -1,8 +1,9 @@
 /*
- * standby_probes.h - the leader checks that it can connect to each standby.
+ * standby_probes.h - the leader checks that it can reach both ports of each standby.
  *
  * Standbys report through the shared journal, so nothing else uses their ports until one of them must take over.
- * A probe is only a connection that is closed at once, so it works with every release.
+ * A probe is a connection that is closed at once, which works with every release. Since 0.4, a standby must also return
+ * a datagram: it would evict all data servers if it led without receiving their heartbeats.
  */
 #ifndef DFS_CORE_META_PERSIST_STANDBY_PROBES_H
 #define DFS_CORE_META_PERSIST_STANDBY_PROBES_H
@@ -17,10 +18,15 @@ struct meta_standby_probes {
         struct dfs_id id;
         uint64_t boot;     /* of the standby's process */
         dfs_conn conn;     /* 0: no probe is under way */
-        uint32_t failures; /* in a row */
+        uint32_t failures; /* rounds in a row */
+        struct dfs_addr addr;
+        uint64_t nonce;    /* of the datagram that it has yet to return; 0: none */
+        uint32_t silences; /* rounds in a row in which it returned none */
     } at[DFS_METADATA_MAX];
     uint32_t count;
-    dfs_time_ns due; /* fair time; 0: no round is planned */
+    dfs_time_ns due;       /* fair time; 0: no round is planned */
+    dfs_time_ns repeat_at; /* fair time, for the datagrams */
+    bool receives;         /* a datagram has arrived in this round, so this server's own port is open */
 };
 
 /* Call this while the server leads. Returns when it wants to be called again. */
@@ -30,6 +36,14 @@ dfs_time_ns meta_standby_probes_step(struct dfs_meta *meta, struct meta_standby_
 bool meta_standby_probes_on_event(struct dfs_meta *meta, struct meta_standby_probes *probes,
                                   const struct dfs_event *event);
 
+/* Takes every EV_DATAGRAM, on a standby too. false: it is not a probe. */
+bool meta_standby_probes_on_datagram(struct dfs_meta *meta, struct meta_standby_probes *probes,
+                                     const struct dfs_event *event);
+
+/* Only its UDP port fails. */
+bool meta_standby_misses_datagrams(const struct meta_standby_probes *probes, const struct meta_server *server);
+
+/* Either port fails. */
 bool meta_standby_is_unreachable(const struct meta_standby_probes *probes, const struct meta_server *server);
 
 #endif
