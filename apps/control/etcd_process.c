@@ -185,6 +185,19 @@ static enum dfs_status start(struct etcd_process *process, const struct control_
     return DFS_OK;
 }
 
+/* etcd would go on acknowledging changes that no restart can find. Once it has stopped, the status names it. */
+static void stop_without_log(struct etcd_process *process, const struct control_local *local)
+{
+    const struct control_path data_dir = etcd_process_data_dir(local, process->generation);
+    const bool had_log = process->has_log;
+
+    process->has_log = process->pid != 0 && etcd_process_has_data(data_dir.text);
+    if (process->pid == 0 || !had_log || process->has_log)
+        return;
+    dfs_log(DFS_LOG_ERROR, "etcd", "its log in %s was deleted; stopping it", data_dir.text);
+    etcd_process_stop(process);
+}
+
 enum dfs_status etcd_process_tend(struct etcd_process *process, const struct control_local *local,
                                   const struct control_hosts *hosts, int own, struct dfs_why *ret_why)
 {
@@ -198,6 +211,7 @@ enum dfs_status etcd_process_tend(struct etcd_process *process, const struct con
                 WIFEXITED(code) ? WEXITSTATUS(code) : WTERMSIG(code));
         process->pid = 0;
     }
+    stop_without_log(process, local);
     return process->pid == 0 && dfs_real_mono() >= process->start_at ? start(process, local, hosts, own, ret_why)
                                                                      : DFS_OK;
 }

@@ -10,6 +10,7 @@
 struct etcd_process {
     pid_t pid; /* 0: not running */
     uint32_t generation;
+    bool has_log;         /* the running member has written one */
     dfs_time_ns start_at; /* the earliest time for the next start */
 };
 

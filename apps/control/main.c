@@ -68,6 +68,7 @@ static void serve(const char *directory)
         const unsigned ms = agent_round(agent);
         const struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L};
 
+        dfs_notify("WATCHDOG=1");
         received = sigtimedwait(&signals, NULL, &pause);
     } while (received != SIGTERM && received != SIGINT);
     dfs_notify("STOPPING=1");

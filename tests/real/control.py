@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import shutil
+import socket
 import ssl
 import subprocess
 import sys
@@ -65,12 +66,13 @@ class Host:
         self.start()
         return self
 
-    def start(self, *roles: str) -> None:
+    def start(self, *roles: str, options: tuple[str, ...] = ()) -> None:
         for role in roles or ("auth", "meta", "control"):
             option, path = ("--config-dir", self.etc) if role == "control" else ("--config", self.etc / f"{role}.json")
             if path.exists():
                 with open(self.top / f"{role}.log", "ab") as log:
-                    self.processes[role] = subprocess.Popen([program(f"dfs-{role}"), option, path], stderr=log)
+                    self.processes[role] = subprocess.Popen([program(f"dfs-{role}"), option, path, *options],
+                                                            stderr=log)
 
     def start_auth(self) -> None:
         """Waits, because until the server has started, dfs-auth user would lock it out of its directory."""
@@ -250,11 +252,14 @@ def test_a_member_without_its_log_does_not_vote() -> None:
         h2, _ = site.host("h2").join(h1), site.host("h3").join(h1)
         h1.wait_for_voters(3)
         wait_until(lambda: all("voter" in host["etcd"] for host in h2.hosts().values()), 30, "h2 knows that it votes")
-        h2.kill()
         for file in [path for path in (h2.top / "var/etcd").rglob("*") if path.is_file()]:
             file.unlink()  # the directories stay
+        wait_until(lambda: h1.hosts()["h2"]["state"] != "up", 60, "h2 stops its member, and the list shows that")
+        h2.kill()
+        refusals = h2.log("control").count("is missing; mount its disk")
         h2.start()
-        wait_until(lambda: "is missing; mount its disk" in h2.log("control"), 30, "h2 refuses to start etcd")
+        wait_until(lambda: h2.log("control").count("is missing; mount its disk") > refusals, 30,
+                   "h2 refuses to start etcd")
 
 
 def test_failover_right_after_joining() -> None:
@@ -565,6 +570,28 @@ def test_handover_passes_over_an_outdated_secondary() -> None:
             expect(h2.hosts()[current.name]["auth"] == "primary", f"{current.name} takes over: {h2.hosts()}")
             wait_until(lambda: h2.has_account(user), 30, "h2 catches up")
             primary.start_auth()
+
+
+def test_an_unreachable_primary_is_replaced() -> None:
+    """The leader still reaches it, so only the secondaries can tell."""
+    with Site() as site:
+        h1 = site.start()
+        h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
+        h1.wait_for_voters(3)
+        wait_until_managed(site)
+        h1.kill("auth")
+        h1.start("auth", options=("--fault-socket", str(h1.top / "faults")))
+        wait_until((h1.top / "faults").exists, 10, "the fault socket")
+        with socket.socket(socket.AF_UNIX) as faults:
+            faults.connect(str(h1.top / "faults"))
+            for host in (h2, h3):
+                node = re.findall(r"started: node ([-0-9a-f]+)", host.log("auth"))[0]
+                faults.sendall(json.dumps({"cut": {"node": node}}).encode() + b"\n")
+                expect(json.loads(faults.recv(1000))["ok"], f"the primary is cut off from {host.name}")
+        wait_until(lambda: h2.hosts()["h1"]["auth"] != "primary", 120, "a secondary takes over")
+        primary = next(host for host in site.all if h2.hosts()[host.name]["auth"] == "primary")
+        wait_until(lambda: primary.account("add", "ann", password="a long password")[0] == 0, 30, "a change")
+        wait_until(lambda: h2.has_account("ann") and h3.has_account("ann"), 30, "the other secondary copies it")
 
 
 def test_old_accounts_are_not_backed_up_or_recovered() -> None:

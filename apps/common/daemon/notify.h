@@ -2,7 +2,7 @@
 #ifndef DFS_APPS_COMMON_NOTIFY_H
 #define DFS_APPS_COMMON_NOTIFY_H
 
-/* `state` is "READY=1" or "STOPPING=1". */
+/* `state` is "READY=1", "WATCHDOG=1" or "STOPPING=1". */
 void dfs_notify(const char *state);
 
 #endif

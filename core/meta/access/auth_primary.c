@@ -197,6 +197,7 @@ static void hand_over(struct dfs_meta *meta, struct meta_auth_primary *primary)
                    primary_of(&next.record)->name.at,
                    server_at(primary, &primary->addr)->report.cannot_write ? "cannot write"
                    : skew_of(server_at(primary, &primary->addr)) != 0      ? "has a wrong clock"
+                   : meta_auth_primary_is_unreachable(meta, primary)       ? "cannot be reached by the secondaries"
                                                                            : "is down",
                    next.names[chosen]);
     dfs_trace_note(&meta->env, DFS_UNREACHABLE, words);
@@ -297,6 +298,14 @@ static bool may_begin(const struct dfs_meta *meta, const struct meta_auth_primar
            report->turn == highest_turn(primary);
 }
 
+/* Its next change would reach no secondary, and so stop their logins. */
+static bool must_yield(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
+{
+    const int next = meta_auth_primary_is_unreachable(meta, primary) ? successor(meta, primary) : -1;
+
+    return next >= 0 && !dfs_addr_equal(&meta->hosts->record.hosts[next].auth, &primary->addr);
+}
+
 static void on_primary_report(struct dfs_meta *meta, struct meta_auth_primary *primary,
                               const struct dfs_m_auth_report *report)
 {
@@ -307,7 +316,8 @@ static void on_primary_report(struct dfs_meta *meta, struct meta_auth_primary *p
     if (record->auth_edition == 0 || !report->is_primary || report->turn != record->auth_turn ||
         report->edition < record->auth_edition)
         return;
-    if (!report->cannot_write && !has_wrong_clock(meta, primary, server_at(primary, &primary->addr)))
+    if (!report->cannot_write && !has_wrong_clock(meta, primary, server_at(primary, &primary->addr)) &&
+        !must_yield(meta, primary))
         primary->working_at = meta->fair;
     if (report->settled > record->auth_edition)
         record_edition(meta, report->turn, report->settled);
