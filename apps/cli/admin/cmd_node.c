@@ -133,6 +133,7 @@ struct without {
     uint32_t keepers;
     uint64_t room_bytes;
     uint64_t bytes_per_s; /* of repair */
+    uint64_t orphans;     /* on these servers; a drain does not copy them */
     char refusal[DFS_WORDS_BYTES_MAX];
 };
 
@@ -149,6 +150,7 @@ static void take_without(void *ctx, const struct dfs_client_result *result)
     without->thin_bytes += page->thin_bytes;
     without->wanted = page->wanted > without->wanted ? page->wanted : without->wanted;
     without->keepers = page->keepers;
+    without->orphans = page->orphans;
     without->room_bytes = page->room_bytes;
     without->bytes_per_s = page->repair_bytes_per_s;
     (void)snprintf(without->refusal, sizeof without->refusal, "%.*s", (int)page->refusal.count, page->refusal.at);
@@ -262,6 +264,11 @@ static void print_drain(const struct dfs_id *node, const struct without *left, c
     char words[CLI_WORDS_BYTES];
     const char *obstacle = drain_obstacle(left, words);
 
+    if (left->orphans > 0)
+        (void)fprintf(stderr,
+                      "warning: %s also holds %llu block%s that only a newer backup of the metadata knows, and that a "
+                      "drain does not copy; keep its disk while you may need that backup (see dfs lost ls)\n",
+                      label, (unsigned long long)left->orphans, cli_plural(left->orphans));
     if (as_json) {
         cli_print_json(json_pack("{s:o, s:b, s:o, s:o, s:s}", "node", cli_json_id(node), "draining", 1, "blocks_left",
                                  cli_json_number(left->thin), "bytes_left", cli_json_number(left->thin_bytes),

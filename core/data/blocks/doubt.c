@@ -50,9 +50,20 @@ static struct data_block *doubted_block(const struct data_doubts *doubts, const 
     return block == NULL || block->doubt == DATA_DOUBT_NONE ? NULL : block;
 }
 
+/* The next start verifies it (unsynced.h). */
+static void flag_file(struct data_doubts *doubts, const struct data_block *block)
+{
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    dfs_block_name(&block->id, name);
+    data_io_submit(doubts->server, NULL, NULL, NULL, 0,
+                   (struct dfs_disk_op){.verb = DFS_DISK_FORGET, .name = name, .suspect = DFS_DISK_FLAG_SET});
+}
+
 static void tell(struct data_doubts *doubts, struct data_block *block)
 {
     DFS_ASSERT(block->doubt == DATA_DOUBT_NEW && !block->bad);
+    flag_file(doubts, block);
     block->doubt = DATA_DOUBT_TOLD;
     (void)data_change(&doubts->store->changes, DFS_CHANGE_BAD, &block->id, block->length_bytes, DFS_IO);
     data_block_say_bad(doubts->server, &block->id, DFS_IO);
@@ -103,11 +114,7 @@ static void doubt_begin(struct data_doubts *doubts, struct data_block *block, en
 
 static void block_is_bad(struct data_doubts *doubts, struct data_block *block)
 {
-    char name[DFS_FILE_NAME_BYTES_MAX];
-
-    dfs_block_name(&block->id, name);
-    data_io_submit(doubts->server, NULL, NULL, NULL, 0, /* the next start verifies it (unsynced.h) */
-                   (struct dfs_disk_op){.verb = DFS_DISK_FORGET, .name = name, .suspect = DFS_DISK_FLAG_SET});
+    flag_file(doubts, block);
     if (block->durable) /* a power failure explains the others */
         count_failure(doubts, DFS_BLOCK_CORRUPT);
     block->bad = true;

@@ -4,7 +4,7 @@
  * A power failure can leave such a file with its name and size but without its bytes. The disk flags the file from its
  * creation on (core/env/env.h). Every DATA_UNSYNCED_NS one sync covers all flagged blocks, and their flags are cleared.
  * So the flagged files that a listing finds are the few that may be torn, and they are verified at once.
- * A replica that was found damaged is flagged too (doubt.c), so that a restart does not make it good.
+ * A replica that was found damaged or unreadable is flagged too (doubt.c), so that a restart does not make it good.
  */
 #ifndef DFS_CORE_DATA_BLOCKS_UNSYNCED_H
 #define DFS_CORE_DATA_BLOCKS_UNSYNCED_H

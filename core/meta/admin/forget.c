@@ -5,6 +5,7 @@
  */
 #include "core/meta/access/audit.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/copies/deletion.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/members/members.h"
@@ -19,6 +20,8 @@ static const char *objection(const struct dfs_meta *meta, const struct meta_node
                              char words[DFS_WORDS_BYTES_MAX])
 {
     const struct meta_repair *repair = meta->repair;
+    const uint32_t without_replica = repair->queues[META_QUEUE_LOST].count; /* or with only unreadable ones */
+    const uint64_t orphans = meta_lost_kept(meta, node);
 
     if (node->state != DFS_NODE_EVICTED && node->state != DFS_NODE_MAINTENANCE)
         return "this data server is still a member of the cluster; drain it and shut it down first";
@@ -33,10 +36,17 @@ static const char *objection(const struct dfs_meta *meta, const struct meta_node
             node->member.draining ? "" : "; run dfs node drain first");
         return words;
     }
-    if (repair->lost > 0) {
+    if (without_replica > 0) {
         (void)snprintf(words, DFS_WORDS_BYTES_MAX,
-                       "this data server may hold the last replicas of %llu blocks; bring it back and drain it first",
-                       (unsigned long long)repair->lost);
+                       "this data server may hold the last replicas of %u blocks; bring it back and drain it first",
+                       without_replica);
+        return words;
+    }
+    if (orphans > 0) {
+        (void)snprintf(words, DFS_WORDS_BYTES_MAX,
+                       "this data server holds %llu blocks that a newer backup of the metadata may need (see dfs lost "
+                       "ls); restore that backup first, or give them up with --yes",
+                       (unsigned long long)orphans);
         return words;
     }
     return NULL;

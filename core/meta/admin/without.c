@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/put.h"
+#include "core/meta/copies/deletion.h"
 #include "core/meta/copies/transfers.h"
 #include "core/meta/members/evidence.h"
 #include "core/meta/members/fitness.h"
@@ -90,7 +91,7 @@ static void look_at_servers(const struct dfs_meta *meta, const struct absent *ab
                    meta_room_fits(rooms, (uint16_t)i, meta->config.block_min_bytes);
     }
     page->room_bytes = meta_rooms_free(rooms, absent->at);
-    if (targets >= needed || meta_nodes_placeable(meta) < needed)
+    if (targets >= needed)
         return;
     (void)snprintf(words, DFS_WORDS_BYTES_MAX,
                    "new files could not be stored: they need %u usable servers, but only %u would be left", needed,
@@ -121,6 +122,7 @@ struct meta_result meta_on_without(struct dfs_meta *meta, struct meta_request *r
         if (node == NULL)
             return meta_status(DFS_NOT_FOUND, "no such data server");
         absent->at[node->index] = true;
+        page.orphans += meta_lost_kept(meta, node);
     }
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         absent->is_healthy[i] = meta_node_is_healthy(meta, meta->nodes->by_index[i]);

@@ -162,6 +162,16 @@ void meta_lost_forget(struct meta_node *node)
     node->lost->count = 0;
 }
 
+uint64_t meta_lost_kept(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    uint64_t blocks = 0;
+
+    for (uint32_t i = 0; i < node->lost->count; i++)
+        if (meta_deletion_group(meta, node->lost->groups[i].mark, NULL) == META_UNOWNED_FOREIGN)
+            blocks += node->lost->groups[i].blocks;
+    return blocks;
+}
+
 static bool is_any_joining(const struct dfs_meta *meta)
 {
     for (uint32_t i = 0; i < meta->nodes->count; i++) {

@@ -74,6 +74,10 @@ void meta_lost_add(struct meta_node *node, uint64_t mark, uint64_t bytes);
 void meta_lost_take(struct meta_node *node, uint64_t mark, uint64_t bytes);
 void meta_lost_forget(struct meta_node *node); /* its next inventory counts anew */
 
+/* The server's orphans that stay until an operator removes them, because a newer backup may need them. They are not
+ * re-replicated. */
+uint64_t meta_lost_kept(const struct dfs_meta *meta, const struct meta_node *node);
+
 /* Asks a data server whose blocks have waited long enough for a new inventory, after which they are deleted. A server
  * takes no writes meanwhile, so only one is asked at a time. Call this again when an inventory is complete. */
 void meta_lost_recall(struct dfs_meta *meta);
