@@ -16,6 +16,7 @@ import socket
 import struct
 import subprocess
 import sys
+import tempfile
 import time
 from typing import Any
 
@@ -611,7 +612,8 @@ def test_awkward_names_stop_nothing() -> None:
         for path in ("data/a", "data/" + "\u00e9" * 150 + "/" + "x" * 256):
             cluster.good("put", "-", path, stdin=b"content")
         cluster.good("ln", "data/a", "data/c")
-        cluster.good("put", "-", "data/a/b", stdin=b"below")
+        for path in ("a/b", "y" * 250, "y" * 250 + "/b"):
+            cluster.good("put", "-", f"data/{path}", stdin=b"beside")
         cluster.good("snapshot", "create", "data", "s")
         cluster.good("cp", "-r", "data", "copy")
         expect(cluster.good("get", "copy/c", "-") == b"content", "a hard link of a file that has a directory's name")
@@ -631,6 +633,99 @@ def test_restore_spares_open_files() -> None:
             cluster.good("snapshot", "restore", "data", "s")
             expect(read(mount.file("data/f")) == b"secret", "the file was not restored")
             expect(os.pread(other.fileno(), 100, 0) == b"another file", "the descriptor shows the restored file")
+
+
+def test_cp_overwrites_open_files_in_place() -> None:
+    with new_cluster() as cluster, Mount(cluster, "--posix") as mount:
+        cluster.good("put", "-", "data/log", stdin=b"old")
+        cluster.good("put", "-", "new/log", stdin=b"copied")
+        with open(mount.file("data/log"), "ab", buffering=0) as log:
+            cluster.good("cp", "-r", "new/.", "data")
+            log.write(b", appended")
+        expect(cluster.good("get", "data/log", "-") == b"copied, appended", "the writer has lost its file")
+
+
+def test_restore_without_effect_keeps_no_snapshot() -> None:
+    with new_cluster() as cluster:
+        cluster.good("put", "-", "data/f", stdin=b"x")
+        cluster.good("snapshot", "create", "data", "s")
+        expect(cluster.json("snapshot", "restore", "data", "s")["undo"] is None, "there is nothing to undo")
+        expect(b"before-restore" not in cluster.good("snapshot", "list"), "the snapshot was kept")
+
+
+def test_another_directory_takes_the_name() -> None:
+    """Their parent's snapshot then shows the other one, so its copy is no base."""
+    with new_cluster() as cluster:
+        cluster.good("put", "-", "top/a/f", stdin=b"first")
+        cluster.good("put", "-", "top/b/f", stdin=b"other")
+        cluster.good("snapshot", "create", "top", "before")
+        cluster.good("mirror", "top/a", cluster.file("local"), "--local")
+        cluster.good("mv", "top/a", "top/old")
+        cluster.good("mv", "top/b", "top/a")
+        cluster.good("snapshot", "create", "top", "after")
+        cluster.good("mirror", "top/a", cluster.file("local"), "--local")
+        expect_content(cluster.file("local/before/f"), b"first")
+        expect_content(cluster.file("local/after/f"), b"other")
+
+
+def test_local_mirror_without_root() -> None:
+    if os.geteuid() != 0:
+        raise Skipped("only root can act as another user")
+    with new_cluster() as cluster, Mount(cluster, "--xattrs") as mount, tempfile.TemporaryDirectory() as home:
+        os.mkdir(mount.file("data"))
+        write(mount.file("data/f"), b"content")
+        os.setxattr(mount.file("data/f"), "user.tag", b"x")
+        os.chmod(mount.file("data/f"), 0o444)
+        with open(f"{home}/password", "w", encoding="utf-8") as file:
+            file.write("a long password")
+        auth(cluster, "user", "add", "ann", "--scope", "r:/", "--password-file", f"{home}/password")
+        shutil.copy(program("dfs"), home)
+        expect(login(cluster, "ann", f"{home}/password", f"{home}/profile.json")[0] == 0, "the login")
+        profile = read(f"{home}/profile.json").decode()
+        ca = shutil.copy(cluster.path("ca.pem"), home)
+        write(f"{home}/profile.json", profile.replace(cluster.path("ca.pem"), ca).encode())
+        run("chown", "-R", "1234", home)
+        for name in ("first", "second"):
+            cluster.good("snapshot", "create", "data", name)
+            subprocess.run([f"{home}/dfs", "mirror", "data", f"{home}/local", "--local", "--profile",
+                            f"{home}/profile.json"], user=1234, check=True, timeout=harness.COMMAND_S)
+        expect(os.stat(f"{home}/local/second/f").st_mode & 0o777 == 0o444, "the mode")
+
+
+def test_target_that_ignores_case() -> None:
+    with new_cluster() as cluster:
+        cluster.good("put", "-", "data/f", stdin=b"x")
+        cluster.good("snapshot", "create", "data", "s")
+        cluster.good("mirror", "data", cluster.file("local"), "--local")
+        os.link(cluster.file("local/.state"), cluster.file("local/.STATE"))  # as FAT would show it
+        cluster.bad(2, "ignores the case", "mirror", "data", cluster.file("local"), "--local")
+
+
+def test_a_running_restore_passes_no_acl_on() -> None:
+    """The directory has got a default ACL since the snapshot."""
+    with new_cluster() as cluster:
+        cluster.good("features", "enable", "acls", "--yes")
+        with Mount(cluster) as mount:
+            top = mount.file("data")
+            os.mkdir(top)
+            for number in range(300):
+                write(f"{top}/{number}", b"")
+                os.chmod(f"{top}/{number}", 0o640)
+            cluster.good("snapshot", "create", "data", "s")
+            for number in range(300):
+                os.remove(f"{top}/{number}")
+            os.setxattr(top, "system.posix_acl_default", ACL)
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                restore = pool.submit(cluster.good, "snapshot", "restore", "data", "s")
+                moments: list[str] = []
+                while not restore.done() and len(moments) < 10:
+                    moments.append(f"during{len(moments)}")
+                    cluster.good("snapshot", "create", "data", moments[-1])
+                restore.result()
+            for path in (path for moment in moments for path in glob.glob(f"{top}/.snapshots/{moment}/*")):
+                has_acl = "system.posix_acl_access" in os.listxattr(path)
+                expect(not has_acl or os.stat(path).st_mode & 0o070 == 0, f"user 1234 could read {path}")
+            expect(cluster.good("snapshot", "diff", "data", "s") == b"", "the restore is incomplete")
 
 
 def test_partial_results_are_named() -> None:

@@ -155,12 +155,24 @@ static enum dfs_status change_xattrs(const struct cluster_target *to, struct dfs
     return status;
 }
 
-/* With an ACL, the group bits are its mask, so they must not be set before it is. */
-static struct dfs_w_attributes first_attributes(const struct tree_item *item)
+/* From the nearest directory that existed, or from the file that it overwrites in a directory that a copy merges. */
+static bool may_inherit_acl(const struct change *change)
 {
+    const struct change *above = change->parent;
+
+    while (above != NULL && above->old.kind != DFS_KIND_FOLDER && !above->was_there)
+        above = above->parent;
+    return above != NULL && (above->was_there || above->old.has_xattrs);
+}
+
+/* With an ACL, the group bits are its mask, so they must not be set before the ACL is the right one. */
+static struct dfs_w_attributes first_attributes(const struct change *change)
+{
+    const struct tree_item *item = &change->new;
     struct dfs_w_attributes attributes = item->attributes;
 
-    attributes.mode &= item->has_xattrs && item->kind != DFS_KIND_LINK ? MODE_OWNER : UINT32_MAX;
+    if (item->kind != DFS_KIND_LINK && (item->has_xattrs || may_inherit_acl(change)))
+        attributes.mode &= MODE_OWNER;
     return attributes;
 }
 
@@ -277,7 +289,7 @@ static enum dfs_status make_directory(struct target *target, struct change *chan
     char full[TREE_PATH_BYTES];
     struct dfs_m_make request = {.path = dfs_text_of(tree_path(to->path, change->path, full)),
                                  .kind = DFS_KIND_FOLDER,
-                                 .attributes = first_attributes(&change->new),
+                                 .attributes = first_attributes(change),
                                  .in_folder = change->parent != NULL};
     const struct dfs_m_look look = {.path = request.path, .kind = DFS_KIND_FOLDER};
     struct made made;
@@ -326,15 +338,17 @@ static enum dfs_status store(struct cluster_target *to, const struct build *buil
 {
     const struct tree_item *item = &build->change->new;
     const struct dfs_w_source source = {.file = item->file, .length = item->size_bytes};
+    /* Like cp, a copy overwrites a file under the programs that have it open. A restore leaves them the old one. */
+    const uint8_t separates = to->merges ? 1 : DFS_SEPARATES_ALL;
     const struct dfs_client_clone clone = {.put = {.path = full,
                                                    .durability = to->durability,
                                                    .precondition = to->if_absent ? DFS_IF_ABSENT : DFS_IF_ANY,
                                                    .in_folder = in_folder,
                                                    .sets = DFS_SETS_ALL,
-                                                   .attributes = first_attributes(item),
+                                                   .attributes = first_attributes(build->change),
                                                    .properties = properties->at,
                                                    .properties_count = properties->count,
-                                                   .separates_links = DFS_SEPARATES_ALL},
+                                                   .separates_links = separates},
                                            .sources = &source,
                                            .sources_count = 1,
                                            .shares_all = to->shares_all};
@@ -379,7 +393,7 @@ static enum dfs_status build_special(const struct cluster_target *to, const stru
 {
     const struct tree_item *item = &change->new;
     struct dfs_m_make_special special = {
-        .path = dfs_text_of(full), .kind = item->kind, .attributes = first_attributes(item), .in_folder = 1};
+        .path = dfs_text_of(full), .kind = item->kind, .attributes = first_attributes(change), .in_folder = 1};
 
     if (item->kind != DFS_KIND_LINK)
         return replace(to, change->path, (struct addition){DFS_CLIENT_MAKE_SPECIAL, &special, &special.path}, ret_made);

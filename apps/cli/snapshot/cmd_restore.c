@@ -52,10 +52,28 @@ static enum dfs_status take_undo(struct subject *subject, char ret_name[DFS_SNAP
     return tree_snapshots(&subject->remote, subject->directory, &subject->snapshots);
 }
 
+/* Only a few of them are kept, so one that undoes nothing must not displace another. */
+static void drop_undo(struct subject *subject, const char *undo)
+{
+    const struct dfs_m_set_snapshot request = {
+        .path = dfs_text_of(subject->directory), .name = dfs_text_of(undo), .deletes = 1};
+
+    (void)remote_call(&subject->remote, DFS_CLIENT_SET_SNAPSHOT, &request, NULL, NULL); /* or it expires */
+}
+
+static bool changes_anything(const struct diff *diff)
+{
+    for (size_t i = 0; i < diff->count; i++)
+        if (diff->at[i]->differs || diff->at[i]->is_touched)
+            return true;
+    return false;
+}
+
+/* `undo` NULL: nothing was changed. */
 static void print_result(const struct subject *subject, const struct diff *diff, uint64_t bytes, const char *undo)
 {
     const char *name = subject->cli.options.arguments[1];
-    json_t *object = subject->cli.json ? json_pack("{s:s, s:s}", "restored", name, "undo", undo) : NULL;
+    json_t *object = subject->cli.json ? json_pack("{s:s, s:s?}", "restored", name, "undo", undo) : NULL;
     char shown[CLI_SHOWN_BYTES];
 
     if (object == NULL)
@@ -63,7 +81,7 @@ static void print_result(const struct subject *subject, const struct diff *diff,
     apply_print(diff, bytes, object);
     if (object != NULL)
         cli_print_json_line(object);
-    else
+    else if (undo != NULL)
         (void)printf("the snapshot %s keeps the previous state for a day\n", undo);
 }
 
@@ -74,9 +92,12 @@ static int restore(struct subject *subject, const struct tree *wanted, const cha
     struct diff diff = {.old = &now, .new = wanted, .only = only, .by_content = true, .is_shown = !subject->cli.json};
     const bool is_planned = subject_open(subject, undo, &now) && diff_run(&diff) && removal_is_safe(&diff);
     const bool is_good = is_planned && apply_run(&diff, &to.target, NULL, subject->verb);
+    const bool has_effect = is_planned && changes_anything(&diff);
 
+    if (!has_effect)
+        drop_undo(subject, undo);
     if (is_good)
-        print_result(subject, &diff, to.target.meter.bytes, undo);
+        print_result(subject, &diff, to.target.meter.bytes, has_effect ? undo : NULL);
     else if (!is_planned)
         (void)fprintf(stderr, "dfs: snapshot restore: nothing was changed\n");
     else

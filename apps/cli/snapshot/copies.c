@@ -37,6 +37,7 @@ static bool decode_copy(const json_t *object, struct copy *ret_copy)
 
     *ret_copy = (struct copy){.tick = (uint64_t)json_integer_value(json_object_get(object, "tick")),
                               .created_ms = (uint64_t)json_integer_value(json_object_get(object, "created_ms")),
+                              .folder = (uint64_t)json_integer_value(json_object_get(object, "folder")),
                               .copied_ms = (uint64_t)json_integer_value(json_object_get(object, "copied_ms"))};
     if (name == NULL || cluster == NULL || dfs_snapshot_name_fault(dfs_text_of(name)) != NULL)
         return false;
@@ -72,9 +73,10 @@ json_t *copies_encode(const struct copies *copies, const char *directory)
         const struct copy *copy = &copies->at[i];
 
         (void)json_array_append_new(list,
-                                    json_pack("{s:s, s:o, s:I, s:I, s:I}", "name", copy->name, "cluster",
+                                    json_pack("{s:s, s:o, s:I, s:I, s:I, s:I}", "name", copy->name, "cluster",
                                               cli_json_id(&copy->cluster), "tick", (json_int_t)copy->tick, "created_ms",
-                                              (json_int_t)copy->created_ms, "copied_ms", (json_int_t)copy->copied_ms));
+                                              (json_int_t)copy->created_ms, "folder", (json_int_t)copy->folder,
+                                              "copied_ms", (json_int_t)copy->copied_ms));
     }
     return json_pack("{s:i, s:s, s:o}", "dfs_mirror", FORMAT, "directory", directory, "copies", list);
 }
@@ -82,7 +84,8 @@ json_t *copies_encode(const struct copies *copies, const char *directory)
 const struct tree_snapshot *copy_original(const struct copy *copy, const struct tree_snapshots *snapshots)
 {
     for (size_t i = 0; i < snapshots->count && dfs_id_equal(&copy->cluster, &snapshots->cluster); i++)
-        if (snapshots->at[i].tick == copy->tick && snapshots->at[i].created_ms == copy->created_ms)
+        if (snapshots->at[i].tick == copy->tick && snapshots->at[i].created_ms == copy->created_ms &&
+            (copy->folder == 0 || snapshots->at[i].folder == copy->folder))
             return &snapshots->at[i];
     return NULL;
 }

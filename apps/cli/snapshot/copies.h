@@ -10,6 +10,7 @@ struct copy {
     struct dfs_id cluster;
     uint64_t tick;
     uint64_t created_ms;
+    uint64_t folder; /* an ancestor's snapshot shows another directory once the path names another; 0: not recorded */
     uint64_t copied_ms;
 };
 

@@ -89,6 +89,7 @@ enum dfs_status place_open(int root, const char *path, struct place *ret_place)
     (void)snprintf(ret_place->name, sizeof ret_place->name, "%s", name[0] != '\0' ? name : ".");
     if (!tree_is_directory(path))
         avoid_directories(ret_place);
+    shorten(ret_place->name); /* it may have got an ending */
     return DFS_OK;
 }
 
@@ -169,6 +170,10 @@ enum dfs_status place_set_attributes(int parent, const char *name, const struct 
         mode &= ~(mode_t)S_ISUID;
     if (item->kind == DFS_KIND_FILE && item->attributes.gid == DFS_NOBODY)
         mode &= ~(mode_t)S_ISGID;
+    /* Except for root, that takes write permission, which a file linked from the previous copy may lack. */
+    if (xattrs.count > 0 && item->kind == DFS_KIND_FILE && geteuid() != 0 &&
+        fchmodat(parent, name, S_IRUSR | S_IWUSR, AT_SYMLINK_NOFOLLOW) != 0)
+        return fault_errno("chmod");
     enum dfs_status status = set_xattrs(proc_path(parent, name, path), xattrs, DFS_XATTRS_ALL & ~DFS_XATTRS_ACL, &mode);
 
     if (status == DFS_OK) /* last, because an ACL may take write permission away */

@@ -192,8 +192,9 @@ static size_t key_of(const struct mirror *mirror, const struct tree_snapshot *sn
     char cluster[DFS_ID_TEXT_BYTES];
 
     dfs_id_print(&mirror->snapshots->cluster, cluster);
-    return (size_t)snprintf(ret_key, CURSOR_KEY_BYTES, "%s %llu %llu ", cluster, (unsigned long long)snapshot->tick,
-                            (unsigned long long)snapshot->created_ms);
+    return (size_t)snprintf(ret_key, CURSOR_KEY_BYTES, "%s %llu %llu %llu ", cluster,
+                            (unsigned long long)snapshot->tick, (unsigned long long)snapshot->created_ms,
+                            (unsigned long long)snapshot->folder);
 }
 
 /*
@@ -307,8 +308,10 @@ static int transfer(struct mirror *mirror, const struct tree_snapshot *snapshot,
 
 static int copy_snapshot(struct mirror *mirror, const struct tree_snapshot *snapshot)
 {
-    struct copy copy = {
-        .cluster = mirror->snapshots->cluster, .tick = snapshot->tick, .created_ms = snapshot->created_ms};
+    struct copy copy = {.cluster = mirror->snapshots->cluster,
+                        .tick = snapshot->tick,
+                        .created_ms = snapshot->created_ms,
+                        .folder = snapshot->folder};
     const struct copy *base = copies_nearest(&mirror->copies, mirror->snapshots, snapshot->tick);
     const struct tree_snapshot *shared = base != NULL ? copy_original(base, mirror->snapshots) : NULL;
     struct tree old = {.remote = NULL};

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #define STATE ".state"
+#define STATE_IN_CAPITALS ".STATE"
 #define CURSOR ".cursor"
 #define PARTIAL ".partial"
 #define STAGING ".staging"
@@ -121,6 +122,19 @@ static enum dfs_status save_state(struct store *store, const json_t *state)
     return write_json(local_of(store), STATE, state);
 }
 
+/* On FAT and most SMB shares, one file would overwrite another, and all would be readable. The state file must exist. */
+static enum dfs_status check_file_system(const struct local_store *local)
+{
+    struct stat found;
+
+    if (fstatat(local->fd, STATE_IN_CAPITALS, &found, AT_SYMLINK_NOFOLLOW) == 0)
+        return fault_set(DFS_BAD_USAGE,
+                         "the target's file system ignores the case of names; use ext4, XFS or the like");
+    if (fstat(local->fd, &found) == 0 && (found.st_mode & 0777) != 0700)
+        return fault_set(DFS_BAD_USAGE, "the target's file system ignores permissions; use ext4, XFS or the like");
+    return DFS_OK;
+}
+
 static enum dfs_status lock(struct store *store, const json_t *state, json_t **ret_cursor)
 {
     struct local_store *local = local_of(store);
@@ -139,6 +153,8 @@ static enum dfs_status lock(struct store *store, const json_t *state, json_t **r
         status = fault_errno(local->path);
     if (status == DFS_OK && found == NULL)
         status = save_state(store, state);
+    if (status == DFS_OK)
+        status = check_file_system(local);
     json_decref(found);
     if (status != DFS_OK)
         return status;
