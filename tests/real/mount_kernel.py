@@ -287,6 +287,17 @@ def test_capability_after_cached_writes() -> None:
         expect_error(errno.ENODATA, lambda: os.getxattr(mount.file("program"), name), "the capability after a write")
 
 
+def test_rename_publishes_cached_writes() -> None:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--writeback") as mount:
+        write(mount.file("config"), b"old")
+        fd = os.open(mount.file("config.new"), os.O_WRONLY | os.O_CREAT)
+        os.write(fd, b"new")
+        os.rename(mount.file("config.new"), mount.file("config"))
+        mount.kill()  # first, because a child process closes the descriptor, and so flushes it
+        expect_error(errno.ENOTCONN, lambda: os.close(fd), "closing the file")
+        expect(cluster.good("get", "config", "-") == b"new", "the rename has published an incomplete file")
+
+
 def test_cache_directory_of_a_starting_mount() -> None:
     """A mount that ends must not remove the directory that the next one at its mount point has chosen."""
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:

@@ -8,6 +8,7 @@
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
 #include "core/files/commit/writeback.h"
+#include "core/files/dirty/pages.h"
 
 /* S_ISVTX. */
 #define STICKY 01000u
@@ -368,18 +369,34 @@ static void on_committed(struct files_request *request, enum dfs_status status, 
     dfs_files_end_status(request, status, NULL);
 }
 
-/* true: the node has uncommitted changes, and the request resumes after their commit. That happens only once. */
+static void on_pages_written(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct files_node *node = request->node;
+
+    request->go = on_committed;
+    if (status == DFS_OK && dfs_files_has_changes(node))
+        dfs_files_commit(node->dirty, request, node->dirty->change, false);
+    else
+        on_committed(request, status, words);
+}
+
+/* true: the node has uncommitted changes, and the request resumes after their commit. That happens only once. With the
+ * writeback cache, they may still be in the kernel. */
 static bool commits_first(struct change *change, struct files_node *node, bool *has_committed)
 {
-    if (node == NULL || !dfs_files_has_changes(node) || *has_committed)
+    const bool is_cached = node != NULL && change->base.files->config.has_writeback_cache &&
+                           dfs_files_pages_may_be_modified(change->base.files, node);
+
+    if (node == NULL || (!is_cached && !dfs_files_has_changes(node)) || *has_committed)
         return false;
     struct commit *commit = dfs_files_request_new(change->base.files, 0, DFS_FILES_FLUSH, sizeof *commit);
 
     commit->change = change;
     commit->base.node = dfs_files_node_use(node);
-    commit->base.go = on_committed;
+    commit->base.go = on_pages_written;
     *has_committed = true;
-    dfs_files_commit(node->dirty, &commit->base, node->dirty->change, false);
+    if (!is_cached || dfs_files_pages_are_written(&commit->base))
+        on_pages_written(&commit->base, DFS_OK, NULL);
     return true;
 }
 

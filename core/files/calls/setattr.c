@@ -275,7 +275,9 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
     }
     if (dfs_files_has_changes(node)) {
         /* The time belongs to the content that is being written, and so does all else until the first commit. */
-        const uint32_t later = node->state.is_reserved != 0 ? DFS_SETS_ALL : node->dirty->sets | DFS_SETS_MODIFIED;
+        const uint32_t pending =
+            node->dirty->sets | ((node->dirty->sets & DFS_SETS_NO_SET_ID) != 0 ? DFS_SETS_MODE : 0);
+        const uint32_t later = node->state.is_reserved != 0 ? DFS_SETS_ALL : pending | DFS_SETS_MODIFIED;
 
         dfs_files_dirty_note_authors(node->dirty, &(struct files_users){1, {request->uid}});
         dfs_files_dirty_set(node->dirty, there.sets & later, &there.attributes);

@@ -9,6 +9,7 @@
 #include "core/files/dirty/backpressure.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/state/barrier.h"
+#include "core/wire/acl.h"
 
 /* Offsets of programs are signed. */
 #define SIZE_MAX_BYTES ((uint64_t)INT64_MAX)
@@ -24,11 +25,6 @@
 
 /* The kernel turns the failure of a later part of a write into a short count, so one refusal is not enough. */
 #define REFUSE_NS DFS_SECONDS
-
-/* S_ISUID, S_ISGID and S_IXGRP. */
-#define SET_USER 04000u
-#define SET_GROUP 02000u
-#define GROUP_EXECUTES 010u
 
 struct write {
     struct files_request base;
@@ -176,11 +172,11 @@ static struct files_node *target_of(struct write *write, enum dfs_status status)
 void dfs_files_clear_set_id(struct files_dirty *dirty)
 {
     const uint32_t mode = dirty->node->attributes.mode;
-    const uint32_t set_id = SET_USER | ((mode & GROUP_EXECUTES) != 0 ? SET_GROUP : 0);
 
-    if ((mode & set_id) == 0)
+    if (dfs_mode_without_set_id(mode) == mode)
         return;
-    dfs_files_dirty_set(dirty, DFS_SETS_MODE, &(struct dfs_w_attributes){.mode = mode & ~set_id});
+    /* The whole mode would undo a chmod that another host makes before the commit. */
+    dfs_files_dirty_set(dirty, DFS_SETS_NO_SET_ID, &dirty->node->attributes);
     dfs_files_pages_stale(dirty->files, dirty->node); /* the kernel has cached the mode */
 }
 

@@ -152,8 +152,8 @@ static bool must_commit_first(const struct setting *setting)
         return false;
     if (dfs_xattr_class(setting->xattr.name) == DFS_XATTRS_CAPABILITY)
         return setting->action != DFS_XATTR_REMOVE;
-    return setting->sets_mode &&
-           ((node->dirty->sets & DFS_SETS_MODE) != 0 || node->dirty->phase == FILES_DIRTY_UPLOADING);
+    return setting->sets_mode && ((node->dirty->sets & (DFS_SETS_MODE | DFS_SETS_NO_SET_ID)) != 0 ||
+                                  node->dirty->phase == FILES_DIRTY_UPLOADING);
 }
 
 static void set_go(struct files_request *request, enum dfs_status status, const char *words)

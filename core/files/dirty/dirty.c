@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/wire/acl.h"
 
 #include <string.h>
 
@@ -257,6 +258,8 @@ void dfs_files_attributes_take(struct dfs_w_attributes *own, uint32_t sets, cons
 {
     if ((sets & DFS_SETS_MODE) != 0)
         own->mode = from->mode;
+    else if ((sets & DFS_SETS_NO_SET_ID) != 0)
+        own->mode = dfs_mode_without_set_id(own->mode);
     if ((sets & DFS_SETS_UID) != 0)
         own->uid = from->uid;
     if ((sets & DFS_SETS_GID) != 0)
@@ -268,7 +271,7 @@ void dfs_files_attributes_take(struct dfs_w_attributes *own, uint32_t sets, cons
 void dfs_files_dirty_set(struct files_dirty *dirty, uint32_t sets, const struct dfs_w_attributes *attributes)
 {
     dfs_files_attributes_take(&dirty->node->attributes, sets, attributes);
-    dirty->sets |= sets & DFS_SETS_ALL;
+    dirty->sets |= sets & (DFS_SETS_ALL | DFS_SETS_NO_SET_ID);
     changed(dirty);
 }
 

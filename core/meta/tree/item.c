@@ -5,6 +5,7 @@
 #include "core/meta/persist/slices.h"
 #include "core/meta/persist/versions.h"
 #include "core/meta/state/sessions.h"
+#include "core/wire/acl.h"
 
 #include <string.h>
 
@@ -155,6 +156,8 @@ void meta_item_of(const struct dfs_meta *meta, const struct meta_peer *peer, con
 struct meta_attributes meta_attributes_merge(struct meta_attributes before, const struct dfs_w_attributes *wanted,
                                              uint32_t sets)
 {
+    if ((sets & DFS_SETS_NO_SET_ID) != 0)
+        before.mode = dfs_mode_without_set_id(before.mode);
     return (struct meta_attributes){.modified_ns =
                                         (sets & DFS_SETS_MODIFIED) != 0 ? wanted->modified_ns : before.modified_ns,
                                     .mode = (sets & DFS_SETS_MODE) != 0 ? wanted->mode : before.mode,
