@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
+#include "core/wire/acl.h"
 
 #include <string.h>
 
@@ -287,13 +288,15 @@ void sim_tree_attributes_set(struct sim_tree_node *node, uint32_t sets, const st
 {
     if ((sets & DFS_SETS_MODE) != 0)
         node->attributes.mode = attributes->mode;
+    else if ((sets & DFS_SETS_NO_SET_ID) != 0)
+        node->attributes.mode = dfs_mode_without_set_id(node->attributes.mode);
     if ((sets & DFS_SETS_UID) != 0)
         node->attributes.uid = attributes->uid;
     if ((sets & DFS_SETS_GID) != 0)
         node->attributes.gid = attributes->gid;
     if ((sets & DFS_SETS_MODIFIED) != 0)
         node->attributes.modified_ns = attributes->modified_ns;
-    node->sets |= sets;
+    node->sets |= sets & DFS_SETS_ALL;
     if (node->kind == DFS_KIND_FOLDER) /* each change of a name in it changes this too */
         modified_forget(node);
 }
@@ -305,6 +308,23 @@ static uint32_t find_regular(const struct sim_tree *tree, struct sim_tree_names 
     return place != SIM_TREE_NONE && tree->nodes[place].kind == DFS_KIND_FILE && tree->nodes[place].holders == 0
                ? place
                : SIM_TREE_NONE;
+}
+
+/* Whether the nearest existing name among the object's directories is only a symbolic link. */
+static bool is_below_link(const struct sim_tree *tree, struct sim_tree_names *names,
+                          const struct sim_tree_request *request)
+{
+    const struct dfs_text path = request->path;
+
+    for (uint32_t count = path.count; count > 0; count--) {
+        const bool is_directory = count < path.count ? path.at[count] == '/' : request->verb == SIM_TREE_MAKE;
+        const uint32_t place =
+            is_directory ? sim_tree_find(tree, names, (struct dfs_text){path.at, count}, DFS_KIND_ANY) : SIM_TREE_NONE;
+
+        if (place != SIM_TREE_NONE)
+            return tree->nodes[place].kind == DFS_KIND_LINK;
+    }
+    return false;
 }
 
 /* Tests `required` and `consumed`. */
@@ -811,6 +831,9 @@ static enum dfs_status change(struct sim_tree *tree, struct sim_tree_names *name
 
     if (status != DFS_OK)
         return status;
+    if (request->is_object && (request->verb == SIM_TREE_MAKE || request->verb == SIM_TREE_OPEN) &&
+        is_below_link(tree, names, request))
+        return DFS_NOT_A_FOLDER;
     switch (request->verb) {
     case SIM_TREE_CREATE:
         return create(tree, names, request, ret_place);

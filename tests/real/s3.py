@@ -145,6 +145,15 @@ def test_mount() -> None:
                 "x-amz-copy-source": "/created/d/object", "x-amz-metadata-directive": "REPLACE"}).expect(200)
             log.write(b", later")
         expect_object(cluster.client, "/created/d/object", b"from S3 and a mount, later")
+        with open(path, "r+b", buffering=0) as editor:
+            editor.write(b"FROM")
+            cluster.client.request("PUT", "/created/d/object", b"", {
+                "x-amz-copy-source": "/created/d/object", "x-amz-metadata-directive": "REPLACE"}).expect(200)
+        expect_object(cluster.client, "/created/d/object", b"FROM S3 and a mount, later")
+        os.symlink("d", mount.file("s3/created/current"))
+        for key in ("current/new", "current/deeper/new", "current/", "current/deeper/"):
+            cluster.client.request("PUT", f"/created/{key}", b"").expect(400)
+        expect(os.readlink(mount.file("s3/created/current")) == "d", "a key hides the symbolic link")
 
 
 def test_bucket_made_by_put() -> None:

@@ -174,6 +174,15 @@ static struct meta_attributes attributes_of(const struct dfs_meta *meta, const s
     return attributes;
 }
 
+/* A clone of a whole file onto itself, as for new S3 metadata. */
+static bool repeats_content(const struct meta_upload *upload, const struct meta_commit *commit)
+{
+    return upload->entry == 0 && upload->sources_count == 1 &&
+           dfs_id_equal(&upload->sources[0].file, &commit->previous->file.id) &&
+           upload->sources[0].length == commit->previous->size_bytes &&
+           commit->composition->size_bytes == commit->previous->size_bytes;
+}
+
 /* Replacing an empty file starts no generation, unless a host that is creating it must learn of that. */
 static uint32_t generation_of(const struct dfs_meta *meta, const struct meta_upload *upload,
                               const struct meta_commit *commit)
@@ -183,7 +192,7 @@ static uint32_t generation_of(const struct dfs_meta *meta, const struct meta_upl
                                        ? meta_holds_of_entry(meta->sessions, previous->entry, 0)
                                        : NULL;
 
-    if (!replaces(upload, &commit->body->edit))
+    if (!replaces(upload, &commit->body->edit) || repeats_content(upload, commit))
         return previous->generation;
     while (hold != NULL && (!hold->reserves || hold->session == upload->session))
         hold = meta_holds_of_entry(meta->sessions, previous->entry, hold->session);

@@ -126,6 +126,8 @@ static enum dfs_status precondition_now(const struct dfs_meta *meta, const struc
         status = meta_required_check(meta, body->required, ret_words);
     if (status == DFS_OK)
         status = meta_consumed_check(meta, body->consumed, ret_words);
+    if (status == DFS_OK && body->is_object != 0)
+        status = meta_object_check_place(meta, body->path, DFS_KIND_FILE, ret_words);
     if (status != DFS_OK)
         return status;
     if (body->in_folder != 0 && meta_find(meta, body->path, DFS_KIND_FOLDER).folder != NULL)

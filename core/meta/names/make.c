@@ -26,6 +26,8 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_m
     }
     if (meta_required_check(meta, body->required, ret_words) != DFS_OK)
         return DFS_NOT_FOUND;
+    if (body->is_object != 0 && meta_object_check_place(meta, body->path, DFS_KIND_FOLDER, ret_words) != DFS_OK)
+        return DFS_NOT_A_FOLDER;
     if (body->kind == DFS_KIND_FOLDER && body->path.count == DFS_PATH_BYTES_MAX) {
         *ret_words = "a directory path must not exceed 1023 bytes, because listings append a '/'";
         return DFS_TOO_LARGE;

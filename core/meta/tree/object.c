@@ -1,6 +1,7 @@
 #include "core/meta/tree/object.h"
 
 #include "core/meta/persist/folders.h"
+#include "core/meta/persist/versions.h"
 #include "core/meta/tree/read.h"
 #include "core/wire/acl.h"
 
@@ -76,6 +77,26 @@ enum dfs_status meta_required_check(const struct dfs_meta *meta, struct dfs_text
         return DFS_OK;
     *ret_words = is_directory ? "the required directory does not exist" : "the required file does not exist";
     return DFS_NOT_FOUND;
+}
+
+enum dfs_status meta_object_check_place(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind,
+                                        const char **ret_words)
+{
+    for (uint32_t count = path.count; count > 0; count--) {
+        const struct dfs_text above = {path.at, count};
+
+        if (count < path.count ? path.at[count] != '/' : kind != DFS_KIND_FOLDER)
+            continue;
+        const struct meta_found found = meta_find(meta, above, DFS_KIND_ANY);
+
+        if (!meta_found_is_any(&found))
+            continue;
+        if (found.version == NULL || meta_version_kind(found.version) != DFS_KIND_LINK)
+            return DFS_OK;
+        *ret_words = "a component of the key is a symbolic link, which S3 does not follow; use the link's target";
+        return DFS_NOT_A_FOLDER;
+    }
+    return DFS_OK;
 }
 
 enum dfs_status meta_consumed_check(const struct dfs_meta *meta, struct dfs_text consumed, const char **ret_words)

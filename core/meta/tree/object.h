@@ -19,7 +19,12 @@ struct meta_attributes meta_object_attributes(const struct dfs_meta *meta, struc
 enum dfs_status meta_required_check(const struct dfs_meta *meta, struct dfs_text required,
                                     const char **ret_words) DFS_MUST_CHECK;
 
-/* Likewise for `consumed`. BAD_REQUEST: the file has hard links. */
+/* NOT_A_FOLDER, with *ret_words: the object needs a new directory in the place of a symbolic link, which mounts would
+ * then no longer show. */
+enum dfs_status meta_object_check_place(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind,
+                                        const char **ret_words) DFS_MUST_CHECK;
+
+/* As meta_required_check, for `consumed`. BAD_REQUEST: the file has hard links. */
 enum dfs_status meta_consumed_check(const struct dfs_meta *meta, struct dfs_text consumed,
                                     const char **ret_words) DFS_MUST_CHECK;
 
