@@ -299,6 +299,7 @@ static void remove_rest(const struct mount *mount)
 
 static int serve(struct mount *mount, const struct mount_caller *caller)
 {
+    const bool follows_loss = mount->stage.is_marked;
     bool is_told = false;
     int rc = ask_for_root(mount);
 
@@ -315,6 +316,10 @@ static int serve(struct mount *mount, const struct mount_caller *caller)
             dfs_notify("READY=1");
             log_mode(mount);
             dfs_log(DFS_LOG_INFO, "mounted", "%s at %s", mount->options->source, mount->place);
+            if (follows_loss)
+                dfs_log(DFS_LOG_ERROR, "lost",
+                        "the previous mount here died while write-behind had unconfirmed changes; repeat the jobs that "
+                        "were running. The next sync of a directory fails");
         }
         poll_once(mount);
         stop_when_drained(mount);
@@ -359,6 +364,7 @@ static int make_machine(struct mount *mount, const struct lib_account *account)
                                       .has_writeback_cache = options->writeback,
                                       .commits_all_by_time = options->commits_all_by_time,
                                       .writes_behind = options->writes_behind,
+                                      .follows_loss = mount->stage.is_marked,
                                       .cached_names = options->cached_names};
     struct dfs_fault fault;
     struct dfs_env env;
@@ -373,9 +379,13 @@ static int make_machine(struct mount *mount, const struct lib_account *account)
     return 0;
 }
 
-static dfs_time_ns step(void *machine, const struct dfs_event *event)
+static dfs_time_ns step(void *ctx, const struct dfs_event *event)
 {
-    return dfs_files_step(machine, event);
+    struct mount *mount = ctx;
+    const dfs_time_ns due = dfs_files_step(mount->files, event);
+
+    mount_stage_mark(&mount->stage, dfs_files_has_unconfirmed(mount->files));
+    return due;
 }
 
 /* Starts the machine, which knows all it needs of the account then. */
@@ -393,7 +403,7 @@ static int start(struct mount *mount)
     if (rc == 0)
         rc = make_machine(mount, account);
     if (rc == 0) {
-        dfs_real_start(mount->real, step, mount->files);
+        dfs_real_start(mount->real, step, mount);
         mount_login_open(&mount->login, account, mount->options->profile, mount->real, &mount->numbers);
     }
     lib_account_close(account);
@@ -448,6 +458,8 @@ int mount_run(const struct mount_options *options, const char *place, const stru
     }
     if (rc == 0)
         rc = serve(mount, caller);
+    if (rc == 0) /* the exit code reports the rest */
+        mount_stage_mark(&mount->stage, false);
     if (rc == 0 && mount->is_lost)
         rc = dfs_status_exit_code(DFS_IO);
     close_all(mount);

@@ -85,7 +85,11 @@ static enum dfs_status claim(struct mount_stage *stage, const char *parent, cons
         fd >= 0 || (exists && errno == ENOENT) ? DFS_OK : dfs_file_failed(path, errno, ret_why);
 
     if (fd >= 0 && is_sole_user(fd, path)) {
-        *stage = (struct mount_stage){.folder = path, .claim = fd};
+        struct dfs_conf_text mark = {0};
+
+        dfs_conf_text_add(&mark, "%s/.%s.unconfirmed", parent, name);
+        *stage = (struct mount_stage){.folder = path, .claim = fd, .mark = dfs_conf_text_take(&mark)};
+        stage->is_marked = dfs_file_exists(stage->mark);
         return DFS_OK;
     }
     if (fd >= 0)
@@ -116,10 +120,20 @@ enum dfs_status mount_stage_open(struct mount_stage *stage, const struct mount_o
     return status;
 }
 
+void mount_stage_mark(struct mount_stage *stage, bool is_wanted)
+{
+    if (is_wanted == stage->is_marked)
+        return;
+    stage->is_marked = is_wanted;
+    /* If that fails, only the report after a crash is missing. */
+    (void)(is_wanted ? mknod(stage->mark, S_IFREG | 0600, 0) : unlink(stage->mark));
+}
+
 void mount_stage_close(struct mount_stage *stage)
 {
     if (stage->folder == NULL)
         return;
+    dfs_free(stage->mark);
     lib_stage_remove(stage->folder);
     (void)close(stage->claim);
 }

@@ -3,6 +3,11 @@
 #include "core/base/assert.h"
 #include "core/files/dirty/pages.h"
 
+bool dfs_files_has_unconfirmed(const struct dfs_files *files)
+{
+    return files->queue.count > 0 || dfs_files_queue_has_unreported(&files->queue);
+}
+
 bool dfs_files_has_kernel_writes(const struct dfs_files *files)
 {
     for (const struct dfs_list *at = files->nodes.all.next; at != &files->nodes.all; at = at->next) {

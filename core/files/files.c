@@ -130,6 +130,7 @@ void dfs_files_free(struct dfs_files *files)
     dfs_files_released_free(files);
     DFS_ASSERT(dfs_list_empty(&files->released));
     dfs_files_lost_names_clear(&files->lost_names);
+    (void)dfs_files_losses_settle(&files->queue.losses, "");
     dfs_files_fences_clear(&files->fences);
     dfs_files_nodes_close(&files->nodes);
     dfs_files_adapter_close(&files->adapter);
@@ -196,7 +197,7 @@ static void stop_advance(struct dfs_files *files)
         return;
     const struct dfs_m_session_close wanted = {.session = dfs_files_session_leave(files, "stop")};
 
-    if (files->stop_status == DFS_OK && files->queue.errors > files->queue.reported) {
+    if (files->stop_status == DFS_OK && dfs_files_queue_has_unreported(&files->queue)) {
         files->stop_status = files->queue.error;
         (void)snprintf(files->stop_words, sizeof files->stop_words, FILES_BEHIND_FAILED);
     }

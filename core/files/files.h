@@ -66,6 +66,7 @@ struct dfs_files_config {
     bool has_acls;            /* the caller enforces ACLs; ADOPT_DEFAULTS sets it if the cluster has the feature */
     bool commits_all_by_time; /* not only appends are committed within seconds, but all writes */
     bool writes_behind;       /* changes of names, and closes of new files, are answered before they are stored */
+    bool follows_loss;        /* the previous mount died with unconfirmed changes, which a sync must report */
     uint32_t cached_names;    /* beyond so many nodes, the least recently used are evicted; 0: DFS_FILES_CACHED_NAMES */
     char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* identifies the session to operators */
     struct dfs_files_bounds bounds;         /* zeros: DFS_FILES_BOUNDS */
@@ -335,6 +336,9 @@ const struct dfs_client *dfs_files_client(const struct dfs_files *files);
 
 /* Written data that is not stored yet, for `df` and the log. */
 uint64_t dfs_files_unstored_bytes(const struct dfs_files *files);
+
+/* Whether write-behind has queued changes, or has lost some that no sync has reported. */
+bool dfs_files_has_unconfirmed(const struct dfs_files *files);
 
 /* Whether the kernel may hold modified pages that it has not written back. */
 bool dfs_files_has_kernel_writes(const struct dfs_files *files);

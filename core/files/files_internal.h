@@ -11,6 +11,7 @@
 #include "core/files/state/adapter.h"
 #include "core/files/state/exclusions.h"
 #include "core/files/state/fences.h"
+#include "core/files/state/losses.h"
 #include "core/files/state/lost_names.h"
 #include "core/files/state/nodes.h"
 #include "core/files/state/stage.h"
@@ -108,7 +109,13 @@ struct files_queue {
     uint64_t errors;                    /* changes that have failed */
     uint64_t reported;                  /* of them */
     enum dfs_status error;              /* the last */
+    struct files_losses losses;
 };
+
+static inline bool dfs_files_queue_has_unreported(const struct files_queue *queue)
+{
+    return queue->errors > queue->reported || queue->losses.count > 0;
+}
 
 struct files_write_leases {
     struct dfs_map by_entry;

@@ -11,6 +11,7 @@ import argparse
 import concurrent.futures
 import ctypes
 import errno
+import glob
 import os
 import random
 import shutil
@@ -20,7 +21,7 @@ import threading
 import time
 
 import harness
-from harness import Cluster, expect, wait_until
+from harness import Cluster, expect, run, wait_until
 from mount_rig import Mount, end_write_leases, expect_error, is_mounted, read, skip_without_fuse, sync_directory, write
 
 COVERS = ["apps/mount/*", "apps/cli/cmd_mount.c", "core/files/*", "core/meta/sessions/write_lease.*"]
@@ -125,7 +126,8 @@ def unshare_descriptors() -> None:
 
 
 def run_round(cluster: Cluster, reader: Mount, directory: str, fault: str, draw: random.Random) -> None:
-    with Mount(cluster, "--write-behind", name="writer") as mount, concurrent.futures.ThreadPoolExecutor(1) as pool:
+    name = f"writer-{directory}"  # a mount reports the losses of a killed one in its place
+    with Mount(cluster, "--write-behind", name=name) as mount, concurrent.futures.ThreadPoolExecutor(1) as pool:
         writer = Writer(mount.file(directory), draw.random())
         os.mkdir(writer.top)
         pool.submit(unshare_descriptors).result()
@@ -183,6 +185,31 @@ def check_umount_needs_confirmation(cluster: Cluster) -> None:
         expect(not is_mounted(mount.path), "it unmounts all the same")
 
 
+def check_next_mount_reports_a_crash(cluster: Cluster) -> None:
+    with Mount(cluster, "--write-behind", name="crashing") as mount:
+        def is_queued() -> bool:
+            """The mount dies with this change, unless it had to ask for a lease."""
+            write(mount.file("job", str(time.monotonic_ns())), b"")
+            cluster.kill("meta", signal.SIGSTOP)
+            with concurrent.futures.ThreadPoolExecutor(1) as pool:
+                making = pool.submit(os.mkdir, mount.file("job", str(time.monotonic_ns())))
+                is_done = bool(concurrent.futures.wait([making], 0.5).done)
+                if is_done:
+                    wait_until(lambda: glob.glob(cluster.file("cache/.*crashing*")), 10, "the mount notes that")
+                    mount.kill()
+                cluster.kill("meta", signal.SIGCONT)
+            return is_done
+
+        os.mkdir(mount.file("job"))
+        wait_until(is_queued, 30, "a change is queued")
+        end_write_leases(cluster, "job")
+        run("fusermount3", "-u", "-z", mount.path)
+        mount.start()
+        expect_error(errno.EIO, lambda: sync_directory(mount.path), "the first sync after the crash")
+        cluster.good("umount", mount.path)
+        expect(mount.wait() == 0 and not glob.glob(cluster.file("cache/.*crashing*")), "it is reported only once")
+
+
 def check_second_signal(cluster: Cluster) -> None:
     with Mount(cluster, "--write-behind", name="writer") as mount:
         file = os.open(mount.file("abandoned"), os.O_WRONLY | os.O_CREAT)
@@ -210,6 +237,7 @@ def main() -> int:
         check_listed(cluster)
         check_umount_reports_a_loss(cluster)
         check_umount_needs_confirmation(cluster)
+        check_next_mount_reports_a_crash(cluster)
         check_second_signal(cluster)
         end = time.monotonic() + options.seconds
         rounds = 0

@@ -19,7 +19,7 @@
 
 #define UNREPORTED_WORDS \
     "cannot remove or rename anything yet, because write-behind has lost earlier changes; check the files that this " \
-    "log names, then run sync on a directory of the mount or wait 60 s"
+    "log names, then run sync on their directory or wait 60 s"
 
 static bool is_enabled(const struct dfs_files *files)
 {
@@ -91,7 +91,7 @@ static bool will_succeed(const struct dfs_files *files, const struct files_chang
 /* A program that is unaware of a loss would remove its originals, or publish an incomplete tree. */
 static bool may_rely_on_lost(const struct dfs_files *files, const struct files_change *change)
 {
-    return files->queue.errors > files->queue.reported && files->clock.now < files->queue.paused_until &&
+    return dfs_files_queue_has_unreported(&files->queue) && files->clock.now < files->queue.paused_until &&
            (change->code == DFS_CLIENT_UNLINK || change->to != NULL);
 }
 

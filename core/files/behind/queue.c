@@ -138,6 +138,15 @@ static void count(const struct queued *change, uint32_t by)
 
 /* The end of a change ---------------------------------------------------------------------------------------------- */
 
+/* A directory without a path was lost itself, which is recorded already. */
+static void note_loss(struct dfs_files *files, const struct files_node *folder)
+{
+    char path[DFS_PATH_BYTES_MAX + 1];
+
+    if (folder != NULL && dfs_files_path_of(&files->nodes, folder, "", path) == DFS_OK)
+        dfs_files_losses_add(&files->queue.losses, path);
+}
+
 static void report(const struct queued *change, enum dfs_status status, const char *words)
 {
     struct dfs_files *files = change->base.files;
@@ -150,6 +159,8 @@ static void report(const struct queued *change, enum dfs_status status, const ch
                                                         : "a rename, removal or change of attributes",
                    DFS_WORDS_BYTES_MAX, words != NULL ? words : dfs_status_words(status));
     dfs_trace_note(&files->env, status, text);
+    note_loss(files, is_commit(change) ? change->base.node->parent : change->folders[0]);
+    note_loss(files, change->folders[1]);
     files->queue.errors++;
     files->queue.error = status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED ? status : DFS_IO;
     files->queue.paused_until = files->clock.now + PAUSE_NS;
@@ -408,4 +419,9 @@ void dfs_files_queue_init(struct dfs_files *files)
     dfs_list_init(&queue->draining);
     dfs_list_init(&queue->blocked);
     dfs_client_timer_init(&queue->timer, &files->clock, on_timer);
+    if (files->config.follows_loss) {
+        queue->errors = 1;
+        queue->error = DFS_IO;
+        dfs_files_losses_add(&queue->losses, files->nodes.root_path);
+    }
 }

@@ -528,7 +528,7 @@ void dfs_files_on_create(struct dfs_files *files, uint64_t id, const struct dfs_
 
 /* FLUSH, SYNC, RELEASE --------------------------------------------------------------------------------------------------------- */
 
-/* A file reports its own loss, and a directory any failure that is new to this handle. */
+/* A file reports its own loss, and a directory any failure that is new to this handle or lies within it. */
 static bool reports_queue(struct files_request *request)
 {
     struct files_queue *queue = &request->files->queue;
@@ -540,10 +540,16 @@ static bool reports_queue(struct files_request *request)
         handle->node->is_lost &= handle->node->state.is_reserved != 0;
         return is_lost;
     }
+    const struct files_nodes *nodes = &request->files->nodes;
     const bool is_new = handle->errors_seen != queue->errors;
+    char path[DFS_PATH_BYTES_MAX + 1] = "";
+    const bool is_within =
+        queue->losses.count > 0 &&
+        (handle->node == nodes->root || dfs_files_path_of(nodes, handle->node, "", path) == DFS_OK) &&
+        dfs_files_losses_settle(&queue->losses, path);
 
     handle->errors_seen = queue->reported = queue->errors;
-    return is_new;
+    return is_new || is_within;
 }
 
 static void flushed(struct files_request *request, enum dfs_status status, const char *words)

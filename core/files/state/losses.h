@@ -1,0 +1,27 @@
+/*
+ * losses.h - the directories in which write-behind has lost changes.
+ *
+ * The first sync of any directory reports a loss, but may belong to another job. So the loss is also kept for a sync of
+ * a directory that contains it.
+ */
+#ifndef DFS_CORE_FILES_STATE_LOSSES_H
+#define DFS_CORE_FILES_STATE_LOSSES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define FILES_LOSSES_MAX 256
+
+/* All zeros is empty. Paths are those of the cluster. */
+struct files_losses {
+    char *paths[FILES_LOSSES_MAX];
+    uint32_t count;
+};
+
+/* Copies the path. When there is no room, the newest entry becomes the directory that contains both. */
+void dfs_files_losses_add(struct files_losses *losses, const char *directory);
+
+/* Removes those in and below the directory, and returns whether there were any. "" removes all. */
+bool dfs_files_losses_settle(struct files_losses *losses, const char *directory);
+
+#endif
