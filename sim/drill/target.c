@@ -8,7 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A scenario has at most two auth servers. With so many metadata servers, each is taken to have one beside it. */
+/* A scenario has at most two auth servers. With so many metadata servers, each is taken to have one beside it,
+ * unless the two share a machine. */
 #define CONTROL_HOSTS_LEAST 3
 
 /* Repair does not place replicas as evenly as unplaced_bytes does, so it may fail wherever this part of the free space
@@ -96,7 +97,8 @@ static void note_control(const struct sim_layout *layout, bool loses_machines, s
         target->has_etcd = stops_etcd(journal, journal->machines_count, lost_members);
     else /* each metadata server is taken to be a control host, which runs etcd */
         target->has_etcd = metas > 1 && stops_etcd(journal, metas, lost_metas);
-    if (layout->counts.has_auth2 && metas >= CONTROL_HOSTS_LEAST && !target->has_metadata)
+    if (layout->counts.has_auth2 && metas >= CONTROL_HOSTS_LEAST && !target->has_metadata &&
+        layout->servers[0].host != layout->servers[sim_host_auth2(layout->counts)].host)
         sim_host_set_remove(&target->servers, sim_host_auth2(layout->counts));
     target->has_auth =
         sim_host_set_has(&target->servers, 0) &&

@@ -164,6 +164,11 @@ def test_one_auth_server() -> None:
     expect(any(one["name"] == "hosts of the auth servers" and one["assumed"] for one in report["figures"]), report)
 
 
+def test_auth_servers_on_one_machine() -> None:
+    report = drill(1, {"hosts": [{"host": ["auth", "auth2", "meta"], "machine": "a", "zone": "zone-1"}]})
+    expect("host" in report["failed"] and "no_auth_server" in report["problems"], report)
+
+
 def test_new_files_with_one_replica() -> None:
     changes = {"replication": 1, "holds": {"groups": [{"files": 3000, "file": "100MB", "replication": 3}]}}
     report = drill(1, changes, "--restart", "5m")
