@@ -37,6 +37,19 @@ static void poll_status(void *arg, struct sim_world *world)
                    arg);
 }
 
+/* A real leader refuses features that a standby cannot read. An older simulated one differs only in its protocol. */
+static bool is_half_upgraded(struct sim_cluster *cluster)
+{
+    uint32_t old = 0;
+
+    for (uint32_t i = 0; i < sim_cluster_metas(cluster); i++) {
+        const uint16_t protocol = sim_cluster_meta_node(cluster, i)->protocol;
+
+        old += protocol != 0 && protocol < DFS_PROTOCOL_7;
+    }
+    return old > 0 && old < sim_cluster_metas(cluster);
+}
+
 static void enable_features(void *arg, struct sim_world *world)
 {
     static const struct dfs_m_features all = {.enable = DFS_FEATURES_DEFAULT};
@@ -44,7 +57,7 @@ static void enable_features(void *arg, struct sim_world *world)
 
     if (console->run->over)
         return;
-    if (console->is_busy)
+    if (console->is_busy || is_half_upgraded(console->run->cluster))
         sim_world_call(world, sim_world_now(world) + 10 * DFS_MILLISECONDS, enable_features, arg);
     else
         sim_console_send(console, DFS_CLIENT_FEATURES, &all, sizeof all);

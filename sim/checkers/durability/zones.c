@@ -328,26 +328,17 @@ static void check_copy_on(struct sim_run *run, const struct state *state, enum l
                           block->id.index, level_names[level], level_names[level]);
 }
 
-static void on_copy(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+/* When the leader decides. The order may then wait for the journal, while other copies end. */
+static void check_copy(struct sim_run *run, struct state *state, const struct dfs_block_id *id, uint32_t target)
 {
-    const struct dfs_m_copy *copy = seen->body;
-    struct state *state = arg;
-
-    (void)when;
     state->moved_at = sim_world_now(run->world);
-    if (copy == NULL || !is_judged(run, state) ||
-        SIM_EXEMPT(run, ZONES_TARGET_AVOIDED,
-                   state->copy_failed_at != DFS_NEVER &&
-                       sim_world_now(run->world) - state->copy_failed_at < AVOIDED_NS))
+    if (!is_judged(run, state) || SIM_EXEMPT(run, ZONES_TARGET_AVOIDED,
+                                             state->copy_failed_at != DFS_NEVER &&
+                                                 sim_world_now(run->world) - state->copy_failed_at < AVOIDED_NS))
         return;
-    const struct dfs_w_block *id = &copy->order.block;
-    const struct dfs_block_id block_id = {id->file, id->index, id->generation};
-    const struct sim_block *block = sim_copies_block(run->copies, &block_id);
-    const uint32_t target = sim_checker_data_index(run, &copy->order.target);
+    const struct sim_block *block = sim_copies_block(run->copies, id);
 
-    if (target == UINT32_MAX)
-        return;
-    state->orders[state->orders_next++ % ORDERS_MAX] = (struct order){block_id, target};
+    state->orders[state->orders_next++ % ORDERS_MAX] = (struct order){*id, target};
     for (enum level level = 0; block != NULL && level < LEVELS; level++) {
         if (state->judges[level])
             check_copy_on(run, state, level, block, target);
@@ -521,6 +512,8 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
     if (trace->kind == DFS_TRACE_REPAIR_DONE) {
         if (trace->status != DFS_OK)
             state->copy_failed_at = sim_world_now(run->world);
+    } else if (index != UINT32_MAX && trace->kind == DFS_TRACE_REPAIR_STARTED) {
+        check_copy(run, state, &trace->block, index);
     } else if (index != UINT32_MAX && trace->kind == DFS_TRACE_TRIMMED) {
         check_trim(run, state, &trace->block, index);
     } else if (index != UINT32_MAX) {
@@ -531,19 +524,19 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
 static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_PUT_PLAN, .when = SIM_SENT, .seen = on_plan},
     {.number = DFS_MSG_PUT_PLACED, .when = SIM_SENT, .seen = on_placed},
-    {.number = DFS_MSG_COPY, .when = SIM_SENT, .seen = on_copy},
     {.number = DFS_MSG_COPY_DONE, .when = SIM_DELIVERED, .seen = on_copy_done},
     {.number = DFS_MSG_HEARTBEAT, .when = SIM_DELIVERED, .seen = on_heartbeat},
 };
 
-const struct sim_checker sim_checker_zones = {
-    .name = "zones",
-    .state_bytes = sizeof(struct state),
-    .hooks = {.init = init,
-              .close = close_state,
-              .traces = 1u << DFS_TRACE_SUSPECTED | 1u << DFS_TRACE_REPAIR_DONE | 1u << DFS_TRACE_TRIMMED,
-              .trace = on_trace,
-              .at_rest = at_rest,
-              .end = end,
-              .messages = messages,
-              .messages_count = sizeof messages / sizeof messages[0]}};
+const struct sim_checker sim_checker_zones = {.name = "zones",
+                                              .state_bytes = sizeof(struct state),
+                                              .hooks = {.init = init,
+                                                        .close = close_state,
+                                                        .traces = 1u << DFS_TRACE_SUSPECTED |
+                                                                  1u << DFS_TRACE_REPAIR_STARTED |
+                                                                  1u << DFS_TRACE_REPAIR_DONE | 1u << DFS_TRACE_TRIMMED,
+                                                        .trace = on_trace,
+                                                        .at_rest = at_rest,
+                                                        .end = end,
+                                                        .messages = messages,
+                                                        .messages_count = sizeof messages / sizeof messages[0]}};
