@@ -41,6 +41,7 @@ static json_t *limits(void)
         {"zone_name", DFS_ZONE_BYTES_MAX},
         {"file", (json_int_t)DFS_BLOCKS_PER_FILE_MAX * DFS_BLOCK_BYTES_MAX},
         {"blocks", DFS_BLOCKS_PER_FILE_MAX},
+        {"commit_extents", DFS_COMMIT_EXTENTS_MAX},
         {"block_min", DFS_BLOCK_BYTES_MIN},
         {"block_max", DFS_BLOCK_BYTES_MAX},
         {"path", DFS_PATH_BYTES_MAX},

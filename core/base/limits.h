@@ -116,6 +116,7 @@
 #define DFS_NODES_MAX 4096              /* data servers of one cluster: a node index fits 12 bits */
 #define DFS_ZONES_MAX 256               /* distinct zones */
 #define DFS_BLOCKS_PER_FILE_MAX 1048576 /* 10 TB at 10 MB a block */
+#define DFS_COMMIT_EXTENTS_MAX 400000   /* that one commit writes: 14 MB of records, within the journal's buffers */
 #define DFS_LIST_PAGE_MAX 1000          /* entries of a page, cut sooner by DFS_FRAME_BODY_BYTES_MAX */
 #define DFS_PLACEMENT_PAGE_MAX 64       /* grants of a page */
 #define DFS_RUNS_PAGE_MAX 1024          /* runs of a page of PUT_COMMIT_2: 1024 x 16 bytes */

@@ -6,9 +6,6 @@
 #include "core/meta/content/fragments.h"
 #include "core/meta/content/put.h"
 
-/* Of one commit: 14 MB of records, well within the journal's buffers. */
-#define PIECES_WRITTEN_MAX 400000
-
 /* The new tree, complete below `at`. */
 struct build {
     const struct dfs_meta *meta;
@@ -136,7 +133,7 @@ static enum dfs_status build_end(struct build *build, struct meta_composition *c
     composition->digest = 0;
     *ret_words = "the file or this change has too many extents; copy the file to defragment it";
     if (build->at > INT64_MAX || composition->blocks > DFS_BLOCKS_PER_FILE_MAX ||
-        build->tree->pieces_written > PIECES_WRITTEN_MAX)
+        build->tree->pieces_written > DFS_COMMIT_EXTENTS_MAX)
         return DFS_TOO_LARGE;
     *ret_words = NULL;
     return DFS_OK;
