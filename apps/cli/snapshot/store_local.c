@@ -122,7 +122,7 @@ static enum dfs_status save_state(struct store *store, const json_t *state)
     return write_json(local_of(store), STATE, state);
 }
 
-/* On FAT and most SMB shares, one file would overwrite another, and all would be readable. The state file must exist. */
+/* On FAT, one file would overwrite another, and all would be readable. The state file must exist. */
 static enum dfs_status check_file_system(const struct local_store *local)
 {
     struct stat found;

@@ -260,8 +260,11 @@ static void other_names_are_no_objects(void **state)
     assert_null(look(ann, "dir/symlink", DFS_KIND_FILE));
     assert_status(erase("dir/symlink", DFS_KIND_FILE, false), DFS_NOT_FOUND);
     assert_status(erase("dir", DFS_KIND_FILE, false), DFS_NOT_FOUND);
-    assert_ok(put(OBJECT(.path = T("dir/symlink/below"))));
+    assert_status(put(OBJECT(.path = T("dir/symlink/below"))), DFS_NOT_A_FOLDER);
+    assert_status(put(OBJECT(.path = T("dir/symlink/far/below"))), DFS_NOT_A_FOLDER);
+    assert_status(make("dir/symlink", ""), DFS_NOT_A_FOLDER);
     assert_ok(put(OBJECT(.path = T("dir/symlink"))));
+    assert_ok(put(OBJECT(.path = T("dir/symlink/below"))));
     assert_int_equal(look(ann, "dir/symlink", DFS_KIND_FILE)->item.attributes.mode, 0644);
     assert_non_null(look(ann, "dir/symlink/below", DFS_KIND_FILE));
 }
