@@ -48,6 +48,11 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
     def one(name: str, command: str, needs: tuple[str, ...] = RELEASE, tools: tuple[str, ...] = ()) -> list[Test]:
         return [Test(f"soak/{name}", f"set -x; {command}", needs, tools=tools)]
 
+    def scenarios(name: str, options: str) -> list[Test]:
+        """A regression's faults are timed for its own seed, so with others it may be vacuous, which is exit code 3."""
+        return [*one(name, f"{SIM} sweep {SCENARIOS} {options}"),
+                *one(f"{name}-regressions", f"{SIM} sweep {REGRESSIONS} {options} || [ $? = 3 ]")]
+
     def real(name: str, words: str) -> list[Test]:
         return [dataclasses.replace(test, waits=True) for test in one(name, f"python3 tests/real/{words}")]
 
@@ -68,12 +73,12 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                        one(f"compilers/{tree}", f"tests/perturbed {SIM} build/ci/{tree}/bin/dfs-sim {SCENARIOS} "
                            f"{REGRESSIONS} swarm", (*RELEASE, f"build/{tree}"))]),
         "scenarios": ("all scenarios and scripts with the seeds up to 20 that ci/test leaves out",
-                      [*one("scenarios", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 3..20"),
+                      [*scenarios("scenarios", "--seeds 3..20"),
                        *one("scripts", f"{SIM} sweep {suite.SCRIPTS} --seeds 4..20")]),
         "shared-files": ("5,000 random traces of system calls with faults",
                          one("shared-files", f"{SIM} sweep sim/scenarios/shared-calls-*.json --seeds 1..1000")),
         "scenarios-sealed": ("all scenarios with seeds 5 to 20 and client-side encryption",
-                             one("scenarios-sealed", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 5..20 --sealed")),
+                             scenarios("scenarios-sealed", "--seeds 5..20 --sealed")),
         "fuzz": ("each fuzz target for a tenth of TIME", one("fuzz", f"ci/fuzz {seconds // 10 + 1}", ())),
         "mutants": ("the tests catch every mutant (deliberate bug)", one("mutants", "tests/mutants/run")),
         "mutants-sealed": ("simulator sweeps still catch their mutants with client-side encryption on",
