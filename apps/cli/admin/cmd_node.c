@@ -264,6 +264,8 @@ static void print_drain(const struct dfs_id *node, const struct without *left, c
     char words[CLI_WORDS_BYTES];
     const char *obstacle = drain_obstacle(left, words);
 
+    if (left->refusal[0] != '\0')
+        (void)fprintf(stderr, "warning: without %s, %s\n", label, dfs_quote_text(left->refusal).text);
     if (left->orphans > 0)
         (void)fprintf(stderr,
                       "warning: %s also holds %llu block%s that only a newer backup of the metadata knows, and that a "
