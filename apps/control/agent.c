@@ -9,6 +9,7 @@
 #include "apps/control/etcd_admin.h"
 #include "apps/control/etcd_process.h"
 #include "apps/control/listener.h"
+#include "apps/control/peer_ports.h"
 #include "apps/control/restored.h"
 #include "apps/control/servers.h"
 #include "core/base/mem.h"
@@ -24,7 +25,7 @@
 #define WARN_AFTER_NS (10 * DFS_SECONDS)
 #define WARN_EVERY_NS (60 * DFS_SECONDS)
 
-enum task { START, LIST, PEERS, CERTIFICATE, CRL, ETCD, SPACE, JOIN, AUTH, META, PLAN, TASKS };
+enum task { START, LIST, PEERS, CERTIFICATE, CRL, ETCD, SPACE, JOIN, AUTH, META, PORTS, PLAN, TASKS };
 
 struct agent {
     const char *directory;
@@ -32,6 +33,7 @@ struct agent {
     struct control_local local;
     struct listener *listener;
     struct etcd_process etcd;
+    struct peer_ports ports;
     struct coordinator coordinator;
     struct control_hosts hosts;
     int own; /* this host in `hosts`, or -1 */
@@ -48,7 +50,7 @@ struct agent {
 static bool report(struct agent *agent, enum task task, enum dfs_status status)
 {
     static const char *const names[TASKS] = {"start", "hosts", "peers", "certificate", "revocation", "etcd",
-                                             "space", "join",  "auth",  "metadata",    "step"};
+                                             "space", "join",  "auth",  "metadata",    "ports",      "step"};
     const dfs_time_ns now = dfs_real_mono();
 
     if (status == DFS_OK) {
@@ -279,6 +281,8 @@ static unsigned reconcile(struct agent *agent)
         (void)report(agent, AUTH, servers_tend_auth(local, hosts, agent->own, &agent->why));
     if (!local->is_witness)
         (void)report(agent, META, servers_tend_meta(local, hosts, agent->own, &agent->why));
+    if (!local->is_witness)
+        (void)report(agent, PORTS, peer_ports_check(&agent->ports, local, hosts, agent->own, &agent->why));
     if (is_current && dfs_id_equal(&hosts->leader, &local->node))
         (void)report(agent, PLAN, coordinator_step(&agent->coordinator, local, hosts, &has_acted, &agent->why));
     else if (is_current)

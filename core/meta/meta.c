@@ -295,6 +295,10 @@ static void on_command(struct dfs_meta *meta, const struct dfs_event *event)
         meta->config.auth_http = *(const struct dfs_addr *)event->command.argument;
         command_answer(meta, &id, DFS_OK);
         return;
+    case DFS_META_SET_HOST:
+        meta->config.host = *(const struct dfs_meta_host *)event->command.argument;
+        command_answer(meta, &id, DFS_OK);
+        return;
     case DFS_META_BRAKE_RELEASE:
         if (meta_is_serving(meta))
             meta_safety_release(meta);

@@ -73,6 +73,14 @@ struct dfs_meta_range {
 };
 
 /* Most members without a comment are settings: core/conf/settings.def explains them. */
+enum dfs_missing_key { DFS_MISSING_NO_KEY, DFS_MISSING_CA_KEY, DFS_MISSING_AUTH_KEY, DFS_MISSING_META_KEY };
+
+/* Faults of the server's host that only its daemon can see. The status reports them. */
+struct dfs_meta_host {
+    uint8_t missing_key;              /* enum dfs_missing_key */
+    struct dfs_addr unreached_member; /* an etcd member's peer address; port 0: all can be reached */
+};
+
 struct dfs_meta_config {
     struct dfs_id cluster;
     char name[DFS_SERVER_NAME_BYTES_MAX + 1]; /* for operators; may be empty */
@@ -144,7 +152,8 @@ struct dfs_meta_config {
         key_lifetime_ns; /* of grant keys: a new one every half of it, the newest two are accepted; 0: never a new one */
     bool fresh_store;    /* an operator says that the directory is empty because the cluster is new */
     bool has_agent;      /* the control agent runs etcd, and moves the journal there */
-    uint32_t release;    /* of this program (core/wire/release.h) */
+    struct dfs_meta_host host;
+    uint32_t release;      /* of this program (core/wire/release.h) */
     uint16_t protocol_cap; /* for the simulator: negotiates like a release with this protocol; 0: the newest */
     struct dfs_meta_range ranges[DFS_META_SETTING_COUNT]; /* of the values that SET_SETTING accepts */
     /* For the audit log: a value as a configuration file would have it. */
@@ -164,7 +173,8 @@ enum dfs_meta_command {
     DFS_META_BRAKE_RELEASE, /* an operator ends safe mode */
     /* struct dfs_data_secret: one more. EXISTS: another key has that number. TOO_LARGE: there are too many. */
     DFS_META_ADD_SECRET,
-    DFS_META_SET_AUTH_HTTP /* struct dfs_addr: replaces config.auth_http */
+    DFS_META_SET_AUTH_HTTP, /* struct dfs_addr: replaces config.auth_http */
+    DFS_META_SET_HOST       /* struct dfs_meta_host: replaces config.host */
 };
 struct dfs_meta_answer {
     enum dfs_status status;

@@ -526,9 +526,10 @@
 /* LOCATED names the good replicas among `blocks` that belong to the inventory under way. */
 #define DFS_FIELDS_M_LOCATE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) LIST(S, blocks, block, DFS_INVENTORY_PAGE_MAX)
 #define DFS_FIELDS_M_LOCATED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) LIST(S, blocks, stored, DFS_INVENTORY_PAGE_MAX)
-/* These four have the request id 0. PROBED repeats `node` and `serial`; UNAVAILABLE: the prober could not try. */
+/* These four have the request id 0. PROBED repeats `node` and `serial`; UNAVAILABLE: the prober could not try.
+ * is_standby: `node` is a metadata server, to which the prober only connects. */
 #define DFS_FIELDS_M_PROBE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    ID(S, node) ADDR(S, addr) DFS_U64(NUM, S, serial)
+    ID(S, node) ADDR(S, addr) DFS_U64(NUM, S, serial) DFS_BOOL(NUM, S, is_standby)
 #define DFS_FIELDS_M_PROBED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, node) DFS_U64(NUM, S, serial) DFS_STATUS_FIELD(NUM, S, status)
 /* Holds until the next one or the next JOIN; at first all fields are 0. inodes: enum dfs_inodes. sync_ms: what even the

@@ -193,6 +193,9 @@ static const struct dfs_layout meta_config =
 #define TYPE struct dfs_data_secret
 static const struct dfs_layout data_secret = LAYOUT(NUM(number), KEY(key));
 #undef TYPE
+#define TYPE struct dfs_meta_host
+static const struct dfs_layout meta_host = LAYOUT(NUM(missing_key), NUM(unreached_member.port));
+#undef TYPE
 #define TYPE struct dfs_data_config
 static const struct dfs_layout data_config =
     LAYOUT(ID(cluster), CHARS(name), CHARS(zone), CHARS(host), NUM(filesystem), NUM(capacity_bytes), NUM(conns_max),
@@ -231,6 +234,7 @@ static const struct script_command commands[] = {
     {DFS_ROLE_META, DFS_META_CHECKPOINT, "CHECKPOINT", &none, ""},
     {DFS_ROLE_META, DFS_META_BRAKE_RELEASE, "BRAKE_RELEASE", &none, ""},
     {DFS_ROLE_META, DFS_META_ADD_SECRET, "ADD_SECRET", &data_secret, ""},
+    {DFS_ROLE_META, DFS_META_SET_HOST, "SET_HOST", &meta_host, ""},
     {DFS_ROLE_DATA, DFS_DATA_LEAVE, "LEAVE", &none, ""},
     {DFS_ROLE_DATA, DFS_DATA_RECONNECT, "RECONNECT", &none, ""},
     CLIENT(LOGIN, client_login, "user= password="),

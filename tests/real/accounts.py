@@ -203,6 +203,16 @@ def test_emptied_files_are_written_again():
         expect(cluster.good("get", "x", "-") == b"1", "the account, its token and the file are still there")
 
 
+def test_missing_keys_are_reported():
+    with Cluster(data=3) as cluster:
+        cluster.set("auth", "ca_key", write(cluster, "authority.key", "a key"))
+        for path in (cluster.file("authority.key"), *(cluster.daemons_file(name, "key") for name in ("auth", "meta"))):
+            os.rename(path, cluster.file("away"))
+            wait_until(lambda: "KEY_MISSING" in cluster.checks(), 30, f"the status misses {path}")
+            os.rename(cluster.file("away"), path)
+            wait_until(lambda: "KEY_MISSING" not in cluster.checks(), 30, "the status finds it again")
+
+
 def test_reload():
     """SIGHUP takes up new certificates and the log level; a bad configuration changes nothing."""
     with Cluster(data=3) as cluster:

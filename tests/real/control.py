@@ -255,6 +255,9 @@ def test_a_member_without_its_log_does_not_vote() -> None:
         for file in [path for path in (h2.top / "var/etcd").rglob("*") if path.is_file()]:
             file.unlink()  # the directories stay
         wait_until(lambda: h1.hosts()["h2"]["state"] != "up", 60, "h2 stops its member, and the list shows that")
+        unreached = h1.etc / "meta.json.unreached"
+        wait_until(unreached.exists, 60, "h1 notes that it cannot reach that member")
+        expect(unreached.read_text().startswith("127.0.0.1:"), "the note has an address")
         h2.kill()
         refusals = h2.log("control").count("is missing; mount its disk")
         h2.start()

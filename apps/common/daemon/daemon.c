@@ -23,12 +23,13 @@
 #include "core/conf/words.h"
 #include "net_real/real.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { COMMAND_STOP = 1, COMMAND_RELOAD, COMMAND_ADD_SECRET, COMMAND_SET_AUTH_HTTP };
+enum { COMMAND_STOP = 1, COMMAND_RELOAD, COMMAND_ADD_SECRET, COMMAND_SET_AUTH_HTTP, COMMAND_SET_HOST };
 
 struct daemon {
     const struct dfs_daemon_role *role;
@@ -232,6 +233,26 @@ static void check_orders(struct daemon *daemon)
     }
 }
 
+static bool is_deleted(const char *path)
+{
+    return path[0] != '\0' && !dfs_file_exists(path) && errno == ENOENT;
+}
+
+/* Each time, because a failover makes a new machine. */
+static void report_host(const struct daemon *daemon)
+{
+    const struct dfs_auth_beside *auth = &daemon->auth_beside;
+    struct dfs_meta_host host = {.unreached_member = dfs_order_unreached(daemon->config_file)};
+
+    if (is_deleted(auth->ca_key))
+        host.missing_key = DFS_MISSING_CA_KEY;
+    else if (is_deleted(auth->key) || is_deleted(auth->certificate))
+        host.missing_key = DFS_MISSING_AUTH_KEY;
+    else if (is_deleted(daemon->config.key) || is_deleted(daemon->config.certificate))
+        host.missing_key = DFS_MISSING_META_KEY;
+    dfs_real_command(daemon->real, COMMAND_SET_HOST, DFS_META_SET_HOST, &host);
+}
+
 static void on_tick(void *ctx)
 {
     struct daemon *daemon = ctx;
@@ -243,6 +264,8 @@ static void on_tick(void *ctx)
         dfs_metrics_sharing_set(daemon->sharing, dfs_real_map(daemon->real)->shares_metrics);
     if (daemon->role->role == DFS_ROLE_META && dfs_auth_beside_update(&daemon->auth_beside, daemon->config_file))
         dfs_real_command(daemon->real, COMMAND_SET_AUTH_HTTP, DFS_META_SET_AUTH_HTTP, &daemon->auth_beside.http);
+    if (daemon->role->role == DFS_ROLE_META)
+        report_host(daemon);
     if (daemon->role->role != DFS_ROLE_DATA)
         check_orders(daemon);
     dfs_kept_file_check(&daemon->root_file, dfs_real_mono());

@@ -8,6 +8,7 @@
 #define DFS_APPS_COMMON_METRICS_ACCESS_H
 
 #include "apps/common/address.h"
+#include "apps/common/daemon/config.h"
 #include "apps/common/daemon/http.h"
 
 #include <time.h>
@@ -31,6 +32,9 @@ struct dfs_auth_beside {
     struct timespec modified;
     char http_text[DFS_ADDRESS_TEXT_BYTES];
     char listen_text[DFS_ADDRESS_TEXT_BYTES];
+    char ca_key[DFS_CONFIG_PATH_BYTES]; /* these three are paths; "": it has none */
+    char key[DFS_CONFIG_PATH_BYTES];
+    char certificate[DFS_CONFIG_PATH_BYTES];
 };
 
 /* Reads the file if it has changed. Returns whether beside->http was assigned. */

@@ -1,5 +1,6 @@
 #include "apps/common/daemon/orders.h"
 
+#include "apps/common/address.h"
 #include "apps/common/os/file.h"
 #include "core/base/mem.h"
 
@@ -42,6 +43,22 @@ bool dfs_order_take(const char *config_file, const char *order)
 
     dfs_free(path);
     return is_taken;
+}
+
+struct dfs_addr dfs_order_unreached(const char *config_file)
+{
+    char *path = path_of(config_file, DFS_ORDER_UNREACHED);
+    struct dfs_addr addr = {.port = 0};
+    struct dfs_why why;
+    char *text = NULL;
+
+    /* The agent writes numbers, so nothing is looked up. */
+    if (dfs_file_read(path, DFS_ADDRESS_TEXT_BYTES, &text, NULL, NULL) != DFS_OK ||
+        dfs_address_resolve(text, &addr, &why) != DFS_OK)
+        addr.port = 0;
+    dfs_free(text);
+    dfs_free(path);
+    return addr;
 }
 
 static void on_timer(void *ctx)

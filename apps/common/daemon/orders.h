@@ -9,14 +9,18 @@
 
 #include "net_real/real.h"
 
-#define DFS_ORDER_RELOAD ".reload"   /* as SIGHUP */
-#define DFS_ORDER_NEXT ".next"       /* restart with this file as the configuration */
-#define DFS_ORDER_MOVE ".move"       /* once configured for etcd, move the journal there before serving */
-#define DFS_ORDER_REMOVED ".removed" /* stop, and do not start again */
+#define DFS_ORDER_RELOAD ".reload"       /* as SIGHUP */
+#define DFS_ORDER_NEXT ".next"           /* restart with this file as the configuration */
+#define DFS_ORDER_MOVE ".move"           /* once configured for etcd, move the journal there before serving */
+#define DFS_ORDER_REMOVED ".removed"     /* stop, and do not start again */
+#define DFS_ORDER_UNREACHED ".unreached" /* report the etcd peer address in this file as unreachable */
 
 bool dfs_order_exists(const char *config_file, const char *order);
 /* Deletes the order, or for DFS_ORDER_NEXT renames it. false: there is none, or that failed. */
 bool dfs_order_take(const char *config_file, const char *order);
+
+/* The address of DFS_ORDER_UNREACHED; port 0: there is none. */
+struct dfs_addr dfs_order_unreached(const char *config_file);
 
 struct dfs_orders_timer;
 

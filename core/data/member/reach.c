@@ -8,6 +8,7 @@
 
 struct reach {
     struct data_control *control;
+    struct data_peer *standby; /* NULL: the target is a data server */
     struct dfs_m_probed result;
 };
 
@@ -17,10 +18,15 @@ static void report(struct data_control *control, const struct dfs_m_probed *resu
         dfs_link_send(&control->peer->link, 0, DFS_MSG_PROBED, result);
 }
 
-/* The timeout for connecting keeps running until the answer. */
+/* For a data server, the timeout for connecting keeps running until the answer. */
 static void on_opened(void *owner)
 {
-    (void)owner;
+    struct reach *reach = owner;
+
+    if (reach->standby == NULL)
+        return;
+    reach->result.status = DFS_OK;
+    data_peer_close(reach->standby, DFS_OK);
 }
 
 static void on_ended(void *owner, struct data_peer *peer)
@@ -47,13 +53,16 @@ void data_on_probe(struct data_control *control, struct data_peer *peer, const s
         return;
     }
     struct reach *reach = dfs_alloc(sizeof *reach);
-    struct data_peer *target = data_peer_probe(control->peers, &order->node, &order->addr);
+    struct data_peer *target =
+        data_peer_probe(control->peers, order->is_standby ? DFS_ROLE_META : DFS_ROLE_DATA, &order->node, &order->addr);
 
     result.status = DFS_TIMEOUT;
-    *reach = (struct reach){.control = control, .result = result};
+    *reach = (struct reach){.control = control, .standby = order->is_standby ? target : NULL, .result = result};
     target->owner = reach;
     target->opened = on_opened;
     target->ended = on_ended;
+    if (order->is_standby)
+        return;
     memset(padding, '.', sizeof padding);
     dfs_link_send(&target->link, dfs_link_request(&target->link), DFS_MSG_HELLO,
                   &(struct dfs_m_hello){.version = DFS_PROTOCOL_1, .token = {padding, sizeof padding}});

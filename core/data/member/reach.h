@@ -3,6 +3,7 @@
  *
  * The test opens a new connection, since a firewall may spare established ones. It sends a HELLO that is padded to
  * several packets, since a path may drop only large ones. Data servers of all releases answer that.
+ * A standby gets only the connection, because a request would count as a call to take over.
  */
 #ifndef DFS_CORE_DATA_MEMBER_REACH_H
 #define DFS_CORE_DATA_MEMBER_REACH_H

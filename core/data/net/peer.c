@@ -118,12 +118,13 @@ struct data_peer *data_peer_control(struct data_peers *peers, const struct dfs_a
     return peer; /* control.c keeps its time */
 }
 
-struct data_peer *data_peer_probe(struct data_peers *peers, const struct dfs_id *node, const struct dfs_addr *addr)
+struct data_peer *data_peer_probe(struct data_peers *peers, enum dfs_role role, const struct dfs_id *node,
+                                  const struct dfs_addr *addr)
 {
     struct data_server *server = peers->server;
     struct data_peer *peer = peer_new(peers, DATA_PEER_PROBE);
 
-    dfs_link_connect(&peer->link, &server->env, NULL, &peers->links, addr, DFS_ROLE_DATA, node, peer);
+    dfs_link_connect(&peer->link, &server->env, NULL, &peers->links, addr, role, node, peer);
     data_timeout_set(server, &peer->timer, server->config.connect_timeout_ns);
     return peer;
 }

@@ -89,8 +89,9 @@ void data_peers_settle(struct data_peers *peers); /* at the end of a step: frees
 void data_peer_accept(struct data_peers *peers, const struct dfs_event *event);
 /* A new connection to a metadata server. The caller sets the callbacks. */
 struct data_peer *data_peer_control(struct data_peers *peers, const struct dfs_addr *to);
-/* The same to a data server, outside the pool. It is closed if it is silent for connect_timeout. */
-struct data_peer *data_peer_probe(struct data_peers *peers, const struct dfs_id *node, const struct dfs_addr *addr);
+/* The same to a server of this role, outside the pool. It is closed if it is silent for connect_timeout. */
+struct data_peer *data_peer_probe(struct data_peers *peers, enum dfs_role role, const struct dfs_id *node,
+                                  const struct dfs_addr *addr);
 
 /*
  * A connection to a data server: one that is open or being opened, a new one if need be. *ret_pooled: it was open before, and may have been

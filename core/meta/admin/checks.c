@@ -416,7 +416,25 @@ static void check_metadata_disk(const struct saying *saying, const char *label, 
             (unsigned long long)(disk.free_bytes / 1000000));
 }
 
-static void check_own_disk(const struct saying *saying)
+static void check_host(const struct saying *saying, const char *label, const struct dfs_meta_host *host)
+{
+    const struct meta_servers *servers = saying->meta->servers;
+    char addr[DFS_HOST_TEXT_BYTES];
+
+    if (host->missing_key != DFS_MISSING_NO_KEY)
+        say(saying, META_CHECK_KEY_MISSING, NULL, "on the host of the metadata server %s, %s", label,
+            host->missing_key == DFS_MISSING_CA_KEY ? "the CA's key is missing, so joins, renewals and backups fail"
+            : host->missing_key == DFS_MISSING_AUTH_KEY
+                ? "the key or certificate of dfs-auth is missing, so it cannot start again"
+                : "the key or certificate of dfs-meta is missing, so it cannot start again");
+    if (host->unreached_member.port != 0 && servers->members_present == servers->members &&
+        saying->meta->now >= servers->members_settle_at)
+        say(saying, META_CHECK_ETCD_PEER_UNREACHABLE, NULL,
+            "the host of the metadata server %s cannot reach the etcd member at %s, although that is running", label,
+            dfs_addr_text(&host->unreached_member, addr));
+}
+
+static void check_own_host(const struct saying *saying)
 {
     const struct dfs_meta *meta = saying->meta;
     const struct meta_server *reported = meta_servers_find(meta->servers, &meta->config.node);
@@ -431,6 +449,7 @@ static void check_own_disk(const struct saying *saying)
     else
         (void)meta_server_label(reported != NULL ? reported : &unnamed, label);
     check_metadata_disk(saying, label, meta_own_disk_report(meta), true);
+    check_host(saying, label, &meta->config.host);
 }
 
 static void report_unconfirmed(const struct saying *saying)
@@ -461,7 +480,7 @@ static void check_metadata(const struct saying *saying)
 
     if (meta->presence->lost)
         say(saying, META_CHECK_METADATA_FILES_GONE, NULL, "%s", META_WORDS_FILES_REMOVED);
-    check_own_disk(saying);
+    check_own_host(saying);
     if (meta->unconfirmed)
         report_unconfirmed(saying);
     else if (refusals > 0)
@@ -505,7 +524,9 @@ static void check_running_standby(const struct saying *saying, const struct meta
 {
     const struct dfs_meta *meta = saying->meta;
     const struct dfs_w_host *host = meta_hosts_find(&meta->hosts->record, &server->id);
+    const struct meta_node *stranded = meta_standby_strands(meta, server);
     char whose[META_SERVER_LABEL_BYTES + 32];
+    char name[META_LABEL_BYTES];
 
     (void)snprintf(whose, sizeof whose, "the metadata server %s: ", label);
     if (meta_standby_misses_datagrams(&meta->servers->probes, server))
@@ -514,6 +535,10 @@ static void check_running_standby(const struct saying *saying, const struct meta
     else if (meta_standby_is_unreachable(&meta->servers->probes, server))
         say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL, "%sit is running, but the leader cannot connect to it",
             whose);
+    else if (stranded != NULL)
+        say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL, "%sit is running, but data server %s cannot connect to it",
+            whose, meta_node_label(meta, stranded, name));
+    check_host(saying, label, &(struct dfs_meta_host){server->told.missing_key, server->told.unreached_member});
     if (host == NULL || meta_auth_primary_skew_s(&meta->hello->primary, &host->auth) == 0) /* once for each host */
         check_clock(saying, whose, meta_server_skew_s(server));
 }

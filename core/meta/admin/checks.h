@@ -66,6 +66,8 @@
                     "metadata servers") \
     X(JOURNAL_MEMBERS, \
       "start the etcd members that are down; dfs still works, but will stop if etcd loses its majority") \
+    X(ETCD_PEER_UNREACHABLE, "open that port between all control hosts; until then, etcd may lose its majority " \
+                             "with a single host") \
     X(JOURNAL_FULL, "start the metadata servers that are down, or remove them with dfs node forget: old journal " \
                     "entries are deleted only after enough servers have written a metadata checkpoint") \
     X(ETCD_FULL, META_REMEDY_ETCD_FULL) \
@@ -84,6 +86,8 @@
     X(SECOND_AUTH_AWAY, \
       "start dfs-auth there; if it is running, check its log; if that host is permanently lost, remove its " \
       "address from \"auth\" in the metadata server's configuration") \
+    X(KEY_MISSING, "put the file back; any control host or cluster backup has ca.key. To keep that key elsewhere, " \
+                   "remove \"ca_key\" from auth.json") \
     X(CLOCKS_DIFFER, "correct the clock that is wrong, and run NTP on all control hosts; logins depend on them") \
     X(OLD_CLIENT, "upgrade the mounts and libdfs programs of that account") \
     X(QUOTA_NEARLY_FULL, "delete files and empty the trash, or raise the limit with dfs quota set") \

@@ -2,6 +2,7 @@
 
 #include "core/meta/copies/repair.h"
 #include "core/meta/members/fitness.h"
+#include "core/meta/persist/servers.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 
@@ -182,6 +183,8 @@ void meta_on_probed(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     struct meta_node *to = meta_node_by_id(meta, &body->node);
     struct meta_link *link = from == NULL || to == NULL ? NULL : meta_links_find(&from->evidence.links, to->index);
 
+    if (from != NULL && to == NULL)
+        meta_standby_probes_on_probed(&meta->servers->probes, from, body);
     if (link == NULL || link->sent_at == 0 || link->sent_at != body->serial)
         return;
     if (body->status == DFS_OK) {

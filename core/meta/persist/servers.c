@@ -16,6 +16,8 @@
 
 #define TELL_EVERY_NS (2 * DFS_SECONDS)
 #define TELL_SOON_NS (500 * DFS_MILLISECONDS)
+/* After a member has returned, the control agents notice that within this time. */
+#define MEMBERS_SETTLE_NS (15 * DFS_SECONDS)
 /* Fewer reports of another process may be this server's previous one: its last, and a delayed write. */
 #define TWIN_REPORTS 3
 /* In the token of a TELL that deletes another server's report. */
@@ -75,7 +77,9 @@ static void tell(struct dfs_meta *meta)
                                .disk = meta->own_disk->report,
                                .http = meta->config.http,
                                .auth_http = meta->config.auth_http,
-                               .wall_s = meta->wall / DFS_SECONDS};
+                               .wall_s = meta->wall / DFS_SECONDS,
+                               .missing_key = meta->config.host.missing_key,
+                               .unreached_member = meta->config.host.unreached_member};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 
@@ -283,6 +287,8 @@ static void see_engine(struct dfs_meta *meta, const struct dfs_log_done *done)
         return;
     servers->members = done->engine.members;
     servers->members_present = done->engine.members_present;
+    if (servers->members_present < servers->members)
+        servers->members_settle_at = dfs_time_add(meta->now, MEMBERS_SETTLE_NS);
     servers->engine_bytes = done->engine.bytes;
     servers->quota_bytes = done->engine.quota_bytes;
     (void)snprintf(servers->absent_words, sizeof servers->absent_words, "%s",

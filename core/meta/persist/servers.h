@@ -77,6 +77,7 @@ struct meta_servers {
     /* Of the engine, as it said last; 0: not known. */
     uint32_t members;
     uint32_t members_present;
+    dfs_time_ns members_settle_at; /* until then, a host that misses a member may only have seen it down; mono */
     char absent_words[DFS_WORDS_BYTES_MAX]; /* which member is not present, and why */
     struct meta_engine_member engine[DFS_METADATA_MAX];
     uint32_t engine_count;

@@ -1,13 +1,16 @@
 #include "core/meta/persist/standby_probes.h"
 
 #include "core/meta/journal/lead.h"
+#include "core/meta/nodes/table.h"
 #include "core/meta/persist/servers.h"
+#include "core/meta/server/reply.h"
 #include "core/wire/link.h"
 
 /* A probe that has not connected by the next round has failed. */
 #define ROUND_NS (10 * DFS_SECONDS)
 #define REPEAT_NS DFS_SECONDS
 #define FAILURES_MIN 2
+#define PROBERS_PER_ROUND 8
 
 static struct meta_standby_probe probe_of(const struct meta_standby_probes *probes, const struct meta_server *server)
 {
@@ -28,6 +31,52 @@ bool meta_standby_misses_datagrams(const struct meta_standby_probes *probes, con
 bool meta_standby_is_unreachable(const struct meta_standby_probes *probes, const struct meta_server *server)
 {
     return probe_of(probes, server).failures >= FAILURES_MIN || meta_standby_misses_datagrams(probes, server);
+}
+
+static bool can_probe(const struct meta_node *node)
+{
+    return node->state == DFS_NODE_ACTIVE && node->control.peer != NULL && node->control.version >= DFS_PROTOCOL_7;
+}
+
+const struct meta_node *meta_standby_strands(const struct dfs_meta *meta, const struct meta_server *server)
+{
+    const struct meta_standby_probe probe = probe_of(&meta->servers->probes, server);
+
+    return probe.strandings >= FAILURES_MIN && can_probe(meta_node_at(meta, probe.stranded))
+               ? meta_node_at(meta, probe.stranded)
+               : NULL;
+}
+
+void meta_standby_probes_on_probed(struct meta_standby_probes *probes, const struct meta_node *from,
+                                   const struct dfs_m_probed *result)
+{
+    for (struct meta_standby_probe *probe = probes->at; probe < probes->at + probes->count; probe++) {
+        if (!dfs_id_equal(&probe->id, &result->node) || result->serial != probe->boot ||
+            result->status == DFS_UNAVAILABLE || (probe->strandings > 0 && probe->stranded != from->index))
+            continue;
+        probe->stranded = from->index;
+        probe->strandings = result->status == DFS_OK ? 0 : probe->strandings + 1;
+    }
+}
+
+/* They take turns, but one that has failed is asked until it succeeds. */
+static void ask_data_servers(struct dfs_meta *meta, struct meta_standby_probe *probe, uint32_t first)
+{
+    const struct dfs_m_probe order = {
+        .node = probe->id, .addr = probe->addr, .serial = probe->boot, .is_standby = true};
+
+    if (probe->strandings > 0 && !can_probe(meta_node_at(meta, probe->stranded)))
+        probe->strandings = 0;
+    if (probe->strandings > 0) {
+        meta_send(meta, meta_node_at(meta, probe->stranded)->control.peer, 0, DFS_MSG_PROBE, &order);
+        return;
+    }
+    for (uint32_t i = 0; i < PROBERS_PER_ROUND && i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[(first + i) % meta->nodes->count];
+
+        if (can_probe(node))
+            meta_send(meta, node->control.peer, 0, DFS_MSG_PROBE, &order);
+    }
 }
 
 static void end_round(struct dfs_meta *meta, struct meta_standby_probes *probes)
@@ -62,8 +111,10 @@ static void begin_round(struct dfs_meta *meta, struct meta_standby_probes *probe
             meta->env.rng->random(meta->env.ctx, DFS_RNG_KEY, &probe.nonce, sizeof probe.nonce);
             probe.nonce |= 1;
         }
+        ask_data_servers(meta, &probe, probes->next_prober);
         probes->at[probes->count++] = probe;
     }
+    probes->next_prober += PROBERS_PER_ROUND;
 }
 
 static void send_probe(struct dfs_meta *meta, const struct dfs_addr *to, const struct dfs_m_standby_probe *message)
