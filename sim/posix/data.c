@@ -709,7 +709,8 @@ static void apply_exclusive_creation(struct check *check, uint64_t entry)
         struct change *change = &check->changes[open - history->calls];
 
         if (open->entry != entry || open->request.kind != SIM_POSIX_OPEN || open->result != SIM_POSIX_OK ||
-            (open->request.flags & SIM_POSIX_EXCLUSIVE) == 0 || open->is_posix || change->kind != NO_CHANGE)
+            (open->request.flags & SIM_POSIX_EXCLUSIVE) == 0 || sim_posix_shows_at_once(history, open) ||
+            change->kind != NO_CHANGE)
             continue;
         const struct sim_posix_call *commit = sim_posix_next_commit(history, open);
         const uint64_t until = commit != NULL && commit->result == SIM_POSIX_OK ? commit->ended : SIM_POSIX_NEVER;

@@ -8,6 +8,11 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/blockmap.h"
 #include "sim/checkers/checkers.h"
+#include "sim/world/exemptions.h"
+
+#include <string.h>
+
+#define UPLOADS ".s3/"
 
 /* A quota of the leader after one of its steps. */
 struct sample {
@@ -142,6 +147,32 @@ static bool has_grown_past(meta_total before, meta_total after, uint64_t limit_b
     return after > before && after > limit_before && after > limit_after;
 }
 
+/* Parts and records of S3 uploads that a commit has discarded. They count as files until they are freed. */
+static int64_t discarded_files(const struct meta_namespace *ns, uint64_t account_key)
+{
+    int64_t count = 0;
+    char path[DFS_PATH_BYTES_MAX];
+
+    for (meta_version_no number = 1; number <= ns->versions.used; number++) {
+        const struct meta_version *version = meta_version_at(ns, number);
+        const struct meta_account *account = version->path != 0 ? meta_version_account(ns, version) : NULL;
+
+        if (account != NULL && account->key == account_key && meta_version_is_hidden(version) &&
+            meta_path_write(ns, meta_version_path(ns, version), path) > strlen(UPLOADS))
+            count += memcmp(path, UPLOADS, strlen(UPLOADS)) == 0;
+    }
+    return count;
+}
+
+static bool has_too_many_files(struct sim_run *run, const struct meta_namespace *ns, const struct sample *before,
+                               const struct sample *after)
+{
+    return has_grown_past(before->usage.files, after->usage.files, before->limits.files, after->limits.files) &&
+           !SIM_EXEMPT(run, QUOTAS_DISCARDED_PART,
+                       !has_grown_past(before->usage.files, after->usage.files - discarded_files(ns, after->key),
+                                       before->limits.files, after->limits.files));
+}
+
 static void check_limits(struct sim_run *run, struct state *state, struct sim_host *host)
 {
     const struct dfs_meta *meta = sim_host_machine(host);
@@ -153,7 +184,7 @@ static void check_limits(struct sim_run *run, struct state *state, struct sim_ho
 
             if (before->key != after->key)
                 continue;
-            if (has_grown_past(before->usage.files, after->usage.files, before->limits.files, after->limits.files) ||
+            if (has_too_many_files(run, meta->ns, before, after) ||
                 has_grown_past(before->usage.bytes, after->usage.bytes, before->limits.bytes, after->limits.bytes))
                 sim_run_violation(run, "quotas", host,
                                   "a change was accepted that raises a usage above its quota, to %llu files and %llu "
