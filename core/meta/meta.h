@@ -72,7 +72,6 @@ struct dfs_meta_range {
     uint64_t max;
 };
 
-/* Most members without a comment are settings: core/conf/settings.def explains them. */
 enum dfs_missing_key { DFS_MISSING_NO_KEY, DFS_MISSING_CA_KEY, DFS_MISSING_AUTH_KEY, DFS_MISSING_META_KEY };
 
 /* Faults of the server's host that only its daemon can see. The status reports them. */
@@ -81,6 +80,7 @@ struct dfs_meta_host {
     struct dfs_addr unreached_member; /* an etcd member's peer address; port 0: all can be reached */
 };
 
+/* Most members without a comment are settings: core/conf/settings.def explains them. */
 struct dfs_meta_config {
     struct dfs_id cluster;
     char name[DFS_SERVER_NAME_BYTES_MAX + 1]; /* for operators; may be empty */
