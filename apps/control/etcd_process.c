@@ -185,8 +185,8 @@ static enum dfs_status start(struct etcd_process *process, const struct control_
     return DFS_OK;
 }
 
-/* etcd would go on acknowledging changes that no restart can find. Once it has stopped, the status names it. */
-static void stop_without_log(struct etcd_process *process, const struct control_local *local)
+/* Without its log, etcd would acknowledge changes that a restart loses. dfs status reports the stopped member. */
+static void stop_if_log_deleted(struct etcd_process *process, const struct control_local *local)
 {
     const struct control_path data_dir = etcd_process_data_dir(local, process->generation);
     const bool had_log = process->has_log;
@@ -211,7 +211,7 @@ enum dfs_status etcd_process_tend(struct etcd_process *process, const struct con
                 WIFEXITED(code) ? WEXITSTATUS(code) : WTERMSIG(code));
         process->pid = 0;
     }
-    stop_without_log(process, local);
+    stop_if_log_deleted(process, local);
     return process->pid == 0 && dfs_real_mono() >= process->start_at ? start(process, local, hosts, own, ret_why)
                                                                      : DFS_OK;
 }
