@@ -63,7 +63,7 @@ struct dfs_auth_config {
     char follow_name[DFS_HOST_TEXT_BYTES]; /* how messages call it; "": by its address */
     struct dfs_others follow_others;       /* further addresses at which it may be */
     dfs_duration_ns follow_limit_ns;       /* without having heard from it, tokens are given for so long */
-    dfs_duration_ns presence_ns;           /* between two checks that its files still exist; 0: none */
+    dfs_duration_ns presence_ns;           /* between two checks that its files are intact; 0: none */
     bool only_commands;                    /* serves nobody, and asks no other server */
 };
 

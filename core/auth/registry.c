@@ -14,8 +14,8 @@
 /* People and scripts type these commands one at a time. */
 #define COMMANDS_MAX 256
 
-/* Three pieces of 256 KiB (accounts, keys, rank), and their slack. */
-#define POOL_BYTES (1024 * 1024)
+/* Two pieces of 256 KiB for each of accounts, keys and rank, and their slack. */
+#define POOL_BYTES (2 * 1024 * 1024)
 
 /* A larger file could not be read again. The store adds a final line. */
 #define ACCOUNTS_BYTES_MAX (DFS_AUTH_STORE_BYTES_MAX - 1024)
@@ -25,6 +25,7 @@
 #define DISK_KEYS (UINT64_C(2) << 32)
 #define DISK_RANK (UINT64_C(4) << 32)
 #define DISK_PRESENCE (UINT64_C(8) << 32)
+#define DISK_SCRUB (UINT64_C(16) << 32) /* ORed with a store's token */
 
 /* A first server that was heard within this time runs still. */
 #define RUNS_STILL_NS (3 * DFS_SECONDS)
@@ -44,7 +45,7 @@ struct job {
     struct dfs_list link; /* registry->jobs */
     bool is_text;
     bool is_replicated; /* part of a copy from the primary */
-    bool is_rewrite;    /* of a deleted file; its text is made when it starts */
+    bool is_rewrite;    /* of a lost file; its text is made when it starts */
     bool is_order;      /* of the metadata leader; its code is PROMOTE */
     dfs_time_ns due;    /* the end of waiting for the metadata leader */
     enum dfs_auth_family family;
@@ -900,7 +901,7 @@ static struct job *text_job_add(struct dfs_auth_registry *registry, enum dfs_aut
     return job;
 }
 
-/* The next start would not find deleted or truncated files, so they are written again while memory still has them. */
+/* The next start could not read deleted or corrupt files, so they are written again while memory still has them. */
 static void on_presence(struct dfs_auth_registry *registry, const struct dfs_disk_done *done)
 {
     registry->presence_at = dfs_time_add(registry->clock->now, registry->config->presence_ns);
@@ -909,11 +910,15 @@ static void on_presence(struct dfs_auth_registry *registry, const struct dfs_dis
         (registry->rank.place == DFS_AUTH_FIRST && registry->order.recorded > dfs_auth_registry_edition(registry)))
         return;
     for (int family = 0; family < DFS_AUTH_FAMILY_COUNT; family++) {
-        if (!dfs_auth_store_is_missing(store_of(registry, (enum dfs_auth_family)family), done))
+        struct dfs_auth_store *store = store_of(registry, (enum dfs_auth_family)family);
+
+        if (!dfs_auth_store_is_lost(store, done)) {
+            dfs_auth_store_scrub(store, store->token_base | DISK_SCRUB);
             continue;
+        }
         text_job_add(registry, (enum dfs_auth_family)family)->is_rewrite = true;
         dfs_trace_note(registry->env, DFS_IO,
-                       "a file in the auth server's directory was deleted or truncated; recreating it from memory");
+                       "a file in the auth server's directory was deleted or is corrupt; recreating it from memory");
     }
     jobs_go_on(registry);
 }
@@ -942,6 +947,10 @@ void dfs_auth_registry_on_disk(struct dfs_auth_registry *registry, const struct 
         return; /* a removal, whose end changes nothing */
     if (done->token == DISK_PRESENCE) {
         on_presence(registry, done);
+        return;
+    }
+    if ((done->token & DISK_SCRUB) != 0) {
+        dfs_auth_store_on_scrub(store, done);
         return;
     }
     if (store->phase == DFS_AUTH_STORE_LISTING && done->status == DFS_OK && !registry->keys_loaded &&

@@ -1,4 +1,4 @@
-/* Loads and saves one versioned text. */
+/* Loads, saves and scrubs one versioned text. */
 #include "core/auth/store.h"
 
 #include "core/base/assert.h"
@@ -64,19 +64,21 @@ void dfs_auth_store_init(struct dfs_auth_store *store, const struct dfs_env *env
                                      .piece_bytes = piece_bytes};
 }
 
-static void drop_buffer(struct dfs_auth_store *store)
+static void drop_buffer(struct dfs_buf **buf)
 {
     /* wiped, because it may hold private keys */
-    if (store->buf != NULL)
-        dfs_wipe(store->buf->bytes, store->buf->capacity);
-    dfs_buf_unref(store->buf);
-    store->buf = NULL;
+    if (*buf != NULL)
+        dfs_wipe((*buf)->bytes, (*buf)->capacity);
+    dfs_buf_unref(*buf);
+    *buf = NULL;
 }
 
 void dfs_auth_store_close(struct dfs_auth_store *store)
 {
     dfs_buf_unref(store->buf);
     store->buf = NULL;
+    dfs_buf_unref(store->scrub.buf);
+    store->scrub.buf = NULL;
     dfs_lines_close(&store->lines);
 }
 
@@ -103,12 +105,20 @@ static void version_name(const struct dfs_auth_store *store, uint64_t version, c
 static enum dfs_auth_store_outcome end(struct dfs_auth_store *store, enum dfs_auth_store_outcome outcome,
                                        enum dfs_status status, const char *why)
 {
-    drop_buffer(store);
+    drop_buffer(&store->buf);
     if (outcome != DFS_AUTH_STORE_LOADED)
         dfs_lines_close(&store->lines);
     store->status = status;
     enter(store, DFS_AUTH_STORE_IDLE, why);
     return outcome;
+}
+
+static void set_current(struct dfs_auth_store *store, uint64_t version, uint64_t bytes, uint32_t crc)
+{
+    store->version = version;
+    store->bytes = bytes;
+    store->crc = crc;
+    store->scrub = (struct dfs_auth_scrub){.buf = store->scrub.buf, .is_outdated = true};
 }
 
 /* Load -------------------------------------------------------------------------------------------------------------------- */
@@ -140,19 +150,6 @@ static uint64_t parse_version(const struct dfs_auth_store *store, const char *na
     return *at == '\0' || *ret_temporary ? version : 0;
 }
 
-bool dfs_auth_store_is_missing(const struct dfs_auth_store *store, const struct dfs_disk_done *listing)
-{
-    for (uint64_t i = 0; i < listing->count; i++) {
-        bool temporary = false;
-        const uint64_t version = parse_version(store, listing->entries[i].name, &temporary);
-
-        if (!temporary &&
-            (version > store->version || (version == store->version && listing->entries[i].bytes >= store->bytes)))
-            return false;
-    }
-    return store->version != 0;
-}
-
 static void remember_version(struct dfs_auth_store *store, uint64_t version)
 {
     size_t place = 0;
@@ -177,7 +174,7 @@ static void read_piece(struct dfs_auth_store *store)
     version_name(store, store->versions[store->reading], name);
     if (store->buf == NULL)
         store->buf = dfs_buf_new(store->pool, store->piece_bytes);
-    DFS_ASSERT(store->buf != NULL); /* the pool has room for one buffer of each store */
+    DFS_ASSERT(store->buf != NULL); /* the pool has room for two buffers of each store */
     submit(store, (struct dfs_disk_op){.verb = DFS_DISK_READ,
                                        .name = name,
                                        .buf = store->buf,
@@ -258,14 +255,13 @@ void dfs_auth_trailer_add(struct dfs_lines *lines, const char *name, const char 
 }
 
 /* Removes the files of interrupted saves, but not in the directory of another cluster. */
-static enum dfs_auth_store_outcome loaded(struct dfs_auth_store *store, bool ours, uint64_t bytes)
+static enum dfs_auth_store_outcome loaded(struct dfs_auth_store *store, bool ours, uint64_t bytes, uint32_t crc)
 {
     if (!ours)
         return end(store, DFS_AUTH_STORE_FAILED, DFS_WRONG_CLUSTER, "disk");
     for (size_t i = 0; i < store->stale_count; i++)
         submit_remove(store, store->stale[i]);
-    store->version = store->versions[store->reading];
-    store->bytes = bytes;
+    set_current(store, store->versions[store->reading], bytes, crc);
     return end(store, DFS_AUTH_STORE_LOADED, DFS_OK, "disk");
 }
 
@@ -280,9 +276,10 @@ static enum dfs_auth_store_outcome on_read(struct dfs_auth_store *store, const s
             return DFS_AUTH_STORE_BUSY;
         }
         const uint64_t bytes = store->lines.count;
+        const uint32_t crc = dfs_crc32c(0, store->lines.text, bytes);
 
         if (dfs_auth_trailer_cut(&store->lines, store->family, store->cluster, &ours))
-            return loaded(store, ours, bytes);
+            return loaded(store, ours, bytes, crc);
     }
     /* This version is damaged, or another process has removed it meanwhile. */
     dfs_lines_close(&store->lines);
@@ -354,8 +351,7 @@ static enum dfs_auth_store_outcome on_published_durably(struct dfs_auth_store *s
         submit_remove(store, name);
     }
     store->versions_count = 0;
-    store->version = store->writing;
-    store->bytes = store->written;
+    set_current(store, store->writing, store->written, dfs_crc32c(0, store->lines.text, store->written));
     remember_version(store, store->writing);
     return end(store, DFS_AUTH_STORE_SAVED, DFS_OK, "disk");
 }
@@ -404,4 +400,58 @@ enum dfs_auth_store_outcome dfs_auth_store_step(struct dfs_auth_store *store, co
         break;
     }
     dfs_unreachable("unexpected state of the account storage");
+}
+
+/* Scrub ------------------------------------------------------------------------------------------------------------ */
+
+void dfs_auth_store_scrub(struct dfs_auth_store *store, uint64_t token)
+{
+    struct dfs_auth_scrub *scrub = &store->scrub;
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    if (store->version == 0 || scrub->buf != NULL)
+        return;
+    version_name(store, store->version, name);
+    scrub->is_outdated = false;
+    scrub->buf = dfs_buf_new(store->pool, store->piece_bytes);
+    DFS_ASSERT(scrub->buf != NULL);
+    store->env->disk->submit(store->env->ctx, &(struct dfs_disk_op){.verb = DFS_DISK_READ,
+                                                                    .token = token,
+                                                                    .name = name,
+                                                                    .buf = scrub->buf,
+                                                                    .offset = scrub->bytes,
+                                                                    .length = store->piece_bytes,
+                                                                    .again = true});
+}
+
+void dfs_auth_store_on_scrub(struct dfs_auth_store *store, const struct dfs_disk_done *done)
+{
+    struct dfs_auth_scrub *scrub = &store->scrub;
+
+    DFS_ASSERT(scrub->buf != NULL);
+    if (!scrub->is_outdated && done->status == DFS_IO)
+        scrub->found_damage = true;
+    if (!scrub->is_outdated && done->status == DFS_OK) {
+        scrub->crc = dfs_crc32c(scrub->crc, scrub->buf->bytes, done->count);
+        scrub->bytes += done->count;
+        if (done->count < store->piece_bytes || scrub->bytes > store->bytes) {
+            scrub->found_damage = scrub->bytes != store->bytes || scrub->crc != store->crc;
+            scrub->bytes = 0;
+            scrub->crc = 0;
+        }
+    }
+    drop_buffer(&scrub->buf);
+}
+
+bool dfs_auth_store_is_lost(const struct dfs_auth_store *store, const struct dfs_disk_done *listing)
+{
+    for (uint64_t i = 0; i < listing->count; i++) {
+        bool temporary = false;
+        const uint64_t version = parse_version(store, listing->entries[i].name, &temporary);
+        const bool is_intact = listing->entries[i].bytes >= store->bytes && !store->scrub.found_damage;
+
+        if (!temporary && (version > store->version || (version == store->version && is_intact)))
+            return false;
+    }
+    return store->version != 0;
 }

@@ -42,6 +42,15 @@ enum dfs_auth_store_outcome {
     DFS_AUTH_STORE_FAILED /* `status` is the reason (WRONG_CLUSTER: the files of another cluster). The version before still exists. */
 };
 
+/* Reads the current version back, to find damage before the next start does. */
+struct dfs_auth_scrub {
+    struct dfs_buf *buf; /* not NULL: a read is in progress */
+    bool is_outdated;    /* that read began before the last load or save */
+    bool found_damage;
+    uint64_t bytes; /* read so far */
+    uint32_t crc;   /* of those bytes */
+};
+
 struct dfs_auth_store {
     const struct dfs_env *env;
     struct dfs_buf_pool *pool;
@@ -60,11 +69,13 @@ struct dfs_auth_store {
     uint64_t newest;  /* the highest number ever seen, even of a damaged version */
     uint64_t version; /* the number of the version that was read or saved last; 0: none */
     uint64_t bytes;   /* of that version's file */
+    uint32_t crc;     /* of that file */
     uint64_t writing; /* the number of the version that is being saved */
     char temporary[DFS_FILE_NAME_BYTES_MAX];
     struct dfs_lines lines; /* what was read, or is being written */
     size_t written;
     struct dfs_buf *buf;
+    struct dfs_auth_scrub scrub;
 };
 
 void dfs_auth_store_init(struct dfs_auth_store *store, const struct dfs_env *env, struct dfs_buf_pool *pool,
@@ -80,9 +91,13 @@ void dfs_auth_store_save(struct dfs_auth_store *store, struct dfs_lines *take_li
 /* An answer of the disk with this store's token. */
 enum dfs_auth_store_outcome dfs_auth_store_step(struct dfs_auth_store *store, const struct dfs_disk_done *done);
 
-/* Whether it has read or saved a version, and this listing of the directory has none that is as new and not
- * truncated. */
-bool dfs_auth_store_is_missing(const struct dfs_auth_store *store, const struct dfs_disk_done *listing);
+/* Begins to read the next piece of the current version, unless there is none or a piece is being read. It may overlap
+ * with a load or save. The caller passes the answer with `token` to dfs_auth_store_on_scrub. */
+void dfs_auth_store_scrub(struct dfs_auth_store *store, uint64_t token);
+void dfs_auth_store_on_scrub(struct dfs_auth_store *store, const struct dfs_disk_done *done);
+
+/* Whether the current version is deleted, truncated or corrupt, and this listing of the directory has no newer one. */
+bool dfs_auth_store_is_lost(const struct dfs_auth_store *store, const struct dfs_disk_done *listing);
 
 /* Appends the last line of a file. `name` is its family. */
 void dfs_auth_trailer_add(struct dfs_lines *lines, const char *name, const char *cluster);

@@ -203,6 +203,20 @@ def test_emptied_files_are_written_again():
         expect(cluster.good("get", "x", "-") == b"1", "the account, its token and the file are still there")
 
 
+def test_corrupt_files_are_written_again():
+    with Cluster(data=3) as cluster:
+        corrupt = [path for family in ("accounts", "keys") for path in glob.glob(cluster.path(f"auth/{family}-*[0-9]"))]
+        expect(len(corrupt) == 2, f"the files are found: {corrupt}")
+        for path in corrupt:
+            with open(path, "r+b") as file:
+                file.write(bytes(16))
+        wait_until(lambda: not any(map(os.path.exists, corrupt)), 60, "both files are written again")
+        cluster.kill("auth")
+        cluster.up()
+        code, out, err = auth(cluster, "user", "list")
+        expect(code == 0 and b"admin" in out, f"the account survives a restart: {err.decode()}")
+
+
 def test_missing_keys_are_reported():
     with Cluster(data=3) as cluster:
         cluster.set("auth", "ca_key", write(cluster, "authority.key", "a key"))

@@ -822,6 +822,68 @@ static void a_damaged_version_falls_back_to_the_one_before(void **state)
     assert_int_equal(fake_disk_count(&desk->f, "accounts-"), 1);
 }
 
+/* Returns the number of pieces in accounts-1. */
+static size_t start_scrubbing(struct desk *desk)
+{
+    add_ann(desk);
+    desk->config.presence_ns = DFS_SECONDS;
+    desk->config.bounds.store_piece = 64;
+    reboot(desk);
+    return fake_disk_file(&desk->f, "accounts-1")->count / 64 + 1;
+}
+
+static void corrupt_files_are_rewritten_before_the_next_start(void **state)
+{
+    struct desk *desk = *state;
+    const size_t pieces = start_scrubbing(desk);
+    const size_t bytes = fake_disk_file(&desk->f, "accounts-1")->count;
+    const size_t places[] = {0, bytes / 2, bytes - 1};
+    char name[32];
+
+    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+        fake_pass(&desk->f, 3 * pieces * DFS_SECONDS);
+        snprintf(name, sizeof name, "accounts-%zu", i + 1);
+        assert_non_null(fake_disk_file(&desk->f, name)); /* an intact file stays */
+        fake_disk_file(&desk->f, name)->bytes[places[i]] ^= 1;
+        fake_pass(&desk->f, (2 * pieces + 2) * DFS_SECONDS);
+        assert_null(fake_disk_file(&desk->f, name));
+    }
+    fake_disk_file(&desk->f, "keys-1")->bytes[9] ^= 1;
+    fake_pass(&desk->f, 60 * DFS_SECONDS);
+    reboot(desk);
+    assert_int_equal(login_status(desk, "ann", "secret"), DFS_OK);
+}
+
+static void only_an_io_error_makes_the_scrub_rewrite_a_file(void **state)
+{
+    struct desk *desk = *state;
+
+    (void)start_scrubbing(desk);
+    fake_disk_fail(&desk->f, DFS_DISK_READ, 0, 4, DFS_UNAVAILABLE);
+    fake_pass(&desk->f, 60 * DFS_SECONDS);
+    assert_non_null(fake_disk_file(&desk->f, "accounts-1"));
+    fake_disk_fail(&desk->f, DFS_DISK_READ, 0, 2, DFS_IO);
+    fake_pass(&desk->f, 3 * DFS_SECONDS);
+    assert_non_null(fake_disk_file(&desk->f, "accounts-2"));
+    assert_non_null(fake_disk_file(&desk->f, "keys-2"));
+}
+
+static void a_scrub_that_a_change_overtakes_finds_no_damage(void **state)
+{
+    struct desk *desk = *state;
+    const size_t pieces = start_scrubbing(desk);
+    const struct dfs_auth_user bob = {.user = "bob", .password = "x", .scope = "r:/"};
+
+    fake_until(&desk->f, desk->f.mono + DFS_SECONDS, false);
+    assert_true(fake_disk_one(&desk->f));
+    assert_int_equal(fake_disk_pending(&desk->f, 0)->op.verb, DFS_DISK_READ);
+    fake_command(&desk->f, 999, DFS_AUTH_USER_SET, &bob);
+    while (desk->answer.id != 999)
+        fake_disk_nth(&desk->f, 1);
+    fake_pass(&desk->f, 6 * pieces * DFS_SECONDS);
+    assert_non_null(fake_disk_file(&desk->f, "accounts-2"));
+}
+
 /* The start ends with this failure, and nothing was written. */
 static void expect_refused(struct desk *desk, enum dfs_status status, const char *remedy)
 {
@@ -1145,6 +1207,9 @@ int main(void)
         STORY(secrets_are_not_on_the_disk_in_the_clear),
         STORY(a_crash_at_any_step_leaves_the_old_or_the_new_version),
         STORY(a_damaged_version_falls_back_to_the_one_before),
+        STORY(corrupt_files_are_rewritten_before_the_next_start),
+        STORY(only_an_io_error_makes_the_scrub_rewrite_a_file),
+        STORY(a_scrub_that_a_change_overtakes_finds_no_damage),
         STORY(auth_does_not_serve_if_all_versions_are_damaged),
         STORY(only_a_directory_of_its_own_is_served),
         STORY(accounts_stay_when_they_are_read_again_without_their_disk),
