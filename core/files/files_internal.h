@@ -114,7 +114,7 @@ struct files_queue {
 
 static inline bool dfs_files_queue_has_unreported(const struct files_queue *queue)
 {
-    return queue->errors > queue->reported || queue->losses.count > 0;
+    return queue->errors > queue->reported || dfs_files_losses_exist(&queue->losses);
 }
 
 struct files_write_leases {

@@ -544,7 +544,7 @@ static bool reports_queue(struct files_request *request)
     const bool is_new = handle->errors_seen != queue->errors;
     char path[DFS_PATH_BYTES_MAX + 1] = "";
     const bool is_within =
-        queue->losses.count > 0 &&
+        dfs_files_losses_exist(&queue->losses) &&
         (handle->node == nodes->root || dfs_files_path_of(nodes, handle->node, "", path) == DFS_OK) &&
         dfs_files_losses_settle(&queue->losses, path);
 

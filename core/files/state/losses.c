@@ -28,10 +28,12 @@ void dfs_files_losses_add(struct files_losses *losses, const char *directory)
         if (strcmp(losses->paths[i], directory) == 0)
             return;
     }
-    if (losses->count == FILES_LOSSES_MAX)
-        widen(losses->paths[losses->count - 1], directory);
-    else
+    if (losses->count < FILES_LOSSES_MAX)
         losses->paths[losses->count++] = memcpy(dfs_alloc(bytes), directory, bytes);
+    else if (losses->overflow == NULL)
+        losses->overflow = memcpy(dfs_alloc(bytes), directory, bytes);
+    else
+        widen(losses->overflow, directory);
 }
 
 bool dfs_files_losses_settle(struct files_losses *losses, const char *directory)
@@ -45,5 +47,10 @@ bool dfs_files_losses_settle(struct files_losses *losses, const char *directory)
         else
             losses->paths[losses->count++] = losses->paths[i];
     }
-    return losses->count < before;
+    if (losses->overflow != NULL && contains(directory, losses->overflow)) {
+        dfs_free(losses->overflow);
+        losses->overflow = NULL;
+        return true;
+    }
+    return losses->count < before || (losses->overflow != NULL && contains(losses->overflow, directory));
 }

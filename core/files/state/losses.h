@@ -8,6 +8,7 @@
 #define DFS_CORE_FILES_STATE_LOSSES_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #define FILES_LOSSES_MAX 256
@@ -16,12 +17,19 @@
 struct files_losses {
     char *paths[FILES_LOSSES_MAX];
     uint32_t count;
+    char *overflow; /* contains all directories for which there was no room; NULL: none */
 };
 
-/* Copies the path. When there is no room, the newest entry becomes the directory that contains both. */
+static inline bool dfs_files_losses_exist(const struct files_losses *losses)
+{
+    return losses->count > 0 || losses->overflow != NULL;
+}
+
+/* Copies the path. */
 void dfs_files_losses_add(struct files_losses *losses, const char *directory);
 
-/* Removes those in and below the directory, and returns whether there were any. "" removes all. */
+/* Removes those in and below the directory, and returns whether there were any. "" removes all. Every
+ * directory below `overflow` counts as having one. */
 bool dfs_files_losses_settle(struct files_losses *losses, const char *directory);
 
 #endif
