@@ -97,7 +97,9 @@ static void share(struct sim_inodes *model, struct sim_inode_version version)
 
         if (open->inode != version.inode)
             continue;
-        open->has_other_mode |= open->newest.attributes.mode != version.attributes.mode;
+        open->has_other_mode |= open->newest.attributes.mode != version.attributes.mode ||
+                                open->newest.attributes.uid != version.attributes.uid ||
+                                open->newest.attributes.gid != version.attributes.gid;
         open->had_xattrs |= sim_inodes_has_xattrs(&open->newest);
         open->newest = version;
     }

@@ -82,7 +82,7 @@ struct sim_descriptor {
     bool is_posix;                   /* it follows replacements too */
     bool is_frozen;                  /* other descriptors follow no edits after a replacement */
     bool was_replaced;               /* by somebody else, since it was opened */
-    bool has_other_mode;             /* the inode has had one since then */
+    bool has_other_mode;             /* the inode has had another mode or owner since then */
     bool had_xattrs;                 /* or those; libdfs does not pass on the group bits of such a file */
     bool may_be_denied;              /* the guest's: somebody has moved the file to where the guest may not read */
     uint32_t names;                  /* a bit for each name that the file has had since it was opened */

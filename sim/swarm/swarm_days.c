@@ -354,7 +354,7 @@ static void late_commit(struct day *day)
     struct sim_fault *rot;
 
     sim_host_refs_add(&delay->from, SIM_HOST_ALL_CLIENTS, 0);
-    sim_host_refs_add(&delay->to, SIM_HOST_META, 0);
+    sim_host_refs_add(&delay->to, SIM_HOST_ALL_META, 0);
     delay->message = DFS_MSG_PUT_COMMIT;
     delay->by_ns = rot_ns + ms(day, 2, 4000, 7000);
     rot = sim_swarm_fault(day->swarm, SIM_FAULT_BIT_ROT, rot_ns, 0);
