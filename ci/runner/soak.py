@@ -25,11 +25,14 @@ DEEP_SCOPES = ("one-put.json", "one-overwrite.json --from 10s", "one-repair.json
                "one-checkpoint.json --from 4s", "one-takeover.json --from 20.01s")
 DEEP_FAULTS = ("--crashes 2 --losses 0", "--losses 2 --crashes 0 --fault-overtakes 1", "--fault-overtakes 1",
                "--losses 0 --fault-overtakes 2", "--late --losses 0", "--timeouts 1")
+TOO_MANY_ORDERS = ("two-edits", "two-appends")  # the mount that loses the race repeats its whole upload
 LARGE_SCOPES = {"overwrite": "one-overwrite --from 10s --disks fast",
                 "failover": "one-takeover --from 20.01s --overtakes 0 --hosts meta",
                 "repair": f"one-repair --from 24.9s --until 26s --crashes 0 {suite.ANY_ORDER}",
                 **{f"{name}-any-order": f"{name} --from {start} --disks fast --crashes 0 --losses 0"
-                   for name, start in suite.SHARED_FILES.items() if name != "two-edits"}}  # it has too many orders
+                   for name, start in suite.SHARED_FILES.items() if name not in TOO_MANY_ORDERS},
+                **{f"{name}-overtakes": f"{name} --from {suite.SHARED_FILES[name]} --disks fast --crashes 0 --losses 0 "
+                   "--overtakes 3" for name in TOO_MANY_ORDERS}}
 FLAKY_ROUNDS = 20
 THREADED = ("unit/net_real/*", "unit/apps/*", "unit/etcd/*")
 
