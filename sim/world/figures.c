@@ -47,17 +47,31 @@ uint32_t sim_findings(const struct dfs_m_health_done *health, const char *name, 
     return count;
 }
 
-bool sim_has_note(const struct dfs_m_health_done *health, const char *text)
+static bool contains(struct dfs_text words, const char *text)
 {
     const size_t count = strlen(text);
 
-    for (uint32_t i = 0; i < health->notes_count; i++) {
-        const struct dfs_text note = health->notes[i].words;
+    for (size_t at = 0; at + count <= words.count; at++) {
+        if (memcmp(words.at + at, text, count) == 0)
+            return true;
+    }
+    return false;
+}
 
-        for (size_t at = 0; at + count <= note.count; at++) {
-            if (memcmp(note.at + at, text, count) == 0)
-                return true;
-        }
+bool sim_has_note(const struct dfs_m_health_done *health, const char *text)
+{
+    for (uint32_t i = 0; i < health->notes_count; i++) {
+        if (contains(health->notes[i].words, text))
+            return true;
+    }
+    return false;
+}
+
+bool sim_check_says(const struct dfs_m_health_done *health, const char *name, const char *text)
+{
+    for (uint32_t i = 0; i < health->checks_count; i++) {
+        if (dfs_text_equal(health->checks[i].name, dfs_text_of(name)) && contains(health->checks[i].words, text))
+            return true;
     }
     return false;
 }

@@ -15,4 +15,7 @@ uint32_t sim_findings(const struct dfs_m_health_done *health, const char *name, 
 /* Whether a note of the status contains this text. */
 bool sim_has_note(const struct dfs_m_health_done *health, const char *text);
 
+/* Whether the description of a failed check with this name contains the text. */
+bool sim_check_says(const struct dfs_m_health_done *health, const char *name, const char *text);
+
 #endif

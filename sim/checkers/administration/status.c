@@ -48,7 +48,8 @@ static const char *contradiction(const struct sim_run *run, const struct dfs_m_h
          "the cluster status warns about stopped servers but counts none, or counts some without a warning"},
         {sim_has_note(health, "share a host or zone") == (health->misplaced > 0),
          "the cluster status warns about misplaced blocks but counts none, or counts some without a warning"},
-        {sim_has_note(health, "servers that cannot join") == has(health, "OTHER_JOURNAL"),
+        {sim_has_note(health, "servers that cannot join") == has(health, "OTHER_JOURNAL") ||
+             sim_check_says(health, "OTHER_JOURNAL", "the recovered metadata"),
          "the warning about data servers that cannot join and the health check OTHER_JOURNAL must appear together, "
          "but only one of them does"},
         {run->cluster->options.has_auth2 || run->cluster->has_control_hosts ||

@@ -1,0 +1,179 @@
+#!/usr/bin/env python3
+"""The less common S3 operations and parameters, without third-party clients."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import sys
+import zlib
+
+import harness
+from harness import expect
+from s3 import begin_upload, expect_object, keys
+from s3_harness import Client, Response, S3Cluster, quote
+
+COVERS = ["core/s3/operations/*"]
+
+
+def expect_texts(response: Response, **wanted: list[str]) -> None:
+    found = {element: response.texts(element) for element in wanted}
+    expect(found == wanted, f"expected {wanted}, got {response.body!r}")
+
+
+def put_all(client: Client, *names: str) -> None:
+    for name in names:
+        client.request("PUT", f"/bucket/{name}", name.encode()).expect(200)
+
+
+def send_xml(client: Client, method: str, target: str, xml: str) -> Response:
+    md5 = base64.b64encode(hashlib.md5(xml.encode()).digest()).decode()
+    return client.request(method, target, xml.encode(), {"content-md5": md5})
+
+
+def test_buckets() -> None:
+    def create(name: str, setting: str) -> Response:
+        return send_xml(client, "PUT", f"/{name}", f"<CreateBucketConfiguration>{setting}</CreateBucketConfiguration>")
+
+    with S3Cluster() as cluster:
+        client = cluster.client
+        create("regional", "<LocationConstraint>eu-west-1</LocationConstraint>").expect(200)
+        create("tagged", "<Tags><Tag><Key>a</Key><Value>b</Value></Tag></Tags>").expect(501, "NotImplemented")
+        expect_texts(client.request("GET", "/").expect(200), Name=["bucket", "regional"])
+        for parameter, element in (("location", b"<LocationConstraint"), ("versioning", b"<VersioningConfiguration")):
+            body = client.request("GET", f"/regional?{parameter}").expect(200).body
+            expect(element in body and b"Status" not in body, f"{parameter}: {body!r}")
+            client.request("GET", f"/tagged?{parameter}").expect(404, "NoSuchBucket")
+
+
+def test_list_versions() -> None:
+    with S3Cluster() as cluster:
+        client = cluster.client
+        put_all(client, "a", "b", "c", "a")
+        expect_texts(client.request("GET", "/bucket?versions&max-keys=2").expect(200), Key=["a", "b"],
+                     VersionId=["null", "null"], IsTruncated=["true"], NextKeyMarker=["b"])
+        expect_texts(client.request("GET", "/bucket?versions&key-marker=b&version-id-marker=null").expect(200),
+                     Key=["c"], IsTruncated=["false"])
+        expect_texts(client.request("GET", "/bucket?list-type=2&start-after=a").expect(200), Key=["b", "c"],
+                     StartAfter=["a"])
+
+
+def test_list_uploads() -> None:
+    def page(query: str = "") -> Response:
+        return client.request("GET", f"/bucket?uploads{query}").expect(200)
+
+    with S3Cluster(buckets=("bucket", "other")) as cluster:
+        client = cluster.client
+        begin_upload(client, "/other/elsewhere")
+        started = [(key, begin_upload(client, f"/bucket/{quote(key)}")[0].split("=")[1])
+                   for key in ("z z", "d/2", "a", "d/1", "a")]
+        listed: list[tuple[str, str]] = []
+        response = page("&max-uploads=1")
+        for _ in started:
+            listed += zip(response.texts("Key"), response.texts("UploadId"))
+            expect_texts(response, IsTruncated=["true" if len(listed) < len(started) else "false"])
+            response = page(f"&max-uploads=1&key-marker={quote(response.texts('NextKeyMarker')[0])}"
+                            f"&upload-id-marker={response.texts('NextUploadIdMarker')[0]}")
+        expect(listed == sorted(started) and not response.texts("Key"), f"started {started}, listed {listed}")
+        expect_texts(page("&prefix=d/"), Key=["d/1", "d/2"])
+        expect_texts(page("&delimiter=/"), Key=["a", "a", "z z"], CommonPrefixes=["<Prefix>d/</Prefix>"])
+        expect_texts(page("&key-marker=d/2&encoding-type=url"), Key=["z%20z"])
+        aborted = f"/bucket/d/2?uploadId={started[1][1]}"
+        client.request("DELETE", aborted).expect(204)
+        expect_texts(page("&prefix=d/"), Key=["d/1"])
+        client.request("GET", aborted).expect(404, "NoSuchUpload")
+        client.request("GET", "/absent?uploads").expect(404, "NoSuchBucket")
+
+
+def test_checksum_of_an_upload() -> None:
+    def crc32(content: bytes) -> dict[str, str]:
+        return {"x-amz-checksum-crc32": base64.b64encode(zlib.crc32(content).to_bytes(4, "big")).decode()}
+
+    with S3Cluster() as cluster:
+        client = cluster.client
+        kind = {"x-amz-checksum-algorithm": "CRC32", "x-amz-checksum-type": "FULL_OBJECT"}
+        upload = client.request("POST", "/bucket/key?uploads", fields=kind).expect(200).texts("UploadId")[0]
+        target = f"/bucket/key?uploadId={upload}"
+        etag = client.request("PUT", f"{target}&partNumber=1", b"part", crc32(b"part")).expect(200).fields["etag"]
+        expect_texts(client.request("GET", target).expect(200), ChecksumAlgorithm=["CRC32"],
+                     ChecksumType=["FULL_OBJECT"])
+        body = (f"<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part>"
+                "</CompleteMultipartUpload>").encode()
+        client.request("POST", target, body, crc32(b"other")).expect(400, "BadDigest")
+        client.request("POST", target, body, {"x-amz-checksum-crc32c": "AAAAAA=="}).expect(400, "InvalidRequest")
+        expect(keys(client) == [], "a refused upload became an object")
+        client.request("POST", target, body, crc32(b"part")).expect(200)
+        expect_object(client, "/bucket/key", b"part")
+
+
+def test_delete_objects() -> None:
+    def delete(*objects: str, quiet: str = "") -> Response:
+        xml = "".join(f"<Object>{entry}</Object>" for entry in objects)
+        return send_xml(client, "POST", "/bucket?delete", f"<Delete>{quiet}{xml}</Delete>")
+
+    def if_match(key: str, content: bytes) -> str:
+        return f'<Key>{key}</Key><ETag>"{hashlib.md5(content).hexdigest()}"</ETag>'
+
+    with S3Cluster() as cluster:
+        client = cluster.client
+        put_all(client, "a", "b", "c", "d", "e")
+        response = delete(if_match("a", b"a"), if_match("b", b"other"), if_match("absent", b""),
+                          "<Key>c</Key><VersionId>7</VersionId>", quiet="<Quiet>true</Quiet>").expect(200)
+        expect_texts(response, Key=["b", "c"], Code=["PreconditionFailed", "NotImplemented"], Deleted=[])
+        expect_texts(delete("<Key>d</Key><VersionId>null</VersionId>").expect(200),
+                     Deleted=["<Key>d</Key><VersionId>null</VersionId>"])
+        delete("<Key>e</Key>", "<Key></Key>").expect(400, "MalformedXML")
+        delete(*["<Key>e</Key>"] * 1001).expect(400, "MalformedXML")
+        delete("<Key>e</Key>", f"<Key>{'k' * 1025}</Key>").expect(400, "KeyTooLongError")
+        expect(keys(client) == ["b", "c", "e"], f"the bucket has {keys(client)}")
+
+
+def test_copy() -> None:
+    def copy(source: str, target: str, fields: dict[str, str] | None = None) -> Response:
+        return client.request("PUT", f"/bucket/{target}",
+                              fields={"x-amz-copy-source": f"/bucket/{source}", **(fields or {})})
+
+    with S3Cluster() as cluster:
+        client = cluster.client
+        put_all(client, "a")
+        client.request("PUT", "/bucket/empty").expect(200)
+        copy("a", "b", {"x-amz-copy-source-if-match": '"0"'}).expect(412, "PreconditionFailed")
+        copy("a", "b", {"x-amz-copy-source-range": "bytes=0-0"}).expect(400, "InvalidArgument")
+        copy("a", "b", {"x-amz-metadata-directive": "MERGE"}).expect(400, "InvalidArgument")
+        copy("a", "a").expect(400, "InvalidRequest")
+        copy("a", "full/").expect(400, "InvalidArgument")
+        copy("empty", "directory/").expect(200)
+        expect(keys(client) == ["a", "directory/", "empty"], f"the bucket has {keys(client)}")
+
+
+def test_tags() -> None:
+    def put_tag(key: str) -> Response:
+        return send_xml(client, "PUT", f"/bucket/{key}?tagging",
+                        "<Tagging><TagSet><Tag><Key>k</Key><Value>v</Value></Tag></TagSet></Tagging>")
+
+    with S3Cluster() as cluster:
+        client = cluster.client
+        put_all(client, "a")
+        put_tag("a").expect(200)
+        expect_texts(client.request("GET", "/bucket/a?tagging").expect(200), Key=["k"], Value=["v"])
+        client.request("DELETE", "/bucket/a?tagging").expect(204)
+        expect_texts(client.request("GET", "/bucket/a?tagging").expect(200), Key=[])
+        expect_object(client, "/bucket/a", b"a")
+        put_tag("absent").expect(404, "NoSuchKey")
+
+
+def test_unsupported_headers_change_nothing() -> None:
+    with S3Cluster() as cluster:
+        client = cluster.client
+        defaults = {"x-amz-acl": "private", "x-amz-storage-class": "STANDARD"}
+        client.request("PUT", "/bucket/a", b"a", defaults).expect(200)
+        for name, value in (("x-amz-acl", "public-read"), ("x-amz-server-side-encryption", "AES256"),
+                            ("x-amz-object-lock-mode", "COMPLIANCE"), ("content-range", "bytes 0-0/2")):
+            client.request("PUT", "/bucket/a", b"b", {name: value}).expect(501, "NotImplemented")
+        for name in ("if-match", "if-none-match"):
+            client.request("POST", "/bucket/a?uploads", fields={name: "*"}).expect(501, "NotImplemented")
+        expect_object(client, "/bucket/a", b"a")
+
+
+if __name__ == "__main__":
+    sys.exit(harness.main(sys.modules[__name__]))
