@@ -854,7 +854,7 @@ static void corrupt_files_are_rewritten_before_the_next_start(void **state)
     assert_int_equal(login_status(desk, "ann", "secret"), DFS_OK);
 }
 
-static void only_an_io_error_makes_the_scrub_rewrite_a_file(void **state)
+static void an_io_error_causes_a_rewrite_and_a_temporary_error_does_not(void **state)
 {
     struct desk *desk = *state;
 
@@ -868,7 +868,7 @@ static void only_an_io_error_makes_the_scrub_rewrite_a_file(void **state)
     assert_non_null(fake_disk_file(&desk->f, "keys-2"));
 }
 
-static void a_scrub_that_a_change_overtakes_finds_no_damage(void **state)
+static void a_save_during_a_scrub_is_not_reported_as_damage(void **state)
 {
     struct desk *desk = *state;
     const size_t pieces = start_scrubbing(desk);
@@ -1208,8 +1208,8 @@ int main(void)
         STORY(a_crash_at_any_step_leaves_the_old_or_the_new_version),
         STORY(a_damaged_version_falls_back_to_the_one_before),
         STORY(corrupt_files_are_rewritten_before_the_next_start),
-        STORY(only_an_io_error_makes_the_scrub_rewrite_a_file),
-        STORY(a_scrub_that_a_change_overtakes_finds_no_damage),
+        STORY(an_io_error_causes_a_rewrite_and_a_temporary_error_does_not),
+        STORY(a_save_during_a_scrub_is_not_reported_as_damage),
         STORY(auth_does_not_serve_if_all_versions_are_damaged),
         STORY(only_a_directory_of_its_own_is_served),
         STORY(accounts_stay_when_they_are_read_again_without_their_disk),
