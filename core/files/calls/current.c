@@ -49,11 +49,6 @@ struct files_node *dfs_files_current_for_change(struct files_request *request)
     return NULL;
 }
 
-bool dfs_files_changes_elsewhere(const struct dfs_files *files, const struct files_node *node)
-{
-    return has_old_content(files, node) && node->viewers > 0 && !dfs_files_has_changes(node);
-}
-
 bool dfs_files_current_for_open(struct files_request *request)
 {
     if (!has_old_content(request->files, request->node))

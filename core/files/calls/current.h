@@ -19,7 +19,4 @@ bool dfs_files_current_for_open(struct files_request *request);
 /* The node's last handle is gone, and with it the need for its old content. */
 void dfs_files_current_for_nobody(const struct dfs_files *files, struct files_node *node);
 
-/* Whether readers keep this node at its old content, so that a change would go to the primary one. */
-bool dfs_files_changes_elsewhere(const struct dfs_files *files, const struct files_node *node);
-
 #endif

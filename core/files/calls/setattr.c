@@ -140,6 +140,10 @@ static void truncate_node(struct set *set)
 
     if (node == NULL)
         return;
+    if (node != set->base.node && node != set->base.other) { /* its size may be stale, too */
+        dfs_files_refresh(&set->base, FILES_REFRESH_PRIMARY);
+        return;
+    }
     struct files_dirty *dirty = dfs_files_dirty_of(files, node);
     const bool commits = !has_handle || handle->target != node || node != set->base.node ||
                          dfs_files_writes_through(files, node) || dfs_files_mode_shows_at_once(files, node);
@@ -208,8 +212,6 @@ static void appends_committed(struct files_request *request, enum dfs_status sta
     request->go = refreshed;
     if (status == DFS_OK && request->files->config.runs_always && !is_private && needs_size)
         dfs_files_refresh(request, FILES_REFRESH_CONTENT);
-    else if (status == DFS_OK && set->wanted.zeros.to > 0 && dfs_files_changes_elsewhere(request->files, node))
-        dfs_files_refresh(request, FILES_REFRESH_PRIMARY); /* the hole ends where that inode does */
     else
         refreshed(request, status, words);
 }
