@@ -97,9 +97,9 @@ static void share(struct sim_inodes *model, struct sim_inode_version version)
 
         if (open->inode != version.inode)
             continue;
-        open->has_other_mode |= open->newest.attributes.mode != version.attributes.mode ||
-                                open->newest.attributes.uid != version.attributes.uid ||
-                                open->newest.attributes.gid != version.attributes.gid;
+        open->has_other_permissions |= open->newest.attributes.mode != version.attributes.mode ||
+                                       open->newest.attributes.uid != version.attributes.uid ||
+                                       open->newest.attributes.gid != version.attributes.gid;
         open->had_xattrs |= sim_inodes_has_xattrs(&open->newest);
         open->newest = version;
     }
@@ -204,6 +204,12 @@ static sim_statuses put(struct sim_inodes *model, const struct sim_inodes_change
         name_drop(model, change->name);
     const struct sim_inode_version previous = model->names[change->name];
 
+    for (uint32_t i = 0; change->repeats && i < SIM_INODES_DESCRIPTORS; i++) {
+        struct sim_descriptor *open = &model->descriptors[i];
+
+        if (open->inode == previous.inode && sim_bytes_set_has(&open->visible, previous.content))
+            set_add(&open->visible, change->content);
+    }
     if (previous.inode != 0)
         set_content(model, next_version(previous, change), !change->appends, NO_DESCRIPTOR);
     else

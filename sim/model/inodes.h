@@ -82,7 +82,7 @@ struct sim_descriptor {
     bool is_posix;                   /* it follows replacements too */
     bool is_frozen;                  /* other descriptors follow no edits after a replacement */
     bool was_replaced;               /* by somebody else, since it was opened */
-    bool has_other_mode;             /* the inode has had another mode or owner since then */
+    bool has_other_permissions;      /* the inode has had another mode or owner since then */
     bool had_xattrs;                 /* or those; libdfs does not pass on the group bits of such a file */
     bool may_be_denied;              /* the guest's: somebody has moved the file to where the guest may not read */
     uint32_t names;                  /* a bit for each name that the file has had since it was opened */
@@ -145,6 +145,7 @@ struct sim_inodes_change {
     uint32_t value;
     bool was_unnamed;      /* PUT: the file was created in the directory of `to_name`, and is linked now */
     bool appends;          /* PUT: it is an edit, not a replacement */
+    bool repeats;          /* PUT: it clones the whole file onto itself, so descriptors keep following it */
     bool separates;        /* PUT: other names of the file keep their content */
     bool can_read;         /* RESTORE: the guest has just read this version */
     uint64_t entry;        /* RESTORE: the one that the name has afterward, for the cases that leave a choice */

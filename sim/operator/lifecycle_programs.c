@@ -550,7 +550,7 @@ static struct sim_inodes_change commit_of(struct sim_lifecycle *life, struct lif
         change.separates = !appends && at_path->inode != 0;
         change.attributes = newest->attributes;
         change.attributes.modified_ns = 0;
-        change.leaves_mode_open = at_path->inode != 0 || descriptor_of(life, program)->has_other_mode ||
+        change.leaves_mode_open = at_path->inode != 0 || descriptor_of(life, program)->has_other_permissions ||
                                   descriptor_of(life, program)->had_xattrs || sim_inodes_has_xattrs(newest);
         if (appends)
             base = at_path->inode != 0 ? at_path->content : NULL;

@@ -234,6 +234,7 @@ void sim_versions_on_trace(struct sim_copies *copies, const struct dfs_trace *tr
         return;
     case DFS_TRACE_REMOVED:
         copies->removed_last = sim_version_of(copies, &trace->block.file);
+        copies->removed_last->number = trace->b; /* an exchange renumbers a version without a trace */
         removed_set(copies, copies->removed_last);
         return;
     case DFS_TRACE_MOVED:
