@@ -14,18 +14,36 @@ static struct dfs_files *machine(void)
     return sim_host_machine(ann->host);
 }
 
-static enum dfs_status sync_directory(void)
+/* Gives up one lookup of the directory's node. */
+static enum dfs_status sync_node(uint64_t number)
 {
-    const struct dfs_files_node node = {DFS_NODE_ROOT};
+    const struct dfs_files_node node = {number};
     struct host_ask *open = host_begin(ann, DFS_FILES_OPEN_FOLDER, &node, sizeof node);
 
     host_wait(open);
-    const struct host_file root = {.host = ann, .node = node.node, .handle = open->handle};
-    const enum dfs_status status = host_sync(&root);
+    const struct host_file opened = {.host = ann, .node = node.node, .handle = open->handle};
+    const enum dfs_status status = host_sync(&opened);
 
     assert_ok(host_end(open));
-    assert_ok(host_close(&root));
+    assert_ok(host_close(&opened));
     return status;
+}
+
+static enum dfs_status sync_directory(void)
+{
+    return sync_node(DFS_NODE_ROOT);
+}
+
+static enum dfs_status sync_subdirectory(const char *name)
+{
+    const struct dfs_files_name wanted = {DFS_NODE_ROOT, name};
+    struct host_ask *lookup = host_begin(ann, DFS_FILES_LOOKUP, &wanted, sizeof wanted);
+
+    host_wait(lookup);
+    const uint64_t node = lookup->attributes.node;
+
+    assert_ok(host_end(lookup));
+    return sync_node(node);
 }
 
 /* "top" and "d/old" are stored, and ann has the write lease on "d". */
@@ -192,6 +210,18 @@ static void nothing_is_removed_or_renamed_until_a_loss_is_reported(void **state)
     assert_ok(host_remove(ann, "top"));
 }
 
+static void the_first_sync_reports_a_loss_in_another_directory(void **state)
+{
+    (void)state;
+    assert_ok(host_make_folder(ann, "other"));
+    queue_file();
+    lose_session();
+    assert_status(sync_subdirectory("other"), DFS_IO);
+    assert_ok(sync_subdirectory("other"));
+    assert_status(sync_subdirectory("d"), DFS_IO);
+    assert_ok(sync_subdirectory("d"));
+}
+
 static void unmounting_reports_a_loss(void **state)
 {
     (void)state;
@@ -295,6 +325,7 @@ int main(void)
         leased(an_unlock_stores_earlier_changes),
         leased(an_unlock_fails_if_the_session_ends_while_it_waits),
         leased(nothing_is_removed_or_renamed_until_a_loss_is_reported),
+        leased(the_first_sync_reports_a_loss_in_another_directory),
         leased(unmounting_reports_a_loss),
         leased(unmounting_stores_the_queue),
         leased(fsync_reports_a_lost_rename_once),

@@ -6,6 +6,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
+#include "core/client/client_internal.h"
+#include "core/files/files_internal.h"
 #include "net_sim/prf.h"
 
 #include <stdio.h>
@@ -298,7 +300,7 @@ static void traffic_is_bounded_by_what_a_pattern_needs(void **state)
 }
 
 /* Each extent arrives in a buffer of its own, which is many times its size. */
-static void tiny_extents_do_not_exhaust_the_pool(void **state)
+static void tiny_extents_fit_into_the_configured_memory(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 4; seed++) {
@@ -309,10 +311,12 @@ static void tiny_extents_do_not_exhaust_the_pool(void **state)
         assert_ok(host_open(ann, "f", RIG_WRITES | RIG_CREATES, &file));
         for (uint64_t at = 0; at + bytes <= dfs_min(3000 * 8 * bytes, FILE_BYTES_MAX); at += 8 * bytes)
             write_record(&file, at, bytes);
-        assert_ok(host_close(&file));
+        assert_ok(host_sync(&file));
+        host_crash(ann); /* before it compacts the file */
         const dfs_time_ns began = sim_world_now(r.world);
 
         assert_ok(host_open(bob, "f", RIG_READS, &file));
+        assert_int_equal(seek(&file, 0, true), bytes);
         for (uint64_t at = 0; at < t.size_bytes; at += sizeof t.found) {
             size_t got;
 
@@ -321,6 +325,10 @@ static void tiny_extents_do_not_exhaust_the_pool(void **state)
             assert_true(memcmp(t.found, t.content + at, got) == 0);
         }
         assert_in_range(sim_world_now(r.world) - began, 0, 2 * DFS_SECONDS);
+        const struct dfs_files *reader = sim_host_machine(bob->host);
+
+        assert_in_range(reader->adapter.client->budget.pool.bytes_peak, 0,
+                        r.config.memory_bytes + (uint64_t)r.options.settings.pool_bytes);
         assert_ok(host_close(&file));
         files_rig_close(&r);
     }
@@ -329,7 +337,7 @@ static void tiny_extents_do_not_exhaust_the_pool(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(traffic_is_bounded_by_what_a_pattern_needs),
-                                       cmocka_unit_test(tiny_extents_do_not_exhaust_the_pool)};
+                                       cmocka_unit_test(tiny_extents_fit_into_the_configured_memory)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
