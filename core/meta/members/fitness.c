@@ -8,6 +8,9 @@
 /* A slow server needs META_SLOW_NS, and so many times as long as the standard. */
 #define SLOW_TIMES 8
 
+/* A disk recovers only below this, or one lucky sync would clear it. Data servers keep testing a disk this slow. */
+#define STILL_SLOW_NS (128 * DFS_MILLISECONDS)
+
 /* A cluster is busy if half of its servers have so many block operations in progress. */
 #define BUSY_LOAD 4
 #define EXCUSED_NS (30 * DFS_SECONDS)
@@ -79,21 +82,23 @@ static bool is_busy(const struct dfs_meta *meta)
     return 2 * busy >= present;
 }
 
-static bool stands_out(const struct dfs_meta *meta, dfs_duration_ns own_ns,
+static bool stands_out(const struct dfs_meta *meta, dfs_duration_ns own_ns, dfs_duration_ns least_ns,
                        dfs_duration_ns (*measure)(const struct meta_node *node))
 {
-    return own_ns >= META_SLOW_NS && own_ns / SLOW_TIMES >= standard(meta, measure);
+    return own_ns >= least_ns && own_ns / SLOW_TIMES >= standard(meta, measure);
 }
 
 static enum meta_slowness lag_of(const struct dfs_meta *meta, const struct meta_node *node)
 {
+    const bool was_slow = meta_room_fitness(&meta->nodes->rooms, node->index) == META_SLOW;
+
     if (!node->member.present)
         return META_SLOW_NOT;
-    if (stands_out(meta, sync_of(node), sync_of))
+    if (stands_out(meta, sync_of(node), was_slow ? STILL_SLOW_NS : META_SLOW_NS, sync_of))
         return META_SLOW_DISK;
-    if (stands_out(meta, lateness_of(node), lateness_of))
+    if (stands_out(meta, lateness_of(node), META_SLOW_NS, lateness_of))
         return META_SLOW_WRITES;
-    if (node->control.peer != NULL && stands_out(meta, meta_node_answer(meta, node), answer_of))
+    if (node->control.peer != NULL && stands_out(meta, meta_node_answer(meta, node), META_SLOW_NS, answer_of))
         return META_SLOW_ANSWERS;
     return META_SLOW_NOT;
 }
