@@ -386,6 +386,9 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     sim_swarm_features(&swarm);
     sim_swarm_control(&swarm);
     sim_swarm_s3(&swarm);
+    /* With too few servers, a PUT fails only after minutes, and programs that lock one file wait for each other. */
+    if (swarm.gone > 0 && swarm.gone + swarm.replication > swarm.data && scenario->settle_ns < SLOW_SETTLE_NS)
+        scenario->settle_ns = SLOW_SETTLE_NS;
     if (scenario->cluster.sites > 1)
         allow_for_distance(scenario);
 }

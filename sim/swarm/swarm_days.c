@@ -88,9 +88,6 @@ static void others_die(const struct day *day, int64_t after_ns)
         crash->streams = chance(day->swarm, DRAW_DAY, 150 + i, 50) ? 1 : 0;
         day->swarm->gone++;
     }
-    /* With too few servers, a PUT fails only after minutes, and programs that lock one file wait for each other. */
-    if (day->swarm->data - day->swarm->gone < day->swarm->replication)
-        day->swarm->scenario->settle_ns = SLOW_SETTLE_NS;
 }
 
 /* A shorter rush might end before any client asked, and the run would count as vacuous. */
