@@ -24,6 +24,7 @@ CORES = len(os.sched_getaffinity(0))
 CLUSTERS_PER_CORE = 3  # a test with real daemons uses about a third of a core
 HANG_S = 2400  # ten times what the slowest test takes
 FAILURE_LINES = 60
+REASON_CHARACTERS = 400
 QUICK_FIRST = 10000  # above any cost
 
 # A test with real daemons is repeated only after one of these, and never after one of the second kind.
@@ -227,6 +228,13 @@ def skips(result: Result) -> list[str]:
     return list(dict.fromkeys(" ".join(line.split()) for line in found))
 
 
+def reason(result: Result) -> str:
+    """The line of a failed test's log that most likely says why."""
+    lines = [line for line in result.log() if line.strip()]
+    found = [line for line in lines if re.search(r"FAILED: (?!Traceback)", line)][:1] or lines[-1:]
+    return " ".join("".join(found).split())[:REASON_CHARACTERS]
+
+
 def summarize(results: list[Result], started: float, slowest: int = 10) -> bool:
     """Prints the failures' logs, the slowest tests, the skips and the totals. Returns whether none failed."""
     def having(outcome: str) -> list[Result]:
@@ -244,7 +252,8 @@ def summarize(results: list[Result], started: float, slowest: int = 10) -> bool:
             print(f"{'skipped' if result.outcome == 'skipped' else 'partly skipped'}: {result.name}: "
                   f"{line.removeprefix('skipped: ')}")
     for result in having("failed"):
-        print(f"FAILED: {result.name} ({os.path.relpath(log_of(result.name), ROOT)})")
+        # CI systems often keep only the end of the output.
+        print(f"FAILED: {result.name} ({os.path.relpath(log_of(result.name), ROOT)})\n    {reason(result)}")
     for result in having("flaky"):
         print(f"FLAKY: {result.name} passed only when it was repeated; find the cause in "
               f"{os.path.relpath(log_of(f'{result.name}.first'), ROOT)}")

@@ -150,6 +150,7 @@ class Outcomes(Checkout):
         self.assertEqual({result.name for result in results if result.outcome != "failed"}, {"slow"})
         schedule.summarize(results, time.monotonic())
         self.assertIn("FLAKY: slow", self.output.getvalue())
+        self.assertIn("/both.log)\n    FAILED: the content differs\n", self.output.getvalue())
         self.assertEqual((self.top / "log/slow.first.log").read_text(), timeout)
 
     def test_failures_are_remembered_until_they_pass(self) -> None:

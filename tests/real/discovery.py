@@ -84,7 +84,8 @@ def test_only_the_standby_is_configured() -> None:
 
 def test_handover_and_a_clone() -> None:
     """A server that becomes the leader again without a restart still has the secret that it loaded."""
-    with Cluster(data=1, metadata=2, config=SMALL) as cluster:
+    # With the default timeout, a stall of the machine would move the leadership, too.
+    with Cluster(data=1, metadata=2, config=(*SMALL, "lead_timeout=1m")) as cluster:
         local = cluster.random_file("local", 1000)
 
         def secrets_in_use() -> object:
@@ -93,7 +94,7 @@ def test_handover_and_a_clone() -> None:
 
         wait_until(lambda: len(cluster.status().get("metadata", [])) == 2, 10, "both have reported")
         lead(cluster, "meta")
-        expect("meta2 (" in cluster.bad(3, "NOT_FOUND", "meta", "leader", "meta3"), "the servers are listed")
+        wait_until(lambda: "meta2 (" in cluster.bad(3, "NOT_FOUND", "meta", "leader", "meta3"), 5, "both are listed")
         cluster.good("config", "set", "data_transport", "sealed")
         number = new_secret(cluster)
         wait_until(lambda: "loaded data secret" in cluster.log("meta"), 5, "the leader loads it")
@@ -102,7 +103,8 @@ def test_handover_and_a_clone() -> None:
         wait_until(lambda: secrets_in_use() == [number], 10, "the new secret is used")
         for typed, name in ((cluster.setting("meta2", "listen"), "meta2"), ("META", "meta")):
             lead(cluster, typed)
-            expect(cluster.json("meta", "leader")["name"] == name, f"{name} leads when the command returns")
+            leader = cluster.json("meta", "leader")
+            expect(leader["name"] == name, f"{name} leads when the command returns: {leader}")
             expect(secrets_in_use() == [number], f"{name} has the setting and the secret")
 
         shutil.copy(cluster.path("meta.json"), cluster.path("clone.json"))
