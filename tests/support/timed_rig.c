@@ -56,6 +56,9 @@ static void discard_writes(void *ctx, const struct dfs_disk_op *op)
 {
     struct dfs_disk_op empty = *op;
 
+    /* The server would find its files truncated, and write checkpoints that a real disk does not cause. */
+    if (op->token == META_DISK_TOKEN(META_DISK_PRESENCE, 0))
+        return;
     if (op->verb == DFS_DISK_WRITE && strstr(op->name, "checkpoint") != NULL)
         charged->checkpoint_bytes += (double)op->length;
     empty.length = 0;
