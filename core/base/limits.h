@@ -148,6 +148,10 @@
  * Metadata that has just started waits longer than this before it treats a server as missing. */
 #define DFS_REJOIN_INTERVALS_MAX 5
 
+/* A slow disk counts as recovered only when a sync takes less than this, or one lucky sync would clear it. Its data
+ * server keeps testing it until then, because the metadata server sends it no writes. */
+#define DFS_STILL_SLOW_NS (128 * DFS_MILLISECONDS)
+
 /* The longest time from the making of a token (iat) to its end (exp), in seconds. The setting token_lifetime cannot
  * exceed it. Servers refuse tokens that are valid for longer, because auth never makes them. So a stolen signing key
  * cannot make tokens that last for years. */

@@ -175,8 +175,8 @@ struct dfs_net_ops {
  *   SYNC_DIR  makes durable all names that were published, created or removed before it was submitted. With
  *             `with_contents`, also the bytes of all closed files. After IO their content is unknown.
  *   READ      reads up to `length` bytes at `offset` of `name` into `buf` at `buf_offset`. `count` in the answer is
- *             shorter only at the end of the file. NOT_FOUND. `again` reads from the disk and not from a cache, because
- *             the bytes of an earlier read were wrong.
+ *             shorter only at the end of the file. NOT_FOUND. `again` reads from the disk and not from a cache: to
+ *             verify what is stored, or because the bytes of an earlier read were wrong.
  *   REMOVE    removes the name (NOT_FOUND). Only a later SYNC_DIR makes it durable.
  *   LIST      answers with names, sizes and flags, in ascending byte order; valid during that step only.
  *   SPACE     answers with capacity and free bytes.

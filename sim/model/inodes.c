@@ -125,6 +125,18 @@ static void descriptors_follow(struct sim_inodes *model, const struct sim_inode_
     }
 }
 
+/* Descriptors that may see this version may also see its copy. Each version needs a content of its own. */
+static void descriptors_accept(struct sim_inodes *model, const struct sim_inode_version *version,
+                               const struct sim_bytes *copy)
+{
+    for (uint32_t i = 0; i < SIM_INODES_DESCRIPTORS; i++) {
+        struct sim_descriptor *open = &model->descriptors[i];
+
+        if (open->inode == version->inode && sim_bytes_set_has(&open->visible, version->content))
+            set_add(&open->visible, copy);
+    }
+}
+
 /* The inode gets a new version. The trash need not keep the one before an edit. */
 static void set_content(struct sim_inodes *model, struct sim_inode_version version, bool replaces, uint32_t writer)
 {
@@ -204,12 +216,8 @@ static sim_statuses put(struct sim_inodes *model, const struct sim_inodes_change
         name_drop(model, change->name);
     const struct sim_inode_version previous = model->names[change->name];
 
-    for (uint32_t i = 0; change->repeats && i < SIM_INODES_DESCRIPTORS; i++) {
-        struct sim_descriptor *open = &model->descriptors[i];
-
-        if (open->inode == previous.inode && sim_bytes_set_has(&open->visible, previous.content))
-            set_add(&open->visible, change->content);
-    }
+    if (change->clones_itself)
+        descriptors_accept(model, &previous, change->content);
     if (previous.inode != 0)
         set_content(model, next_version(previous, change), !change->appends, NO_DESCRIPTOR);
     else

@@ -145,7 +145,7 @@ struct sim_inodes_change {
     uint32_t value;
     bool was_unnamed;      /* PUT: the file was created in the directory of `to_name`, and is linked now */
     bool appends;          /* PUT: it is an edit, not a replacement */
-    bool repeats;          /* PUT: it clones the whole file onto itself, so descriptors keep following it */
+    bool clones_itself;    /* PUT: the source is the whole file, so descriptors keep following it */
     bool separates;        /* PUT: other names of the file keep their content */
     bool can_read;         /* RESTORE: the guest has just read this version */
     uint64_t entry;        /* RESTORE: the one that the name has afterward, for the cases that leave a choice */

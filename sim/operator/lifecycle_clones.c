@@ -64,7 +64,7 @@ static void check_exposure(struct sim_lifecycle *life, const struct dfs_id *file
     }
 }
 
-static bool repeats(const struct clone *clone, const struct sim_inode_version *target)
+static bool clones_itself(const struct clone *clone, const struct sim_inode_version *target)
 {
     return target->inode != 0 && clone->count == 1 && clone->size == target->content->size &&
            dfs_id_equal(&clone->sources[0].file, &target->file);
@@ -88,7 +88,7 @@ void life_clone(struct sim_lifecycle *life)
     struct sim_console *console = change.is_guest ? &life->guest : life->owner;
 
     change.content = life_content_of(life, clone.bytes, clone.size);
-    change.repeats = repeats(&clone, &life->model.names[change.name]);
+    change.clones_itself = clones_itself(&clone, &life->model.names[change.name]);
     life_subject(life, "the %s clones %u ranges to %s", change.is_guest ? "guest" : "owner", clone.count,
                  life->paths[change.name]);
     life_predict(life, &change);

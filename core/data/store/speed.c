@@ -8,7 +8,6 @@
 #define REPORTED_FROM_MS 64
 
 #define SLOW_NS (500 * DFS_MILLISECONDS)
-#define STILL_SLOW_NS (128 * DFS_MILLISECONDS) /* the metadata server may avoid the disk until it is faster */
 #define HUNG_NS (10 * DFS_SECONDS)
 
 void data_speed_note(struct data_speed *speed, const struct dfs_disk_done *done, dfs_duration_ns took_ns)
@@ -36,8 +35,8 @@ void data_speed_step(struct data_speed *speed, struct data_probe *probe)
         speed->sync_ns = dfs_min(speed->fastest_ns[0], speed->fastest_ns[1]);
         speed->fastest_ns[1] = speed->fastest_ns[0];
     }
-    if ((speed->fastest_ns[1] >= STILL_SLOW_NS || (speed->had_slow_operation && !had_sync)) && probe->marker->found &&
-        !probe->marker->loading && !server->leaving)
+    if ((speed->fastest_ns[1] >= DFS_STILL_SLOW_NS || (speed->had_slow_operation && !had_sync)) &&
+        probe->marker->found && !probe->marker->loading && !server->leaving)
         data_probe_run(probe);
     speed->period_from = server->now_fair;
     speed->fastest_ns[0] = 0;

@@ -140,7 +140,7 @@ static void truncate_node(struct set *set)
 
     if (node == NULL)
         return;
-    if (node != set->base.node && node != set->base.other) { /* its size may be stale, too */
+    if (node != set->base.node && node != set->base.other) { /* the primary node's size may be stale */
         dfs_files_refresh(&set->base, FILES_REFRESH_PRIMARY);
         return;
     }

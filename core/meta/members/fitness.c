@@ -8,9 +8,6 @@
 /* A slow server needs META_SLOW_NS, and so many times as long as the standard. */
 #define SLOW_TIMES 8
 
-/* A disk recovers only below this, or one lucky sync would clear it. Data servers keep testing a disk this slow. */
-#define STILL_SLOW_NS (128 * DFS_MILLISECONDS)
-
 /* A cluster is busy if half of its servers have so many block operations in progress. */
 #define BUSY_LOAD 4
 #define EXCUSED_NS (30 * DFS_SECONDS)
@@ -94,7 +91,7 @@ static enum meta_slowness lag_of(const struct dfs_meta *meta, const struct meta_
 
     if (!node->member.present)
         return META_SLOW_NOT;
-    if (stands_out(meta, sync_of(node), was_slow ? STILL_SLOW_NS : META_SLOW_NS, sync_of))
+    if (stands_out(meta, sync_of(node), was_slow ? DFS_STILL_SLOW_NS : META_SLOW_NS, sync_of))
         return META_SLOW_DISK;
     if (stands_out(meta, lateness_of(node), META_SLOW_NS, lateness_of))
         return META_SLOW_WRITES;
