@@ -125,8 +125,10 @@ void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *p
 {
     const bool is_link = (version->file.flags & META_FILE_LINK) != 0;
     const bool has_aliases = meta_namespace_alias(meta->ns, version->entry, NULL) != NULL;
+    const struct meta_version *linked = name != NULL && has_aliases ? meta_path_current(meta->ns, name) : NULL;
     /* Otherwise the client came by a name that the file has lost. */
-    const bool has_name = name != NULL && (has_aliases || name == meta_version_path(meta->ns, version));
+    const bool has_name = (linked != NULL && linked->entry == version->entry) ||
+                          (name != NULL && name == meta_version_path(meta->ns, version));
 
     *ret_item = (struct dfs_w_item){
         .name = has_name ? (struct dfs_text){name->text, name->text_bytes} : dfs_text_of(""),
