@@ -180,7 +180,8 @@ static void removed_at(struct dfs_files *files, const struct files_name *name, c
     }
     if (node == NULL)
         return;
-    const bool is_certain = dfs_files_dircache_left(files, node) > 0 || node->state.is_reserved != 0;
+    const bool is_certain = (made->unlinked != 0 && file == node) || dfs_files_dircache_left(files, node) > 0 ||
+                            node->state.is_reserved != 0;
 
     dfs_files_node_vacate(&files->nodes, node);
     node->turn = ++files->nodes.turn;
