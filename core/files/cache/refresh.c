@@ -19,6 +19,8 @@ static void take(struct files_node *node, const struct files_sighting *seen)
     dfs_files_node_take(node, seen->item, seen->state);
     node->turn = seen->turn > node->turn ? seen->turn : node->turn;
     node->seen_at = seen->asked_at;
+    node->hidden = 0;
+    node->must_follow = false;
     if (node->unready > 0) /* the server does not have them yet */
         node->attributes = own;
     if (!dfs_files_has_changes(node))
@@ -92,7 +94,7 @@ static bool must_freeze(const struct dfs_files *files, const struct files_node *
     if (files->config.has_writeback_cache)
         return node->size_bytes > 0 || seen->item->size_bytes > 0;
     if (!dfs_files_mode_freezes(files) || seen->state->generation == node->state.generation || !has_old_bytes ||
-        node->lockers > 0 || node->followers > 0)
+        node->lockers > 0 || node->followers > 0 || node->must_follow)
         return false;
     if (node->dirty == NULL || !node->dirty->edits.has_offsets)
         return node->readers > 0;
@@ -185,6 +187,7 @@ static struct files_node *update(struct dfs_files *files, struct files_node *nod
         take_entry_state(node, seen->state);
     } else if (dirty != NULL &&
                (dfs_files_dirty_stays_whole(dirty, seen->state->generation) || dfs_files_dirty_overrides(dirty))) {
+        node->hidden = item->version;
         node->state.is_removed = seen->state->is_removed;
         take_entry_state(node, seen->state);
     } else if (must_freeze(files, node, seen)) {
@@ -335,6 +338,18 @@ void dfs_files_observe_rebase(struct files_dirty *dirty, const struct files_sigh
     node->has_grown |= dirty->size_bytes > size_before;
     dfs_files_pages_stale(dirty->files, node);
     dfs_files_wake(&dirty->waiting, DFS_OK, NULL);
+}
+
+void dfs_files_observe_discard(struct dfs_files *files, struct files_node *node)
+{
+    node->cache = 0;
+    node->seen_at = 0;
+    if (!files->config.runs_always || node->hidden <= node->version || node->is_frozen)
+        return;
+    node->newest_seen = node->hidden;
+    node->must_follow = true;
+    if (!dfs_list_linked(&node->due))
+        dfs_list_push(&files->due_nodes, &dfs_files_node_use(node)->due);
 }
 
 /* Asking ----------------------------------------------------------------------------------------------------------- */

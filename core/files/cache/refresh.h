@@ -33,6 +33,9 @@ void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, 
 void dfs_files_observe_rebase(struct files_dirty *dirty, const struct files_sighting *seen, const struct dfs_id *spill,
                               uint64_t size_bytes);
 
+/* The node's uncommitted changes are gone. If they hid a newer version, the node follows it soon. */
+void dfs_files_observe_discard(struct dfs_files *files, struct files_node *node);
+
 /* A directory was seen under its own lease, which therefore covers its attributes too. */
 void dfs_files_observe_folder(struct dfs_files *files, struct files_node *folder, const struct files_sighting *seen);
 

@@ -226,8 +226,7 @@ void dfs_files_writeback_discard(struct files_dirty *dirty, enum dfs_status stat
     dfs_files_dirty_reset(dirty);
     if (dirty->phase != FILES_DIRTY_IDLE)
         enter(dirty, FILES_DIRTY_IDLE, "aborted");
-    node->cache = 0;
-    node->seen_at = 0;
+    dfs_files_observe_discard(files, node);
     dfs_files_pages_stale(files, node);
     dfs_files_dirty_due(dirty);
     dfs_files_wake(&dirty->flushes, status, words);
