@@ -648,6 +648,7 @@ void sim_swarm_faults_beyond(struct swarm *swarm)
 
     lost->kind = SIM_EXPECT_LOST;
     lost->at_least_seen = true;
+    swarm->gone += count;
     for (uint32_t i = 0; i < count; i++) {
         const int64_t later_ns = MS(1) * between(swarm, DRAW_BEYOND, 10 + i, 0, swarm->interval_ns / MS(1));
         struct sim_fault *fault = sim_swarm_fault(swarm, SIM_FAULT_CRASH, at_ns + later_ns, 0);
