@@ -11,6 +11,8 @@
 
 #define PASSWORD "secret"
 #define RATE_TESTED_MAX 100
+/* In a smaller table, the logins of other users can displace the guest, who then gets new attempts. */
+#define RATE_ENTRIES_LEAST 8
 
 static void on_auth_answer(void *arg, const struct dfs_auth_answer *answer)
 {
@@ -259,6 +261,7 @@ static void check_rate(struct sim_console *console)
     const uint64_t before2 = failed_logins(&cluster->auth2);
     uint64_t attempts_at_auth = 0;
     uint64_t attempts_at_auth2 = 0;
+    struct dfs_auth_bounds bounds;
 
     if (rate > RATE_TESTED_MAX)
         return;
@@ -279,6 +282,9 @@ static void check_rate(struct sim_console *console)
     const uint64_t rejected = dfs_max(failed_logins(&cluster->auth) - before, failed_logins(&cluster->auth2) - before2);
 
     SIM_WITHIN(console, rejected, rate, UINT64_MAX);
+    sim_bounds_auth(&cluster->options.bounds, &bounds);
+    if (bounds.rate_entries < RATE_ENTRIES_LEAST)
+        return;
     SIM_WITHIN(console, attempts_at_auth, 0, allowed);
     SIM_WITHIN(console, attempts_at_auth2, 0, allowed);
 }
