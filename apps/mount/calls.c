@@ -235,6 +235,8 @@ void mount_on_answer(void *ctx, uint64_t id, const void *answer)
         return;
     dfs_list_remove(&call->link);
     dfs_list_remove(&call->interrupted);
+    /* The mount may be killed as soon as the program has the reply. */
+    mount_stage_mark(&mount->stage, dfs_files_has_unconfirmed(mount->files));
     mount_login_judge(&mount->login, result->status);
     if (result->status == DFS_OK && result->attributes.node == DFS_NODE_ROOT)
         mount->root = result->attributes;

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import argparse
 import concurrent.futures
+import contextlib
 import ctypes
 import errno
 import glob
@@ -16,9 +17,11 @@ import os
 import random
 import shutil
 import signal
+import subprocess
 import sys
 import threading
 import time
+from collections.abc import Iterator
 
 import harness
 from harness import Cluster, expect, run, wait_until
@@ -185,26 +188,57 @@ def check_umount_needs_confirmation(cluster: Cluster) -> None:
         expect(not is_mounted(mount.path), "it unmounts all the same")
 
 
+@contextlib.contextmanager
+def slow_marker(mount: Mount) -> Iterator[None]:
+    """Delays the system calls that create and remove the mount's marker of unconfirmed changes."""
+    if shutil.which("strace") is None:
+        print("skipped the delay of the marker: strace is not installed")
+        yield
+        return
+    calls = "/^(mknod|unlink)(at)?$"
+    pid = mount.process.pid
+    with subprocess.Popen(["strace", "-qq", "--output=/dev/null", f"--trace={calls}", "--attach", str(pid),
+                           f"--inject={calls}:delay_enter=200ms"]) as tracer:
+        try:
+            wait_until(lambda: b"TracerPid:\t0\n" not in read(f"/proc/{pid}/status"), 10, "strace is attached")
+            yield
+        finally:
+            tracer.terminate()
+
+
+def remount(cluster: Cluster, mount: Mount) -> None:
+    end_write_leases(cluster, "job")
+    run("fusermount3", "-u", "-z", mount.path)
+    mount.start()
+
+
 def check_next_mount_reports_a_crash(cluster: Cluster) -> None:
     with Mount(cluster, "--write-behind", name="crashing") as mount:
+        def write_and_sync() -> None:
+            write(mount.file("job", str(time.monotonic_ns())), b"")
+            sync_directory(mount.path)
+
         def is_queued() -> bool:
             """The mount dies with this change, unless it had to ask for a lease."""
-            write(mount.file("job", str(time.monotonic_ns())), b"")
+            write_and_sync()
             cluster.kill("meta", signal.SIGSTOP)
             with concurrent.futures.ThreadPoolExecutor(1) as pool:
                 making = pool.submit(os.mkdir, mount.file("job", str(time.monotonic_ns())))
-                is_done = bool(concurrent.futures.wait([making], 0.5).done)
+                is_done = bool(concurrent.futures.wait([making], 1).done)
                 if is_done:
-                    wait_until(lambda: glob.glob(cluster.file("cache/.*crashing*")), 10, "the mount notes that")
                     mount.kill()
                 cluster.kill("meta", signal.SIGCONT)
             return is_done
 
         os.mkdir(mount.file("job"))
-        wait_until(is_queued, 30, "a change is queued")
-        end_write_leases(cluster, "job")
-        run("fusermount3", "-u", "-z", mount.path)
-        mount.start()
+        with slow_marker(mount):
+            write_and_sync()
+            mount.kill()
+        remount(cluster, mount)
+        sync_directory(mount.path)  # nothing was lost
+        with slow_marker(mount):
+            wait_until(is_queued, 30, "a change is queued")
+        remount(cluster, mount)
         expect_error(errno.EIO, lambda: sync_directory(mount.path), "the first sync after the crash")
         cluster.good("umount", mount.path)
         expect(mount.wait() == 0 and not glob.glob(cluster.file("cache/.*crashing*")), "it is reported only once")
