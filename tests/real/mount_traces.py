@@ -42,6 +42,8 @@ LAG_HANG_S = 30
 # With write-behind, the mounts are synced and killed before the final comparison of one in so many seeds.
 KILL_ONE_IN = 8
 
+LOG_LINES = 5
+
 
 @dataclasses.dataclass
 class Mismatch:
@@ -49,6 +51,10 @@ class Mismatch:
     calls: list[Call]
     call: Call
     words: str
+
+
+def generated_calls(steps: list[Step]) -> list[Call]:
+    return [step.call for step in steps if "implied" not in step.call]
 
 
 def without_inode(result: Any) -> Any:
@@ -139,9 +145,17 @@ class Runner:
             error = host.run({"call": "enter", "path": mount.file(directory)})
             harness.expect(error is None, f"cannot enter {mount.file(directory)}: {error}")
 
+    def sync_mounts(self) -> str:
+        """Returns the errors, with the end of each failed mount's log. Write-behind reports lost changes here."""
+        errors = []
+        for host, mount in enumerate(self.mounts):
+            try:
+                sync_directory(mount.path)
+            except OSError as error:
+                errors.append("\n#     ".join([f"host {host}: {error}", *mount.log().splitlines()[-LOG_LINES:]]))
+        return "\n# ".join(errors)
+
     def kill_mounts(self, directory: str) -> None:
-        for mount in self.mounts:
-            sync_directory(mount.path)
         for mount in self.mounts:
             mount.kill()
             harness.run("fusermount3", "-u", "-z", mount.path)
@@ -157,16 +171,19 @@ class Runner:
         local, remote = Inodes(), Inodes()
         for index, step in enumerate(steps):
             if kills and index == len(steps) - HOSTS:
+                if errors := self.sync_mounts():
+                    return Mismatch(generated_calls(steps), {"call": "sync before the kill"}, errors)
                 self.kill_mounts(directory)
             expected, found = local.rename(step.result), remote.rename(self.result(step, directory))
             if found != expected:
-                calls = [each.call for each in steps[:index + 1] if "implied" not in each.call]
-                return Mismatch(calls, step.call, difference(expected, found))
+                return Mismatch(generated_calls(steps[:index + 1]), step.call, difference(expected, found))
         # Frees the space. A failure here is a bug as well.
-        shutil.rmtree(self.mounts[0].file(directory))
-        for mount in self.mounts:
-            sync_directory(mount.path)  # reports what write-behind could not store
-        return None
+        try:
+            shutil.rmtree(self.mounts[0].file(directory))
+        except OSError as error:
+            return Mismatch(generated_calls(steps), {"call": "final removal"}, str(error))
+        errors = self.sync_mounts()
+        return Mismatch(generated_calls(steps), {"call": "final sync"}, errors) if errors else None
 
     def run_seed(self, seed: int, count: int) -> Mismatch | None:
         with self.reference() as reference:
