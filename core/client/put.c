@@ -160,9 +160,12 @@ bool dfs_client_put_may_wait(struct client_put *put, const struct client_status 
         put->lacks_since = client->clock.now;
         put->lack_tries = 0;
     }
-    /* A mount would lose the writes, so it waits for servers as in any other outage. */
-    if (client->clock.now - put->lacks_since >= timeout_ns &&
-        (answer->status == DFS_NO_SPACE || !client->config.is_long_lived))
+    /* A mount would lose the writes, so it waits for servers as in any other outage. A compaction loses nothing, and
+     * keeps an old version from expiring while it waits. */
+    const bool outlasts_outage =
+        answer->status == DFS_NOT_ENOUGH_NODES && client->config.is_long_lived && put->edit.kind != DFS_EDIT_COMPACT;
+
+    if (client->clock.now - put->lacks_since >= timeout_ns && !outlasts_outage)
         return false;
     dfs_client_command_error(&put->base, answer->status, answer->words);
     *ret_wait_ns = dfs_client_back_off(&client->env, put->lack_tries++);
