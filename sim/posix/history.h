@@ -65,6 +65,7 @@ struct sim_posix_step {
     uint64_t entry;           /* found or made; 0: not known */
     uint64_t source;          /* LINK: the entry that gets `to_name` */
     enum sim_posix_type type; /* that a lookup found */
+    bool is_cached;           /* a lookup that the kernel answered from its name cache */
 };
 
 struct sim_posix_history {

@@ -321,6 +321,23 @@ static uint64_t earlier(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
+/* The kernel updates its name cache when it gets the reply to its own change, and FUSE cannot invalidate a name while
+ * the change holds the directory's lock. Until then, a cached lookup counts as concurrent with that change. */
+static uint64_t cached_since(const struct sim_posix_history *history, const struct sim_posix_step *lookup)
+{
+    for (const struct sim_posix_step *step = history->steps; step < history->steps + history->steps_count; step++) {
+        const bool moves = step->kind == SIM_POSIX_RENAME || step->kind == SIM_POSIX_EXCHANGE;
+        const bool is_source = step->parent == lookup->parent && step->name == lookup->name;
+        const bool is_target = step->to_parent == lookup->parent && step->to_name == lookup->name;
+
+        if ((moves ? is_source || is_target : step->kind == SIM_POSIX_RMDIR && is_source) &&
+            history->calls[step->call].host == history->calls[lookup->call].host && step->began < lookup->began &&
+            step->ended > lookup->began)
+            return step->began;
+    }
+    return lookup->began;
+}
+
 static void add_step(struct search *search, const struct sim_posix_step *step)
 {
     const struct sim_posix_history *history = search->history;
@@ -335,6 +352,8 @@ static void add_step(struct search *search, const struct sim_posix_step *step)
 
     if (event.is_optional && step->kind == SIM_POSIX_STAT)
         return;
+    if (step->is_cached)
+        event.step.began = cached_since(history, step);
     for (size_t i = 0; i < history->steps_count && step->entry != 0; i++) {
         if (history->steps[i].entry == step->entry)
             event.first_seen = earlier(event.first_seen, history->steps[i].ended);

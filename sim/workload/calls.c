@@ -261,6 +261,7 @@ static void on_step_ends(struct sim_call *call, const struct sim_name_step *ende
     step->parent = parent_of(process, ended->parent);
     step->to_parent = parent_of(process, ended->to_parent);
     step->name = name;
+    step->is_cached = ended->is_cached;
     step->source = kind == SIM_POSIX_LINK ? call->found.entry : 0;
     step->type = ended->kind == DFS_KIND_FIFO     ? SIM_POSIX_FIFO
                  : ended->kind == DFS_KIND_SOCKET ? SIM_POSIX_SOCKET

@@ -86,9 +86,13 @@ static bool look_up(struct sim_kernel *kernel, struct sim_call *call, struct sim
     walk->is_looked_up = true;
     call->state.code = DFS_FILES_LOOKUP;
     step_begins(call);
-    sim_names_report(
-        kernel, call, DFS_OK,
-        &(struct dfs_files_attributes){.entry = sim_inode_get(kernel, walk->node)->entry, .kind = DFS_KIND_FOLDER});
+    if (call->step_ends != NULL)
+        call->step_ends(call, &(struct sim_name_step){.code = DFS_FILES_LOOKUP,
+                                                      .parent = sim_inode_get(kernel, walk->parent)->entry,
+                                                      .name = walk->name,
+                                                      .entry = sim_inode_get(kernel, walk->node)->entry,
+                                                      .kind = DFS_KIND_FOLDER,
+                                                      .is_cached = true});
     return true;
 }
 

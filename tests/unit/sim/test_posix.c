@@ -412,6 +412,35 @@ static void a_slow_first_commit_is_decided(void **state)
     sim_posix_history_close(&history);
 }
 
+/* Host 0 removes a directory from time 3 to 10, and host 1 has seen it gone by 5. Then `host` finds it. */
+static enum sim_posix_verdict find_removed(uint32_t host, uint64_t at, bool is_cached)
+{
+    const uint8_t name = SIM_POSIX_FILES;
+    struct sim_posix_violation violation;
+
+    sim_posix_history_init(&history);
+    record(0, (struct sim_posix_step){.kind = SIM_POSIX_MKDIR, .name = name, .began = 1, .ended = 2, .entry = 7});
+    record(0, (struct sim_posix_step){.kind = SIM_POSIX_RMDIR, .name = name, .began = 3, .ended = 10});
+    record(1, (struct sim_posix_step){
+                  .kind = SIM_POSIX_STAT, .name = name, .began = 4, .ended = 5, .result = SIM_POSIX_NOT_FOUND});
+    record(host,
+           (struct sim_posix_step){
+               .kind = SIM_POSIX_STAT, .name = name, .began = at, .ended = at + 1, .entry = 7, .is_cached = is_cached});
+    const enum sim_posix_verdict verdict = sim_posix_check_names(&history, &violation);
+
+    sim_posix_history_close(&history);
+    return verdict;
+}
+
+static void the_name_cache_lags_only_during_its_own_change(void **state)
+{
+    (void)state;
+    assert_int_equal(find_removed(0, 6, true), SIM_POSIX_HOLDS);
+    assert_int_equal(find_removed(0, 6, false), SIM_POSIX_VIOLATED);
+    assert_int_equal(find_removed(2, 6, true), SIM_POSIX_VIOLATED);
+    assert_int_equal(find_removed(0, 11, true), SIM_POSIX_VIOLATED);
+}
+
 static void a_request_is_printed_as_it_is_read(void **state)
 {
     static const char *const valid[] = {"open d/a rwcx", "write2 4096 8 s", "lock 0 0 xfb", "rename d e x",
@@ -440,6 +469,7 @@ int main(void)
         cmocka_unit_test(the_local_file_system_passes),
         cmocka_unit_test(each_defect_is_found),
         cmocka_unit_test(a_slow_first_commit_is_decided),
+        cmocka_unit_test(the_name_cache_lags_only_during_its_own_change),
         cmocka_unit_test(a_request_is_printed_as_it_is_read),
     };
 
