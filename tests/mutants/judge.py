@@ -18,7 +18,7 @@ HANG_S = 1800  # a sweep or unit test that takes longer has hung
 
 class Outcome(NamedTuple):
     caught: bool
-    seed: str  # the first that found it; "-": not a sweep
+    seed: str  # the first that found it; "-": not a sweep from seed 1
     words: str
 
 
@@ -65,14 +65,17 @@ def reporters(result: dict[str, Any]) -> set[str]:
 
 
 def sweep(sim: str, run: str, seeds: int, checker: str) -> Outcome:
-    command = [sim, "sweep", *(word for word in run.split() if word != "swarm"), "--seeds", f"1..{seeds}"]
+    command = [sim, "sweep", *(word for word in run.split() if word != "swarm")]
+    has_own_seeds = "--seeds" in command
+    command += [] if has_own_seeds else ["--seeds", f"1..{seeds}"]
     failed = results(*command, "--first")
     if not failed:
         return Outcome(False, f">{seeds}", "survived")
     if not any(checker in reporters(result) for result in failed):  # another effect of the bug came first
         failed = results(*command) or failed
     result = min(failed, key=lambda result: (checker not in reporters(result), result["seed"]))
-    return Outcome(checker in reporters(result), str(result["seed"]), " ".join(sorted(reporters(result))))
+    seed = "-" if has_own_seeds else str(result["seed"])
+    return Outcome(checker in reporters(result), seed, " ".join(sorted(reporters(result))))
 
 
 def explore(sim: str, mutant: Mutant, also_swarm: bool) -> Outcome:

@@ -19,7 +19,7 @@ static void take(struct files_node *node, const struct files_sighting *seen)
     dfs_files_node_take(node, seen->item, seen->state);
     node->turn = seen->turn > node->turn ? seen->turn : node->turn;
     node->seen_at = seen->asked_at;
-    node->hidden = 0;
+    node->overridden = 0;
     node->must_follow = false;
     if (node->unready > 0) /* the server does not have them yet */
         node->attributes = own;
@@ -187,7 +187,7 @@ static struct files_node *update(struct dfs_files *files, struct files_node *nod
         take_entry_state(node, seen->state);
     } else if (dirty != NULL &&
                (dfs_files_dirty_stays_whole(dirty, seen->state->generation) || dfs_files_dirty_overrides(dirty))) {
-        node->hidden = item->version;
+        node->overridden = item->version;
         node->state.is_removed = seen->state->is_removed;
         take_entry_state(node, seen->state);
     } else if (must_freeze(files, node, seen)) {
@@ -344,12 +344,11 @@ void dfs_files_observe_discard(struct dfs_files *files, struct files_node *node)
 {
     node->cache = 0;
     node->seen_at = 0;
-    if (!files->config.runs_always || node->hidden <= node->version || node->is_frozen)
+    if (!files->config.runs_always || node->overridden <= node->version || node->is_frozen)
         return;
-    node->newest_seen = node->hidden;
+    node->newest_seen = node->overridden;
     node->must_follow = true;
-    if (!dfs_list_linked(&node->due))
-        dfs_list_push(&files->due_nodes, &dfs_files_node_use(node)->due);
+    dfs_files_refresh_later(files, node);
 }
 
 /* Asking ----------------------------------------------------------------------------------------------------------- */
@@ -567,6 +566,12 @@ static void refreshed(struct files_request *request, enum dfs_status status, con
 {
     request->node->is_refreshing = false;
     dfs_files_end_status(request, status, words);
+}
+
+void dfs_files_refresh_later(struct dfs_files *files, struct files_node *node)
+{
+    if (!dfs_list_linked(&node->due))
+        dfs_list_push(&files->due_nodes, &dfs_files_node_use(node)->due);
 }
 
 void dfs_files_refresh_due(struct dfs_files *files)

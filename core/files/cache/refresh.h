@@ -56,7 +56,8 @@ enum files_refresh {
 /* Brings request->node up to date, and calls request->go. NOT_FOUND: the file or directory is gone. */
 void dfs_files_refresh(struct files_request *request, enum files_refresh how);
 
-/* Refreshes the nodes that a RENEW has found changed. */
+/* Marks a node that another host has changed. dfs_files_refresh_due refreshes all marked nodes. */
+void dfs_files_refresh_later(struct dfs_files *files, struct files_node *node);
 void dfs_files_refresh_due(struct dfs_files *files);
 
 #endif

@@ -3,6 +3,7 @@
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/env/derived.h"
+#include "core/files/cache/refresh.h"
 #include "core/files/dirty/upload.h"
 
 #include <string.h>
@@ -229,8 +230,8 @@ static void note_changed(struct dfs_files *files, const struct dfs_m_renewed *re
         struct files_node *node =
             index < session->pins_count ? dfs_files_node_find(&files->nodes, session->watchers[index]) : NULL;
 
-        if (node != NULL && !dfs_list_linked(&node->due))
-            dfs_list_push(&files->due_nodes, &dfs_files_node_use(node)->due);
+        if (node != NULL)
+            dfs_files_refresh_later(files, node);
     }
 }
 

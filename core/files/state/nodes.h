@@ -109,7 +109,7 @@ struct files_node {
     dfs_time_ns offered_at; /* when the kernel last got it by name; an open through a bind mount has no lookup */
     dfs_time_ns refused_at; /* when an open was told to look the name up again */
     uint64_t newest_seen;   /* a version that is known to exist; higher than `version`: the node is behind */
-    uint64_t hidden;        /* a version that was seen while uncommitted changes overrode it; 0: none */
+    uint64_t overridden;    /* a version that was seen while uncommitted changes overrode it; 0: none */
     bool must_follow;       /* those changes were discarded, and programs may have opened it since that version */
 
     struct files_xattrs *xattrs; /* NULL: not cached */
