@@ -75,7 +75,8 @@ static void commit_send(struct client_request *request)
                                  .digest = put->digest,
                                  .receipts = count > 0 ? put->receipts + first : NULL, /* an empty file */
                                  .receipts_count = count,
-                                 .sets = put->sets,
+                                 .sets = put->client->session.version >= DFS_PROTOCOL_7 ? put->sets
+                                                                                        : put->sets & DFS_SETS_ALL,
                                  .attributes = put->attributes,
                                  .once = is_once,
                                  .edit = put->edit,

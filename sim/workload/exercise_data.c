@@ -77,7 +77,7 @@ static void write_at(struct file *file, uint32_t offset, uint32_t bytes_max)
 
     if (offset + bytes > EXERCISE_FILE_BYTES)
         return;
-    if (write.is_unprivileged && file->is_direct) /* otherwise the kernel does it */
+    if (write.is_unprivileged)
         clear_set_id(file);
     resize(file, offset + bytes > file->size ? offset + bytes : file->size);
     file->has_written = true;

@@ -9,6 +9,7 @@ import os
 import random
 import shutil
 import signal
+import stat
 import subprocess
 import sys
 import threading
@@ -114,6 +115,24 @@ def test_set_id() -> None:
                                timeout=harness.COMMAND_S)
                 mode = os.stat(mount.file("plain")).st_mode & 0o7777
                 expect(mode == after, f"{change} with the groups {groups}: mode {before:o} became {mode:o}")
+        with Mount(cluster, name="other") as other:
+            for host, after in ((other, 0o755), (mount, 0o4755)):
+                mode = mode_after_a_late_chmod(mount, host)
+                expect(mode == after, f"a chmod on {host.path} between a write and its commit left the mode {mode:o}")
+
+
+def mode_after_a_late_chmod(writer: Mount, changer: Mount) -> int:
+    """Only the writer's own host has seen the content that it makes set-user-ID."""
+    write(writer.file("late"), b"program")
+    os.chmod(writer.file("late"), 0o777)
+    with open(writer.file("late"), "r+b", buffering=0) as file:
+        os.seteuid(65534)
+        try:
+            file.write(b"changed")
+        finally:
+            os.seteuid(0)
+        os.chmod(changer.file("late"), 0o4755)
+    return stat.S_IMODE(os.stat(changer.file("late")).st_mode)
 
 
 def test_two_hosts() -> None:

@@ -2,6 +2,7 @@
 
 #include "core/base/minmax.h"
 #include "core/files/cache/session.h"
+#include "core/files/calls/write.h"
 #include "core/files/commit/writeback.h"
 #include "core/files/dirty/fill.h"
 #include "core/files/dirty/pages.h"
@@ -97,6 +98,8 @@ static void on_cloned(struct files_upload *upload, const struct dfs_client_resul
 
     take_spill(upload, result->message, range);
     dfs_files_writeback_enter(dirty, FILES_DIRTY_IDLE, "put_done");
+    if (copy->base.uid != 0)
+        dfs_files_clear_set_id(dirty);
     dfs_files_dirty_note_handle(dirty, handle, overwrites, extends);
     dfs_files_pages_stale_from(dirty->files, dirty->node, range.from);
     dfs_files_wake(&dirty->waiting, DFS_OK, NULL);

@@ -7,10 +7,12 @@
 #include "core/files/cache/session.h"
 #include "core/files/calls/current.h"
 #include "core/files/calls/lookup.h"
+#include "core/files/calls/write.h"
 #include "core/files/commit/writeback.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/state/barrier.h"
 #include "core/files/state/mode.h"
+#include "core/wire/acl.h"
 
 #define SET_GROUP 02000u /* S_ISGID */
 
@@ -155,6 +157,8 @@ static void truncate_node(struct set *set)
     dfs_files_dirty_note_authors(dirty, &(struct files_users){1, {set->base.uid}});
     if (change_content(set, dirty) && (!has_handle || !handle->has_overwritten))
         dirty->edits.keeps_previous = true;
+    if (set->base.uid != 0)
+        dfs_files_clear_set_id(dirty);
     if ((set->wanted.sets & DFS_SETS_ALL) != 0)
         dfs_files_dirty_set(dirty, set->wanted.sets, &set->wanted.attributes);
     if (has_handle)
@@ -276,9 +280,10 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
         return;
     }
     if (dfs_files_has_changes(node)) {
+        const bool would_clear = (node->dirty->sets & DFS_SETS_NO_SET_ID) != 0 &&
+                                 dfs_mode_without_set_id(there.attributes.mode) != there.attributes.mode;
         /* The time belongs to the content that is being written, and so does all else until the first commit. */
-        const uint32_t pending =
-            node->dirty->sets | ((node->dirty->sets & DFS_SETS_NO_SET_ID) != 0 ? DFS_SETS_MODE : 0);
+        const uint32_t pending = node->dirty->sets | (would_clear ? DFS_SETS_MODE : 0);
         const uint32_t later = node->state.is_reserved != 0 ? DFS_SETS_ALL : pending | DFS_SETS_MODIFIED;
 
         dfs_files_dirty_note_authors(node->dirty, &(struct files_users){1, {request->uid}});

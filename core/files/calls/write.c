@@ -173,11 +173,10 @@ void dfs_files_clear_set_id(struct files_dirty *dirty)
 {
     const uint32_t mode = dirty->node->attributes.mode;
 
-    if (dfs_mode_without_set_id(mode) == mode)
-        return;
     /* The whole mode would undo a chmod that another host makes before the commit. */
     dfs_files_dirty_set(dirty, DFS_SETS_NO_SET_ID, &dirty->node->attributes);
-    dfs_files_pages_stale(dirty->files, dirty->node); /* the kernel has cached the mode */
+    if (dirty->node->attributes.mode != mode)
+        dfs_files_pages_stale(dirty->files, dirty->node); /* the kernel has cached the mode */
 }
 
 static void note_written(struct write *write, bool overwrites, bool extends)
@@ -186,7 +185,7 @@ static void note_written(struct write *write, bool overwrites, bool extends)
     struct files_dirty *dirty = write->dirty;
     const struct dfs_files_write *wanted = &write->wanted;
 
-    if (wanted->is_unprivileged && dfs_files_is_direct(dirty->files, handle))
+    if (wanted->is_unprivileged)
         dfs_files_clear_set_id(dirty);
     dfs_files_dirty_note_handle(dirty, handle, overwrites, extends || wanted->appends);
     if (wanted->appends)

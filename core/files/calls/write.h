@@ -26,7 +26,8 @@ static inline bool dfs_files_is_writeback(const struct dfs_files *files, const s
 /* The handle has sent another request, so the kernel is not in the middle of one of its writes. */
 void dfs_files_write_is_complete(const struct files_handle *handle);
 
-/* Clears the set-ID bits with the next commit. The kernel leaves that to us for O_TRUNC and for direct I/O. */
+/* An unprivileged user changes the content, so the next commit clears the set-ID bits. The kernel does not clear them
+ * for O_TRUNC or direct I/O, and does not know of those that another host has just set. */
 void dfs_files_clear_set_id(struct files_dirty *dirty);
 
 #endif
