@@ -57,8 +57,8 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
         attributes = meta_object_attributes(meta, body->path, DFS_KIND_FOLDER, &xattrs);
     else
         (void)meta_path_inherit(meta->ns, body->path, DFS_KIND_FOLDER, body->umasked, &attributes.mode, &xattrs);
-    const struct meta_spot spot =
-        body->is_object != 0 ? meta_spot_make_for_object(meta, body->path) : meta_spot_make_for_new(meta, body->path);
+    const struct meta_spot spot = body->is_object != 0 ? meta_spot_make_for_object(meta, body->path)
+                                                       : meta_spot_make_for_folder(meta, body->path, attributes.uid);
     /* One that is not shown, because it has removed versions only, becomes the new one. */
     const struct meta_folder *before = meta_namespace_folder(meta->ns, body->path.at, body->path.count);
     const uint64_t fresh = meta->ns->folders.newest + 1;

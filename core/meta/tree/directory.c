@@ -8,6 +8,8 @@
 /* Longer names lose their end when they are set aside. */
 #define ASIDE_NAME_BYTES 200
 
+#define OTHERS_READ_SEARCH 05u /* S_IROTH | S_IXOTH */
+
 /* Appends: the folder is there only for what lies in it. `name`: a new one, or NULL. */
 static void unmake(struct dfs_meta *meta, const struct meta_folder *folder, const struct dfs_text *name)
 {
@@ -81,6 +83,24 @@ struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text p
 {
     set_unfit_aside(meta, path);
     return meta_spot_make(meta, path);
+}
+
+/* Groups are not known here. Without an owner, a directory belongs to whoever mounts it. */
+static bool may_be_closed_to(const struct meta_attributes *attributes, uint32_t uid)
+{
+    return uid != 0 && uid != META_NOBODY && attributes->uid != uid && attributes->uid != META_NOBODY &&
+           (attributes->mode & OTHERS_READ_SEARCH) != OTHERS_READ_SEARCH;
+}
+
+struct meta_spot meta_spot_make_for_folder(struct dfs_meta *meta, struct dfs_text path, uint32_t uid)
+{
+    const struct meta_spot spot = meta_spot_make_for_new(meta, path);
+    const struct meta_folder *removed = meta_namespace_folder(meta->ns, path.at, path.count);
+
+    if (removed != NULL && !meta_folder_is_shown(removed) && may_be_closed_to(&removed->attributes, uid) &&
+        meta_folder_fits(meta->ns, removed, path.count + META_ASIDE_BYTES))
+        set_aside(meta, removed);
+    return spot;
 }
 
 struct meta_spot meta_spot_make_for_object(struct dfs_meta *meta, struct dfs_text path)
