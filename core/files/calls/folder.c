@@ -18,7 +18,7 @@ struct entry {
     char *key;
     uint64_t entry;
     enum dfs_kind kind;
-    bool is_reserved;
+    bool is_abandoned; /* as of the page: later, a file that was committed and evicted would look the same */
 };
 
 struct files_listing {
@@ -142,10 +142,11 @@ static void page_take(struct reading *reading, const struct dfs_m_folder_page *p
     dfs_files_listing_cache(&reading->base, page, listing->after[0] == '\0', &listing->sweep);
     for (uint32_t i = 0; i < page->items_count; i++) {
         const struct dfs_w_item *item = &page->items[i];
+        const bool is_reserved = i < page->states_count && page->states[i].is_reserved != 0;
 
-        listing->entries[listing->count++] =
-            (struct entry){text_copy(item->name, item->kind == DFS_KIND_FOLDER ? "/" : ""), item->entry,
-                           (enum dfs_kind)item->kind, i < page->states_count && page->states[i].is_reserved != 0};
+        listing->entries[listing->count++] = (struct entry){
+            text_copy(item->name, item->kind == DFS_KIND_FOLDER ? "/" : ""), item->entry, (enum dfs_kind)item->kind,
+            dfs_files_is_abandoned(reading->base.files, item->entry, is_reserved)};
     }
     names_settle(listing);
 }
@@ -182,7 +183,7 @@ static bool page_from_cache(struct reading *reading, uint32_t most)
     while ((node = dfs_files_node_child(&files->nodes, folder, node)) != next)
         listing->entries[listing->count++] =
             (struct entry){text_copy(dfs_text_of(node->name), node->kind == DFS_KIND_FOLDER ? "/" : ""), node->entry,
-                           node->kind, node->state.is_reserved != 0};
+                           node->kind, dfs_files_is_abandoned(files, node->entry, node->state.is_reserved != 0)};
     qsort(listing->entries, count, sizeof *listing->entries, by_key);
     /* Nodes are in the order of their names, so the directory "a" may belong behind a later file "a.c". */
     while (next != NULL && listing->count > 0 && strcmp(listing->entries[listing->count - 1].key, next->name) >= 0)
@@ -271,11 +272,6 @@ static void end(struct reading *reading, struct dfs_files_result *result)
         begin(dfs_container_of(at, struct reading, base.waits));
 }
 
-static bool is_shown(const struct reading *reading, const struct entry *entry)
-{
-    return !dfs_files_is_abandoned(reading->base.files, entry->entry, entry->is_reserved);
-}
-
 /* The newline of a file beside a directory is no part of its name. */
 static void unescape(char *name)
 {
@@ -303,7 +299,7 @@ static void answer(struct reading *reading, uint32_t from)
          entry++) {
         const struct dfs_text name = {.at = entry->key, .count = (uint32_t)strlen(entry->key) - is_folder(entry->key)};
 
-        if (!is_shown(reading, entry))
+        if (entry->is_abandoned)
             continue;
         entries[count].name = names[count] = text_copy(name, "");
         entries[count].cookie = cookie = cookie_of(listing, cookie, entry);
@@ -372,11 +368,9 @@ static void ask(struct reading *reading, char *after)
     dfs_files_call_start(&files->adapter, &reading->base.call, DFS_CLIENT_READ_FOLDER, &wanted, on_page);
 }
 
-static uint32_t next_shown(const struct reading *reading, uint32_t from)
+static uint32_t next_shown(const struct files_listing *listing, uint32_t from)
 {
-    const struct files_listing *listing = reading->base.handle->listing;
-
-    while (from < listing->count && !is_shown(reading, &listing->entries[from]))
+    while (from < listing->count && listing->entries[from].is_abandoned)
         from++;
     return from;
 }
@@ -392,13 +386,13 @@ static void resume(struct reading *reading, const char *after)
         return;
     }
     /* The program wants more than the first names. It gets all the others at once, before the lease can end. */
-    if (listing->is_cached && listing->more && next_shown(reading, index_after(listing, after)) == listing->count &&
+    if (listing->is_cached && listing->more && next_shown(listing, index_after(listing, after)) == listing->count &&
         !page_from_cache(reading, UINT32_MAX)) {
         ask(reading, dfs_client_copy_text(after));
         return;
     }
     const uint32_t first = index_after(listing, after);
-    const uint32_t from = next_shown(reading, first);
+    const uint32_t from = next_shown(listing, first);
 
     if (from < listing->count || !listing->more || listing->count == 0) {
         answer(reading, from);
