@@ -234,11 +234,11 @@ static dfs_time_ns answer_held(struct dfs_auth_followed *followed)
         if (!is_deposed && held->edition > followed->settled)
             return DFS_NEVER;
         if (!is_deposed && (is_recorded || !registry->rank.is_managed))
-            dfs_auth_registry_done(registry, held->command, DFS_OK, NULL);
+            dfs_auth_registry_answer(registry, held->command, DFS_OK, NULL);
         else if (!is_deposed && registry->clock->now < until && !registry->stopping)
             return until;
         else
-            dfs_auth_registry_done(
+            dfs_auth_registry_answer(
                 registry, held->command, DFS_UNAVAILABLE,
                 "the change was written here, but may be undone: no metadata leader has recorded it; "
                 "see dfs status, then repeat the command on the primary");

@@ -88,9 +88,9 @@ void dfs_auth_registry_load(struct dfs_auth_registry *registry);
 void dfs_auth_registry_on_disk(struct dfs_auth_registry *registry, const struct dfs_disk_done *done);
 void dfs_auth_registry_on_command(struct dfs_auth_registry *registry, uint64_t id, uint32_t code, const void *argument);
 
-/* Answers a change that `holds` has taken over. */
-void dfs_auth_registry_done(struct dfs_auth_registry *registry, uint64_t command, enum dfs_status status,
-                            const char *words);
+/* Answers a command, such as a change that `holds` has taken over. `words` NULL: those of the status. */
+void dfs_auth_registry_answer(struct dfs_auth_registry *registry, uint64_t command, enum dfs_status status,
+                              const char *words);
 
 /* Takes the place that the metadata leader assigns, in reply to a report sent at `asked_at` (monotonic). `is_obeying`
  * is set until the rank is written, or that failed. */
