@@ -8,8 +8,6 @@
 /* Longer names lose their end when they are set aside. */
 #define ASIDE_NAME_BYTES 200
 
-#define OTHERS_READ_SEARCH 05u /* S_IROTH | S_IXOTH */
-
 /* Appends: the folder is there only for what lies in it. `name`: a new one, or NULL. */
 static void unmake(struct dfs_meta *meta, const struct meta_folder *folder, const struct dfs_text *name)
 {
@@ -85,11 +83,10 @@ struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text p
     return meta_spot_make(meta, path);
 }
 
-/* Groups are not known here. Without an owner, a directory belongs to whoever mounts it. */
-static bool may_be_closed_to(const struct meta_attributes *attributes, uint32_t uid)
+/* Root can read everything anyway. Without an owner, a directory belongs to whoever mounts it. */
+static bool is_another_user(uint32_t uid, uint32_t owner)
 {
-    return uid != 0 && uid != META_NOBODY && attributes->uid != uid && attributes->uid != META_NOBODY &&
-           (attributes->mode & OTHERS_READ_SEARCH) != OTHERS_READ_SEARCH;
+    return uid != owner && uid != 0 && uid != META_NOBODY && owner != META_NOBODY;
 }
 
 struct meta_spot meta_spot_make_for_folder(struct dfs_meta *meta, struct dfs_text path, uint32_t uid)
@@ -97,7 +94,7 @@ struct meta_spot meta_spot_make_for_folder(struct dfs_meta *meta, struct dfs_tex
     const struct meta_spot spot = meta_spot_make_for_new(meta, path);
     const struct meta_folder *removed = meta_namespace_folder(meta->ns, path.at, path.count);
 
-    if (removed != NULL && !meta_folder_is_shown(removed) && may_be_closed_to(&removed->attributes, uid) &&
+    if (removed != NULL && !meta_folder_is_shown(removed) && is_another_user(uid, removed->attributes.uid) &&
         meta_folder_fits(meta->ns, removed, path.count + META_ASIDE_BYTES))
         set_aside(meta, removed);
     return spot;
