@@ -9,7 +9,6 @@
 #define NO_ID UINT32_MAX
 
 #define SET_USER 04000u
-#define SET_GROUP 02000u
 #define GROUP_EXECUTES 010u
 
 /* Entries are sorted by these. */
@@ -81,7 +80,7 @@ uint32_t dfs_acl_mode(const struct dfs_xattr *acl, uint32_t mode, bool clears_se
 {
     const size_t last = dfs_acl_entries(acl) - 1;
 
-    return (mode & 07000 & ~(clears_set_group ? SET_GROUP : 0)) | entry_at(acl, 0).permissions << 6 |
+    return (mode & 07000 & ~(clears_set_group ? DFS_MODE_SET_GROUP : 0)) | entry_at(acl, 0).permissions << 6 |
            entry_at(acl, last - 1).permissions << 3 | entry_at(acl, last).permissions;
 }
 
@@ -110,7 +109,7 @@ static void fill_in(struct dfs_xattr *acl, uint32_t mode)
 
 uint32_t dfs_mode_without_set_id(uint32_t mode)
 {
-    return mode & ~(SET_USER | ((mode & GROUP_EXECUTES) != 0 ? SET_GROUP : 0));
+    return mode & ~(SET_USER | ((mode & GROUP_EXECUTES) != 0 ? DFS_MODE_SET_GROUP : 0));
 }
 
 bool dfs_acl_surely_grants(const struct dfs_xattr *acl, uint32_t file_gid, uint32_t uid, uint32_t gid, uint32_t wanted)

@@ -10,6 +10,8 @@
 
 #include "core/wire/xattrs.h"
 
+#define DFS_MODE_SET_GROUP 02000u /* S_ISGID */
+
 /* A new directory gets a default ACL twice, and both must fit in DFS_XATTRS_BYTES_MAX. */
 #define DFS_ACL_DEFAULT_ENTRIES_MAX 252
 

@@ -9,11 +9,9 @@
 #include "core/files/cache/prefetch.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
+#include "core/wire/acl.h"
 
 #include <string.h>
-
-/* S_ISGID. */
-#define SET_GROUP 02000u
 
 /* Shown, counting down, for files of libdfs that have no entry yet. Those of directories begin here. */
 #define NO_ENTRY (UINT64_C(1) << 52)
@@ -126,7 +124,7 @@ void dfs_files_end_node(struct files_request *request, struct files_node *node, 
 struct dfs_w_attributes dfs_files_attributes_new(const struct files_node *folder, const struct dfs_files_make *wanted,
                                                  bool is_folder)
 {
-    const uint32_t set_group = folder->attributes.mode & SET_GROUP;
+    const uint32_t set_group = folder->attributes.mode & DFS_MODE_SET_GROUP;
 
     return (struct dfs_w_attributes){.mode =
                                          (wanted->mode & 07777 & ~(wanted->umask & 0777)) | (is_folder ? set_group : 0),

@@ -14,14 +14,12 @@
 #include "core/files/state/mode.h"
 #include "core/wire/acl.h"
 
-#define SET_GROUP 02000u /* S_ISGID */
-
 struct set {
     struct files_request base; /* other: the directory while the server is asked, or as in current.h */
     struct dfs_files_set wanted;
     struct files_node *edited; /* while its truncation is committed, the request counts as a writer of it; or NULL */
     uint64_t last_change;      /* the truncation, if it may be discarded with all changes before it; or 0 */
-    bool has_committed_others; /* it has tried to commit the changes before its truncation */
+    bool has_committed_others; /* it has tried to commit the changes before its own */
 };
 
 static void set_end(struct files_request *request, enum dfs_status status, const char *words)
@@ -257,6 +255,17 @@ static void set_there(struct files_call *call, const struct dfs_client_result *r
     set_end(&set->base, result->status, result->words);
 }
 
+/* Set-ID bits are meant for the content that has been written so far, so that content is committed first. Repeating the
+ * chmod in its commit would undo another host's chmod or chown. */
+static bool commit_would_clear(const struct set *set)
+{
+    const struct files_node *node = set->base.node;
+    const uint32_t mode = set->wanted.attributes.mode;
+
+    return (set->wanted.sets & DFS_SETS_MODE) != 0 && dfs_mode_without_set_id(mode) != mode &&
+           dfs_files_clears_set_id(node) && node->state.is_reserved == 0;
+}
+
 static void set_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct set *set = dfs_container_of(request, struct set, base);
@@ -279,12 +288,14 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
         dfs_list_push(&node->dirty->idle, &request->waits);
         return;
     }
+    if (node->dirty != NULL && commit_would_clear(set) && !set->has_committed_others) {
+        set->has_committed_others = true;
+        dfs_files_commit(node->dirty, request, node->dirty->change, false);
+        return;
+    }
     if (dfs_files_has_changes(node)) {
-        const bool would_clear = (node->dirty->sets & DFS_SETS_NO_SET_ID) != 0 &&
-                                 dfs_mode_without_set_id(there.attributes.mode) != there.attributes.mode;
         /* The time belongs to the content that is being written, and so does all else until the first commit. */
-        const uint32_t pending = node->dirty->sets | (would_clear ? DFS_SETS_MODE : 0);
-        const uint32_t later = node->state.is_reserved != 0 ? DFS_SETS_ALL : pending | DFS_SETS_MODIFIED;
+        const uint32_t later = node->state.is_reserved != 0 ? DFS_SETS_ALL : node->dirty->sets | DFS_SETS_MODIFIED;
 
         dfs_files_dirty_note_authors(node->dirty, &(struct files_users){1, {request->uid}});
         dfs_files_dirty_set(node->dirty, there.sets & later, &there.attributes);
@@ -325,10 +336,10 @@ static void clear_set_group(const struct dfs_files *files, const struct files_no
 {
     const uint32_t mode = (wanted->sets & DFS_SETS_MODE) != 0 ? wanted->attributes.mode : node->attributes.mode;
 
-    if (wanted->groups != NULL && node->kind == DFS_KIND_FILE && (mode & SET_GROUP) != 0 &&
+    if (wanted->groups != NULL && node->kind == DFS_KIND_FILE && (mode & DFS_MODE_SET_GROUP) != 0 &&
         dfs_files_is_outside_group(files, node, wanted->groups, wanted->groups_count)) {
         wanted->sets |= DFS_SETS_MODE;
-        wanted->attributes.mode = mode & ~SET_GROUP;
+        wanted->attributes.mode = mode & ~DFS_MODE_SET_GROUP;
     }
     wanted->groups = NULL; /* the caller frees them */
 }

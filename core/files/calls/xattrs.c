@@ -5,6 +5,7 @@
 #include "core/files/cache/xattr_cache.h"
 #include "core/files/calls/lookup.h"
 #include "core/files/calls/setattr.h"
+#include "core/files/calls/write.h"
 #include "core/files/commit/writeback.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/state/barrier.h"
@@ -152,8 +153,17 @@ static bool must_commit_first(const struct setting *setting)
         return false;
     if (dfs_xattr_class(setting->xattr.name) == DFS_XATTRS_CAPABILITY)
         return setting->action != DFS_XATTR_REMOVE;
-    return setting->sets_mode && ((node->dirty->sets & (DFS_SETS_MODE | DFS_SETS_NO_SET_ID)) != 0 ||
+    /* With the group's execute permission, which an ACL may add, the commit of a write clears set-group-ID. */
+    const bool may_lose_set_group = dfs_files_clears_set_id(node) && (node->attributes.mode & DFS_MODE_SET_GROUP) != 0;
+
+    return setting->sets_mode && ((node->dirty->sets & DFS_SETS_MODE) != 0 || may_lose_set_group ||
                                   node->dirty->phase == FILES_DIRTY_UPLOADING);
+}
+
+/* An ACL may remove the group's execute permission, and the commit of the write would then keep the bit. */
+static bool has_cleared_set_group(const struct files_node *node)
+{
+    return dfs_files_clears_set_id(node) && (node->attributes.mode & DFS_MODE_SET_GROUP) == 0;
 }
 
 static void set_go(struct files_request *request, enum dfs_status status, const char *words)
@@ -182,7 +192,7 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
                                         .xattr = dfs_xattrs_view(&setting->text),
                                         .session = dfs_files_request_stamp(request),
                                         .at = address.at,
-                                        .clears_set_group = setting->clears_set_group};
+                                        .clears_set_group = setting->clears_set_group || has_cleared_set_group(node)};
 
     request->other = node->is_named ? dfs_files_node_use(node->parent) : NULL;
     dfs_files_dircache_begin_change(request->other);
