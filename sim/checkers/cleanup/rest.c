@@ -263,7 +263,7 @@ struct state {
     struct sim_host_set taken; /* servers whose store or identity a fault has taken */
     dfs_time_ns scanned_at;    /* when the disks were last scanned; 0: not yet */
     dfs_time_ns started_at;    /* metadata's newest start after time 0, in the world's time; 0: there was none */
-    dfs_time_ns *reported_at;  /* when each data server last sent JOIN or REMOVE_DONE */
+    dfs_time_ns *reported_at;  /* when each data server last sent JOIN or REMOVE_DONE, or was told to rejoin */
 };
 
 static void init(struct sim_run *run, void *arg)
@@ -336,15 +336,29 @@ static void on_commit(struct sim_run *run, void *arg, const struct sim_seen *see
         note_activity(run, arg, &commit->file);
 }
 
-static void on_report(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+static void note_report(struct sim_run *run, struct state *state, const struct sim_host *host)
 {
-    const struct sim_node *node = sim_cluster_node(run->cluster, seen->message->from);
+    const struct sim_node *node = sim_cluster_node(run->cluster, host);
     const uint32_t index = node == NULL ? UINT32_MAX : sim_checker_data_index(run, &node->id);
-    struct state *state = arg;
 
-    (void)when;
     if (index != UINT32_MAX)
         state->reported_at[index] = sim_world_now(run->world);
+}
+
+static void on_report(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    (void)when;
+    note_report(run, arg, seen->message->from);
+}
+
+/* The leader stops counting the blocks that it has kept as soon as it asks for a new inventory. */
+static void on_status(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_status *status = seen->body;
+
+    (void)when;
+    if (status != NULL && status->status == DFS_STALE_INCARNATION)
+        note_report(run, arg, seen->message->to);
 }
 
 static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault, struct sim_host *host,
@@ -452,7 +466,7 @@ static bool is_lately(const struct sim_run *run, dfs_time_ns since)
 }
 
 /* Tells whether metadata may still be removing blocks from this server. It removes the unknown blocks of an inventory a
- * few at a time, and may need another inventory for the rest. So a recent join, JOIN or REMOVE_DONE excuses them. */
+ * few at a time, and may need another inventory for the rest. So the run waits after a recent join or report. */
 static bool may_still_remove(const struct sim_run *run, const struct state *state, const struct sim_host *host)
 {
     const uint32_t data = sim_checker_data_index(run, &sim_cluster_node(run->cluster, host)->id);
@@ -529,6 +543,7 @@ static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_BLOCK_EVENTS, .when = SIM_DELIVERED, .seen = on_events},
     {.number = DFS_MSG_JOIN, .when = SIM_SENT | SIM_BLIND, .seen = on_report},
     {.number = DFS_MSG_REMOVE_DONE, .when = SIM_SENT | SIM_BLIND, .seen = on_report},
+    {.number = DFS_MSG_STATUS, .when = SIM_SENT, .seen = on_status},
 };
 
 const struct sim_checker sim_checker_orphans = {.name = "orphans",
