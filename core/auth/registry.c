@@ -26,7 +26,7 @@ static bool start_text(struct dfs_auth_registry *registry, struct auth_job *job)
         dfs_signing_keys_write(&registry->keys, &job->text);
     } else if (job->is_rewrite) {
         dfs_auth_rank_write(&registry->rank, &job->text);
-    } else if (registry->rank.place == DFS_AUTH_FIRST) { /* made so while the text waited */
+    } else if (registry->rank.place == DFS_AUTH_FIRST) { /* promoted while the job was queued */
         dfs_auth_job_text_ended(registry, DFS_REFUSED);
         return false;
     }
@@ -191,7 +191,7 @@ void dfs_auth_registry_write_rank(struct dfs_auth_registry *registry, const stru
     queue_text(registry, DFS_AUTH_RANK, &lines, false);
 }
 
-/* It overtakes the changes that wait for it. */
+/* An order goes to the front of the queue, because queued changes may be waiting for it. */
 static void queue_order(struct dfs_auth_registry *registry)
 {
     if (registry->is_obeying)

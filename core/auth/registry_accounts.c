@@ -230,6 +230,6 @@ enum dfs_status dfs_auth_registry_check_token(struct dfs_auth_registry *registry
                                               struct dfs_claims *ret_claims)
 {
     DFS_ASSERT(dfs_auth_registry_is_ready(registry));
-    dfs_auth_registry_set_verifier_keys(registry); /* a key may have ended by the clock since the last token */
+    dfs_auth_registry_set_verifier_keys(registry); /* a key may have expired since the last token */
     return dfs_verifier_check(registry->verifier, token, count, registry->clock->wall, late, bearer, ret_claims, NULL);
 }

@@ -51,7 +51,7 @@ static void accounts_read(struct dfs_auth_registry *registry, enum dfs_auth_stor
     registry->accounts_loaded = true;
 }
 
-/* Looks at the first listing: whose directory is it? */
+/* Refuses a directory that belongs to another kind of server, or is unexpectedly empty. */
 static void judge_directory(struct dfs_auth_registry *registry, const struct dfs_disk_done *done)
 {
     const enum dfs_role role = dfs_directory_role(done->entries, done->count, DFS_ROLE_AUTH);
@@ -123,7 +123,7 @@ static void rank_read(struct dfs_auth_registry *registry, enum dfs_auth_store_ou
     struct dfs_lines *lines = &registry->rank_store.lines;
 
     if (outcome == DFS_AUTH_STORE_NONE)
-        return; /* only the temporary file of a first one */
+        return; /* only a temporary file from an interrupted first write */
     if (outcome == DFS_AUTH_STORE_LOADED && dfs_auth_rank_read(lines->text, lines->count, &registry->rank) != DFS_OK)
         outcome = DFS_AUTH_STORE_FAILED;
     dfs_lines_close(lines);
@@ -269,7 +269,7 @@ bool dfs_auth_disk_done(struct dfs_auth_registry *registry, const struct dfs_dis
     const bool loading = store->phase == DFS_AUTH_STORE_LISTING || store->phase == DFS_AUTH_STORE_READING;
 
     if (done->token == DISK_ACCOUNTS || done->token == DISK_KEYS || done->token == DISK_RANK)
-        return false; /* a removal, whose end changes nothing */
+        return false; /* the result of a removal is ignored */
     if (done->token == DISK_PRESENCE)
         return on_presence(registry, done);
     if ((done->token & DISK_SCRUB) != 0) {

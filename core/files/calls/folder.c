@@ -18,7 +18,8 @@ struct entry {
     char *key;
     uint64_t entry;
     enum dfs_kind kind;
-    bool is_abandoned; /* as of the page: later, a file that was committed and evicted would look the same */
+    /* Decided when the page is built. Later, a file that was committed and evicted would look abandoned too. */
+    bool is_abandoned;
 };
 
 struct files_listing {

@@ -19,7 +19,7 @@ struct set {
     struct dfs_files_set wanted;
     struct files_node *edited; /* while its truncation is committed, the request counts as a writer of it; or NULL */
     uint64_t last_change;      /* the truncation, if it may be discarded with all changes before it; or 0 */
-    bool has_committed_others; /* it has tried to commit the changes before its own */
+    bool has_committed_others; /* it has tried to commit the file's earlier changes */
 };
 
 static void set_end(struct files_request *request, enum dfs_status status, const char *words)
@@ -257,13 +257,13 @@ static void set_there(struct files_call *call, const struct dfs_client_result *r
 
 /* Set-ID bits are meant for the content that has been written so far, so that content is committed first. Repeating the
  * chmod in its commit would undo another host's chmod or chown. */
-static bool commit_would_clear(const struct set *set)
+static bool commit_would_undo_chmod(const struct set *set)
 {
     const struct files_node *node = set->base.node;
     const uint32_t mode = set->wanted.attributes.mode;
 
     return (set->wanted.sets & DFS_SETS_MODE) != 0 && dfs_mode_without_set_id(mode) != mode &&
-           dfs_files_clears_set_id(node) && node->state.is_reserved == 0;
+           dfs_files_will_clear_set_id(node) && node->state.is_reserved == 0;
 }
 
 static void set_go(struct files_request *request, enum dfs_status status, const char *words)
@@ -288,7 +288,7 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
         dfs_list_push(&node->dirty->idle, &request->waits);
         return;
     }
-    if (node->dirty != NULL && commit_would_clear(set) && !set->has_committed_others) {
+    if (node->dirty != NULL && commit_would_undo_chmod(set) && !set->has_committed_others) {
         set->has_committed_others = true;
         dfs_files_commit(node->dirty, request, node->dirty->change, false);
         return;

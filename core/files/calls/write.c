@@ -179,7 +179,7 @@ void dfs_files_clear_set_id(struct files_dirty *dirty)
         dfs_files_pages_stale(dirty->files, dirty->node); /* the kernel has cached the mode */
 }
 
-bool dfs_files_clears_set_id(const struct files_node *node)
+bool dfs_files_will_clear_set_id(const struct files_node *node)
 {
     return dfs_files_has_changes(node) && (node->dirty->sets & DFS_SETS_NO_SET_ID) != 0;
 }

@@ -29,7 +29,8 @@ void dfs_files_write_is_complete(const struct files_handle *handle);
 /* An unprivileged user changes the content, so the next commit clears the set-ID bits. The kernel does not clear them
  * for O_TRUNC or direct I/O, and does not know of those that another host has just set. */
 void dfs_files_clear_set_id(struct files_dirty *dirty);
-/* Whether that is pending. */
-bool dfs_files_clears_set_id(const struct files_node *node);
+
+/* Whether the node's next commit will clear the set-ID bits. */
+bool dfs_files_will_clear_set_id(const struct files_node *node);
 
 #endif

@@ -154,7 +154,8 @@ static bool must_commit_first(const struct setting *setting)
     if (dfs_xattr_class(setting->xattr.name) == DFS_XATTRS_CAPABILITY)
         return setting->action != DFS_XATTR_REMOVE;
     /* With the group's execute permission, which an ACL may add, the commit of a write clears set-group-ID. */
-    const bool may_lose_set_group = dfs_files_clears_set_id(node) && (node->attributes.mode & DFS_MODE_SET_GROUP) != 0;
+    const bool may_lose_set_group =
+        dfs_files_will_clear_set_id(node) && (node->attributes.mode & DFS_MODE_SET_GROUP) != 0;
 
     return setting->sets_mode && ((node->dirty->sets & DFS_SETS_MODE) != 0 || may_lose_set_group ||
                                   node->dirty->phase == FILES_DIRTY_UPLOADING);
@@ -163,7 +164,7 @@ static bool must_commit_first(const struct setting *setting)
 /* An ACL may remove the group's execute permission, and the commit of the write would then keep the bit. */
 static bool has_cleared_set_group(const struct files_node *node)
 {
-    return dfs_files_clears_set_id(node) && (node->attributes.mode & DFS_MODE_SET_GROUP) == 0;
+    return dfs_files_will_clear_set_id(node) && (node->attributes.mode & DFS_MODE_SET_GROUP) == 0;
 }
 
 static void set_go(struct files_request *request, enum dfs_status status, const char *words)

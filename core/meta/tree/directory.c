@@ -83,7 +83,7 @@ struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text p
     return meta_spot_make(meta, path);
 }
 
-/* Root can read everything anyway. Without an owner, a directory belongs to whoever mounts it. */
+/* Root has access to all files. A directory without an owner is shown with each mount's default user. */
 static bool is_another_user(uint32_t uid, uint32_t owner)
 {
     return uid != owner && uid != 0 && uid != META_NOBODY && owner != META_NOBODY;
