@@ -18,7 +18,7 @@ from schedule import PATHS, Test
 SIM = "build/ci/release/bin/dfs-sim"
 SCENARIOS = "sim/scenarios/*.json"
 REGRESSIONS = "sim/scenarios/regressions/*.json"
-SCRIPTS = "sim/scenarios/scripts/*.json"
+SCRIPTS = "sim/scenarios/scripts/*/*.json"
 RELEASE = ("build/release",)
 
 

@@ -3,6 +3,7 @@
 import ast
 import contextlib
 import io
+import os
 import re
 import shutil
 import time
@@ -61,6 +62,11 @@ class Selection(unittest.TestCase):
         for text in ("def test_x(): pass\n", "COVERS = []\ndef test_x(): pass\n", main):
             with mock.patch.multiple(suite, files=lambda _: ["tests/real/new.py"], syntax=lambda _: ast.parse(text)):
                 self.assertRaisesRegex(SystemExit, "would never run", suite.real_scripts)
+
+    def test_every_script_is_in_the_directory_of_a_subject(self) -> None:
+        scripts = suite.files("sim/scenarios/scripts/**/*.json")
+        self.assertEqual(set(scripts) - set(suite.files(suite.SCRIPTS)), set(), "these would never run")
+        self.assertEqual(len({os.path.basename(path) for path in scripts}), len(scripts), "two have the same name")
 
     def test_every_name_and_glob_matches_something(self) -> None:
         known = suite.everything("")
