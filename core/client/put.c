@@ -318,6 +318,9 @@ static bool resume(struct client_put *put, struct client_request *request, const
     /* It is answered the same way until the upload goes on. */
     if (request != &put->keepalive)
         dfs_client_request_start_after(request, dfs_client_back_off(&put->client->env, put->losses));
+    /* These name placements of the earlier leader, and must not reach the resumed upload. */
+    dfs_list_each(at, &put->running)
+        dfs_client_request_stop(&dfs_container_of(at, struct client_put_block, link)->recheck);
     return true;
 }
 
@@ -353,6 +356,16 @@ void dfs_client_put_refused(struct client_put *put, struct client_request *reque
     } else {
         begin_again(put, answer);
     }
+}
+
+bool dfs_client_put_if_lost(struct client_put *put, struct client_request *request, const struct dfs_incoming *in)
+{
+    struct client_status answer;
+
+    if (!dfs_client_is_status(in, &answer) || !is_loss(answer.status))
+        return false;
+    dfs_client_put_refused(put, request, &answer);
+    return true;
 }
 
 static void stored_words(char said[CLIENT_WORDS_BYTES], const char *path, uint8_t copies)
@@ -525,12 +538,9 @@ static void keepalive_send(struct client_request *request)
 static void keepalive_answered(struct client_request *request, const struct dfs_incoming *in)
 {
     struct client_put *put = dfs_container_of(request, struct client_put, keepalive);
-    struct client_status answer;
 
-    if (dfs_client_is_status(in, &answer) && is_loss(answer.status)) {
-        dfs_client_put_refused(put, request, &answer);
+    if (dfs_client_put_if_lost(put, request, in))
         return;
-    }
     DFS_GATE_STAY(&put->client->env, &dfs_client_put_gate, put->phase,
                   in->number == DFS_MSG_STATUS ? "status" : "put_placed");
     dfs_client_put_lease_renewed(put);

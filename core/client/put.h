@@ -156,6 +156,8 @@ bool dfs_client_put_grant_is_good(const struct client_put *put, const struct dfs
 bool dfs_client_put_may_wait(struct client_put *put, const struct client_status *answer, dfs_duration_ns *ret_wait_ns);
 /* Metadata refused `request`. Sends it again later where that may help; begins the PUT again if metadata has lost the upload; otherwise ends. */
 void dfs_client_put_refused(struct client_put *put, struct client_request *request, const struct client_status *answer);
+/* The same if the reply says that the upload is lost. false: it does not, and nothing was done. */
+bool dfs_client_put_if_lost(struct client_put *put, struct client_request *request, const struct dfs_incoming *in);
 
 /* put_commit.c */
 void dfs_client_put_commit_init(struct client_put *put);

@@ -14,6 +14,10 @@
 #define TRIES_MAX 16
 #define FULL_TRIES_MAX 8 /* of these to full servers, without a pause between them */
 
+/* While the servers of a block are silent, the metadata server is asked this often whether it has evicted one. A shorter
+ * timeout would not do: the servers may only be slow, and then so are all others. */
+#define RECHECK_NS DFS_SECONDS
+
 static const char *const phase_names[] = {
 #define X(name) #name,
     CLIENT_PUT_BLOCK_PHASES(X)
@@ -126,6 +130,7 @@ static void block_free(struct client_put_block *block)
         dfs_free(block->frames);
     dfs_client_local_leave(&block->pulls);
     dfs_client_request_stop(&block->place);
+    dfs_client_request_stop(&block->recheck);
     dfs_client_timer_stop(&block->timer);
     if (block->stream != NULL)
         dfs_client_stream_abandon(block->stream, block->sent_bytes < stored_length(block));
@@ -235,6 +240,7 @@ static void start_over(struct client_put_block *block)
     if (block->stream != NULL)
         dfs_client_stream_abandon(block->stream, block->sent_bytes < stored_length(block));
     block->stream = NULL;
+    dfs_client_request_stop(&block->recheck);
     dfs_client_timer_stop(&block->timer);
     dfs_list_remove(&block->buffer.link);
     DFS_ASSERT(block->left_bytes <= block->put->base.done_bytes);
@@ -488,12 +494,9 @@ static void on_lost(struct client_stream *stream, enum dfs_status status, const 
 
 static const struct client_stream_ops stream_ops = {.message = on_message, .sent = on_sent, .lost = on_lost};
 
-/* on_silence is called when the server has said nothing for request_timeout. */
 static void set_silence_timer(struct client_put_block *block)
 {
-    const dfs_time_ns heard_at = dfs_time_max(block->stream->heard_at, client_of(block)->clock.now);
-
-    dfs_client_timer_set(&block->timer, dfs_time_add(heard_at, client_of(block)->config.request_timeout_ns));
+    dfs_client_timer_set_after(&block->timer, dfs_time_min(RECHECK_NS, client_of(block)->config.request_timeout_ns));
 }
 
 static void send_frame(struct client_put_block *block, struct client_frame *frame)
@@ -501,6 +504,8 @@ static void send_frame(struct client_put_block *block, struct client_frame *fram
     struct dfs_buf *buf = frame->buf;
 
     DFS_ASSERT(frame->offset == block->sent_bytes && frame->bytes <= stored_length(block) - block->sent_bytes);
+    if (block->sent_frames == block->left_frames) /* until now the server had nothing to take */
+        block->stream->heard_at = client_of(block)->clock.now;
     if (frame->attempt != block->attempt) {
         address_frame(block, frame);
         dfs_client_frame_sign(frame);
@@ -811,6 +816,51 @@ void dfs_client_put_block_page_came(struct client_put_block *block)
         block_send(block, "put_placed");
 }
 
+/* Evicted servers ---------------------------------------------------------------------------------------------------- */
+
+static void recheck_send(struct client_request *request)
+{
+    const struct client_put_block *block = dfs_container_of(request, struct client_put_block, recheck);
+    const struct dfs_m_put_place m = {.file = block->put->file,
+                                      .epoch = block->put->epoch,
+                                      .first = block->index,
+                                      .count = 1,
+                                      .generation = block->granted.grant.block.generation};
+
+    dfs_client_request_send(request, DFS_MSG_PUT_PLACE, &m);
+}
+
+static void recheck_answered(struct client_request *request, const struct dfs_incoming *in)
+{
+    struct client_put_block *block = dfs_container_of(request, struct client_put_block, recheck);
+    const struct client_grant *granted = &block->granted;
+    struct dfs_w_failure failures[DFS_REPLICAS_MAX];
+    struct dfs_m_put_placed placed;
+    uint32_t count = 0;
+
+    if (dfs_client_put_if_lost(block->put, request, in) || in->number != DFS_MSG_PUT_PLACED ||
+        !dfs_client_placements(in, &placed) || placed.grants_count != 1)
+        return;
+    for (uint32_t i = 0; i < granted->grant.replicas_count; i++) {
+        if (dfs_grant_confirms(&placed.grants[0], &granted->replicas[i]))
+            continue;
+        failures[count++] = (struct dfs_w_failure){.node = granted->replicas[i].node, .status = DFS_TIMEOUT};
+        dfs_client_node_avoid(&client_of(block)->nodes, &granted->replicas[i]);
+    }
+    if (count > 0)
+        block_failed(block, DFS_TIMEOUT, 0, "it does not respond, and was evicted", failures, count, "timeout");
+}
+
+/* May end the command. A grant of an earlier leader cannot be repeated: the new one would choose other servers for the
+ * same block name. */
+static void recheck(struct client_put_block *block)
+{
+    if (block->granted.grant.epoch != block->put->epoch)
+        block_failed(block, DFS_GRANT_EXPIRED, 0, "no response since the metadata server changed", NULL, 0, "timeout");
+    else if (!dfs_client_request_is_running(&block->put->resume))
+        dfs_client_request_start(&block->recheck);
+}
+
 /* Time ------------------------------------------------------------------------------------------------------------------------------ */
 
 static void on_silence(struct client_put_block *block)
@@ -821,11 +871,16 @@ static void on_silence(struct client_put_block *block)
 
     /* Everything that was read has been sent: the block waits for the source, not for the server. */
     if (block->phase == CLIENT_PUT_BLOCK_SENDING && block->sent_frames == block->left_frames) {
-        dfs_client_timer_set_after(&block->timer, client->config.request_timeout_ns);
+        set_silence_timer(block);
         return;
     }
     if (client->clock.now < silent_at) {
-        dfs_client_timer_set(&block->timer, silent_at);
+        const bool is_due = client->clock.now - stream->heard_at >= RECHECK_NS;
+
+        dfs_client_timer_set(&block->timer,
+                             dfs_time_min(silent_at, (is_due ? client->clock.now : stream->heard_at) + RECHECK_NS));
+        if (is_due)
+            recheck(block);
         return;
     }
     if (client->clock.now >= dfs_time_add(stream->node->heard_at, client->config.request_timeout_ns)) {
@@ -896,6 +951,7 @@ void dfs_client_put_block_start(struct client_put *put, uint32_t index, uint32_t
     dfs_list_init(&block->buffer.link);
     block->buffer.resume = on_buffer;
     dfs_client_request_init(&block->place, &client->session, &put->base, place_send, place_answered);
+    dfs_client_request_init(&block->recheck, &client->session, &put->base, recheck_send, recheck_answered);
     dfs_client_timer_init(&block->timer, &client->clock, on_timer);
     dfs_client_local_init(&block->pulls, &client->transfers, block, on_pulled);
     dfs_list_push(&put->running, &block->link);

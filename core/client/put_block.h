@@ -40,7 +40,8 @@ struct client_put_block {
     struct client_grant granted;
     struct dfs_key tag_keys[DFS_REPLICAS_MAX]; /* of its replicas, if the grant has DFS_GRANT_CHECKED */
     struct client_request place;
-    uint32_t generation; /* of the next placement */
+    struct client_request recheck; /* repeats the placement while its servers are silent, to learn of an eviction */
+    uint32_t generation;           /* of the next placement */
     uint32_t tries;
     struct dfs_w_failure excluded[DFS_CLIENT_MOST_excluded]; /* servers that the next placement avoids */
     uint32_t excluded_count;

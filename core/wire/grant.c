@@ -3,6 +3,8 @@
 #include "core/base/assert.h"
 #include "core/base/hash.h"
 
+#include <string.h>
+
 /* Larger than a grant with the most replicas, which is asserted. */
 #define SIGNED_BYTES_MAX 640
 
@@ -103,6 +105,19 @@ bool dfs_grant_check(const struct dfs_w_grant *grant, uint32_t replica, struct d
 
     return replica < grant->replicas_count &&
            dfs_mac_check(key, bytes, grant_bytes(grant, bytes), grant->replicas[replica].mac);
+}
+
+bool dfs_grant_confirms(const struct dfs_w_grant *repeated, const struct dfs_w_replica *replica)
+{
+    static const uint8_t no_tag[sizeof replica->mac];
+
+    for (uint32_t i = 0; i < repeated->replicas_count; i++) {
+        const struct dfs_w_replica *now = &repeated->replicas[i];
+
+        if (dfs_id_equal(&now->node, &replica->node))
+            return now->incarnation == replica->incarnation && memcmp(now->mac, no_tag, sizeof no_tag) != 0;
+    }
+    return false;
 }
 
 void dfs_grant_tag_key(const struct dfs_w_grant *grant, struct dfs_mac *key, struct dfs_key *ret_key)

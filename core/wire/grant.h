@@ -40,6 +40,10 @@ void dfs_heartbeat_key_derive(const struct dfs_key *root, const struct dfs_id *n
 void dfs_grant_sign(struct dfs_w_grant *grant, uint32_t replica, struct dfs_mac *key);
 bool dfs_grant_check(const struct dfs_w_grant *grant, uint32_t replica, struct dfs_mac *key);
 
+/* Whether a grant that the metadata server has repeated still has this replica of the original. It has not if the
+ * server was evicted or has rejoined since: an evicted primary is named without a tag, and others are left out. */
+bool dfs_grant_confirms(const struct dfs_w_grant *repeated, const struct dfs_w_replica *replica);
+
 /* The operation without DFS_GRANT_SEALED and DFS_GRANT_CHECKED. */
 static inline enum dfs_grant_operation dfs_grant_operation(const struct dfs_w_grant *grant)
 {

@@ -237,7 +237,8 @@ static void grant(const struct client_rig *r, uint32_t index, enum dfs_grant_ope
     for (uint32_t i = 0; i < placed->nodes_count; i++) {
         const struct rig_node *node = &r->nodes[placed->nodes[i]];
 
-        replicas[i] = (struct dfs_w_replica){.node = node->id, .incarnation = node->incarnation, .addr = node->addr};
+        replicas[i] =
+            (struct dfs_w_replica){.node = node->id, .incarnation = node->incarnation, .addr = node->addr, .mac = {1}};
     }
     *ret_grant =
         (struct dfs_w_grant){.block = {.file = r->file.id, .index = index, .generation = placed->generation},
