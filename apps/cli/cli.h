@@ -181,7 +181,9 @@ struct cli_session {
     sigset_t ignored;          /* signals that the process was started without, as by nohup */
     bool quiet;                /* cli_session_end prints no failures */
     dfs_time_ns trouble_since; /* auth or metadata cannot be reached; 0: not known */
-    bool trouble_said;
+    uint64_t advances;         /* dfs_client_advances at the last poll */
+    dfs_time_ns advanced_at;   /* when that changed */
+    dfs_time_ns reported_at;   /* when waiting was last reported; 0: never */
 };
 
 /* One call of the library. */

@@ -16,6 +16,12 @@
 /* A server that is being restarted is back within this time, mostly. */
 #define TROUBLE_MS 1000
 
+/* Without an error, or in a quiet session, it is reported after this time. Then again, so that a command which
+ * retries is never silent for ten seconds. */
+#define SILENCE_MS 5000
+#define REPEAT_MS 9000
+#define POLL_MS 500
+
 /* Opening ---------------------------------------------------------------------------------------------------------- */
 
 static void on_signal(void *ctx, int number)
@@ -139,22 +145,35 @@ void cli_job_done(void *ctx, struct dfs_result *result)
     job->is_done = true;
 }
 
-/* Says why nothing happens, once, while the client goes on trying. */
-static void say_trouble(struct cli_session *session)
+static bool has_passed(dfs_time_ns since, dfs_time_ns now, uint64_t ms)
 {
-    const char *trouble = lib_trouble(session->dfs);
+    return now - since >= ms * DFS_MILLISECONDS;
+}
 
+/* Reports why nothing happens, and repeats that for as long as the client retries. */
+static void report_waiting(struct cli_session *session)
+{
+    const struct dfs_client *client = session->dfs->client;
+    const dfs_time_ns now = dfs_real_mono();
+    const char *trouble = lib_trouble(session->dfs);
+    char awaited[DFS_WORDS_BYTES_MAX];
+
+    if (dfs_client_advances(client) != session->advances) {
+        session->advances = dfs_client_advances(client);
+        session->advanced_at = now;
+    }
+    if (trouble == NULL || session->trouble_since == 0)
+        session->trouble_since = trouble == NULL ? 0 : now;
+    if (session->reported_at != 0 && !has_passed(session->reported_at, now, REPEAT_MS))
+        return;
+    if (trouble != NULL && !has_passed(session->trouble_since, now, session->quiet ? SILENCE_MS : TROUBLE_MS))
+        trouble = NULL;
+    if (trouble == NULL && has_passed(session->advanced_at, now, SILENCE_MS))
+        trouble = dfs_client_awaited(client, awaited);
     if (trouble == NULL)
-        session->trouble_since = 0;
-    if (session->trouble_said || trouble == NULL)
         return;
-    if (session->trouble_since == 0)
-        session->trouble_since = dfs_real_mono();
-    if (dfs_real_mono() < dfs_time_add(session->trouble_since, TROUBLE_MS * DFS_MILLISECONDS))
-        return;
-    session->trouble_said = true;
-    if (!session->quiet)
-        (void)fprintf(stderr, "dfs: %s (retrying)\n", trouble);
+    session->reported_at = now;
+    (void)fprintf(stderr, "dfs: %s (retrying)\n", trouble);
 }
 
 static void poll_and_warn(const struct cli_session *session, int wait_ms)
@@ -172,8 +191,8 @@ static void poll_and_warn(const struct cli_session *session, int wait_ms)
 
 void cli_session_poll(struct cli_session *session, int wait_ms)
 {
-    poll_and_warn(session, wait_ms);
-    say_trouble(session);
+    poll_and_warn(session, lib_is_busy(session->dfs) && (wait_ms < 0 || wait_ms > POLL_MS) ? POLL_MS : wait_ms);
+    report_waiting(session);
     if (session->interrupts > 0 && !session->cancelled) {
         const dfs_time_ns until = dfs_time_add(dfs_real_mono(), CANCEL_MS * DFS_MILLISECONDS);
 

@@ -9,6 +9,8 @@
 #include "core/client/put_block.h"
 #include "core/client/small.h"
 
+#include <stdio.h>
+
 /* After a stall, pending input is handled before timeouts fire. */
 #define STALL_GRACE_NS (10 * DFS_MILLISECONDS)
 
@@ -42,6 +44,32 @@ const char *dfs_client_trouble(const struct dfs_client *client)
     if (!session->reached && session->trouble[0] != '\0')
         return session->trouble;
     return dfs_client_commands_trouble(&client->commands);
+}
+
+uint64_t dfs_client_advances(const struct dfs_client *client)
+{
+    return client->commands.advances;
+}
+
+const char *dfs_client_awaited(const struct dfs_client *client, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const struct client_session *session = &client->session;
+    const struct dfs_addr *data = dfs_client_nodes_awaited(&client->nodes);
+    char words[CLIENT_WORDS_BYTES];
+    char host[DFS_HOST_TEXT_BYTES];
+
+    if (!dfs_client_commands_await_cluster(&client->commands))
+        return NULL;
+    if (client->identity.login_running || dfs_client_identity_is_pending(&client->identity))
+        dfs_client_cause_auth(&client->identity.auth, words);
+    else if (data != NULL)
+        dfs_client_say(words, "data server at %s: no response yet; see dfs status", dfs_addr_text(data, host));
+    else if (!dfs_list_empty(&session->requests))
+        dfs_client_cause_silent(&session->cause, &session->finder, words);
+    else
+        dfs_client_say(words, "the cluster has not responded yet; see dfs status");
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%.*s", DFS_WORDS_BYTES_MAX - 1, words);
+    return ret_words;
 }
 
 const char *dfs_client_token(const struct dfs_client *client, uint64_t *ret_expires_s)

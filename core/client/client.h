@@ -253,6 +253,13 @@ const char *dfs_client_token(const struct dfs_client *client, uint64_t *ret_expi
  * made no progress since its last error. NULL: no reason is known. */
 const char *dfs_client_trouble(const struct dfs_client *client);
 
+/* A number that grows whenever a command begins, makes progress or ends. While it stays the same, the client waits. */
+uint64_t dfs_client_advances(const struct dfs_client *client);
+
+/* Names the server that has yet to respond, also if nothing has failed. Returns `ret_words`, or NULL if the
+ * client waits for no server, but perhaps for a local file. */
+const char *dfs_client_awaited(const struct dfs_client *client, char ret_words[DFS_WORDS_BYTES_MAX]);
+
 /* With DFS_UNSEALED_WARN: the warning, once any file was sent unencrypted; otherwise NULL. It is also traced as a note,
  * each time that encryption stops. */
 const char *dfs_client_warning(const struct dfs_client *client);

@@ -59,6 +59,17 @@ const char *dfs_client_commands_trouble(const struct client_commands *commands)
     return NULL;
 }
 
+bool dfs_client_commands_await_cluster(const struct client_commands *commands)
+{
+    for (struct dfs_list *at = commands->all.next; at != &commands->all; at = at->next) {
+        struct client_command *command = dfs_container_of(at, struct client_command, link);
+
+        if (command->kind->waits_for_host != NULL && command->kind->waits_for_host(command))
+            return false;
+    }
+    return commands->count > 0;
+}
+
 /* Time ------------------------------------------------------------------------------------------------------------------------ */
 
 dfs_duration_ns dfs_client_unreached_ns(const struct dfs_client_config *config)
@@ -136,6 +147,7 @@ void dfs_client_command_init(struct client_commands *commands, struct client_com
     dfs_client_timer_set_after(&command->give_up, dfs_client_unreached_ns(commands->config));
     dfs_list_push(&commands->all, &command->link);
     commands->count++;
+    commands->advances++;
     if (id != 0)
         dfs_map_insert(&commands->by_id, command);
 }
@@ -143,6 +155,7 @@ void dfs_client_command_init(struct client_commands *commands, struct client_com
 void dfs_client_command_progress(struct client_command *command)
 {
     command->progress_at = command->commands->clock->now;
+    command->commands->advances++;
     command->has_progress = true;
     command->error = DFS_OK;
 }
@@ -170,6 +183,7 @@ void dfs_client_command_forget(struct client_command *command)
     dfs_list_remove(&command->ready);
     dfs_list_remove(&command->link);
     commands->count--;
+    commands->advances++;
     if (command->id != 0)
         dfs_map_remove(&commands->by_id, &command->id);
 }

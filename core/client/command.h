@@ -26,6 +26,7 @@ struct client_commands {
     struct client_clock *clock;
     struct dfs_list all;
     size_t count;
+    uint64_t advances;      /* counts each start, progress and end of a command */
     bool has_succeeded;     /* some command has */
     bool is_hard;           /* see dfs_client_set_hard */
     dfs_time_ns noted_at;   /* when the log last said that a command keeps waiting */
@@ -78,6 +79,9 @@ void dfs_client_commands_fail(struct client_commands *commands, enum dfs_status 
 
 /* The last error of the oldest command that has made no progress since an error. NULL: there is no such command. */
 const char *dfs_client_commands_trouble(const struct client_commands *commands);
+
+/* Whether a command runs, and none waits for its local file: that one may hold up all others. */
+bool dfs_client_commands_await_cluster(const struct client_commands *commands);
 
 /* Starts blocks of the ready commands in turn, while there are slots and memory. */
 void dfs_client_commands_start_blocks(struct client_commands *commands, const struct client_budget *budget);

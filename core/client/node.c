@@ -274,6 +274,22 @@ struct client_node_view dfs_client_node_view(const struct client_nodes *nodes, c
                                                 (node->failed && node->phase == CLIENT_NODE_CONNECTING)};
 }
 
+const struct dfs_addr *dfs_client_nodes_awaited(const struct client_nodes *nodes)
+{
+    const struct dfs_list *const lists[] = {&nodes->known, &nodes->retired};
+    const struct client_node *silent = NULL;
+
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        for (struct dfs_list *at = lists[i]->next; at != lists[i]; at = at->next) {
+            struct client_node *node = dfs_container_of(at, struct client_node, link);
+
+            if (is_wanted(node) && (silent == NULL || node->heard_at < silent->heard_at))
+                silent = node;
+        }
+    }
+    return silent != NULL ? &silent->addr : NULL;
+}
+
 /* Streams ---------------------------------------------------------------------------------------------------------------------- */
 
 /* The record of the server, which is now the one used last. If there are too many, idle ones are freed. */

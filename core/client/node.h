@@ -101,6 +101,9 @@ struct client_node_view {
 };
 struct client_node_view dfs_client_node_view(const struct client_nodes *nodes, const struct dfs_id *id);
 
+/* The server with a running transfer that has been silent for longest. NULL: no transfer runs. */
+const struct dfs_addr *dfs_client_nodes_awaited(const struct client_nodes *nodes);
+
 /* Another server could not reach this one: the client avoids it for a while. */
 void dfs_client_node_avoid(struct client_nodes *nodes, const struct dfs_w_replica *replica);
 

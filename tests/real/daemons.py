@@ -145,6 +145,21 @@ def test_why_a_transfer_waits():
                 expect(command.wait(harness.COMMAND_S) == 0, f"{words[0]} finishes: {command.stderr.read()!r}")
 
 
+def test_waiting_is_reported_repeatedly():
+    """A server that hangs causes no error for a long time. Commands name it anyway, and repeat that while they wait."""
+    with Cluster(data=1, config=(NEVER_EVICTS, "request_timeout=10m", "connect_timeout=10m")) as cluster:
+        for name, role, words in (("d1", "data", ("put", __file__, "new")), ("meta", "metadata", ("ls",))):
+            cluster.kill(name, signal.SIGSTOP)
+            with subprocess.Popen([harness.program("dfs"), *words], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+                                  env={**os.environ, "DFS_PROFILE": cluster.path("profile.json")}) as command:
+                try:
+                    lines = [command.stderr.readline().decode() for _ in range(2 if name == "meta" else 1)]
+                finally:
+                    cluster.kill(name, signal.SIGCONT)
+                expect(all(line.startswith(f"dfs: {role} server at ") and line.endswith(" (retrying)\n") for line in lines), f"{lines}")
+                expect(command.wait(harness.COMMAND_S) == 0, f"{words[0]} finishes: {command.stderr.read()!r}")
+
+
 def test_check_config():
     """It finds what the start would find, and changes nothing."""
     with Cluster(data=1) as cluster:

@@ -177,7 +177,8 @@ static int check_snapshots(struct cli_session *session, struct fsck *fsck, struc
     struct tree_snapshots snapshots;
     int worst = tree_snapshots_of_session(session, &snapshots);
 
-    for (size_t i = 0; session->interrupts == 0 && (worst == 0 || !session->trouble_said) && i < snapshots.count; i++) {
+    for (size_t i = 0; session->interrupts == 0 && (worst == 0 || session->reported_at == 0) && i < snapshots.count;
+         i++) {
         const int rc = check_snapshot(session, &snapshots.at[i], fsck, progress);
 
         worst = rc > worst ? rc : worst;

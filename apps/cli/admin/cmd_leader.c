@@ -124,7 +124,7 @@ static int hand_over(struct view *view, const struct server *target)
 
     if (rc == 0 && isatty(STDERR_FILENO) == 1)
         (void)fprintf(stderr, "waiting for %s to take over\n", dfs_quote_text(target->name).text);
-    session->trouble_said = true; /* a moment without a leader is expected */
+    session->reported_at = dfs_real_mono(); /* a moment without a leader is expected */
     while (rc == 0 && !dfs_id_equal(&view->leader, &target->node)) {
         if (session->interrupts > 0)
             return cli_fail(WHAT, DFS_ABORTED, "interrupted; the transfer continues");
