@@ -84,6 +84,7 @@ void dfs_net_attach(void *ctx, dfs_conn id, struct dfs_sink *sink, void *user);
 void dfs_net_resume(void *ctx, dfs_conn id);
 void dfs_net_send(void *ctx, dfs_conn id, const void *head, size_t head_bytes, struct dfs_buf *bulk, size_t bulk_offset,
                   size_t bulk_bytes);
+size_t dfs_net_backlog(void *ctx, dfs_conn id);
 void dfs_net_close(void *ctx, dfs_conn id);
 
 #endif

@@ -75,7 +75,7 @@ struct dfs_net_conn {
 
     struct dfs_sink *sink;
     void *user;
-    bool paused;     /* the sink has no room */
+    bool paused;     /* the sink has no room, or too many replies wait */
     bool peer_ended; /* the peer's end was seen while paused; it is read when the sink goes on */
     bool read_due;
     bool write_due;
@@ -97,6 +97,12 @@ struct dfs_net_conn {
     uint64_t sent_seen; /* value of `sent` at the last check of the drain */
     size_t discarded;
 };
+
+/* Whether reading must wait until the peer has taken more of its replies. */
+static inline bool dfs_conn_has_backlog(const struct dfs_net_conn *conn)
+{
+    return !conn->outgoing && conn->control_bytes >= DFS_REPLY_BACKLOG_BYTES;
+}
 
 /* net_conn.c -------------------------------------------------------------------------------------------------------- */
 

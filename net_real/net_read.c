@@ -108,7 +108,7 @@ void dfs_conn_read(struct dfs_net_conn *conn)
             dfs_conn_wait_for_turn(conn);
             return;
         }
-        room = conn->sink->want(conn->sink, &at);
+        room = dfs_conn_has_backlog(conn) ? 0 : conn->sink->want(conn->sink, &at);
         if (room == 0) {
             conn->paused = true;
             return;

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/env/trouble.h"
 #include "net_real/host.h"
 #include "net_real/limits.h"
 #include "net_real/net_clear.h"
@@ -123,6 +124,16 @@ static bool judge_frame(struct dfs_net_conn *conn, const void *head, size_t head
     dfs_unreachable("unknown fault injection action");
 }
 
+static void close_overflowing(struct dfs_net_conn *conn)
+{
+    char host[DFS_HOST_TEXT_BYTES];
+
+    dfs_conn_blame(conn, "it has not read the last %zu bytes of messages", conn->control_bytes);
+    dfs_real_log(conn->net->real, DFS_REAL_WARNING, "net: closed the connection with %s: %s",
+                 dfs_addr_text(&conn->addr, host), conn->why);
+    dfs_conn_close_later(conn, DFS_TOO_LARGE);
+}
+
 void dfs_net_send(void *ctx, dfs_conn id, const void *head, size_t head_bytes, struct dfs_buf *bulk, size_t bulk_offset,
                   size_t bulk_bytes)
 {
@@ -138,7 +149,7 @@ void dfs_net_send(void *ctx, dfs_conn id, const void *head, size_t head_bytes, s
         bulk_bytes = 0; /* EV_SENT comes all the same, because a dropped frame must not be noticed by its sender */
     }
     if (conn->control_bytes + head_bytes > DFS_SEND_QUEUE_BYTES_MAX) {
-        dfs_conn_close_later(conn, DFS_TOO_LARGE);
+        close_overflowing(conn);
         return;
     }
     queue_control(conn, head, head_bytes, not_before);
@@ -146,6 +157,13 @@ void dfs_net_send(void *ctx, dfs_conn id, const void *head, size_t head_bytes, s
         queue_bulk(conn, bulk, bulk_offset, bulk_bytes);
     conn->write_due = true;
     dfs_conn_make_due(conn);
+}
+
+size_t dfs_net_backlog(void *ctx, dfs_conn id)
+{
+    const struct dfs_net_conn *conn = dfs_conn_find(&((struct dfs_real *)ctx)->net, id);
+
+    return conn != NULL ? conn->control_bytes : 0;
 }
 
 /* Writing ----------------------------------------------------------------------------------------------------------- */
@@ -222,12 +240,16 @@ static bool write_some(struct dfs_tls_stream *stream, bool is_clear, const uint8
 
 static void note_written(struct dfs_net_conn *conn, struct dfs_net_item *item, size_t count)
 {
+    const bool had_backlog = dfs_conn_has_backlog(conn);
+
     item->at += count;
     conn->turn_written += count;
     conn->sent += count;
     conn->net->real->stats.sent_bytes += count;
     if (item->bulk == NULL)
         conn->control_bytes -= count;
+    if (had_backlog && !dfs_conn_has_backlog(conn))
+        dfs_net_resume(conn->net->real, conn->id);
     if (item->at == item->count)
         finish_item(conn, item);
 }

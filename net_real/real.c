@@ -271,6 +271,7 @@ static const struct dfs_net_ops net_ops = {
     .attach = dfs_net_attach,
     .resume = dfs_net_resume,
     .send = dfs_net_send,
+    .backlog = dfs_net_backlog,
     .close = dfs_net_close,
     .datagram = dfs_udp_send,
     .learned = dfs_learned_set_map,

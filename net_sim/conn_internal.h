@@ -61,6 +61,7 @@ struct sim_pipe {
     bool arrive_queued;
     bool sent_queued;
     bool reader_waits; /* the sink had no room; waits for resume() */
+    bool has_backlog;  /* so much waits here that its sender has stopped reading the opposite pipe */
     bool muted;
     bool was_cut; /* a cut has stalled it or used credit; if false, neither needs a look */
 

@@ -333,6 +333,24 @@ void sim_endpoint_read_again(struct sim_endpoint *end)
     sim_pipe_arm(from);
 }
 
+bool sim_endpoint_awaits_backlog(struct sim_endpoint *end)
+{
+    if (end->side == 0 || end->out.control_bytes < DFS_REPLY_BACKLOG_BYTES ||
+        sim_pipe_control_bytes(end) < DFS_REPLY_BACKLOG_BYTES)
+        return false;
+    end->out.has_backlog = true;
+    return true;
+}
+
+/* Segments have arrived or were lost, so their sender may be able to read again. */
+static void backlog_shrank(struct sim_endpoint *from)
+{
+    if (!from->out.has_backlog || from->out.control_bytes >= DFS_REPLY_BACKLOG_BYTES)
+        return;
+    from->out.has_backlog = false;
+    sim_endpoint_read_again(from);
+}
+
 /* Emptying --------------------------------------------------------------------------------------------------------- */
 
 static void bufs_release(struct sim_endpoint *from, struct sim_segment *segment)
@@ -366,6 +384,7 @@ static struct sim_segment *flight_take(struct sim_endpoint *from)
 
     control_advance(pipe, from->host->world->now);
     pipe->flight = segment->next;
+    backlog_shrank(from);
     return segment;
 }
 
@@ -396,6 +415,7 @@ void sim_pipe_flight_clear(struct sim_endpoint *from)
             sim_segment_leave(from, segment, from->host->world->now);
         sim_segment_lose(from, segment);
     }
+    backlog_shrank(from);
 }
 
 void sim_pipe_clear(struct sim_endpoint *from)

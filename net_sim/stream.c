@@ -81,7 +81,7 @@ static bool frame_read(struct sim_endpoint *from, size_t limit, struct reading *
     do {
         size_t count = piece_bytes(from, segment, left);
         uint8_t *at = NULL;
-        const size_t room = end->sink == NULL ? 0 : end->sink->want(end->sink, &at);
+        const size_t room = end->sink == NULL || sim_endpoint_awaits_backlog(end) ? 0 : end->sink->want(end->sink, &at);
 
         if (room == 0) {
             pipe->reader_waits = true;
@@ -375,6 +375,13 @@ static void net_send(void *ctx, dfs_conn conn, const void *head, size_t head_byt
     }
 }
 
+static size_t net_backlog(void *ctx, dfs_conn conn)
+{
+    struct sim_endpoint *end = sim_endpoint_find(ctx, conn);
+
+    return end != NULL ? sim_pipe_control_bytes(end) : 0;
+}
+
 static void net_close(void *ctx, dfs_conn handle)
 {
     struct sim_host *host = ctx;
@@ -402,6 +409,7 @@ const struct dfs_net_ops sim_net_ops = {
     .attach = net_attach,
     .resume = net_resume,
     .send = net_send,
+    .backlog = net_backlog,
     .close = net_close,
     .datagram = sim_datagram_send,
     .learned = net_learned,

@@ -90,6 +90,9 @@ void sim_pipe_clear(struct sim_endpoint *from);
 /* Goes on reading: the sink of `end` may have room again, or the end throws everything away now. */
 void sim_endpoint_read_again(struct sim_endpoint *end);
 
+/* Whether an accepted end must stop reading, because too many of its replies wait. If so, it resumes by itself. */
+bool sim_endpoint_awaits_backlog(struct sim_endpoint *end);
+
 /* connect.c -------------------------------------------------------------------------------------------------------- */
 
 dfs_conn sim_net_connect(void *ctx, const struct dfs_addr *to_addr, enum dfs_role role, const struct dfs_id *node,

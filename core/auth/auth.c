@@ -165,6 +165,9 @@ static void on_accept(struct dfs_auth *auth, const struct dfs_event *event)
 {
     if (auth->conns_count >= auth->config.conns_max || auth->registry.stopping) {
         auth->counters.conns_refused++;
+        if (!auth->registry.stopping)
+            dfs_links_log_close(&auth->links, &auth->env, auth->clock.now, event->net.addr, DFS_REFUSED,
+                                DFS_WORDS_CONNS_MAX);
         auth->env.net->close(auth->env.ctx, event->net.conn);
         return;
     }
@@ -263,6 +266,8 @@ static void dispatch(struct dfs_auth *auth, struct conn *conn, const struct dfs_
         dfs_link_send_status(&conn->wire, in->request, DFS_BAD_REQUEST,
                              "an auth server cannot handle this request; check that the address and port are those of "
                              "the intended server");
+        dfs_links_log_close(&auth->links, &auth->env, auth->clock.now, &conn->from, DFS_BAD_REQUEST,
+                            DFS_WORDS_UNEXPECTED);
         conn->closing = true;
         return;
     }

@@ -28,9 +28,13 @@
 /* The most memory for the lists of one decoded message. */
 #define DFS_DECODE_BYTES_MAX (256 * 1024)
 
-/* Control bytes that may wait for a peer that does not read. With more, the connection is closed. This is room for
- * eight of the largest bodies. Pages are asked for one at a time, so a healthy peer stays far below. */
-#define DFS_SEND_QUEUE_BYTES_MAX (8 * 65536)
+/* While this many bytes of replies wait on a connection, the server reads no further request from it. */
+#define DFS_REPLY_BACKLOG_BYTES (2 * DFS_FRAME_BODY_BYTES_MAX)
+
+/* Control bytes that may wait on a connection. With more, it is closed. Requests and their replies stay below this
+ * however slowly the peer reads: a server has one backlog in the transport, one that waits for the journal, and one
+ * more reply; a client has its window of requests. */
+#define DFS_SEND_QUEUE_BYTES_MAX (8 * DFS_FRAME_BODY_BYTES_MAX)
 
 /* The versions of the protocol (core/wire/schema.h), and the range that HELLO_2 and JOIN_2 offer. */
 #define DFS_PROTOCOL_1 1

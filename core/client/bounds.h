@@ -12,8 +12,8 @@
       "Maximum number of data servers for which a client keeps connection state. The default is enough for a " \
       "thousand data servers.") \
     X(session_window, 200, 20, \
-      "Maximum number of requests that a client has outstanding at the metadata server. A request that commits an " \
-      "upload is large, so it counts as twenty requests.") \
+      "Maximum number of requests that a client has outstanding at the metadata server. A large request counts " \
+      "once more for each 2 KiB.") \
     X(put_window, 4, 1, \
       "Maximum number of frames (pieces of a block) that a client buffers for each block that it uploads. The " \
       "setting `frame` sets the frame size.") \

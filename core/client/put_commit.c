@@ -104,7 +104,6 @@ void dfs_client_put_commit_start(struct client_put *put)
     dfs_client_request_stop(&put->keepalive);
     put->digest = digest_of(put);
     put->committed = 0;
-    put->commit.weight = CLIENT_REQUEST_PAGE_WEIGHT;
     if (put->extras.noted != NULL && put->commit.least < DFS_PROTOCOL_5)
         put->commit.least = DFS_PROTOCOL_5;
     if (put->commit.least == 0)

@@ -117,7 +117,7 @@ static void send_unsent(struct client_session *session)
 
         if (request->waiting || request->id != 0 || !may_send(session, request))
             continue;
-        if (session->window + request->weight > session->config->bounds.session_window)
+        if (session->window >= session->config->bounds.session_window)
             return;
         request->send(request);
         DFS_ASSERT(request->id != 0);
@@ -417,7 +417,6 @@ void dfs_client_request_init(struct client_request *request, struct client_sessi
     dfs_client_timer_init(&request->timer, session->clock, on_request_timer);
     request->session = session;
     request->command = command;
-    request->weight = 1;
     request->send = send;
     request->answered = answered;
 }
@@ -470,12 +469,13 @@ void dfs_client_request_send(struct client_request *request, uint32_t number, co
 
     DFS_ASSERT(request->id == 0 && !request->waiting && session->unsent > 0);
     request->id = dfs_link_request(&session->link);
-    session->window += request->weight;
     session->unsent--;
     request->command->has_progress |= session->hello == 0; /* metadata is there: if this gets lost, it is sent again */
     request->sent_at = session->clock->now;
     dfs_client_timer_set_after(&request->timer, silence_ns(session));
     dfs_link_send(&session->link, request->id, number, message);
+    request->weight = 1 + (uint32_t)(session->link.sent_bytes / CLIENT_WEIGHT_BYTES);
+    session->window += request->weight;
 }
 
 void dfs_client_request_stop(struct client_request *request)

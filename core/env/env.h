@@ -9,8 +9,8 @@
  * before.
  *
  * The functions below only enqueue. An env never calls a machine, or changes anything that a machine owns, before step
- * has returned. There are two exceptions. `random` answers at once. The transport calls the two functions of a dfs_sink
- * between steps, and they change nothing but the sink.
+ * has returned. There are two exceptions. `random` and `backlog` answer at once. The transport calls the two functions
+ * of a dfs_sink between steps, and they change nothing but the sink.
  *
  * The same machines run over net_real (libuv, TLS, files) and over net_sim (a simulated world made from a seed).
  *
@@ -116,7 +116,8 @@ struct dfs_cluster_map;
  *
  * After connect(), EV_OPEN or EV_CLOSED follows. An incoming connection begins with EV_ACCEPT and is authenticated by
  * then. Connections may be accepted in another order than they were begun; `order` tells which is newer. Nothing is
- * read before attach().
+ * read before attach(). An accepted connection is not read while DFS_REPLY_BACKLOG_BYTES of control bytes wait to be
+ * sent on it, so a peer cannot ask faster than it takes the replies.
  * After the machine has called close() or received EV_CLOSED, no event for the connection follows, and every call on it
  * is ignored.
  */
@@ -141,6 +142,9 @@ struct dfs_net_ops {
      * the env closes the connection (EV_CLOSED, TOO_LARGE). */
     void (*send)(void *ctx, dfs_conn conn, const void *head, size_t head_bytes, struct dfs_buf *bulk,
                  size_t bulk_offset, size_t bulk_bytes);
+
+    /* The control bytes that wait to be sent. May be NULL if none ever wait, or if the machine accepts no connections. */
+    size_t (*backlog)(void *ctx, dfs_conn conn);
 
     /* Sends what is queued, then closes. The peer sees an orderly end. No events follow. */
     void (*close)(void *ctx, dfs_conn conn);

@@ -10,7 +10,7 @@
 #define DFS_META_BOUND_MAP(X) \
     X(answers_per_peer, 64, 1, \
       "The metadata server responds to a change only after writing it to the journal. When this many responses " \
-      "are waiting on one connection, the server stops reading requests from that connection.") \
+      "or 128 KiB are waiting on one connection, the server stops reading requests from that connection.") \
     X(uploads, 16384, 1, \
       "Maximum number of uploads in progress in the cluster; enough for 64 clients with 256 files each. " \
       "Beyond that, clients are asked to retry.") \

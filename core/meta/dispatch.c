@@ -231,7 +231,12 @@ static void handle_parked(struct dfs_meta *meta, struct meta_peer *peer, uint32_
                           const void *body)
 {
     meta->nodes_stirred = meta->nodes_stirred || (handlers[number].from & META_QUIET) == 0;
-    if (meta_is_serving(meta))
+    if (!meta_is_serving(meta))
+        return;
+    /* These requests were read long ago, so pausing the connection does not keep their pages from piling up. */
+    if (meta_peer_has_backlog(meta, peer))
+        meta_reply_status(meta, peer, request, DFS_UNAVAILABLE, "earlier replies to this client are still being sent");
+    else
         handle(meta, peer, request, number, body);
 }
 
@@ -275,6 +280,7 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
     if (peer->kind == META_PEER_CLIENT && refuse_join(meta, peer, in))
         return;
     if ((handler->from & from_of(peer->kind)) == 0) {
+        meta_peer_log_close(meta, peer, DFS_BAD_REQUEST, DFS_WORDS_UNEXPECTED);
         meta_peer_close(meta, peer, DFS_BAD_REQUEST, "unexpected");
         return;
     }

@@ -3,7 +3,9 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/env/trace.h"
+#include "core/env/trouble.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* Most messages fit into this. Larger ones (pages) are encoded in allocated memory. */
@@ -230,6 +232,25 @@ void dfs_link_close(struct dfs_link *link)
     dfs_link_closed(link);
 }
 
+void dfs_links_log_close(struct dfs_links *links, const struct dfs_env *env, dfs_time_ns now,
+                         const struct dfs_addr *from, enum dfs_status status, const char *why)
+{
+    char host[DFS_HOST_TEXT_BYTES];
+    char others[64] = "";
+    char words[DFS_WORDS_BYTES_MAX];
+
+    if (now < links->log_after) {
+        links->unlogged++;
+        return;
+    }
+    if (links->unlogged > 0)
+        (void)snprintf(others, sizeof others, " (%llu more were not logged)", (unsigned long long)links->unlogged);
+    (void)snprintf(words, sizeof words, "closed the connection with %s: %s%s", dfs_addr_text(from, host), why, others);
+    dfs_trace_note(env, status, words);
+    links->log_after = dfs_time_add(now, DFS_SECONDS);
+    links->unlogged = 0;
+}
+
 /* Send ----------------------------------------------------------------------------------------------------------------- */
 
 uint32_t dfs_link_request(struct dfs_link *link)
@@ -274,6 +295,7 @@ void dfs_link_send_bulk(struct dfs_link *link, uint32_t request, uint32_t number
     DFS_ASSERT(bulk_bytes <= DFS_FRAME_BULK_BYTES_MAX);
     size_t count = encode_frame(small, sizeof small, request, type, value, bulk_bytes);
     if (count > 0) {
+        link->sent_bytes = count;
         link->env->net->send(link->env->ctx, link->conn, small, count, bulk, bulk_offset, bulk_bytes);
         return;
     }
@@ -282,6 +304,7 @@ void dfs_link_send_bulk(struct dfs_link *link, uint32_t request, uint32_t number
 
     count = encode_frame(large, room, request, type, value, bulk_bytes);
     DFS_ASSERT(count == room);
+    link->sent_bytes = count;
     link->env->net->send(link->env->ctx, link->conn, large, count, bulk, bulk_offset, bulk_bytes);
     dfs_free(large);
 }

@@ -29,6 +29,8 @@ struct dfs_links {
     union dfs_any_message in; /* the message taken last */
     struct dfs_arena arena;   /* its lists */
     uint8_t *body;            /* its bytes; its texts point into them */
+    dfs_time_ns log_after;    /* dfs_links_log_close is silent until then */
+    uint64_t unlogged;        /* and counts what it leaves out */
 };
 
 struct dfs_link {
@@ -42,6 +44,7 @@ struct dfs_link {
     bool complete;       /* dfs_link_take can take a frame */
     enum dfs_status bad; /* not OK: the peer sent no valid frame; dfs_link_take returns this */
     uint32_t request_next;
+    size_t sent_bytes; /* control bytes of the frame that was sent last */
 
     uint8_t header[DFS_FRAME_HEADER_BYTES];
     size_t header_count;
@@ -115,6 +118,15 @@ enum dfs_status dfs_link_take(struct dfs_link *link, struct dfs_incoming *ret_in
 /* Stops reading from the connection until dfs_link_unpause. A frame that is already complete can still be taken. */
 void dfs_link_pause(struct dfs_link *link);
 void dfs_link_unpause(struct dfs_link *link);
+
+/* Logs that a server closes or refuses the connection of `from` for an abnormal reason, which `why` gives as a clause.
+ * Peers can cause this at will, so it logs at most one line a second, and counts the others. */
+void dfs_links_log_close(struct dfs_links *links, const struct dfs_env *env, dfs_time_ns now,
+                         const struct dfs_addr *from, enum dfs_status status, const char *why);
+
+#define DFS_WORDS_CONNS_MAX "the server has too many connections; raise the setting conns_max"
+#define DFS_WORDS_HALF_MESSAGE "it stopped sending in the middle of a message"
+#define DFS_WORDS_UNEXPECTED "it sent an unexpected message; check the peer's address, port and version"
 
 /* Called at the end of a machine's step: resumes all links that have room again. */
 void dfs_links_resume_due(struct dfs_links *links);

@@ -9,6 +9,7 @@
 #include "sim/swarm/swarm_features.h"
 #include "sim/swarm/swarm_mounts.h"
 #include "sim/swarm/swarm_operations.h"
+#include "sim/swarm/swarm_pages.h"
 #include "sim/swarm/swarm_partial.h"
 #include "sim/swarm/swarm_s3.h"
 
@@ -386,6 +387,7 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     sim_swarm_features(&swarm);
     sim_swarm_control(&swarm);
     sim_swarm_s3(&swarm);
+    sim_swarm_pages(&swarm);
     /* With too few servers, a PUT fails only after minutes, and programs that lock one file wait for each other. */
     if (swarm.gone > 0 && swarm.gone + swarm.replication > swarm.data && scenario->settle_ns < SLOW_SETTLE_NS)
         scenario->settle_ns = SLOW_SETTLE_NS;

@@ -24,6 +24,7 @@
  *     refusals that a quota causes.
  *   - One in ten tests only mounts (swarm_mounts.c): small caches, lost sessions, errors of their disks.
  *   - One in ten also has S3 gateways, whose paths mounts and other clients use too (swarm_s3.c).
+ *   - In one of 25, a client asks for many full pages of a listing at once (swarm_pages.c).
  *   - In one of 25, data servers stay partly broken for over a minute (swarm_partial.c).
  *   - One in 25 restores three metadata backups in a row (swarm_backups.c).
  *   - A quarter end with the operator's lifecycle (sim/operator/lifecycle.h), if no server is left with a fault.

@@ -51,7 +51,8 @@ enum draw {
     DRAW_BACKUPS,
     DRAW_PARTIAL,
     DRAW_SNAPSHOTS,
-    DRAW_S3
+    DRAW_S3,
+    DRAW_PAGES
 };
 
 /* Faults beside the main crash. */

@@ -101,10 +101,14 @@ void data_peer_accept(struct data_peers *peers, const struct dfs_event *event)
 
     if (peers->closed || peers->count[DATA_PEER_IN] >= server->config.conns_max) {
         server->counters.peers_refused++;
+        if (!peers->closed)
+            dfs_links_log_close(&peers->links, &server->env, server->now, event->net.addr, DFS_REFUSED,
+                                DFS_WORDS_CONNS_MAX);
         server->env.net->close(server->env.ctx, event->net.conn);
         return;
     }
     peer = peer_new(peers, DATA_PEER_IN);
+    peer->to.addr = *event->net.addr;
     dfs_link_open(&peer->link, &server->env, &server->pool, &peers->links, event->net.conn, event->net.peer, peer);
     data_timeout_set(server, &peer->timer, server->config.connect_timeout_ns); /* a good HELLO, until then */
 }
@@ -376,9 +380,15 @@ void data_peer_lost(struct data_peer *peer, enum dfs_status status, const char *
 
 void data_peer_close(struct data_peer *peer, enum dfs_status status)
 {
+    struct data_server *server = peer->peers->server;
+    const bool is_halfway = status == DFS_TIMEOUT && peer->link.header_count > 0;
+
     if (peer->dead)
         return;
-    if (peer->peers->server->ending)
+    if (peer->kind == DATA_PEER_IN && (status == DFS_BAD_REQUEST || is_halfway))
+        dfs_links_log_close(&peer->peers->links, &server->env, server->now, &peer->to.addr, status,
+                            is_halfway ? DFS_WORDS_HALF_MESSAGE : DFS_WORDS_UNEXPECTED);
+    if (server->ending)
         dfs_link_closed(&peer->link);
     else
         dfs_link_close(&peer->link);

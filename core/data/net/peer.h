@@ -51,7 +51,7 @@ struct data_peer {
     struct dfs_list sent;    /* bulk frames that the transport holds, oldest first */
     struct data_share share; /* of the memory for outgoing frames */
     struct data_timer timer; /* idle, hello, connect */
-    struct data_peer_key to; /* OUT */
+    struct data_peer_key to; /* OUT; for IN only the address, for the log */
 
     /* CONTROL, PROBE: the connection was established, or has ended. */
     void (*opened)(void *owner);

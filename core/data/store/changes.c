@@ -6,6 +6,9 @@
 
 #define ROOM_FIRST 64
 
+/* A resumed connection gets all missed changes at once, at 33 bytes each. They must fit into its send queue. */
+#define RESENT_MAX (DFS_SEND_QUEUE_BYTES_MAX / 64)
+
 void data_changes_init(struct data_changes *changes, struct data_server *server)
 {
     *changes = (struct data_changes){.server = server};
@@ -79,7 +82,8 @@ void data_changes_applied(struct data_changes *changes, uint64_t applied)
 
 bool data_changes_resume(struct data_changes *changes, uint64_t applied)
 {
-    if (changes->lost || applied > changes->last || applied + 1 < first_kept(changes))
+    if (changes->lost || applied > changes->last || applied + 1 < first_kept(changes) ||
+        changes->last - applied > RESENT_MAX)
         return false;
     changes->sent = applied;
     return true;

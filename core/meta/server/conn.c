@@ -60,13 +60,27 @@ void meta_peer_flow(const struct dfs_meta *meta, struct meta_peer *peer)
     if (peer->phase == META_PEER_CLOSED)
         return;
     peer->paused_ns = meta_peer_paused_ns(meta, peer);
-    if (peer->phase == META_PEER_CHECKING || peer->answers_waiting >= meta->config.bounds.answers_per_peer) {
+    if (peer->phase == META_PEER_CHECKING || peer->answers_waiting >= meta->config.bounds.answers_per_peer ||
+        peer->answers_bytes >= DFS_REPLY_BACKLOG_BYTES) {
         peer->paused_since = meta->fair;
         dfs_link_pause(&peer->link);
     } else {
         peer->paused_since = DFS_NEVER;
         dfs_link_unpause(&peer->link);
     }
+}
+
+bool meta_peer_has_backlog(const struct dfs_meta *meta, const struct meta_peer *peer)
+{
+    const struct dfs_env *env = &meta->env;
+    const size_t queued = env->net->backlog != NULL ? env->net->backlog(env->ctx, peer->link.conn) : 0;
+
+    return peer->answers_bytes + queued >= DFS_REPLY_BACKLOG_BYTES;
+}
+
+void meta_peer_log_close(struct dfs_meta *meta, const struct meta_peer *peer, enum dfs_status status, const char *why)
+{
+    dfs_links_log_close(&meta->conns->links, &meta->env, meta->now, &peer->from, status, why);
 }
 
 /* Slots -------------------------------------------------------------------------------------------------- */
@@ -264,10 +278,13 @@ static bool has_room(const struct dfs_meta *meta, enum meta_peer_kind kind)
 void meta_conns_accept(struct dfs_meta *meta, const struct dfs_event *event)
 {
     enum meta_peer_kind kind;
+    const bool is_expected = kind_of(event->net.peer, &kind);
     struct meta_peer *peer;
 
-    if (!kind_of(event->net.peer, &kind) || !has_room(meta, kind)) {
+    if (!is_expected || !has_room(meta, kind)) {
         meta->counters.conns_refused++;
+        dfs_links_log_close(&meta->conns->links, &meta->env, meta->now, event->net.addr, DFS_REFUSED,
+                            is_expected ? DFS_WORDS_CONNS_MAX : "it has the certificate of an auth server");
         meta->env.net->close(meta->env.ctx, event->net.conn);
         return;
     }
@@ -328,6 +345,8 @@ dfs_time_ns meta_conns_step(struct dfs_meta *meta)
         const char *why = peer_overdue(meta, peer, halfway);
 
         if (why != NULL) {
+            if (halfway)
+                meta_peer_log_close(meta, peer, DFS_TIMEOUT, DFS_WORDS_HALF_MESSAGE);
             meta_peer_close(meta, peer, DFS_TIMEOUT, why);
             continue;
         }

@@ -56,6 +56,7 @@ struct meta_peer {
     uint32_t hello_token_count;
     char *hello_token;          /* in CHECKING */
     uint32_t answers_waiting;   /* for the journal */
+    size_t answers_bytes;       /* of those */
     struct dfs_heap_item timer; /* in conns->timers, fair time: half-open, idle */
     dfs_time_ns heard_at;       /* fair: the newest complete message */
     dfs_time_ns paused_since;   /* fair; DFS_NEVER: the server is reading from it */
@@ -115,6 +116,12 @@ void meta_peers_close(struct dfs_meta *meta);
 
 /* Pauses reading from the peer while too many of its answers wait or its token is being checked, and resumes it otherwise. */
 void meta_peer_flow(const struct dfs_meta *meta, struct meta_peer *peer);
+
+/* Whether so many bytes of replies wait, for the journal or in the transport, that no further page may be added. */
+bool meta_peer_has_backlog(const struct dfs_meta *meta, const struct meta_peer *peer);
+
+/* Logs why the connection is about to be closed. `why` is a clause. */
+void meta_peer_log_close(struct dfs_meta *meta, const struct meta_peer *peer, enum dfs_status status, const char *why);
 
 /* For how long in total the server has not read from the peer, in fair time. */
 dfs_duration_ns meta_peer_paused_ns(const struct dfs_meta *meta, const struct meta_peer *peer);

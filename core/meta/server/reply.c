@@ -141,6 +141,7 @@ static struct meta_answer *answer_hold(struct dfs_meta *meta, struct meta_peer *
     DFS_ASSERT(!w.bad && w.at == w.end);
     meta->counters.answers_held++;
     peer->answers_waiting += is_answer;
+    peer->answers_bytes += is_answer ? answer->bytes : 0;
     meta_peer_flow(meta, peer);
     return answer;
 }
@@ -269,6 +270,7 @@ static void answer_send(struct dfs_meta *meta, const struct meta_answer *answer)
         return;
     DFS_ASSERT(peer->answers_waiting > 0 || !answer->is_answer);
     peer->answers_waiting -= answer->is_answer;
+    peer->answers_bytes -= answer->is_answer ? answer->bytes : 0;
     meta->env.net->send(meta->env.ctx, peer->link.conn, answer->frame, answer->bytes, NULL, 0, 0);
     meta_peer_flow(meta, peer);
 }

@@ -1,6 +1,6 @@
 /*
  * replies: every request gets one reply, unless its connection closes. No machine considers another's message
- * malformed, and texts for people are readable.
+ * malformed, no send queue overflows, and texts for people are readable.
  *
  * A retry hides a lost reply, and a time limit would fail under overload. So a reply counts as lost when the server has
  * had no work left since the request arrived, and then replies to another one on the same connection.
@@ -196,7 +196,8 @@ static void on_closed(struct sim_run *run, void *arg, const struct sim_connectio
 {
     struct end *end = end_find(arg, connection->conn, told);
 
-    (void)run, (void)status;
+    if (status == DFS_TOO_LARGE)
+        sim_run_violation(run, "replies", told, "a connection was closed because its send queue overflowed");
     if (end != NULL)
         end_free(arg, end);
 }

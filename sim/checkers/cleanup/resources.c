@@ -169,7 +169,7 @@ static void check_meta(struct recount *recount, const struct dfs_meta *meta)
         if (peer->kind == META_PEER_CLIENT)
             EQUAL(dfs_heap_has(&peer->timer), true);
         if (meta->answers->count == 0)
-            EQUAL(peer->answers_waiting, 0);
+            EQUAL(peer->answers_waiting + peer->answers_bytes, 0);
     }
     EQUAL(meta->conns->clients_count, clients);
     EQUAL(meta->conns->datas_count, servers);

@@ -1,4 +1,5 @@
 /* The connection to metadata: JOIN, RESUME, INVENTORY, BLOCK_EVENTS, LEAVE. */
+#include "core/data/store/changes.h"
 #include "core/wire/version.h"
 #include "tests/support/data_rig.h"
 
@@ -693,6 +694,21 @@ static void test_changes_are_forgotten_when_applied(void **state)
     rig_close(&r);
 }
 
+/* They would overflow the send queue, and do so again after each RESUME. */
+static void test_too_many_missed_changes_are_not_resent(void **state)
+{
+    struct data_server server = {.incarnation = 1, .config.bounds = DFS_DATA_BOUNDS};
+    struct data_changes changes;
+
+    (void)state;
+    data_changes_init(&changes, &server);
+    for (uint32_t i = 0; i < 20000; i++)
+        (void)data_change(&changes, DFS_CHANGE_ADDED, &(struct dfs_block_id){.index = i, .generation = 1}, 1, 0);
+    assert_false(data_changes_resume(&changes, 0));
+    assert_true(data_changes_resume(&changes, 15000));
+    data_changes_close(&changes);
+}
+
 static void test_resume_before_what_was_kept_joins_again(void **state)
 {
     struct data_rig r;
@@ -830,6 +846,7 @@ int main(void)
         cmocka_unit_test(test_refused_inventory_joins_again),
         cmocka_unit_test(test_server_with_an_ended_incarnation_joins_again),
         cmocka_unit_test(test_changes_are_forgotten_when_applied),
+        cmocka_unit_test(test_too_many_missed_changes_are_not_resent),
         cmocka_unit_test(test_resume_before_what_was_kept_joins_again),
         cmocka_unit_test(test_invalid_messages_close_the_control_connection),
         cmocka_unit_test(test_leave_is_announced_and_waits_for_writes),

@@ -377,6 +377,33 @@ static void a_peer_that_does_not_read_fills_the_queue(void **state)
     assert_true(conn->closed);
     assert_int_equal(conn->status, DFS_TOO_LARGE);
     assert_true(sent * sizeof text > DFS_SEND_QUEUE_BYTES_MAX);
+    assert_non_null(strstr(data.log, "closed the connection with 127.0.0.1:"));
+    assert_non_null(strstr(conn->words, "has not read"));
+}
+
+/* The requests far exceed what the kernel's buffers and the server's queue can hold of their replies. */
+static void a_server_stops_reading_while_its_replies_wait(void **state)
+{
+    static char text[60000];
+    struct toy_conn *conn = open_stream();
+    unsigned sent = 0;
+
+    (void)state;
+    memset(text, 'x', sizeof text);
+    meta.echo = true;
+    conn->hold = true;
+    while (data.env.net->backlog(data.env.ctx, conn->conn) < DFS_SEND_QUEUE_BYTES_MAX / 2 && !conn->closed) {
+        toy_send(&data, conn, text, sizeof text, NULL, 0);
+        sent++;
+        toy_turn(&data, &meta, NULL);
+    }
+    assert_false(meta.conns[0].closed);
+    assert_in_range(meta.env.net->backlog(meta.env.ctx, meta.conns[0].conn), 0,
+                    DFS_REPLY_BACKLOG_BYTES + sizeof text + 8);
+    conn->hold = false;
+    data.env.net->resume(data.env.ctx, conn->conn);
+    TOY_UNTIL(conn->frames == sent || conn->closed, &data, &meta, NULL);
+    assert_false(conn->closed);
 }
 
 static void the_queue_limit_is_exact(void **state)
@@ -903,6 +930,7 @@ int main(void)
         TEST(a_paused_stream_notices_a_reset),
         TEST(nothing_is_read_before_attach),
         TEST(a_peer_that_does_not_read_fills_the_queue),
+        TEST(a_server_stops_reading_while_its_replies_wait),
         TEST(the_queue_limit_is_exact),
         TEST(many_streams_share_the_loop),
         TEST(handles_are_never_used_twice),
