@@ -2,6 +2,7 @@
 #include "apps/common/control/local.h"
 #include "apps/common/daemon/daemon.h"
 #include "apps/common/release.h"
+#include "apps/common/setup/recommended.h"
 #include "apps/common/status/page.h"
 #include "core/setup/setup.h"
 #include "net_real/etcd/log_etcd.h"
@@ -17,6 +18,26 @@ static enum dfs_meta_move move_of(const char *word)
     if (strcmp(word, DFS_JOURNAL_RECOVER) == 0)
         return DFS_META_RECOVER;
     return strcmp(word, "etcd") == 0 ? DFS_META_MOVE_TO_SHARED : DFS_META_MOVE_TO_LOCAL;
+}
+
+/* The configuration file and --no-features override a recommendation. */
+static void recommend(const struct dfs_daemon_start *start, const struct dfs_recommendation *recommendation,
+                      struct dfs_meta_config *config)
+{
+    int64_t value;
+
+    if (recommendation->feature != 0) {
+        config->initial_features |= start->no_features ? 0 : recommendation->feature;
+        return;
+    }
+    const struct dfs_conf_key *row = dfs_recommended_setting(recommendation, &value);
+
+    for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++) {
+        const enum dfs_setting position = dfs_setup_meta_position((enum dfs_meta_setting)i);
+
+        if (row == &dfs_settings_table.rows[position] && !start->config->in_file[position])
+            config->initial_settings[i] = (struct dfs_meta_initial){.is_set = true, .value = (uint64_t)value};
+    }
 }
 
 static void *make(const struct dfs_daemon_start *start, const struct dfs_env *env)
@@ -45,6 +66,10 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     dfs_setup_meta(&start->config->settings, &config);
     dfs_config_name(start->config, config.name);
     config.initial_features = start->no_features ? 0 : DFS_FEATURES_DEFAULT;
+    for (size_t i = 0; i < dfs_recommendations_count && start->recommended; i++)
+        recommend(start, &dfs_recommendations[i], &config);
+    for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++)
+        config.in_file |= (uint64_t)start->config->in_file[dfs_setup_meta_position((enum dfs_meta_setting)i)] << i;
     (void)snprintf(config.auth_name, sizeof config.auth_name, "%s", start->auth.name);
     (void)snprintf(config.issuer, sizeof config.issuer, "%s", start->config->issuer);
     memcpy(config.data_secrets, start->data_secrets.list, sizeof config.data_secrets);

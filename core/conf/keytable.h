@@ -115,6 +115,7 @@ struct dfs_conf_key {
     int64_t relaxed_min;
     const char *default_text; /* as on a command line: "1s", "3", "0.4", "true", "all"; NULL leaves the field alone */
     const char *words;        /* of a choice: "all|quorum"; of a custom key: what messages call its value, "a host" */
+    const char *first_alias;  /* of a choice: another name of the first word, accepted but never written; may be NULL */
     const struct dfs_keytable *table;
     const struct dfs_conf_key *items;
     /*

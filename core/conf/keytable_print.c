@@ -220,6 +220,8 @@ static json_t *plain_schema(struct schema *schema, const struct dfs_conf_key *ro
         json_t *words = array_new();
         for (size_t i = 0; i < dfs_words_count(row->words); i++)
             element_add(words, json_string(dfs_words_at(row->words, i).text));
+        if (row->first_alias != NULL)
+            element_add(words, json_string(row->first_alias));
         member_set(plain, "enum", words);
         return plain;
     }

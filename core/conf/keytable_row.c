@@ -122,7 +122,7 @@ enum dfs_status dfs_key_number_from_text(const struct dfs_conf_key *row, const c
     case DFS_KEY_FLAG:
     case DFS_KEY_CHOICE: {
         const char *words = row->type == DFS_KEY_FLAG ? "false|true" : row->words;
-        int found = dfs_words_find(words, text);
+        int found = row->first_alias != NULL && strcmp(text, row->first_alias) == 0 ? 0 : dfs_words_find(words, text);
         if (found >= 0) {
             *ret_value = found;
             return DFS_OK;

@@ -37,14 +37,14 @@ static const struct dfs_conf_key rows[DFS_SETTING_COUNT] = {
      .relaxed_min = (relaxed_low), \
      .default_text = (default_words), \
      .help = (help_words)},
-#define DFS_SETTING_CHOICE(name_word, field, default_words, words_listed, knob_low, knob_high, owners, help_words) \
+#define DFS_SETTING_CHOICE(name_word, field, default_words, words_listed, knob_low, knob_high, owners, ...) \
     {.name = #name_word, \
      .type = DFS_KEY_CHOICE, \
      .roles = (owners), \
      .offset = offsetof(struct dfs_settings, field), \
      .default_text = (default_words), \
      .words = (words_listed), \
-     .help = (help_words)},
+     .help = __VA_ARGS__},
 #define DFS_SETTING_TEXT(name_word, field, bytes, default_words, owners, help_words) \
     {.name = #name_word, \
      .type = DFS_KEY_TEXT, \

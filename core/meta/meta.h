@@ -72,6 +72,11 @@ struct dfs_meta_range {
     uint64_t max;
 };
 
+struct dfs_meta_initial {
+    bool is_set;
+    uint64_t value; /* within the setting's range */
+};
+
 enum dfs_missing_key { DFS_MISSING_NO_KEY, DFS_MISSING_CA_KEY, DFS_MISSING_AUTH_KEY, DFS_MISSING_META_KEY };
 
 /* Faults of the server's host that only its daemon can see. The status reports them. */
@@ -142,6 +147,8 @@ struct dfs_meta_config {
     struct dfs_data_secret lost_secrets[DFS_DATA_SECRETS_MAX];
     uint32_t lost_secrets_count;
     uint32_t initial_features; /* DFS_FEATURE_... of a cluster that this start creates */
+    struct dfs_meta_initial initial_settings[DFS_META_SETTING_COUNT]; /* those that such a cluster stores */
+    uint64_t in_file; /* bit N: the configuration file names the setting N of enum dfs_meta_setting */
     bool seals; /* data_transport is "sealed": clients that can seal new files do so. There is a data secret then */
     uint32_t remove_page; /* blocks of a REMOVE_BLOCK */
     uint32_t conns_max;

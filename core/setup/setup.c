@@ -19,7 +19,7 @@ void dfs_setup_auth(const struct dfs_settings *settings, struct dfs_auth_config 
     config->bounds = DFS_AUTH_BOUNDS;
 }
 
-static const struct dfs_conf_key *row_of(enum dfs_meta_setting setting)
+enum dfs_setting dfs_setup_meta_position(enum dfs_meta_setting setting)
 {
     static const enum dfs_setting positions[DFS_META_SETTING_COUNT] = {DFS_SETTING_AT_data_transport,
 #define X(name, ...) DFS_SETTING_AT_##name,
@@ -27,7 +27,12 @@ static const struct dfs_conf_key *row_of(enum dfs_meta_setting setting)
 #undef X
     };
 
-    return &dfs_settings_table.rows[positions[setting]];
+    return positions[setting];
+}
+
+static const struct dfs_conf_key *row_of(enum dfs_meta_setting setting)
+{
+    return &dfs_settings_table.rows[dfs_setup_meta_position(setting)];
 }
 
 static void print_setting(enum dfs_meta_setting setting, uint64_t value, char ret_text[DFS_META_VALUE_BYTES])

@@ -23,8 +23,8 @@ ExecStop=sh -c 'sleep 2; cp /etc/hostname /mnt/state'
 """
 
 
-def set_up(site: Site, data_hosts: tuple[str, ...] = DATA_HOSTS) -> None:
-    """Types the commands of the page, with the texts that they show."""
+def set_up(site: Site, data_hosts: tuple[str, ...] = DATA_HOSTS, recommended: bool = True) -> None:
+    """Types the commands of the page, with the texts that they show. Releases before 0.5 lack --recommended."""
     shown = ""
     for name in ("meta1", *data_hosts, "client1"):
         site[name]  # pylint: disable=expression-not-assigned
@@ -36,7 +36,7 @@ def set_up(site: Site, data_hosts: tuple[str, ...] = DATA_HOSTS) -> None:
 
     for place, line in page_commands():
         if place == "first":
-            shown += site["meta1"].run(line)
+            shown += site["meta1"].run(line if recommended else line.replace(" --recommended", ""))
         elif place == "data":
             for name in data_hosts:
                 site[name].run(line.replace("TOKEN", secret("join token")))

@@ -172,7 +172,7 @@ def test_upgrade_under_load() -> None:
     if not packages:
         raise harness.Skipped("this clone lacks the previous release")
     with Site(packages, with_etcd=True) as site:
-        set_up(site)
+        set_up(site, recommended=False)
         old, new = site["client1"], site["client2"]
         wait_until(lambda: active(site) == len(DATA_HOSTS), 10, "all data servers are active")
         add_control_hosts(site)

@@ -1,4 +1,5 @@
 /* dfs config: the settings that are stored in the cluster. */
+#include "apps/cli/admin/recommend.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/setting_value.h"
 #include "core/conf/words.h"
@@ -96,25 +97,19 @@ static int take_arguments(const struct cli_options *cli, struct command *command
 
 /* Requests --------------------------------------------------------------------------------------------------------- */
 
-static json_t *value_json(const struct dfs_conf_key *row, uint64_t value)
-{
-    if (row->type == DFS_KEY_CHOICE && value >= dfs_words_count(row->words))
-        return json_string("unknown to this version");
-    return json_string(dfs_key_value_text(row, (int64_t)value).text);
-}
-
 /* A file that repeats the default cannot be told from one without the key. */
 static json_t *setting_json(const struct dfs_conf_key *row, const struct dfs_w_setting *setting, uint64_t usual)
 {
     const bool is_in_file = setting->file_value != usual;
 
-    return json_pack(
-        "{s:s, s:o, s:s, s:o, s:o, s:b, s:s}", "name", row->name, "value", value_json(row, setting->value), "source",
-        setting->is_set != 0 ? "cluster"
-        : is_in_file         ? "file"
-                             : "default",
-        "default", value_json(row, usual), "file", is_in_file ? value_json(row, setting->file_value) : json_null(),
-        "conflict", is_in_file && setting->file_value != setting->value, "description", row->help);
+    return json_pack("{s:s, s:o, s:s, s:o, s:o, s:b, s:s}", "name", row->name, "value",
+                     cli_setting_json(row, setting->value), "source",
+                     setting->is_set != 0 ? "cluster"
+                     : is_in_file         ? "file"
+                                          : "default",
+                     "default", cli_setting_json(row, usual), "file",
+                     is_in_file ? cli_setting_json(row, setting->file_value) : json_null(), "conflict",
+                     is_in_file && setting->file_value != setting->value, "description", row->help);
 }
 
 static void take_settings(void *ctx, const struct dfs_client_result *result)
@@ -245,13 +240,24 @@ static void print(const struct command *command, bool is_json)
 
 int cli_config(int argc, char **argv)
 {
-    static const struct dfs_option list[] = {CLI_OPTIONS};
+    enum { APPLY, YES };
+    static const struct dfs_option list[] = {
+        [APPLY] = {"apply", 0, NULL, "store the recommended values, except where an operator has set another"},
+        [YES] = {"yes", 0, NULL, "with --apply: accept changes that cannot be undone or that give up protection"},
+        CLI_OPTIONS,
+    };
+    bool given[] = {[APPLY] = false, [YES] = false};
     struct command command = {.row = NULL};
     struct cli_options cli;
+    int at;
 
     cli_options_init(&cli, "config", list, sizeof list / sizeof list[0]);
-    if (cli_options_next(&cli, argc, argv) == DFS_OPTIONS_BAD)
+    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
+        given[at] = true;
+    if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
+    if (cli_is(&cli, "recommend"))
+        return cli_config_recommend(&cli, given[APPLY], given[YES]);
     int rc = take_arguments(&cli, &command);
 
     if (rc >= 0)

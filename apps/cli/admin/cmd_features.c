@@ -1,4 +1,5 @@
 /* dfs features: what old clients cannot handle, and the old clients that the leader has seen. */
+#include "apps/cli/admin/old_clients.h"
 #include "apps/cli/admin/servers.h"
 #include "core/conf/words.h"
 #include "core/env/trouble.h"
@@ -8,7 +9,7 @@
 
 #define FEATURES "extents|acls|snapshots"
 
-static json_t *client_json(const struct dfs_w_old_client *client)
+json_t *cli_old_client_json(const struct dfs_w_old_client *client)
 {
     char address[DFS_HOST_TEXT_BYTES];
     const char *port = strrchr(dfs_addr_text(&client->addr, address), ':');
@@ -23,7 +24,7 @@ static json_t *clients_json(const struct dfs_w_old_client *clients, uint32_t cou
     json_t *array = json_array();
 
     for (uint32_t i = 0; i < count; i++)
-        (void)json_array_append_new(array, client_json(&clients[i]));
+        (void)json_array_append_new(array, cli_old_client_json(&clients[i]));
     return array;
 }
 

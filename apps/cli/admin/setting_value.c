@@ -98,3 +98,10 @@ enum dfs_status cli_setting_parse(const struct dfs_conf_key *row, const char *ty
     dfs_conf_text_close(&text);
     return status;
 }
+
+json_t *cli_setting_json(const struct dfs_conf_key *row, uint64_t value)
+{
+    if (row->type == DFS_KEY_CHOICE && value >= dfs_words_count(row->words))
+        return json_string("unknown to this version");
+    return json_string(dfs_key_value_text(row, (int64_t)value).text);
+}

@@ -1,4 +1,6 @@
 /* dfs local: a whole cluster on loopback, for trying and testing. */
+#include "apps/cli/admin/recommend.h"
+#include "apps/cli/admin/servers.h"
 #include "apps/cli/cli.h"
 #include "apps/cli/local/local.h"
 #include "apps/cli/local/local_etcd.h"
@@ -35,6 +37,7 @@
 #define PAIRS_MAX 64
 
 enum {
+    LOCAL_RECOMMENDED,
     LOCAL_DATA,
     LOCAL_METADATA,
     LOCAL_DIR,
@@ -47,6 +50,7 @@ enum {
 };
 
 static const struct dfs_option local_list[] = {
+    [LOCAL_RECOMMENDED] = CLI_OPTION_RECOMMENDED,
     [LOCAL_DATA] = {"data", 0, "N", "number of data servers in a new cluster; default: 4"},
     [LOCAL_METADATA] = {"metadata", 0, "N",
                         "number of metadata servers in a new cluster; default: 1; more than one requires etcd"},
@@ -72,6 +76,8 @@ struct local_options {
     const char *pairs[PAIRS_MAX];
     size_t pairs_count;
     bool faults;
+    bool wants_recommended;
+    json_t *stored; /* what --recommended has stored in the new cluster; NULL: it does not apply */
     bool wants_s3;
     bool has_s3_listen;
     struct dfs_addr s3_listen;
@@ -297,6 +303,45 @@ static int make_buckets(const struct local_options *local, struct cli_session *s
     return rc;
 }
 
+/* A stored setting overrides the files, so a --config for it has no effect. */
+static void warn_if_overridden(const struct local_options *local, json_t *row)
+{
+    const char *name = cli_text_of(row, "name");
+    const size_t count = strlen(name);
+
+    if (strcmp(cli_text_of(row, "source"), "cluster") != 0)
+        return;
+    for (size_t i = 0; i < local->pairs_count; i++)
+        if (strncmp(local->pairs[i], name, count) == 0 && local->pairs[i][count] == '=')
+            (void)fprintf(stderr,
+                          "dfs: local: warning: the cluster stores %s %s, which overrides --config; to remove it, "
+                          "run: dfs config unset %s\n",
+                          name, cli_text_of(row, "value"), name);
+}
+
+/* At a restart, the profile's account may be no administrator. Only the warnings are lost then. */
+static int check_recommended(struct local_options *local, struct cli_session *session)
+{
+    const bool is_marked = local_is_marked_recommended(&local->cluster);
+    const bool is_restart = !local_is_new(&local->cluster);
+    json_t *rows = NULL;
+
+    if (!is_marked && !(is_restart && (local->wants_recommended || local->pairs_count > 0)))
+        return 0;
+    session->quiet = !is_marked;
+    const int rc = cli_recommend_compare(session, "local up", &rows);
+
+    if (rc == 0 && is_marked)
+        local->stored = cli_recommend_stored(rows);
+    if (rc == 0 && local->wants_recommended && cli_recommend_differs(rows))
+        (void)fprintf(stderr, "dfs: local: warning: --recommended does not change an existing cluster; to compare, "
+                              "run: dfs config recommend\n");
+    for (size_t i = 0; rc == 0 && i < json_array_size(rows); i++)
+        warn_if_overridden(local, json_array_get(rows, i));
+    json_decref(rows);
+    return is_marked ? rc : 0;
+}
+
 static int wait_active(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
@@ -339,6 +384,8 @@ static int wait_active(struct local_options *local)
         }
         pause_ms(POLL_MS);
     }
+    if (rc == 0)
+        rc = check_recommended(local, &session);
     if (rc == 0 && local->wants_s3)
         rc = make_buckets(local, &session);
     cli_session_close(&session);
@@ -433,8 +480,8 @@ static void print_up_json(const struct local_options *local, const char *profile
                                   : json_pack("{s:s, s:s, s:s, s:s}", "endpoint", endpoint, "region", LOCAL_S3_REGION,
                                               "access_key", local->key.id, "secret_key", local->key.secret);
 
-    cli_print_json(json_pack("{s:s, s:s, s:i, s:o*}", "dir", cluster->directory, "profile", profile, "data",
-                             (int)local_count(cluster, DFS_ROLE_DATA), "s3", s3));
+    cli_print_json(json_pack("{s:s, s:s, s:i, s:o*, s:O*}", "dir", cluster->directory, "profile", profile, "data",
+                             (int)local_count(cluster, DFS_ROLE_DATA), "s3", s3, "recommended", local->stored));
 }
 
 static void print_export(const char *name, const char *value)
@@ -452,6 +499,7 @@ static void print_up_text(const struct local_options *local, const char *profile
     char *directory = shell_word(cluster->directory);
     char shown[CLI_SHOWN_BYTES];
 
+    cli_recommend_print_stored(local->stored);
     (void)printf("%zu data servers are active. Try:\n\n", local_count(cluster, DFS_ROLE_DATA));
     print_export("DFS_PROFILE", profile);
     (void)printf("  dfs put /etc/hostname first\n"
@@ -490,6 +538,7 @@ static void print_up(struct local_options *local)
 static int start_all(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
+    const bool is_new = local_is_new(cluster);
     int rc = start_some(local, true);
 
     if (rc == 0)
@@ -503,6 +552,8 @@ static int start_all(struct local_options *local)
     local_release_ports(cluster);
     if (rc == 0)
         print_up(local);
+    if (rc == 0 && is_new && local->stored == NULL)
+        cli_recommend_hint();
     return rc;
 }
 
@@ -582,6 +633,8 @@ static int up(struct local_options *local)
     } else if (status == DFS_OK && is_other(local, local->metadata, DFS_ROLE_META, "metadata")) {
         return dfs_status_exit_code(DFS_BAD_USAGE);
     }
+    if (status == DFS_OK && local->wants_recommended && local_is_new(cluster))
+        status = local_mark_recommended(cluster, &why);
     if (status != DFS_OK)
         return fail(status, &why);
     if (local->pairs_count > 0 && any_runs(cluster))
@@ -713,6 +766,8 @@ static int take_options(struct local_options *local, int argc, char **argv, cons
     while ((at = cli_options_next(cli, argc, argv)) >= 0) {
         if (at == LOCAL_DIR) {
             *ret_directory = cli->options.value;
+        } else if (at == LOCAL_RECOMMENDED) {
+            local->wants_recommended = true;
         } else if (at == LOCAL_FAULTS) {
             local->faults = true;
         } else if (at == LOCAL_FOREGROUND) {
@@ -773,6 +828,7 @@ int cli_local(int argc, char **argv)
             rc = cli_is(&local->cli, "down") ? down(local) : status_of(local);
         local_close(&local->cluster);
     }
+    json_decref(local->stored);
     dfs_wipe(&local->key, sizeof local->key);
     dfs_free(local);
     return rc;

@@ -380,11 +380,12 @@ static enum dfs_status name_daemons(struct local_cluster *cluster, unsigned data
 
 /* While this file exists, the daemons may start with empty directories, because the cluster was never complete. */
 #define NEW_NAME "new"
+#define NEW_RECOMMENDED "recommended\n"
 
-static enum dfs_status mark_new(const struct local_cluster *cluster, struct dfs_why *ret_why)
+static enum dfs_status mark_new(const struct local_cluster *cluster, const char *text, struct dfs_why *ret_why)
 {
     char *path = local_path(cluster, NEW_NAME, "");
-    const enum dfs_status status = dfs_file_write(path, "", 0, 0600, ret_why);
+    const enum dfs_status status = dfs_file_write(path, text, strlen(text), 0600, ret_why);
 
     dfs_free(path);
     return status;
@@ -412,9 +413,34 @@ enum dfs_status local_make(struct local_cluster *cluster, unsigned data, unsigne
     if (status == DFS_OK)
         status = make_admin(cluster, ret_why);
     if (status == DFS_OK)
-        status = mark_new(cluster, ret_why);
+        status = mark_new(cluster, "", ret_why);
     /* Written last: a directory with this file is a complete cluster. */
     return status == DFS_OK ? local_save(cluster, ret_why) : status;
+}
+
+bool local_is_new(const struct local_cluster *cluster)
+{
+    char *path = local_path(cluster, NEW_NAME, "");
+    const bool found = dfs_file_exists(path);
+
+    dfs_free(path);
+    return found;
+}
+
+enum dfs_status local_mark_recommended(const struct local_cluster *cluster, struct dfs_why *ret_why)
+{
+    return mark_new(cluster, NEW_RECOMMENDED, ret_why);
+}
+
+bool local_is_marked_recommended(const struct local_cluster *cluster)
+{
+    char *path = local_path(cluster, NEW_NAME, "");
+    char *text = NULL;
+    const bool found = dfs_file_read(path, 64, &text, NULL, NULL) == DFS_OK && strcmp(text, NEW_RECOMMENDED) == 0;
+
+    dfs_free(text);
+    dfs_free(path);
+    return found;
 }
 
 void local_mark_complete(const struct local_cluster *cluster)
@@ -585,7 +611,6 @@ enum dfs_status local_start(const struct local_cluster *cluster, struct local_da
 {
     char name[16];
     char *config = local_path(cluster, daemon->name, ".json");
-    char *new = local_path(cluster, NEW_NAME, "");
     char *log = local_path(cluster, daemon->name, ".log");
     char *pid_file = local_path(cluster, daemon->name, ".pid");
     char *fault = local_path(cluster, daemon->name, ".fault");
@@ -595,10 +620,11 @@ enum dfs_status local_start(const struct local_cluster *cluster, struct local_da
     char option_config[] = "--config";
     char option_etcd[] = "--config-file";
     char option_fresh[] = "--fresh-store";
+    char option_recommended[] = "--recommended";
     char option_fault[] = "--fault-socket";
     char option_events[] = "--event-log";
     char *program;
-    char *argv[9];
+    char *argv[10];
     size_t argc = 0;
     char text[24];
     enum dfs_status status = DFS_OK;
@@ -615,8 +641,10 @@ enum dfs_status local_start(const struct local_cluster *cluster, struct local_da
         argv[argc++] = option_events;
         argv[argc++] = events;
     }
-    if (daemon->role != DFS_ROLE_AUTH && is_server && dfs_file_exists(new))
+    if (daemon->role != DFS_ROLE_AUTH && is_server && local_is_new(cluster))
         argv[argc++] = option_fresh;
+    if (daemon->role == DFS_ROLE_META && local_is_marked_recommended(cluster))
+        argv[argc++] = option_recommended;
     argv[argc] = NULL;
     if (is_etcd)
         status = local_etcd_configure(cluster, daemon, ret_why);
@@ -639,7 +667,6 @@ enum dfs_status local_start(const struct local_cluster *cluster, struct local_da
     }
     dfs_free(program);
     dfs_free(config);
-    dfs_free(new);
     dfs_free(log);
     dfs_free(pid_file);
     dfs_free(fault);

@@ -12,7 +12,7 @@
  *     NAME/                  its disk
  *     NAME.log NAME.pid      its standard error, its process id
  *     NAME.fault NAME.events with --faults: its fault socket and event log
- *     new                    empty; removed when all daemons of the new cluster are active
+ *     new                    removed when all daemons of the new cluster are active; empty, or "recommended"
  */
 #ifndef DFS_APPS_CLI_LOCAL_H
 #define DFS_APPS_CLI_LOCAL_H
@@ -91,6 +91,14 @@ enum dfs_status local_configure(const struct local_cluster *cluster, const char 
 
 /* Returns the process of a daemon; 0: it does not run. */
 pid_t local_pid(const struct local_cluster *cluster, const struct local_daemon *daemon);
+
+/* Whether the cluster is still being created, possibly by an earlier attempt. */
+bool local_is_new(const struct local_cluster *cluster);
+
+/* Makes a new cluster start with the recommended settings, even if a later attempt lacks the option. */
+enum dfs_status local_mark_recommended(const struct local_cluster *cluster, struct dfs_why *ret_why) DFS_MUST_CHECK;
+/* false once the cluster is complete. */
+bool local_is_marked_recommended(const struct local_cluster *cluster);
 
 /* Call this when all daemons of a new cluster are active. From then on a daemon refuses to start in an empty directory,
  * because its disk may not be mounted. */

@@ -1,5 +1,6 @@
 /* dfs cluster: sets up the first host of a cluster, makes join tokens for the others, and new data secrets. */
 #include "apps/cli/admin/host_session.h"
+#include "apps/cli/admin/recommend.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/survey.h"
 #include "apps/cli/backup/commands.h"
@@ -35,6 +36,7 @@ enum {
     CLUSTER_DATA_DIR,
     CLUSTER_CA,
     CLUSTER_CA_KEY,
+    CLUSTER_RECOMMENDED,
     CLUSTER_NO_FEATURES,
     CLUSTER_EXPIRES,
     CLUSTER_REPLACE,
@@ -61,9 +63,9 @@ static const struct dfs_option cluster_list[] = {
     [CLUSTER_DATA_DIR] = {"data-dir", 0, "DIR", "directory for the servers' data; default: " SERVICE_DATA_DIR},
     [CLUSTER_CA] = {"ca", 0, "FILE", "use your own CA certificate chain, with the root last; default: create a CA"},
     [CLUSTER_CA_KEY] = {"ca-key", 0, "FILE", "the private key of the first certificate in --ca"},
-    [CLUSTER_NO_FEATURES] =
-        {"no-features", 0, NULL,
-         "leave extents and snapshots off, so that clients of 0.2 can read all files; see dfs features"},
+    [CLUSTER_RECOMMENDED] = CLI_OPTION_RECOMMENDED,
+    [CLUSTER_NO_FEATURES] = {"no-features", 0, NULL,
+                             "leave all features off, so that clients of 0.2 can read all files; see dfs features"},
     [CLUSTER_EXPIRES] = {"expires", 0, "TIME", "lifetime of the join token; default: " TOKEN_LIFE},
     [CLUSTER_REPLACE] = {"replace", 0, "NAME", "for dfs node join --replace, as the existing data server NAME"},
     [CLUSTER_OUT] = {"out", 0, "DIR", "write the new server's files to this new directory"},
@@ -201,10 +203,14 @@ static int make_stores(const struct plan *plan, struct made *made)
     char *auth = dfs_path_join(plan->config_dir, "auth.json");
     char *meta = dfs_path_join(plan->config_dir, "meta.json");
     const char *const admin[] = {"user", "add", MAKING_ADMIN, "--scope", MAKING_ADMIN_SCOPE, "--config", auth, NULL};
-    const char *const no_features = plan->given[CLUSTER_NO_FEATURES] != NULL ? "--no-features" : NULL;
-    const char *const store[] = {"--config", meta, "--make-store", "--log-level", "error", no_features, NULL};
+    const char *store[] = {"--config", meta, "--make-store", "--log-level", "error", NULL, NULL, NULL};
+    const char **option = &store[5];
     int rc;
 
+    if (plan->given[CLUSTER_NO_FEATURES] != NULL)
+        *option++ = "--no-features";
+    if (plan->given[CLUSTER_RECOMMENDED] != NULL)
+        *option = "--recommended";
     making_password(made->password);
     rc = making_run("dfs-auth", admin, made->password);
     if (rc == 0)
@@ -219,7 +225,8 @@ static int make_stores(const struct plan *plan, struct made *made)
 
 /* What is shown ---------------------------------------------------------------------------------------------------- */
 
-static void say(const struct plan *plan, const struct made *made)
+/* `stored` is NULL without --recommended. */
+static void say(const struct plan *plan, const struct made *made, json_t *stored)
 {
     const char *host = plan->address;
     char short_host[DFS_ADDRESS_TEXT_BYTES];
@@ -232,11 +239,12 @@ static void say(const struct plan *plan, const struct made *made)
         char id[DFS_ID_TEXT_BYTES];
 
         dfs_id_print(&plan->cluster, id);
-        cli_print_json(json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "cluster", id, "address", host, "fingerprint",
+        cli_print_json(json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:O*}", "cluster", id, "address", host, "fingerprint",
                                  made->fingerprint, "user", MAKING_ADMIN, "password", made->password, "token",
-                                 made->token));
+                                 made->token, "recommended", stored));
         return;
     }
+    cli_recommend_print_stored(stored);
     (void)printf("The cluster is set up in %s. Save these values; the password and token will not be shown again:\n\n"
                  "  fingerprint of the CA   %s\n"
                  "  password of " MAKING_ADMIN "       %s\n"
@@ -378,8 +386,15 @@ static int init(struct plan *plan)
         return fail(status, &why);
     rc = make_stores(plan, &made);
     if (rc == 0) {
+        json_t *stored = plan->given[CLUSTER_RECOMMENDED] != NULL
+                             ? cli_recommend_initial(plan->given[CLUSTER_NO_FEATURES] == NULL)
+                             : NULL;
+
         end(plan);
-        say(plan, &made);
+        say(plan, &made, stored);
+        if (stored == NULL)
+            cli_recommend_hint();
+        json_decref(stored);
     }
     dfs_wipe(&made, sizeof made);
     return rc;

@@ -494,7 +494,8 @@ enum dfs_status dfs_config_read(const char *file, enum dfs_role role, struct dfs
         return status;
     reader.doc = doc;
     status = dfs_keytable_read(&reader, dfs_json_root(doc), parts, 2);
-    ret_config->has_transport = json_object_get(dfs_json_root(doc)->value, "data_transport") != NULL;
+    for (size_t i = 0; i < DFS_SETTING_COUNT; i++)
+        ret_config->in_file[i] = json_object_get(dfs_json_root(doc)->value, dfs_settings_table.rows[i].name) != NULL;
     dfs_json_doc_free(doc);
     if (status == DFS_OK)
         status = place_all(file, ret_config, ret_error);

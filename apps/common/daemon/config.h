@@ -30,8 +30,8 @@ enum dfs_journal_kind { DFS_JOURNAL_LOCAL, DFS_JOURNAL_ETCD };
 
 struct dfs_daemon_config {
     struct dfs_settings settings;
-    bool has_transport;    /* the file sets data_transport */
-    struct dfs_id cluster; /* zero: taken from the certificate */
+    bool in_file[DFS_SETTING_COUNT]; /* the file names this setting, even if with its default value */
+    struct dfs_id cluster;           /* zero: taken from the certificate */
     struct dfs_id node;
     char listen[DFS_ADDRESS_TEXT_BYTES];
     char advertise[DFS_ADDRESS_TEXT_BYTES]; /* "": as listen */

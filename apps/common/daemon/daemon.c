@@ -47,6 +47,7 @@ struct daemon {
     const char *move_journal; /* "etcd" or "local": ends as soon as the journal is there, and serves nobody */
     bool force;
     bool no_features;
+    bool recommended;
 
     struct dfs_data_secrets *secrets; /* of the running machine, and for the one that follows a failover */
     struct dfs_kept_file root_file;
@@ -343,7 +344,7 @@ void dfs_daemon_real_config(const struct dfs_daemon_config *config, enum dfs_rol
     ret_config->congestion = config->settings.congestion;
     ret_config->io_threads = role == DFS_ROLE_DATA ? dfs_config_io_threads(&config->settings) : 0;
     ret_config->clear_bulk = dfs_config_clear_bulk(&config->settings);
-    ret_config->follows_transport = !config->has_transport;
+    ret_config->follows_transport = !config->in_file[DFS_SETTING_AT_data_transport];
     /* An eighth of the places is for nodes. So the host, which knows how to refuse, does it before the machine. */
     ret_config->connections_max = (unsigned)(config->settings.conns_max - config->settings.conns_max / 8);
     ret_config->connect_ms = dfs_config_connect_ms(&config->settings);
@@ -688,7 +689,8 @@ static int serve(struct daemon *daemon)
                                      .accept_older_journal = daemon->accept_older_journal,
                                      .move_journal = daemon->move_journal,
                                      .force = daemon->force,
-                                     .no_features = daemon->no_features};
+                                     .no_features = daemon->no_features,
+                                     .recommended = daemon->recommended};
     struct dfs_why why;
     struct dfs_env env;
     void *machine;
@@ -778,6 +780,7 @@ enum option {
     OPTION_RECOVER,
     OPTION_FORCE,
     OPTION_NO_FEATURES,
+    OPTION_RECOMMENDED,
     OPTION_COUNT
 };
 
@@ -813,7 +816,10 @@ static const struct dfs_option own_options[DFS_ROLE_COUNT][OPTION_COUNT - OPTION
                        {"force", 0, NULL,
                         "with --recover-journal or --move-journal etcd: continue even if newer changes may be lost"},
                        {"no-features", 0, NULL,
-                        "with --make-store or --fresh-store: leave the new cluster's features off; see dfs features"}},
+                        "with --make-store or --fresh-store: leave the new cluster's features off; see dfs features"},
+                       {"recommended", 0, NULL,
+                        "with --make-store or --fresh-store: store the recommended settings in the new cluster,\n"
+                        "except those in the configuration file; see dfs config recommend"}},
 };
 
 static void help(const struct dfs_daemon_role *role, const struct dfs_option *list, size_t options)
@@ -869,6 +875,9 @@ static int take_recovery(struct daemon *daemon, bool recovers)
             "--recover-journal cannot be combined with options that select another action, such as --move-journal";
     else if (daemon->no_features && !daemon->fresh_store)
         mistake = "--no-features requires --make-store or --fresh-store, because features cannot be turned off later";
+    else if (daemon->recommended && !daemon->fresh_store)
+        mistake =
+            "--recommended requires --make-store or --fresh-store; for an existing cluster, run dfs config recommend";
     else if (recovers)
         daemon->move_journal = DFS_JOURNAL_RECOVER;
     if (mistake == NULL)
@@ -938,6 +947,9 @@ static int take_options(struct daemon *daemon, int argc, char **argv)
             break;
         case OPTION_NO_FEATURES:
             daemon->no_features = true;
+            break;
+        case OPTION_RECOMMENDED:
+            daemon->recommended = true;
             break;
         case OPTION_HELP_CONFIG:
             dfs_config_help(role->role);

@@ -27,7 +27,9 @@ struct meta_result meta_on_settings(struct dfs_meta *meta, struct meta_request *
                                            setting->is_set, setting->file_value};
     }
     return meta_answer(meta, request,
-                       &(struct dfs_m_settings_done){.settings = listed, .settings_count = DFS_META_SETTING_COUNT});
+                       &(struct dfs_m_settings_done){.settings = listed,
+                                                     .settings_count = DFS_META_SETTING_COUNT,
+                                                     .in_file = meta->config.in_file});
 }
 
 struct meta_result meta_on_mount_defaults(struct dfs_meta *meta, struct meta_request *request,
@@ -100,15 +102,11 @@ static void audit(struct dfs_meta *meta, const struct meta_peer *peer, enum dfs_
 
 struct meta_intent meta_intent_set_setting(struct dfs_m_set_setting *body)
 {
-    const enum dfs_meta_setting setting = meta_setting_find(body->name);
-    /* A server refuses a journal that names a setting which it does not know. */
-    const bool is_new =
-        body->is_set != 0 && (setting == DFS_META_SETTING_mount_mode || setting == DFS_META_SETTING_metrics_access);
+    const uint32_t format =
+        body->is_set != 0 ? meta_setting_format(meta_setting_find(body->name)) : META_FORMAT_SESSIONS;
 
-    return (struct meta_intent){.operation = &body->operation,
-                                .appends = META_APPENDS_ALWAYS,
-                                .is_admin = true,
-                                .format = is_new ? META_FORMAT_ACLS : META_FORMAT_SESSIONS};
+    return (struct meta_intent){
+        .operation = &body->operation, .appends = META_APPENDS_ALWAYS, .is_admin = true, .format = format};
 }
 
 struct meta_result meta_on_set_setting(struct dfs_meta *meta, struct meta_request *request,

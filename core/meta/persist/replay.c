@@ -8,6 +8,7 @@
 #include "core/meta/persist/numbers.h"
 #include "core/meta/persist/replication.h"
 #include "core/meta/persist/seal.h"
+#include "core/meta/persist/settings.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/trash.h"
 
@@ -92,6 +93,24 @@ static uint64_t mark_draw(struct dfs_meta *meta)
     return mark;
 }
 
+static void store_initial_settings(struct dfs_meta *meta)
+{
+    struct meta_settings next = *meta->settings;
+    struct dfs_w_value values[DFS_META_SETTING_COUNT];
+
+    for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++) {
+        if (!meta->config.initial_settings[i].is_set)
+            continue;
+        next.at[i].is_set = true;
+        next.at[i].value = meta->config.initial_settings[i].value;
+        meta_append_format(meta, meta_setting_format((enum dfs_meta_setting)i));
+    }
+    const struct meta_r_settings record = meta_settings_record(&next, values);
+
+    if (record.values_count > 0)
+        meta_append(meta, META_RECORD_SETTINGS, &record);
+}
+
 void meta_epoch_begin(struct dfs_meta *meta)
 {
     const struct meta_epoch *last = meta_epochs_find(meta->epochs, meta->mark);
@@ -127,6 +146,8 @@ void meta_epoch_begin(struct dfs_meta *meta)
                                                                                          : META_FORMAT_SESSIONS);
         meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->config.initial_features});
     }
+    if (is_new_cluster)
+        store_initial_settings(meta);
     if (meta->restored)
         meta_numbers_skip(meta);
 }

@@ -6,6 +6,8 @@
 #define PLAIN (DFS_TRANSPORT_PLAIN - DFS_TRANSPORT_TLS)
 #define SEALED (DFS_TRANSPORT_SEALED - DFS_TRANSPORT_TLS)
 
+_Static_assert(DFS_META_SETTING_COUNT <= 64, "in_file has one bit for each setting");
+
 static const char *const names[DFS_META_SETTING_COUNT] = {"data_transport",
 #define X(name, ...) #name,
                                                           DFS_META_SETTINGS(X)
@@ -45,6 +47,13 @@ enum dfs_meta_setting meta_setting_find(struct dfs_text name)
     while (i < DFS_META_SETTING_COUNT && !dfs_text_equal(name, dfs_text_of(names[i])))
         i++;
     return (enum dfs_meta_setting)i;
+}
+
+uint32_t meta_setting_format(enum dfs_meta_setting setting)
+{
+    const bool is_new = setting == DFS_META_SETTING_mount_mode || setting == DFS_META_SETTING_metrics_access;
+
+    return is_new ? META_FORMAT_ACLS : META_FORMAT_SESSIONS;
 }
 
 static void configure(struct dfs_meta *meta)

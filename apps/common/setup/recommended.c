@@ -1,0 +1,38 @@
+#include "apps/common/setup/recommended.h"
+
+#include "core/base/assert.h"
+#include "core/conf/settings.h"
+#include "core/wire/schema_parts.h"
+
+/* Each text is printed as one line, after a label. */
+const struct dfs_recommendation dfs_recommendations[] = {
+    {
+        .name = "mount_mode",
+        .value = "posix",
+        .effect = "hosts share files as on NFS; readers can see partial files, and calls block during an outage",
+        .prepare = "upgrade metadata servers and mounts to 0.4 or later; running mounts change when remounted",
+        .risk = "files no longer appear whole or not at all, and metadata servers cannot return to 0.3",
+    },
+    {
+        .name = "acls",
+        .feature = DFS_FEATURE_ACLS,
+        .effect = "POSIX ACLs can be stored, and every mount of 0.4 or later enforces them",
+        .prepare = "upgrade metadata servers and mounts to 0.4 or later, and remount with --acl",
+        .risk = "cannot be undone, and a mount without ACL support grants access that an ACL denies",
+    },
+};
+
+const size_t dfs_recommendations_count = sizeof dfs_recommendations / sizeof dfs_recommendations[0];
+
+const struct dfs_conf_key *dfs_recommended_setting(const struct dfs_recommendation *recommendation, int64_t *ret_value)
+{
+    const struct dfs_conf_key *row = dfs_keytable_find(&dfs_settings_table, recommendation->name);
+    struct dfs_settings settings;
+
+    DFS_ASSERT(row != NULL && recommendation->value != NULL);
+    const enum dfs_status status = dfs_key_set_text(row, &settings, recommendation->value, false, NULL);
+
+    DFS_ASSERT(status == DFS_OK);
+    *ret_value = dfs_key_get(row, &settings);
+    return row;
+}
