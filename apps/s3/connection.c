@@ -66,17 +66,14 @@ void connection_drop(struct connection *connection)
     connection_resume(connection);
 }
 
-void connection_send(const struct connection *connection, const char *bytes, size_t count)
+bool connection_send(const struct connection *connection, const char *bytes, size_t count)
 {
-    if (connection->certificate == NULL) {
-        (void)send(connection->fd, bytes, count, MSG_NOSIGNAL);
-        return;
-    }
+    if (connection->certificate == NULL)
+        return send(connection->fd, bytes, count, MSG_NOSIGNAL) == (ssize_t)count;
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection->http, MHD_CONNECTION_INFO_GNUTLS_SESSION);
 
-    if (info != NULL)
-        (void)gnutls_record_send(info->tls_session, bytes, count);
+    return info != NULL && gnutls_record_send(info->tls_session, bytes, count) == (ssize_t)count;
 }
 
 void connection_peer(const struct connection *connection, char ret_text[DFS_ADDRESS_TEXT_BYTES])

@@ -26,6 +26,7 @@ struct request {
     char host[DFS_QUOTED_BYTES];
     dfs_time_ns began;
     bool expects_continue;
+    bool lacks_continue; /* the client expects 100 Continue, but libmicrohttpd will not send it */
     bool is_chunked;
     bool is_ambiguous; /* a proxy might disagree on where it ends, so no other request may follow */
     uint64_t received_bytes;
@@ -83,8 +84,9 @@ void connection_resume(struct connection *connection); /* harmless if it is not 
 /* Shuts the socket down. libmicrohttpd then ends the request and the connection. */
 void connection_drop(struct connection *connection);
 
-/* Writes to the socket behind the back of libmicrohttpd, as far as that is possible without waiting. */
-void connection_send(const struct connection *connection, const char *bytes, size_t count);
+/* Writes to the socket behind the back of libmicrohttpd, as far as that is possible without waiting. Returns whether
+ * that was all. */
+bool connection_send(const struct connection *connection, const char *bytes, size_t count);
 
 void connection_peer(const struct connection *connection, char ret_text[DFS_ADDRESS_TEXT_BYTES]);
 

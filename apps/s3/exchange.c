@@ -8,6 +8,7 @@
 #include "net_real/real.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
@@ -19,6 +20,8 @@
 #define BLOCK_BYTES (UINT64_C(256) << 10)
 
 #define LOGGED_PATH_BYTES 512
+
+#define CONTINUE "HTTP/1.1 100 Continue\r\n\r\n"
 
 static struct dfs_s3_view view_of(const struct connection *connection)
 {
@@ -161,7 +164,7 @@ void exchange_interrupt(struct connection *connection)
     s3_text_add(&text, "\r\n");
     if (count > 0)
         s3_text_add_bytes(&text, view.bytes, count);
-    connection_send(connection, text.at, text.count);
+    (void)connection_send(connection, text.at, text.count);
     (void)shutdown(connection->fd, SHUT_WR);
     s3_text_close(&text);
     take(connection, count);
@@ -185,6 +188,7 @@ struct header {
     struct dfs_s3_field fields[S3_FIELDS_MAX + 1]; /* one more than the machine accepts */
     size_t count;
     size_t lengths; /* fields that say where the body ends */
+    bool has_body;
 };
 
 static enum MHD_Result add_field(void *ctx, enum MHD_ValueKind kind, const char *name, const char *value)
@@ -192,6 +196,7 @@ static enum MHD_Result add_field(void *ctx, enum MHD_ValueKind kind, const char 
     struct header *header = ctx;
     struct request *request = header->request;
     const bool is_coding = strcasecmp(name, MHD_HTTP_HEADER_TRANSFER_ENCODING) == 0;
+    const bool is_length = strcasecmp(name, MHD_HTTP_HEADER_CONTENT_LENGTH) == 0;
 
     (void)kind;
     if (value == NULL)
@@ -199,7 +204,8 @@ static enum MHD_Result add_field(void *ctx, enum MHD_ValueKind kind, const char 
     if (header->count <= S3_FIELDS_MAX)
         header->fields[header->count++] = (struct dfs_s3_field){name, value};
     request->is_chunked = request->is_chunked || is_coding;
-    header->lengths += is_coding || strcasecmp(name, MHD_HTTP_HEADER_CONTENT_LENGTH) == 0;
+    header->lengths += is_coding || is_length;
+    header->has_body = header->has_body || is_coding || (is_length && value[strspn(value, "0 \t")] != '\0');
     if (header->lengths > 1 || (is_coding && strcasecmp(value, "chunked") != 0) || !s3_field_name_is_valid(name))
         request->is_ambiguous = true;
     if (strcasecmp(name, MHD_HTTP_HEADER_EXPECT) == 0 && strcasecmp(value, "100-continue") == 0)
@@ -209,13 +215,22 @@ static enum MHD_Result add_field(void *ctx, enum MHD_ValueKind kind, const char 
     return MHD_YES;
 }
 
-static void pass_head(struct connection *connection, const char *method)
+/* From version 1.0 on, libmicrohttpd sends no 100 Continue for an empty body. HTTP allows that, but older versions of
+ * botocore then misread the next response on the connection. The library that is loaded counts, not the header. */
+static bool library_omits_continue(void)
+{
+    return strtoul(MHD_get_version(), NULL, 10) >= 1;
+}
+
+static void pass_head(struct connection *connection, const char *method, const char *version)
 {
     struct server *server = connection->server;
     struct request *request = &connection->request;
     struct header header = {.request = request};
 
     (void)MHD_get_connection_values(connection->http, MHD_HEADER_KIND, add_field, &header);
+    request->lacks_continue = request->expects_continue && !header.has_body &&
+                              strcmp(version, MHD_HTTP_VERSION_1_0) != 0 && library_omits_continue();
     dfs_quote_into(request->method, sizeof request->method, method, strlen(method));
     /* server_changed finds the connection by the remainder. */
     request->exchange = ++server->exchanges * SERVER_CONNECTIONS_MAX + (uint64_t)(connection - server->connections);
@@ -243,6 +258,8 @@ static enum MHD_Result admit(struct connection *connection)
             return MHD_YES;
         }
     }
+    if (request->lacks_continue && !connection_send(connection, CONTINUE, strlen(CONTINUE)))
+        return MHD_NO;
     connection_enter(connection, PHASE_BODY);
     return MHD_YES;
 }
@@ -297,12 +314,13 @@ static enum MHD_Result await_status(struct connection *connection)
     return MHD_YES;
 }
 
-enum MHD_Result exchange_handle(struct connection *connection, const char *method, const char *bytes, size_t *count)
+enum MHD_Result exchange_handle(struct connection *connection, const char *method, const char *version,
+                                const char *bytes, size_t *count)
 {
     if (connection->phase == PHASE_DROPPED || connection->phase == PHASE_RESPONSE)
         return MHD_NO;
     if (connection->phase == PHASE_HEAD)
-        pass_head(connection, method);
+        pass_head(connection, method, version);
     if (connection->phase == PHASE_ADMISSION)
         return admit(connection);
     if (*count > 0) {

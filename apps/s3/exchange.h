@@ -8,7 +8,8 @@
 void exchange_begin(struct connection *connection, const char *target);
 
 /* The access handler of libmicrohttpd. *count becomes the number of bytes that it has to offer again. */
-enum MHD_Result exchange_handle(struct connection *connection, const char *method, const char *bytes, size_t *count);
+enum MHD_Result exchange_handle(struct connection *connection, const char *method, const char *version,
+                                const char *bytes, size_t *count);
 
 /* Acts on a changed view, outside libmicrohttpd. */
 void exchange_review(struct connection *connection);

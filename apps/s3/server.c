@@ -99,8 +99,7 @@ static enum MHD_Result on_request(void *ctx, struct MHD_Connection *http, const 
     (void)ctx;
     (void)http;
     (void)url;
-    (void)version;
-    return exchange_handle(*state, method, bytes, count);
+    return exchange_handle(*state, method, version, bytes, count);
 }
 
 static void on_completed(void *ctx, struct MHD_Connection *http, void **state, enum MHD_RequestTerminationCode code)

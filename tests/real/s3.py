@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import ctypes
 import dataclasses
 import hashlib
 import json
@@ -20,6 +21,7 @@ import ssl
 import subprocess
 import sys
 import tempfile
+import unittest.mock
 from collections.abc import Iterator
 from typing import Any
 
@@ -93,7 +95,7 @@ def check_bodies(client: Client) -> None:
 
 def check_expect(client: Client) -> None:
     with client.connect() as one:
-        for content in (b"", b"content"):
+        for content in (b"", b"", b"content"):
             one.send(client.head("PUT", "/bucket/expected", content, extra=EXPECT))
             one.read().expect(100)
             one.send(content)
@@ -101,6 +103,14 @@ def check_expect(client: Client) -> None:
         one.send(dataclasses.replace(client, secret="wrong").head("PUT", "/bucket/expected", b"other", extra=EXPECT))
         one.read().expect(403, "SignatureDoesNotMatch")
         one.expect_closed()
+    # A client that got no 100 Continue must not use the connection again: botocore would misread the next response.
+    with client.connect() as one:
+        one.send(client.anonymous().head("PUT", "/bucket/expected", extra=EXPECT))
+        expect(one.read().expect(403, "AccessDenied").fields["connection"] == "close", "the connection stays open")
+        one.expect_closed()
+    with client.connect() as one:
+        one.send(client.head("PUT", "/bucket/old", extra=EXPECT).replace(b"HTTP/1.1", b"HTTP/1.0"))
+        one.read().expect(200)
     expect_object(client, "/bucket/expected", b"content")
 
 
@@ -417,6 +427,27 @@ def test_tls() -> None:
             second.request("GET", "/").expect(200)
             first.request("GET", "/", over=kept).expect(200)
         expect(cluster.metrics()["dfs_s3_certificate_end_seconds"] > 0, "no expiry time")
+
+
+def test_newer_http_library() -> None:
+    """libmicrohttpd 1.0 sends no 100 Continue for an empty body, so the gateway does."""
+    library = os.environ.get("DFS_MICROHTTPD", "")
+    with S3Cluster() as cluster, unittest.mock.patch.dict(os.environ, {"LD_PRELOAD": library} if library else {}):
+        cluster.reconfigure()
+        maps = pathlib.Path(f"/proc/{cluster.pid('s3')}/maps").read_text(encoding="utf-8")
+        loaded = set(re.findall(r"/\S*libmicrohttpd\S*", maps))
+        expect(len(loaded) == 1 and (not library or loaded == {os.path.realpath(library)}), f"it has loaded {loaded}")
+        get_version = ctypes.CDLL(loaded.pop()).MHD_get_version
+        get_version.restype = ctypes.c_char_p
+        if get_version().startswith(b"0."):
+            raise harness.Skipped("this needs libmicrohttpd 1.0 or later; set DFS_MICROHTTPD")
+        checks = (check_keep_alive, check_bodies, check_expect, check_early_errors)
+        for check in checks:
+            check(cluster.client)
+        context = make_certificate(cluster, "tls")
+        cluster.reconfigure(tls_certificate="tls.pem", tls_key="tls.key")
+        for check in checks:
+            check(dataclasses.replace(cluster.client, tls=context))
 
 
 def test_readiness_follows_the_metadata_server() -> None:
