@@ -140,9 +140,10 @@ class Client:
         return f"{method} {target} HTTP/1.1\r\n{lines}{extra}\r\n".encode()
 
     def presign(self, method: str, path: str, expires_s: int = 3600, skew_s: int = 0) -> str:
-        """A target that needs no key."""
+        """A target that needs no key. The path may have a query."""
         stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() + skew_s))
-        target = (f"{path}?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential={quote(f'{self.key}/{self.scope(stamp)}')}"
+        target = (f"{path}{'&' if '?' in path else '?'}X-Amz-Algorithm=AWS4-HMAC-SHA256"
+                  f"&X-Amz-Credential={quote(f'{self.key}/{self.scope(stamp)}')}"
                   f"&X-Amz-Date={stamp}&X-Amz-Expires={expires_s}&X-Amz-SignedHeaders=host")
         return f"{target}&X-Amz-Signature={self.signature(method, target, {'host': self.address}, stamp, UNSIGNED)}"
 

@@ -13,7 +13,7 @@ from harness import expect
 from s3 import begin_upload, expect_object, keys
 from s3_harness import Client, Response, S3Cluster, quote
 
-COVERS = ["core/s3/operations/*"]
+COVERS = ["core/s3/operations/*", "core/s3/format/head.*"]
 
 
 def expect_texts(response: Response, **wanted: list[str]) -> None:
@@ -172,6 +172,62 @@ def test_unsupported_headers_change_nothing() -> None:
             client.request("PUT", "/bucket/a", b"b", {name: value}).expect(501, "NotImplemented")
         for name in ("if-match", "if-none-match"):
             client.request("POST", "/bucket/a?uploads", fields={name: "*"}).expect(501, "NotImplemented")
+        expect_object(client, "/bucket/a", b"a")
+
+
+def test_presigned_uploads_of_the_javascript_sdk() -> None:
+    """Version 3 presigns the checksum of an empty body, and version 2 moves Cache-Control into the URL."""
+    def digests(body: bytes) -> dict[str, str]:
+        found = {"crc32": zlib.crc32(body).to_bytes(4, "big"), "sha1": hashlib.sha1(body).digest(),
+                 "sha256": hashlib.sha256(body).digest()}
+        found |= {} if body else {"crc32c": bytes(4), "crc64nvme": bytes(8)}
+        return {name: base64.b64encode(digest).decode() for name, digest in found.items()}
+
+    def put(target: str, name: str, digest: str, body: bytes, fields: dict[str, str] | None = None) -> Response:
+        query = f"&x-amz-checksum-{name}={quote(digest)}&x-amz-sdk-checksum-algorithm={name.upper()}"
+        return client.anonymous().request("PUT", client.presign("PUT", target + query), body, fields)
+
+    with S3Cluster() as cluster:
+        client, target = cluster.client, "/bucket/a?x-id=PutObject"
+        for name, empty in digests(b"").items():
+            for body in (b"", name.encode()):
+                put(target, name, empty, body).expect(200)
+                got = client.request("GET", "/bucket/a", fields={"x-amz-checksum-mode": "ENABLED"}).expect(200)
+                stored = got.fields[f"x-amz-checksum-{name}"]
+                expect(got.body == body and stored == digests(body).get(name, stored), f"{name}: {got}")
+                expect((stored == empty) == (body == b""), f"{name}: {got}")
+            client.request("PUT", "/bucket/a", b"x", {f"x-amz-checksum-{name}": empty}).expect(400, "BadDigest")
+        for name, digest in digests(b"right").items():
+            put(target, name, digest, b"right").expect(200)
+            put(target, name, digest, b"wrong").expect(400, "BadDigest")
+        md5 = base64.b64encode(hashlib.md5(b"right").digest()).decode()
+        put(target, "crc32", "AAAAAA==", b"wrong", {"content-md5": md5}).expect(400, "BadDigest")
+        expect_object(client, "/bucket/a", b"right")
+
+        upload = client.request("POST", "/bucket/b?uploads").expect(200).texts("UploadId")[0]
+        etag = put(f"/bucket/b?partNumber=1&uploadId={upload}", "crc32", "AAAAAA==", b"part").expect(200).fields["etag"]
+        part = f"<Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part>"
+        client.request("POST", f"/bucket/b?uploadId={upload}",
+                       f"<CompleteMultipartUpload>{part}</CompleteMultipartUpload>".encode()).expect(200)
+        expect_object(client, "/bucket/b", b"part")
+
+        client.anonymous().request("PUT", client.presign("PUT", "/bucket/c?Cache-Control=no-store"), b"c").expect(200)
+        expect(client.request("HEAD", "/bucket/c").fields["cache-control"] == "no-store", "Cache-Control is not stored")
+
+
+def test_harmless_parameters() -> None:
+    with S3Cluster() as cluster:
+        client = cluster.client
+        put_all(client, "a", "d/b")
+        client.request("POST", "/bucket/c?uploads&x-trace=1").expect(200)
+        for listing in ("list-type=2", "versions", "uploads", "marker="):
+            plain = client.request("GET", f"/bucket?{listing}").expect(200)
+            for extra in ("metadata=true", "allow-unordered=true", "x-user=ann"):
+                got = client.request("GET", f"/bucket?{listing}&{extra}").expect(200)
+                expect(got.body == plain.body and got.texts("Key"), f"{listing}&{extra}: {got}")
+        for method, target in (("PUT", "/bucket/a?metadata=true"), ("DELETE", "/bucket?metadata"),
+                               ("GET", "/bucket?metadataTable"), ("PUT", "/bucket/a?x-amz-acl=public-read")):
+            client.request(method, target).expect(501, "NotImplemented")
         expect_object(client, "/bucket/a", b"a")
 
 

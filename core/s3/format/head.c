@@ -234,7 +234,22 @@ bool s3_parameter_is_field(const char *name)
     (void)snprintf(start, sizeof start, "%.*s", (int)sizeof start - 1, name);
     s3_lowercase(start);
     return (s3_starts_with(start, "x-amz-") && !s3_list_has(signing, ' ', start)) ||
-           strcmp(start, "content-md5") == 0 || strcmp(start, "content-type") == 0;
+           s3_list_has("cache-control content-md5 content-type", ' ', start);
+}
+
+/* The AWS SDK for JavaScript presigns an upload without its body, and adds the checksum of that empty body. */
+static bool is_checksum_of_nothing(const struct dfs_s3_field *parameter)
+{
+    static const struct dfs_s3_field empty[] = {
+        {"x-amz-checksum-crc32", "AAAAAA=="},
+        {"x-amz-checksum-crc32c", "AAAAAA=="},
+        {"x-amz-checksum-crc64nvme", "AAAAAAAAAAA="},
+        {"x-amz-checksum-sha1", "2jmj7l5rSw0yVb/vlWAYkK/YBwk="},
+        {"x-amz-checksum-sha256", "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="},
+    };
+    const char *value = find(empty, sizeof empty / sizeof empty[0], parameter->name);
+
+    return value != NULL && strcmp(value, parameter->value) == 0;
 }
 
 struct s3_error s3_head_adopt_parameters(struct s3_head *head)
@@ -248,7 +263,7 @@ struct s3_error s3_head_adopt_parameters(struct s3_head *head)
         if (!s3_field_name_is_valid(name) || !s3_field_value_is_valid(parameter->value))
             return s3_error(S3_INVALID_ARGUMENT, "A header in the URL has an invalid name or a control character.");
         s3_lowercase(name);
-        if (s3_head_field(head, name) == NULL)
+        if (s3_head_field(head, name) == NULL && !is_checksum_of_nothing(parameter))
             head->fields[head->fields_count++] = *parameter;
     }
     return S3_FINE;

@@ -48,7 +48,8 @@ const char *s3_head_parameter(const struct s3_head *head, const char *name);
 
 /* A presigned URL may have header fields in its query. */
 bool s3_parameter_is_field(const char *name);
-/* Adds those to the fields, which have precedence, and turns their names to lowercase. */
+/* Adds those to the fields, which have precedence, and turns their names to lowercase. The checksum of an empty body is
+ * left out, because it says nothing about the body that the URL is used with. */
 struct s3_error s3_head_adopt_parameters(struct s3_head *head);
 
 /* Whether these are valid in an HTTP header. */

@@ -419,6 +419,8 @@ static bool add_amz_headers(struct s3_text *text, const struct s3_head *head)
 
         if (s3_starts_with(name, "x-amz-") && s3_head_field(head, name) == NULL)
             sorted[count++] = head->parameters[i];
+        if (s3_equal_ignoring_case(name, "cache-control")) /* version 2 does not sign that header either */
+            continue;
         if (s3_parameter_is_field(name) && strpbrk(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL)
             return false;
     }

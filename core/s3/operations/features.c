@@ -38,10 +38,11 @@ bool s3_field_is_supported(const struct dfs_s3_field *field, bool seals)
     return seals && strcmp(name, "server-side-encryption") == 0 && strcmp(field->value, "AES256") == 0;
 }
 
+/* Amazon S3 ignores other names that begin with "x-". SDKs add x-id, and applications tag their requests that way. */
 bool s3_parameter_is_general(const char *name)
 {
-    return s3_starts_with(name, "X-Amz-") || s3_parameter_is_field(name) ||
-           s3_list_has("x-id AWSAccessKeyId Expires Signature", ' ', name);
+    return s3_starts_with(name, "X-Amz-") || s3_starts_with(name, "x-") || s3_parameter_is_field(name) ||
+           s3_list_has("AWSAccessKeyId Expires Signature", ' ', name);
 }
 
 bool s3_parameter_is_subresource(const char *name)

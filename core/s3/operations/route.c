@@ -30,7 +30,9 @@ struct route {
     s3_then start;
 };
 
-#define LISTING "prefix delimiter encoding-type "
+/* Two are ignored: metadata, with which mc asks MinIO for more elements, and allow-unordered, with which
+ * s3cmd permits Ceph not to sort. */
+#define LISTING "prefix delimiter encoding-type metadata allow-unordered "
 #define READING "partNumber versionId"
 
 static const struct route routes[] = {
