@@ -216,6 +216,33 @@ def test_killed_mirrors_survive_the_source() -> None:
             expect_equal(f"{expected}/{last}", mount.file("from-disk"))
 
 
+def test_the_manuals_rsync_restores_lost_files() -> None:
+    """A lost file keeps its size and time."""
+    with open(os.path.abspath(f"{__file__}/../../../docs/mirror.md"), encoding="utf-8") as page:
+        command, = (line.split() for line in page if line.startswith("rsync "))
+    rsync("--version")
+    with new_cluster() as cluster:
+        source, content = cluster.file("source"), b"precious" * 600
+        os.mkdir(source)
+        write(f"{source}/thesis", content)
+        write(f"{source}/other", b"intact")
+        cluster.good("put", "-r", source, "projects")
+        cluster.good("snapshot", "create", "projects", "NAME")
+        cluster.good("mirror", "projects", cluster.file("mirror"), "--local")
+        cluster.stop("d1")
+        for name in cluster.stored():
+            if b"precious" in read(cluster.path(f"d1/{name}")):
+                os.remove(cluster.path(f"d1/{name}"))
+        cluster.up()
+        wait_until(lambda: b"thesis" in cluster.dfs("fsck")[1], 10, "dfs fsck lists the lost file")
+        with Mount(cluster, "--xattrs") as mount:
+            code, _, err = run(*(word.replace("/srv/mirror", cluster.file("mirror")).replace("/mnt/dfs", mount.path)
+                                 for word in command))
+            expect(code == 0, f"{command}: exit {code}: {err.decode()}")
+        expect(cluster.good("get", "projects/thesis", "-") == content, "the lost file has other content")
+        expect(cluster.good("get", "projects/other", "-") == b"intact", "the intact file has other content")
+
+
 def test_only_changes_are_transferred() -> None:
     size = int(os.environ.get("DFS_MIRROR_BYTES", 130 * MB))
     with new_cluster() as source, new_cluster() as second, Mount(source) as mount:
