@@ -207,6 +207,7 @@ void lib_take_message(struct lib_call *call, const struct dfs_client_result *fro
         result->page = page_of_list(from->message);
     } else if (from->number == DFS_MSG_FOLDER_PAGE) {
         result->page = page_of_folder(from->message, call->texts[0]);
+        result->entry.entry = ((const struct dfs_m_folder_page *)from->message)->folder.entry;
     } else if (from->number == DFS_MSG_VERSIONS_PAGE) {
         result->page = page_of_versions(from->message);
     } else if (from->number == DFS_MSG_PROPERTIES_DONE) {

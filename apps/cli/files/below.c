@@ -10,9 +10,13 @@
 /* Folders that are read at the same time. */
 #define READERS 8
 
+/* Listings of a tree whose directories keep being renamed. */
+#define ATTEMPTS 3
+
 struct reader {
     struct cli_job job;
     bool is_used;
+    struct dfs_entry listed; /* the directory that is expected at this path; its `entry` is 0 if unknown */
     char folder[DFS_PATH_BYTES_MAX + 2];
 };
 
@@ -22,6 +26,8 @@ struct reading {
     const char *prefix;
     size_t looked; /* entries of which the folders are being read, or were */
     int rc;
+    struct dfs_entry *missing; /* directories that were no longer at their paths */
+    size_t missing_count;
     struct reader readers[READERS];
 };
 
@@ -40,7 +46,8 @@ static void start_next(struct reading *reading, struct reader *reader)
         reading->looked++;
     if (reading->looked == below->count)
         return;
-    (void)snprintf(reader->folder, sizeof reader->folder, "%s", below->entries[reading->looked++].path);
+    reader->listed = below->entries[reading->looked++];
+    (void)snprintf(reader->folder, sizeof reader->folder, "%s", reader->listed.path);
     start(reading, reader, "");
 }
 
@@ -60,6 +67,14 @@ static void keep(struct below *below, struct dfs_page *take_page, const char *pr
             below->entries[below->count++] = take_page->entries[i];
 }
 
+static void note_missing(struct reading *reading, const struct dfs_entry *listed)
+{
+    if (listed->entry == 0)
+        return;
+    reading->missing = dfs_realloc_array(reading->missing, reading->missing_count + 1, sizeof *reading->missing);
+    reading->missing[reading->missing_count++] = *listed;
+}
+
 static void finish(struct reading *reading, struct reader *reader)
 {
     const struct dfs_fault *fault = &reader->job.result.fault;
@@ -68,13 +83,21 @@ static void finish(struct reading *reading, struct reader *reader)
 
     reader->is_used = false;
     if (fault->status == DFS_OK) {
+        const uint64_t found = reader->job.result.entry.entry; /* older servers do not report it */
+
+        if (found != 0 && found != reader->listed.entry) {
+            note_missing(reading, &reader->listed);
+            reader->listed.entry = found;
+        }
         keep(reading->below, page, reading->prefix);
         if (page->more)
             start(reading, reader, page->entries[page->count - 1].path);
         return;
     }
-    if (fault->status == DFS_NOT_FOUND || fault->status == DFS_NOT_A_FOLDER)
-        return; /* it may have been removed meanwhile */
+    if (fault->status == DFS_NOT_FOUND || fault->status == DFS_NOT_A_FOLDER) {
+        note_missing(reading, &reader->listed);
+        return;
+    }
     (void)snprintf(what, sizeof what, "LIST %s", reader->folder);
     reading->rc = cli_fail(what, fault->status, fault->words);
 }
@@ -111,7 +134,24 @@ static int by_path(const void *a, const void *b)
     return strcmp(((const struct dfs_entry *)a)->path, ((const struct dfs_entry *)b)->path);
 }
 
-static int read_all(struct cli_session *session, const char *folder, const char *prefix, struct below *below)
+/* Returns the path of a missing directory that may still exist elsewhere; NULL: all have been removed. */
+static const char *find_renamed(const struct reading *reading)
+{
+    for (size_t i = 0; i < reading->missing_count; i++) {
+        const struct dfs_m_look look = {.path = dfs_text_of(""), .at = reading->missing[i].entry};
+        struct cli_job job;
+
+        cli_session_start(reading->session, &job, DFS_CLIENT_LOOK, &look, NULL, NULL);
+        cli_session_wait(reading->session, &job);
+        if (job.result.fault.status != DFS_NOT_FOUND)
+            return reading->missing[i].path;
+    }
+    return NULL;
+}
+
+/* Returns the exit code. If that is 0, *ret_renamed is the result of find_renamed. */
+static int read_once(struct cli_session *session, const char *folder, const char *prefix, struct below *below,
+                     const char **ret_renamed)
 {
     struct reading *reading = dfs_alloc_zero(sizeof *reading);
     int rc;
@@ -119,13 +159,37 @@ static int read_all(struct cli_session *session, const char *folder, const char 
     reading->session = session;
     reading->below = below;
     reading->prefix = prefix;
+    reading->readers[0].listed = (struct dfs_entry){.path = folder, .entry = below->top.entry};
     (void)snprintf(reading->readers[0].folder, sizeof reading->readers[0].folder, "%s", folder);
     start(reading, &reading->readers[0], "");
     while (turn(reading)) {
         /* goes on */
     }
+    *ret_renamed = reading->rc == 0 && session->interrupts == 0 ? find_renamed(reading) : NULL;
     rc = reading->rc == 0 && session->interrupts > 0 ? dfs_status_exit_code(DFS_ABORTED) : reading->rc;
+    dfs_free(reading->missing);
     dfs_free(reading);
+    return rc;
+}
+
+static int read_all(struct cli_session *session, const char *folder, const char *prefix, struct below *below)
+{
+    const struct dfs_entry top = below->top;
+    char what[DFS_PATH_BYTES_MAX + 16];
+    const char *renamed;
+    int rc = read_once(session, folder, prefix, below, &renamed);
+
+    /* Another attempt cannot find the top directory under a new name. */
+    for (unsigned attempt = 1; rc == 0 && renamed != NULL && renamed != folder && attempt < ATTEMPTS; attempt++) {
+        below_close(below);
+        *below = (struct below){.top = top};
+        rc = read_once(session, folder, prefix, below, &renamed);
+    }
+    if (rc == 0 && renamed != NULL) {
+        (void)snprintf(what, sizeof what, "LIST %s", renamed);
+        rc = cli_fail(what, DFS_NOT_FOUND,
+                      "the directory was renamed while the tree was being listed; retry, or read from a snapshot");
+    }
     if (below->count > 1)
         qsort(below->entries, below->count, sizeof *below->entries, by_path);
     return rc;

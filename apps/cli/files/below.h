@@ -15,7 +15,10 @@ struct below {
 };
 
 /* Reads everything below the folder whose path begins with `prefix`; if there is no such folder, that is nothing. Returns 0, or the exit code after printing a
- * failure. Close it in any case. */
+ * failure. Close it in any case.
+ *
+ * If a directory is renamed after its name was listed and before its contents were, the listing starts again, and
+ * fails if that keeps happening. One that was removed meanwhile is listed without contents. */
 int below_read(struct cli_session *session, const char *folder, const char *prefix, struct below *ret_below);
 
 /* The same of a whole folder, with `top`. */
