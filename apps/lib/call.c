@@ -236,9 +236,10 @@ void lib_on_finishing(void *ctx, uint64_t sink)
         item = dfs_client_item(dfs->client, call->id);
         if (item == NULL)
             return;
-        is_told = item->attributes.uid != DFS_NOBODY || item->attributes.mode != LIB_MODE_FILE;
+        is_told = call->is_private || item->attributes.uid != DFS_NOBODY || item->attributes.mode != LIB_MODE_FILE;
         dfs_local_sink_attributes(dfs_real_local(dfs->real), sink,
-                                  is_told ? item->attributes.mode & 0777 : DFS_LOCAL_MODE_USUAL,
+                                  is_told ? item->attributes.mode & (call->is_private ? 0700 : 0777)
+                                          : DFS_LOCAL_MODE_USUAL,
                                   item->attributes.modified_ns);
         return;
     }

@@ -336,17 +336,24 @@ static bool is_special(const char *local)
     return stat(local, &status) == 0 && !S_ISREG(status.st_mode);
 }
 
-uint64_t dfs_start_get_file(struct dfs *dfs, const char *path, const char *local, const struct dfs_get_options *how,
-                            dfs_done *done, void *done_ctx)
+uint64_t lib_start_get_file(struct dfs *dfs, const char *path, const char *local, const struct dfs_get_options *how,
+                            bool is_private, dfs_done *done, void *done_ctx)
 {
     struct lib_call *call = get_new(dfs, path, how, done, done_ctx);
     char words[DFS_WORDS_BYTES_MAX] = "";
 
+    call->is_private = is_private;
     note_local(call, dfs_local_sink_file(dfs_real_local(dfs->real), local, call->is_synced, words, &call->local),
                words);
     call->local_name = lib_copy_text(local);
     call->argument.get.skips_holes = !is_special(local);
     return get_start(call, !call->argument.get.skips_holes);
+}
+
+uint64_t dfs_start_get_file(struct dfs *dfs, const char *path, const char *local, const struct dfs_get_options *how,
+                            dfs_done *done, void *done_ctx)
+{
+    return lib_start_get_file(dfs, path, local, how, false, done, done_ctx);
 }
 
 uint64_t lib_start_get_descriptor(struct dfs *dfs, const char *path, int descriptor, const char *name,

@@ -38,6 +38,10 @@ uint64_t lib_start_put_descriptor(struct dfs *dfs, int descriptor, const char *n
 uint64_t lib_start_get_descriptor(struct dfs *dfs, const char *path, int descriptor, const char *name,
                                   const struct dfs_get_options *how, dfs_done *done, void *done_ctx);
 
+/* As dfs_start_get_file. With `is_private`, the local file's mode has rights only for its owner. */
+uint64_t lib_start_get_file(struct dfs *dfs, const char *path, const char *local, const struct dfs_get_options *how,
+                            bool is_private, dfs_done *done, void *done_ctx);
+
 /* With a source or sink that can be read or written at any place (net_real/local_file.h). */
 uint64_t lib_start_put_source(struct dfs *dfs, const struct dfs_local_source_ops *ops, void *ctx, uint64_t bytes,
                               const char *path, const struct dfs_put_options *how, dfs_done *done, void *done_ctx);

@@ -130,6 +130,7 @@ struct lib_call {
     bool is_synced;
     bool lists_xattrs;
     bool keeps_attributes; /* the local file gets those of the cluster's */
+    bool is_private;       /* except that only its owner has rights */
     dfs_reader *read;
     dfs_writer *write;
     void *stream_ctx;

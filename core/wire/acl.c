@@ -84,13 +84,30 @@ uint32_t dfs_acl_mode(const struct dfs_xattr *acl, uint32_t mode, bool clears_se
            entry_at(acl, last - 1).permissions << 3 | entry_at(acl, last).permissions;
 }
 
-uint32_t dfs_acl_mode_without(const struct dfs_xattr *acl, uint32_t mode)
+uint32_t dfs_acl_mode_of_group(const struct dfs_xattr *acl, uint32_t mode)
 {
     size_t group = 0;
 
     while (entry_at(acl, group).tag != TAG_OWNING_GROUP)
         group++;
     return mode & (07707 | entry_at(acl, group).permissions << 3);
+}
+
+uint32_t dfs_acl_mode_without(const struct dfs_xattr *acl, uint32_t mode)
+{
+    const uint32_t mask = mode >> 3 & 7;
+
+    /* Without its entry, a named user counts as a member of the group or as other, and a named group as other. */
+    for (size_t i = 0; i < dfs_acl_entries(acl); i++) {
+        const struct entry entry = entry_at(acl, i);
+        const uint32_t denied = 7 & ~(entry.permissions & mask);
+
+        if (entry.tag == TAG_USER)
+            mode &= ~(denied << 3);
+        if ((entry.tag & TAGS_NAMED) != 0)
+            mode &= ~denied;
+    }
+    return dfs_acl_mode_of_group(acl, mode);
 }
 
 static void set_permissions(struct dfs_xattr *acl, size_t index, uint32_t digits)

@@ -27,7 +27,10 @@ bool dfs_acl_is_minimal(const struct dfs_xattr *acl);
 /* The mode of a file after it gets this access ACL. */
 uint32_t dfs_acl_mode(const struct dfs_xattr *acl, uint32_t mode, bool clears_set_group);
 
-/* The mode for a copy that cannot have this access ACL: the group gets its own rights, not those of the mask. */
+/* The mode with the owning group's own rights in place of the mask. */
+uint32_t dfs_acl_mode_of_group(const struct dfs_xattr *acl, uint32_t mode);
+
+/* The mode for a copy that cannot have this access ACL. It grants nobody a right that the ACL denies. */
 uint32_t dfs_acl_mode_without(const struct dfs_xattr *acl, uint32_t mode);
 
 /* The mode after an unprivileged write: without set-user-ID, and without set-group-ID if the group may execute. */

@@ -14,7 +14,9 @@
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { GET_RECURSIVE, GET_RANGE, GET_VERSION, GET_PARALLEL, GET_SYNC };
@@ -31,7 +33,8 @@ static const struct dfs_option get_list[] = {
 struct get {
     struct dfs_get_options how;
     bool recursive;
-    struct get_tree *tree; /* with --recursive */
+    struct get_tree *tree;   /* with --recursive */
+    struct dfs_entry source; /* with --recursive, if that is a single file */
     bool has_range;
     bool json;
 };
@@ -99,7 +102,8 @@ static int descriptor_of(const char *local)
 static void linked(struct transfer_job *job, bool syncs)
 {
     const struct transfer_file *file = job->file;
-    struct dfs_result result = {.entry = {.version = file->first->version}, .count = file->bytes};
+    struct dfs_result result = {.entry = {.version = file->first->version, .mode = file->first->mode},
+                                .count = file->bytes};
     char *path = lib_copy_text(file->local);
     const int directory = syncs ? open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 
@@ -117,21 +121,26 @@ static void download(struct transfer_job *job)
     const struct get *get = job->ctx;
     const struct transfer_file *file = job->file;
     const int descriptor = get->tree == NULL ? descriptor_of(file->local) : -1;
+    const struct dfs_entry *source = get->tree != NULL ? file->entry : &get->source;
     struct cli_job *call = &job->job;
 
     if (descriptor >= 0)
         call->id =
             lib_start_get_descriptor(job->dfs, file->path, descriptor, file->local, &get->how, cli_job_done, call);
     else
-        call->id = dfs_start_get_file(job->dfs, file->path, file->local, &get->how, cli_job_done, call);
+        call->id =
+            lib_start_get_file(job->dfs, file->path, file->local, &get->how, source->has_xattrs, cli_job_done, call);
 }
 
 /* The server presents a FIFO or socket to a download as an empty file. */
 static void source_looked(void *ctx, struct dfs_result *result)
 {
+    struct get *get = transfer_job_of(ctx)->ctx;
     const enum dfs_status status = result->fault.status;
     const bool is_special = status == DFS_OK && result->entry.special != 0;
 
+    if (status == DFS_OK && get->recursive)
+        get->source = result->entry;
     if (is_special)
         (void)lib_fault(&result->fault, DFS_BAD_REQUEST, "is a FIFO or socket; use -r on its directory to recreate it");
     if (is_special || status == DFS_UNREACHABLE || status == DFS_TIMEOUT || status == DFS_ABORTED)
@@ -227,6 +236,18 @@ static int sync_descriptor(const char *what, const char *local)
 
 /* dfs get ---------------------------------------------------------------------------------------------------------- */
 
+/* A download writes through a symbolic link, and into a pipe or device. */
+static int copy_xattrs_of_file(struct cli_session *session, const struct get *get, const struct transfer_file *file)
+{
+    char local[PATH_MAX];
+    struct transfer list = {0};
+    struct stat facts;
+
+    if (realpath(file->local, local) != NULL && stat(local, &facts) == 0 && S_ISREG(facts.st_mode))
+        copy_xattrs_add_local(&list, local, file->path, &get->source, file->mode & 0777);
+    return copy_xattrs_get(session, &list);
+}
+
 static int get_files(struct get *get, const struct cli_options *cli)
 {
     static const struct transfer_words words[] = {{DFS_IS_A_FOLDER, "is a directory; use -r to download it"},
@@ -242,6 +263,8 @@ static int get_files(struct get *get, const struct cli_options *cli)
         rc = cli_session_open(&session, cli, true, what);
         if (rc == 0) {
             rc = transfer_run(&session, &transfer, start_file, file_done, get, !cli->json);
+            if (rc == 0 && get->source.has_xattrs)
+                rc = copy_xattrs_of_file(&session, get, &transfer.files[0]);
             if (rc == 0 && get->how.sync)
                 rc = sync_descriptor(what, transfer.files[0].local);
             cli_session_close(&session);
@@ -262,7 +285,8 @@ static int write_tree(struct get *get, struct cli_session *session, struct get_t
 
     get->tree = tree;
     left_out[0].count = get_tree_files(&transfer, tree);
-    get_tree_begin(tree);
+    const int begin_rc = get_tree_begin(tree, session);
+
     if (transfer.count > 0)
         rc = transfer_run(session, &transfer, start_file, file_done, get, !get->json);
     if (session->interrupts == 0)
@@ -270,6 +294,7 @@ static int write_tree(struct get *get, struct cli_session *session, struct get_t
     const int xattrs_rc = copy_xattrs_get(session, &tree->xattrs);
 
     rc = xattrs_rc > rc ? xattrs_rc : rc;
+    rc = begin_rc > rc ? begin_rc : rc;
     get->tree = NULL;
     transfer_say_missing(&transfer, "get", "written", left_out, 2);
     transfer_close(&transfer);

@@ -44,7 +44,7 @@ static const struct dfs_option put_list[] = {
 };
 
 struct put {
-    struct put_tree tree;
+    struct put_tree tree; /* first, because a job's `ctx` serves as both */
     struct dfs_put_options how;
     bool recursive;
     bool json;
@@ -249,18 +249,42 @@ static int collect(struct put *put, const struct cli_options *cli, struct transf
 /* The files of a tree already travel in parallel. Splitting a small one would only cost inodes and syncs. */
 #define UNSPLIT_BYTES_MAX (UINT64_C(1) << 20)
 
+/* With -r, a file that has an ACL is private until that is stored too. Returns what must follow the upload. */
+static dfs_done *protect(const struct transfer_job *job, struct dfs_put_options *how, struct dfs_attributes *room)
+{
+    const struct put *put = job->ctx;
+
+    if (!put->recursive || !put_tree_private_attributes(job->file->local, room))
+        return cli_job_done;
+    how->attributes = room;
+    return put_tree_store_acl;
+}
+
 static void store(struct transfer_job *job, const struct dfs_put_options *wanted)
 {
     const struct transfer_file *file = job->file;
     struct cli_job *call = &job->job;
     struct dfs_put_options how = *wanted;
+    struct dfs_attributes attributes;
 
     if (file->is_in_tree && file->bytes <= UNSPLIT_BYTES_MAX && how.block_bytes == 0)
         how.block_bytes = DFS_BLOCK_BYTES_MAX;
-    if (strcmp(file->local, "-") == 0)
+    if (strcmp(file->local, "-") == 0) {
         call->id = lib_start_put_descriptor(job->dfs, STDIN_FILENO, "-", file->path, &how, cli_job_done, call);
-    else
-        call->id = dfs_start_put_file(job->dfs, file->local, file->path, &how, cli_job_done, call);
+        return;
+    }
+    dfs_done *done = protect(job, &how, &attributes);
+
+    call->id = dfs_start_put_file(job->dfs, file->local, file->path, &how, done, call);
+}
+
+static void store_as_new_file(struct transfer_job *job, const struct dfs_put_options *wanted)
+{
+    struct link_spec link = {.type = LINK_UPLOAD, .target = job->file->local, .how = *wanted};
+    struct dfs_attributes attributes;
+    dfs_done *done = protect(job, &link.how, &attributes);
+
+    link_start(job->dfs, job->file->path, &link, done, &job->job);
 }
 
 /* A new file that comes from a pipe has the mode and owner that the shell would give one. */
@@ -284,13 +308,12 @@ static void target_looked(void *ctx, struct dfs_result *result)
 {
     struct transfer_job *job = transfer_job_of(ctx);
     const struct put *put = job->ctx;
-    const struct link_spec link = {.type = LINK_UPLOAD, .target = job->file->local, .how = put->how};
     const enum dfs_status status = result->fault.status;
 
     if (status == DFS_OK && result->entry.is_folder)
         beside_warn(job->file->local, job->file->path);
     if (status == DFS_OK && result->entry.links > 1)
-        link_start(job->dfs, job->file->path, &link, cli_job_done, &job->job);
+        store_as_new_file(job, &put->how);
     else if (status == DFS_UNREACHABLE || status == DFS_TIMEOUT || status == DFS_ABORTED)
         cli_job_done(ctx, result);
     else

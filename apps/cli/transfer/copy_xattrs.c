@@ -4,16 +4,20 @@
 #include "apps/common/os/file.h"
 #include "apps/common/os/xattrs.h"
 #include "core/base/mem.h"
+#include "net_real/os.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
+#define MODE_STAYS UINT32_MAX
+
 struct run {
     const char *verb;
     dfs_done *on_stored; /* the cluster's attributes have been read */
     bool has_warned;
-    bool has_warned_acls;
+    bool *has_warned_acls;
+    bool only_permissions;
 };
 
 struct copy {
@@ -34,8 +38,19 @@ void copy_xattrs_add(struct transfer *list, const char *local, const char *path,
     const size_t bytes = strlen(path);
     char *directory = is_directory && bytes > 0 && path[bytes - 1] != '/' ? dfs_path_join(path, "") : NULL;
 
-    transfer_add(list, local, directory != NULL ? directory : path, 0);
+    transfer_add(list, local, directory != NULL ? directory : path, 0)->mode = MODE_STAYS;
     dfs_free(directory);
+}
+
+void copy_xattrs_add_local(struct transfer *list, const char *local, const char *path, const struct dfs_entry *source,
+                           uint32_t mode)
+{
+    /* Nobody chose this mode, so the umask applies, as it does to such entries without extended attributes. */
+    const bool is_usual = source->uid == DFS_NOBODY && source->mode == (source->is_folder ? 0755 : 0644);
+
+    copy_xattrs_add(list, local, path, source->is_folder, source->has_xattrs);
+    if (source->has_xattrs)
+        list->files[list->count - 1].mode = is_usual ? mode & ~dfs_os_umask() : mode;
 }
 
 static void finish(struct copy *take_copy, struct dfs_result *result)
@@ -84,18 +99,13 @@ static bool next_change(struct copy *copy, struct dfs_xattr *ret_xattr, enum dfs
     return false;
 }
 
-static void put_next(void *ctx, struct dfs_result *result);
-
-/* Without its ACL, the group would get the rights of the mask. Returns whether a request was started. */
-static bool narrows_mode(struct copy *copy)
+bool copy_xattrs_lacks_acls(const struct dfs_fault *fault, bool *has_warned)
 {
-    struct transfer_job *job = copy->job;
-    struct dfs_attributes attributes = {.size = sizeof attributes, .sets = DFS_SETS_MODE};
-
-    copy->sets_acl = false;
-    if (!dfs_file_mode_without_acl(job->file->local, dfs_xattrs_view(&copy->local), &attributes.mode))
+    /* A server of 0.3 takes the name of an ACL for malformed. */
+    if (fault->status != DFS_REFUSED && fault->status != DFS_BAD_REQUEST)
         return false;
-    job->job.id = dfs_start_set_attributes(job->dfs, job->file->path, &attributes, put_next, copy);
+    transfer_warn_once(has_warned, "ACLs were not copied",
+                       fault->status == DFS_REFUSED ? fault->words : "the metadata server is too old");
     return true;
 }
 
@@ -108,15 +118,8 @@ static void put_next(void *ctx, struct dfs_result *result)
 
     if (result->fault.status == DFS_NO_XATTR) /* it was just removed under another name of the file */
         result->fault.status = DFS_OK;
-    /* A server of 0.3 takes the name of an ACL for malformed. */
-    if (copy->sets_acl && (result->fault.status == DFS_REFUSED || result->fault.status == DFS_BAD_REQUEST)) {
-        transfer_warn_once(&copy->run->has_warned_acls, "ACLs were not copied",
-                           result->fault.status == DFS_REFUSED ? result->fault.words
-                                                               : "the metadata server is too old");
+    if (copy->sets_acl && copy_xattrs_lacks_acls(&result->fault, copy->run->has_warned_acls))
         result->fault.status = DFS_OK;
-        if (narrows_mode(copy))
-            return;
-    }
     if (result->fault.status != DFS_OK || (copy->error != 0 && copy->error != E2BIG) ||
         !next_change(copy, &xattr, &action)) {
         finish(copy, result);
@@ -139,13 +142,24 @@ static void put_all(void *ctx, struct dfs_result *result)
     put_next(copy, result);
 }
 
+/* The permissions come last, because they may take write permission away. */
+static int write_local(const struct copy *copy)
+{
+    const struct transfer_file *file = copy->job->file;
+    const struct dfs_text all = dfs_xattrs_view(&copy->stored);
+    const int error = copy->run->only_permissions ? 0 : dfs_file_write_xattrs(file->local, all);
+    const int later = file->mode != MODE_STAYS ? dfs_file_write_permissions(file->local, all, file->mode) : 0;
+
+    return copy->run->only_permissions ? 0 : error != 0 ? error : later;
+}
+
 static void get_all(void *ctx, struct dfs_result *result)
 {
     struct copy *copy = ctx;
 
     if (result->fault.status == DFS_OK)
-        copy->error = dfs_file_write_xattrs(copy->job->file->local, dfs_xattrs_view(&copy->stored));
-    else if (result->fault.status == DFS_DENIED) /* a directory above the account's scope */
+        copy->error = write_local(copy);
+    else if (result->fault.status == DFS_DENIED) /* a directory above the account's scope stays private */
         result->fault.status = DFS_OK;
     finish(copy, result);
 }
@@ -172,12 +186,18 @@ static int copy_all(struct cli_session *session, struct transfer *take_list, str
     return rc;
 }
 
-int copy_xattrs_put(struct cli_session *session, struct transfer *take_list)
+int copy_xattrs_put(struct cli_session *session, struct transfer *take_list, bool *has_warned_acls)
 {
-    return copy_all(session, take_list, (struct run){.verb = "PUT", .on_stored = put_all});
+    return copy_all(session, take_list,
+                    (struct run){.verb = "PUT", .on_stored = put_all, .has_warned_acls = has_warned_acls});
 }
 
 int copy_xattrs_get(struct cli_session *session, struct transfer *take_list)
 {
     return copy_all(session, take_list, (struct run){.verb = "GET", .on_stored = get_all});
+}
+
+int copy_xattrs_get_permissions(struct cli_session *session, struct transfer *take_list)
+{
+    return copy_all(session, take_list, (struct run){.verb = "GET", .on_stored = get_all, .only_permissions = true});
 }

@@ -103,7 +103,8 @@ static enum dfs_status make_link(struct get_tree *tree, const struct transfer_fi
     if (get_tree_link(tree, file))
         return DFS_OK;
     if (entry->special != 0)
-        return dfs_tree_make_special(tree->local, name, type | (entry->mode & 0777), entry->modified_ns, why);
+        return dfs_tree_make_special(tree->local, name, type | (entry->mode & (entry->has_xattrs ? 0700 : 0777)),
+                                     entry->modified_ns, why);
     (void)snprintf(target, sizeof target, "%s", entry->target);
     return dfs_tree_make_link(tree->local, name, dfs_path_unescape(target), entry->modified_ns, why);
 }
@@ -127,7 +128,8 @@ static size_t make_links(struct get_tree *tree)
         else
             (void)cli_fail("get", status, why.text);
         if (status == DFS_OK && links.files[i].entry->special != 0 && links.files[i].entry->has_xattrs)
-            copy_xattrs_add(&tree->xattrs, links.files[i].local, links.files[i].path, false, true);
+            copy_xattrs_add_local(&tree->xattrs, links.files[i].local, links.files[i].path, links.files[i].entry,
+                                  links.files[i].entry->mode & 0777);
         links.files[i].state = status == DFS_OK ? TRANSFER_DONE : TRANSFER_FAILED;
         failed += status != DFS_OK;
     }
@@ -148,21 +150,24 @@ static enum dfs_status set_folder(struct get_tree *tree, const struct dfs_entry 
 {
     const bool is_told = entry->uid != DFS_NOBODY || entry->mode != 0755;
     const uint32_t mode = is_final ? entry->mode : entry->mode | 0700; /* files are still to be written there */
-    const enum dfs_status status =
-        dfs_tree_set_folder(tree->local, name, is_told ? mode : DFS_TREE_MODE_STAYS, entry->modified_ns, why);
+    uint32_t plain_mode = is_told ? mode : DFS_TREE_MODE_STAYS;
+
+    if (entry->has_xattrs) /* the mode follows with the ACL */
+        plain_mode = is_final ? DFS_TREE_MODE_STAYS : mode & COPY_MODE_PRIVATE;
+    const enum dfs_status status = dfs_tree_set_folder(tree->local, name, plain_mode, entry->modified_ns, why);
 
     /* Only now is the path known not to lead through a link. Old servers report neither links nor attributes. */
-    if (status == DFS_OK && is_final && entry->links > 0) {
+    if (status == DFS_OK && (is_final || entry->has_xattrs) && entry->links > 0) {
         char *local = dfs_path_join(tree->local, name);
 
-        copy_xattrs_add(&tree->xattrs, local, entry->path, true, entry->has_xattrs);
+        copy_xattrs_add_local(&tree->xattrs, local, entry->path, entry, mode);
         dfs_free(local);
     }
     return status;
 }
 
 /* Returns how many folders failed. The innermost come first, because whatever is made in a folder changes its time. */
-static size_t set_folders(struct get_tree *tree, bool is_final)
+static size_t finish_folders(struct get_tree *tree)
 {
     const struct below *below = &tree->below;
     size_t failed = 0;
@@ -173,26 +178,42 @@ static size_t set_folders(struct get_tree *tree, bool is_final)
     for (size_t i = below->count; i > 0; i--) {
         const struct dfs_entry *entry = &below->entries[i - 1];
         char *name = name_below(tree, entry);
-        const enum dfs_status status = entry->is_folder ? set_folder(tree, entry, name, is_final, &why) : DFS_OK;
+        const enum dfs_status status = entry->is_folder ? set_folder(tree, entry, name, true, &why) : DFS_OK;
 
         dfs_free(name);
         if (status == DFS_OK || (status == DFS_EXISTS && !is_empty(below, i - 1)))
             continue; /* what lies in the folder has failed too, and said what is in the way */
         failed++;
-        if (is_final)
-            (void)cli_fail("get", status, why.text);
+        (void)cli_fail("get", status, why.text);
     }
-    if (!tree->is_new || set_folder(tree, &below->top, "", is_final, &why) == DFS_OK)
+    if (!tree->is_new || set_folder(tree, &below->top, "", true, &why) == DFS_OK)
         return failed;
-    if (is_final)
-        (void)cli_fail("get", DFS_IO, why.text);
+    (void)cli_fail("get", DFS_IO, why.text);
     return failed + 1;
 }
 
-void get_tree_begin(struct get_tree *tree)
+/* The outermost come first, so that none is created with the usual mode. finish_folders reports the failures. */
+int get_tree_begin(struct get_tree *tree, struct cli_session *session)
 {
+    const struct below *below = &tree->below;
+    struct dfs_why why;
+
     tree->is_new = !dfs_file_exists(tree->local);
-    (void)set_folders(tree, false);
+    if (below->top.kind != DFS_KIND_FOLDER)
+        return 0;
+    if (tree->is_new)
+        (void)set_folder(tree, &below->top, "", false, &why);
+    for (size_t i = 0; i < below->count; i++) {
+        char *name = name_below(tree, &below->entries[i]);
+
+        if (below->entries[i].is_folder)
+            (void)set_folder(tree, &below->entries[i], name, false, &why);
+        dfs_free(name);
+    }
+    struct transfer directories = tree->xattrs;
+
+    tree->xattrs = (struct transfer){0};
+    return copy_xattrs_get_permissions(session, &directories);
 }
 
 size_t get_tree_end(struct get_tree *tree, const struct transfer *files)
@@ -203,7 +224,7 @@ size_t get_tree_end(struct get_tree *tree, const struct transfer *files)
         const struct transfer_file *file = &files->files[i];
 
         if (file->state == TRANSFER_DONE && file->entry->has_xattrs)
-            copy_xattrs_add(&tree->xattrs, file->local, file->path, false, true);
+            copy_xattrs_add_local(&tree->xattrs, file->local, file->path, file->entry, file->mode & 0777);
     }
-    return failed + set_folders(tree, true);
+    return failed + finish_folders(tree);
 }

@@ -19,8 +19,9 @@ struct get_tree {
  * out. Returns how many these are. */
 size_t get_tree_files(struct transfer *transfer, const struct get_tree *tree);
 
-/* Makes the folders. This comes before their files, so that nobody else reads those of a private folder meanwhile. */
-void get_tree_begin(struct get_tree *tree);
+/* Makes the folders, with their modes and access ACLs. This comes before their files, so that nobody else reads those of
+ * a private folder meanwhile. Returns the exit code. */
+int get_tree_begin(struct get_tree *tree, struct cli_session *session);
 
 /* Creates the file as a hard link to its first name. false: it must be created in the usual way. */
 bool get_tree_link(struct get_tree *tree, const struct transfer_file *file);

@@ -4,8 +4,10 @@
 #include "apps/cli/files/link.h"
 #include "apps/cli/transfer/copy_xattrs.h"
 #include "apps/common/os/file.h"
+#include "apps/common/os/xattrs.h"
 #include "core/base/escape.h"
 #include "core/base/mem.h"
+#include "core/wire/acl.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -38,23 +40,140 @@ static struct dfs_attributes attributes_of(const struct stat *stat)
     };
 }
 
+/* An ACL that cannot be read counts too: the entry stays private, and copy_xattrs_put reports the error. */
+static bool has_acl(const char *local)
+{
+    struct dfs_xattr acl;
+
+    return dfs_file_read_acl(local, &acl) != ENODATA;
+}
+
+static struct dfs_attributes first_attributes(const char *local, const struct stat *stat)
+{
+    struct dfs_attributes attributes = attributes_of(stat);
+
+    if (!S_ISLNK(stat->st_mode) && has_acl(local))
+        attributes.mode &= COPY_MODE_PRIVATE;
+    return attributes;
+}
+
+bool put_tree_private_attributes(const char *local, struct dfs_attributes *ret_attributes)
+{
+    struct stat facts;
+
+    if (!has_acl(local) || stat(local, &facts) != 0 || !S_ISREG(facts.st_mode))
+        return false;
+    *ret_attributes = attributes_of(&facts);
+    ret_attributes->mode &= COPY_MODE_PRIVATE;
+    return true;
+}
+
+/* A file may have the same path as a directory. */
+static const char *exact_path(const struct transfer_job *job, char ret_path[DFS_PATH_BYTES_MAX + 2])
+{
+    (void)snprintf(ret_path, DFS_PATH_BYTES_MAX + 2, "%s%s", job->file->path,
+                   job->job.result.entry.is_folder ? "/" : "");
+    return ret_path;
+}
+
+/* job->job.result is that of the entry's creation. */
+static void end_job(void *ctx, struct dfs_result *result)
+{
+    struct dfs_result created = transfer_job_of(ctx)->job.result;
+
+    created.fault = result->fault;
+    cli_job_done(ctx, &created);
+}
+
+static void acl_stored(void *ctx, struct dfs_result *result)
+{
+    struct transfer_job *job = transfer_job_of(ctx);
+    struct put_tree *tree = job->ctx;
+    struct dfs_attributes attributes = {.size = sizeof attributes, .sets = DFS_SETS_MODE};
+    char path[DFS_PATH_BYTES_MAX + 2];
+    struct dfs_xattr acl;
+    struct stat facts;
+
+    if (result->fault.status == DFS_TOO_LARGE) /* copy_xattrs_put first removes the attributes that are in the way */
+        result->fault.status = DFS_OK;
+    if (copy_xattrs_lacks_acls(&result->fault, &tree->has_warned_acls) && stat(job->file->local, &facts) == 0 &&
+        dfs_file_read_acl(job->file->local, &acl) == 0) {
+        attributes.mode = dfs_acl_mode_without(&acl, facts.st_mode & 07777);
+        job->job.id = dfs_start_set_attributes(job->dfs, exact_path(job, path), &attributes, end_job, ctx);
+    } else {
+        end_job(ctx, result);
+    }
+}
+
+void put_tree_store_acl(void *ctx, struct dfs_result *result)
+{
+    struct transfer_job *job = transfer_job_of(ctx);
+    char path[DFS_PATH_BYTES_MAX + 2];
+    struct dfs_xattr acl;
+
+    if (result->fault.status != DFS_OK || result->entry.entry == 0 || result->entry.kind == DFS_KIND_LINK ||
+        dfs_file_read_acl(job->file->local, &acl) != 0) {
+        cli_job_done(ctx, result);
+        return;
+    }
+    job->job.result = *result;
+    job->job.id = dfs_start_set_xattr(job->dfs, exact_path(job, path), acl.name, acl.value, acl.value_bytes,
+                                      DFS_XATTR_SET, acl_stored, ctx);
+}
+
+static void set_folder(struct transfer_job *job, const struct dfs_attributes *attributes, dfs_done *done)
+{
+    char path[DFS_PATH_BYTES_MAX + 2];
+
+    (void)snprintf(path, sizeof path, "%s/", job->file->path); /* a file may have the same path */
+    job->job.id = dfs_start_set_attributes(job->dfs, path, attributes, done, &job->job);
+}
+
+/* A directory that already existed must lose its extra rights before it receives files. */
+static void folder_made(void *ctx, struct dfs_result *result)
+{
+    struct transfer_job *job = transfer_job_of(ctx);
+    const struct put_tree *tree = job->ctx;
+    const struct dfs_entry *entry = &result->entry;
+    struct stat stat;
+
+    /* With --if-absent, only a private one can be the one that was just created. */
+    if (result->fault.status != DFS_OK || (tree->if_absent && (entry->mode & ~COPY_MODE_PRIVATE) != 0)) {
+        cli_job_done(ctx, result);
+        return;
+    }
+    if (!look(job, true, &stat))
+        return;
+    const struct dfs_attributes attributes = first_attributes(job->file->local, &stat);
+    const bool differs = (entry->mode & ~stat.st_mode) != 0 || ((entry->mode ^ stat.st_mode) & 07000) != 0 ||
+                         entry->uid != stat.st_uid || entry->gid != stat.st_gid;
+
+    if (differs && !tree->if_absent)
+        set_folder(job, &attributes, put_tree_store_acl);
+    else
+        put_tree_store_acl(ctx, result);
+}
+
 /* Makes a folder, or gives it its attributes once more: its time has changed by what was made in it. */
 static int start_folder(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct put_tree *tree = ctx;
-    char path[DFS_PATH_BYTES_MAX + 2];
     struct stat stat;
 
     (void)snprintf(job->what, sizeof job->what, "PUT %s", job->file->path);
+    job->dfs = session->dfs;
+    job->ctx = ctx;
     if (!look(job, true, &stat))
         return 0;
-    const struct dfs_attributes attributes = attributes_of(&stat);
+    struct dfs_attributes attributes = first_attributes(job->file->local, &stat);
 
-    (void)snprintf(path, sizeof path, "%s/", job->file->path); /* a file may have the same path */
-    if (tree->are_made)
-        job->job.id = dfs_start_set_attributes(session->dfs, path, &attributes, cli_job_done, &job->job);
-    else
-        job->job.id = dfs_start_make_folder(session->dfs, job->file->path, true, &attributes, cli_job_done, &job->job);
+    if (!tree->are_made) {
+        job->job.id = dfs_start_make_folder(job->dfs, job->file->path, true, &attributes, folder_made, &job->job);
+        return 0;
+    }
+    if (has_acl(job->file->local)) /* that has set the mode */
+        attributes.sets &= ~DFS_SETS_MODE;
+    set_folder(job, &attributes, cli_job_done);
     return 0;
 }
 
@@ -90,7 +209,7 @@ static void link_created(void *ctx, struct dfs_result *result)
         say_too_old(job->ctx, job->file->local);
         result->fault.status = DFS_OK;
     }
-    cli_job_done(ctx, result);
+    put_tree_store_acl(ctx, result);
 }
 
 static void create_link(struct transfer_job *job)
@@ -105,7 +224,7 @@ static void create_link(struct transfer_job *job)
     if (!look(job, false, &stat))
         return;
     link.type = S_ISFIFO(stat.st_mode) ? LINK_FIFO : S_ISSOCK(stat.st_mode) ? LINK_SOCKET : LINK_SYMBOLIC;
-    link.attributes = attributes_of(&stat);
+    link.attributes = first_attributes(job->file->local, &stat);
     (void)!readlink(job->file->local, target, sizeof target - 1);
     if (dfs_path_escape(target, target))
         link_start(job->dfs, job->file->path, &link, link_created, &job->job);
@@ -221,7 +340,7 @@ int put_tree_end(struct put_tree *tree, struct cli_session *session, const struc
     add_xattrs(tree, &xattrs, files);
     add_xattrs(tree, &xattrs, &tree->links); /* FIFOs and sockets can have ACLs */
     add_xattrs(tree, &xattrs, &tree->folders);
-    const int rc = copy_xattrs_put(session, &xattrs);
+    const int rc = copy_xattrs_put(session, &xattrs, &tree->has_warned_acls);
 
     return rc > tree->worst ? rc : tree->worst;
 }

@@ -15,6 +15,7 @@ struct put_tree {
     size_t older; /* of `links`: not stored, because the metadata server is too old */
     bool is_new;  /* no target directory existed before */
     bool has_copied_link;
+    bool has_warned_acls;
     bool are_made;
     int worst; /* exit code */
 };
@@ -22,6 +23,13 @@ struct put_tree {
 /* Makes the folders. This comes before their files, so that nobody else reads those of a private folder meanwhile. Returns -1, or the exit code after it has
  * printed that the cluster does not answer. */
 int put_tree_begin(struct put_tree *tree, struct cli_session *session);
+
+/* Returns false if the local file has no access ACL. Otherwise it must be stored with these attributes, which give
+ * rights only to its owner, and its job must end with put_tree_store_acl. */
+bool put_tree_private_attributes(const char *local, struct dfs_attributes *ret_attributes);
+/* Ends a job that has created an entry: stores its access ACL, if any, and so gives it the source's permissions. The
+ * job keeps this result. job->ctx is the tree. */
+void put_tree_store_acl(void *ctx, struct dfs_result *result);
 
 /* Starts a job for which transfer_can_link holds. `done` gets &job->job, and must call put_tree_must_copy. */
 void put_tree_link(const struct put_tree *tree, struct transfer_job *job, dfs_done *done);

@@ -184,6 +184,7 @@ static void keep_result(struct transfer_file *file, const struct dfs_result *res
     memcpy(file->file_id, result->file_id, sizeof file->file_id);
     file->version = result->entry.version;
     file->copies = result->copies;
+    file->mode = result->entry.mode;
     file->has_xattrs = result->entry.has_xattrs;
 }
 

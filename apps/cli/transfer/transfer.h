@@ -31,6 +31,7 @@ struct transfer_file {
     uint8_t file_id[16];
     uint64_t version;
     uint32_t copies;
+    uint32_t mode; /* in the lists of copy_xattrs.h, it is set beforehand */
     bool has_xattrs;
 };
 

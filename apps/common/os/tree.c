@@ -160,11 +160,11 @@ static bool is_inside(const char *below)
     }
 }
 
-static enum dfs_status make_folder(const char *path, struct dfs_why *why)
+static enum dfs_status make_folder(const char *path, mode_t mode, struct dfs_why *why)
 {
     struct stat stat;
 
-    if (mkdir(path, 0777) == 0)
+    if (mkdir(path, mode) == 0)
         return DFS_OK;
     if (errno != EEXIST || lstat(path, &stat) != 0)
         return dfs_file_failed(path, errno, why);
@@ -203,7 +203,7 @@ static enum dfs_status make_above(const char *folder, const char *below, char **
     for (char *slash = strchr(path + strlen(folder) + 1, '/'); slash != NULL && status == DFS_OK;
          slash = strchr(slash + 1, '/')) {
         *slash = '\0';
-        status = make_folder(path, why);
+        status = make_folder(path, 0777, why);
         *slash = '/';
     }
     return status;
@@ -225,16 +225,16 @@ enum dfs_status dfs_tree_make_place(const char *folder, const char *below, struc
     return status;
 }
 
-static enum dfs_status make_below(const char *folder, const char *below, struct dfs_why *why)
+static enum dfs_status make_below(const char *folder, const char *below, mode_t mode, struct dfs_why *why)
 {
     char *path;
     enum dfs_status status;
 
-    if (below[0] == '\0')
-        return dfs_directory_make(folder, 0777, why);
+    if (below[0] == '\0') /* the directories above it get the usual mode */
+        return mkdir(folder, mode) == 0 ? DFS_OK : dfs_directory_make(folder, 0777, why);
     status = make_above(folder, below, &path, why);
     if (status == DFS_OK)
-        status = make_folder(path, why);
+        status = make_folder(path, mode, why);
     dfs_free(path);
     return status;
 }
@@ -322,7 +322,8 @@ enum dfs_status dfs_tree_set_folder(const char *folder, const char *below, uint3
                                     struct dfs_why *ret_why)
 {
     const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, dfs_local_timespec(modified_ns)};
-    enum dfs_status status = make_below(folder, below, ret_why); /* it finds links on the way */
+    const mode_t first_mode = mode != DFS_TREE_MODE_STAYS ? S_IRWXU : 0777;
+    enum dfs_status status = make_below(folder, below, first_mode, ret_why); /* it finds links on the way */
     char *path;
     int fd;
 

@@ -131,25 +131,41 @@ static int write_user_xattrs(const char *path, struct dfs_text all)
     return fchmodat(AT_FDCWD, path, stat.st_mode & 07777, AT_SYMLINK_NOFOLLOW) != 0 ? errno : error;
 }
 
-bool dfs_file_mode_without_acl(const char *path, struct dfs_text all, uint32_t *ret_mode)
+int dfs_file_read_acl(const char *path, struct dfs_xattr *ret_acl)
+{
+    const ssize_t bytes = getxattr(path, DFS_XATTR_ACCESS_ACL, ret_acl->value, sizeof ret_acl->value);
+
+    if (bytes < 0)
+        return errno == ENOTSUP ? ENODATA : errno;
+    memcpy(ret_acl->name, DFS_XATTR_ACCESS_ACL, sizeof DFS_XATTR_ACCESS_ACL);
+    ret_acl->value_bytes = (size_t)bytes;
+    return dfs_acl_is_valid(ret_acl) ? 0 : EINVAL;
+}
+
+int dfs_file_write_permissions(const char *path, struct dfs_text all, uint32_t mode)
 {
     struct dfs_xattr acl;
-    struct stat stat;
+    int error = 0;
 
-    if (!dfs_xattrs_find(all, DFS_XATTR_ACCESS_ACL, &acl) || !dfs_acl_is_valid(&acl) || lstat(path, &stat) != 0)
-        return false;
-    *ret_mode = dfs_acl_mode_without(&acl, stat.st_mode);
-    return *ret_mode != (stat.st_mode & 07777);
+    if (dfs_xattrs_find(all, DFS_XATTR_ACCESS_ACL, &acl)) {
+        if (!dfs_acl_is_valid(&acl))
+            return EINVAL;
+        mode = (mode & 07700) | (dfs_acl_mode(&acl, mode, false) & 077);
+        if (lsetxattr(path, acl.name, acl.value, acl.value_bytes, 0) != 0) {
+            error = errno;
+            mode = dfs_acl_mode_without(&acl, mode);
+        }
+    }
+    return fchmodat(AT_FDCWD, path, mode, AT_SYMLINK_NOFOLLOW) != 0 && error == 0 ? errno : error;
 }
 
 int dfs_file_write_xattrs(const char *path, struct dfs_text all)
 {
     const int error = write_user_xattrs(path, all);
-    const int acl_error = set_class(path, all, DFS_XATTRS_ACL); /* last, because it may take write permission away */
-    uint32_t mode;
+    struct dfs_xattr acl;
 
-    if (acl_error != 0 && dfs_file_mode_without_acl(path, all, &mode) &&
-        fchmodat(AT_FDCWD, path, mode, AT_SYMLINK_NOFOLLOW) != 0)
+    if (dfs_xattrs_find(all, DFS_XATTR_DEFAULT_ACL, &acl) &&
+        lsetxattr(path, acl.name, acl.value, acl.value_bytes, 0) != 0)
         return errno;
-    return acl_error != 0 ? acl_error : error;
+    return error;
 }

@@ -9,10 +9,15 @@ bool dfs_file_has_xattrs(const char *path);
 /* Returns 0 or errno. E2BIG: they exceed the cluster's limits, and the result has only those that fit. */
 int dfs_file_read_xattrs(const char *path, struct dfs_xattrs_text *ret_all);
 
-/* The file's mode, with only those rights for the group that the access ACL in `all` gives it. false: no change. */
-bool dfs_file_mode_without_acl(const char *path, struct dfs_text all, uint32_t *ret_mode);
+/* Reads the access ACL; this one follows links. Returns 0 or errno. ENODATA: there is none. */
+int dfs_file_read_acl(const char *path, struct dfs_xattr *ret_acl);
 
-/* Sets these and removes all other "user." attributes. Returns 0 or errno. */
+/* Sets `mode`, and the access ACL if `all` has one, which then decides the rights of all but the owner. If the ACL
+ * cannot be stored, nobody gets a right that it denies. Returns 0 or errno. */
+int dfs_file_write_permissions(const char *path, struct dfs_text all, uint32_t mode);
+
+/* Sets the default ACL and the "user." attributes of `all`, and removes all other "user." attributes. Returns 0 or
+ * errno. */
 int dfs_file_write_xattrs(const char *path, struct dfs_text all);
 
 #endif

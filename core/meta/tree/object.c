@@ -27,7 +27,7 @@ static uint32_t mode_to_copy(const struct meta_attributes *directory)
     struct dfs_xattr acl;
 
     return dfs_xattrs_find(xattrs_of(directory), DFS_XATTR_ACCESS_ACL, &acl) && dfs_acl_is_valid(&acl)
-               ? dfs_acl_mode_without(&acl, directory->mode)
+               ? dfs_acl_mode_of_group(&acl, directory->mode)
                : directory->mode;
 }
 
