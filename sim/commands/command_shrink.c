@@ -12,6 +12,7 @@ struct shrink_options {
     struct sim_shrink shrink;
     bool seed_given;
     uint32_t metadata;
+    bool features;
     bool sealed;
     bool write_behind;
     bool s3;
@@ -22,6 +23,7 @@ struct shrink_options {
 static const struct sim_option options[] = {
     SIM_OPTION_OWN_SEED(AT(seed), SIM_OPTION_SEEN_AT(struct shrink_options, seed_given)),
     SIM_OPTION_METADATA(offsetof(struct shrink_options, metadata)),
+    SIM_OPTION_FEATURES(offsetof(struct shrink_options, features), SIM_FEATURES_OF_SWARM),
     SIM_OPTION_SEALED(offsetof(struct shrink_options, sealed)),
     SIM_OPTION_WRITE_BEHIND(offsetof(struct shrink_options, write_behind)),
     SIM_OPTION_S3(offsetof(struct shrink_options, s3)),
@@ -57,6 +59,7 @@ static int command_shrink(const struct sim_command *command, const char *program
     if (sim_source_load(&source, argv[first], &why) != DFS_OK)
         return sim_world_error("%s", why.text);
     source.metadata = wanted.metadata;
+    source.features = wanted.features;
     source.sealed = wanted.sealed;
     source.write_behind = wanted.write_behind;
     source.s3 = wanted.s3;
@@ -78,7 +81,8 @@ static int command_shrink(const struct sim_command *command, const char *program
 
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
-    .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--sealed] [--write-behind] [--s3] [-j N] [--time 50s]",
+    .line =
+        "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--features] [--sealed] [--write-behind] [--s3] [-j N] [--time 50s]",
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"

@@ -13,6 +13,7 @@ struct sweep_options {
     struct sim_sweep sweep;
     bool seeds_given;
     uint32_t metadata;
+    bool features;
     bool sealed;
     bool write_behind;
     bool s3;
@@ -72,6 +73,7 @@ static const struct sim_option options[] = {
              "\"own\" runs each file with the seed that `run --record` or `shrink` wrote\n"
              "into its \"description\""},
     SIM_OPTION_METADATA(offsetof(struct sweep_options, metadata)),
+    SIM_OPTION_FEATURES(offsetof(struct sweep_options, features), SIM_FEATURES_OF_SWARM),
     SIM_OPTION_SEALED(offsetof(struct sweep_options, sealed)),
     SIM_OPTION_WRITE_BEHIND(offsetof(struct sweep_options, write_behind)),
     SIM_OPTION_S3(offsetof(struct sweep_options, s3)),
@@ -109,6 +111,7 @@ static enum dfs_status source_read(const struct sim_sweep *sweep, struct sim_sou
     enum dfs_status status = sim_source_load(source, file, &why);
 
     source->metadata = wanted->metadata;
+    source->features = wanted->features;
     source->sealed = wanted->sealed;
     source->write_behind = wanted->write_behind;
     source->s3 = wanted->s3;
@@ -164,6 +167,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
     if (given == 0)
         sources[0] = (struct sim_source){.file = "swarm",
                                          .metadata = wanted.metadata,
+                                         .features = wanted.features,
                                          .sealed = wanted.sealed,
                                          .write_behind = wanted.write_behind,
                                          .s3 = wanted.s3};
@@ -181,7 +185,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
 
 const struct sim_command sim_command_sweep = {
     .name = "sweep",
-    .line = "sweep [SCENARIO...] --seeds A..B [--metadata N] [--sealed] [--write-behind] [--s3] "
+    .line = "sweep [SCENARIO...] --seeds A..B [--metadata N] [--features] [--sealed] [--write-behind] [--s3] "
             "[-j N] [--time 60s] [--first] [--shard I/N] "
             "[--json] [--junit FILE]",
     .run = command_sweep,

@@ -46,6 +46,14 @@
         .max = SIM_METADATA_MAX, .help = "use N metadata servers, overriding SCENARIO" \
     }
 
+#define SIM_OPTION_FEATURES(at, swarm) \
+    { \
+        .name = "features", .type = SIM_OPTION_FLAG, .offset = (at), \
+        .help = "start with the features of a new cluster, unless SCENARIO sets \"features\" or an older\n" \
+                "\"protocol\"" swarm \
+    }
+#define SIM_FEATURES_OF_SWARM "; the swarm then generates only new clusters"
+
 #define SIM_OPTION_SEALED(at) \
     { \
         .name = "sealed", .type = SIM_OPTION_FLAG, .offset = (at), \

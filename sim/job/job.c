@@ -48,8 +48,9 @@ void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WOR
 
     if (source->metadata > 0)
         (void)snprintf(metadata, sizeof metadata, " --metadata %u", (uint8_t)source->metadata);
-    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s", metadata, source->sealed ? " --sealed" : "",
-                   source->write_behind ? " --write-behind" : "", source->s3 ? " --s3" : "");
+    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s%s", metadata, source->features ? " --features" : "",
+                   source->sealed ? " --sealed" : "", source->write_behind ? " --write-behind" : "",
+                   source->s3 ? " --s3" : "");
 }
 
 /* Names a scenario after its file: "sim/scenarios/crash-one-node.json" gives "crash-one-node". */
@@ -76,9 +77,9 @@ static void bounds_raise(struct sim_bounds *bounds)
         bounds->meta_upload_vain = PLACEMENTS_FEW;
 }
 
-static bool has_wanted_hosts(const struct sim_source *source, const struct sim_scenario *scenario)
+static bool is_wanted(const struct sim_source *source, const struct sim_scenario *scenario)
 {
-    return (!source->s3 || scenario->s3.gateways > 0) &&
+    return (!source->features || scenario->cluster.features) && (!source->s3 || scenario->s3.gateways > 0) &&
            (!(source->write_behind || source->s3) || sim_scenario_mounts(scenario) > 0);
 }
 
@@ -87,7 +88,7 @@ static enum dfs_status source_read(const struct sim_source *source, uint64_t see
 {
     if (source->bytes == NULL) {
         sim_swarm_draw(seed, ret_scenario);
-        for (uint64_t i = 1; !has_wanted_hosts(source, ret_scenario); i++) {
+        for (uint64_t i = 1; !is_wanted(source, ret_scenario); i++) {
             sim_scenario_close(ret_scenario);
             sim_swarm_draw(seed + (i << 40), ret_scenario);
             sim_swarm_name(seed, ret_scenario);
@@ -97,8 +98,9 @@ static enum dfs_status source_read(const struct sim_source *source, uint64_t see
         bounds_raise(&ret_scenario->cluster.bounds);
         return DFS_OK;
     }
-    const enum dfs_status status = sim_scenario_read_with(ret_scenario, source->file, source->bytes, source->count,
-                                                          seed, source->metadata, ret_error);
+    const struct sim_overrides overrides = {.metadata = source->metadata, .features = source->features};
+    const enum dfs_status status =
+        sim_scenario_read_with(ret_scenario, source->file, source->bytes, source->count, seed, overrides, ret_error);
 
     if (status == DFS_OK && ret_scenario->name[0] == '\0')
         name_after(source->file, ret_scenario->name);

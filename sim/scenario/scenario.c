@@ -823,6 +823,17 @@ static enum dfs_status check_journal(struct dfs_key_reader *reader, const struct
     return DFS_OK;
 }
 
+static bool decides_features(const struct dfs_json_doc *doc, const struct dfs_json_node *object,
+                             const struct sim_scenario *scenario)
+{
+    const struct dfs_json_node *cluster = dfs_json_get(doc, object, "cluster");
+
+    for (size_t i = 0; i < scenario->cluster.owns_count; i++)
+        if (scenario->cluster.owns[i].protocol != 0 && scenario->cluster.owns[i].protocol < DFS_PROTOCOL_MOST)
+            return true;
+    return scenario->admin.features_ns > 0 || (cluster != NULL && dfs_json_get(doc, cluster, "features") != NULL);
+}
+
 static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)
 {
     struct sim_scenario *scenario = base;
@@ -831,8 +842,10 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
     const bool has_cluster = dfs_json_get(reader->doc, object, "cluster") != NULL;
     const size_t kept = reader->mistakes_count;
 
-    if (reading->metadata > 0)
-        scenario->cluster.metadata = reading->metadata;
+    if (reading->overrides.metadata > 0)
+        scenario->cluster.metadata = reading->overrides.metadata;
+    if (reading->overrides.features && !decides_features(reader->doc, object, scenario))
+        scenario->cluster.features = true;
     if (!has_cluster)
         scenario->cluster.settings.scrypt_n = SCRYPT_N_IN_SCENARIOS;
     if (check_tokens(reader, object, scenario) != DFS_OK && !dfs_key_keep(reader))
@@ -1074,7 +1087,7 @@ static void quote_texts(struct sim_scenario *scenario)
 enum dfs_status sim_scenario_read(struct sim_scenario *scenario, const char *file, const void *bytes, size_t count,
                                   uint64_t seed, struct dfs_conf_error *ret_error)
 {
-    return sim_scenario_read_with(scenario, file, bytes, count, seed, 0, ret_error);
+    return sim_scenario_read_with(scenario, file, bytes, count, seed, (struct sim_overrides){0}, ret_error);
 }
 
 /* Explains keys for dfs commands that scenarios lack. The closest valid key would mean something else. */
@@ -1141,9 +1154,9 @@ static enum dfs_status read_as(struct sim_reading reading, struct sim_scenario *
 }
 
 enum dfs_status sim_scenario_read_with(struct sim_scenario *scenario, const char *file, const void *bytes, size_t count,
-                                       uint64_t seed, uint32_t metadata, struct dfs_conf_error *ret_error)
+                                       uint64_t seed, struct sim_overrides overrides, struct dfs_conf_error *ret_error)
 {
-    return read_as((struct sim_reading){.seed = seed, .metadata = metadata}, scenario, file, bytes, count, ret_error);
+    return read_as((struct sim_reading){.seed = seed, .overrides = overrides}, scenario, file, bytes, count, ret_error);
 }
 
 enum dfs_status sim_scenario_read_large(struct sim_scenario *scenario, const char *file, const void *bytes,

@@ -415,9 +415,14 @@ struct sim_expect *sim_scenario_expect(struct sim_scenario *scenario);
 enum dfs_status sim_scenario_read(struct sim_scenario *scenario, const char *file, const void *bytes, size_t count,
                                   uint64_t seed, struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
 
-/* The same in a cluster of so many metadata servers, whatever the document says. 0: as it says. */
+struct sim_overrides {
+    uint32_t metadata; /* servers, whatever the document says; 0: as it says */
+    bool features;     /* on, unless the document sets them, enables them later, or has a host with an older protocol */
+};
+
+/* The same, with changes to the cluster. */
 enum dfs_status sim_scenario_read_with(struct sim_scenario *scenario, const char *file, const void *bytes, size_t count,
-                                       uint64_t seed, uint32_t metadata,
+                                       uint64_t seed, struct sim_overrides overrides,
                                        struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
 
 /* As sim_scenario_read, but `holds` may be too large to run. */

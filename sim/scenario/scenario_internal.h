@@ -17,8 +17,8 @@ struct sim_pending {
 /* The reader's draw_context. */
 struct sim_reading {
     uint64_t seed;
-    uint32_t metadata; /* servers, instead of what the document says; 0: as it says */
-    bool is_sampled;   /* the caller runs only a sample of `holds`, which may therefore have any size */
+    struct sim_overrides overrides;
+    bool is_sampled; /* the caller runs only a sample of `holds`, which may therefore have any size */
     const struct dfs_json_doc *doc;
     struct sim_scenario *scenario;
     bool cluster_is_read; /* without a mistake: the numbers of its hosts are what was meant */
