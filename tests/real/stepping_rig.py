@@ -15,6 +15,9 @@ from harness import COMMAND_S, Cluster, expect, program
 
 ONE_STEP_BYTES = 1 << 16
 
+# The server allows little time for TLS and HELLO, so these are not delayed. The last can also be the first request.
+HANDSHAKE_SENDS = 3
+
 
 def write_profile(cluster: Cluster, port: int) -> str:
     with open(cluster.path("profile.json"), encoding="utf-8") as file:
@@ -36,7 +39,7 @@ def run_in_steps(cluster: Cluster, words: tuple[str, ...], on_step: Callable[[],
                                                        stdin=subprocess.DEVNULL, stdout=out, stderr=err))
         stack.callback(command.kill)
         peers: dict[socket.socket, socket.socket] = {}
-        clients = []
+        sends: dict[socket.socket, int] = {}  # of each client
         while command.poll() is None:
             expect(time.monotonic() < deadline, f"dfs {' '.join(words)} is still running after {COMMAND_S} s")
             for ready in select.select([listener, *peers], [], [], 0.01)[0][:1]:
@@ -45,14 +48,17 @@ def run_in_steps(cluster: Cluster, words: tuple[str, ...], on_step: Callable[[],
                     server = stack.enter_context(
                         socket.create_connection(("127.0.0.1", cluster.daemons()["meta"]["port"])))
                     peers |= {client: server, server: client}
-                    clients.append(client)
+                    sends[client] = 0
                     for end in (client, server):
                         end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                elif not relay(ready, peers[ready], on_step if ready in clients else lambda: None):
+                    continue
+                if ready in sends:
+                    sends[ready] += 1
+                if not relay(ready, peers[ready], on_step if sends.get(ready, 0) > HANDSHAKE_SENDS else lambda: None):
                     other = peers.pop(ready)
                     peers.pop(other).close()
                     other.close()
-        expect(clients, "the command has bypassed the relay")
+        expect(sends, "the command has bypassed the relay")
         out.seek(0)
         err.seek(0)
         return command.returncode, out.read(), err.read()
