@@ -113,7 +113,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "coverage": ("the thresholds of line and branch coverage", one("coverage", "coverage/report", (), ("gcovr",))),
         "troubles": ("every fault that dfs status must name", real("troubles", "troubles.py --all")),
         "upgrade": ("upgrades in every order",
-                    real("upgrade", "upgrade.py --order mixed data-first metadata-first auth-first")),
+                    [dataclasses.replace(test, command=f"DFS_ALL_ORDERS=1 {test.command}")
+                     for test in suite.real("upgrade", prefix="soak/")]),
         "mount": ("third-party programs and test suites on a mount", suite.real("mount_soak", prefix="soak/")),
         "s3-tests": ("the tests of ceph/s3-tests that lie within the gateway's scope", real("s3-tests", "s3_suite.py")),
         "old-kernel": ("tests of the mount on Debian's kernel, under qemu",

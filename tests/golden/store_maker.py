@@ -16,6 +16,7 @@ from typing import Any
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "real"))
+sys.path.append(os.path.dirname(HERE))  # golden.NAME is a script here; NAME alone is its test
 
 # Less than the lifetime of the certificates, which etcd checks by the real clock.
 PAST = "-1000d"
@@ -35,6 +36,7 @@ class Maker:
         self.programs, self.store = programs, store
         self.dir = os.path.join(top, "cluster")
         self.environment = {**os.environ, "LD_PRELOAD": faketime, "FAKETIME": PAST, "DONT_FAKE_MONOTONIC": "1",
+                            "FAKETIME_FORCE_MONOTONIC_FIX": "0",  # or timed waits for condition variables end at once
                             "DFS_PROFILE": self.path("profile.json")}
         self.contents: dict[int, bytes] = {}  # by version
 

@@ -14,7 +14,7 @@ import ports
 from control import Site
 from etcd_rig import is_installed
 from harness import NEVER_EVICTS, Cluster, Skipped, expect, program, run, wait_until
-from releases import NUMBERS, old_programs
+from releases import FIRST, SECOND, THIRD, old_programs
 
 COVERS = ["apps/cli/admin/cmd_scenario.c", "apps/cli/admin/survey.*", "core/meta/admin/census.c"]
 
@@ -116,7 +116,7 @@ def test_control_hosts() -> None:
 
 
 def test_older_servers() -> None:
-    for commit in NUMBERS:
+    for commit in (FIRST, SECOND, THIRD):
         release = old_programs(commit)
         if release is None:
             raise Skipped(f"this clone lacks the commit {commit[:7]}")

@@ -23,7 +23,7 @@ from hosts_backup import ARCHIVE, follow
 from hosts_control import add_control_hosts, move_leader, wait_until_redundant
 from hosts_failover import check_loads, longest_stall, start_loads
 from hosts_rig import Host, Site, page_lines
-from releases import THIRD, current_version, old_packages
+from releases import FOURTH, current_version, old_packages
 
 CONTROL_HOSTS = ("meta1", "meta2", "meta3")
 MIB = 1 << 20
@@ -168,7 +168,7 @@ def check_snapshot(old: Host, new: Host, workload: Workload) -> None:
 
 
 def test_upgrade_under_load() -> None:
-    packages = old_packages(THIRD)
+    packages = old_packages(FOURTH)
     if not packages:
         raise harness.Skipped("this clone lacks the previous release")
     with Site(packages, with_etcd=True) as site:

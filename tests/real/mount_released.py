@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The mount, libdfs and command line of release 0.2 beside the current ones, and new clients on its servers.
 
-Also the mount of release 0.3 beside the current one, while the servers are upgraded.
+Also the mounts of releases 0.3 and 0.4 beside the current one, while the servers are upgraded.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from harness import Cluster, expect, run, wait_until
 from mount_posix import ZERO_RANGE, fallocate
 from mount_rig import (Mount, Place, expect_content, expect_error, is_mounted, read, run_cases, skip_without_fuse,
                        unmounts, write)
-from releases import SECOND, THIRD, old_programs, old_source
+from releases import FOURTH, SECOND, THIRD, old_programs, old_source
 from trace_host import Host
 
 COVERS = ["apps/mount/*", "apps/lib/*", "core/files/*", "core/wire/version.*", "core/meta/admit/*",
@@ -200,9 +200,8 @@ def extents_are_shared(place: Place) -> None:
         expect_content(reader("f"), bytes(content))
 
 
-def test_upgrade_under_mounts_of_0_3() -> None:
+def upgrade_under_mounts(old: str) -> None:
     """The old mount keeps its session and its lock."""
-    old = released(THIRD)
     with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=old) as cluster, \
             Mount(cluster, name="new") as a, Mount(cluster, name="old", folder=old) as b, Host() as host:
         run_cases(cluster, [a, b], close_to_open)
@@ -214,6 +213,14 @@ def test_upgrade_under_mounts_of_0_3() -> None:
         run_cases(cluster, [a, b], extents_are_shared)
         with open(a.file("locked"), "rb") as file:
             expect_error(errno.EAGAIN, lambda: fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB), "a second lock")
+
+
+def test_upgrade_under_mounts_of_0_3() -> None:
+    upgrade_under_mounts(released(THIRD))
+
+
+def test_upgrade_under_mounts_of_0_4() -> None:
+    upgrade_under_mounts(released(FOURTH))
 
 
 if __name__ == "__main__":

@@ -117,8 +117,10 @@ def check(store: str) -> None:
 @contextlib.contextmanager
 def restored(store: str) -> Iterator[Cluster]:
     """A new host replaces the control host. The data servers and the client get certificates from the restored CA."""
+    if shutil.which("age") is None:
+        raise harness.Skipped("age is not installed")
     with Site() as site, contextlib.ExitStack() as stack:
-        cluster, host = stack.push(unpack(f"third-store-{store}")), site.host("new")
+        cluster, host = stack.push(unpack(store)), site.host("new")
         archive = (cluster.path("backup.tar.age"), "--identity", cluster.path("backup.identity"))
         host.good("cluster", "verify", *archive)
         host.good("cluster", "restore", *archive, *host.layout)
@@ -137,6 +139,16 @@ def restored(store: str) -> Iterator[Cluster]:
         yield cluster
 
 
+def expected_after_restore(cluster: Cluster) -> dict[str, Any]:
+    """A restore ends the sessions. Their reserved files leave the account's usage, and change directory times."""
+    expected: dict[str, Any] = read(cluster, "expected.json")
+    expected["administered"]["sessions"] = []
+    expected["administered"]["quotas"][0]["files"] -= len(TOPS)
+    for top, key in itertools.product(TOPS, ("modified_ms", "modified_ns", "changed_ns")):
+        del expected["files"]["entries"][f"mounted/{top}/"][key]
+    return expected
+
+
 def test_local() -> None:
     check("local")
 
@@ -146,15 +158,8 @@ def test_etcd_sealed() -> None:
 
 
 def test_cluster_backup() -> None:
-    if shutil.which("age") is None:
-        raise harness.Skipped("age is not installed")
-    with restored("backup-sealed") as cluster:
-        expected = read(cluster, "expected.json")
-        # A restore ends the sessions. Their reserved files leave the account's usage, and change directory times.
-        expected["administered"]["sessions"] = []
-        expected["administered"]["quotas"][0]["files"] -= len(TOPS)
-        for top, key in itertools.product(TOPS, ("modified_ms", "modified_ns", "changed_ns")):
-            del expected["files"]["entries"][f"mounted/{top}/"][key]
+    with restored("third-store-backup-sealed") as cluster:
+        expected = expected_after_restore(cluster)
         expect_whole(cluster, expected, "from the backup:")
         continue_work(cluster)
 

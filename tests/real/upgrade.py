@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """A cluster of the programs that were released first is upgraded server by server, while old and new clients work. Before that, the command line of either release
 is used with the servers of the other. So is a sealed cluster of the second release, with two metadata servers on etcd.
-A cluster of the third release is upgraded too. After each restart, the commands must show the servers' versions.
+Clusters of the later releases are upgraded too. After each restart, the commands must show the servers' versions.
 
-    tests/real/upgrade.py [--order NAME...]     the orders are below; default: mixed
+With DFS_ALL_ORDERS=1, the first release is upgraded in each of ORDERS.
 
 The old programs are built from this repository's own history and kept in build/. A clone without those commits skips the test.
 No acknowledged file is lost, and operations fail only while a server restarts, with what such a restart brings.
@@ -11,7 +11,6 @@ No acknowledged file is lost, and operations fail only while a server restarts, 
 
 from __future__ import annotations
 
-import argparse
 import collections
 import json
 import os
@@ -21,12 +20,12 @@ import time
 from typing import Any
 
 import etcd_rig
+import harness
 import move_journal
 from bad_days import has_ended
-from harness import (BIN, NEVER_EVICTS, PATIENCE_S, SKIPPED, Cluster, Failed, digest, end_in_order, expect, tree,
-                     wait_until)
+from harness import BIN, NEVER_EVICTS, PATIENCE_S, Cluster, Failed, Skipped, digest, expect, tree, wait_until
 from model import Client, Model, at_work, check_everything
-from releases import FIRST, NUMBERS, SECOND, THIRD, current_version, old_programs
+from releases import FIRST, FOURTH, NUMBERS, SECOND, THIRD, current_version, old_programs
 
 COVERS = ["core/wire/version.*", "core/meta/journal/record.*", "core/wire/release.*",
           "core/meta/access/releases.*", "apps/common/status/versions.*"]
@@ -42,8 +41,8 @@ ORDERS = {
 # For the second release. Of several metadata servers, the leader is restarted last.
 SECOND_ORDER = ("d1", "standby", "auth", "d2", "leader", "-d1")
 
-# The third release has the current journal format, so its metadata server can return.
-THIRD_ORDER = ("d1", "standby", "leader", "-standby", "auth", "-d1")
+# For the later releases. The workload needs no newer journal format, so their metadata servers can return.
+RETURNING_ORDER = ("d1", "standby", "leader", "-standby", "auth", "-d1")
 
 # Operations that a client of either program does between two restarts.
 QUIET_OPERATIONS = 6
@@ -89,10 +88,10 @@ def server_of(cluster: Cluster, step: str) -> str:
 
 def visible_versions(cluster: Cluster, running: dict[str, str]) -> dict[str, str]:
     """What can be known of the versions that the daemons run."""
-    leader = server_of(cluster, "leader")
-    if running[leader] != current_version():
+    leader, reporting = server_of(cluster, "leader"), (NUMBERS[FOURTH], current_version())
+    if running[leader] not in reporting:
         return {**dict.fromkeys(running, "unknown"), leader: running[leader]}
-    return {**running, "auth": running["auth"] if running["auth"] == current_version() else "<0.4"}
+    return {**running, "auth": running["auth"] if running["auth"] in reporting else "<0.4"}
 
 
 def wrong_versions(cluster: Cluster, running: dict[str, str]) -> list[str]:
@@ -121,9 +120,8 @@ def expect_versions(cluster: Cluster, running: dict[str, str], old: str) -> None
 
 
 def upgrade(order: str, steps: tuple[str, ...], commit: str, config: tuple[str, ...] = CONFIG,
-            metadata: int = 1) -> list[str]:
-    """Everything that went wrong."""
-    model, old = Model(), str(old_programs(commit))
+            metadata: int = 1) -> None:
+    model, old = Model(), released(commit)
     restarts: list[tuple[float, float]] = []
     with Cluster(data=4, config=config, folder=old, metadata=metadata) as cluster:
         clients = [Client(cluster, model, number, number, folder) for number, folder in enumerate((old, BIN), 1)]
@@ -149,7 +147,7 @@ def upgrade(order: str, steps: tuple[str, ...], commit: str, config: tuple[str, 
             wait_until(lambda: cluster.dfs("fsck")[0] == 0, 30, "dfs fsck finds all copies")
             check_everything(cluster, model)
     print(f"{order}: {model}")
-    return [f"{order}: {words}" for words in model.broken]
+    expect(not model.broken, "\n".join(f"{order}: {words}" for words in model.broken))
 
 
 def use_files(cluster: Cluster, folder: str, local: str) -> None:
@@ -275,28 +273,41 @@ def local_tree(cluster: Cluster) -> str:
     return local
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description="Upgrades a cluster server by server.")
-    parser.add_argument("--order", nargs="+", choices=ORDERS, default=["mixed"])
-    options = parser.parse_args()
-    end_in_order()
-    programs = {commit: old_programs(commit) for commit in NUMBERS}
-    missing = [commit[:7] for commit in programs if programs[commit] is None]
-    if missing:
-        print(f"skipped: this clone lacks the released commits {missing}; git fetch --unshallow brings them")
-        return SKIPPED
-    old, metadata = str(programs[FIRST]), 2 if etcd_rig.is_installed() else 1
-    broken = upgrade("third release", THIRD_ORDER, THIRD, CONFIG, metadata)
-    broken += upgrade("second release", SECOND_ORDER, SECOND, (*CONFIG, "data_transport=sealed"), metadata)
+def released(commit: str) -> str:
+    programs = old_programs(commit)
+    if programs is None:
+        raise Skipped(f"this clone lacks the released commit {commit[:7]}; git fetch --unshallow brings it")
+    return programs
+
+
+def metadata_servers() -> int:
+    return 2 if etcd_rig.is_installed() else 1
+
+
+def test_from_0_4() -> None:
+    upgrade("fourth release", RETURNING_ORDER, FOURTH, CONFIG, metadata_servers())
+
+
+def test_from_0_3() -> None:
+    upgrade("third release", RETURNING_ORDER, THIRD, CONFIG, metadata_servers())
+
+
+def test_from_0_2() -> None:
+    upgrade("second release", SECOND_ORDER, SECOND, (*CONFIG, "data_transport=sealed"), metadata_servers())
+
+
+def test_from_0_1() -> None:
+    for order in ORDERS if os.environ.get("DFS_ALL_ORDERS") else ["mixed"]:
+        upgrade(order, ORDERS[order], FIRST)
+
+
+def test_beside_0_1() -> None:
+    old = released(FIRST)
     versions_meet(old)
     old_clients_meet_sealed_files(old)
     old_data_servers_hold_sealed_files(old)
     old_journal_moves(old)
-    broken += [words for order in options.order for words in upgrade(order, ORDERS[order], FIRST)]
-    for words in broken:
-        print(f"FAILED: {words}")
-    return 1 if broken else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(harness.main(sys.modules[__name__]))
