@@ -20,7 +20,6 @@ import sys
 from runner import change
 
 PRODUCT = ("core/", "net_real/", "net_sim/", "apps/", "sim/")
-ANALYZED_MAX = 100  # files of one change; `ci/soak tidy` analyzes all
 
 
 def find_tool() -> str | None:
@@ -60,11 +59,6 @@ def affected(sources: list[str], changed: set[str]) -> list[str]:
     return chosen
 
 
-def sample(paths: list[str], commit: str) -> set[str]:
-    """Each commit chooses other files, and the same ones in every run."""
-    return set(sorted(paths, key=lambda path: hashlib.sha256(f"{commit} {path}".encode()).digest())[:ANALYZED_MAX])
-
-
 def check(tool: str, build: str, path: str, command: str, analyze: bool) -> str:
     """The findings; "": none. The static analyzer takes nine tenths of the time, and starts only in the file itself."""
     inputs = [".clang-tidy", *sorted(closure(path))]
@@ -86,6 +80,7 @@ def check(tool: str, build: str, path: str, command: str, analyze: bool) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--since", metavar="COMMIT", help="only what has changed since then, committed or not")
+    parser.add_argument("--no-analyzer", action="store_true", help="leave out the static analyzer, which is slow")
     parser.add_argument("--build", default="build/ci/release", help="a built tree (default: %(default)s)")
     parser.add_argument("--root", default=change.ROOT, help="another checkout")
     parser.add_argument("--exempt", default=change.EXEMPT_RELEASE, metavar="COMMIT", help="another exempt commit")
@@ -110,10 +105,7 @@ def main() -> int:
     if ".clang-tidy" in changed:
         changed = set(sources)
     sources = affected(sources, changed)
-    analyzed = changed & set(sources)
-    if options.since and len(analyzed) > ANALYZED_MAX:
-        print(f"skipped: the static analyzer for all but {ANALYZED_MAX} of {len(analyzed)} changed files")
-        analyzed = sample(list(analyzed), change.commit_of("HEAD", "."))
+    analyzed = set() if options.no_analyzer else changed
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         checks = pool.map(functools.partial(check, tool, options.build), sources, [commands[path] for path in sources],

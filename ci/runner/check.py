@@ -31,7 +31,7 @@ ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"core/(base|env|wire|conf|setup)/.*\.(c|h|def)", (*CORE, *CORE_UNITS)),
     (r"core/client/.*\.[ch]", (*CORE, "unit/client", "unit/files")),
     (r"core/(\w+)/.*\.[ch]", (*CORE, r"unit/\1")),
-    (r"sim/scenarios/explore/.*", ("sim/explore",)),
+    (r"sim/scenarios/explore/.*", ("sim/explore", "sim/explore-old")),
     (r"sim/scenarios/.*|coverage/path.*", ("sim/quick", "sim/language")),
     (r"sim/search/.*", ("unit/sim/search", "unit/sim/job", "sim/why", "sim/junit", "sim/explore/copy-losses")),
     (r"sim/real/.*|tests/real/scenarios/.*", ("real/scenarios",)),

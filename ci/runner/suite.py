@@ -19,6 +19,7 @@ SIM = "build/ci/release/bin/dfs-sim"
 SCENARIOS = "sim/scenarios/*.json"
 REGRESSIONS = "sim/scenarios/regressions/*.json"
 SCRIPTS = "sim/scenarios/scripts/*/*.json"
+SMALL_SCENARIOS = "sim/scenarios/explore/*.json"
 RELEASE = ("build/release",)
 
 
@@ -151,8 +152,7 @@ def gates(base: str) -> list[Test]:
                   Test("lint/format", "ci/check_format.sh", cost=10),
                   *(Test(f"lint/{tool}", f"ci/check_lint.py {tool}") for tool in ("flake8", "mypy", "shellcheck")),
                   Test("lint/mutants", "tests/mutants/run --check", cost=5),
-                  Test("lint/tidy", "ci/check_tidy.py" + (f" --since {base}" if base else ""), RELEASE, cost=100,
-                       limit_s=14400)),
+                  tidy(base)),
     ]
 
 
@@ -164,11 +164,13 @@ def self_tests() -> list[Test]:
               for path in files("tests/ci/test_*.py"))]
 
 
-def unit(name: str, tree: str, called: str = "") -> Test:
+def unit(name: str, tree: str, called: str = "", paths_of: str = "") -> Test:
+    """`paths_of`: the group among whose transitions those of this test are recorded."""
     folder, noun = os.path.split(name)
     command = f"{'' if tree == 'release' else SANITIZED} build/ci/{tree}/tests/{folder}/tests {noun}"
-    if not called and matches(name, PATH_TESTS):
-        command = f"DFS_PATHS_FILE=$PWD/{PATHS}/quick/{'stories' if folder == 'story' else 'units'}.paths {command}"
+    if paths_of and matches(name, PATH_TESTS):
+        file = f"{PATHS}/{paths_of}/{'stories' if folder == 'story' else 'units'}.paths"
+        command = f"DFS_PATHS_FILE=$PWD/{file} {command}"
     return Test(called or name, command, (f"build/{folder if tree == 'release' else tree}",),
                 cost=10 if matches(name, ("unit/sim/*", "unit/net_*", "unit/files/*")) else 2)
 
@@ -188,17 +190,43 @@ def paths(name: str, group: str, sources: list[Test]) -> Test:
                 tuple(test.name for test in sources), group=group)
 
 
-def stage(name: str, cost: int, needs: tuple[str, ...] = RELEASE, tools: tuple[str, ...] = ()) -> Test:
-    return Test(f"sim/{name}", f"ci/stages/{name}.sh", needs, cost, tools=tools)
+def stage(name: str, cost: int, tools: tuple[str, ...] = ()) -> Test:
+    return Test(f"sim/{name}", f"ci/stages/{name}.sh", RELEASE, cost, tools=tools)
 
 
 def explore(name: str) -> Test:
-    return Test(f"sim/explore/{name}", f"ci/stages/explore.sh {SCOPES[name]}", RELEASE, 15)
+    return Test(f"sim/explore/{name}", f"ci/stages/explore.sh {SCOPES[name]} --features", RELEASE, 15)
+
+
+def explore_old(name: str) -> Test:
+    """The same in a cluster without features."""
+    return Test(f"sim/explore-old/{name}", f"ci/stages/explore.sh {SCOPES[name]}", RELEASE, 15)
+
+
+def variants(old: list[str], two_metadata: list[str], sealed: list[str]) -> list[Test]:
+    """These scenarios in a cluster without features: as they are, with two metadata servers, and with sealed files."""
+    return [sweep("sim", f"scenarios/{name}", f"{' '.join(scenarios)} --seeds 1 {options}", 60)
+            for name, scenarios, options in (("old", old, ""), ("two-metadata", two_metadata, "--metadata 2"),
+                                             ("sealed", sealed, "--sealed"))]
+
+
+def allows_two_metadata(scenario: str) -> bool:
+    return not re.fullmatch(rf".*/({FIXED_METADATA})[.]json", scenario)
+
+
+def determinism(scenarios: list[str]) -> Test:
+    return Test("sim/determinism", f"ci/stages/determinism.sh {' '.join(scenarios)}", (*RELEASE, "build/asan"), 100,
+                group="sanitize")
+
+
+def tidy(base: str, options: str = "") -> Test:
+    return Test("lint/tidy", f"ci/check_tidy.py {f'--since {base}' if base else ''} {options}", RELEASE, cost=100,
+                limit_s=14400, group="lint")
 
 
 def quick_simulator() -> list[Test]:
     return [
-        sweep("quick", "quick/scenarios", f"{SCENARIOS} {SCRIPTS} sim/scenarios/explore/*.json --seeds 1", 80),
+        sweep("quick", "quick/scenarios", f"{SCENARIOS} {SCRIPTS} {SMALL_SCENARIOS} --seeds 1 --features", 80),
         sweep("quick", "quick/regressions", f"{REGRESSIONS} --seeds own", 20),
         sweep("quick", "quick/swarm", "--seeds 1..200", 40),
         *map(explore, QUICK_SCOPES),
@@ -209,15 +237,15 @@ def simulator(base: str) -> list[Test]:
     return in_group(
         "sim",
         sweep("sim", "scenarios/plain", f"{SCENARIOS} --seeds 2", 60),
-        sweep("sim", "scenarios/two-metadata",
-              f"$(ls {SCENARIOS} | grep -vE '/({FIXED_METADATA})[.]json') --seeds 1 --metadata 2", 60),
-        sweep("sim", "scenarios/sealed", f"{SCENARIOS} --seeds 1 --sealed", 60),
+        *variants([SCENARIOS, SMALL_SCENARIOS], list(filter(allows_two_metadata, files(SCENARIOS))), [SCENARIOS]),
         sweep("sim", "scenarios/regressions", f"{REGRESSIONS} --seeds 1", 20),
+        sweep("sim", "scenarios/old-scripts", f"{SCRIPTS} --seeds 1", 30),
         sweep("sim", "scenarios/scripts", f"{SCRIPTS} --seeds 2..3", 30),
         sweep("sim", "swarm/plain", "--seeds 201..600", 70),
         sweep("sim", "swarm/two-metadata", "--seeds 1..100 --metadata 2", 30),
         sweep("sim", "swarm/three-metadata", "--seeds 101..150 --metadata 3", 20),
         *(explore(name) for name in SCOPES if name not in QUICK_SCOPES),
+        *map(explore_old, SCOPES),
         stage("language", 20),
         stage("why", 20),
         Test("sim/risk", f"tests/risk/run.py {SIM}", RELEASE, 10),
@@ -229,8 +257,8 @@ def simulator(base: str) -> list[Test]:
         stage("perfetto", 3),
         Test("sim/page", f"tests/page/run {SIM} && tests/page/coverage {SIM}", RELEASE, 30, tools=("chromium",)),
         Test("sim/drill-page", f"tests/page/drill {SIM}", RELEASE, 10, tools=("chromium",)),
-        Test("mutants", "tests/mutants/run --most 20" + (f" --changed {base} --sample 4" if base else ""), RELEASE,
-             80))
+        Test("mutants", "tests/mutants/run --without swarm --most 20" +
+             (f" --changed {base} --sample 4" if base else ""), RELEASE, 80))
 
 
 @functools.cache
@@ -288,10 +316,10 @@ def real_clusters() -> list[Test]:
 def sanitized() -> list[Test]:
     return in_group(
         "sanitize",
-        *(unit(name, "asan", f"unit-asan/{name.removeprefix('unit/')}")
+        *(unit(name, "asan", f"unit-asan/{name.removeprefix('unit/')}", "sanitize")
           for name in unit_names() if not matches(name, UNSANITIZED)),
         Test("sim/swarm/sanitized", f"{SANITIZED} $BUILD_ASAN/bin/dfs-sim sweep --seeds 601..612", ("build/asan",), 20),
-        stage("determinism", 100, (*RELEASE, "build/asan")),
+        determinism([SCENARIOS, REGRESSIONS]),
         *(test for script in ("round_trip", "move_journal", "mount") for test in real(script, "asan", "real-asan/")),
         library("asan", "address,undefined", "real-asan/library"),
         Test("fuzz", "ci/fuzz --quick", ("build/asan",), 30))
@@ -308,7 +336,7 @@ def fresh_systems() -> list[Test]:
 
 
 def everything(base: str) -> list[Test]:
-    quick = [*(unit(name, "release") for name in unit_names()), *quick_simulator()]
+    quick = [*(unit(name, "release", paths_of="quick") for name in unit_names()), *quick_simulator()]
     more = simulator(base)
     return [
         *gates(base), *in_group("lint", *self_tests()),

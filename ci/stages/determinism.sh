@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # Same seed, same trace hash: from gcc -O2 and from clang with sanitizers, with and without address randomisation, with another environment,
 # another fill of fresh memory, and in a second process. A difference ends with 5, as dfs-sim --twice does.
+#
+#   determinism.sh SCENARIO...
 set -euo pipefail
 scenario=sim/scenarios/crash-one-node.json
 hash_of() { # COMMAND...
@@ -26,8 +28,8 @@ compare "gcc -O2, another environment" env -i PATH="$PATH" FILLER="$(printf '%40
 compare "gcc -O2, fresh memory filled with 0x5a" env MALLOC_PERTURB_=165 "$BUILD_RELEASE/bin/dfs-sim"
 compare "clang, sanitizers" "${unrandomised[@]}" "$BUILD_ASAN/bin/dfs-sim"
 
-# Every scenario once more: without and with random addresses, fresh memory filled, another environment and stack. ci/soak changes the compiler too.
-tests/perturbed "$BUILD_RELEASE/bin/dfs-sim" "$BUILD_RELEASE/bin/dfs-sim" sim/scenarios/*.json sim/scenarios/regressions/*.json || failed=5
+# Each SCENARIO once more: without and with random addresses, fresh memory filled, another environment and stack. ci/soak changes the compiler too.
+tests/perturbed "$BUILD_RELEASE/bin/dfs-sim" "$BUILD_RELEASE/bin/dfs-sim" "$@" || failed=5
 
 # The same for a few draws of the swarm: odd settings, other paths.
 for seed in $(seq 11 30); do

@@ -109,6 +109,13 @@ class Tidy(Checkout):
         self.assertEqual(self.tidy("--since", self.release)[0], 1)
         self.assertEqual(self.tidy("--since", last)[0], 0)
 
+    def test_the_analyzer_can_be_left_out(self) -> None:
+        self.write("core/a.c", BAD_C)
+        self.assertEqual(self.tidy("--since", self.release, "--no-analyzer")[0], 0)
+        self.assertIn("clang-analyzer-core.NullDereference", self.tidy("--since", self.release)[1])
+        self.write("core/a.c", "int f(int x)\n{\n    return x == x;\n}\n")
+        self.assertEqual(self.tidy("--since", self.release, "--no-analyzer")[0], 1)
+
     def test_a_header_that_no_source_includes_directly_is_checked(self) -> None:
         self.write("core/deep.h", "static inline int g(int x) { return x == x; }\n")
         self.assertIn("core/deep.h:1", self.tidy("--since", self.release)[1])

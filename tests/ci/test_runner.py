@@ -14,6 +14,7 @@ from rig import ROOT, Checkout
 
 import change
 import check
+import gate
 import schedule
 import soak
 import suite
@@ -97,6 +98,52 @@ class Selection(unittest.TestCase):
         for path in set(sources) - {"tests/ci/test_runner.py"}:
             text = (ROOT / path).read_text(encoding="utf-8")
             self.assertEqual(re.findall(r"seed.*(?:time[.]time|date [+]%|[$]RANDOM)|Random[(][)]", text), [], path)
+
+
+class Gate(unittest.TestCase):
+    def setUp(self) -> None:
+        self.tests = {test.name: test for test in gate.tests("")}
+        self.everything = suite.everything("")
+
+    def test_it_is_a_part_of_all_and_needs_nothing_else(self) -> None:
+        self.assertLess(set(self.tests), {test.name for test in self.everything})
+        self.assertTrue(schedule.with_needs(self.tests.values(), [*suite.builds(), *self.tests.values()]))
+        self.assertEqual({test.group for test in self.tests.values()}, set(suite.GROUPS))
+
+    def test_every_name_and_glob_matches_something(self) -> None:
+        for pattern in (*gate.DEFERRED, *gate.UNSANITIZED, *gate.SOURCES, *(test.name for test in gate.shorter(""))):
+            self.assertTrue(schedule.matching(self.everything, [pattern]), pattern)
+        self.assertLessEqual({*gate.SCOPES, *gate.OLD_SCOPES}, set(suite.SCOPES))
+        for glob in {glob for globs in gate.SOURCES.values() for glob in globs}:
+            self.assertTrue(suite.files(glob), glob)
+
+    def test_each_unit_test_runs_once(self) -> None:
+        for name in suite.unit_names():
+            self.assertEqual(len({name, f"unit-asan/{name.removeprefix('unit/')}"} & set(self.tests)), 1, name)
+
+    def test_each_scenario_runs_with_features_and_in_one_variant(self) -> None:
+        self.assertLessEqual({suite.SCENARIOS, suite.SCRIPTS, "--features"},
+                             set(self.tests["sim/quick/scenarios"].command.split()))
+        words = [word for test in gate.variants() for word in self.tests[test.name].command.split()]
+        self.assertEqual(sorted(word for word in words if word.endswith(".json")), suite.files(suite.SCENARIOS))
+
+    def test_each_small_scenario_is_searched_with_features(self) -> None:
+        commands = [test.command.split() for test in schedule.matching(self.tests.values(), ["sim/explore"])]
+        self.assertEqual({f"sim/scenarios/explore/{words[1]}.json" for words in commands if "--features" in words},
+                         set(suite.files(suite.SMALL_SCENARIOS)))
+
+    def test_stored_data_and_the_previous_release_stay(self) -> None:
+        wanted = schedule.matching(self.everything, ["real/*_store"])
+        self.assertLessEqual({"real/upgrade/from_0_4", *(test.name for test in wanted)}, set(self.tests))
+
+    def test_only_reports_depend_on_the_change(self) -> None:
+        def names(*changed: str) -> set[str]:
+            with mock.patch.object(change, "changed", lambda _: set(changed)):
+                return {test.name for test in gate.tests("HEAD")}
+
+        self.assertEqual(names("CMakeLists.txt", "apps/packages/postinst", "core/meta/meta.c"), names())
+        self.assertEqual(names("sim/report/pcap.c") - names(), {"sim/pcap"})
+        self.assertEqual(set(self.tests) - names(), set(gate.SOURCES))
 
 
 class Usage(Checkout):
