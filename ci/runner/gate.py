@@ -10,7 +10,7 @@ import change
 import suite
 from schedule import Test
 
-BUDGET_S = 2900  # of CPU time in a fresh clone
+BUDGET_S = 3200  # of CPU time in a fresh clone
 
 # They build releases before the previous one. The tests of stored data need no build, and all stay in the gate.
 OLDER_RELEASES = (
@@ -31,13 +31,14 @@ OVERLAPPING = (
     "real/limits/metadata_servers", "real/metadata_days", "real/mirror/killed_mirrors_survive_the_source",
     "real/mount_failures", "real/mount_names", "real/mount_scenarios/failover",
     "real/prometheus/joins_failover_and_removals", "real/prometheus/prometheus", "real/recovery/under_load",
+    "real/control/crashes_and_removal_of_the_leader", "real/discovery/handover_and_a_clone", "real/etcd_cluster/full",
     "real-asan/move_journal/there_and_back", "real-asan/move_journal/backup", "real-asan/mount/programs")
 
 # More seeds of what the gate runs anyway.
 MORE_SEEDS = ("sim/scenarios/plain", "sim/scenarios/regressions", "sim/scenarios/scripts", "sim/swarm/plain",
               "sim/swarm/three-metadata")
 
-DEFERRED = (*OLDER_RELEASES, *OVERLAPPING, *MORE_SEEDS, "packages/hosts", "packages/pipelines")
+DEFERRED = (*OLDER_RELEASES, *OVERLAPPING, *MORE_SEEDS, "sim/drill", "packages/hosts", "packages/pipelines")
 
 # These unit tests run without sanitizers, and all others only with them.
 UNSANITIZED = (*suite.UNSANITIZED, "unit/sim/*", "unit/net_sim/*")
@@ -104,6 +105,8 @@ def tests(base: str) -> list[Test]:
     """`base`: where the change starts; "": unknown."""
     changed = change.changed(base) if base else None
     replacements = {test.name: test for test in shorter(base)}
-    chosen = [replacements.get(test.name, test) for test in suite.everything(base)
-              if is_in_gate(test.name, changed) and test.name not in ("sim/quick/paths", "sim/paths")]
+    kept = [test for test in suite.everything(base) if is_in_gate(test.name, changed)]
+    left_out = {"sim/quick/paths", "sim/paths"}
+    left_out |= {test.name.replace("real-asan/", "real/") for test in kept if test.name.startswith("real-asan/")}
+    chosen = [replacements.get(test.name, test) for test in kept if test.name not in left_out]
     return [*chosen, suite.paths("sim/paths", "sim", chosen)]
