@@ -111,6 +111,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                        [dataclasses.replace(test, command=f"{test.command} --seconds {seconds} --seed {now}")
                         for tree in ("tsan", "asan") for test in suite.real("io_threads", tree, f"soak/{tree}/")]),
         "coverage": ("the thresholds of line and branch coverage", one("coverage", "coverage/report", (), ("gcovr",))),
+        "everyday": ("ordinary work with the recommended settings at its real size, and the cost of each step",
+                     real("everyday", "everyday_work.py --full")),
         "troubles": ("every fault that dfs status must name", real("troubles", "troubles.py --all")),
         "upgrade": ("upgrades in every order",
                     [dataclasses.replace(test, command=f"DFS_ALL_ORDERS=1 {test.command}")

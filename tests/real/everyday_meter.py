@@ -1,0 +1,93 @@
+"""Measures the CPU time and the peak memory of daemons, mounts and commands during one step of a test."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import glob
+import os
+import resource
+import threading
+import time
+from collections.abc import Iterator
+
+SAMPLE_S = 0.1
+RESET_PEAK = "5"  # see clear_refs in proc(5)
+
+
+@dataclasses.dataclass
+class Cost:
+    seconds: float = 0
+    cpu_s: dict[str, float] = dataclasses.field(default_factory=dict)  # by program
+    peak_bytes: dict[str, int] = dataclasses.field(default_factory=dict)  # of the largest process of each program
+
+    @property
+    def total_cpu_s(self) -> float:
+        return sum(self.cpu_s.values())
+
+    def __str__(self) -> str:
+        programs = sorted(self.cpu_s, key=lambda name: -self.cpu_s[name])
+        return f"{self.seconds:6.1f} s {self.total_cpu_s:7.1f} CPU s:  " + ", ".join(
+            f"{name} {self.cpu_s[name]:.1f} s {self.peak_bytes.get(name, 0) / 1e6:.0f} MB" for name in programs
+            if self.cpu_s[name] >= 0.05)
+
+
+def read(path: str) -> str:
+    with open(path, encoding="utf-8", errors="replace") as file:
+        return file.read()
+
+
+def reaped_cpu_s() -> float:
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+class Meter:
+    """The test's own work, such as comparing files, is not counted."""
+
+    def __init__(self) -> None:
+        self.pid_files: list[str] = []  # globs
+        self.children: list[int] = []  # that outlast the measurements, such as mounts
+        self.commands: set[int] = set()  # running children; their CPU time counts when they are reaped
+
+    def daemons(self) -> list[int]:
+        return self.children + [int(read(path)) for pattern in self.pid_files for path in glob.glob(pattern)]
+
+    def sample(self, cpu_s: dict[int, tuple[str, float]], peak_bytes: dict[str, int]) -> None:
+        daemons = self.daemons()
+        for pid in (*daemons, *self.commands.copy()):
+            with contextlib.suppress(OSError, IndexError):  # it has exited
+                name = read(f"/proc/{pid}/comm").strip() if pid in daemons else "commands"
+                peak = int(read(f"/proc/{pid}/status").split("VmHWM:")[1].split()[0]) * 1024
+                peak_bytes[name] = max(peak_bytes.get(name, 0), peak)
+                if pid in daemons:
+                    ticks = read(f"/proc/{pid}/stat").rpartition(")")[2].split()[11:13]
+                    cpu_s[pid] = name, sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
+
+    @contextlib.contextmanager
+    def measure(self) -> Iterator[Cost]:
+        """The cost is complete after the block. Processes are sampled meanwhile, because a step may kill some."""
+        def keep_sampling() -> None:
+            while not is_over.wait(SAMPLE_S):
+                self.sample(after, cost.peak_bytes)
+
+        cost, is_over = Cost(), threading.Event()
+        before: dict[int, tuple[str, float]] = {}
+        after: dict[int, tuple[str, float]] = {}
+        for pid in self.daemons():
+            with contextlib.suppress(OSError), open(f"/proc/{pid}/clear_refs", "w", encoding="ascii") as file:
+                file.write(RESET_PEAK)
+        self.sample(before, {})
+        began, reaped = time.monotonic(), reaped_cpu_s()
+        sampler = threading.Thread(target=keep_sampling)
+        sampler.start()
+        try:
+            yield cost
+        finally:
+            is_over.set()
+            sampler.join()
+        self.sample(after, cost.peak_bytes)
+        cost.seconds = time.monotonic() - began
+        cost.cpu_s["commands"] = reaped_cpu_s() - reaped
+        for pid, (name, seconds) in after.items():
+            cost.cpu_s[name] = cost.cpu_s.get(name, 0) + seconds - before.get(pid, (name, 0))[1]
