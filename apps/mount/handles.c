@@ -181,6 +181,7 @@ static void on_write(fuse_req_t request, fuse_ino_t node, const char *bytes, siz
 /* After EOPNOTSUPP, the kernel reads and writes the range itself. */
 static void reply_copied(struct mount_call *call, const struct dfs_files_result *result)
 {
+    DFS_ASSERT(result->count <= UINT32_MAX); /* libfuse would truncate it */
     if (result->status == DFS_REFUSED)
         (void)fuse_reply_err(call->request, EOPNOTSUPP);
     else if (result->status != DFS_OK)

@@ -40,6 +40,9 @@
 /* READ gives at most so many bytes at a time. */
 #define DFS_FILES_READ_BYTES_MAX DFS_FRAME_BULK_BYTES_MAX
 
+/* FUSE reports the result of a copy in 32 bits, and older kernels do not limit the request. A multiple of any page. */
+#define DFS_FILES_COPY_BYTES_MAX ((UINT64_C(1) << 32) - 65536)
+
 /* Whether calls wait through an outage of any length (hard), or fail after the client's timeout (soft). */
 enum dfs_files_outage { DFS_FILES_OUTAGE_BY_MODE, DFS_FILES_OUTAGE_HARD, DFS_FILES_OUTAGE_SOFT };
 
@@ -125,8 +128,9 @@ enum dfs_files_command {
     /* No argument -> is_posix, has_acls. Before a mount opens anything, completes its configuration with the cluster's defaults. */
     DFS_FILES_ADOPT_DEFAULTS,
     DFS_FILES_SET_CALLER, /* dfs_files_caller: whose commands follow, at first root's; no answer */
-    /* dfs_files_copy -> count. As a WRITE of the source's bytes, but shares their blocks. REFUSED: nothing was copied,
-     * and the caller should read and write instead, which also reveals any error. */
+    /* dfs_files_copy -> count. As a WRITE of the source's bytes, but shares their blocks. It copies at most
+     * DFS_FILES_COPY_BYTES_MAX. REFUSED: nothing was copied, and the caller should read and write instead, which also
+     * reveals any error. */
     DFS_FILES_COPY
 };
 

@@ -181,5 +181,6 @@ void dfs_files_on_copy(struct dfs_files *files, uint64_t id, const struct dfs_fi
     copy->base.other = dfs_files_node_use(from->node);
     copy->base.go = copy_go;
     copy->wanted = *wanted;
+    copy->wanted.bytes = dfs_min(wanted->bytes, DFS_FILES_COPY_BYTES_MAX);
     copy_go(&copy->base, DFS_OK, NULL);
 }
