@@ -2,6 +2,7 @@
 #include "apps/mount/requests.h"
 
 #include "apps/mount/thread.h"
+#include "core/base/hash.h"
 #include "core/base/mem.h"
 
 #include <errno.h>
@@ -52,9 +53,17 @@ static double seconds(dfs_duration_ns ns)
     return (double)ns / (double)DFS_SECONDS;
 }
 
+/* A file handle, as NFS servers give out, is a node's number and 32 bits of generation. Every mount counts its nodes
+ * from 1, so the generation must identify the file. */
+static uint32_t generation_of(const struct mount *mount, const struct dfs_files_attributes *from)
+{
+    return (uint32_t)dfs_hash64(mount->cluster_hash, &from->entry, sizeof from->entry);
+}
+
 struct fuse_entry_param mount_entry_of(const struct mount *mount, const struct dfs_files_attributes *from)
 {
     return (struct fuse_entry_param){.ino = from->node,
+                                     .generation = generation_of(mount, from),
                                      .attr = stat_of(mount, from),
                                      .attr_timeout = seconds(from->keep_ns),
                                      .entry_timeout = seconds(from->name_keep_ns)};

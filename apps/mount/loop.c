@@ -6,6 +6,7 @@
 #include "apps/common/daemon/notify.h"
 #include "apps/lib/account.h"
 #include "apps/mount/place.h"
+#include "core/base/hash.h"
 #include "core/base/mem.h"
 
 #include <fcntl.h>
@@ -371,6 +372,7 @@ static int make_machine(struct mount *mount, const struct lib_account *account)
 
     if (lib_account_client(account, mount->real, &config.client, &fault) != DFS_OK)
         return fail(fault.status, fault.words);
+    mount->cluster_hash = dfs_hash64(0, account->map_key.cluster, strlen(account->map_key.cluster));
     (void)gethostname(config.host, sizeof config.host - 1);
     config.memory_bytes = config.client.pool_bytes;
     mount_receiver_init(mount, 2 * config.memory_bytes);

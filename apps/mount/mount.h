@@ -85,6 +85,7 @@ struct mount {
     bool is_posix;                    /* from the options or the cluster; final before the kernel is attached */
     bool has_acls;                    /* the same */
     struct dfs_files_attributes root; /* as last seen */
+    uint64_t cluster_hash;            /* of its CA certificate; tells its inode numbers from another cluster's */
 
     char device[24]; /* of the file system, as mount_entry has it; "": nothing is mounted */
     pthread_t detacher;
