@@ -29,6 +29,7 @@ struct change {
     uint32_t to;         /* behind what it writes */
     uint64_t may_at;     /* from then on, other hosts may see it */
     uint64_t certain_at; /* by then it was committed */
+    uint64_t named_at;   /* a rename, link or exchange of its host gave the file a name after it, and by then */
     bool is_doubtful;    /* it may be lost, or committed at any time */
     bool may_revive;     /* libdfs commits the whole content that it has opened as a replacement */
 };
@@ -182,6 +183,7 @@ static struct change change_of(const struct sim_posix_history *history, const st
                             .kind = kind_of(history, call),
                             .may_at = call->began,
                             .certain_at = SIM_POSIX_NEVER,
+                            .named_at = SIM_POSIX_NEVER,
                             .is_doubtful = call->result != SIM_POSIX_OK || call->entry == 0};
 
     change.from = change.kind == TRUNCATION ? request->count : request->offset;
@@ -229,6 +231,71 @@ static void apply_timer(struct check *check)
             due < check->history->delays_from &&
             (change->call->is_posix || (change->kind == APPEND && has_only_appends(check, change, due))))
             change->certain_at = due;
+    }
+}
+
+/* Whether the last lookup of this name before the step, in the same call, has found the entry. */
+static bool has_found(const struct sim_posix_history *history, const struct sim_posix_step *step, uint64_t parent,
+                      uint8_t name, uint64_t entry)
+{
+    for (const struct sim_posix_step *at = step;
+         at-- > history->steps && at->ended > history->calls[step->call].began;) {
+        if (at->call == step->call && at->kind == SIM_POSIX_STAT && at->parent == parent && at->name == name)
+            return at->result == SIM_POSIX_OK && at->entry == entry;
+    }
+    return false;
+}
+
+static bool gives_name(const struct sim_posix_history *history, const struct sim_posix_step *step, uint64_t entry)
+{
+    if (step->result != SIM_POSIX_OK)
+        return false;
+    if (step->kind == SIM_POSIX_LINK)
+        return step->source == entry;
+    if (step->kind == SIM_POSIX_EXCHANGE && has_found(history, step, step->to_parent, step->to_name, entry))
+        return true;
+    return (step->kind == SIM_POSIX_RENAME || step->kind == SIM_POSIX_EXCHANGE) &&
+           has_found(history, step, step->parent, step->name, entry);
+}
+
+/* A file that is still reserved keeps its changes private when it is renamed. Another host that opens it with O_CREAT
+ * shares the reservation, and may commit it without them. */
+static bool may_share_reservation(const struct check *check, const struct sim_posix_call *rename, uint64_t entry)
+{
+    const struct sim_posix_history *history = check->history;
+
+    if (rename->request.kind != SIM_POSIX_RENAME || sim_posix_shows_at_once(history, rename))
+        return false;
+    for (size_t i = 0; i < check->count; i++) {
+        if (is_local(check->file[i], rename) && check->file[i]->certain_at < rename->began)
+            return false;
+    }
+    for (const struct sim_posix_call *call = history->calls; call < history->calls + history->calls_count; call++) {
+        if (call->host != rename->host && (call->entry == entry || call->entry == 0) &&
+            (call->request.kind == SIM_POSIX_PUT ||
+             (call->request.kind == SIM_POSIX_OPEN && (call->request.flags & SIM_POSIX_CREATES) != 0)))
+            return true;
+    }
+    return false;
+}
+
+/* A name that a host gives to a file never shows less than that host had written before. */
+static void apply_names(struct check *check, uint64_t entry)
+{
+    const struct sim_posix_history *history = check->history;
+
+    for (const struct sim_posix_step *step = history->steps; step < history->steps + history->steps_count; step++) {
+        const struct sim_posix_call *call = &history->calls[step->call];
+
+        if (!gives_name(history, step, entry) || may_share_reservation(check, call, entry))
+            continue;
+        for (size_t i = 0; i < check->count; i++) {
+            struct change *change = check->file[i];
+
+            if (is_local(change, call) && !change->call->uses_library && change->call->ended < call->began &&
+                call->ended < change->named_at)
+                change->named_at = call->ended;
+        }
     }
 }
 
@@ -347,7 +414,8 @@ static bool must_be_seen(const struct check *check, const struct change *change,
 
     if (change->is_doubtful)
         return false;
-    if (change->certain_at < view->revalidated_at)
+    if (change->certain_at < view->revalidated_at ||
+        (change->named_at < view->revalidated_at && !is_local(change, read)))
         return true;
     /* A waiter's lock call began before the holder's commit. */
     if (change->certain_at != SIM_POSIX_NEVER && view->revalidated_at != 0 &&
@@ -723,6 +791,7 @@ static void apply_exclusive_creation(struct check *check, uint64_t entry)
                                       .kind = TRUNCATION,
                                       .may_at = check->file[i]->may_at,
                                       .certain_at = SIM_POSIX_NEVER,
+                                      .named_at = SIM_POSIX_NEVER,
                                       .is_doubtful = true};
             check->file[check->count++] = change;
         }
@@ -740,6 +809,7 @@ static void select_file(struct check *check, uint64_t entry)
     }
     apply_exclusive_creation(check, entry);
     apply_timer(check);
+    apply_names(check, entry);
     apply_needed_truncations(check);
 }
 

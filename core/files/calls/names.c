@@ -9,6 +9,7 @@
 #include "core/files/cache/session.h"
 #include "core/files/commit/writeback.h"
 #include "core/files/dirty/pages.h"
+#include "core/files/dirty/upload.h"
 
 /* S_ISVTX. */
 #define STICKY 01000u
@@ -401,10 +402,22 @@ static bool commits_first(struct change *change, struct files_node *node, bool *
     return true;
 }
 
-/* Programs write a temporary file and rename it over the real one, which must then never be seen incomplete. */
+/* Whether other hosts cannot see the file before they also see all its changes so far. */
+static bool is_unpublished(const struct files_node *node)
+{
+    const struct files_upload *upload = node->dirty != NULL ? node->dirty->upload : NULL;
+
+    return node->state.is_reserved != 0 && (upload == NULL || node->dirty->phase != FILES_DIRTY_UPLOADING ||
+                                            upload->kind == DFS_EDIT_SPILL || upload->change == node->dirty->change);
+}
+
+/* Programs publish a file by renaming it, often before they close it. The new name must not show less than they have
+ * written. An unpublished file can wait for its close, unless it replaces another. */
 static bool must_commit_first(struct change *change, struct files_node *source)
 {
-    return (change->must_commit || dfs_files_node_at(&change->base.files->nodes, &change->to) != NULL) &&
+    const bool replaces = change->must_commit || dfs_files_node_at(&change->base.files->nodes, &change->to) != NULL;
+
+    return source != NULL && (replaces || !is_unpublished(source)) &&
            commits_first(change, source, &change->has_committed);
 }
 
