@@ -32,6 +32,9 @@
     X(checkpoint_extents, 2048, 1, "Maximum number of a file's blocks listed in one record of a metadata checkpoint.") \
     X(page_items, 32, 8, "Maximum number of entries in one page of a file's extent tree.") \
     X(fragments, 256, 2, "A file with no more extents than this is compacted only to free space.") \
+    X(kept_fragments, 500000, 2, \
+      "A file with this many extents is compacted even where that duplicates data that a snapshot keeps. The default " \
+      "is half of the extents that a file may have.") \
     X(list_looks, 8192, 1, \
       "Maximum number of paths that the metadata server examines for one page of a listing, including paths that " \
       "the user may not see. With the default, a page takes about 1 ms.") \

@@ -5,6 +5,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/state/sessions.h"
 #include "core/meta/state/uploads.h"
+#include "core/meta/tree/inode.h"
 
 #include <stdlib.h>
 
@@ -17,6 +18,8 @@
 #define GROWTH_MAX 4
 /* Without dead bytes, as after interleaved writers, a rewrite only saves slices. So they may be this much smaller. */
 #define TIDY_FACTOR 4
+/* Rewriting what a snapshot keeps frees nothing, and the next mirror sends it again. */
+#define KEPT_FACTOR 16
 
 /* A client that has committed no batch for this long has given up the compaction. */
 #define AWAIT_NS (30 * DFS_SECONDS)
@@ -34,6 +37,7 @@ struct search {
     bool is_tidy;     /* it is not whole, but uses all bytes of its blocks */
     struct use *dead; /* blocks of which the version uses less than half, in ascending order */
     uint32_t dead_count;
+    uint64_t kept_before; /* snapshots keep the blocks of versions with a lower serial; 0: disregard them */
 };
 
 /* Neighbouring slices. */
@@ -42,6 +46,7 @@ struct run {
     uint64_t to;
     uint64_t slices;
     uint64_t data_bytes;
+    uint64_t kept_bytes; /* those of them that a snapshot has too */
 };
 
 uint64_t meta_fragment_bytes(const struct dfs_meta *meta)
@@ -140,6 +145,39 @@ static void find_dead_blocks(struct search *search, struct meta_sums sums)
         search->dead_count = 0;
 }
 
+/* The tick of the newest snapshot of any directory above the file; 0: there is none. */
+static uint64_t newest_snapshot(const struct meta_namespace *ns, const struct meta_version *version)
+{
+    const struct meta_version *cursor = NULL;
+    const struct meta_snapshot *snapshot;
+    const struct meta_path *name;
+    uint64_t tick = 0;
+
+    while ((name = meta_inode_next_name(ns, version, &cursor)) != NULL) {
+        for (const struct meta_folder *at = meta_folder_at(&ns->folders, name->folder); at != NULL;
+             at = meta_folder_parent(ns, at)) {
+            while ((snapshot = meta_snapshots_of_folder(&ns->snapshots, at->number, tick + 1)) != NULL)
+                tick = snapshot->tick;
+        }
+    }
+    return tick;
+}
+
+static bool is_kept(const struct search *search, const struct meta_slice *slice)
+{
+    const struct meta_file *origin = meta_blockmap_block(search->meta->map, slice->block)->file;
+
+    return dfs_container_of_const(origin, struct meta_version, file)->serial < search->kept_before;
+}
+
+/* A run is fragmented if the mean length of its slices is less than this. */
+static uint64_t mean_min_of(const struct search *search, const struct run *run)
+{
+    const bool is_mostly_kept = 2 * run->kept_bytes > run->data_bytes;
+
+    return meta_fragment_bytes(search->meta) / (is_mostly_kept ? KEPT_FACTOR : search->is_tidy ? TIDY_FACTOR : 1);
+}
+
 static bool add_run(const struct search *search, const struct run *run)
 {
     if (!search->is_whole || search->page->spans_count == 0)
@@ -154,12 +192,11 @@ static bool judge(const struct search *search, const struct run *run)
     const struct dfs_meta *meta = search->meta;
     const uint64_t bytes = run->to - run->from;
     const uint32_t few = meta->config.bounds.fragments;
-    const uint64_t mean_min = meta_fragment_bytes(meta) / (search->is_tidy ? TIDY_FACTOR : 1);
     struct meta_slices slices = meta_slices_of(meta, search->version, run->from, run->to);
     struct meta_slice slice;
 
     if (meta_version_blocks(meta, search->version) > few && run->slices >= dfs_min(RUN_SLICES_MIN, few) &&
-        bytes < run->slices * mean_min && bytes <= GROWTH_MAX * run->data_bytes)
+        bytes < run->slices * mean_min_of(search, run) && bytes <= GROWTH_MAX * run->data_bytes)
         return add_run(search, run);
     while (search->dead_count > 0 && meta_slices_next(&slices, &slice)) {
         if (bsearch(&(struct use){.block = slice.block}, search->dead, search->dead_count, sizeof *search->dead,
@@ -193,6 +230,7 @@ static struct run run_from(const struct search *search, uint64_t from)
         run.to = meta_slice_end(&slice);
         run.slices++;
         run.data_bytes += slice.length;
+        run.kept_bytes += is_kept(search, &slice) ? slice.length : 0;
         if (slice.length >= LARGE * unit)
             break;
     }
@@ -219,8 +257,13 @@ void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version 
     if (!meta_version_is_sliced(version))
         return;
     search.is_whole = meta_version_is_whole(meta, version);
+    const struct meta_sums sums = meta_version_sums(meta, version);
+    const struct meta_version *newest = meta_namespace_entry(meta->ns, version->entry);
+
     if (!search.is_whole)
-        find_dead_blocks(&search, meta_version_sums(meta, version));
+        find_dead_blocks(&search, sums);
+    if (newest != NULL && sums.slices < meta->config.bounds.kept_fragments)
+        search.kept_before = newest_snapshot(meta->ns, newest);
     for (struct run run = run_from(&search, offset); run.slices > 0 && judge(&search, &run);)
         run = run_from(&search, run.to);
     dfs_free(search.dead);

@@ -5,6 +5,9 @@
  * the version wastes nothing. A write adds at most two slices, so compaction costs it at most twice that length. Blocks
  * that are mostly dead are rewritten once the version wastes three quarters of its size.
  *
+ * If a snapshot keeps most of a run, a rewrite would store it twice. Its slices may then be a sixteenth as long, until
+ * the file has half of the extents that it may have. Snapshots and mirrors so cost about as much as the writes.
+ *
  * Clients of protocol 5 can read a version that consists of whole blocks, so every batch leaves it that way: its runs
  * end between slices, and a page has only one of them, because a batch joins the spans of a page into one upload.
  */
