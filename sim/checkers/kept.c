@@ -1,6 +1,8 @@
 #include "sim/checkers/kept.h"
 
 #include "core/meta/copies/deletion.h"
+#include "core/meta/sessions/session.h"
+#include "core/meta/state/uploads.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/settings.h"
@@ -40,4 +42,36 @@ uint64_t sim_kept_blocks(const struct sim_run *run, uint32_t data)
             blocks += node->lost->groups[k].blocks;
     }
     return blocks;
+}
+
+static bool is_lapsed_pin(const struct dfs_meta *meta, struct meta_pin_key key)
+{
+    const struct meta_pin *pin = dfs_map_find(&meta->sessions->pins, &key);
+
+    return pin != NULL && pin->lapsed > 0;
+}
+
+bool sim_kept_for_lapsed(const struct sim_run *run, const struct dfs_id *file)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+    const struct meta_version *version =
+        meta != NULL && dfs_meta_is_ready(meta) ? meta_namespace_file(meta->ns, file) : NULL;
+
+    if (version == NULL || version->path == 0)
+        return false;
+    return is_lapsed_pin(meta, (struct meta_pin_key){.file = *file}) ||
+           is_lapsed_pin(meta, (struct meta_pin_key){*file, META_PIN_CLONE}) ||
+           ((version->marks & META_VERSION_NEWEST) != 0 &&
+            is_lapsed_pin(meta, (struct meta_pin_key){.entry = version->entry}));
+}
+
+bool sim_kept_stream(const struct sim_run *run, const struct dfs_id *file)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+    const struct meta_upload *upload =
+        meta != NULL && dfs_meta_is_ready(meta) ? meta_uploads_find(meta->uploads, file) : NULL;
+    const struct meta_session *session = upload != NULL ? meta_sessions_find(meta->sessions, upload->session) : NULL;
+
+    return session != NULL && session->is_mount && upload->size_bytes == DFS_SIZE_UNKNOWN &&
+           meta_session_silent_ns(meta, session) > DFS_LEASE_NS;
 }

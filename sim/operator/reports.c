@@ -377,6 +377,22 @@ static uint64_t trashed_link_bytes(const struct dfs_meta *meta)
     return bytes;
 }
 
+/* df also counts the hidden versions that a lapsed session keeps. The checker `sessions` reports any others. */
+static void add_kept(const struct sim_run *run, struct dfs_m_space_done *sum)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+
+    for (meta_trash_no no = 1; meta != NULL && no <= meta->ns->trash.used; no++) {
+        const struct meta_trash *trash = meta_trash_at(meta->ns, no);
+        const struct meta_version *version = trash->version == 0 ? NULL : meta_version_at(meta->ns, trash->version);
+
+        if (version == NULL || !meta_version_is_hidden(version) || meta_version_is_retained(meta->ns, version))
+            continue;
+        sum->trash_versions++;
+        sum->trash_bytes += meta_version_is_sliced(version) ? 0 : version->size_bytes; /* it shares its blocks */
+    }
+}
+
 /* df, the listing of all files and that of the trash count the same things in different ways. */
 static void check_space(struct sim_console *console)
 {
@@ -398,6 +414,7 @@ static void check_space(struct sim_console *console)
             sum.trash_bytes += trash->versions[i].size_bytes;
         next = trash != NULL ? trash->next : 0;
     } while (next != 0);
+    add_kept(console->run, &sum);
     const struct dfs_m_space_done *space = SIM_REQUEST(console, DFS_OK, SPACE, space, 0);
 
     if (space == NULL)

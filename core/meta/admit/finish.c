@@ -3,6 +3,7 @@
 #include "core/meta/access/audit.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/session.h"
 #include "core/meta/state/outcomes.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/scope.h"
@@ -44,6 +45,7 @@ static void send_made(struct dfs_meta *meta, const struct meta_request *request,
                               .names_left = left != NULL ? (uint16_t)meta_inode_names(meta->ns, left) : 0,
                               .touched_ns = result->has_touched ? meta->wall : 0};
 
+    meta_session_note_version(meta, request->session, left); /* the mount may have it open */
     if (meta_found_is_any(&result->found)) {
         meta_item_of(meta, request->peer, &result->found, &made.item);
         made.state = meta_state_of_found(meta, &result->found);

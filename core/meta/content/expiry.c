@@ -14,6 +14,17 @@
 #include "core/meta/sessions/session.h"
 #include "core/meta/tree/inode.h"
 
+/* What a session keeps is examined again after this time. */
+#define PINNED_AGAIN_NS (2 * DFS_SECONDS)
+
+/* Whether the cluster, or the account if there is one, has lacked space since the examination before `due` (mono). */
+static bool is_space_needed(const struct dfs_meta *meta, const struct meta_account *account, dfs_time_ns due)
+{
+    const dfs_time_ns refused_at = dfs_time_max(meta->clients->full_at, account != NULL ? account->refused_at : 0);
+
+    return refused_at != 0 && refused_at + PINNED_AGAIN_NS >= due;
+}
+
 /* Uploads ------------------------------------------------------------------------------------------------ */
 
 static void order_placed(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index)
@@ -71,6 +82,17 @@ static bool lease_extend(struct dfs_meta *meta, struct meta_upload *upload)
     return true;
 }
 
+/* A mount drops what it has streamed from its cache, so it could not repeat the upload after a pause. */
+static bool is_paused_stream(const struct dfs_meta *meta, const struct meta_upload *upload)
+{
+    const struct meta_session *session = meta_sessions_find(meta->sessions, upload->session);
+
+    if (session == NULL || !session->is_mount || upload->size_bytes != DFS_SIZE_UNKNOWN)
+        return false;
+    return session->has_lapsed ? !is_space_needed(meta, upload->account, meta->now - PINNED_AGAIN_NS)
+                               : meta_session_silent_ns(meta, session) >= PINNED_AGAIN_NS;
+}
+
 /* The lease that ran out is final: the upload is gone before anything of it is removed, and later commits
  * find nothing. */
 static void expire_uploads(struct dfs_meta *meta)
@@ -82,15 +104,16 @@ static void expire_uploads(struct dfs_meta *meta)
             return;
         if (lease_extend(meta, upload))
             continue;
+        if (is_paused_stream(meta, upload)) {
+            dfs_heap_set(&meta->uploads->leases, &upload->lease, meta->fair + PINNED_AGAIN_NS);
+            continue;
+        }
         meta->counters.uploads_expired++;
         meta_upload_end(meta, upload, false);
     }
 }
 
 /* Trash -------------------------------------------------------------------------------------------------- */
-
-/* A pinned version is examined again after this time. */
-#define PINNED_AGAIN_NS (2 * DFS_SECONDS)
 
 /* A copy to be removed, noted before its block leaves the map. */
 struct leftover {
@@ -152,21 +175,32 @@ void meta_version_expire(struct dfs_meta *meta, struct meta_version *version)
 
 static bool is_pinned(const struct dfs_meta *meta, const struct meta_version *version)
 {
-    return meta_pins_have(meta->sessions, (struct meta_pin_key){.file = version->file.id}) ||
-           meta_pins_have(meta->sessions, (struct meta_pin_key){version->file.id, META_PIN_CLONE}) ||
+    const struct meta_trash *trash = meta_trash_at(meta->ns, version->trash);
+    const bool is_wanted = trash->purge == META_PURGE_REQUESTED ||
+                           is_space_needed(meta, meta_version_account(meta->ns, version), trash->due);
+    bool (*const have)(const struct meta_sessions *, struct meta_pin_key) =
+        is_wanted ? meta_pins_have_live : meta_pins_have;
+
+    return have(meta->sessions, (struct meta_pin_key){.file = version->file.id}) ||
+           have(meta->sessions, (struct meta_pin_key){version->file.id, META_PIN_CLONE}) ||
            ((version->marks & META_VERSION_NEWEST) != 0 &&
-            meta_pins_have(meta->sessions, (struct meta_pin_key){.entry = version->entry}));
+            have(meta->sessions, (struct meta_pin_key){.entry = version->entry}));
 }
 
-void meta_version_purge(struct dfs_meta *meta, struct meta_version *version)
+void meta_version_purge(struct dfs_meta *meta, struct meta_version *version, enum meta_purge purge)
 {
+    const struct meta_version *newest = meta_namespace_entry(meta->ns, version->entry);
+
+    /* What was written to the file after its removal is hidden, so no request can name it. */
+    if (purge == META_PURGE_REQUESTED && newest != NULL && meta_version_is_hidden(newest))
+        meta_trash_at(meta->ns, newest->trash)->purge = META_PURGE_REQUESTED;
     if (meta->sessions->all.count == 0 && !meta_rows_pin(&meta->ns->rows, &version->file.id)) {
         meta_version_expire(meta, version);
         return;
     }
     meta_append_group(meta);
     meta_version_hide(meta, version);
-    meta_trash_at(meta->ns, version->trash)->is_purged = 1;
+    meta_trash_at(meta->ns, version->trash)->purge = purge & 3u;
 }
 
 static dfs_time_ns expire_trash(struct dfs_meta *meta)
@@ -188,7 +222,7 @@ static dfs_time_ns expire_trash(struct dfs_meta *meta)
         else if (!is_needed)
             meta_version_expire(meta, version);
         else if (!meta_version_is_hidden(version))
-            meta_version_purge(meta, version);
+            meta_version_purge(meta, version, META_PURGE_DUE);
         else /* the removal of its last row makes it due again */
             meta_namespace_due_set(meta->ns, version, is_open ? meta->now + PINNED_AGAIN_NS : DFS_NEVER);
     }

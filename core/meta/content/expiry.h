@@ -1,6 +1,9 @@
 /*
  * expiry.h - what ends by itself: uploads whose lease ran out, versions that have been in the trash long
  * enough.
+ *
+ * A lapsed session keeps the versions that it pins, and its streams. They give way when their space is needed, because
+ * the cluster or their account's quota has refused a change, and when the file is purged on request.
  */
 #ifndef DFS_CORE_META_CONTENT_EXPIRY_H
 #define DFS_CORE_META_CONTENT_EXPIRY_H
@@ -17,7 +20,7 @@ dfs_time_ns meta_expiry_step(struct dfs_meta *meta);
 void meta_version_expire(struct dfs_meta *meta, struct meta_version *version);
 
 /* The same for people: it is only hidden while a snapshot has it, or a session may need it. */
-void meta_version_purge(struct dfs_meta *meta, struct meta_version *version);
+void meta_version_purge(struct dfs_meta *meta, struct meta_version *version, enum meta_purge purge);
 
 /* Renews the lease of an upload, for a request on this connection. */
 void meta_upload_heard(const struct dfs_meta *meta, struct meta_upload *upload, const struct meta_peer *peer);

@@ -6,6 +6,7 @@
 #include "core/meta/content/expiry.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/session.h"
 #include "core/meta/tree/scope.h"
 #include "core/wire/grant.h"
 
@@ -124,8 +125,13 @@ enum dfs_status meta_upload_place(struct dfs_meta *meta, struct meta_upload *upl
     DFS_ASSERT(excluded->full <= excluded->count && excluded->count <= META_EXCLUDED_MAX && generation > 0);
     if (count < needed && excluded->count > excluded->full)
         count = meta_nodes_place(meta, &id, length, upload->copies_wanted, excluded->nodes, excluded->full, nodes);
-    if (count < needed)
-        return why_too_few(meta, needed, length, excluded);
+    if (count < needed) {
+        const enum dfs_status status = why_too_few(meta, needed, length, excluded);
+
+        if (status == DFS_NO_SPACE)
+            meta->clients->full_at = meta->now;
+        return status;
+    }
     meta_upload_grow(meta->uploads, upload, index);
     upload->placed[index] = (struct meta_placed_block){.generation = generation, .copies_count = (uint16_t)count};
     copies = meta_upload_copies(upload, index);

@@ -588,6 +588,8 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         if (upload->entry != 0 && !meta_edit_is_hidden(&body->edit))
             done.touched_ns = meta_inode_shows_at(meta, wanted->previous);
         done.version = commit(meta, upload, wanted);
+        meta_session_note_version(meta, meta_sessions_find(meta->sessions, upload->session),
+                                  meta_namespace_file(meta->ns, &upload->file));
         done.blocks = composition.blocks;
         done.replicas_durable = wanted->durable;
         done.may_compact = may_compact(meta, upload, wanted);

@@ -173,7 +173,7 @@ static struct meta_limits account_limits(const struct change *change, const stru
 /* Frees the effects. */
 static enum dfs_status decide(struct change *change, const char **ret_words)
 {
-    const struct meta_account *account = account_of(change->meta, change->peer);
+    struct meta_account *account = account_of(change->meta, change->peer);
     const struct meta_folder *folder = NULL;
     struct meta_usage used = account->usage;
     char path[DFS_PATH_BYTES_MAX];
@@ -189,6 +189,8 @@ static enum dfs_status decide(struct change *change, const char **ret_words)
     dfs_free(change->effects);
     if (excess == EXCESS_NONE)
         return DFS_OK;
+    if (folder == NULL)
+        account->refused_at = change->meta->now;
     const struct dfs_w_quota quota =
         folder != NULL ? meta_quota_of_folder(change->meta, folder, path) : meta_quota_of_account(account);
 

@@ -42,8 +42,9 @@ static const struct meta_truncation *pending(const struct dfs_meta *meta, uint64
     const struct meta_truncation *at;
 
     for (uint64_t after = 0; (at = meta_truncations_of_entry(meta->sessions, inode->entry, after)) != NULL;) {
+        /* The host of a lapsed session has probably crashed, and then its truncation must never take effect. */
         if (at->session != session && !at->is_committed && fits(inode, at->generation, at->was_empty) &&
-            is_permitted(meta, at, inode))
+            !meta_sessions_find(meta->sessions, at->session)->has_lapsed && is_permitted(meta, at, inode))
             return at;
         after = at->session;
     }

@@ -157,5 +157,6 @@ struct meta_result meta_on_create(struct dfs_meta *meta, struct meta_request *re
     if (meta_version_is_reserved(version))
         hold_reservation(meta, body->session, version->entry);
     meta_append(meta, META_RECORD_OUTCOME, &outcome);
+    meta_session_note_version(meta, session, version);
     return answer(meta, request, body, &(struct meta_outcome){.version = outcome.version, .blocks = outcome.blocks});
 }

@@ -90,6 +90,6 @@ struct meta_result meta_on_purge(struct dfs_meta *meta, struct meta_request *req
         return meta_status(DFS_NOT_FOUND, "no such version of this path in the trash");
     const uint64_t number = version->version;
 
-    meta_version_purge(meta, version);
+    meta_version_purge(meta, version, META_PURGE_REQUESTED);
     return (struct meta_result){.is_applied = true, .audit = "version purged from the trash", .version = number};
 }

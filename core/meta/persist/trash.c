@@ -67,7 +67,7 @@ dfs_duration_ns meta_trash_hold_ns(const struct dfs_meta *meta, const struct met
     const uint64_t served_ms = meta_served_ms(meta);
 
     if (epochs->left_number == 0 || served_ms >= until_ms || !meta_version_is_hidden(version) ||
-        meta_trash_at(meta->ns, version->trash)->is_purged != 0)
+        meta_trash_at(meta->ns, version->trash)->purge != META_PURGE_NONE)
         return 0;
     const struct meta_epoch *epoch = meta_epochs_of_file(epochs, &version->file.id);
 

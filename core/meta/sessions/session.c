@@ -14,7 +14,7 @@
 
 #include <string.h>
 
-/* A lapsed session keeps its locks and reservations for this long if nobody else wants them. */
+/* A lapsed session keeps its locks, reservations and pins for this long if nobody else wants them. */
 #define LAPSED_NS (24 * 3600 * DFS_SECONDS)
 
 void meta_clients_init(struct dfs_meta *meta)
@@ -144,21 +144,43 @@ bool meta_may_append(struct dfs_meta *meta)
     return meta_no_changes_now(meta) == NULL && !meta_journal_is_full(meta->journal);
 }
 
+dfs_duration_ns meta_session_silent_ns(const struct dfs_meta *meta, const struct meta_session *session)
+{
+    return meta->fair - dfs_time_max(session->renewed_at, meta->clients->begun_at);
+}
+
+void meta_session_note_version(const struct dfs_meta *meta, struct meta_session *session,
+                               const struct meta_version *version)
+{
+    if (session != NULL && session->is_mount && version != NULL && version->trash != 0)
+        meta_unreported_add(session, (struct meta_unreported){version->file.id, version->entry, meta->now});
+}
+
+/* A mount may only be paused. A silent program that uses libdfs has usually exited without closing its session. */
+static void lapse(struct dfs_meta *meta, struct meta_session *session)
+{
+    const enum meta_session_state from = meta_session_state(session);
+
+    meta_unreported_pin(meta->sessions, session);
+    if (!session->is_mount)
+        meta_pins_clear(meta->sessions, &session->pins);
+    meta_pins_clear(meta->sessions, &session->next_pins);
+    session->next_page = 0;
+    meta_session_set_lapsed(session, true);
+    meta_session_trace(meta, from, session, "timeout");
+    meta_parked_wake(meta);
+}
+
 static void time_out(struct dfs_meta *meta, struct meta_session *session)
 {
-    const dfs_duration_ns silent_ns = meta->fair - dfs_time_max(session->renewed_at, meta->clients->begun_at);
-    const bool holds = session->locked_files > 0 || session->reservations > 0;
+    const dfs_duration_ns silent_ns = meta_session_silent_ns(meta, session);
 
     if (silent_ns < DFS_SESSION_TIMEOUT_NS)
         return;
-    if (!session->has_lapsed) {
-        const enum meta_session_state from = meta_session_state(session);
+    if (!session->has_lapsed)
+        lapse(meta, session);
+    const bool holds = session->locked_files > 0 || session->reservations > 0 || session->pins.count > 0;
 
-        session->has_lapsed = true;
-        meta_session_trace(meta, from, session, "timeout");
-        meta_pins_clear(meta->sessions, &session->pins);
-        meta_parked_wake(meta);
-    }
     if ((!holds || silent_ns >= LAPSED_NS) && meta_may_append(meta))
         meta_session_end(meta, session, "timeout");
 }

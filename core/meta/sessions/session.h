@@ -58,6 +58,7 @@ struct meta_clients {
     dfs_time_ns due;          /* mono: sessions are examined again */
     dfs_time_ns old_mount_at; /* mono: when a client older than version 6 last committed an open file; 0: never */
     char old_mount_user[DFS_USER_BYTES_MAX + 1];
+    dfs_time_ns full_at;                /* mono: when a block last found no space; 0: never */
     dfs_time_ns locked_at;              /* mono: of the last LOCK; 0: never */
     struct meta_turn turns[META_TURNS]; /* by hash of the entry; a collision only costs a turn */
     struct meta_reservation_scan scan;
@@ -81,6 +82,14 @@ enum dfs_status meta_session_find(struct dfs_meta *meta, const struct meta_peer 
                                   struct meta_session **ret_session) DFS_MUST_CHECK;
 
 bool meta_session_is_own(const struct meta_session *session, const struct meta_peer *peer);
+
+/* Fair time since its last accepted RENEW, or since this server became the leader. */
+dfs_duration_ns meta_session_silent_ns(const struct dfs_meta *meta, const struct meta_session *session);
+
+/* A request of this session has created or removed the version. If that is in the trash, and the session lapses before
+ * its next report, it is pinned. Both may be NULL. */
+void meta_session_note_version(const struct dfs_meta *meta, struct meta_session *session,
+                               const struct meta_version *version);
 
 /* Whether the journal accepts changes now. For cleanups that can wait. */
 bool meta_may_append(struct dfs_meta *meta);

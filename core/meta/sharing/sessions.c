@@ -62,7 +62,7 @@ struct meta_result meta_on_session_close(struct dfs_meta *meta, struct meta_requ
 
 /* The beginning ------------------------------------------------------------------------------------------ */
 
-/* Programs that use libdfs often exit without closing their sessions, so the stalest of these makes room. */
+/* The stalest session that has lapsed or belongs to libdfs makes room. Programs often exit without closing theirs. */
 static bool make_room(struct dfs_meta *meta, const struct meta_peer *peer)
 {
     struct meta_session *stalest[2] = {NULL, NULL}; /* of all, and of this account */
@@ -73,7 +73,7 @@ static bool make_room(struct dfs_meta *meta, const struct meta_peer *peer)
         const bool is_same = strcmp(session->user, peer->claims.subject) == 0;
 
         own += is_same;
-        for (unsigned i = 0; i <= is_same && !session->is_mount; i++) {
+        for (unsigned i = 0; i <= is_same && (!session->is_mount || session->has_lapsed); i++) {
             if (stalest[i] == NULL || session->renewed_at < stalest[i]->renewed_at)
                 stalest[i] = session;
         }
@@ -143,16 +143,14 @@ struct meta_result meta_on_session_open(struct dfs_meta *meta, struct meta_reque
 /* The client may use versions at once that it has yet to pin, so this cannot wait for meta_sessions_step. */
 static void revive(const struct dfs_meta *meta, struct meta_session *session)
 {
-    session->has_lapsed = false;
+    meta_session_set_lapsed(session, false);
     meta->clients->reported_at = dfs_time_min(meta->clients->reported_at, session->reported_at);
 }
 
 /* The first RENEW after a long silence can only echo an old stamp, but the client trusts its answer. */
 static void begin_probation(const struct dfs_meta *meta, struct meta_session *session)
 {
-    const dfs_duration_ns silent_ns = meta->fair - dfs_time_max(session->renewed_at, meta->clients->begun_at);
-
-    if (session->is_on_probation || silent_ns < DFS_SESSION_TIMEOUT_NS - PROBATION_NS)
+    if (session->is_on_probation || meta_session_silent_ns(meta, session) < DFS_SESSION_TIMEOUT_NS - PROBATION_NS)
         return;
     session->is_on_probation = true;
     revive(meta, session);
@@ -163,9 +161,12 @@ static void pins_replace(struct dfs_meta *meta, struct meta_session *session, co
 {
     const bool is_recent =
         body->epoch == meta->epoch && body->stamp <= meta->now && meta->now - body->stamp < DFS_SESSION_TIMEOUT_NS;
+    const bool had_lapsed = session->has_lapsed;
 
+    meta_session_set_lapsed(session, false);
     meta_pins_clear(meta->sessions, &session->pins);
     session->pins = session->next_pins;
+    meta_session_set_lapsed(session, had_lapsed);
     session->next_pins = (struct meta_pin_list){.count = 0};
     session->next_page = 0;
     if (!is_recent) { /* so a client that repeats an old stamp cannot keep the trash from expiring */
@@ -176,6 +177,7 @@ static void pins_replace(struct dfs_meta *meta, struct meta_session *session, co
     session->echoed = body->stamp;
     session->renewed_at = meta->fair;
     session->reported_at = dfs_time_max(session->reported_at, body->stamp);
+    meta_unreported_prune(session);
     revive(meta, session);
     if (body->stamp > UNUSED_RESERVATION_NS && session->reservations > 0 && meta_may_append(meta))
         meta_reservations_sweep(meta, session, body->stamp - UNUSED_RESERVATION_NS);

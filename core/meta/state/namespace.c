@@ -479,7 +479,7 @@ static void trash_enter(struct meta_namespace *ns, struct meta_version *version,
     struct meta_trash *trash = meta_trash_at(ns, number);
 
     trash->version = version->number;
-    trash->removed_ms = removed_ms & INT64_MAX;
+    trash->removed_ms = removed_ms & (UINT64_MAX >> 2);
     trash->due = due;
     trash_push(ns, path, number);
     dfs_heap_item_init(&trash->by_due);

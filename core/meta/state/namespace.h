@@ -138,14 +138,17 @@ static inline uint64_t meta_entry_of(uint64_t serial)
 }
 
 /* What only a removed version needs. */
+/* Why a version has left the visible trash. */
+enum meta_purge { META_PURGE_NONE, META_PURGE_DUE, META_PURGE_REQUESTED };
+
 struct meta_trash {
     meta_version_no version;
     meta_trash_no newer; /* of the same path, in order of removal; during a replay in any */
     meta_trash_no older;
     struct dfs_heap_item by_due; /* in namespace.due */
     dfs_time_ns due;             /* mono: when it may expire */
-    uint64_t removed_ms : 63;    /* wall, for people */
-    uint64_t is_purged : 1;      /* on request, or after its time in the trash; not journaled */
+    uint64_t removed_ms : 62;    /* wall, for people */
+    uint64_t purge : 2;          /* enum meta_purge; not journaled */
 };
 
 /* Versions by the replication of their weakest block. At 0: those without blocks, or lowered on purpose. */

@@ -4,6 +4,8 @@
 #include "core/base/list.h"
 #include "core/base/mem.h"
 
+#include <string.h>
+
 static int compare(uint64_t a, uint64_t b)
 {
     return (a > b) - (a < b);
@@ -102,6 +104,8 @@ void meta_sessions_remove(struct meta_sessions *sessions, struct meta_session *s
         meta_holds_assign(sessions, session, hold->entry, false, &(struct dfs_ranges){.count = 0});
     for (const struct dfs_list *at; (at = dfs_list_first(&session->truncations)) != NULL;)
         meta_truncations_remove(sessions, session->id, dfs_container_of_const(at, struct meta_truncation, link)->entry);
+    meta_session_set_lapsed(session, false);
+    dfs_free(session->unreported);
     meta_pins_clear(sessions, &session->pins);
     meta_pins_clear(sessions, &session->next_pins);
     dfs_avl_remove(&sessions->all, &session->by_id);
@@ -236,4 +240,64 @@ void meta_pins_clear(struct meta_sessions *sessions, struct meta_pin_list *list)
 bool meta_pins_have(const struct meta_sessions *sessions, struct meta_pin_key key)
 {
     return dfs_map_find(&sessions->pins, &key) != NULL;
+}
+
+bool meta_pins_have_live(const struct meta_sessions *sessions, struct meta_pin_key key)
+{
+    const struct meta_pin *pin = dfs_map_find(&sessions->pins, &key);
+
+    return pin != NULL && pin->holders > pin->lapsed;
+}
+
+void meta_session_set_lapsed(struct meta_session *session, bool has_lapsed)
+{
+    for (uint32_t i = 0; i < session->pins.count && has_lapsed != session->has_lapsed; i++) {
+        struct meta_pin *pin = session->pins.at[i];
+
+        pin->lapsed = has_lapsed ? pin->lapsed + 1 : pin->lapsed - 1;
+        DFS_ASSERT(pin->lapsed <= pin->holders);
+    }
+    session->has_lapsed = has_lapsed;
+}
+
+/* A mount reports within seconds, so only one that has stopped doing so comes near this. */
+#define UNREPORTED_MAX 65536
+
+void meta_unreported_add(struct meta_session *session, struct meta_unreported version)
+{
+    if (session->unreported_count == UNREPORTED_MAX)
+        return;
+    session->unreported = dfs_grow_array(session->unreported, session->unreported_count, sizeof *session->unreported);
+    session->unreported[session->unreported_count++] = version;
+}
+
+static void unreported_drop(struct meta_session *session, uint32_t count)
+{
+    session->unreported_count -= count;
+    if (session->unreported_count > 0) {
+        memmove(session->unreported, session->unreported + count,
+                session->unreported_count * sizeof *session->unreported);
+        return;
+    }
+    dfs_free(session->unreported);
+    session->unreported = NULL;
+}
+
+void meta_unreported_prune(struct meta_session *session)
+{
+    uint32_t count = 0;
+
+    while (count < session->unreported_count && session->unreported[count].at < session->reported_at)
+        count++;
+    unreported_drop(session, count);
+}
+
+void meta_unreported_pin(struct meta_sessions *sessions, struct meta_session *session)
+{
+    DFS_ASSERT(!session->has_lapsed);
+    for (uint32_t i = 0; i < session->unreported_count; i++) {
+        meta_pins_add(sessions, &session->pins, (struct meta_pin_key){.file = session->unreported[i].file});
+        meta_pins_add(sessions, &session->pins, (struct meta_pin_key){.entry = session->unreported[i].entry});
+    }
+    unreported_drop(session, session->unreported_count);
 }

@@ -24,6 +24,14 @@ struct meta_pin_key {
 struct meta_pin {
     struct meta_pin_key key;
     uint32_t holders; /* places in lists */
+    uint32_t lapsed;  /* those of them that are in the `pins` of lapsed sessions */
+};
+
+/* A version in the trash that a request of the session has just produced, and that it may need. */
+struct meta_unreported {
+    struct dfs_id file;
+    uint64_t entry;
+    dfs_time_ns at; /* mono */
 };
 
 /* A page of a RENEW that the next one may repeat (sharing/pins.h). Each of its files has two pins, the second for its
@@ -62,11 +70,13 @@ struct meta_session {
     dfs_time_ns renewed_at;  /* fair; 0: not since this server became the leader */
     dfs_time_ns reported_at; /* mono: `pins` lists every version that it needs and that was replaced before this */
     dfs_time_ns echoed;      /* the highest stamp of this leader in its RENEWs; 0: none */
-    bool has_lapsed;         /* it has timed out, and lives on until somebody wants what it holds */
+    bool has_lapsed;         /* it has timed out, and lives on until somebody wants what it holds; see below */
     bool is_on_probation;    /* its timeout was extended for a RENEW with an old stamp */
     struct meta_pin_list pins;
     struct meta_pin_list next_pins; /* the pages of a RENEW so far */
     uint32_t next_page;
+    uint32_t unreported_count;
+    struct meta_unreported *unreported; /* since `reported_at`, oldest first */
     uint32_t leases;
     struct dfs_list truncations;
     uint32_t truncations_count;
@@ -142,5 +152,17 @@ void meta_pins_add(struct meta_sessions *sessions, struct meta_pin_list *list, s
 void meta_pins_share(struct meta_pin_list *list, struct meta_pin *pin); /* which another list holds */
 void meta_pins_clear(struct meta_sessions *sessions, struct meta_pin_list *list);
 bool meta_pins_have(const struct meta_sessions *sessions, struct meta_pin_key key);
+/* The same, without those of lapsed sessions. */
+bool meta_pins_have_live(const struct meta_sessions *sessions, struct meta_pin_key key);
+
+/* The only way to assign `has_lapsed`. The session's `pins` must not change while that is set. */
+void meta_session_set_lapsed(struct meta_session *session, bool has_lapsed);
+
+/* Notes a version that the session has had no chance to pin yet. */
+void meta_unreported_add(struct meta_session *session, struct meta_unreported version);
+/* Forgets those from before its `reported_at`. */
+void meta_unreported_prune(struct meta_session *session);
+/* Adds all of them to its pins. */
+void meta_unreported_pin(struct meta_sessions *sessions, struct meta_session *session);
 
 #endif

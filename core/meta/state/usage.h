@@ -52,9 +52,10 @@ struct meta_account {
     uint64_t key;            /* from the name, so the same on all servers; never the number of a directory */
     struct meta_usage usage; /* bytes: of its blocks, before encryption and replication */
     struct meta_limits limits;
-    uint64_t links;     /* the aliases that it has made */
-    uint64_t links_max; /* or META_UNLIMITED */
-    uint32_t snapshots; /* the unprotected ones that it has created */
+    uint64_t links;      /* the aliases that it has made */
+    uint64_t links_max;  /* or META_UNLIMITED */
+    uint64_t refused_at; /* mono: when its quota last refused a change on this server; 0: never */
+    uint32_t snapshots;  /* the unprotected ones that it has created */
     char name[DFS_USER_BYTES_MAX + 1];
 };
 

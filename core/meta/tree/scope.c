@@ -108,7 +108,8 @@ bool meta_sessions_need_alias(const struct dfs_meta *meta, const struct meta_ver
          session = meta_sessions_after(meta->sessions, session->id)) {
         const struct meta_peer *peer = meta_peer_find(meta, session->peer);
 
-        if (peer == NULL ? !session->has_lapsed : !covers(meta, peer, "r", version) && covers(meta, peer, "r", alias))
+        if (peer == NULL ? !session->has_lapsed || session->pins.count > 0
+                         : !covers(meta, peer, "r", version) && covers(meta, peer, "r", alias))
             return true;
     }
     return false;

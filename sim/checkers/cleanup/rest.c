@@ -418,9 +418,13 @@ static bool check_block(void *arg, const char *name, const struct sim_file *file
     if (sim_copies_block(scan->run->copies, &block) != NULL && sim_copies_owner(scan->run, &block, is_visible) != NULL)
         return true;
     struct sim_about *about = sim_files_find(&scan->run->ledger.files, &block.file);
-    const struct upload *upload = about == NULL ? NULL : sim_about_part(about, scan->state->part);
+    struct upload *upload = about == NULL ? NULL : sim_about_part(about, scan->state->part);
     const dfs_duration_ns young = young_ns(scan->run);
 
+    if (upload != NULL && sim_kept_stream(scan->run, &block.file)) { /* its mount may only be paused */
+        upload->active_at = sim_world_now(scan->run->world);
+        return true;
+    }
     if (!scan->strict && upload != NULL && upload->is_planned &&
         sim_world_now(scan->run->world) - upload->active_at < young)
         return true;

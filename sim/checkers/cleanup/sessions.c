@@ -1,7 +1,7 @@
 /*
  * sessions: an idle session costs no journal writes, and what only sessions need is freed.
  *
- * A run is not at rest while the leader has a hidden version, or a reservation that no lapsed session holds. Both are
+ * A run is not at rest while the leader has a hidden version or a reservation that no lapsed session holds. Both are
  * invisible to clients, so this reads the leader's private state.
  */
 #include "core/files/files_internal.h"
@@ -12,6 +12,7 @@
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/sessions.h"
 #include "sim/checkers/checkers.h"
+#include "sim/checkers/kept.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/exemptions.h"
@@ -97,7 +98,7 @@ static const struct meta_version *leftover(struct sim_run *run)
             (meta_version_is_hidden(version) &&
              SIM_EXEMPT(run, SESSIONS_RESTORED, was_restored && meta_trash_hold_ns(meta, version) > 0)))
             continue;
-        if (meta_version_is_hidden(version) ||
+        if ((meta_version_is_hidden(version) && !sim_kept_for_lapsed(run, &version->file.id)) ||
             (meta_version_is_reserved(version) && !is_held_by_lapsed(meta, version->entry)))
             return version;
     }

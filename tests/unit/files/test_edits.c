@@ -198,6 +198,7 @@ static void the_spill_of_a_killed_host_is_never_seen_and_is_freed(void **state)
     (void)state;
     start_with_a_spill();
     host_crash(ann);
+    files_rig_server_blinks(&r.cluster->meta, DFS_SECONDS); /* otherwise its pins would last for a day */
     files_rig_pass(&r, 2 * DFS_SESSION_TIMEOUT_NS);
     assert_stored(bob, "file", before, FILE_BYTES);
     for (unsigned i = 0; i < RIG_DATA; i++)
@@ -210,6 +211,7 @@ static void a_spill_that_was_freed_while_its_host_was_away_fails_the_close(void 
     (void)state;
     start_with_a_spill();
     host_is_cut_off(ann, 2 * DFS_SESSION_TIMEOUT_NS);
+    files_rig_server_blinks(&r.cluster->meta, DFS_SECONDS); /* pins are not journaled */
     files_rig_pass(&r, 2 * DFS_SESSION_TIMEOUT_NS);
     assert_status(host_close(&anns), DFS_IO);
     assert_stored(ann, "file", before, FILE_BYTES);
