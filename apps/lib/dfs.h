@@ -419,7 +419,7 @@ enum dfs_status dfs_read_at(struct dfs_file *file, void *bytes, size_t room, uin
                             struct dfs_fault *ret_fault);
 
 /* Writes all `count` bytes. If `offset` is beyond the end of the file, the gap is filled with zeros. DFS_NO_SPACE means
- * that too many writes are buffered: call dfs_sync to flush them. */
+ * that too many writes are buffered, or that the cluster is full: call dfs_sync to flush them. */
 enum dfs_status dfs_write_at(struct dfs_file *file, const void *bytes, size_t count, uint64_t offset,
                              struct dfs_fault *ret_fault);
 

@@ -233,6 +233,11 @@ void dfs_client_put_gave(struct dfs_client *client, uint64_t id);
 /* Whether a running PUT syncs its blocks, by request or by the cluster's setting. false while that is not known. */
 bool dfs_client_put_is_sync(const struct dfs_client *client, uint64_t id);
 
+/* When a PUT last failed with NO_SPACE, or 0 if that was more than DFS_CLIENT_FULL_NS ago. Until then, the edits of a
+ * long-lived client do not wait for space again. */
+#define DFS_CLIENT_FULL_NS (600 * DFS_SECONDS)
+dfs_time_ns dfs_client_full_at(const struct dfs_client *client);
+
 /* The file ID of a running PUT or CLONE. false: it has none yet, or no such PUT runs. */
 bool dfs_client_put_file(const struct dfs_client *client, uint64_t id, struct dfs_id *ret_file);
 

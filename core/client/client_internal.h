@@ -40,6 +40,7 @@ struct dfs_client {
     struct client_nodes nodes;
     struct client_plan_cache plans;
     struct client_clones *clones;
+    dfs_time_ns full_at;  /* when a PUT last failed for lack of space; 0: never */
     const char *warning;  /* static text; NULL: none so far */
     bool stores_unsealed; /* the newest PUT got no key, and the warning was traced */
 };

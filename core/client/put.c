@@ -134,6 +134,8 @@ void dfs_client_put_fail(struct client_put *put, enum dfs_status status, const c
 
     dfs_client_say(said, "put %.100s: %s%s", put->path, words,
                    maybe_committed(put, status) ? " (the file may have been stored anyway)" : "");
+    if (status == DFS_NO_SPACE)
+        put->client->full_at = put->client->clock.now;
     put_stop(put);
     dfs_client_put_enter(put, CLIENT_PUT_FAILED, dfs_status_name(status));
     if (opened)
@@ -149,10 +151,23 @@ static void put_fail_command(struct client_command *command, enum dfs_status sta
 
 /* Metadata refuses --------------------------------------------------------------------------------------------------------- */
 
+dfs_time_ns dfs_client_full_at(const struct dfs_client *client)
+{
+    return client->clock.now - client->full_at <= DFS_CLIENT_FULL_NS ? client->full_at : 0;
+}
+
+/* A mount that has waited in vain does not delay each further close. An upload that cannot be repeated still waits. */
+static dfs_duration_ns room_wait_ns(const struct client_put *put)
+{
+    const bool is_repeatable_edit = put->client->config.is_long_lived && put->entry != 0 && put->can_begin_again;
+
+    return is_repeatable_edit && dfs_client_full_at(put->client) != 0 ? 0 : ROOM_WAIT_NS;
+}
+
 bool dfs_client_put_may_wait(struct client_put *put, const struct client_status *answer, dfs_duration_ns *ret_wait_ns)
 {
     struct dfs_client *client = put->client;
-    const dfs_duration_ns timeout_ns = answer->status == DFS_NO_SPACE ? ROOM_WAIT_NS : SERVERS_WAIT_NS;
+    const dfs_duration_ns timeout_ns = answer->status == DFS_NO_SPACE ? room_wait_ns(put) : SERVERS_WAIT_NS;
 
     if (answer->status != DFS_NO_SPACE && answer->status != DFS_NOT_ENOUGH_NODES)
         return false;

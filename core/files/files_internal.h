@@ -26,8 +26,9 @@ struct files_space {
     struct files_call call;
     dfs_time_ns asked_at; /* 0: never */
     uint64_t asked_entry;
-    bool is_known;
-    uint64_t entry; /* whose quotas the figures include */
+    dfs_time_ns known_at;   /* when the figures arrived; 0: never */
+    uint64_t cluster_bytes; /* usable, regardless of quotas */
+    uint64_t entry;         /* whose quotas the figures include */
     uint64_t capacity_bytes;
     uint64_t usable_bytes;
     uint64_t files;

@@ -4,6 +4,9 @@
 
 #include <stdio.h>
 
+/* The trash is mentioned unasked if it holds more than this share of the free space. */
+#define TRASH_NOTED_SHARE 10
+
 enum { DF_TRASH };
 static const struct dfs_option df_list[] = {
     [DF_TRASH] = {"trash", 0, NULL, "also show the total size of the versions in the trash"},
@@ -72,6 +75,20 @@ static void print_trash(const struct dfs_m_space_done *space)
                      (unsigned long long)space->trash_versions, space->trash_versions == 1 ? "" : "s");
 }
 
+/* On standard error, so that the table stays the last output for scripts. */
+static void note_trash(const struct dfs_m_space_done *space)
+{
+    char size[CLI_SIZE_BYTES];
+
+    if (space->has_trash == 0 || space->trash_bytes <= space->usable_bytes / TRASH_NOTED_SHARE)
+        return;
+    (void)fflush(stdout);
+    (void)fprintf(stderr,
+                  "dfs: df: note: deleted and replaced files occupy up to %s until they leave the trash; free that "
+                  "space now with dfs trash empty\n",
+                  cli_size(space->trash_bytes, size));
+}
+
 static void print_json(const struct dfs_m_space_done *space)
 {
     const bool has_trash = space->has_trash != 0;
@@ -113,6 +130,8 @@ int cli_df(int argc, char **argv)
         print_space(&space);
     if (rc == 0 && !cli.json && shows_trash)
         print_trash(&space);
+    else if (rc == 0 && !cli.json && cli.options.arguments_count == 0) /* a directory's quota does not count it */
+        note_trash(&space);
     cli_session_close(&session);
     return rc;
 }

@@ -22,8 +22,8 @@ void dfs_files_space_init(struct files_space *space)
 static void known(struct files_request *request, enum dfs_status status, const char *words)
 {
     const struct files_space *space = &request->files->space;
-    struct dfs_files_result result = {.status = space->is_known ? DFS_OK : status,
-                                      .words = space->is_known ? NULL : words,
+    struct dfs_files_result result = {.status = space->known_at != 0 ? DFS_OK : status,
+                                      .words = space->known_at != 0 ? NULL : words,
                                       .capacity_bytes = space->capacity_bytes,
                                       .usable_bytes = space->usable_bytes,
                                       .files = space->files,
@@ -37,7 +37,8 @@ static void take(struct files_space *space, const struct dfs_m_space_done *done)
 {
     uint64_t least_bytes = DFS_UNLIMITED;
 
-    space->is_known = true;
+    space->known_at = dfs_container_of(space, struct dfs_files, space)->clock.now;
+    space->cluster_bytes = done->usable_bytes;
     space->capacity_bytes = done->capacity_bytes;
     space->usable_bytes = done->usable_bytes;
     space->files = done->files;
@@ -113,9 +114,9 @@ void dfs_files_on_space(struct dfs_files *files, uint64_t id, const struct dfs_f
 
     request->base.go = answered;
     request->entry = node != files->nodes.root ? node->entry : 0;
-    if (!space->is_known || space->entry != request->entry || files->clock.now - space->asked_at > KEEP_NS)
+    if (space->known_at == 0 || space->entry != request->entry || files->clock.now - space->asked_at > KEEP_NS)
         ask(files, request->entry);
-    const dfs_duration_ns waited_ns = space->is_known ? files->clock.now - space->asked_at : 0;
+    const dfs_duration_ns waited_ns = space->known_at != 0 ? files->clock.now - space->asked_at : 0;
 
     if (!dfs_files_call_runs(&space->call) || waited_ns >= WAIT_NS) {
         known(&request->base, DFS_OK, NULL);
@@ -124,4 +125,27 @@ void dfs_files_on_space(struct dfs_files *files, uint64_t id, const struct dfs_f
     dfs_list_push(&space->waiting, &request->base.waits);
     dfs_client_timer_init(&request->base.patience, &files->clock, on_late);
     dfs_client_timer_set_after(&request->base.patience, WAIT_NS - waited_ns);
+}
+
+/* When the cluster last refused an upload of this mount for lack of space; 0: not recently. */
+static dfs_time_ns full_at(const struct dfs_files *files)
+{
+    return files->config.runs_always ? dfs_client_full_at(files->adapter.client) : 0;
+}
+
+bool dfs_files_space_admits(struct files_request *request)
+{
+    struct dfs_files *files = request->files;
+    struct files_space *space = &files->space;
+
+    if (full_at(files) == 0 || (space->known_at >= full_at(files) && files->clock.now - space->known_at <= KEEP_NS))
+        return true;
+    ask(files, space->entry);
+    dfs_list_push(&space->waiting, &request->waits);
+    return false;
+}
+
+bool dfs_files_space_lacks(const struct dfs_files *files, uint64_t bytes)
+{
+    return full_at(files) != 0 && bytes > files->space.cluster_bytes;
 }

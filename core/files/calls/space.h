@@ -9,4 +9,13 @@
 void dfs_files_space_init(struct files_space *space);
 void dfs_files_on_space(struct dfs_files *files, uint64_t id, const struct dfs_files_node *wanted);
 
+/*
+ * After the cluster has refused an upload for lack of space, writes to all files are checked against its free space.
+ * Otherwise programs that ignore the result of close would lose one file after another without an error.
+ */
+
+/* Returns true if dfs_files_space_lacks can be asked now. Otherwise the request resumes with current figures. */
+bool dfs_files_space_admits(struct files_request *request);
+bool dfs_files_space_lacks(const struct dfs_files *files, uint64_t bytes);
+
 #endif

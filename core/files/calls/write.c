@@ -4,6 +4,7 @@
 #include "core/base/minmax.h"
 #include "core/files/cache/session.h"
 #include "core/files/calls/current.h"
+#include "core/files/calls/space.h"
 #include "core/files/commit/writeback.h"
 #include "core/files/dirty/appends.h"
 #include "core/files/dirty/backpressure.h"
@@ -206,18 +207,24 @@ static void note_written(struct write *write, bool overwrites, bool extends)
     }
 }
 
-/* Tells the writer that a quota has refused an upload in the background. Appends are refused until their timed commit
- * succeeds. Pages that the kernel writes back are accepted, because no program would repeat them. */
-static bool is_refused_by_quota(const struct write *write, struct files_dirty *dirty)
+/* No program would repeat the pages that the kernel writes back, or the second part of a split append. */
+static bool may_be_refused(const struct write *write, const struct files_dirty *dirty)
+{
+    return !dfs_files_is_writeback(dirty->files, &write->wanted) && dirty->split_handle == 0;
+}
+
+/* Tells the writer that the cluster or a quota is full, or returns OK. If the timer retries a refused upload, writes
+ * fail until that succeeds. Otherwise only further writes can lead to another attempt. */
+static enum dfs_status refusal_of(const struct write *write, struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
 
-    if (files->clock.now >= dirty->refuses_until || dfs_files_is_writeback(files, &write->wanted) ||
-        dirty->split_handle != 0)
-        return false;
-    if (dirty->edits.has_offsets || dirty->node->is_scratch || !files->config.runs_always)
-        dirty->refuses_until = dfs_time_min(dirty->refuses_until, files->clock.now + REFUSE_NS);
-    return true;
+    if (files->clock.now < dirty->refuses_until) {
+        if (!dfs_files_writeback_is_timed(dirty) || dirty->lost != DFS_OK)
+            dirty->refuses_until = dfs_time_min(dirty->refuses_until, files->clock.now + REFUSE_NS);
+        return dirty->refusal;
+    }
+    return dfs_files_space_lacks(files, dirty->edits.written.bytes + write->wanted.bytes) ? DFS_NO_SPACE : DFS_OK;
 }
 
 static void note_waiting_for_room(struct write *write)
@@ -264,10 +271,17 @@ static void try_write(struct files_request *request, enum dfs_status status, con
     struct dfs_files_write placed = write->wanted;
 
     placed.offset = write->offset = write->wanted.appends ? dirty->size_bytes : write->wanted.offset;
-    if (status == DFS_OK && is_refused_by_quota(write, dirty))
-        status = DFS_QUOTA_EXCEEDED;
+    if (status == DFS_OK && may_be_refused(write, dirty)) {
+        if (!dfs_files_space_admits(request)) {
+            note_waiting_for_room(write);
+            return;
+        }
+        status = refusal_of(write, dirty);
+        words = status != DFS_OK ? dfs_files_refusal_words(status) : words;
+    }
+    /* A file that the timer commits appears in parts anyway, so its accepted writes must still be stored. */
     if ((status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED) && files->config.runs_always &&
-        dirty->edits.has_offsets)
+        dirty->edits.has_offsets && !dfs_files_writeback_is_timed(dirty))
         dirty->has_refused_write = true;
     if (status == DFS_OK &&
         (placed.offset > SIZE_MAX_BYTES - placed.bytes || !dfs_files_dirty_fits(dirty, placed.offset + placed.bytes)))

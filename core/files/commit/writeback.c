@@ -35,6 +35,10 @@
 
 #define QUOTA_WORDS "the file is incomplete because it exceeded a quota; see dfs quota list"
 
+#define FULL_WORDS \
+    "the file is incomplete because the cluster is full; deleted files occupy space until the trash is emptied, see " \
+    "dfs df"
+
 /* What a commit waits for while it is PREPARING. */
 struct files_preparation {
     struct files_request base;
@@ -110,6 +114,11 @@ static bool is_timed(const struct files_dirty *dirty)
     return dfs_files_mode_times_all(dirty->files) || dirty->timed_change > dirty->committed;
 }
 
+bool dfs_files_writeback_is_timed(const struct files_dirty *dirty)
+{
+    return dirty->files->config.runs_always && !dirty->node->is_scratch && (only_appends(dirty) || is_timed(dirty));
+}
+
 /* There is too much to wait for the timer, and nothing says that it must appear all at once. */
 static bool is_large(const struct files_dirty *dirty)
 {
@@ -167,7 +176,18 @@ static enum dfs_edit kind_of(const struct files_dirty *dirty)
 
 static enum dfs_status lack_of(const struct files_dirty *dirty)
 {
-    return dirty->is_over_quota ? DFS_QUOTA_EXCEEDED : DFS_NO_SPACE;
+    return dirty->refusal != DFS_OK ? dirty->refusal : DFS_NO_SPACE;
+}
+
+static bool is_refusal(enum dfs_status status)
+{
+    return status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED;
+}
+
+const char *dfs_files_refusal_words(enum dfs_status refusal)
+{
+    DFS_ASSERT(is_refusal(refusal));
+    return refusal == DFS_NO_SPACE ? FULL_WORDS : QUOTA_WORDS;
 }
 
 /* Ends the upload, if there is one, without success. What a stream had dropped from the stage is lost. */
@@ -186,16 +206,22 @@ static void upload_abort(struct files_dirty *dirty)
 /* The changes stay, and a later fsync or close tries again. */
 static void fail(struct files_dirty *dirty, enum dfs_status status, const char *words)
 {
+    const bool is_refused = dirty->refusal != DFS_OK && status == dirty->refusal;
+
     dirty->failed = dirty->change;
     dirty->is_commit_due = false;
     dirty->falls_back = false;
     dirty->sessions_lost = dirty->hidden_conflicts = 0;
-    if (dfs_list_empty(&dirty->flushes) && status == DFS_QUOTA_EXCEEDED)
-        dirty->refuses_until = DFS_NEVER; /* the next write reports it */
+    /* The next write reports it. A log is also closed by its writer's child processes, which ignore the result. */
+    if (is_refused &&
+        (dfs_list_empty(&dirty->flushes) || (dfs_files_writeback_is_timed(dirty) && !wants_sync(dirty)))) {
+        dirty->refuses_until = DFS_NEVER;
+        dfs_files_dirty_schedule_commit(dirty);
+    }
     if (dfs_list_empty(&dirty->flushes) && words != NULL)
         dfs_trace_note(&dirty->files->env, status, words); /* no program would hear of it */
     dfs_files_wake(&dirty->flushes, status, words);
-    if (status == DFS_QUOTA_EXCEEDED) /* that write may be waiting for room already */
+    if (is_refused) /* that write may be waiting for room already */
         dfs_files_wake(&dirty->files->blocked, DFS_OK, NULL);
 }
 
@@ -359,7 +385,7 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
         dirty->is_behind = !dirty->is_spilled && (dirty->sent_to == 0 || !files->config.runs_always);
         return dirty->is_behind || dirty->must_rebase;
     }
-    if (status == DFS_QUOTA_EXCEEDED && dirty->is_compacting && !dirty->skips_compaction) {
+    if (is_refusal(status) && dirty->is_compacting && !dirty->skips_compaction) {
         dirty->skips_compaction = true; /* the appended bytes alone may fit */
         return true;
     }
@@ -443,8 +469,8 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
         dfs_files_writeback_discard(
             dirty, DFS_IO,
             result->status == DFS_NOT_FOUND
-                ? "cannot save the changes: the file was permanently deleted while this mount was disconnected from "
-                  "the metadata server"
+                ? "cannot save the changes: the file, or data that was uploaded for it, was permanently deleted while "
+                  "this mount was disconnected from the metadata server"
                 : "cannot save the changes: another host has also changed the file, and these changes cannot be merged "
                   "with that; lock the file before writing, or mount with --posix");
     else if (!is_again)
@@ -504,19 +530,20 @@ static void on_uploaded(struct files_upload *upload, const struct dfs_client_res
     struct files_dirty *dirty = upload->dirty;
 
     dfs_files_session_check(dirty->files, upload->session, result->status);
-    dirty->is_over_quota = result->status == DFS_QUOTA_EXCEEDED;
-    dirty->refuses_until = 0;
+    dirty->refusal = is_refusal(result->status) ? result->status : DFS_OK;
+    if (dirty->refusal == DFS_OK)
+        dirty->refuses_until = 0;
     if (dirty->phase == FILES_DIRTY_STREAMING) { /* nobody waits for it; the close tries once more */
         upload_abort(dirty);
         enter(dirty, FILES_DIRTY_IDLE, "failed");
-        if (dirty->is_over_quota)
+        if (dirty->refusal != DFS_OK)
             fail(dirty, result->status, result->words);
         else if (result->words != NULL) /* a failing close would blame the cache */
             dfs_trace_note(&dirty->files->env, result->status, result->words);
         return;
     }
     /* Only a successful commit is told that a compaction is due, but this one may need the space that it frees. */
-    if (dirty->is_over_quota && upload->by_entry && dirty->node->state.is_sliced != 0) {
+    if (dirty->refusal == DFS_QUOTA_EXCEEDED && upload->by_entry && dirty->node->state.is_sliced != 0) {
         dfs_files_compact(dirty->files, dirty->node);
         dfs_files_compaction_charge(dirty->files, dirty->node, upload->bytes);
     }
@@ -731,7 +758,7 @@ static bool preparation_has_failed(struct files_dirty *dirty)
         fail(dirty, fetch_status == DFS_NOT_FOUND ? DFS_IO : fetch_status, dirty->fill_words);
     } else {
         fail(dirty, dirty->lost != DFS_OK ? dirty->lost : lack_of(dirty),
-             dirty->is_over_quota ? QUOTA_WORDS : LOST_WORDS);
+             dirty->refusal != DFS_OK ? dfs_files_refusal_words(dirty->refusal) : LOST_WORDS);
     }
     return true;
 }
@@ -870,7 +897,7 @@ static void give_up(struct files_dirty *dirty)
 
     (void)snprintf(words, sizeof words, "%s: " FILES_LOST_WORDS, dfs_files_path_said(&files->nodes, node, path));
     dfs_trace_note(&files->env, DFS_IO, words);
-    dfs_files_writeback_discard(dirty, dirty->is_over_quota ? DFS_QUOTA_EXCEEDED : DFS_IO, words);
+    dfs_files_writeback_discard(dirty, dirty->refusal != DFS_OK ? dirty->refusal : DFS_IO, words);
 }
 
 void dfs_files_writeback_retract(struct files_handle *handle)

@@ -49,4 +49,10 @@ void dfs_files_writeback_before_hole(struct files_dirty *dirty, uint64_t to);
  * With more ranges than a commit can name, the next upload would have to send all that lies between them. */
 bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request *request);
 
+/* Whether the timer commits the file's changes, and retries after a failure. */
+bool dfs_files_writeback_is_timed(const struct files_dirty *dirty);
+
+/* The explanation of NO_SPACE or QUOTA_EXCEEDED from the cluster, for a writer. */
+const char *dfs_files_refusal_words(enum dfs_status refusal);
+
 #endif

@@ -33,7 +33,7 @@ static bool is_coming(struct dfs_files *files)
     return comes;
 }
 
-/* As a last resort, the largest file that a quota has refused loses its changes, so that it cannot fail other files. */
+/* As a last resort, the largest file that was refused for its size loses its changes, so that it cannot fail others. */
 static bool reclaim(struct dfs_files *files)
 {
     struct files_dirty *largest = NULL;
@@ -42,7 +42,7 @@ static bool reclaim(struct dfs_files *files)
     {
         struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
 
-        if (dirty->is_over_quota && dirty->phase == FILES_DIRTY_IDLE && dfs_files_has_changes(dirty->node) &&
+        if (dirty->refusal != DFS_OK && dirty->phase == FILES_DIRTY_IDLE && dfs_files_has_changes(dirty->node) &&
             dirty->extents.bytes > (largest != NULL ? largest->extents.bytes : 0))
             largest = dirty;
     }

@@ -117,7 +117,7 @@ void dfs_files_dirty_reset(struct files_dirty *dirty)
     dirty->lost = DFS_OK;
     dirty->sent_to = 0;
     dirty->has_refused_write = dirty->was_created_exclusively = false;
-    dirty->is_over_quota = false;
+    dirty->refusal = DFS_OK;
     dirty->refuses_until = 0;
     dirty->is_commit_due = false;
     dfs_client_timer_stop(&dirty->commit_timer);

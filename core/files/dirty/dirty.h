@@ -104,9 +104,9 @@ struct files_dirty {
     bool was_created_exclusively; /* with O_EXCL, and no host has committed content yet */
     bool has_refused_write; /* the last write found no room, so the file is incomplete and must not be committed */
 
-    bool is_over_quota;        /* a quota has refused the last upload */
-    bool must_yield;           /* and other writes need its space in the stage */
-    dfs_time_ns refuses_until; /* writes fail with QUOTA_EXCEEDED before this time */
+    enum dfs_status refusal;   /* NO_SPACE or QUOTA_EXCEEDED, if the last upload ended with that; otherwise OK */
+    bool must_yield;           /* it was refused, and other writes need its space in the stage */
+    dfs_time_ns refuses_until; /* writes fail with `refusal` before this time */
 
     /* Bytes that were to be written, and are not in the stage. Until they are written again, nothing is committed. */
     uint64_t lost_from;
