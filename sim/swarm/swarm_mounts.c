@@ -1,12 +1,13 @@
-/* The servers of these seeds stay healthy, because after any fault the checkers must excuse errors and delays. */
+/* The servers of these seeds stay up, because after most faults the checkers must excuse errors and delays. */
 #include "sim/swarm/swarm_mounts.h"
 
 #include <stdio.h>
 
 #define MOUNTS_PERCENT 12
+#define OUTAGES_PERCENT 5      /* of the other seeds */
 #define SMALL_STAGE_PERCENT 50 /* of those */
 
-enum theme { NO_FAULTS, LOST_SESSIONS, STAGE_ERRORS };
+enum theme { NO_FAULTS, LOST_SESSIONS, STAGE_ERRORS, PAUSED_ALONE, FULL_CLUSTER };
 
 static struct sim_work *add_mix(struct swarm *swarm, enum sim_operation_kind kind, int64_t from_ns, int64_t to_ns,
                                 int64_t rate)
@@ -68,6 +69,56 @@ static void lose_sessions(struct swarm *swarm)
         silence_mount(swarm, client);
 }
 
+static void add_process(struct swarm *swarm, uint32_t client, const char *directory, int64_t at_ns, const char *script)
+{
+    struct sim_work *step = sim_scenario_work(swarm->scenario);
+
+    step->kind = SIM_OP_CALLS;
+    step->at_ns = at_ns;
+    step->client = (struct sim_host_ref){.kind = SIM_HOST_CLIENT, .index = (uint16_t)client};
+    (void)snprintf(step->path, sizeof step->path, "%s-%u", directory, client + 1);
+    (void)snprintf(step->script, sizeof step->script, "%s", script);
+}
+
+/* Hard mounts are silent past the session timeout, with files that only their sessions keep. Nobody else uses them. */
+static void pause_alone(struct swarm *swarm)
+{
+    static const char *const scripts[] = {
+        "open a rwc; write 0 4096; fsync; unlink a; write 4096 64; fsync; sleep 75000 u; write 8 8; fsync; read 0 8192",
+        "open a wc; write 0 8; close; open a rw; write 16 65536; write 65552 65536; sleep 75000 u; write 8 8; close",
+        "open a wc; write 0 65536; write 65536 65536; write 131072 65536; sleep 75000 u; write 196608 64; close"};
+    struct sim_scenario *scenario = swarm->scenario;
+
+    scenario->duration_ns = S(80);
+    scenario->settle_ns = SLOW_SETTLE_NS;
+    scenario->cluster.mount.hard = true;
+    for (uint32_t client = 0; client < scenario->cluster.mounts; client++) {
+        const uint64_t number = 200 + 10 * (uint64_t)client;
+
+        silence_mount(swarm, client);
+        const int64_t silent_at_ns = scenario->faults[scenario->faults_count - 1].at_ns;
+
+        add_process(swarm, client, "kept", silent_at_ns - MS(between(swarm, DRAW_MOUNTS, number, 20, 1000)),
+                    scripts[between(swarm, DRAW_MOUNTS, number + 1, 0, sizeof scripts / sizeof scripts[0] - 1)]);
+        for (uint64_t i = 2; i < 6; i++)
+            add_process(swarm, client, "alone", silent_at_ns - MS(between(swarm, DRAW_MOUNTS, number + i, 0, 1000)),
+                        "");
+    }
+}
+
+/* For longer than an upload waits for space. */
+static void fill_cluster(struct swarm *swarm)
+{
+    struct sim_fault *fault =
+        sim_swarm_fault(swarm, SIM_FAULT_DISK_FULL, MS(between(swarm, DRAW_MOUNTS, 51, 500, 3000)),
+                        MS(between(swarm, DRAW_MOUNTS, 52, 15000, 24000)));
+
+    sim_host_refs_add(&fault->hosts, SIM_HOST_ALL_DATA, 0);
+    swarm->scenario->duration_ns = S(32);
+    swarm->scenario->settle_ns = SLOW_SETTLE_NS;
+    add_mix(swarm, SIM_OP_CALLS, 0, S(32), 2);
+}
+
 static void break_stage(struct swarm *swarm)
 {
     struct sim_fault *fault =
@@ -79,15 +130,29 @@ static void break_stage(struct swarm *swarm)
     swarm->scenario->cluster.mount.memory_bytes = 1000 * between(swarm, DRAW_MOUNTS, 23, 8, 40);
 }
 
-bool sim_swarm_mounts(struct swarm *swarm)
+/* Returns false if the seed is not about mounts. */
+static bool draw_theme(const struct swarm *swarm, enum theme *ret_theme)
 {
     static const enum theme themes[] = {NO_FAULTS, NO_FAULTS, NO_FAULTS, LOST_SESSIONS, LOST_SESSIONS, STAGE_ERRORS};
-    const enum theme theme = themes[between(swarm, DRAW_MOUNTS, 1, 0, sizeof themes / sizeof themes[0] - 1)];
+
+    if (chance(swarm, DRAW_MOUNTS, 0, MOUNTS_PERCENT)) {
+        *ret_theme = themes[between(swarm, DRAW_MOUNTS, 1, 0, sizeof themes / sizeof themes[0] - 1)];
+        return true;
+    }
+    *ret_theme = chance(swarm, DRAW_MOUNTS, 53, 60) ? PAUSED_ALONE : FULL_CLUSTER;
+    return chance(swarm, DRAW_MOUNTS, 50, OUTAGES_PERCENT);
+}
+
+bool sim_swarm_mounts(struct swarm *swarm)
+{
+    enum theme theme;
     struct sim_scenario *scenario = swarm->scenario;
     struct sim_cluster_words *cluster = &scenario->cluster;
 
-    if (swarm->beyond || !chance(swarm, DRAW_MOUNTS, 0, MOUNTS_PERCENT))
+    if (swarm->beyond || !draw_theme(swarm, &theme))
         return false;
+    const bool is_brief = theme == NO_FAULTS || theme == STAGE_ERRORS;
+
     use_defaults(scenario);
     sim_swarm_holds_nothing(swarm);
 
@@ -96,8 +161,8 @@ bool sim_swarm_mounts(struct swarm *swarm)
     cluster->libdfs = chance(swarm, DRAW_MOUNTS, 7, 50);
     cluster->mount.timed_commit = chance(swarm, DRAW_MOUNTS, 6, 20);
     cluster->mount.posix = chance(swarm, DRAW_MOUNTS, 40, 50) ? between(swarm, DRAW_MOUNTS, 41, 1, cluster->mounts) : 0;
-    cluster->mount.exercise = theme == LOST_SESSIONS ? 0 : 8;
-    cluster->mount.bursts = theme == LOST_SESSIONS ? 0 : 3;
+    cluster->mount.exercise = is_brief ? 8 : 0;
+    cluster->mount.bursts = is_brief ? 3 : 0;
     if (chance(swarm, DRAW_MOUNTS, 3, SMALL_STAGE_PERCENT)) {
         cluster->settings.block_min_bytes = 2000;
         cluster->settings.block_max_bytes = 8000;
@@ -106,6 +171,10 @@ bool sim_swarm_mounts(struct swarm *swarm)
     cluster->mount.hard = chance(swarm, DRAW_MOUNTS, 31, 40);
     if (theme == LOST_SESSIONS)
         lose_sessions(swarm);
+    else if (theme == PAUSED_ALONE)
+        pause_alone(swarm);
+    else if (theme == FULL_CLUSTER)
+        fill_cluster(swarm);
     else
         add_mix(swarm, SIM_OP_CALLS, 0, S(10), between(swarm, DRAW_MOUNTS, 5, 4, 10));
     if (theme == STAGE_ERRORS)

@@ -8,6 +8,7 @@
 #include "sim/posix/history.h"
 #include "sim/posix/process.h"
 #include "sim/workload/library.h"
+#include "sim/workload/outages.h"
 #include "sim/world/listen.h"
 #include "sim/world/exemptions.h"
 
@@ -78,7 +79,8 @@ struct sim_calls {
     struct directory **directories;
     size_t directories_count;
     struct dfs_list processes;
-    struct dfs_buf_pool written; /* through libdfs */
+    const struct sim_outages *outages; /* NULL without mounts */
+    struct dfs_buf_pool written;       /* through libdfs */
     struct client {
         bool has_spilled;
         bool has_streamed;
@@ -154,11 +156,31 @@ static bool may_follow_from_fault(const struct process *process, enum dfs_status
     return status == DFS_DATA_LOST && is_destroyed(process);
 }
 
+/* Whether no other client has used a directory that this one has used. */
+static bool works_alone(const struct process *process)
+{
+    const struct sim_calls *calls = process->calls;
+
+    for (size_t i = 0; i < calls->directories_count; i++) {
+        const struct directory *directory = calls->directories[i];
+        uint32_t own = 0;
+
+        for (uint32_t j = 0; j < directory->hosts_count; j++)
+            own += directory->hosts[j].client == process->operation->client;
+        if (own > 0 && own < directory->hosts_count)
+            return false;
+    }
+    return true;
+}
+
 static bool is_excused(const struct process *process, enum dfs_status status)
 {
     const struct sim_run *run = process->calls->run;
     const struct client *client = client_of(process);
 
+    if (first_fault_at(run) != DFS_NEVER &&
+        sim_outages_only_paused(run, process->calls->outages, process->operation->client) && works_alone(process))
+        return false;
     return SIM_EXEMPT(run, POSIX_SPILLED, status == DFS_IO && (client->has_spilled || client->has_lost_stream)) ||
            SIM_EXEMPT(run, POSIX_ERROR_AFTER_FAULT, may_follow_from_fault(process, status));
 }
@@ -343,6 +365,12 @@ static void end_call(struct process *process, enum sim_posix_result result, enum
                           "in \"%s\", %s failed with %s, although no injected fault can cause that error",
                           process->directory->path, sim_posix_describe(history_of(process), call).text,
                           dfs_status_name(status));
+    if (result == SIM_POSIX_OK && call->request.kind == SIM_POSIX_WRITE && process->calls->outages != NULL &&
+        sim_outages_must_refuse(run, process->calls->outages, process->operation->client, call->began))
+        sim_run_violation(run, "posix_data", host_of(process),
+                          "in \"%s\", %s succeeded, although the cluster has refused an upload of this mount and is "
+                          "still full",
+                          process->directory->path, sim_posix_describe(history_of(process), call).text);
     if (result == SIM_POSIX_FAILED && process->failure == DFS_OK)
         process->failure = status;
     sim_posix_process_done(&process->chooser, &process->request, result);
@@ -932,8 +960,10 @@ struct sim_calls *sim_calls_new(struct sim_run *run, struct sim_kernel *const *k
     *calls = (struct sim_calls){.run = run, .kernels = kernels, .ended = ended, .arg = arg};
     dfs_list_init(&calls->processes);
     dfs_buf_pool_init(&calls->written, SIM_POSIX_BYTES_MAX * (size_t)SIM_CLIENTS_MAX);
-    if (sim_scenario_mounts(run->scenario) > 0)
+    if (sim_scenario_mounts(run->scenario) > 0) {
         sim_run_listen(run, "calls", &hooks, calls);
+        calls->outages = sim_outages_watch(run);
+    }
     return calls;
 }
 
