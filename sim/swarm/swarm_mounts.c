@@ -85,8 +85,10 @@ static void pause_alone(struct swarm *swarm)
 {
     static const char *const scripts[] = {
         "open a rwc; write 0 4096; fsync; unlink a; write 4096 64; fsync; sleep 75000 u; write 8 8; fsync; read 0 8192",
-        "open a wc; write 0 8; close; open a rw; write 16 65536; write 65552 65536; sleep 75000 u; write 8 8; close",
-        "open a wc; write 0 65536; write 65536 65536; write 131072 65536; sleep 75000 u; write 196608 64; close"};
+        "open a wc; write 0 8; close; open a rw; write 16 24000; write 24016 24000; write 48016 24000; "
+        "write 72016 24000; sleep 75000 u; write 8 8; close",
+        "open a wc; write 0 24000; write 24000 24000; write 48000 24000; write 72000 24000; sleep 75000 u; "
+        "write 96000 64; close"};
     struct sim_scenario *scenario = swarm->scenario;
 
     scenario->duration_ns = S(80);
