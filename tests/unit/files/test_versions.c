@@ -6,6 +6,8 @@ static void servers_are_full(bool full)
 {
     for (uint32_t i = 0; i < RIG_DATA; i++)
         sim_disk_full(r.cluster->data[i].disk, full);
+    if (!full) /* a mount that has found the cluster full does not wait until the servers report their space */
+        files_rig_pass(&r, 5 * DFS_SECONDS);
 }
 
 static void what_one_host_has_closed_another_one_opens(void **state)
