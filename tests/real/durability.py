@@ -98,7 +98,7 @@ def test_async_is_a_choice():
         put = cluster.json("put", "--durability", "async", cluster.random_file("x", 300_000), "async")
         calls = tracer.end()
         expect(put["replicas_durable"] == 0, f"says what it is: {put}")
-        expect(not [what for _, what in syncs(calls) if ".tmp-" in what], "async syncs no block")
+        expect(not [what for _, what in syncs(calls) if harness.BLOCK_FILE.search(what)], "async syncs no block")  # but it may probe its disk
 
 
 if __name__ == "__main__":

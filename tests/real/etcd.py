@@ -320,7 +320,7 @@ def test_users():
         for method, body in (("user/add", {"name": "root", "password": "x"}), ("role/add", {"name": "root"}), ("user/grant", {"user": "root", "role": "root"}),
                              ("role/add", {"name": "dfs"}), ("role/grant", {"name": "dfs", "perm": prefix}), ("user/add", {"name": "dfs-meta", "password": "x"}),
                              ("user/grant", {"user": "dfs-meta", "role": "dfs"}), ("user/add", {"name": "stranger", "password": "x"}), ("enable", {})):
-            expect(etcd.ask(f"auth/{method}", body) is not None, method)
+            expect(etcd.ask(f"auth/{method}", body, timeout_s=harness.PATIENCE_S) is not None, method)
         with Log(etcd) as log:
             begin_log(log)
             log.good("append", "term1", 101, "a*10")

@@ -174,7 +174,7 @@ class Etcd:
                 return name
         return None
 
-    def ask(self, method, body, members=None):
+    def ask(self, method, body, members=None, timeout_s=5):
         """The answer (JSON) of the first member that gives one; None: nobody does."""
         context = None
         if self.tls:
@@ -183,7 +183,7 @@ class Etcd:
         for name in members or self.names:
             request = urllib.request.Request(f"{self.clients[name]}/v3/{method}", json.dumps(body).encode())
             try:
-                with urllib.request.urlopen(request, timeout=5, context=context) as answer:
+                with urllib.request.urlopen(request, timeout=timeout_s, context=context) as answer:
                     return json.load(answer)
             except (urllib.error.URLError, OSError, ValueError):
                 continue
