@@ -11,6 +11,7 @@
 #include "apps/common/os/owner.h"
 #include "apps/common/os/program.h"
 #include "apps/common/os/password.h"
+#include "apps/common/os/waiting.h"
 #include "apps/common/release.h"
 #include "core/auth/access.h"
 #include "core/base/mem.h"
@@ -612,8 +613,12 @@ static int carry_out(const struct order *order, struct dfs_daemon_config *config
     enum dfs_status status = control_check_member(directory, &why);
     int rc;
 
-    if (status == DFS_OK)
+    if (status == DFS_OK) {
+        struct dfs_waiting *waiting = dfs_waiting_start(PROGRAM ": waiting for the auth server at %s", config->control);
+
         status = dfs_line_socket_ask(config->control, line, ANSWER_MS, &reply, &why);
+        dfs_waiting_stop(waiting);
+    }
     if (status == DFS_UNREACHABLE && strcmp(order->verb, PROMOTE) == 0)
         dfs_why_set(&why, "dfs-auth is not running on this host; start it and retry. A secondary must be running to be "
                           "promoted, because it first checks that the primary is down");

@@ -1,5 +1,6 @@
 /* A session is a connection of libdfs that this process runs itself until its calls have ended. */
 #include "apps/cli/cli.h"
+#include "apps/common/os/waiting.h"
 #include "apps/lib/inside.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
@@ -16,10 +17,8 @@
 /* A server that is being restarted is back within this time, mostly. */
 #define TROUBLE_MS 1000
 
-/* Without an error, or in a quiet session, it is reported after this time. Then again, so that a command which
- * retries is never silent for ten seconds. */
-#define SILENCE_MS 5000
-#define REPEAT_MS 9000
+/* Without an error, or in a quiet session, a wait is reported after this time. */
+#define SILENCE_MS DFS_WAITING_FIRST_MS
 #define POLL_MS 500
 
 /* Opening ---------------------------------------------------------------------------------------------------------- */
@@ -164,7 +163,7 @@ static void report_waiting(struct cli_session *session)
     }
     if (trouble == NULL || session->trouble_since == 0)
         session->trouble_since = trouble == NULL ? 0 : now;
-    if (session->reported_at != 0 && !has_passed(session->reported_at, now, REPEAT_MS))
+    if (session->reported_at != 0 && !has_passed(session->reported_at, now, DFS_WAITING_REPEAT_MS))
         return;
     if (trouble != NULL && !has_passed(session->trouble_since, now, session->quiet ? SILENCE_MS : TROUBLE_MS))
         trouble = NULL;

@@ -4,6 +4,7 @@
 #include "apps/common/log.h"
 #include "apps/common/daemon/config.h"
 #include "apps/common/daemon/notify.h"
+#include "apps/common/os/waiting.h"
 #include "apps/lib/account.h"
 #include "apps/mount/place.h"
 #include "core/base/hash.h"
@@ -163,6 +164,8 @@ static void take_first(struct mount_call *call, const struct dfs_files_result *r
 static void ask(struct mount *mount, enum dfs_files_command code, const void *argument, struct first_answer *ret_answer)
 {
     struct mount_call *call = mount_call_new(mount, NULL, take_first);
+    struct dfs_waiting *waiting =
+        dfs_waiting_start("dfs: mount: waiting for the auth or metadata server; see dfs status");
 
     *ret_answer =
         (struct first_answer){.status = DFS_ABORTED, .words = "interrupted by a signal before the cluster responded"};
@@ -170,6 +173,7 @@ static void ask(struct mount *mount, enum dfs_files_command code, const void *ar
     mount_call_start(call, code, argument);
     while (!ret_answer->is_here && !mount->is_over)
         poll_once(mount);
+    dfs_waiting_stop(waiting);
 }
 
 /* Asks for the folder that is to be mounted. So people hear at once of a cluster that is away, a login that has ended, and a folder that is not there. */

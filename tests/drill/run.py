@@ -58,6 +58,7 @@ def test_sound_cluster() -> None:
     expect(report["disk"]["fullest_disk"]["server"] == "d2", report["disk"])
     expect(abs(report["disk"]["fullest_disk"]["used"] - 0.75) < 0.01, report["disk"])
     expect(abs(report["leader"]["fullest_disk"]["used"] - 0.6) < 0.02, report["leader"])
+    expect(report["host"]["outage_s"]["writes"] < 6, report["host"])
     expect(all(2 < seconds < 6 for seconds in report["leader"]["outage_s"].values()), report["leader"])
     expect(report["leader"]["repair_s"] == 0 and 11 * 3 < report["restart"]["repair_s"] < 11 * 8, report)
     expect(max(report["restart"]["outage_s"].values()) < 2 and max(report["drain"]["outage_s"].values()) < 0.5, report)

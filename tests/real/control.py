@@ -43,7 +43,7 @@ class Host:
     def bad(self, reason: str, *words: object, env: dict[str, str] | None = None) -> None:
         before = None if self.processes else self.files()
         code, _, err = run(program("dfs"), *words, "--config-dir", self.etc, env=env)
-        expect(code in (2, 3) and reason in err.decode() and err.count(b"\n") == 1,
+        expect(code in (2, 3) and reason in err.decode() and harness.without_retries(err).count("\n") == 1,
                f"{self.name}: dfs {words}: expected {reason!r}, got exit {code}: {err.decode()}")
         expect(before is None or before == self.files(), f"dfs {words} changed files")
 

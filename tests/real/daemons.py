@@ -14,9 +14,10 @@ import time
 
 import harness
 from harness import EVICTS, NEVER_EVICTS, Cluster, expect, wait_until
+from mount_rig import skip_without_fuse
 
 COVERS = ["apps/dfs_*.c", "apps/common/daemon/daemon.*", "apps/common/log*", "apps/common/daemon/http.*",
-          "apps/common/daemon/notify.*", "apps/common/address*", "net_real/names.*"]
+          "apps/common/daemon/notify.*", "apps/common/address*", "apps/common/os/waiting.*", "net_real/names.*"]
 
 
 def start(cluster, name, *options, **streams):
@@ -158,6 +159,33 @@ def test_waiting_is_reported_repeatedly():
                     cluster.kill(name, signal.SIGCONT)
                 expect(all(line.startswith(f"dfs: {role} server at ") and line.endswith(" (retrying)\n") for line in lines), f"{lines}")
                 expect(command.wait(harness.COMMAND_S) == 0, f"{words[0]} finishes: {command.stderr.read()!r}")
+
+
+def test_commands_without_a_session_report_waiting():
+    """They block in calls of their own, which must not be silent either."""
+    skip_without_fuse()
+    with Cluster(data=1, config=(NEVER_EVICTS, "request_timeout=10m", "connect_timeout=10m")) as cluster:
+        os.mkdir(cluster.file("mnt"))
+        commands = [("dfs-auth", "user", "list", "--config", cluster.path("auth.json")),
+                    ("dfs", "cluster", "token", "--config-dir", cluster.dir),
+                    ("dfs", "local", "up", "--dir", cluster.dir),
+                    ("dfs", "mount", cluster.file("mnt"), "--foreground", "--cache", cluster.file("cache"))]
+        for name in ("auth", "meta"):
+            cluster.kill(name, signal.SIGSTOP)
+        children = [subprocess.Popen([harness.program(name), *map(str, words)], stdout=subprocess.DEVNULL,
+                                     env={**os.environ, "DFS_PROFILE": cluster.path("profile.json")},
+                                     stderr=subprocess.PIPE, text=True, start_new_session=True)
+                    for name, *words in commands]
+        try:
+            for words, child in zip(commands, children):
+                expect(any(": waiting for " in line and line.endswith(" (retrying)\n") for line in child.stderr),
+                       f"{words} says what it waits for")
+        finally:
+            for child in children:
+                os.killpg(child.pid, signal.SIGKILL)
+                child.communicate(timeout=harness.COMMAND_S)
+            for name in ("auth", "meta"):
+                cluster.kill(name, signal.SIGCONT)
 
 
 def test_check_config():

@@ -77,6 +77,11 @@ def run(*command, stdin=None, env=None, timeout=COMMAND_S):
     return done.returncode, done.stdout, done.stderr
 
 
+def without_retries(output):
+    """The text of a command's output without the lines that a slow machine causes."""
+    return "".join(line for line in output.decode().splitlines(True) if not line.endswith(RETRYING))
+
+
 def wait_until(condition, seconds, words):
     """Polls until the condition is true; its value. `seconds`: how long it may take on a machine with little else to do."""
     limit = max(PATIENCE_S, 10 * seconds)
@@ -245,7 +250,7 @@ class Cluster:
     def bad(self, code, name, *words, **options):
         """The one line of a command that must fail with this exit code and status. It may have said before why it was waiting."""
         got, _, err = self.dfs(*words, **options)
-        line = "".join(line for line in err.decode().splitlines(True) if not line.endswith(RETRYING))
+        line = without_retries(err)
         expect(got == code and name in line and line.count("\n") == 1,
                f"dfs {' '.join(str(word) for word in words)}: expected exit {code} with {name}, got {got}: {line}")
         return line

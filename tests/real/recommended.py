@@ -37,7 +37,7 @@ def up(cluster: Cluster, *options: str) -> tuple[str, str]:
     expect(code == 0, f"local up: exit {code}: {err.decode()}")
     if not cluster.guards:
         cluster.guard_ports()
-    return out.decode(), err.decode()
+    return out.decode(), harness.without_retries(err)
 
 
 def restart(cluster: Cluster, *options: str) -> tuple[str, str]:

@@ -29,7 +29,7 @@ def expect_status(cluster: Cluster, codes: tuple[int, ...], *words: str, **keys:
 
     def reports() -> bool:
         code, out, err = cluster.dfs("status", "--timeout", "1s", profile=cluster.path("patient.json"), timeout=300)
-        shown = "".join(line for line in (out + err).decode().splitlines(True) if not line.endswith(harness.RETRYING))
+        shown = harness.without_retries(out + err)
         print(f"    exit {code}: {shown.splitlines()[:3]}")
         return code in codes and all(word in shown for word in words)
 

@@ -7,6 +7,7 @@
 #include "apps/cli/local/local_s3.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/password.h"
+#include "apps/common/os/waiting.h"
 #include "core/base/mem.h"
 #include "core/conf/units.h"
 #include "core/conf/words.h"
@@ -134,10 +135,12 @@ static size_t stop_all(const struct local_cluster *cluster)
 {
     /* Data servers report their stop to metadata, and that writes to etcd: so each stops after those that need it. */
     static const enum dfs_role order[] = {LOCAL_S3, DFS_ROLE_DATA, DFS_ROLE_META, DFS_ROLE_AUTH, LOCAL_ETCD};
+    struct dfs_waiting *waiting = dfs_waiting_start("dfs: local: waiting for the servers to stop");
     size_t killed = 0;
 
     for (size_t i = 0; i < sizeof order / sizeof order[0]; i++)
         killed += stop_role_surely(cluster, order[i]);
+    dfs_waiting_stop(waiting);
     for (size_t i = 0; i < cluster->count; i++) {
         char *pid_file = local_path(cluster, cluster->daemons[i].name, ".pid");
 
@@ -366,6 +369,9 @@ static int wait_active(struct local_options *local)
         cli_session_close(&session);
         return dfs_status_exit_code(DFS_IO);
     }
+    struct dfs_waiting *waiting = dfs_waiting_start(
+        "dfs: local: waiting for all data servers to be active; see the logs in %s", cluster->directory);
+
     for (;;) {
         if (!logged_in)
             logged_in = login(&session, cluster) == 0;
@@ -384,6 +390,7 @@ static int wait_active(struct local_options *local)
         }
         pause_ms(POLL_MS);
     }
+    dfs_waiting_stop(waiting);
     if (rc == 0)
         rc = check_recommended(local, &session);
     if (rc == 0 && local->wants_s3)

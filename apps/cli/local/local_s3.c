@@ -3,6 +3,7 @@
 #include "apps/common/daemon/line_socket.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/password.h"
+#include "apps/common/os/waiting.h"
 #include "apps/lib/profile.h"
 #include "core/auth/access.h"
 #include "core/base/mac.h"
@@ -54,7 +55,10 @@ static enum dfs_status tell_auth(const struct local_cluster *cluster, json_t *ta
         return DFS_BAD_USAGE;
     }
     char *path = local_path(cluster, "auth", ".control");
+    struct dfs_waiting *waiting = dfs_waiting_start("dfs: local: waiting for the auth server at %s", path);
     enum dfs_status status = dfs_line_socket_ask(path, line, AUTH_ANSWER_MS, &text, ret_why);
+
+    dfs_waiting_stop(waiting);
     json_t *reply = status == DFS_OK ? json_loads(text.bytes, 0, NULL) : NULL;
     const char *name = json_string_value(json_object_get(reply, "status"));
     const char *words = json_string_value(json_object_get(reply, "error"));

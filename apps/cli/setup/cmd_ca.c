@@ -9,6 +9,7 @@
 #include "apps/common/map_file.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
+#include "apps/common/os/waiting.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "core/conf/words.h"
@@ -259,7 +260,10 @@ static enum dfs_status next_certificate(const struct dfs_daemon_config *config, 
                                  enrolled.certificate, &expires_s);
     } else {
         at.servers = role == DFS_ROLE_AUTH ? config->follow : config->auth;
+        struct dfs_waiting *waiting = dfs_waiting_start("dfs: waiting for the auth server at %s", at.servers);
+
         status = dfs_enroll(&at, "", "", public_key, &enrolled, ret_why);
+        dfs_waiting_stop(waiting);
     }
     if (status == DFS_OK && !is_valid_now(enrolled.certificate)) {
         dfs_why_set(ret_why, "the new certificate is not valid by this host's clock, so the old one was kept; "

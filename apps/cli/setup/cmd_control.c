@@ -9,6 +9,7 @@
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
 #include "apps/common/os/password.h"
+#include "apps/common/os/waiting.h"
 #include "core/conf/units.h"
 #include "core/conf/words.h"
 
@@ -108,6 +109,7 @@ static enum dfs_status ask_agent(struct command *command, json_t *take_request, 
 {
     const struct control_route route = control_route_to(&command->local, NULL);
     const dfs_time_ns began = dfs_real_mono();
+    struct dfs_waiting *waiting = dfs_waiting_start("dfs: control: waiting for dfs-control on this host");
     struct dfs_why why;
     enum dfs_status status;
 
@@ -118,6 +120,7 @@ static enum dfs_status ask_agent(struct command *command, json_t *take_request, 
             break;
         (void)usleep(POLL_US);
     }
+    dfs_waiting_stop(waiting);
     /* The agent runs, but does not listen until the metadata accepts changes. */
     if (status == DFS_UNREACHABLE && control_has(command->directory, CONTROL_RESTORED_FILE) &&
         dfs_directory_is_locked(command->directory))

@@ -7,6 +7,7 @@
 #include "apps/common/control/local.h"
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/os/file.h"
+#include "apps/common/os/waiting.h"
 #include "core/auth/enroll.h"
 #include "core/base/assert.h"
 #include "core/base/mac.h"
@@ -208,6 +209,7 @@ static enum dfs_status get_certificate(struct join *join, struct dfs_why *ret_wh
     struct dfs_enrolled enrolled = {.certificate = NULL};
     struct dfs_cert own = {NULL, NULL};
     char *public_key = NULL;
+    struct dfs_waiting *waiting = dfs_waiting_start("dfs: waiting for the auth server at %s", join->auth);
     enum dfs_status status = cluster_ca(join->auth, join->token.fingerprint, &ca, ret_why);
 
     if (status == DFS_OK && join->advertise[0] == '\0')
@@ -223,6 +225,7 @@ static enum dfs_status get_certificate(struct join *join, struct dfs_why *ret_wh
         public_key = dfs_cert_public_key(own.key);
         status = dfs_enroll(&at, join->token.name, join->token.secret, public_key, &enrolled, ret_why);
     }
+    dfs_waiting_stop(waiting);
     if (status == DFS_OK && join->given[JOIN_REPLACE] != NULL && !dfs_id_equal(&enrolled.node, &join->replaced)) {
         dfs_why_set(ret_why, "the auth server does not support --replace; upgrade it");
         status = DFS_REFUSED;

@@ -7,6 +7,7 @@
 #include "apps/common/control/etcd_program.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
+#include "apps/common/os/waiting.h"
 #include "core/base/mem.h"
 #include "net_real/ca_fetch.h"
 
@@ -219,9 +220,13 @@ static enum dfs_status ask(struct join *join)
         json_pack("{s:s, s:b, s:o, s:o, s:s, s:s}", "verb", "join", "witness", join->options->is_witness, "address",
                   control_address_json("", join->own), "reached", control_address_json("", join->agent), "public_key",
                   public_key, "etcd", join->program.release.text);
+    struct dfs_waiting *waiting =
+        dfs_waiting_start("dfs: control: waiting for dfs-control on the host that made the token");
+    const enum dfs_status status = control_ask(&route, request, &join->reply, &join->why);
 
+    dfs_waiting_stop(waiting);
     dfs_free(public_key);
-    return control_ask(&route, request, &join->reply, &join->why);
+    return status;
 }
 
 /* The identity is stored first: the token is bound to it, so a repeated join needs the same one. */
