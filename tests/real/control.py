@@ -483,6 +483,17 @@ def test_all_certificates_expire_while_the_hosts_are_off() -> None:
         site.client("mkdir", "after")
 
 
+def test_join_waits_for_a_leader() -> None:
+    with Site() as site:
+        h1, h2 = site.start(), site.host("h2")
+        words = h2.join_words(h1, h1.token("h2"))
+        h1.kill("meta")
+        code, _, err = run(program("dfs"), *words, "--config-dir", h2.etc)
+        expect(code == 3 and b"(retrying)" in err and b"no metadata leader" in err, f"exit {code}: {err.decode()}")
+        h1.start("meta")
+        wait_until(lambda: run(program("dfs"), *words, "--config-dir", h2.etc)[0] == 0, 30, "the same token joins h2")
+
+
 def test_witness_and_secrets() -> None:
     with Site() as site:
         site.first.configure("auth", certificate_lifetime="1m")

@@ -5,6 +5,7 @@
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
+#include "apps/common/os/waiting.h"
 #include "core/base/mem.h"
 
 #include <stdio.h>
@@ -77,6 +78,20 @@ static enum dfs_status check_lost(const char *file, const struct dfs_data_secret
     return DFS_BAD_CONFIG;
 }
 
+static enum dfs_status fetch_hosts(const struct control_local *local, struct control_hosts *hosts,
+                                   struct dfs_why *ret_why)
+{
+    struct dfs_waiting *waiting = dfs_waiting_start("dfs: cluster secret: waiting for the metadata leader");
+    const dfs_time_ns began = dfs_real_mono();
+    enum dfs_status status;
+
+    do
+        status = control_fetch_hosts(local, hosts, ret_why);
+    while (control_pause_for_retry(status, began));
+    dfs_waiting_stop(waiting);
+    return status;
+}
+
 /* Two hosts could give different secrets the same number. */
 static enum dfs_status check_primary(const char *config_dir, struct dfs_why *ret_why)
 {
@@ -89,7 +104,7 @@ static enum dfs_status check_primary(const char *config_dir, struct dfs_why *ret
     if ((hosts.flags & CONTROL_MOVED) != 0 && !control_has_external_etcd(config_dir)) {
         status = control_local_read(config_dir, &local, ret_why);
         if (status == DFS_OK)
-            status = control_fetch_hosts(&local, &hosts, ret_why);
+            status = fetch_hosts(&local, &hosts, ret_why);
     }
     return status == DFS_OK ? control_check_primary(config_dir, &hosts, ret_why) : status;
 }

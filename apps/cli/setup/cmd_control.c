@@ -19,8 +19,6 @@
 
 #define TOKEN_LIFE "1h"
 #define TOKEN_LIFE_MAX_S 86400
-/* Long enough for an agent to wake up, or for a failover. */
-#define RETRY_NS (15 * DFS_SECONDS)
 #define REMOVAL_NS (300 * DFS_SECONDS)
 #define POLL_US 500000
 
@@ -101,8 +99,8 @@ static enum dfs_status open_local(struct command *command)
 static dfs_duration_ns patience_for(enum dfs_status status)
 {
     if (status == DFS_PRECONDITION_FAILED) /* a handover of the primary auth server may follow a failover */
-        return 3 * RETRY_NS;
-    return status == DFS_UNREACHABLE || status == DFS_UNAVAILABLE || status == DFS_TIMEOUT ? RETRY_NS : 0;
+        return 3 * CONTROL_RETRY_NS;
+    return status == DFS_UNREACHABLE || status == DFS_UNAVAILABLE || status == DFS_TIMEOUT ? CONTROL_RETRY_NS : 0;
 }
 
 static enum dfs_status ask_agent(struct command *command, json_t *take_request, json_t **ret_reply)

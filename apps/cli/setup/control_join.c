@@ -222,9 +222,14 @@ static enum dfs_status ask(struct join *join)
                   public_key, "etcd", join->program.release.text);
     struct dfs_waiting *waiting =
         dfs_waiting_start("dfs: control: waiting for dfs-control on the host that made the token");
-    const enum dfs_status status = control_ask(&route, request, &join->reply, &join->why);
+    const dfs_time_ns began = dfs_real_mono();
+    enum dfs_status status;
 
+    do
+        status = control_ask(&route, json_incref(request), &join->reply, &join->why);
+    while (control_pause_for_retry(status, began));
     dfs_waiting_stop(waiting);
+    json_decref(request);
     dfs_free(public_key);
     return status;
 }

@@ -4,6 +4,9 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+#define RETRY_PAUSE_US 500000
 
 struct call {
     const struct control_route *route;
@@ -189,6 +192,14 @@ enum dfs_status control_ask(const struct control_route *route, json_t *take_requ
     free(text);
     json_decref(take_request);
     return status;
+}
+
+bool control_pause_for_retry(enum dfs_status status, dfs_time_ns began)
+{
+    if (status != DFS_UNAVAILABLE || dfs_real_mono() - began >= CONTROL_RETRY_NS)
+        return false;
+    (void)usleep(RETRY_PAUSE_US);
+    return true;
 }
 
 /* Calls the metadata server of a host; -1: this host's. */

@@ -8,6 +8,8 @@
 /* An agent's own requests give up soon, because it repeats them. A command's request may cause several of those. */
 #define CONTROL_CALL_NS (2 * DFS_SECONDS)
 #define CONTROL_COMMAND_NS (60 * DFS_SECONDS)
+/* For so long a command retries: enough for an agent to wake up, or for a failover. */
+#define CONTROL_RETRY_NS (15 * DFS_SECONDS)
 
 struct control_route {
     struct dfs_real_pem ca;
@@ -29,6 +31,9 @@ struct control_route control_route_to(const struct control_local *local, const s
 /* After OK, the caller releases *ret_reply. UNREACHABLE, TIMEOUT: the outcome is unknown. */
 enum dfs_status control_ask(const struct control_route *route, json_t *take_request, json_t **ret_reply,
                             struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* For commands: pauses and returns true if `status` may be due to a failover, until CONTROL_RETRY_NS after `began`. */
+bool control_pause_for_retry(enum dfs_status status, dfs_time_ns began);
 
 /* Looks for the leader among `hosts`, and replaces them with its list. */
 enum dfs_status control_fetch_hosts(const struct control_local *local, struct control_hosts *hosts,
