@@ -112,7 +112,7 @@ class Tidy(Checkout):
     def test_the_analyzer_can_be_left_out(self) -> None:
         self.write("core/a.c", BAD_C)
         self.assertEqual(self.tidy("--since", self.release, "--no-analyzer")[0], 0)
-        self.assertIn("clang-analyzer-core.NullDereference", self.tidy("--since", self.release)[1])
+        self.assertIn("clang-analyzer-unix.Malloc", self.tidy("--since", self.release)[1])
         self.write("core/a.c", "int f(int x)\n{\n    return x == x;\n}\n")
         self.assertEqual(self.tidy("--since", self.release, "--no-analyzer")[0], 1)
 
