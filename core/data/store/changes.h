@@ -37,7 +37,7 @@ uint64_t data_change(struct data_changes *changes, enum dfs_change kind, const s
 /* Metadata has applied all changes up to this number. */
 void data_changes_applied(struct data_changes *changes, uint64_t applied);
 
-/* Go on behind this number? False: they are not all kept, or too many to send at once; a new inventory is due. */
+/* Resumes after change `applied`. False: later changes are missing or too many to resend; send a new inventory. */
 bool data_changes_resume(struct data_changes *changes, uint64_t applied);
 bool data_changes_may_resume(const struct data_changes *changes);
 
