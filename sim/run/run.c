@@ -31,9 +31,7 @@
 
 /* Events ---------------------------------------------------------------------------------------------------------------------- */
 
-/* Reports an event of the scenario language. `host` is the affected host, such as an evicted data server; NULL:
- * none. */
-static void sim_run_event(struct sim_run *run, enum sim_event event, struct sim_host *host)
+void sim_run_event(struct sim_run *run, enum sim_event event, struct sim_host *host)
 {
     if (run->zero == DFS_NEVER)
         return;
@@ -619,7 +617,7 @@ static void run_final_steps(struct sim_run *run, bool audits)
 }
 
 /* A run that is stuck is audited too, so that its losses are counted. */
-static void conclude(struct sim_run *run, bool is_stuck)
+static void conclude(struct sim_run *run, bool is_stuck, const struct sim_driver *driver)
 {
     const bool audits = (run->settled || is_stuck) && !run->options.no_audit;
 
@@ -636,6 +634,8 @@ static void conclude(struct sim_run *run, bool is_stuck)
     quotas_vacuity(run);
     if (audits)
         sim_audit(run, SIM_AUDIT_TRASH);
+    if (audits && driver != NULL)
+        driver->check(run, driver->arg);
     run_final_steps(run, audits);
     sim_expects_decide_audit(run->expects);
     sim_tell_finish(run);
@@ -643,7 +643,7 @@ static void conclude(struct sim_run *run, bool is_stuck)
 
 void sim_run_end(struct sim_run *run)
 {
-    conclude(run, false);
+    conclude(run, false, NULL);
 }
 
 bool sim_run_at_rest(struct sim_run *run, char *why, size_t room)
@@ -664,12 +664,19 @@ void sim_run_suffix(struct sim_run *run, uint64_t suffix)
 
 void sim_run_go(struct sim_run *run)
 {
+    sim_run_drive(run, NULL);
+}
+
+void sim_run_drive(struct sim_run *run, const struct sim_driver *driver)
+{
     if (!sim_run_begin(run))
         return;
+    if (driver != NULL)
+        driver->work(run, driver->arg);
     const bool ran = run_until(run, (dfs_time_ns)run->scenario->duration_ns);
 
     sim_run_stop(run);
     const bool has_events_left = ran && settle(run);
 
-    conclude(run, has_events_left && !run->settled);
+    conclude(run, has_events_left && !run->settled, driver);
 }

@@ -26,6 +26,19 @@ struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct si
 /* Runs everything from the start to the verdict. Call it once. */
 void sim_run_go(struct sim_run *run);
 
+/* A workload outside the simulator, which advances the world itself. */
+struct sim_driver {
+    void (*work)(struct sim_run *run, void *arg);  /* from time 0; `duration` is over when it returns */
+    void (*check)(struct sim_run *run, void *arg); /* after the audit */
+    void *arg;
+};
+
+/* Like sim_run_go. `driver` may be NULL. */
+void sim_run_drive(struct sim_run *run, const struct sim_driver *driver);
+
+/* Reports an event of the scenario language. `host` is the affected host, such as an evicted data server, or NULL. */
+void sim_run_event(struct sim_run *run, enum sim_event event, struct sim_host *host);
+
 /*
  * The same in parts, for callers that move the world themselves: begin (false: the cluster did not start, and the
  * verdict says so); run the world; stop at the end of `duration`; run the world until sim_run_at_rest (if not, `why`

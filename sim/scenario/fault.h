@@ -41,7 +41,8 @@
     X(JOURNAL_OPERATION, "journal_operation", \
       "A metadata server performs an operation on the shared journal; filter with `operation`.") \
     X(FAILOVER, "failover", "Another metadata server becomes the leader; the event's `host` is the new leader.") \
-    X(TRANSITION, "transition", "A state machine changes its state; filter with `machine`, `leaves` and `enters`.")
+    X(TRANSITION, "transition", "A state machine changes its state; filter with `machine`, `leaves` and `enters`.") \
+    X(CALL, "call", "A mount receives a FUSE request from the job of `dfs-sim exec`.")
 
 enum sim_event {
 #define X(name, text, words) SIM_EVENT_##name,
