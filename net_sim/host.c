@@ -575,6 +575,14 @@ bool sim_host_command(struct sim_host *host, uint64_t id, uint32_t code, const v
     return true;
 }
 
+void sim_host_command_now(struct sim_host *host, uint64_t id, uint32_t code, const void *argument)
+{
+    struct dfs_event event = {.kind = DFS_EV_COMMAND, .command = {.id = id, .code = code, .argument = argument}};
+
+    DFS_ASSERT(host->machine != NULL && host->pauses == 0);
+    sim_host_step(host, &event, id);
+}
+
 void sim_host_on_command(struct sim_world *world, struct sim_command *command)
 {
     struct sim_host *host = command->item.host;

@@ -229,6 +229,9 @@ void sim_host_clock(struct sim_host *host, int64_t offset_ns, int64_t drift_ppm)
  * to. Returns false if the host is down. The command is lost if the host goes down first. */
 bool sim_host_command(struct sim_host *host, uint64_t id, uint32_t code, const void *argument, size_t argument_bytes);
 
+/* Delivers the command before returning, ahead of whatever waits for the host. Asserts that it is up and not paused. */
+void sim_host_command_now(struct sim_host *host, uint64_t id, uint32_t code, const void *argument);
+
 /* Gives the host another disk from now on. Asserts that the host is down. The former disk keeps its files. */
 void sim_host_disk_set(struct sim_host *host, struct sim_disk *disk);
 

@@ -15,6 +15,8 @@ SIMULATOR = "bin/dfs-sim"
 
 def program_of(run: str) -> str:
     """The program, in a build tree, that judges a mutant with this "run"."""
+    if run.startswith("exec "):
+        return f"{SIMULATOR}-exec"
     return f"tests/unit/{os.path.dirname(run.split()[1])}/tests" if run.startswith("unit ") else SIMULATOR
 
 

@@ -23,7 +23,8 @@ class Outcome(NamedTuple):
 
 
 def is_swept(mutant: Mutant) -> bool:
-    return mutant.caught_by != "trace_hash" and mutant.run.split()[0] not in ("unit", "twice", "perturbed", "explore")
+    how = mutant.run.split()[0]
+    return mutant.caught_by != "trace_hash" and how not in ("unit", "twice", "perturbed", "explore", "exec")
 
 
 def call(*command: str) -> tuple[int, str]:
@@ -42,7 +43,7 @@ def call(*command: str) -> tuple[int, str]:
 
 def results(*command: str) -> list[dict[str, Any]]:
     """The results of runs that a command of dfs-sim prints."""
-    code, text = call(*command, "--json")
+    code, text = call(*command[:2], "--json", *command[2:])
     if code == 2:
         raise Mistake(f"cannot run: {text.strip()}")
     found = []
@@ -113,6 +114,11 @@ def judge(mutant: Mutant, program: str, plain_sim: str, also_swarm: bool) -> Out
     if how == "perturbed":
         code = call(os.path.join(ROOT, "tests", "perturbed"), program, program, rest)[0]
         return Outcome(code == 5, "1", "nondeterministic" if code == 5 else f"exit {code}")
+    if how == "exec":
+        with tempfile.TemporaryDirectory() as folder:
+            found = results(program, "exec", "--recordings", folder, *rest.split())
+        names = reporters(found[-1]) if found else {"no result"}
+        return Outcome(mutant.caught_by in names, "-", " ".join(sorted(names)))
     if how == "explore":
         return explore(program, mutant, also_swarm)
     if mutant.caught_by == "trace_hash":
