@@ -64,19 +64,6 @@ static void name_after(const char *file, char name[SIM_NAME_BYTES])
     (void)snprintf(name, SIM_NAME_BYTES, "%.*s", (int)(count < SIM_NAME_BYTES ? count : SIM_NAME_BYTES - 1), stem);
 }
 
-/* A data server that remembers fewer changes than clients make between two heartbeats joins again and again. An upload that is given up after so few
- * placements fails without a fault. */
-#define CHANGES_FEW 64
-#define PLACEMENTS_FEW 64
-
-static void bounds_raise(struct sim_bounds *bounds)
-{
-    if (bounds->data_changes_kept < CHANGES_FEW)
-        bounds->data_changes_kept = CHANGES_FEW;
-    if (bounds->meta_upload_vain < PLACEMENTS_FEW)
-        bounds->meta_upload_vain = PLACEMENTS_FEW;
-}
-
 static bool is_wanted(const struct sim_source *source, const struct sim_scenario *scenario)
 {
     return (!source->features || scenario->cluster.features) && (!source->s3 || scenario->s3.gateways > 0) &&
@@ -87,15 +74,12 @@ static enum dfs_status source_read(const struct sim_source *source, uint64_t see
                                    struct dfs_conf_error *ret_error)
 {
     if (source->bytes == NULL) {
-        sim_swarm_draw(seed, ret_scenario);
+        sim_swarm_draw(seed, source->metadata, ret_scenario);
         for (uint64_t i = 1; !is_wanted(source, ret_scenario); i++) {
             sim_scenario_close(ret_scenario);
-            sim_swarm_draw(seed + (i << 40), ret_scenario);
+            sim_swarm_draw(seed + (i << 40), source->metadata, ret_scenario);
             sim_swarm_name(seed, ret_scenario);
         }
-        if (source->metadata > 0)
-            sim_swarm_metadata(seed, source->metadata, ret_scenario);
-        bounds_raise(&ret_scenario->cluster.bounds);
         return DFS_OK;
     }
     const struct sim_overrides overrides = {.metadata = source->metadata, .features = source->features};

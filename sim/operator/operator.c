@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
+#include "net_sim/prf.h"
 #include "sim/nemesis/lasting.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
@@ -19,6 +20,8 @@ struct sim_operator {
     struct sim_lifecycle *lifecycle;
     struct sim_snapshotter *snapshotter;
     struct sim_node joiner;
+    bool loses_replies; /* now */
+    uint64_t replies;
     bool has_finished;
 };
 
@@ -78,6 +81,17 @@ static void on_begun(struct sim_run *run, void *state)
         sim_world_call(run->world, sim_run_world_time(run, (dfs_time_ns)words->features_ns), enable_features, console);
 }
 
+static void lose_reply(void *arg, const struct sim_message *message, struct sim_verdict *verdict)
+{
+    struct sim_operator *admin = arg;
+    const struct sim_run *run = admin->console.run;
+
+    if (admin->loses_replies && message->to != NULL && sim_cluster_is_meta(run->cluster, message->from) &&
+        ((const struct sim_node *)sim_host_user(message->to))->role == DFS_ROLE_NONE)
+        verdict->drop |= sim_below(sim_world_draw(run->world, "lost-replies", admin->replies++), DFS_SHARE_ONE) <
+                         (uint64_t)run->scenario->admin.lost_replies_ppb;
+}
+
 struct sim_operator *sim_operator_new(struct sim_run *run)
 {
     static const struct sim_hooks hooks = {.begun = on_begun};
@@ -87,6 +101,8 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
     if (words->status_ns > 0 || words->accounts_ns > 0 || words->features_ns > 0 || words->commands > 0 ||
         words->quotas > 0 || words->lifecycle + words->lifecycle_acls > 0 || words->shutdown)
         sim_run_listen(run, "operator", &hooks, &admin->console);
+    if (words->lost_replies_ppb > 0)
+        sim_world_observe(run->world, &(struct sim_observer){.arg = admin, .frame_sent = lose_reply});
     if (sim_scenario_hands_auth_over(run->scenario))
         admin->succession = sim_succession_new(run);
     if (words->accounts_ns > 0)
@@ -171,6 +187,7 @@ bool sim_operator_finish(struct sim_operator *admin)
     }
     (void)sim_console_call(console, DFS_CLIENT_CLOSE, NULL, 0);
     (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
+    admin->loses_replies = true;
     if (words->status_ns > 0)
         sim_reports_check(console);
     if (words->quotas > 0 && SIM_EXEMPT(run, OPERATOR_LASTING_FAULT, sim_lasting_has_quota(run, NULL))) {
@@ -189,6 +206,7 @@ bool sim_operator_finish(struct sim_operator *admin)
         sim_access_check(console, &admin->joiner);
         (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
     }
+    admin->loses_replies = false;
     admin->has_finished = true;
     return writes;
 }

@@ -28,6 +28,7 @@
 
 /* How often the run checks whether everything is at rest. */
 #define SETTLE_SLICE_NS (100 * DFS_MILLISECONDS)
+#define MEASURES_PER_SETTLE 20 /* of the outstanding work */
 
 /* Events ---------------------------------------------------------------------------------------------------------------------- */
 
@@ -472,10 +473,35 @@ static bool run_until(struct sim_run *run, dfs_time_ns at)
     return false;
 }
 
+/* Outstanding work. Finishing one kind may add to those after it. */
+enum work { WORK_OPERATIONS, WORK_REPAIRS, WORK_DELETIONS, WORK_COUNT };
+
+/* Whether any kind has fallen below its minimum so far. A cluster that undoes its own progress sets no new minimum. */
+static bool has_work_shrunk(struct sim_run *run, uint64_t least[WORK_COUNT])
+{
+    struct sim_copies_count count;
+    bool has_shrunk = false;
+
+    sim_copies_look(run, NULL, &count);
+    uint64_t work[WORK_COUNT] = {[WORK_OPERATIONS] = sim_workload_running(run->workload), [WORK_REPAIRS] = count.under};
+
+    for (uint32_t i = 0; i < run->cluster->options.data; i++)
+        work[WORK_DELETIONS] += sim_disk_usage(sim_host_disk(sim_copies_host(run, i))).files;
+    for (enum work kind = 0; kind < WORK_COUNT; kind++) {
+        has_shrunk |= work[kind] < least[kind];
+        if (has_shrunk)
+            least[kind] = work[kind];
+    }
+    return has_shrunk;
+}
+
 /* Runs the world until everything is at rest or `settle` is over. Returns false if the run has used up its events. */
 static bool settle(struct sim_run *run)
 {
-    const dfs_time_ns end = (dfs_time_ns)(run->scenario->duration_ns + run->scenario->settle_ns);
+    const struct sim_scenario *scenario = run->scenario;
+    dfs_time_ns end = (dfs_time_ns)(scenario->duration_ns + scenario->settle_ns);
+    dfs_time_ns measure_at = scenario->settle_restarts ? 0 : DFS_NEVER;
+    uint64_t least[WORK_COUNT] = {UINT64_MAX};
     char why[512] = "";
 
     for (;;) {
@@ -483,14 +509,18 @@ static bool settle(struct sim_run *run)
 
         if (sim_run_at_rest(run, why, sizeof why))
             return true;
+        if (now >= measure_at) {
+            measure_at = now + (dfs_duration_ns)scenario->settle_ns / MEASURES_PER_SETTLE;
+            end = has_work_shrunk(run, least) ? now + (dfs_duration_ns)scenario->settle_ns : end;
+        }
         if (now >= end)
             break;
         if (!run_until(run, now + SETTLE_SLICE_NS < end ? now + SETTLE_SLICE_NS : end))
             return false;
     }
-    sim_run_verdict(run, SIM_STUCK,
-                    "the cluster was still not idle and fully repaired %.0f s after the end of the workload: %s",
-                    (double)run->scenario->settle_ns / 1e9, why);
+    sim_run_verdict(run, SIM_STUCK, "the cluster was still not idle and fully repaired %.0f s after %s: %s",
+                    (double)scenario->settle_ns / 1e9,
+                    scenario->settle_restarts ? "its last progress" : "the end of the workload", why);
     sim_audit_stuck(run);
     return true;
 }
@@ -593,26 +623,31 @@ static void quotas_vacuity(struct sim_run *run)
     }
 }
 
+static bool has_failed(const struct sim_run *run)
+{
+    return run->verdict > SIM_VACUOUS;
+}
+
 /* These steps predict exact replies, so they run only if nothing has gone wrong. */
 static void run_final_steps(struct sim_run *run, bool audits)
 {
     const bool has_script = run->scenario->script[0] != '\0';
     bool has_written = false;
 
-    if (run->verdict != SIM_PASS || sim_expects_miss_a_loss(run)) {
+    if (has_failed(run) || sim_expects_miss_a_loss(run)) {
         if (has_script)
             sim_run_unchecked(run, "script", "the script was skipped, because the run had not passed until then");
         return;
     }
     if (audits)
         has_written = sim_exercise_finish(run, sim_workload_kernels(run->workload));
-    if (audits && run->verdict == SIM_PASS)
+    if (audits && !has_failed(run))
         has_written |= sim_operator_finish(run->admin);
-    if (has_script && run->verdict == SIM_PASS)
+    if (has_script && !has_failed(run))
         sim_script_run(run);
-    if (audits && (has_written || has_script) && run->verdict == SIM_PASS)
+    if (audits && (has_written || has_script) && !has_failed(run))
         sim_audit(run, SIM_AUDIT_LAST);
-    if (run->verdict == SIM_PASS)
+    if (!has_failed(run))
         sim_operator_shut_down(run->admin);
 }
 

@@ -148,6 +148,13 @@ static const struct dfs_conf_key operator_rows[] = {
      SIM_DRAWN(60, 50, 120),
      .help = "Number of further steps after those of \"lifecycle\". They also use ACLs, capabilities, trusted "
              "attributes, unnamed files and mounts with --posix."},
+    {.name = "lost_replies",
+     .type = DFS_KEY_SHARE,
+     .offset = offsetof(struct sim_operator_words, lost_replies_ppb),
+     .max = DFS_SHARE_ONE / 4,
+     .default_text = "0",
+     .help = "During the operator's final steps, the connection breaks before this fraction of the metadata server's "
+             "replies. The retried requests must have the same results."},
     {.name = "shutdown",
      .type = DFS_KEY_FLAG,
      .offset = offsetof(struct sim_operator_words, shutdown),
@@ -288,8 +295,6 @@ static const struct dfs_conf_key mount_rows[] = {
 static const struct dfs_keytable mount_table = {
     .name = "mount", SIM_ROWS(mount_rows), .help = "The cache settings of a mount."};
 
-#define WITH_METADATA "drawn only with --metadata"
-
 static void *grow_machine(struct dfs_key_reader *reader, void *field, size_t index)
 {
     struct sim_journal_words *journal = dfs_container_of(field, struct sim_journal_words, machines);
@@ -326,7 +331,6 @@ static const struct dfs_conf_key shared_journal_rows[] = {
      .offset = offsetof(struct sim_journal_words, quota_bytes),
      .min = SIM_MB / 10,
      .default_text = "2GiB",
-     SIM_NOT_DRAWN(WITH_METADATA),
      .help =
          "Storage quota of the simulated etcd, including its history. Once the quota is exceeded, the journal stays "
          "full for the rest of the run."},
@@ -335,7 +339,6 @@ static const struct dfs_conf_key shared_journal_rows[] = {
      .offset = offsetof(struct sim_journal_words, compaction),
      .words = "allowed|refused|automatic", /* in the order of enum sim_log_compaction */
      .default_text = "allowed",
-     SIM_NOT_DRAWN(WITH_METADATA),
      .help = "Who compacts the history of the simulated etcd. \"allowed\": the metadata servers. \"refused\": "
              "nobody, so the history keeps growing. \"automatic\": etcd itself, every five minutes."},
 };
@@ -358,7 +361,6 @@ static const struct dfs_conf_key cluster_rows[] = {
      .min = 1,
      .max = SIM_METADATA_MAX,
      .default_text = "1",
-     SIM_NOT_DRAWN("random scenarios have one metadata server; use --metadata to run them with several"),
      .help = "Number of metadata servers, named `meta`, `meta2` and so on. Multiple servers share a journal in a "
              "simulated etcd, whose host name is `journal`."},
     {.name = "auth",
@@ -372,7 +374,6 @@ static const struct dfs_conf_key cluster_rows[] = {
      .type = DFS_KEY_OBJECT,
      .offset = AT(journal),
      .table = &shared_journal_table,
-     SIM_NOT_DRAWN(WITH_METADATA),
      .help = "The simulated etcd, which stores the journal shared by multiple metadata servers."},
     {.name = "clients",
      .type = DFS_KEY_COUNT,
@@ -392,14 +393,12 @@ static const struct dfs_conf_key cluster_rows[] = {
      .type = DFS_KEY_FLAG,
      .offset = AT(auth_handover),
      .default_text = "false",
-     SIM_NOT_DRAWN("it is drawn only with --metadata"),
      .help = "The control hosts run etcd themselves, so the metadata leader replaces a primary auth server that stays "
              "down. Needs two auth servers, several metadata servers and the fault `control_hosts`."},
     {.name = "one_address",
      .type = DFS_KEY_FLAG,
      .offset = AT(one_address),
      .default_text = "false",
-     SIM_NOT_DRAWN("it is drawn only with --metadata"),
      .help = "Configure clients and data servers with only the first metadata and auth server. They learn the others."},
     {.name = "mounts",
      .type = DFS_KEY_COUNT,
@@ -619,7 +618,14 @@ static const struct dfs_conf_key rows[] = {
      .offset = AT(settle_ns),
      .max = TIME_MAX_NS,
      .default_text = SETTLE_DEFAULT,
+     SIM_NOT_DRAWN("it is always ten minutes"),
      .help = "How long the cluster may take to finish its repairs and deletions after the workload has ended."},
+    {.name = "settle_restarts",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(settle_restarts),
+     .default_text = "false",
+     SIM_NOT_DRAWN("it is always set"),
+     .help = "Restart `settle` whenever the outstanding work shrinks, so that a slow cluster does not count as stuck."},
     {.name = "cluster", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(cluster), .table = &cluster_table},
     {.name = "network", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .table = &sim_network_table},
     {.name = "disk", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(disk), .table = &disk_table},

@@ -313,6 +313,7 @@ struct sim_operator_words {
     int64_t quotas;
     int64_t lifecycle;
     int64_t lifecycle_acls;
+    int64_t lost_replies_ppb;
     bool shutdown;
 };
 
@@ -346,6 +347,7 @@ struct sim_scenario {
     char description[SIM_TEXT_BYTES];
     int64_t duration_ns;
     int64_t settle_ns;
+    bool settle_restarts;
     struct sim_cluster_words cluster;
     struct sim_network network;
     struct sim_network between_sites; /* latency, loss, bandwidth */

@@ -109,14 +109,7 @@ static enum dfs_status user_read(struct dfs_key_reader *reader, const struct dfs
 
 static const struct dfs_conf_key weight_rows[] = {
 #define X(NAME, text) \
-    {.name = text, \
-     .type = DFS_KEY_COUNT, \
-     .offset = AT(weights[SIM_OP_##NAME]), \
-     .help = HELP_##NAME, \
-     .max = 1000000, \
-     SIM_NOT_DRAWN(SIM_OP_##NAME == SIM_OP_RESTORE || SIM_OP_##NAME == SIM_OP_PURGE \
-                       ? "most random restores and purges would fail, because the file has no version in the trash" \
-                       : NULL)},
+    {.name = text, .type = DFS_KEY_COUNT, .offset = AT(weights[SIM_OP_##NAME]), .help = HELP_##NAME, .max = 1000000},
     SIM_OPERATION_MAP(X)
 #undef X
 };

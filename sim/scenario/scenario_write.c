@@ -433,6 +433,7 @@ json_t *sim_scenario_json(const struct sim_scenario *scenario)
         put(object, "description", json_string(scenario->description));
     put_duration(object, "duration", scenario->duration_ns);
     put_duration(object, "settle", scenario->settle_ns);
+    put_row(object, dfs_keytable_find(&sim_scenario_table, "settle_restarts"), scenario, &defaults);
     put(object, "cluster", cluster_json(scenario, &defaults));
     put(object, "network", table_json(sim_scenario_part("network"), scenario, &defaults));
     put(object, "disk", table_json(sim_scenario_part("disk"), &scenario->disk, &defaults.disk));

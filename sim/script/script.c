@@ -251,7 +251,7 @@ void sim_script_run(struct sim_run *run)
     script_traffic_begin(script);
     run_lines(script, run->scenario->script);
     script_traffic_end(script);
-    if (script->error[0] != '\0' && run->verdict == SIM_PASS)
+    if (script->error[0] != '\0' && run->verdict <= SIM_VACUOUS)
         sim_run_verdict(run, SIM_FAIL, "script: %s", script->error);
 }
 

@@ -406,7 +406,7 @@ static void forget_lines(struct sim_scenario *scenario)
         scenario->expects[i].line = 0;
 }
 
-void sim_swarm_draw(uint64_t seed, struct sim_scenario *scenario)
+void sim_swarm_draw(uint64_t seed, uint32_t metadata, struct sim_scenario *scenario)
 {
     struct sim_scenario words;
     struct dfs_conf_error error;
@@ -422,4 +422,10 @@ void sim_swarm_draw(uint64_t seed, struct sim_scenario *scenario)
     }
     dfs_free(text);
     forget_lines(scenario);
+    if (metadata > 0)
+        sim_swarm_metadata(seed, metadata, scenario);
+    if (scenario->cluster.bounds.data_changes_kept < 64)
+        scenario->cluster.bounds.data_changes_kept = 64;
+    if (scenario->cluster.bounds.meta_upload_vain < 64)
+        scenario->cluster.bounds.meta_upload_vain = 64;
 }

@@ -42,7 +42,7 @@
 #include "sim/scenario/scenario.h"
 
 /* Fills *scenario, which needs no initialisation, with the scenario of this seed. Close it with sim_scenario_close. */
-void sim_swarm_draw(uint64_t seed, struct sim_scenario *scenario);
+void sim_swarm_draw(uint64_t seed, uint32_t metadata, struct sim_scenario *scenario);
 
 /* Gives the drawn scenario so many metadata servers. Several have troubles of their own, which depend on the seed too. */
 void sim_swarm_metadata(uint64_t seed, uint32_t servers, struct sim_scenario *scenario);

@@ -25,7 +25,7 @@ void exercise_sleep(struct exercise_mount *mount, dfs_duration_ns duration)
 
     if (!exercise->is_over && sim_world_run(world, sim_world_now(world) + duration) == SIM_END_BUDGET)
         exercise->is_over = true;
-    exercise->is_over |= exercise->run->verdict != SIM_PASS;
+    exercise->is_over |= exercise->run->verdict > SIM_VACUOUS;
 }
 
 bool exercise_equal(struct exercise_mount *mount, const char *what, uint64_t found, uint64_t expected)

@@ -931,7 +931,7 @@ void sim_workload_vacuity(struct sim_workload *workload)
                 run, SIM_VACUOUS,
                 "step %zu (line %u, %s of %s) was never issued: its client was down, or the scenario had ended", i,
                 task->work->line, sim_operation_name(task->work->kind), task->work->path);
-        if (task->work->is_mix && task->asked == 0)
+        if (task->work->is_mix && task->asked == 0 && task->work->line > 0)
             sim_run_verdict(run, SIM_VACUOUS, "the random mix of operations on line %u never issued an operation",
                             task->work->line);
     }

@@ -141,7 +141,7 @@ static void every_kind_of_fault_is_drawn(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_scenario scenario;
 
-        sim_swarm_draw(seed, &scenario);
+        sim_swarm_draw(seed, 0, &scenario);
         for (size_t i = 0; i < scenario.faults_count; i++)
             drawn[scenario.faults[i].kind]++;
         sim_scenario_close(&scenario);

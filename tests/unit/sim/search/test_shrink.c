@@ -369,7 +369,7 @@ static void each_step_takes_what_the_swarm_draws(void **state)
     for (uint64_t seed = 1; seed <= 100; seed++) {
         struct sim_scenario scenario;
 
-        sim_swarm_draw(seed, &scenario);
+        sim_swarm_draw(seed, 0, &scenario);
         for (size_t kind = 0; kind < sim_plainer_kinds(); kind++) {
             for (size_t number = 0; number < sim_plainer_numbers(&scenario, kind); number++)
                 taken += sim_plainer_step(&scenario, kind, number);
