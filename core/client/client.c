@@ -15,8 +15,9 @@
 #define STALL_GRACE_NS (10 * DFS_MILLISECONDS)
 
 const struct dfs_gate *const dfs_client_gates[] = {
-    &dfs_auth_client_gate,      &dfs_client_session_gate, &dfs_client_node_gate,      &dfs_client_put_gate,
-    &dfs_client_put_block_gate, &dfs_client_get_gate,     &dfs_client_get_block_gate, NULL};
+    &dfs_auth_client_gate,      &dfs_client_session_gate,   &dfs_client_node_gate,
+    &dfs_client_put_gate,       &dfs_client_put_block_gate, &dfs_client_get_gate,
+    &dfs_client_get_block_gate, &dfs_client_clone_gate,     NULL};
 
 /* Commands ------------------------------------------------------------------------------------------------------------------- */
 

@@ -8,6 +8,7 @@
 #include "core/client/inner.h"
 #include "core/client/put.h"
 #include "core/client/small.h"
+#include "core/env/trace.h"
 
 #include <string.h>
 
@@ -34,10 +35,35 @@ struct task {
     struct clone *clone;
 };
 
-enum clone_phase { CLONE_PLANNING, CLONE_STORING, CLONE_ENDED };
+enum clone_phase { CLONE_NEW, CLONE_PLANNING, CLONE_SHARING, CLONE_COPYING, CLONE_DONE, CLONE_FAILED, CLONE_PHASES };
+
+static const char *const phase_names[CLONE_PHASES] = {"NEW", "PLANNING", "SHARING", "COPYING", "DONE", "FAILED"};
+
+#define TO(phase) (1u << CLONE_##phase)
+static const uint32_t phase_edges[CLONE_PHASES] = {
+    [CLONE_NEW] = TO(PLANNING),
+    [CLONE_PLANNING] = TO(PLANNING) | TO(SHARING) | TO(COPYING) | TO(FAILED),
+    [CLONE_SHARING] = TO(PLANNING) | TO(DONE) | TO(FAILED),
+    [CLONE_COPYING] = TO(PLANNING) | TO(DONE) | TO(FAILED),
+};
+static const struct dfs_path paths[] = {
+    {CLONE_NEW, "command", TO(PLANNING)},
+    {CLONE_PLANNING, "REFUSED TOO_LARGE", TO(PLANNING)},
+    {CLONE_PLANNING, "ready", TO(SHARING) | TO(COPYING)},
+    {CLONE_PLANNING, "error", TO(FAILED)},
+    {CLONE_SHARING, "REFUSED", TO(PLANNING)},
+    {CLONE_SHARING, "put_done", TO(DONE)},
+    {CLONE_SHARING, "error uncertain", TO(FAILED)},
+    {CLONE_COPYING, "REFUSED", TO(PLANNING)},
+    {CLONE_COPYING, "put_done", TO(DONE)},
+    {CLONE_COPYING, "error uncertain", TO(FAILED)},
+};
+#undef TO
+const struct dfs_gate dfs_client_clone_gate = {"clone",      phase_names,         phase_edges,
+                                               CLONE_PHASES, "a clone of a file", DFS_GATE_PATHS(paths)};
 
 struct clone {
-    struct client_command base; /* forgotten in CLONE_ENDED */
+    struct client_command base; /* forgotten in CLONE_DONE and CLONE_FAILED */
     struct task task;
     struct dfs_client *client;
     enum clone_phase phase;
@@ -68,6 +94,11 @@ struct fetch {
     uint64_t done;
     uint64_t asked; /* of the running GET */
 };
+
+static void enter(struct clone *clone, enum clone_phase phase, const char *why)
+{
+    DFS_GATE(&clone->client->env, &dfs_client_clone_gate, clone->phase, phase, why);
+}
 
 /* Tasks ------------------------------------------------------------------------------------------------------------ */
 
@@ -131,7 +162,10 @@ static void end(struct clone *clone, struct dfs_client_result result)
 {
     result.bytes = clone->plan.bytes;
     result.copied_bytes = clone->plan.copied_bytes;
-    clone->phase = CLONE_ENDED;
+    if (result.status == DFS_OK)
+        enter(clone, CLONE_DONE, "put_done");
+    else
+        enter(clone, CLONE_FAILED, result.may_be_committed ? "uncertain" : "error");
     dfs_client_command_end(&clone->base, &result);
 }
 
@@ -168,10 +202,10 @@ static void clone_free(struct clone *clone)
 
 /* Planning --------------------------------------------------------------------------------------------------------- */
 
-static void plan_again(struct clone *clone)
+static void plan_again(struct clone *clone, enum dfs_status why)
 {
     dfs_client_plan_copy_nothing(&clone->plan);
-    clone->phase = CLONE_PLANNING;
+    enter(clone, CLONE_PLANNING, dfs_status_name(why));
     clone->page = 0;
     clone->position = 0;
 }
@@ -187,7 +221,7 @@ static void plan_coarser(struct clone *clone)
     clone->join_bytes = clone->join_bytes > INT64_MAX / JOIN_FACTOR
                             ? INT64_MAX
                             : dfs_max(JOIN_BYTES_FIRST, clone->join_bytes * JOIN_FACTOR);
-    plan_again(clone);
+    plan_again(clone, DFS_TOO_LARGE);
 }
 
 /* Without PLAN_CLONE nothing is shared, but EXTENTS may tell the holes of a whole file. */
@@ -195,7 +229,7 @@ static void plan_without_sharing(struct clone *clone)
 {
     struct client_clone_plan *plan = &clone->plan;
 
-    plan_again(clone);
+    plan_again(clone, DFS_REFUSED);
     if (!plan->leaves_holes && plan->sources_count == 1 && plan->sources[0].offset == 0) {
         plan->leaves_holes = true;
         return;
@@ -272,7 +306,7 @@ static void start_put(struct clone *clone, const struct client_clone_patches *pa
         put.is_exact = !clone->wanted.shares_all && clone->join_bytes == 0;
         put.edit.least_bytes = dfs_max(put.edit.least_bytes, clone->wanted.offset + clone->plan.bytes);
     }
-    clone->phase = CLONE_STORING;
+    enter(clone, put.size_bytes > 0 ? CLONE_COPYING : CLONE_SHARING, "ready");
     clone->base.delegate = put.source;
     dfs_client_put_start(clone->client, put.source, &put);
 }
@@ -294,7 +328,7 @@ static void store(struct clone *clone)
 static void on_stored(struct clone *clone, struct dfs_client_result result)
 {
     if (result.status == DFS_REFUSED && !result.may_be_committed && ++clone->refusals < REFUSALS_MAX) {
-        plan_again(clone);
+        plan_again(clone, DFS_REFUSED);
         return;
     }
     if (result.status != DFS_OK && clone->failure != DFS_OK && !result.may_be_committed) {
@@ -308,7 +342,7 @@ static void fetch_advance(struct fetch *fetch)
 {
     struct clone *clone = fetch->task.clone;
 
-    if (clone->phase != CLONE_STORING || clone->failure != DFS_OK)
+    if ((clone->phase != CLONE_SHARING && clone->phase != CLONE_COPYING) || clone->failure != DFS_OK)
         return; /* the clone is due, and cancels it */
     if (fetch->done == fetch->count) {
         post(clone->client->clones, fetch->token, fetch->count, DFS_OK);
@@ -406,7 +440,7 @@ static void clone_advance(struct clone *clone)
     if (clone->task.id != 0) {
         DFS_ASSERT(clone->failure != DFS_OK);
         cancel(clone->client, clone->task.id, DFS_ABORTED, clone->words); /* the answer makes it due again */
-    } else if (clone->phase == CLONE_ENDED) {
+    } else if (clone->phase == CLONE_DONE || clone->phase == CLONE_FAILED) {
         clone_free(clone);
     } else if (clone->failure != DFS_OK) {
         end(clone, (struct dfs_client_result){.status = clone->failure, .words = clone->words});
@@ -465,6 +499,7 @@ void dfs_client_clone_start(struct dfs_client *client, uint64_t id, const struct
     dfs_list_init(&clone->fetches);
     task_init(&clone->task, clone);
     task_due(&clone->task);
+    enter(clone, CLONE_PLANNING, "command");
     if (!dfs_client_plan_init(&clone->plan, wanted))
         note_failure(clone, DFS_TOO_LARGE, "the copy would be too large");
 }

@@ -9,6 +9,8 @@
 
 #include "core/client/client_internal.h"
 
+extern const struct dfs_gate dfs_client_clone_gate;
+
 void dfs_client_clones_init(struct dfs_client *client);  /* after its commands and transfers */
 void dfs_client_clones_close(struct dfs_client *client); /* after its commands were dropped */
 

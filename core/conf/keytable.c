@@ -397,6 +397,9 @@ static const struct dfs_conf_key *row_around(const struct dfs_key_reader *reader
                 dfs_keytable_find(row->table, name) == NULL ||
                 (dfs_json_get(reader->doc, object, row->name) != NULL) != is_there)
                 continue;
+            if (dfs_keytable_find(row->table, name)->type == DFS_KEY_TEXT &&
+                !json_is_string(json_object_get(object->value, name)))
+                continue; /* the value would not fit there either */
             if (found != NULL)
                 return NULL;
             found = row;
@@ -424,6 +427,8 @@ static enum dfs_status refuse_unknown(struct dfs_key_reader *reader, const struc
     const struct dfs_conf_key *around = row_around(reader, object, parts, parts_count, node->key, true);
     if (around == NULL)
         around = row_around(reader, object, parts, parts_count, node->key, false);
+    if (meant != NULL && strchr(meant, ' ') != NULL)
+        return dfs_json_refuse_key(reader->doc, node, reader->error, "unknown key; %s", meant);
     if (around != NULL)
         return dfs_json_refuse_key(reader->doc, node, reader->error,
                                    "misplaced key; it belongs inside \"%s\": {\"%s\": ...}", around->name, node->key);

@@ -68,7 +68,7 @@ struct dfs_key_reader;
 /* A word that people type for a key: the message about the unknown key names the right one. */
 struct dfs_key_synonym {
     const char *word;
-    const char *key;
+    const char *key; /* or, if it has spaces, advice */
 };
 
 /* The rows of one object. */

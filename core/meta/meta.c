@@ -63,9 +63,9 @@ struct meta_commands {
     bool moved;                   /* the journal is in the directory */
 };
 
-const struct dfs_gate *const dfs_meta_gates[] = {&meta_phase_gate,      &meta_peer_gate,     &meta_member_gate,
-                                                 &meta_checkpoint_gate, &meta_lead_gate,     &meta_session_gate,
-                                                 &meta_lock_grant_gate, &meta_recovery_gate, NULL};
+const struct dfs_gate *const dfs_meta_gates[] = {
+    &meta_phase_gate,   &meta_peer_gate,       &meta_member_gate,   &meta_checkpoint_gate, &meta_lead_gate,
+    &meta_session_gate, &meta_lock_grant_gate, &meta_recovery_gate, &meta_snapshot_gate,   NULL};
 
 static const struct meta_reports reports = {
     .data_closed = meta_member_unlinked,

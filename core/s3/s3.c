@@ -96,6 +96,7 @@ static void on_command(struct dfs_s3 *s3, uint64_t id, enum dfs_s3_command code,
         s3_response_sent(exchange_of(s3, id), ((const struct dfs_s3_bytes *)argument)->count);
         return;
     case DFS_S3_CLOSE:
+        s3_enter(exchange_of(s3, id), S3_IS_FAILED, "closed");
         s3_exchange_free(exchange_of(s3, id));
         return;
     }

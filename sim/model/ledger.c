@@ -120,7 +120,8 @@ bool sim_operation_changes(const struct sim_operation *operation)
 {
     return sim_operation_puts(operation) || operation->kind == SIM_OP_MOVE || operation->kind == SIM_OP_REMOVE ||
            operation->kind == SIM_OP_RESTORE || operation->kind == SIM_OP_RENAME ||
-           operation->kind == SIM_OP_HARD_LINK || operation->kind == SIM_OP_EXCHANGE || operation->kind > SIM_OP_READ;
+           operation->kind == SIM_OP_HARD_LINK || operation->kind == SIM_OP_EXCHANGE ||
+           operation->kind == SIM_OP_COPY || operation->kind > SIM_OP_READ;
 }
 
 /* Returns a zeroed operation. */
@@ -188,7 +189,7 @@ struct sim_operation *sim_ledger_ask(struct sim_ledger *ledger, enum sim_operati
     const bool changes = kind < SIM_OP_PROGRAMS && sim_operation_changes(operation);
 
     if (operation->path != NULL)
-        operation->path->is_changed |= changes;
+        operation->path->is_changed |= changes && kind != SIM_OP_COPY;
     if (operation->to_path != NULL)
         operation->to_path->is_changed |= changes;
     ledger->asked[kind]++;
@@ -576,11 +577,12 @@ static bool answer_version(const struct sim_operation *read, struct sim_ledger_v
     return true;
 }
 
-/* Zeros do not tell which PUT has made the file, because they fit the holes of many. */
-static bool is_any_hole(struct sim_ledger *ledger, const struct sim_operation *get)
+/* Zeros do not tell which PUT has made the file, because they fit the holes of many. Nor do copied bytes. */
+static bool fits_any_put(struct sim_ledger *ledger, const struct sim_operation *get)
 {
-    if (get->got_bytes == 0 || *maker_of(ledger, &get->file) != 0 || get->got[0] != 0 ||
-        memcmp(get->got, get->got + 1, get->got_bytes - 1) != 0)
+    if (*maker_of(ledger, &get->file) != 0 ||
+        (ledger->asked[SIM_OP_COPY] == 0 &&
+         (get->got_bytes == 0 || get->got[0] != 0 || memcmp(get->got, get->got + 1, get->got_bytes - 1) != 0)))
         return false;
     const bool fits = put_of(ledger, get) != 0;
 
@@ -610,7 +612,7 @@ static bool answer_get(struct sim_ledger *ledger, struct sim_operation *get, str
     /* The few bytes of a program's file may equal those of an unrelated PUT. */
     if ((!dfs_id_is_zero(&get->listed) || ledger->has_gateways) && !sim_ledger_has_stored(ledger, &get->file))
         return answer_version(get, ret) && answer_object(ledger, get, ret);
-    if (is_any_hole(ledger, get))
+    if (fits_any_put(ledger, get))
         return answer_version(get, ret);
     const uint32_t place = put_of(ledger, get);
     const struct sim_put *put = place == 0 ? NULL : put_at(ledger, place);
@@ -709,6 +711,9 @@ static void answer_change(struct sim_ledger *ledger, struct sim_operation *opera
             path_certain(ledger, operation->path, operation->version, true);
         ledger->put_acknowledged++;
         break;
+    case SIM_OP_COPY:
+        *maker_of(ledger, &operation->file) = *maker_of(ledger, &operation->source.file);
+        break;
     case SIM_OP_MOVE:
         if (operation->to_path != operation->path) /* otherwise nothing has changed */
             path_certain(ledger, operation->path, operation->version, false);
@@ -735,6 +740,8 @@ static void answer_change(struct sim_ledger *ledger, struct sim_operation *opera
     case SIM_OP_HARD_LINK:
     case SIM_OP_EXCHANGE:
     case SIM_OP_XATTR:
+    case SIM_OP_SNAPSHOT:
+    case SIM_OP_DELETE_SNAPSHOT:
     case SIM_OP_READ: /* of programs, sim/model/closes.h is the judge */
     case SIM_OP_EDIT:
     case SIM_OP_LOG:

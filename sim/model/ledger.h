@@ -28,6 +28,7 @@
 #include "core/base/map.h"
 #include "core/base/status.h"
 #include "core/base/time.h"
+#include "core/wire/message.h"
 #include "sim/model/answers.h"
 #include "sim/model/files.h"
 #include "sim/scenario/operation.h"
@@ -95,8 +96,9 @@ struct sim_operation {
     uint64_t version;        /* named by the answer; 0: none */
     struct dfs_id file;
     struct dfs_id listed; /* GET of the audit: the file that the leader had at the path; zeros: chosen by the ledger */
-    uint64_t shown;       /* GET: the number of the PUT whose bytes it returned; 0: not known */
-    uint8_t *got;         /* GET: the bytes written to the sink so far; freed with the answer */
+    struct dfs_w_source source; /* COPY: what it clones; zeros: not looked up yet */
+    uint64_t shown;             /* GET: the number of the PUT whose bytes it returned; 0: not known */
+    uint8_t *got;               /* GET: the bytes written to the sink so far; freed with the answer */
     uint64_t got_room;
     uint64_t got_bytes; /* the end of the last bytes written */
 

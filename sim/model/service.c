@@ -19,10 +19,15 @@ static bool is_refused_by_names(const struct sim_operation *operation)
     case DFS_IS_A_FOLDER:
     case DFS_NOT_EMPTY:
     case DFS_NO_XATTR:
+    case DFS_READ_ONLY:
         return true;
     case DFS_EXISTS:
         return operation->if_absent || operation->kind == SIM_OP_RESTORE || operation->kind == SIM_OP_MKDIR ||
-               operation->kind == SIM_OP_LINK || operation->kind == SIM_OP_HARD_LINK || operation->kind == SIM_OP_XATTR;
+               operation->kind == SIM_OP_LINK || operation->kind == SIM_OP_HARD_LINK ||
+               operation->kind == SIM_OP_XATTR || operation->kind == SIM_OP_SNAPSHOT;
+    case DFS_DENIED:
+    case DFS_PRECONDITION_FAILED:
+        return sim_operation_is_s3(operation->kind);
     case DFS_BAD_REQUEST:
         return operation->kind == SIM_OP_RENAME || operation->kind == SIM_OP_EXCHANGE; /* a folder into itself */
     default:

@@ -198,6 +198,8 @@ static const char *unsupported(const struct sim_scenario *scenario, const struct
     case SIM_EXPECT_REPLICATED:
         return expect->all ? NULL : "\"replicated\" with a path; use \"all\"";
     case SIM_EXPECT_READABLE:
+        if (expect->within_seen)
+            return "\"readable\" with \"within\"";
         return expect->client.count > 0 ? "\"readable\" with a client, because all commands run on one host" : NULL;
     case SIM_EXPECT_EVENT:
         if (expect->event == SIM_EVENT_PUT_ACKNOWLEDGED)

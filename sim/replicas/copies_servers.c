@@ -138,7 +138,10 @@ void sim_servers_step(struct sim_copies *copies)
 void sim_servers_on_fault(struct sim_run *run, void *state, size_t index, const struct sim_fault *fault,
                           struct sim_host *host, bool begins)
 {
-    (void)index, (void)host, (void)begins;
+    (void)index, (void)begins;
+    if (fault->kind == SIM_FAULT_BIT_ROT && host != NULL &&
+        ((const struct sim_node *)sim_host_user(host))->role == DFS_ROLE_DATA)
+        sim_risk_inspect(run->copies->risks, run, data_index(run, host), false);
     if (fault->kind != SIM_FAULT_DISK_ERROR && fault->kind != SIM_FAULT_DISK_VANISH)
         return;
     for (uint32_t i = 0; i < run->cluster->options.data; i++)
@@ -250,6 +253,7 @@ static void copies_left_by_crash(struct sim_run *run, struct sim_copies *copies,
     found.data = data_index(run, host);
     sim_copies_disk_change(copies, found.data, sim_host_disk(host));
     sim_disk_each(sim_host_disk(host), SIM_NOW, block_found, &found);
+    sim_risk_inspect(copies->risks, run, found.data, true);
 }
 
 void sim_servers_on_host(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change)

@@ -392,6 +392,9 @@ void sim_versions_on_answered(struct sim_run *run, void *state, const struct sim
     case SIM_OP_HARD_LINK:
     case SIM_OP_EXCHANGE:
     case SIM_OP_XATTR:
+    case SIM_OP_COPY:
+    case SIM_OP_SNAPSHOT:
+    case SIM_OP_DELETE_SNAPSHOT:
     case SIM_OP_READ:
     case SIM_OP_EDIT:
     case SIM_OP_LOG:

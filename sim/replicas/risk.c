@@ -55,13 +55,16 @@ static void count(struct sim_risks *risks, struct sim_block *block, dfs_time_ns 
     struct sim_risk *risk = &block->risk;
     struct sim_risk_figures *figures = &risks->figures;
     const uint32_t wanted = risk->wanted != 0 ? risk->wanted : risks->wanted;
+    uint32_t intact = risk->copies;
 
+    for (uint64_t rest = risk->damaged; rest != 0; rest &= rest - 1)
+        intact -= risks->servers[block->holders[__builtin_ctzll(rest)].data].up;
     if (!risk->is_over && risk->copies > wanted)
         risk->over_since = now;
     risk->is_over = risk->copies > wanted;
-    span(risk->live && risk->copies < wanted, &risk->is_under, &risk->under_since, now, &figures->under_ns,
+    span(risk->live && intact < wanted, &risk->is_under, &risk->under_since, now, &figures->under_ns,
          &figures->under_longest_ns);
-    span(risk->live && risk->copies <= 1 && wanted > 1, &risk->is_one, &risk->one_since, now, &figures->one_ns,
+    span(risk->live && intact <= 1 && wanted > 1, &risk->is_one, &risk->one_since, now, &figures->one_ns,
          &figures->one_longest_ns);
 }
 
@@ -114,6 +117,7 @@ void sim_risk_copy_gone(struct sim_risks *risks, struct sim_block *block, uint32
     holder->blocks[listed] = last;
     last->holders[place_of(last, server)].listed = listed;
     block->holding &= ~(UINT64_C(1) << place);
+    block->risk.damaged &= block->holding;
     block->risk.copies -= holder->up;
     count(risks, block, now);
 }
@@ -177,4 +181,47 @@ void sim_risk_add_open(const struct sim_block *block, dfs_time_ns now, struct si
         add_open(now - risk->under_since, &figures->under_ns, &figures->under_longest_ns);
     if (risk->is_one)
         add_open(now - risk->one_since, &figures->one_ns, &figures->one_longest_ns);
+}
+
+void sim_risk_inspect(struct sim_risks *risks, struct sim_run *run, uint32_t server, bool only_async)
+{
+    const struct server *holder = &risks->servers[server];
+
+    if (sim_disk_vanished_at(sim_host_disk(sim_copies_host(run, server))) != DFS_NEVER)
+        return;
+    for (size_t i = 0; i < holder->count; i++) {
+        struct sim_block *block = holder->blocks[i];
+        const uint32_t place = place_of(block, server);
+
+        if (place == PLACES_MAX || (only_async && !block->is_async) || sim_copies_has(run, server, block))
+            continue;
+        block->risk.damaged |= UINT64_C(1) << place;
+        count(risks, block, sim_world_now(run->world));
+    }
+}
+
+struct survey {
+    const struct sim_run *run;
+    struct sim_shortfall found;
+};
+
+static void survey_block(void *arg, const struct sim_version *version, const struct sim_block *block,
+                         const struct sim_block_copies *copies)
+{
+    struct survey *survey = arg;
+    const uint32_t wanted = sim_copies_wanted(survey->run, &block->id);
+
+    (void)version;
+    if (copies->good < wanted && (survey->found.blocks++ == 0 || copies->good < survey->found.intact)) {
+        survey->found.intact = copies->good;
+        survey->found.wanted = wanted;
+    }
+}
+
+struct sim_shortfall sim_risk_shortfall(struct sim_run *run)
+{
+    struct survey survey = {.run = run};
+
+    (void)sim_copies_each(run, survey_block, &survey);
+    return survey.found;
 }

@@ -2,7 +2,8 @@
  * risk.h - measures for how long blocks of live files had too few copies, or only one. These are statistics, not a
  * verdict.
  *
- * A copy counts while its server runs and is a member. A change of a copy costs O(1); a server that comes or goes costs
+ * A copy counts while it is intact, and its server runs and is a member.
+ * A change of a copy costs O(1); a server that comes or goes costs
  * O(its blocks). A block must not move in memory while a server has it.
  */
 #ifndef DFS_SIM_REPLICAS_RISK_H
@@ -15,6 +16,7 @@
 
 struct sim_block;
 struct sim_risks;
+struct sim_run;
 
 /* The state of one block. Zeroed, it has no copies and belongs to no live file. */
 struct sim_risk {
@@ -22,6 +24,7 @@ struct sim_risk {
     bool live;             /* it belongs to a live version */
     bool is_under, is_one; /* too few copies, or only one; since when, see below */
     uint8_t wanted;        /* its own replication; 0: that of sim_risks_new */
+    uint64_t damaged;      /* copies with wrong data, as bits like those of block->holding */
     dfs_time_ns under_since;
     dfs_time_ns one_since;
     bool is_over;           /* more copies than it needs */
@@ -60,5 +63,16 @@ struct sim_risk_figures sim_risk_figures(const struct sim_risks *risks);
 
 /* Adds the time since a block lacks copies, if it still does. */
 void sim_risk_add_open(const struct sim_block *block, dfs_time_ns now, struct sim_risk_figures *figures);
+
+/* Finds the damaged copies on the server's disk: among all, or only among those that were stored without a sync. */
+void sim_risk_inspect(struct sim_risks *risks, struct sim_run *run, uint32_t server, bool only_async);
+
+/* The blocks that have fewer intact replicas on active servers than their replication, and the worst of them. */
+struct sim_shortfall {
+    uint64_t blocks;
+    uint32_t intact;
+    uint32_t wanted;
+};
+struct sim_shortfall sim_risk_shortfall(struct sim_run *run);
 
 #endif

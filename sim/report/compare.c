@@ -158,7 +158,7 @@ json_t *sim_compare(const json_t *a, const json_t *b)
 {
     json_t *figures = json_array();
 
-    for (unsigned kind = 0; kind < SIM_OP_COUNT; kind++) {
+    for (unsigned kind = 0; kind < SIM_OP_S3_END; kind++) {
         const char *name = sim_operation_name((enum sim_operation_kind)kind);
 
         for (size_t i = 0; i < sizeof of_operations / sizeof of_operations[0]; i++)

@@ -56,6 +56,9 @@ static const char *function_of(const struct sim_operation *operation)
     case SIM_OP_HARD_LINK:
     case SIM_OP_EXCHANGE:
     case SIM_OP_XATTR:
+    case SIM_OP_COPY:
+    case SIM_OP_SNAPSHOT:
+    case SIM_OP_DELETE_SNAPSHOT:
     case SIM_OP_READ:
     case SIM_OP_EDIT:
     case SIM_OP_LOG:

@@ -197,18 +197,17 @@ static void on_answered(struct sim_run *run, void *state, const struct sim_opera
                         const struct dfs_client_result *result)
 {
     char words[512];
-    char client[16];
 
     operation_note(state, run, operation, result);
     if (operation->answered_at == DFS_NEVER)
         return;
-    (void)snprintf(client, sizeof client, "c%u", operation->client + 1);
     (void)snprintf(
         words, sizeof words, "%.200s %s after %.1f ms%s%.200s", operation->path == NULL ? "" : operation->path->name,
         dfs_status_name(sim_operation_status(operation)), ms_of(operation->answered_at - operation->asked_at),
         operation->status != DFS_OK && result != NULL ? ": " : "",
         operation->status != DFS_OK && result != NULL ? result->words : "");
-    row(state, run, sim_operation_name(operation->kind), client, words);
+    row(state, run, sim_operation_name(operation->kind), host_name(run->cluster->clients[operation->client].host),
+        words);
 }
 
 static void bars_end(struct sim_html *html, const struct sim_fault *fault, double at_ms)
@@ -386,6 +385,7 @@ static const struct sim_hooks hooks = {
     .steps = UINT32_MAX,
     .after_step = after_step,
     .answered = on_answered,
+    .hears_s3 = true,
     .fault = on_fault,
     .host_changed = on_host,
     .metadata_changed = on_leader,

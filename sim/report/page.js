@@ -61,7 +61,8 @@
     at('description').append(data.description, element('br'), `Seed ${result.seed}, trace hash ${result.trace_hash}.`);
     const cards = [[result.messages.toLocaleString('en'), 'messages'], [result.events.toLocaleString('en'), 'events'],
       [ops[0].toLocaleString('en'), 'operations succeeded'], [ops[1].toLocaleString('en'), 'failed'],
-      ...(ops[2] ? [[ops[2].toLocaleString('en'), 'correctly refused']] : []), [time(result.stats.under_replicated.longest_ms * 1000), 'longest under-replication']];
+      ...(ops[2] ? [[ops[2].toLocaleString('en'), 'correctly refused']] : []), [time(result.stats.under_replicated.longest_ms * 1000), 'longest under-replication'],
+      ...(result.stats.unrepaired ? [[`${result.stats.unrepaired.intact} of ${result.stats.unrepaired.wanted}`, 'replicas left of the worst block']] : [])];
     put('cards', ...cards.map(([a, b]) => element('div', { class: 'card' }, element('b', {}, String(a)), element('span', {}, b))));
   }
 

@@ -156,7 +156,8 @@ static void put_operation(struct sim_perfetto *perfetto, const struct sim_operat
     const struct sim_host *host = perfetto->run->cluster->clients[operation->client].host;
 
     put(perfetto, phase, process_of(host), TRACK_EVENTS, at, sim_operation_name(operation->kind));
-    (void)fprintf(perfetto->file, ",\"cat\":\"operation\",\"id\":%" PRIu64 ",\"args\":{\"path\":", operation->number);
+    (void)fprintf(perfetto->file, ",\"cat\":\"%s\",\"id\":%" PRIu64 ",\"args\":{\"path\":",
+                  sim_operation_is_s3(operation->kind) ? "s3" : "operation", operation->number);
     put_text(perfetto->file, operation->path != NULL ? operation->path->name : "");
     if (phase == 'e') {
         (void)fputs(",\"status\":", perfetto->file);
@@ -300,6 +301,7 @@ struct sim_perfetto *sim_perfetto_attach(struct sim_run *run, FILE *file)
                                            .disk_done = on_done,
                                            .asked = on_asked,
                                            .answered = on_answered,
+                                           .hears_s3 = true,
                                            .fault = on_fault,
                                            .host_changed = on_host,
                                            .finish = on_finish};

@@ -238,9 +238,10 @@ static void print_expectations(FILE *out, const json_t *expectations)
 static void print_s3(FILE *out, const json_t *s3)
 {
     if (s3 != NULL)
-        (void)fprintf(out, "  S3 requests  %lld accepted, %lld refused, %lld uncertain; %lld objects stored\n",
-                      (long long)integer(s3, "accepted"), (long long)integer(s3, "refused"),
-                      (long long)integer(s3, "uncertain"), (long long)integer(s3, "objects"));
+        (void)fprintf(
+            out, "  S3 requests  %lld accepted, %lld refused, %lld failed, %lld uncertain; %lld objects stored\n",
+            (long long)integer(s3, "accepted"), (long long)integer(s3, "refused"), (long long)integer(s3, "failed"),
+            (long long)integer(s3, "uncertain"), (long long)integer(s3, "objects"));
 }
 
 static void print_random_faults(FILE *out, const json_t *faults)
@@ -268,6 +269,14 @@ static void print_risk(FILE *out, const json_t *risk)
     if (integer(risk, "one_copy_longest_ms") > 0)
         (void)fprintf(out, ", and had a single replica for %.3f s", (double)integer(risk, "one_copy_longest_ms") / 1e3);
     (void)fprintf(out, "\n");
+}
+
+static void print_unrepaired(FILE *out, const json_t *unrepaired)
+{
+    if (unrepaired != NULL)
+        (void)fprintf(out, "  unrepaired   %lld block%s at the end; the worst has %lld of %lld replicas intact\n",
+                      (long long)integer(unrepaired, "blocks"), integer(unrepaired, "blocks") == 1 ? "" : "s",
+                      (long long)integer(unrepaired, "intact"), (long long)integer(unrepaired, "wanted"));
 }
 
 /* Prints how full the disks are at the end: full ones explain NO_SPACE, and blocks that lack copies. */
@@ -376,9 +385,11 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
     print_transfers(out, result);
     print_disks(out, json_object_get(stats, "disks"));
     print_risk(out, json_object_get(stats, "under_replicated"));
+    print_unrepaired(out, json_object_get(stats, "unrepaired"));
     if (json_is_integer(settled))
         (void)fprintf(out, "  settled      idle %s at %.3f s; %lld files read back",
                       json_is_true(json_object_get(stats, "metadata_down")) ? "without a metadata server"
+                      : json_object_get(stats, "unrepaired") != NULL        ? "but under-replicated"
                                                                             : "and fully repaired",
                       (double)json_integer_value(settled) / 1e3, (long long)integer(stats, "files_read_back"));
     if (json_is_integer(settled) && integer(stats, "trash_read_back") > 0)

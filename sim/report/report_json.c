@@ -91,22 +91,24 @@ static json_t *statuses_json(const struct sim_answers *answers)
     return object;
 }
 
+static json_t *answers_json(const struct sim_answers *answers)
+{
+    const struct sim_waits waits = sim_answers_waits(answers);
+    const uint64_t ok = answers->by_status[DFS_OK];
+
+    return json_pack("{s:I, s:I, s:I, s:o, s:I, s:I, s:I, s:I}", "ok", (json_int_t)ok, "failed",
+                     (json_int_t)(answers->count + answers->unanswered - ok), "refused", (json_int_t)answers->refused,
+                     "statuses", statuses_json(answers), "unanswered", (json_int_t)answers->unanswered, "p50_us",
+                     (json_int_t)waits.p50_us, "p99_us", (json_int_t)waits.p99_us, "longest_us",
+                     (json_int_t)waits.longest_us);
+}
+
 json_t *sim_operations_json(const struct sim_ledger *ledger)
 {
     json_t *object = json_object();
 
-    for (unsigned kind = 0; kind < SIM_OP_COUNT; kind++) {
-        const struct sim_answers *answers = &ledger->answers[kind];
-        const struct sim_waits waits = sim_answers_waits(answers);
-
-        (void)json_object_set_new(object, sim_operation_name((enum sim_operation_kind)kind),
-                                  json_pack("{s:I, s:I, s:I, s:o, s:I, s:I, s:I, s:I}", "ok",
-                                            (json_int_t)ledger->ok[kind], "failed", (json_int_t)ledger->failed[kind],
-                                            "refused", (json_int_t)answers->refused, "statuses", statuses_json(answers),
-                                            "unanswered", (json_int_t)answers->unanswered, "p50_us",
-                                            (json_int_t)waits.p50_us, "p99_us", (json_int_t)waits.p99_us, "longest_us",
-                                            (json_int_t)waits.longest_us));
-    }
+    for (unsigned kind = 0; kind < SIM_OP_COUNT; kind++)
+        (void)json_object_set_new(object, sim_operation_name(kind), answers_json(&ledger->answers[kind]));
     return object;
 }
 
@@ -215,7 +217,12 @@ static json_t *stats_json(const struct sim_run *run)
         sim_nemesis_touches_metadata(run->nemesis, 0))
         (void)json_object_set_new(stats, "metadata_down", json_true());
     const struct sim_risk_figures risk = sim_copies_risk(run->copies);
+    const struct sim_shortfall shortfall = sim_expects_shortfall(run->expects);
 
+    if (shortfall.blocks > 0)
+        (void)json_object_set_new(stats, "unrepaired",
+                                  json_pack("{s:I, s:i, s:i}", "blocks", (json_int_t)shortfall.blocks, "intact",
+                                            (int)shortfall.intact, "wanted", (int)shortfall.wanted));
     (void)json_object_set_new(stats, "under_replicated",
                               json_pack("{s:I, s:I, s:I, s:I}", "block_ms",
                                         (json_int_t)(risk.under_ns / DFS_MILLISECONDS), "longest_ms",
@@ -233,9 +240,9 @@ static json_t *stats_json(const struct sim_run *run)
         const struct sim_s3_counts s3 = sim_s3_counts(run->s3);
 
         (void)json_object_set_new(stats, "s3",
-                                  json_pack("{s:I, s:I, s:I, s:I}", "accepted", (json_int_t)s3.accepted, "refused",
-                                            (json_int_t)s3.refused, "uncertain", (json_int_t)s3.uncertain, "objects",
-                                            (json_int_t)s3.objects));
+                                  json_pack("{s:I, s:I, s:I, s:I, s:I}", "accepted", (json_int_t)s3.accepted, "refused",
+                                            (json_int_t)s3.refused, "failed", (json_int_t)s3.failed, "uncertain",
+                                            (json_int_t)s3.uncertain, "objects", (json_int_t)s3.objects));
     }
     json_t *events = json_object();
 
@@ -267,6 +274,9 @@ json_t *sim_run_json(const struct sim_run *run)
         unread_json(run), "without", sim_scenario_without_json(run->scenario), "drawn",
         text_or_null(run->scenario->drawn));
 
+    for (unsigned kind = SIM_OP_S3 + 1; run->s3 != NULL && kind < SIM_OP_S3_END; kind++)
+        (void)json_object_set_new(json_object_get(result, "operations"), sim_operation_name(kind),
+                                  answers_json(sim_s3_answers(run->s3, kind)));
     (void)json_object_set_new(result, "leaders", leaders_json(run));
     (void)json_object_set_new(result, "exemptions", sim_exemptions_json(run));
     (void)json_object_set_new(result, "unchecked", unchecked_json(run));

@@ -302,7 +302,7 @@ function makeDiagram({ data, messages, failures, canvas, overview, tip, chose, t
       const box = operationBox(o), key = (o.host * 4 + o.level) * 4 + (!o.answered ? 2 : o.ok ? 0 : o.refused ? 3 : 1), right = Math.round(box[0] + box[2]);
       if (drawn.get(key) >= right) continue;
       drawn.set(key, right);
-      pen.fillStyle = !o.answered ? tone('bad') : o.refused ? tone('idle') : tone({ put: 'g1', abort_put: 'g1', get: 'g2', range_get: 'g2' }[o.kind] ?? 'g6');
+      pen.fillStyle = !o.answered ? tone('bad') : o.refused ? tone('idle') : tone({ put: 'g1', abort_put: 'g1', get: 'g2', range_get: 'g2', copy: 'g1', s3_put: 'g1', s3_copy: 'g1', s3_multipart: 'g1', s3_get: 'g2' }[o.kind] ?? 'g6');
       if (!o.answered || o.ok || o.refused) pen.fillRect(...box);
       else { pen.globalAlpha = 0.25; pen.fillRect(...box); pen.globalAlpha = 1; pen.strokeStyle = tone('warn'); pen.lineWidth = 1; pen.strokeRect(box[0] + 0.5, box[1] + 0.5, Math.max(1, box[2] - 1), box[3] - 1); }
     }

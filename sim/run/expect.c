@@ -35,6 +35,12 @@ struct reading {
     struct sim_operation *operation;   /* NULL: not begun */
 };
 
+/* A time in which operations were running without a break. */
+struct period {
+    dfs_time_ns from;
+    dfs_time_ns to;
+};
+
 struct state {
     struct sim_expects *expects;
     const struct sim_expect *expect;
@@ -61,7 +67,9 @@ struct state {
     uint32_t clients[SIM_CLIENTS_MAX];
     uint32_t clients_count;
     bool begun;
-    struct sim_service service;     /* OPERATIONS */
+    struct sim_service service; /* OPERATIONS */
+    struct period *attempts;
+    size_t attempts_count;
     struct sim_imbalance imbalance; /* BALANCED: the last measurement, at `looked_at` */
 };
 
@@ -70,6 +78,8 @@ struct sim_expects {
     struct state *states;
     size_t count;
     dfs_time_ns look_from; /* copies are first counted at this time of the scenario, after the planned faults */
+    uint64_t s3_failures;  /* that no expectation covers */
+    struct sim_shortfall shortfall;
 };
 
 static const char *path_of(const struct sim_expect *expect)
@@ -438,42 +448,116 @@ static void on_asked(struct sim_run *run, void *listener, const struct sim_opera
     struct sim_expects *expects = *(struct sim_expects **)listener;
 
     for (size_t i = 0; i < expects->count; i++) {
-        if (sim_expect_is_about(expects->states[i].expect, operation, sim_run_time(run)))
-            sim_service_asked(&expects->states[i].service, sim_run_time(run));
+        struct state *state = &expects->states[i];
+
+        if (!sim_expect_is_about(state->expect, operation, sim_run_time(run)))
+            continue;
+        if (state->service.running == 0) {
+            state->attempts = dfs_grow_array(state->attempts, state->attempts_count, sizeof *state->attempts);
+            state->attempts[state->attempts_count++] = (struct period){sim_run_time(run), DFS_NEVER};
+        }
+        sim_service_asked(&state->service, sim_run_time(run));
     }
 }
 
 static void service_answered(struct sim_expects *expects, const struct sim_operation *operation)
 {
     const struct sim_run *run = expects->run;
+    bool is_covered = false;
 
     for (size_t i = 0; i < expects->count; i++) {
-        const struct sim_expect *expect = expects->states[i].expect;
+        struct state *state = &expects->states[i];
 
-        if (sim_expect_is_about(expect, operation, operation->asked_at - run->zero))
-            sim_service_answered(&expects->states[i].service, operation, sim_expect_within(expect), sim_run_time(run));
+        if (!sim_expect_is_about(state->expect, operation, operation->asked_at - run->zero))
+            continue;
+        is_covered = true;
+        sim_service_answered(&state->service, operation, sim_expect_within(state->expect), sim_run_time(run));
+        if (state->service.running == 0)
+            state->attempts[state->attempts_count - 1].to = sim_run_time(run);
     }
+    expects->s3_failures +=
+        !is_covered && sim_operation_is_s3(operation->kind) && sim_operation_outcome(operation) == SIM_OUTCOME_FAILURE;
+}
+
+/* A fault without "for" lasts until the end of the workload, or until its hosts are restarted. */
+static dfs_time_ns fault_end(const struct sim_scenario *scenario, const struct sim_begun_fault *begun)
+{
+    dfs_time_ns end = begun->fault->for_ns > 0 ? begun->at + (dfs_duration_ns)begun->fault->for_ns : DFS_NEVER;
+    struct sim_host_set hosts = {{0}};
+
+    sim_host_refs_expand(&begun->fault->hosts, sim_scenario_hosts(scenario), &hosts);
+    for (size_t i = 0;
+         i < scenario->faults_count && (begun->fault->kind == SIM_FAULT_CRASH || begun->fault->kind == SIM_FAULT_LEAVE);
+         i++) {
+        const struct sim_fault *other = &scenario->faults[i];
+        struct sim_host_set restarted = {{0}};
+
+        if (other->kind != SIM_FAULT_RESTART || other->triggered || (dfs_time_ns)other->at_ns <= begun->at)
+            continue;
+        sim_host_refs_expand(&other->hosts, sim_scenario_hosts(scenario), &restarted);
+        for (uint32_t k = 0; k < sim_hosts_count(sim_scenario_hosts(scenario)); k++) {
+            if (sim_host_set_has(&hosts, k) && sim_host_set_has(&restarted, k))
+                end = dfs_time_min(end, (dfs_time_ns)other->at_ns);
+        }
+    }
+    return dfs_time_min(end, (dfs_time_ns)scenario->duration_ns);
+}
+
+/* A fault that is no longer than the allowed gap needs no attempt. */
+static void note_untried(void *arg, const struct sim_begun_fault *begun)
+{
+    const struct state *state = arg;
+    const struct sim_expect *expect = state->expect;
+    struct sim_run *run = state->expects->run;
+    const dfs_time_ns from = dfs_time_max(begun->at, (dfs_time_ns)expect->from_ns);
+    const dfs_time_ns to = dfs_time_min(fault_end(run->scenario, begun), (dfs_time_ns)expect->to_ns);
+    size_t next = 0;
+
+    while (next < state->attempts_count && state->attempts[next].to < from)
+        next++;
+    if (to > from + (dfs_duration_ns)expect->longest_gap_ns &&
+        (next == state->attempts_count || state->attempts[next].from > to))
+        sim_run_unchecked(run, "availability",
+                          "no %s was attempted during fault %zu (%s) from %.3f s to %.3f s; extend the workload, or "
+                          "narrow the expectation on line %u with \"from\" and \"to\"",
+                          sim_operation_name((unsigned)expect->operations), begun->index,
+                          sim_fault_name(begun->fault->kind), (double)from / 1e9, (double)to / 1e9, expect->line);
 }
 
 static void decide_operations(struct state *state)
 {
-    const struct sim_run *run = state->expects->run;
+    const struct sim_expect *expect = state->expect;
+    struct sim_run *run = state->expects->run;
+    const dfs_time_ns end = dfs_time_min((dfs_time_ns)expect->to_ns, (dfs_time_ns)run->scenario->duration_ns);
+    const bool is_gap_open = expect->longest_gap_seen && state->service.has_failed &&
+                             state->service.since + (dfs_duration_ns)expect->longest_gap_ns < end;
 
     sim_service_end(&state->service, sim_run_time(run));
     state->ok = sim_expect_served(state->expect, &state->service, state->message, sizeof state->message);
     state->at = state->ok ? sim_run_time(run) : sim_expect_unserved_at(state->expect, &state->service);
+    if (state->ok && is_gap_open)
+        sim_run_unchecked(run, "availability",
+                          "the last %s failed, so the length of that outage is unknown; extend the workload",
+                          sim_operation_name((unsigned)expect->operations));
+    if (state->ok && (expect->longest_gap_seen || expect->succeed_ppb > 0))
+        sim_nemesis_each(run->nemesis, note_untried, state);
 }
 
 /* Reading ------------------------------------------------------------------------------------------------------------------ */
 
 static void pump(void *arg, struct sim_world *world);
 
+static dfs_duration_ns read_limit(const struct sim_expect *expect)
+{
+    return expect->within_seen ? (dfs_duration_ns)expect->within_ns : SIM_READABLE_WITHIN_NS;
+}
+
 /* A read needs a valid token. Returns true while the client logs in because its token has expired. */
 static bool waits_for_login(struct state *state)
 {
     struct sim_run *run = state->expects->run;
 
-    if (sim_run_time(run) >= (dfs_time_ns)state->expect->at_ns + SIM_READABLE_WITHIN_NS)
+    if (sim_run_time(run) >= (dfs_time_ns)state->expect->at_ns + read_limit(state->expect))
         return false;
     for (uint32_t i = 0; i < state->clients_count; i++) {
         if (sim_workload_login(run->workload, state->clients[i])) {
@@ -611,12 +695,15 @@ static bool shows_other_data(const struct reading *reading)
     return get->has_wrong_bytes || get->version < get->floor_version;
 }
 
-static bool is_read(const struct reading *reading)
+static bool is_read(const struct state *state, const struct reading *reading)
 {
+    const dfs_time_ns at = sim_run_world_time(state->expects->run, (dfs_time_ns)state->expect->at_ns);
     const struct sim_operation *operation = reading->operation;
 
     return operation != NULL && operation->answered_at != DFS_NEVER && operation->status == DFS_OK &&
-           operation->answered_at - operation->asked_at <= SIM_READABLE_WITHIN_NS && !shows_other_data(reading);
+           operation->answered_at - (state->expect->within_seen ? at : operation->asked_at) <=
+               read_limit(state->expect) &&
+           !shows_other_data(reading);
 }
 
 /* Whether the read proves nothing, because the file was removed or replaced meanwhile. */
@@ -657,17 +744,23 @@ static void decide_readable(struct state *state)
     for (size_t i = 0; i < state->readings_count && state->ok; i++) {
         const struct sim_operation *operation = state->readings[i].operation;
 
-        if (is_read(&state->readings[i])) {
+        if (is_read(state, &state->readings[i])) {
             const dfs_time_ns at = operation->answered_at - run->zero;
 
             state->at = state->at == DFS_NEVER || at > state->at ? at : state->at;
         } else if (!is_void(&state->readings[i])) {
             state->ok = false;
             state->at = operation != NULL ? operation->asked_at - run->zero : (dfs_time_ns)state->expect->at_ns;
-            (void)snprintf(state->message, sizeof state->message, "%s was not read within 30 s: %s",
-                           state->readings[i].path->name, why_unread(&state->readings[i]));
+            (void)snprintf(state->message, sizeof state->message, "%s was not read within %g s: %s",
+                           state->readings[i].path->name, (double)read_limit(state->expect) / 1e9,
+                           why_unread(&state->readings[i]));
         }
     }
+    if (state->ok && state->at != DFS_NEVER)
+        (void)snprintf(state->message, sizeof state->message, "reading %s at %.3f s took %.3f s%s",
+                       state->expect->all ? "all files" : state->expect->path, (double)state->expect->at_ns / 1e9,
+                       (double)(state->at - (dfs_time_ns)state->expect->at_ns) / 1e9,
+                       state->expect->within_seen ? "" : "; set \"within\" to limit the wait");
 }
 
 /* Deciding -------------------------------------------------------------------------------------------------------------------- */
@@ -699,6 +792,10 @@ static void decide_replicated(struct state *state)
     /* Without any block it could not fail (why_vacuous). */
     state->ok = state->ok || (state->expect->all && state->copies.blocks == 0 && state->obstacle == NULL);
     state->ok = state->ok && is_after_faults(run, state->at) && state->at <= by;
+    if (state->ok && count->blocks > 0 && count->active < run->cluster->options.settings.replication)
+        (void)snprintf(state->message, sizeof state->message,
+                       "too few data servers can serve, so blocks have only %u of %d replicas", count->active,
+                       (int)run->cluster->options.settings.replication);
     if (state->ok)
         return;
     if (run->fault_last != DFS_NEVER && run->fault_last >= by) {
@@ -1088,6 +1185,11 @@ static void decide_all(struct sim_expects *expects, bool of_audit)
 void sim_expects_decide(struct sim_expects *expects)
 {
     decide_all(expects, false);
+    if (expects->s3_failures > 0)
+        sim_run_unchecked(expects->run, "s3_failures",
+                          "%llu S3 requests failed that no expectation covers; add one such as "
+                          "{\"operations\": \"s3\", \"succeed\": 0.9}",
+                          (unsigned long long)expects->s3_failures);
 }
 
 void sim_expects_decide_audit(struct sim_expects *expects)
@@ -1164,7 +1266,19 @@ static bool at_rest(struct sim_run *run, void *listener, char *why, size_t room)
 
 /* Life ------------------------------------------------------------------------------------------------------------------------ */
 
-static const struct sim_hooks hooks = {.asked = on_asked, .answered = on_answered, .at_rest = at_rest};
+static void on_end(struct sim_run *run, void *listener, bool settled)
+{
+    (void)settled;
+    (*(struct sim_expects **)listener)->shortfall = sim_risk_shortfall(run);
+}
+
+struct sim_shortfall sim_expects_shortfall(const struct sim_expects *expects)
+{
+    return expects->shortfall;
+}
+
+static const struct sim_hooks hooks = {
+    .asked = on_asked, .answered = on_answered, .hears_s3 = true, .at_rest = at_rest, .end = on_end};
 
 struct sim_expects *sim_expects_new(struct sim_run *run)
 {
@@ -1192,8 +1306,10 @@ void sim_expects_free(struct sim_expects *expects)
 {
     if (expects == NULL)
         return;
-    for (size_t i = 0; i < expects->count; i++)
+    for (size_t i = 0; i < expects->count; i++) {
         dfs_free(expects->states[i].readings);
+        dfs_free(expects->states[i].attempts);
+    }
     dfs_free(expects->states);
     dfs_free(expects);
 }

@@ -5,9 +5,10 @@
 #define DFS_SIM_RUN_EXPECT_H
 
 #include "sim/model/service.h"
+#include "sim/replicas/risk.h"
 #include "sim/run/run.h"
 
-/* `readable` fails if a file cannot be read within this time. */
+/* Without `within`, `readable` fails if a file cannot be read within this time. */
 #define SIM_READABLE_WITHIN_NS (30 * DFS_SECONDS)
 
 struct sim_expects *sim_expects_new(struct sim_run *run); /* adds its listener */
@@ -46,6 +47,9 @@ void sim_expect_operations_vacuity(const struct sim_expect *expect, const struct
 /* When a failed `operations` expectation went wrong: the start of the longest gap, or when the first failed or late
  * operation was issued. */
 dfs_time_ns sim_expect_unserved_at(const struct sim_expect *expect, const struct sim_service *service);
+
+/* As it was before the audit and the final steps, which may stop servers. */
+struct sim_shortfall sim_expects_shortfall(const struct sim_expects *expects);
 
 struct sim_expectation {
     bool ok;

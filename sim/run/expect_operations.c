@@ -18,8 +18,10 @@ static bool has_client(const struct sim_host_refs *clients, uint32_t client)
 bool sim_expect_is_about(const struct sim_expect *expect, const struct sim_operation *operation, dfs_time_ns asked_at)
 {
     return expect->kind == SIM_EXPECT_OPERATIONS && !operation->audit &&
-           operation->kind == (enum sim_operation_kind)expect->operations && asked_at >= (dfs_time_ns)expect->from_ns &&
-           asked_at <= (dfs_time_ns)expect->to_ns && has_client(&expect->clients, operation->client);
+           ((int)operation->kind == expect->operations ||
+            (expect->operations == SIM_OP_S3 && sim_operation_is_s3(operation->kind))) &&
+           asked_at >= (dfs_time_ns)expect->from_ns && asked_at <= (dfs_time_ns)expect->to_ns &&
+           has_client(&expect->clients, operation->client);
 }
 
 dfs_duration_ns sim_expect_within(const struct sim_expect *expect)

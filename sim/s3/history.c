@@ -7,7 +7,7 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/order.h"
 #include "sim/s3/sign.h"
-#include "sim/s3/stored.h"
+#include "sim/replicas/stored.h"
 #include "sim/world/exemptions.h"
 #include "sim/world/gateway.h"
 
@@ -50,7 +50,7 @@ static struct sim_s3_file *file_new(struct sim_s3_history *history, const struct
 
     file->id = version->file.id;
     file->size = version->size_bytes;
-    if (!SIM_EXEMPT(history->run, S3_BYTES_UNKNOWN, !sim_s3_read_stored(history->run, meta, version, bytes)))
+    if (!SIM_EXEMPT(history->run, S3_BYTES_UNKNOWN, !sim_read_from_disks(history->run, meta, version, bytes)))
         file->bytes = bytes;
     file->has_etag = read_property(meta, version, "s3.etag", file->etag, sizeof file->etag);
     if (!file->has_etag) {

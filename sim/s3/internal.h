@@ -133,6 +133,7 @@ struct sim_s3_request {
     enum sim_s3_flaw flaw;
     bool is_forbidden;
     dfs_time_ns sent_at;
+    struct sim_operation operation;
     size_t from; /* the first and the last state of the history during the request */
     size_t to;
 
@@ -173,6 +174,7 @@ struct sim_s3 {
     bool has_timed;                    /* some request was held to `within` */
     bool is_overloaded;                /* a server has refused work */
     bool is_finished;
+    struct sim_answers answers[SIM_OP_S3_END - SIM_OP_S3];
 };
 
 /* request.c */
@@ -186,6 +188,10 @@ void sim_s3_send(struct sim_s3_request *request);
 void sim_s3_send_later(struct sim_s3_request *request, dfs_duration_ns longest);
 const char *sim_s3_path(struct sim_s3 *s3, const char *bucket, const char *key);
 const char *sim_s3_operation(const struct sim_s3_request *request);
+
+/* operations.c */
+void sim_s3_operation_begin(struct sim_s3_request *request);
+void sim_s3_operation_end(struct sim_s3_request *request);
 
 /* response.c: these work only while the request is judged, and return NULL for what is missing. */
 const char *sim_s3_field(const struct sim_s3_request *request, const char *name);

@@ -289,10 +289,12 @@ void sim_s3_send(struct sim_s3_request *request)
     request->from = sim_s3_now(&s3->history);
     request->exchange.ended = sim_s3_on_response;
     if (!sim_host_is_up(request->gateway->host)) {
+        sim_s3_operation_begin(request);
         sim_s3_on_response(&request->exchange);
         return;
     }
     build(request);
+    sim_s3_operation_begin(request);
     sim_gateway_send(request->gateway, &request->exchange);
 }
 

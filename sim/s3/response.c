@@ -115,6 +115,7 @@ void sim_s3_on_response(struct sim_exchange *exchange)
 
     sim_world_hash_add(s3->run->world, words, sizeof words);
     describe(request);
+    sim_s3_operation_end(request);
     sim_s3_judge(request);
     if (request->next != NULL && !s3->run->over)
         request->next(request);

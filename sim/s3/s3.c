@@ -3,6 +3,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "sim/model/service.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/exemptions.h"
 
@@ -118,11 +119,14 @@ struct sim_s3_counts sim_s3_counts(const struct sim_s3 *s3)
         const bool is_accepted = request->outcome == SIM_S3_ACCEPTED;
 
         counts.accepted += is_accepted;
-        counts.refused += request->outcome == SIM_S3_REFUSED;
+        if (request->outcome == SIM_S3_REFUSED && sim_operation_outcome(&request->operation) == SIM_OUTCOME_REFUSED)
+            counts.refused++;
+        else if (request->outcome == SIM_S3_REFUSED)
+            counts.failed++;
         counts.objects +=
             is_accepted && (request->verb == SIM_S3_COMPLETE || (request->verb == SIM_S3_PUT && request->size > 0));
     }
-    counts.uncertain = s3->requests_count - counts.accepted - counts.refused;
+    counts.uncertain = s3->requests_count - counts.accepted - counts.refused - counts.failed;
     return counts;
 }
 
@@ -228,6 +232,8 @@ void sim_s3_free(struct sim_s3 *s3)
         dfs_free(s3->requests[i]->exchange.bytes);
     }
     sim_s3_history_close(&s3->history);
+    for (size_t i = 0; i < SIM_OP_S3_END - SIM_OP_S3; i++)
+        sim_answers_close(&s3->answers[i]);
     dfs_arena_close(&s3->arena);
     dfs_free(s3->requests);
     dfs_free(s3->effects);

@@ -18,11 +18,15 @@ void sim_s3_free(struct sim_s3 *s3); /* after the world */
 
 struct sim_s3_counts {
     uint64_t accepted;
-    uint64_t refused;
+    uint64_t refused;   /* with a correct error */
+    uint64_t failed;    /* with any other definite error, such as 503 */
     uint64_t uncertain; /* without a response, or with status 500 */
     uint64_t objects;   /* the accepted requests that stored an object with content */
 };
 struct sim_s3_counts sim_s3_counts(const struct sim_s3 *s3);
+
+/* How the requests of one kind (SIM_OP_S3_GET, ...) have ended, without those that had a flaw. */
+const struct sim_answers *sim_s3_answers(const struct sim_s3 *s3, unsigned kind);
 
 /* Makes the last checks, and stops the gateways, so that their sweeps do not disturb the audit. */
 void sim_s3_finish(struct sim_s3 *s3);

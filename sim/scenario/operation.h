@@ -13,8 +13,12 @@
     X(MKDIR, "mkdir") X(RMDIR, "rmdir") X(RENAME, "rename") X(LINK, "link") \
     X(ATTRIBUTES, "attributes") X(READ_FOLDER, "read_folder") \
     X(HARD_LINK, "hard_link") X(EXCHANGE, "exchange") X(XATTR, "xattr") \
+    X(COPY, "copy") X(SNAPSHOT, "snapshot") X(DELETE_SNAPSHOT, "delete_snapshot") \
     X(READ, "read") X(EDIT, "edit") X(LOG, "log") X(UNTAR, "untar") X(RSYNC, "rsync") X(DATABASE, "database") \
     X(CALLS, "calls")
+#define SIM_S3_OPERATION_MAP(X) \
+    X(S3_GET, "s3_get") X(S3_PUT, "s3_put") X(S3_LIST, "s3_list") X(S3_DELETE, "s3_delete") X(S3_COPY, "s3_copy") \
+    X(S3_MULTIPART, "s3_multipart") X(S3_OTHER, "s3_other")
 /* clang-format on */
 
 /* From here on, operations are about folders. */
@@ -28,7 +32,24 @@ enum sim_operation_kind {
 #undef X
         SIM_OP_COUNT
 };
-const char *sim_operation_name(enum sim_operation_kind kind);
+/* The kinds of S3 requests continue that list. They appear in results and expectations, but not in steps or the ledger. */
+enum {
+    SIM_OP_S3 = SIM_OP_COUNT, /* in expectations: all of them */
+#define X(name, text) SIM_OP_##name,
+    SIM_S3_OPERATION_MAP(X)
+#undef X
+        SIM_OP_S3_END
+};
+
+static inline bool sim_operation_is_s3(unsigned kind)
+{
+    return kind >= SIM_OP_S3;
+}
+
+const char *sim_operation_name(unsigned kind);
+
+/* For DIRECTORY/.snapshots/NAME/..., returns the part from NAME on, and the length of DIRECTORY. Otherwise NULL. */
+const char *sim_snapshot_in(const char *path, unsigned *ret_directory_bytes);
 
 /* Does a scenario say how much it stores? */
 static inline bool sim_operation_has_size(enum sim_operation_kind kind)
@@ -41,7 +62,7 @@ static inline bool sim_operation_has_size(enum sim_operation_kind kind)
 static inline bool sim_operation_has_target(enum sim_operation_kind kind)
 {
     return kind == SIM_OP_MOVE || kind == SIM_OP_RENAME || kind == SIM_OP_LINK || kind == SIM_OP_HARD_LINK ||
-           kind == SIM_OP_EXCHANGE;
+           kind == SIM_OP_EXCHANGE || kind == SIM_OP_COPY;
 }
 
 /* Does it put something into a folder, or take it away? Then a scenario can say that the folder must exist

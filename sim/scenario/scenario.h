@@ -121,7 +121,7 @@ struct sim_expect {
     enum dfs_status statuses[DFS_STATUS_COUNT];
     struct sim_host_refs client; /* READABLE: the client that reads; none: one without faults */
     /* OPERATIONS */
-    int operations; /* enum sim_operation_kind */
+    int operations; /* enum sim_operation_kind, or a kind of S3 request */
     struct sim_host_refs clients;
     int64_t succeed_ppb;
     int64_t within_ns;
@@ -165,6 +165,7 @@ struct sim_own {
     int64_t other_bytes;
     char label[SIM_LABEL_BYTES];
     char machine[SIM_LABEL_BYTES];
+    char filesystem[SIM_LABEL_BYTES];
     char zone_label[SIM_LABEL_BYTES];
     bool zone_seen, capacity_seen, joins_seen, stored_seen;
 };
@@ -387,8 +388,9 @@ struct sim_has {
     int64_t disk_bytes;     /* "capacity" */
     int64_t other_bytes;
     int64_t stored_bytes; /* -1: not given */
-    const char *label;    /* this and the next two are "" if not given */
+    const char *label;    /* this and the next three are "" if not given */
     const char *machine;
+    const char *filesystem;
     const char *zone_label;
     int64_t joins_ns; /* 0: it is there from the beginning */
     const struct dfs_spread *latency;

@@ -132,10 +132,9 @@ static enum dfs_status lost_read(struct dfs_key_reader *reader, const struct dfs
 #define WHAT .offset = 0, .read = what_read, .schema = "{\"type\":\"string\",\"minLength\":1}"
 
 /* All operations, in the order of enum sim_operation_kind. */
-#define OPERATION_WORDS \
-    "put|get|range_get|stat|list|move|remove|restore|login|abort_put|purge|" \
-    "append|mkdir|rmdir|rename|link|attributes|read_folder|hard_link|exchange|xattr|" \
-    "read|edit|log|untar|rsync|database|calls"
+#define WORD_BEFORE(name, text) text "|"
+#define WORD_AFTER(name, text) "|" text
+#define OPERATION_WORDS SIM_OPERATION_MAP(WORD_BEFORE) "s3" SIM_S3_OPERATION_MAP(WORD_AFTER)
 
 static const struct dfs_conf_key rows[] = {
     KIND(EVICTED, "evicted", DFS_KEY_CUSTOM, OF_HOSTS,
@@ -148,7 +147,8 @@ static const struct dfs_conf_key rows[] = {
          .help = "Expects all blocks of this path, or of all files (\"all\"), to be fully replicated at the time `by`. "
                  "Only replicas on servers that can serve reads count, even before a failure has been detected."),
     KIND(READABLE, "readable", DFS_KEY_CUSTOM, WHAT,
-         .help = "Expects that a client that starts reading at the time `at` receives the stored data within 30 s."),
+         .help = "Expects that a client that starts reading at the time `at` receives the stored data. "
+                 "It may wait for as long as `within` allows."),
     KIND(OPERATION, "operation", DFS_KEY_CUSTOM, .offset = 0, .read = operation_read, .schema = "{\"type\":\"string\"}",
          .help = "The `id` of a workload step. The step must end with the status given in the key `is`."),
     KIND(REPAIRS, "repairs", DFS_KEY_OBJECT, .offset = 0, .table = &bounds_table,
@@ -163,7 +163,7 @@ static const struct dfs_conf_key rows[] = {
     KIND(OPERATIONS, "operations", DFS_KEY_CHOICE, .offset = AT(operations), .words = OPERATION_WORDS,
          .help = "The kind of operation whose success rate (`succeed`) or longest outage (`longest_gap`) is checked "
                  "between `from` and `to`. An error that is the correct answer, such as NOT_FOUND for a missing file, "
-                 "is not a failure."),
+                 "is not a failure. \"s3\" stands for all kinds of S3 requests."),
     KIND(BALANCED, "balanced", DFS_KEY_SHARE, .offset = AT(tolerance_ppb),
          SIM_NOT_DRAWN("random scenarios set no deadlines for rebalancing"),
          .help = "Expects the data to be evenly spread at the time `by`. The value is the tolerance: with 0.1, each "
@@ -187,7 +187,8 @@ static const struct dfs_conf_key rows[] = {
      .offset = AT(within_ns),
      .seen = SEEN(within_seen),
      .min = 1,
-     .help = "Time limit for each operation; a slower one counts as failed (default: no limit)."},
+     .help = "Time limit for each operation; a slower one counts as failed (default: no limit). "
+             "For `readable`: the time from `at` until all files are read (default: 30 s for each file)."},
     {.name = "longest_gap",
      .type = DFS_KEY_DURATION,
      .offset = AT(longest_gap_ns),
@@ -254,7 +255,7 @@ static const struct {
     {"from", OF(EVICTED) | OF(JOINED) | OF(EVENT) | OF(OPERATIONS)},
     {"to", OF(EVICTED) | OF(JOINED) | OF(EVENT) | OF(OPERATIONS)},
     {"succeed", OF(OPERATIONS)},
-    {"within", OF(OPERATIONS)},
+    {"within", OF(OPERATIONS) | OF(READABLE)},
     {"longest_gap", OF(OPERATIONS)},
     {"clients", OF(OPERATIONS)},
     {"client", OF(READABLE)},
@@ -280,6 +281,9 @@ static enum dfs_status check_clients(struct dfs_key_reader *reader, const struct
             return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "clients"), reader->error,
                                        "expected only clients, such as \"c1\"");
     }
+    if (expect->clients.count > 0 && sim_operation_is_s3((unsigned)expect->operations))
+        return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "clients"), reader->error,
+                                   "cannot be combined with S3 requests, which go to any running gateway");
     if (expect->client.count > 0 && (expect->client.count > 1 || expect->client.refs[0].kind != SIM_HOST_CLIENT))
         return dfs_key_refuse(reader, dfs_json_get(reader->doc, object, "client"),
                               "expected one client such as \"c1\"");

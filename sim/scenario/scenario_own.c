@@ -62,6 +62,9 @@ static const struct dfs_conf_key rows[] = {
     LABEL_ROW("machine", machine,
               "The machine on which these servers run. Data servers on one machine count as one host when replicas "
               "are placed, and a drill loses a machine with all its servers."),
+    LABEL_ROW("filesystem", filesystem,
+              "The file system in which these data servers store their blocks. `drill` and `risk` lose all servers "
+              "that have the same `filesystem` with one disk (default: each has its own)."),
     LABEL_ROW("label", label, "The name of this server in the report of a drill."),
     LABEL_ROW("zone_label", zone_label, "The name of these servers' zone in the report of a drill."),
     {.name = "disk", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(disk), .table = &disk_table},
@@ -88,7 +91,7 @@ static const struct dfs_conf_key rows[] = {
 
 static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)
 {
-    static const char *const of_data[] = {"capacity", "stored", "other"};
+    static const char *const of_data[] = {"capacity", "stored", "other", "filesystem"};
     struct sim_own *own = base;
 
     if (own->protocol > DFS_PROTOCOL_1 && own->protocol < DFS_PROTOCOL_5)
@@ -197,6 +200,7 @@ struct sim_has sim_scenario_has(const struct sim_scenario *scenario, uint32_t nu
                           .stored_bytes = -1,
                           .label = "",
                           .machine = "",
+                          .filesystem = "",
                           .zone_label = "",
                           .latency = &disk->latency,
                           .sync_latency = disk->sync_latency_seen ? &disk->sync_latency : NULL,
@@ -212,6 +216,7 @@ struct sim_has sim_scenario_has(const struct sim_scenario *scenario, uint32_t nu
         has.other_bytes = own->other_bytes != 0 ? own->other_bytes : has.other_bytes;
         has.label = own->label[0] != '\0' ? own->label : has.label;
         has.machine = own->machine[0] != '\0' ? own->machine : has.machine;
+        has.filesystem = own->filesystem[0] != '\0' ? own->filesystem : has.filesystem;
         has.zone_label = own->zone_label[0] != '\0' ? own->zone_label : has.zone_label;
         if (own->bandwidth_bytes_per_s != 0)
             has.bandwidth_bytes_per_s = own->bandwidth_bytes_per_s;

@@ -1,6 +1,7 @@
 #include "sim/scenario/scenario_internal.h"
 
 #include "core/wire/schema.h"
+#include "core/wire/snapshot.h"
 #include "sim/posix/request.h"
 
 #include <string.h>
@@ -95,6 +96,11 @@ static enum dfs_status user_read(struct dfs_key_reader *reader, const struct dfs
 #define HELP_HARD_LINK "Gives a file the additional name `to_path`."
 #define HELP_EXCHANGE "Atomically exchanges a file or directory with the one at `to_path`."
 #define HELP_XATTR "Sets, removes or lists extended attributes of a file or directory, at random."
+#define HELP_COPY \
+    "Copies a file to `to_path`, as `dfs cp` does. With `features`, the copy shares the blocks of the file."
+#define HELP_SNAPSHOT \
+    "Takes the snapshot with this path, DIRECTORY/.snapshots/NAME. Later steps can read and copy the files below it."
+#define HELP_DELETE_SNAPSHOT "Deletes the snapshot with this path, DIRECTORY/.snapshots/NAME."
 #define HELP_READ_FOLDER "Lists a directory."
 #define HELP_READ "A program on a mount opens a file and reads all of it."
 #define HELP_EDIT "An editor on a mount saves a file: it writes a temporary file, syncs it and renames it to this path."
@@ -115,21 +121,39 @@ static const struct dfs_conf_key weight_rows[] = {
 };
 
 static const struct dfs_key_synonym synonyms[] = {
-    {"download", "get"},     {"fetch", "get"},
-    {"write", "put"},        {"upload", "put"},
-    {"store", "put"},        {"delete", "remove"},
-    {"rm", "remove"},        {"mv", "move"},
-    {"symlink", "link"},     {"ls", "list"},
-    {"undelete", "restore"}, {"files", "paths"},
-    {"keys", "paths"},       {"qps", "rate"},
-    {"ops", "rate"},         {"iops", "rate"},
-    {"rps", "rate"},         {"per_second", "rate"},
-    {"time", "at"},          {"when", "at"},
-    {"start", "from"},       {"begin", "from"},
-    {"end", "to"},           {"every", "repeat"},
-    {"chmod", "attributes"}, {"readdir", "read_folder"},
-    {"operations", "mix"},   {"weights", "mix"},
-    {"name", "id"},          {NULL, NULL},
+    {"download", "get"},
+    {"fetch", "get"},
+    {"write", "put"},
+    {"upload", "put"},
+    {"store", "put"},
+    {"delete", "remove"},
+    {"rm", "remove"},
+    {"mv", "move"},
+    {"symlink", "link"},
+    {"ls", "list"},
+    {"undelete", "restore"},
+    {"files", "use \"file_count\" for the files of an untar or rsync, or \"paths\" for those of a mix"},
+    SIM_MIRROR_SYNONYM,
+    {"keys", "paths"},
+    {"qps", "rate"},
+    {"ops", "rate"},
+    {"iops", "rate"},
+    {"rps", "rate"},
+    {"per_second", "rate"},
+    {"time", "at"},
+    {"when", "at"},
+    {"start", "from"},
+    {"begin", "from"},
+    {"end", "to"},
+    {"every", "repeat"},
+    {"chmod", "attributes"},
+    {"readdir", "read_folder"},
+    {"operations", "mix"},
+    {"weights", "mix"},
+    {"cp", "copy"},
+    {"clone", "copy"},
+    {"name", "id"},
+    {NULL, NULL},
 };
 
 static const struct dfs_keytable weight_table = {
@@ -194,7 +218,7 @@ static const struct dfs_conf_key rows[] = {
      .size = DFS_PATH_BYTES_MAX + 1,
      .seen = SEEN(to_path_seen),
      SIM_NOT_DRAWN("`mix` moves files"),
-     .help = "The target of a move, rename or link."},
+     .help = "The target of a move, rename, copy or link."},
     {.name = "script",
      .type = DFS_KEY_TEXT,
      .flags = DFS_KEY_FIXED,
@@ -234,27 +258,27 @@ static const struct dfs_conf_key rows[] = {
      .type = DFS_KEY_COUNT,
      .offset = AT(version),
      SIM_NOT_DRAWN("version numbers are not known before the run"),
-     .help = "For a restore, purge, get or stat: the version of the file to use; 0 means the latest."},
+     .help = "For a restore, purge, get, copy or stat: the version of the file to use; 0 means the latest."},
     {.name = "ack",
      .type = DFS_KEY_CHOICE,
      .offset = AT(ack),
      .default_text = "default",
      SIM_DRAWN(50, 0, 2),
      .words = "default|all|quorum",
-     .help = "For a put: how many replicas must be stored before the put is acknowledged."},
+     .help = "For a put or copy: how many replicas must be stored before it is acknowledged."},
     {.name = "durability",
      .type = DFS_KEY_CHOICE,
      .offset = AT(durability),
      .default_text = "default",
      SIM_NOT_DRAWN("files stored with \"async\" may be lost in a power failure, so the checkers could verify less"),
      .words = "default|sync|async",
-     .help = "For a put: whether the file must be on stable storage before the put is acknowledged."},
+     .help = "For a put or copy: whether the file must be on stable storage before it is acknowledged."},
     {.name = "if_absent",
      .type = DFS_KEY_FLAG,
      .offset = AT(if_absent),
      .default_text = "false",
      SIM_DRAWN(30, 1, 1),
-     .help = "For a put, move or rename: fail if the path exists."},
+     .help = "For a put, copy, move or rename: fail if the path exists."},
     {.name = "stream",
      .type = DFS_KEY_FLAG,
      .offset = AT(stream),
@@ -398,6 +422,19 @@ static enum dfs_status check_calls(struct dfs_key_reader *reader, const struct d
     return DFS_OK;
 }
 
+static enum dfs_status check_snapshot(struct dfs_key_reader *reader, const struct dfs_json_node *object,
+                                      const struct sim_work *work)
+{
+    unsigned directory_bytes;
+    const char *name = sim_snapshot_in(work->path, &directory_bytes);
+
+    if ((work->kind != SIM_OP_SNAPSHOT && work->kind != SIM_OP_DELETE_SNAPSHOT) ||
+        (name != NULL && name[0] != '\0' && strchr(name, '/') == NULL))
+        return DFS_OK;
+    return misplaced(reader, object, sim_operation_name(work->kind),
+                     "expected the path of a snapshot, such as \"projects/" DFS_SNAPSHOTS_NAME "/monday\"");
+}
+
 static enum dfs_status check_step(struct dfs_key_reader *reader, const struct dfs_json_node *object,
                                   struct sim_work *work)
 {
@@ -425,7 +462,7 @@ static enum dfs_status check_step(struct dfs_key_reader *reader, const struct df
     if (kind == SIM_OP_RANGE_GET && !work->range_seen)
         return dfs_key_refuse(reader, object, "missing key \"range\" (the [FIRST, LAST] bytes of the range_get)");
     if (!sim_operation_has_target(kind) && work->to_path_seen)
-        return misplaced(reader, object, "to_path", "is only valid for a move, rename or link");
+        return misplaced(reader, object, "to_path", "is only valid for a move, rename, copy or link");
     if (!sim_operation_has_folder(kind) && work->in_folder_seen)
         return misplaced(reader, object, "in_folder", "is only valid for a put, append, mkdir, rmdir, rename or link");
     if (kind != SIM_OP_UNTAR && kind != SIM_OP_RSYNC && dfs_json_get(reader->doc, object, "file_count") != NULL)
@@ -438,6 +475,8 @@ static enum dfs_status check_step(struct dfs_key_reader *reader, const struct df
         return misplaced(reader, object, "size", "is only valid for a step that stores a file, such as a put");
     enum dfs_status status = check_calls(reader, object, work);
 
+    if (status == DFS_OK)
+        status = check_snapshot(reader, object, work);
     if (status == DFS_OK)
         status = check_clients(reader, object, work);
     return status == DFS_OK ? sim_repeat_check(reader, object, work->at_ns, &work->repeat,

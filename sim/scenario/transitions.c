@@ -6,15 +6,20 @@
 #include "core/data/data.h"
 #include "core/files/files.h"
 #include "core/meta/meta.h"
+#include "core/s3/server/states.h"
 
 #include <string.h>
 
 #define MACHINES_MAX 64
 #define SEE "dfs-sim paths"
 
-const struct sim_role_gates sim_role_gates[] = {{"auth", dfs_auth_gates},   {"meta", dfs_meta_gates},
-                                                {"data", dfs_data_gates},   {"client", dfs_client_gates},
-                                                {"files", dfs_files_gates}, {NULL, NULL}};
+const struct sim_role_gates sim_role_gates[] = {{"auth", dfs_auth_gates},
+                                                {"meta", dfs_meta_gates},
+                                                {"data", dfs_data_gates},
+                                                {"client", dfs_client_gates},
+                                                {"files", dfs_files_gates},
+                                                {"s3", dfs_s3_gates},
+                                                {NULL, NULL}};
 
 static bool is_wanted(const char *wanted, const char *name)
 {

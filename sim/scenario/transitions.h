@@ -11,7 +11,7 @@ struct sim_role_gates {
     const struct dfs_gate *const *gates; /* ends with NULL */
 };
 
-/* For auth, metadata, data, client and open files. The last entry has a NULL role. */
+/* For auth, metadata, data, client, open files and S3 gateway. The last entry has a NULL role. */
 extern const struct sim_role_gates sim_role_gates[];
 
 /* Checks "machine", "leaves" and "enters" of the trigger in `object`. BAD_CONFIG: the reader has the error. */

@@ -196,6 +196,8 @@ static bool always_runs(const struct dfs_gate *gate)
         if (strcmp(gate->machine, mount_machines[i]) == 0)
             return false;
     }
+    if (strcmp(gate->machine, "snapshot") == 0 || strcmp(gate->machine, "clone") == 0)
+        return false;
     return strcmp(gate->machine, "recovery") != 0; /* a storm loses no journal */
 }
 

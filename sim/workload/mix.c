@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define MIX_PATH_BYTES (SIM_NAME_BYTES + 1 + 64) /* three numbers; 2^64 has twenty digits */
+#define SNAPSHOTS 3                              /* of a mix */
 
 struct sim_mix {
     const struct sim_world *world;
@@ -22,6 +23,7 @@ struct sim_mix {
     char directory[SIM_NAME_BYTES + 1]; /* ends in '/' */
     char path[MIX_PATH_BYTES];
     char to_path[MIX_PATH_BYTES];
+    char past_path[2 * MIX_PATH_BYTES];
 };
 
 /* Draws ------------------------------------------------------------------------------------------------------------------ */
@@ -148,6 +150,22 @@ static const char *path_of(const struct sim_mix *mix, enum sim_operation_kind ki
     return at;
 }
 
+/* A mix that takes snapshots directs half of its reads and copies at them. */
+static const char *path_in_snapshot(struct sim_mix *mix, enum sim_operation_kind kind, const char *path)
+{
+    const bool is_top = kind == SIM_OP_SNAPSHOT || kind == SIM_OP_DELETE_SNAPSHOT;
+    const bool reads = kind == SIM_OP_GET || kind == SIM_OP_RANGE_GET || kind == SIM_OP_STAT || kind == SIM_OP_LIST ||
+                       kind == SIM_OP_READ_FOLDER || kind == SIM_OP_COPY;
+
+    if (!is_top && (!reads || mix->work->weights[SIM_OP_SNAPSHOT] == 0))
+        return path;
+    const unsigned choice = (unsigned)folder_draw(mix, true, DRAW_CHOICE, is_top ? SNAPSHOTS : 2 * SNAPSHOTS);
+
+    (void)snprintf(mix->past_path, sizeof mix->past_path, "%s.snapshots/mix%u%s", mix->directory, choice,
+                   is_top ? "" : path + strlen(mix->directory) - 1);
+    return choice < SNAPSHOTS ? mix->past_path : path;
+}
+
 /* Operations ------------------------------------------------------------------------------------------------------------- */
 
 dfs_time_ns sim_mix_next_at(const struct sim_mix *mix)
@@ -196,6 +214,7 @@ uint32_t sim_mix_next(struct sim_mix *mix, struct sim_wish *ret_wish)
     } else if (kind == SIM_OP_LOGIN) {
         ret_wish->path = NULL;
     }
+    ret_wish->path = path_in_snapshot(mix, kind, ret_wish->path);
     mix->next++;
     return client;
 }

@@ -352,6 +352,10 @@ static void judge(struct program *program, enum dfs_status status, const uint8_t
     char message[SIM_CALL_PATH_BYTES + DFS_WHY_BYTES + 80];
     struct dfs_why why;
 
+    if (sim_snapshot_in(program->path, &(unsigned){0}) != NULL) {
+        sim_ledger_got(program->operation, 0, bytes, count); /* for past.h */
+        return;
+    }
     if (env->lost_since != NULL)
         program->programs->closes.lost_since = env->lost_since(env->arg);
     const char *checker = sim_closes_read(&program->programs->closes, program->path, program->operation->client, status,

@@ -175,6 +175,35 @@ static uint64_t xattr(const struct sim_run *run, const struct sim_operation *ope
     return send(run, operation, DFS_CLIENT_SET_XATTR, &set, sizeof set);
 }
 
+/* Copies and snapshots --------------------------------------------------------------------------------------------- */
+
+uint64_t sim_wish_clone(struct sim_run *run, struct sim_operation *operation, const struct dfs_m_stat_done *found)
+{
+    const struct sim_work *work = &run->scenario->works[operation->work];
+    const struct dfs_client_clone clone = {.put = {.path = operation->to_path->name,
+                                                   .from = operation->path->name,
+                                                   .ack = (enum dfs_ack)work->ack,
+                                                   .durability = (enum dfs_durability)work->durability,
+                                                   .precondition = work->if_absent ? DFS_IF_ABSENT : DFS_IF_ANY},
+                                           .sources = &operation->source,
+                                           .sources_count = 1};
+
+    operation->source = (struct dfs_w_source){found->file, 0, found->size_bytes};
+    operation->if_absent = work->if_absent;
+    return send(run, operation, DFS_CLIENT_CLONE, &clone, sizeof clone);
+}
+
+static uint64_t snapshot(const struct sim_run *run, const struct sim_operation *operation)
+{
+    unsigned bytes = 0;
+    const char *name = sim_snapshot_in(operation->path->name, &bytes);
+    const struct dfs_m_set_snapshot set = {.path = {operation->path->name, bytes},
+                                           .name = dfs_text_of(name),
+                                           .deletes = operation->kind == SIM_OP_DELETE_SNAPSHOT};
+
+    return send(run, operation, DFS_CLIENT_SET_SNAPSHOT, &set, sizeof set);
+}
+
 /* All -------------------------------------------------------------------------------------------------------------------- */
 
 uint64_t sim_wish_send(struct sim_run *run, const struct sim_wish *wish, struct sim_operation *operation)
@@ -194,6 +223,7 @@ uint64_t sim_wish_send(struct sim_run *run, const struct sim_wish *wish, struct 
     case SIM_OP_GET:
     case SIM_OP_RANGE_GET:
         return get(run, &small, operation);
+    case SIM_OP_COPY: /* continues with sim_wish_clone */
     case SIM_OP_STAT:
         operation->wanted_version = small.version;
         return send(run, operation, DFS_CLIENT_STAT, &stat, sizeof stat);
@@ -228,6 +258,9 @@ uint64_t sim_wish_send(struct sim_run *run, const struct sim_wish *wish, struct 
         return exchange(run, operation);
     case SIM_OP_XATTR:
         return xattr(run, operation);
+    case SIM_OP_SNAPSHOT:
+    case SIM_OP_DELETE_SNAPSHOT:
+        return snapshot(run, operation);
     case SIM_OP_READ:
     case SIM_OP_EDIT:
     case SIM_OP_LOG:

@@ -38,4 +38,7 @@ struct sim_wish {
  */
 uint64_t sim_wish_send(struct sim_run *run, const struct sim_wish *wish, struct sim_operation *operation);
 
+/* Sends the second command of a COPY, whose STAT has found the source. */
+uint64_t sim_wish_clone(struct sim_run *run, struct sim_operation *operation, const struct dfs_m_stat_done *found);
+
 #endif

@@ -7,6 +7,7 @@
 #include "sim/model/content.h"
 #include "sim/world/listen.h"
 #include "sim/workload/mix.h"
+#include "sim/workload/past.h"
 #include "sim/workload/programs.h"
 #include "sim/workload/successes.h"
 #include "sim/nemesis/loss.h"
@@ -69,6 +70,7 @@ struct sim_workload {
     struct sim_kernel **kernels; /* one for each mount */
     struct sim_programs *programs;
     struct sim_calls *calls;
+    struct sim_past *past;
     struct task *tasks;
     size_t tasks_count;
     struct client *clients;
@@ -356,6 +358,7 @@ static void operation_answered(struct sim_workload *workload, struct sim_operati
     workload->running--;
     workload->clients[index].steps_running -= operation->step != UINT32_MAX;
     named(result, &version, &file);
+    sim_past_judge(workload->past, operation, result, file);
     operation->is_async = result->message != NULL && result->number == DFS_MSG_PUT_DONE &&
                           ((const struct dfs_m_put_done *)result->message)->replicas_durable == 0;
     /* If metadata runs on an older copy of its disk, NOT_FOUND proves nothing. Files that it finds and acknowledges
@@ -403,6 +406,11 @@ static void on_answer(void *arg, uint32_t index, uint64_t command, const struct 
     if (operation == NULL)
         return;
     (void)dfs_map_remove(&workload->by_command, &command);
+    if (operation->kind == SIM_OP_COPY && result->status == DFS_OK && result->number == DFS_MSG_STAT_DONE) {
+        operation->command = sim_wish_clone(workload->run, operation, result->message);
+        dfs_map_insert(&workload->by_command, operation);
+        return;
+    }
     if (operation->appending != NULL) {
         const uint64_t next = sim_append_next(workload->run, operation, result);
 
@@ -752,6 +760,7 @@ struct sim_workload *sim_workload_new(struct sim_run *run, sim_workload_event_fn
     workload->run = run;
     workload->on_event = on_event;
     mounts_init(workload);
+    workload->past = sim_past_new(run);
     workload->content_stream = sim_world_stream("content");
     workload->tasks_count = scenario->works_count;
     workload->tasks = dfs_alloc_zero_array(workload->tasks_count + 1, sizeof *workload->tasks);

@@ -85,6 +85,8 @@ struct sim_hooks {
     void (*answered)(struct sim_run *run, void *state, const struct sim_operation *operation,
                      const struct dfs_client_result *result);
 
+    bool hears_s3; /* these two are also called for S3 requests, with a gateway as `client` */
+
     /* A process of the operation `calls` has ended a system call, which `text` describes. */
     void (*called)(struct sim_run *run, void *state, struct sim_host *host, const char *text);
 

@@ -499,13 +499,20 @@ void sim_tell_not_rejoined(struct sim_run *run, struct sim_host *host)
 
 void sim_tell_asked(struct sim_run *run, const struct sim_operation *operation)
 {
-    TELL(run->listeners, asked, asked, operation);
+    for (size_t i = 0; i < run->listeners->asked.count; i++) {
+        if (!sim_operation_is_s3(operation->kind) || run->listeners->asked.at[i].hooks->hears_s3)
+            run->listeners->asked.at[i].hooks->asked(run, run->listeners->asked.at[i].state, operation);
+    }
 }
 
 void sim_tell_answered(struct sim_run *run, const struct sim_operation *operation,
                        const struct dfs_client_result *result)
 {
-    TELL(run->listeners, answered, answered, operation, result);
+    for (size_t i = 0; i < run->listeners->answered.count; i++) {
+        if (!sim_operation_is_s3(operation->kind) || run->listeners->answered.at[i].hooks->hears_s3)
+            run->listeners->answered.at[i].hooks->answered(run, run->listeners->answered.at[i].state, operation,
+                                                           result);
+    }
 }
 
 void sim_tell_fault(struct sim_run *run, size_t index, const struct sim_fault *fault, struct sim_host *host,

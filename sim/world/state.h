@@ -90,7 +90,7 @@ struct sim_unchecked {
     const char *what; /* a static word */
     char text[256];
 };
-#define SIM_UNCHECKED_MAX 16
+#define SIM_UNCHECKED_MAX 32
 
 struct sim_run_options {
     uint64_t seed;

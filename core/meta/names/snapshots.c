@@ -73,6 +73,8 @@ static struct meta_result create(struct dfs_meta *meta, const struct meta_reques
         .account = request->peer->claims.subject,
         .keep_ms = body->keep_ms,
         .is_protected = body->is_protected != 0,
+        .operation = &body->operation,
+        .has_given_up = request->has_given_up,
         .is_privileged = meta_scope_allows(request->peer, "a", body->path)};
     const char *limit = meta_snapshot_limit(meta, &order);
 
@@ -106,7 +108,7 @@ static struct meta_result delete (struct dfs_meta *meta, const struct meta_reque
         return meta_status(meta_denied(meta).status, "the snapshot is protected; only an administrator can delete it");
     const uint64_t tick = snapshot->tick;
 
-    meta_snapshot_delete(meta, tick);
+    meta_snapshot_delete(meta, tick, "set_snapshot");
     return applied(meta, request, "snapshot deleted", body->name, tick);
 }
 

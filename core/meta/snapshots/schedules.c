@@ -45,7 +45,7 @@ static struct dfs_text name_now(const struct dfs_meta *meta, const struct meta_s
 
 /* Somebody who has taken the name in advance must not keep the schedule from running. */
 static void take(struct dfs_meta *meta, struct meta_schedule *schedule, const struct meta_folder *folder,
-                 uint64_t period)
+                 uint64_t period, bool has_given_up)
 {
     const struct meta_snapshots *snapshots = &meta->ns->snapshots;
     char dated[2 * DFS_SNAPSHOT_NAME_BYTES_MAX];
@@ -56,7 +56,9 @@ static void take(struct dfs_meta *meta, struct meta_schedule *schedule, const st
                                         .account = schedule->account->name,
                                         .keep_ms = schedule->keep_ms,
                                         .is_protected = true,
-                                        .is_privileged = true};
+                                        .is_privileged = true,
+                                        .has_waited = schedule->waits_since != 0,
+                                        .has_given_up = has_given_up};
     struct meta_r_schedule record = meta_schedule_record(schedule);
 
     for (uint64_t suffix = meta->ns->sequence + 1;
@@ -85,12 +87,14 @@ static dfs_time_ns run(struct dfs_meta *meta, struct meta_schedule *schedule, ui
         meta, folder->path == 0 ? dfs_text_of("")
                                 : meta_path_text_in(meta, meta_path_at(&meta->ns->paths, folder->path), buffer));
 
-    if (schedule->waits_since == 0)
+    if (until != 0 && schedule->waits_since == 0) {
         schedule->waits_since = meta->now;
+        meta_snapshot_postpone(meta);
+    }
     if (until != 0 && meta->now - schedule->waits_since < META_SNAPSHOT_PATIENCE_NS)
         return until;
+    take(meta, schedule, folder, period, until != 0);
     schedule->waits_since = 0;
-    take(meta, schedule, folder, period);
     return 0;
 }
 

@@ -1,6 +1,7 @@
 #include "core/meta/snapshots/take.h"
 
 #include "core/base/minmax.h"
+#include "core/env/derived.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
@@ -9,6 +10,35 @@
 #include "core/meta/tree/save.h"
 
 #include <string.h>
+
+enum state { NONE, WAITING, TAKEN, DELETED, SWEEPING, STATES };
+
+static const char *const state_names[STATES] = {"NONE", "WAITING", "TAKEN", "DELETED", "SWEEPING"};
+
+#define TO(state) (1u << (state))
+static const uint32_t state_edges[STATES] = {
+    [NONE] = TO(WAITING) | TO(TAKEN) | TO(SWEEPING),
+    [WAITING] = TO(TAKEN),
+    [TAKEN] = TO(DELETED),
+    [DELETED] = TO(SWEEPING),
+    [SWEEPING] = TO(NONE),
+};
+static const struct dfs_path paths[] = {
+    {NONE, "set_snapshot timeout", TO(WAITING) | TO(TAKEN)},
+    {NONE, "start", TO(SWEEPING)},
+    {WAITING, "ready timeout", TO(TAKEN)},
+    {TAKEN, "set_snapshot timeout", TO(DELETED)},
+    {DELETED, "ready", TO(SWEEPING)},
+    {SWEEPING, "ready", TO(SWEEPING) | TO(NONE)},
+};
+#undef TO
+const struct dfs_gate meta_snapshot_gate = {"snapshot", state_names,  state_edges,
+                                            STATES,     "a snapshot", DFS_GATE_PATHS(paths)};
+
+static void trace(const struct dfs_meta *meta, enum state from, enum state to, const char *event)
+{
+    dfs_derived_step(&meta->env, &meta_snapshot_gate, from, to, event);
+}
 
 /* Limits ------------------------------------------------------------------------------------------------- */
 
@@ -62,16 +92,30 @@ dfs_time_ns meta_snapshot_recall(struct dfs_meta *meta, struct dfs_text path)
     return meta_recall_for_read(meta, 0, &(struct meta_target){.path = &path, .reach = META_REACH_TREE});
 }
 
+static const struct meta_snapshot_wait *wait_of(const struct meta_taking *taking, const struct dfs_id *operation)
+{
+    for (uint32_t i = 0; i < dfs_min(taking->waits_count, META_SNAPSHOT_WAITS); i++) {
+        if (dfs_id_equal(&taking->waits[i].operation, operation))
+            return &taking->waits[i];
+    }
+    return NULL;
+}
+
 bool meta_snapshot_has_waited(struct dfs_meta *meta, const struct dfs_id *operation)
 {
     struct meta_taking *taking = meta->taking;
+    const struct meta_snapshot_wait *wait = wait_of(taking, operation);
 
-    for (uint32_t i = 0; i < dfs_min(taking->waits_count, META_SNAPSHOT_WAITS); i++) {
-        if (dfs_id_equal(&taking->waits[i].operation, operation))
-            return meta->now - taking->waits[i].since >= META_SNAPSHOT_PATIENCE_NS;
-    }
+    if (wait != NULL)
+        return meta->now - wait->since >= META_SNAPSHOT_PATIENCE_NS;
+    trace(meta, NONE, WAITING, "set_snapshot");
     taking->waits[taking->waits_count++ % META_SNAPSHOT_WAITS] = (struct meta_snapshot_wait){*operation, meta->now};
     return false;
+}
+
+void meta_snapshot_postpone(struct dfs_meta *meta)
+{
+    trace(meta, NONE, WAITING, "timeout");
 }
 
 uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_order *order)
@@ -90,11 +134,16 @@ uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_or
     meta_append_format(meta, META_FORMAT_SNAPSHOTS);
     meta_folder_keep(meta, order->folder);
     meta_append(meta, META_RECORD_SNAPSHOT, &record);
+    if (order->operation != NULL ? wait_of(meta->taking, order->operation) != NULL : order->has_waited)
+        trace(meta, WAITING, TAKEN, order->has_given_up ? "timeout" : "ready");
+    else
+        trace(meta, NONE, TAKEN, order->operation != NULL ? "set_snapshot" : "timeout");
     return record.tick;
 }
 
-void meta_snapshot_delete(struct dfs_meta *meta, uint64_t tick)
+void meta_snapshot_delete(struct dfs_meta *meta, uint64_t tick, const char *why)
 {
+    trace(meta, TAKEN, DELETED, why);
     meta_append_group(meta);
     meta_append(meta, META_RECORD_SNAPSHOT, &(struct meta_r_snapshot){.tick = tick, .is_gone = 1});
     /* A running pass is not restarted, or frequent deletions could keep it from ever reaching the last rows. */
@@ -117,6 +166,9 @@ const char *meta_snapshots_keep_folder(const struct dfs_meta *meta, const struct
 void meta_snapshots_start(struct dfs_meta *meta)
 {
     meta->taking->passes = meta->ns->rows.by_slot.count > 0;
+    meta->taking->is_sweeping = meta->taking->passes > 0;
+    if (meta->taking->is_sweeping)
+        trace(meta, NONE, SWEEPING, "start");
 }
 
 static dfs_time_ns expire(struct dfs_meta *meta)
@@ -129,7 +181,7 @@ static dfs_time_ns expire(struct dfs_meta *meta)
             return DFS_NEVER;
         if (snapshot->due_ms > served_ms)
             return dfs_time_add(meta->now, dfs_min(snapshot->due_ms - served_ms, DFS_KEEP_MS_MAX) * DFS_MILLISECONDS);
-        meta_snapshot_delete(meta, snapshot->tick);
+        meta_snapshot_delete(meta, snapshot->tick, "timeout");
     }
     return meta->now;
 }
@@ -138,6 +190,10 @@ static dfs_time_ns sweep(struct dfs_meta *meta)
 {
     struct meta_taking *taking = meta->taking;
 
+    if (taking->passes == 0)
+        return DFS_NEVER;
+    if (!taking->is_sweeping)
+        trace(meta, DELETED, SWEEPING, "ready");
     for (uint32_t i = 0; taking->passes > 0 && i < meta->config.bounds.looks; i++) {
         const struct meta_row *row = meta_row_cursor_next(&meta->ns->rows, &taking->swept);
 
@@ -157,6 +213,8 @@ static dfs_time_ns sweep(struct dfs_meta *meta)
                                          .until = past.meaning.until,
                                          .is_gone = 1});
     }
+    taking->is_sweeping = taking->passes > 0;
+    trace(meta, SWEEPING, taking->is_sweeping ? SWEEPING : NONE, "ready");
     return taking->passes > 0 ? meta->now : DFS_NEVER;
 }
 

@@ -14,10 +14,13 @@
 #define META_SNAPSHOT_PATIENCE_NS (5 * DFS_SECONDS)
 #define META_SNAPSHOT_WAITS 64
 
+extern const struct dfs_gate meta_snapshot_gate;
+
 /* Only the leader uses this. */
 struct meta_taking {
     struct meta_row_cursor swept;
-    uint32_t passes; /* that the sweep has yet to finish */
+    uint32_t passes;  /* that the sweep has yet to finish */
+    bool is_sweeping; /* the first of them has begun */
     /* No schedule is due while they are unchanged, and the wall clock stays in this interval. */
     uint64_t schedule_changes;
     uint64_t quiet_from_ms;
@@ -36,7 +39,10 @@ struct meta_snapshot_order {
     const char *account;
     uint64_t keep_ms; /* 0: it does not expire */
     bool is_protected;
-    bool is_privileged; /* of an administrator or a schedule */
+    bool is_privileged;             /* of an administrator or a schedule */
+    const struct dfs_id *operation; /* NULL: a schedule takes it */
+    bool has_waited;                /* of a schedule: for write leases */
+    bool has_given_up;              /* some of them were not returned in time */
 };
 
 /* The limit that forbids this snapshot, as static text; or NULL. */
@@ -49,9 +55,12 @@ dfs_time_ns meta_snapshot_recall(struct dfs_meta *meta, struct dfs_text path);
 /* Whether this request has waited for them long enough. The first call starts its time. */
 bool meta_snapshot_has_waited(struct dfs_meta *meta, const struct dfs_id *operation);
 
-/* Both begin a group, which stays open. The first returns the tick. */
+/* Traces that a schedule begins to wait for them. */
+void meta_snapshot_postpone(struct dfs_meta *meta);
+
+/* Both begin a group, which stays open. The first returns the tick. `why` is an event of the gate. */
 uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_order *order);
-void meta_snapshot_delete(struct dfs_meta *meta, uint64_t tick);
+void meta_snapshot_delete(struct dfs_meta *meta, uint64_t tick, const char *why);
 
 /* Why this directory must stay, or NULL. */
 const char *meta_snapshots_keep_folder(const struct dfs_meta *meta, const struct meta_folder *folder);

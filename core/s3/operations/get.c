@@ -206,6 +206,8 @@ static void on_segment(struct s3_call *call, const struct dfs_client_result *res
         return;
     }
     response->is_complete = response->ready == download->range.count;
+    if (response->is_complete)
+        s3_enter(exchange, S3_IS_DONE, "ready");
     if (response->sent == before)
         s3_wake(exchange, true);
 }

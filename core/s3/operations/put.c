@@ -94,6 +94,7 @@ static void on_verified(struct s3_exchange *exchange)
         start_put(exchange);
         return;
     }
+    s3_enter(exchange, S3_IS_STORING, "ready");
     s3_client_tell(exchange->account->client, DFS_CLIENT_PUT_GREW,
                    &(struct dfs_client_put_grew){.command = exchange->call.id,
                                                  .bytes = payload->length,

@@ -121,6 +121,7 @@ void s3_body_receive(struct s3_exchange *exchange, s3_then then, s3_then progres
     body->then = then;
     body->progress = progress;
     body->is_open = true;
+    s3_enter(exchange, S3_IS_RECEIVING, "ready");
     s3_spool_init(&exchange->spool, &exchange->s3->buffers, &exchange->account->share, body->payload.length);
     if (body->has_ended)
         end(exchange);

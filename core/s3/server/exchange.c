@@ -33,6 +33,7 @@ static void on_silence(struct client_timer *timer)
 {
     struct s3_exchange *exchange = dfs_container_of(timer, struct s3_exchange, silence);
 
+    s3_enter(exchange, S3_IS_FAILED, "timeout");
     if (exchange->response.status != 0)
         break_response(exchange);
     else if (s3_spool_is_waiting(&exchange->spool))
@@ -59,6 +60,7 @@ struct s3_exchange *s3_exchange_new(struct dfs_s3 *s3, uint64_t id)
     dfs_client_timer_init(&exchange->keepalive, &s3->clock, on_keepalive);
     dfs_map_insert(&s3->exchanges_by_id, exchange);
     dfs_list_push(&s3->exchanges, &exchange->link);
+    s3_enter(exchange, S3_IS_AUTHENTICATING, "request");
     return exchange;
 }
 
@@ -121,6 +123,10 @@ static void on_answered(struct s3_call *call, const struct dfs_client_result *re
 void s3_ask(struct s3_exchange *exchange, enum dfs_client_command code, const void *argument, s3_answered answered)
 {
     DFS_ASSERT(!exchange->response.is_complete && !exchange->response.is_broken);
+    if (code == DFS_CLIENT_PUT)
+        s3_enter(exchange, exchange->body.is_open ? S3_IS_STREAMING : S3_IS_STORING, "ready");
+    else
+        s3_enter(exchange, code == DFS_CLIENT_CLONE ? S3_IS_CLONING : S3_IS_ASKING, "ready");
     exchange->answered = answered;
     exchange->call.spool = &exchange->spool;
     s3_call_start(exchange->account->client, &exchange->call, code, argument, on_answered);
@@ -223,6 +229,7 @@ static void finish(struct s3_exchange *exchange, uint16_t status)
     dfs_client_timer_stop(&exchange->keepalive);
     response->ready = s3_is_head(exchange) ? 0 : response->text.count;
     response->is_complete = true;
+    s3_enter(exchange, S3_IS_DONE, "ready");
     s3_wake(exchange, response->ready > response->sent);
 }
 
@@ -258,6 +265,7 @@ void s3_respond_spooled(struct s3_exchange *exchange, uint16_t status, uint64_t 
     response->is_spooled = true;
     response->is_complete =
         s3_is_head(exchange) || status == s3_code_status(S3_NOT_MODIFIED) || response->ready == length;
+    s3_enter(exchange, response->is_complete ? S3_IS_DONE : S3_IS_SENDING, "ready");
     s3_wake(exchange, response->ready > 0);
 }
 
@@ -310,6 +318,7 @@ void s3_fail(struct s3_exchange *exchange, struct s3_error error)
     DFS_ASSERT(error.code != S3_OK);
     if (response->is_complete || response->is_broken)
         return;
+    s3_enter(exchange, S3_IS_FAILED, "error");
     response->code = error.code;
     exchange->s3->counters.errors[error.code]++;
     if (response->is_spooled) {

@@ -12,6 +12,7 @@
 #include "core/s3/format/object.h"
 #include "core/s3/format/payload.h"
 #include "core/s3/server/gateway.h"
+#include "core/s3/server/states.h"
 
 struct s3_exchange;
 
@@ -74,6 +75,7 @@ struct s3_exchange {
     dfs_time_ns began_at;
     const char *operation;
     uint32_t operation_index; /* for the counters */
+    uint8_t state;            /* enum s3_state */
 
     struct s3_head head;
     struct s3_signature signature;

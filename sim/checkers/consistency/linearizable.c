@@ -412,6 +412,9 @@ static void answered(struct sim_run *run, void *arg, const struct sim_operation 
     case SIM_OP_HARD_LINK:
     case SIM_OP_EXCHANGE:
     case SIM_OP_XATTR:
+    case SIM_OP_COPY:
+    case SIM_OP_SNAPSHOT:
+    case SIM_OP_DELETE_SNAPSHOT:
     case SIM_OP_READ:
     case SIM_OP_EDIT:
     case SIM_OP_LOG:

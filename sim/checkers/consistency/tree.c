@@ -587,6 +587,9 @@ static void on_request(struct sim_run *run, void *arg, const struct sim_seen *se
             commit_asked(run, state, seen, m);
         }
     } else if (request_of(&state->watch, number, body, &asks, &is_composed)) {
+        if (run->snapshots != NULL && run->snapshots->count + run->ledger.asked[SIM_OP_SNAPSHOT] > 0 &&
+            asks.path.count > 0 && memmem(asks.path.at, asks.path.count, ".snapshots", strlen(".snapshots")) != NULL)
+            return; /* sim/workload/past.c judges it */
         if (asks.verb == SIM_TREE_CREATE && asks.holder == 0)
             give_up(state, SIM_EXEMPT_TREE_MANY_SESSIONS);
         asked_add(run, state, seen, &asks, is_composed);

@@ -1,4 +1,4 @@
-#include "sim/s3/stored.h"
+#include "sim/replicas/stored.h"
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
@@ -64,8 +64,8 @@ static struct dfs_w_slice slice_of(const struct dfs_meta *meta, const struct met
                                 .length = (uint32_t)(meta_version_offset(meta, version, index + 1) - offset)};
 }
 
-bool sim_s3_read_stored(struct sim_run *run, const struct dfs_meta *meta, const struct meta_version *version,
-                        uint8_t *ret_bytes)
+bool sim_read_from_disks(struct sim_run *run, const struct dfs_meta *meta, const struct meta_version *version,
+                         uint8_t *ret_bytes)
 {
     for (uint32_t i = 0; i < meta_version_blocks(meta, version); i++) {
         struct dfs_block_id id;
