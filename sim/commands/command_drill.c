@@ -4,6 +4,7 @@
 #include "sim/drill/report.h"
 #include "sim/report/progress.h"
 
+#include <string.h>
 #include <unistd.h>
 
 #define EXIT_FAIL 1
@@ -15,7 +16,23 @@
 struct drill_options {
     struct sim_risk_wanted common;
     uint64_t restart_ns;
+    uint64_t max_outage_ns;
+    uint32_t skipped;
 };
+
+#define DRILL_NAMES "disk, host, zone, leader, drain or restart"
+
+static bool read_skip(void *base, const char *text, struct dfs_why *ret_why)
+{
+    for (enum sim_drill_kind kind = 0; kind < SIM_DRILL_KINDS; kind++) {
+        if (strcmp(text, sim_drill_name(kind)) == 0) {
+            ((struct drill_options *)base)->skipped |= 1u << kind;
+            return true;
+        }
+    }
+    dfs_why_set(ret_why, "unknown drill \"%s\": expected " DRILL_NAMES, dfs_quote_text(text).text);
+    return false;
+}
 
 static const struct sim_option options[] = {
     SIM_OPTION_FILE("html", SIM_RISK_AT(html), "write the report as a page to FILE"),
@@ -26,6 +43,17 @@ static const struct sim_option options[] = {
      .offset = offsetof(struct drill_options, restart_ns),
      .seen = SIM_RISK_SEEN(restart),
      .help = "how long a server is down when it restarts"},
+    {.name = "skip",
+     .argument = "DRILL",
+     .type = SIM_OPTION_CUSTOM,
+     .read = read_skip,
+     .help = "leave out this drill: " DRILL_NAMES ";\ncan be repeated"},
+    {.name = "max-outage",
+     .argument = "DURATION",
+     .type = SIM_OPTION_DURATION,
+     .offset = offsetof(struct drill_options, max_outage_ns),
+     .min = 1,
+     .help = "fail a drill whose read or write outage is longer (default: no limit)"},
     SIM_RISK_OPTIONS,
 };
 
@@ -108,6 +136,8 @@ static int drill(const struct drill_options *wanted, const char *file, struct si
     const struct sim_drill_options drill_options = {.seed = risk->seed,
                                                     .sample_blocks = risk->sample_blocks,
                                                     .restart_ns = wanted->restart_ns,
+                                                    .max_outage_ns = wanted->max_outage_ns,
+                                                    .skipped = wanted->skipped,
                                                     .progress = show_progress};
     struct sim_drill_plan plan;
     struct sim_drill_report report = {.file = dfs_quote_text(file), .plan = &plan, .risk.options = risk};
@@ -139,6 +169,8 @@ static int command_drill(const struct sim_command *command, const char *program,
         return sim_usage_error("drill requires one scenario; write it with: dfs cluster scenario > cluster.json");
     if (wanted.restart_ns > RESTART_MAX_NS)
         return sim_usage_error("--restart: must be at most 1h");
+    if (wanted.skipped == (1u << SIM_DRILL_KINDS) - 1)
+        return sim_usage_error("--skip: no drill is left; for the yearly risk alone, use dfs-sim risk");
     sim_risk_wanted_finish(&wanted.common);
     int code = sim_risk_cluster_read(argv[first], wanted.common.risk.seed, &scenario, &doc);
 

@@ -147,12 +147,19 @@ static int job_run(void *arg)
     result->reads.is_endless |= result->lost_bytes > 0 || (result->problems & 1u << SIM_PROBLEM_NEW_FILES) != 0;
     if (result->problems == 0 && (!result->is_repaired || result->reads.is_endless || result->writes.is_endless))
         result->problems = 1u << SIM_PROBLEM_STALLED;
+    if (job->plan->options.max_outage_ns > 0 && !result->reads.is_endless && !result->writes.is_endless &&
+        fmax(result->reads.seconds, result->writes.seconds) * 1e9 > (double)job->plan->options.max_outage_ns)
+        result->problems |= 1u << SIM_PROBLEM_LONG_OUTAGE;
     result->is_judged = true;
     return 0;
 }
 
 void sim_drill_run(const struct sim_drill_plan *plan, enum sim_drill_kind kind, struct sim_drill_result *ret_result)
 {
+    if ((plan->options.skipped >> kind & 1u) != 0) {
+        *ret_result = (struct sim_drill_result){.is_skipped = true, .why.text = "left out with --skip"};
+        return;
+    }
     void *shared = mmap(NULL, sizeof *ret_result, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     struct job job = {.plan = plan, .kind = kind, .result = shared};
     int status = 0;

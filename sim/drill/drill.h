@@ -29,11 +29,13 @@ enum sim_drill_problem {
     SIM_PROBLEM_CONTROL_HOSTS, /* the target has all metadata servers, or half of etcd */
     SIM_PROBLEM_ONE_REPLICA,
     SIM_PROBLEM_NEW_FILES,   /* get only one replica */
+    SIM_PROBLEM_SHARED_DISK, /* as the next, for servers in one file system */
     SIM_PROBLEM_SHARED_HOST, /* the target has all of a block's several replicas */
     SIM_PROBLEM_FEW_SERVERS,
     SIM_PROBLEM_NO_SPACE,
     SIM_PROBLEM_NO_AUTH,
-    SIM_PROBLEM_STALLED, /* none of the above, but repair or service did not resume */
+    SIM_PROBLEM_STALLED,     /* none of the above, but repair or service did not resume */
+    SIM_PROBLEM_LONG_OUTAGE, /* service resumed, but later than max_outage_ns allows */
     SIM_PROBLEMS
 };
 
@@ -41,6 +43,8 @@ struct sim_drill_options {
     uint64_t seed;
     uint64_t sample_blocks;                          /* 0: automatic */
     uint64_t restart_ns;                             /* how long a restarting server is down */
+    uint64_t max_outage_ns;                          /* 0: no limit */
+    uint32_t skipped;                                /* bits of enum sim_drill_kind */
     void (*progress)(const char *what, double done); /* `done` is from 0 to 1; also called in child processes */
 };
 
@@ -62,7 +66,8 @@ struct sim_drill_outage {
 
 /* Plain data. Sizes and times are those of the real cluster. */
 struct sim_drill_result {
-    bool is_judged; /* otherwise only `why` is valid */
+    bool is_judged;  /* otherwise only `why` is valid */
+    bool is_skipped; /* and so not judged */
     struct dfs_why why;
     struct sim_drill_target target;
     uint32_t problems; /* bits of enum sim_drill_problem; 0: passed */

@@ -14,7 +14,9 @@ static void put(FILE *out, const char *before, const char *text, const char *aft
 static void put_verdict(FILE *out, enum sim_drill_verdict verdict)
 {
     (void)fprintf(out, "<span class='verdict %s'>%s</span>",
-                  verdict == SIM_DRILL_NOT_JUDGED ? "vacuous" : sim_words_verdict(verdict), sim_words_verdict(verdict));
+                  verdict == SIM_DRILL_NOT_JUDGED || verdict == SIM_DRILL_SKIPPED ? "vacuous"
+                                                                                  : sim_words_verdict(verdict),
+                  sim_words_verdict(verdict));
 }
 
 static void put_findings(FILE *out, const struct sim_drill_report *report)

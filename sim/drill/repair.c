@@ -200,7 +200,7 @@ static uint32_t problems_of(const struct repair *repair)
     if (cluster->replication == 1 && servers < cluster->data && repair->kind != SIM_DRILL_DRAIN)
         problems |= 1u << SIM_PROBLEM_NEW_FILES;
     if (census->lost_bytes > census->lost_single_bytes)
-        problems |= 1u << SIM_PROBLEM_SHARED_HOST;
+        problems |= 1u << (repair->kind == SIM_DRILL_DISK ? SIM_PROBLEM_SHARED_DISK : SIM_PROBLEM_SHARED_HOST);
     else if (servers < census->replication || servers < cluster->replication)
         problems |= 1u << SIM_PROBLEM_FEW_SERVERS;
     else if (servers_with_space(repair) < census->replication)

@@ -10,7 +10,7 @@
 enum sim_drill_verdict sim_drill_verdict(const struct sim_drill_result *result)
 {
     if (!result->is_judged)
-        return SIM_DRILL_NOT_JUDGED;
+        return result->is_skipped ? SIM_DRILL_SKIPPED : SIM_DRILL_NOT_JUDGED;
     return result->problems != 0 ? SIM_DRILL_FAIL : SIM_DRILL_PASS;
 }
 

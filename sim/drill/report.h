@@ -16,7 +16,7 @@ struct sim_drill_report {
     struct dfs_why risk_why;
 };
 
-enum sim_drill_verdict { SIM_DRILL_PASS, SIM_DRILL_NOT_JUDGED, SIM_DRILL_FAIL };
+enum sim_drill_verdict { SIM_DRILL_SKIPPED, SIM_DRILL_PASS, SIM_DRILL_NOT_JUDGED, SIM_DRILL_FAIL };
 
 enum sim_drill_verdict sim_drill_verdict(const struct sim_drill_result *result);
 

@@ -36,7 +36,8 @@ struct dfs_quoted sim_drill_server_name(const struct sim_scenario *scenario, uin
 static bool is_first_of_unit(const struct sim_layout *layout, enum sim_drill_kind kind, uint32_t number)
 {
     for (uint32_t i = 2; i < number && sim_layout_is_data(layout, i); i++) {
-        if ((kind == SIM_DRILL_HOST && layout->servers[i].host == layout->servers[number].host) ||
+        if ((kind == SIM_DRILL_DISK && layout->servers[i].disk == layout->servers[number].disk) ||
+            (kind == SIM_DRILL_HOST && layout->servers[i].host == layout->servers[number].host) ||
             (kind == SIM_DRILL_ZONE && layout->servers[i].zone == layout->servers[number].zone))
             return false;
     }
@@ -112,13 +113,15 @@ static struct dfs_quoted unit_name(const struct sim_layout *layout, enum sim_dri
 
     if (kind == SIM_DRILL_HOST && server->has.machine[0] != '\0')
         return dfs_quote_text(server->has.machine);
+    if (kind == SIM_DRILL_DISK && server->has.filesystem[0] != '\0')
+        return dfs_quote_text(server->has.filesystem);
     if (kind != SIM_DRILL_ZONE)
         return sim_drill_server_name(layout->scenario, number);
     sim_host_ref_print((struct sim_host_ref){SIM_HOST_ZONE, (uint16_t)server->zone}, zone);
     return dfs_quote_text(server->has.zone_label[0] != '\0' ? server->has.zone_label : zone);
 }
 
-/* The server with this number, and all others in its host or zone. */
+/* The server with this number, and all others in its disk, host or zone. */
 static struct sim_drill_target unit_of(const struct sim_layout *layout, enum sim_drill_kind kind, uint32_t number)
 {
     const struct sim_layout_server *server = &layout->servers[number];
@@ -126,7 +129,8 @@ static struct sim_drill_target unit_of(const struct sim_layout *layout, enum sim
 
     for (uint32_t i = 0; i < layout->count; i++) {
         if (is_server(layout, i) &&
-            (i == number || (kind == SIM_DRILL_HOST && layout->servers[i].host == server->host) ||
+            (i == number || (kind == SIM_DRILL_DISK && layout->servers[i].disk == server->disk) ||
+             (kind == SIM_DRILL_HOST && layout->servers[i].host == server->host) ||
              (kind == SIM_DRILL_ZONE && layout->servers[i].zone == server->zone)))
             sim_host_set_add(&target.servers, i);
     }

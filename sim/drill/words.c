@@ -2,6 +2,7 @@
 
 #include "sim/drill/target.h"
 
+#include <math.h>
 #include <stdarg.h>
 
 /* A request that takes less time is merely slow. */
@@ -83,6 +84,8 @@ struct sim_words sim_words_cell(const struct sim_drill_result *result, enum sim_
 
 const char *sim_words_verdict(enum sim_drill_verdict verdict)
 {
+    if (verdict == SIM_DRILL_SKIPPED)
+        return "skipped";
     return verdict == SIM_DRILL_PASS ? "pass" : verdict == SIM_DRILL_FAIL ? "fail" : "not judged";
 }
 
@@ -92,10 +95,11 @@ struct sim_words sim_words_summary(const struct sim_drill_report *report)
 
     for (enum sim_drill_kind kind = 0; kind < SIM_DRILL_KINDS; kind++)
         counts[sim_drill_verdict(&report->results[kind])]++;
-    return words("%u of %d drills passed%s%s%s", counts[SIM_DRILL_PASS], SIM_DRILL_KINDS,
+    return words("%u of %d drills passed%s%s%s%s", counts[SIM_DRILL_PASS], SIM_DRILL_KINDS,
                  counts[SIM_DRILL_FAIL] > 0 ? words(", %u failed", counts[SIM_DRILL_FAIL]).text : "",
                  counts[SIM_DRILL_NOT_JUDGED] > 0 ? words(", %u could not be judged", counts[SIM_DRILL_NOT_JUDGED]).text
                                                   : "",
+                 counts[SIM_DRILL_SKIPPED] > 0 ? words(", %u skipped", counts[SIM_DRILL_SKIPPED]).text : "",
                  report->risk.count == 0 ? "; the risk could not be estimated" : "");
 }
 
@@ -132,7 +136,10 @@ static struct sim_words without_words(enum sim_drill_kind kind, const struct sim
 {
     if (kind == SIM_DRILL_RESTART)
         return words("During a restart");
-    return words("Without %s %s", kind == SIM_DRILL_HOST || kind == SIM_DRILL_ZONE ? sim_drill_name(kind) : "server",
+    return words("Without %s %s",
+                 kind == SIM_DRILL_HOST || kind == SIM_DRILL_ZONE || sim_host_set_count(&result->target.servers) > 1
+                     ? sim_drill_name(kind)
+                     : "server",
                  result->target.name.text);
 }
 
@@ -180,7 +187,7 @@ static struct sim_finding_words finding_of(const struct sim_drill_plan *plan, en
         return (struct sim_finding_words){
             "one_zone", words("Everything is in one zone, so losing that rack or room loses all data."),
             words("Spread the servers over three zones, and give each data server its zone (dfs node join --zone, or "
-                  "the setting \"zone\").")};
+                  "the setting \"zone\"). To accept this risk, use --skip zone.")};
     case SIM_PROBLEM_SPLIT_HOST:
         return (struct sim_finding_words){
             "host_in_several_zones",
@@ -211,6 +218,18 @@ static struct sim_finding_words finding_of(const struct sim_drill_plan *plan, en
             words("New files get only one replica. They cannot be read while their server restarts, and are lost with "
                   "its disk."),
             words("Raise the default: dfs config set replication 3.")};
+    case SIM_PROBLEM_SHARED_DISK:
+        return (struct sim_finding_words){
+            "shared_disk",
+            words("%u data servers share the file system %s, so some blocks lose all their replicas with one disk.",
+                  sim_host_set_count(&result->target.servers), result->target.name.text),
+            words("Give each data server its own disk.")};
+    case SIM_PROBLEM_LONG_OUTAGE:
+        return (struct sim_finding_words){
+            "long_outage",
+            words("%s, clients wait for %s, which is longer than --max-outage allows.", without.text,
+                  time_words(fmax(result->reads.seconds, result->writes.seconds)).text),
+            words("Run three control hosts, and lower lead_timeout, heartbeat_interval or hop_timeout.")};
     case SIM_PROBLEM_SHARED_HOST:
         return (struct sim_finding_words){
             "replicas_together", words("%s, some blocks lose all their replicas at once.", without.text),

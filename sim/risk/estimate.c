@@ -147,8 +147,10 @@ static void sum_up(struct sim_risk_estimate *estimate, const struct sim_risk_tre
 {
     for (size_t i = 0; i < count; i++)
         estimate->repair_s[trees[i].kind] += trees[i].repair_s / options->trees;
-    for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS; kind++)
+    for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS; kind++) {
         estimate->units[kind] = healthy->fatal[kind] + healthy->safe[kind];
+        estimate->never_fails[kind] = options->failures[kind] == 0;
+    }
     for (enum sim_risk_part part = 0; part < SIM_RISK_BLOCK_PARTS; part++) {
         part_sum_up(estimate, part, trees, count, healthy, options);
         estimate->blocks = losses_sum(estimate->blocks, estimate->parts[part]);

@@ -70,6 +70,7 @@ struct sim_risk_estimate {
     uint32_t replication;
     uint32_t metadata_servers;
     struct sim_risk_control control;
+    bool never_fails[SIM_UNIT_KINDS]; /* by assumption */
     uint32_t units[SIM_UNIT_KINDS];
     struct sim_risk_losses parts[SIM_RISK_PARTS];
     struct sim_risk_losses blocks; /* the sum without the metadata */

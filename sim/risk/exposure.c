@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "sim/risk/layout.h"
 
 enum unit_state { UNIT_DOWN, UNIT_SAFE, UNIT_FATAL };
 
@@ -31,7 +32,7 @@ uint32_t sim_unit_of(const struct sim_run *run, enum sim_unit_kind kind, uint32_
     uint32_t first = 0;
 
     if (kind == SIM_UNIT_DISK)
-        return data;
+        return sim_layout_disk_of(run->scenario, 2 + data) - 2;
     while (kind == SIM_UNIT_HOST ? nodes[first].has.first != nodes[data].has.first
                                  : nodes[first].has.zone != nodes[data].has.zone)
         first++;

@@ -9,6 +9,16 @@ bool sim_layout_is_data(const struct sim_layout *layout, uint32_t number)
     return number >= 2 && number < 2 + layout->counts.data;
 }
 
+uint32_t sim_layout_disk_of(const struct sim_scenario *scenario, uint32_t number)
+{
+    const char *filesystem = sim_scenario_has(scenario, number).filesystem;
+    uint32_t first = filesystem[0] != '\0' ? 2 : number;
+
+    while (first < number && strcmp(sim_scenario_has(scenario, first).filesystem, filesystem) != 0)
+        first++;
+    return first;
+}
+
 static uint32_t host_of(const struct sim_layout *layout, uint32_t number)
 {
     const char *machine = layout->servers[number].has.machine;
@@ -40,6 +50,7 @@ void sim_layout_init(struct sim_layout *layout, const struct sim_scenario *scena
         struct sim_layout_server *server = &layout->servers[i];
 
         server->has = sim_scenario_has(scenario, i);
+        server->disk = sim_layout_disk_of(scenario, i);
         server->host = host_of(layout, i);
         server->zone = sim_host_zone(layout->counts, i);
         if (sim_layout_is_data(layout, i) && !layout->has_data[server->zone]) {

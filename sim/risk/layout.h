@@ -1,5 +1,5 @@
 /*
- * layout.h - the host and zone of every server of a scenario.
+ * layout.h - the disk, host and zone of every server of a scenario.
  */
 #ifndef DFS_SIM_RISK_LAYOUT_H
 #define DFS_SIM_RISK_LAYOUT_H
@@ -8,6 +8,7 @@
 
 struct sim_layout_server {
     struct sim_has has;
+    uint32_t disk; /* see sim_layout_disk_of */
     uint32_t host; /* the number of the first server on its machine */
     uint32_t zone; /* SIM_ZONE_NONE: unknown */
 };
@@ -26,5 +27,8 @@ void sim_layout_init(struct sim_layout *layout, const struct sim_scenario *scena
 void sim_layout_close(struct sim_layout *layout);
 
 bool sim_layout_is_data(const struct sim_layout *layout, uint32_t number);
+
+/* The number of the first data server with the same "filesystem", or else `number`. */
+uint32_t sim_layout_disk_of(const struct sim_scenario *scenario, uint32_t number);
 
 #endif

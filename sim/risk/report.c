@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <math.h>
+#include <string.h>
 
 /* Causes with a smaller share are not printed. */
 #define SHARE_LEAST 0.01
@@ -80,9 +81,19 @@ static void print_part(FILE *out, const char *label, const struct sim_risk_estim
 
 void sim_risk_print_causes(FILE *out, const struct sim_risk_estimate *estimate)
 {
-    (void)fprintf(out, "the chance of losing data in a year is %s (95%% interval: %s to %s)\n",
-                  chance_words(estimate->total.mean).text, chance_words(estimate->total.least).text,
-                  chance_words(estimate->total.most).text);
+    const struct words least = chance_words(estimate->total.least);
+    const struct words most = chance_words(estimate->total.most);
+
+    (void)fprintf(out, "the chance of losing data in a year is %s at the assumed failure rates\n",
+                  chance_words(estimate->total.mean).text);
+    if (strcmp(least.text, most.text) != 0)
+        (void)fprintf(out, "  precision    %s to %s (95%% interval of the simulation, if those rates are exact)\n",
+                      least.text, most.text);
+    for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS; kind++) {
+        if (estimate->never_fails[kind])
+            (void)fprintf(out, "  left out     %ss are assumed never to fail; see --%s-failures\n", sim_unit_name(kind),
+                          sim_unit_name(kind));
+    }
     print_part(out, "causes", estimate, SIM_RISK_FAILURES, "failures destroy all replicas of a block");
     print_part(out, "", estimate, SIM_RISK_SECTORS, "a repair finds an unreadable sector in the last replica");
     (void)fprintf(out, "  %-12s %-8s the metadata is lost (%u metadata server%s)\n", "",

@@ -75,6 +75,29 @@ def test_one_zone() -> None:
     expect(report["zone"]["lost_bytes"] == 3e12 and "--zone" in report["problems"]["one_zone"]["fix"], report)
 
 
+def test_skip_and_outage_limit() -> None:
+    skips = [f"--skip={name}" for name in ("host", "zone", "drain", "restart")]
+    report = drill(0, {"zones": 1}, *skips, "--max-outage", "10s")
+    expect((report["verdict"], report["zone"]["verdict"]) == ("pass", "skipped"), report)
+    report = drill(1, {"zones": 1}, *skips, "--max-outage", "1500ms")
+    expect(report["failed"] == ["leader"] and list(report["problems"]) == ["long_outage"], report)
+    for options, words in ((["--skip=rack"], "unknown drill"), ([*skips, "--skip=disk", "--skip=leader"], "no drill")):
+        done = run("drill", write({}), *options)
+        expect(done.returncode == 2 and words in done.stderr, done)
+
+
+def test_shared_file_system() -> None:
+    skips = [f"--skip={name}" for name in ("host", "zone", "leader", "drain", "restart")]
+    report = drill(1, {"hosts": [{"host": "data", "filesystem": "pool"}]}, *skips)
+    expect(list(report["problems"]) == ["shared_disk"] and report["disk"]["lost_bytes"] == 3e12, report)
+    expect(report["risk"]["losses"] == 0.02, report["risk"])
+    text = run("risk", "cluster.json", *QUICK).stdout
+    expect("is 1.98% at the assumed" in text and "hosts are assumed never" in text and "interval" not in text, text)
+    # These two form a zone, so they have one replica of each block.
+    report = drill(0, {"hosts": [{"host": ["d1", "d4"], "filesystem": "pool"}]}, *skips)
+    expect(report["disk"]["target"] == "pool" and report["risk"]["losses"] < 1e-4, report)
+
+
 def test_too_little_space() -> None:
     """Four disks hold 15.2 TB beside their reserve, and 18 TB of replicas are needed."""
     report = drill(1, {"holds": {"data": "6TB"}})

@@ -51,7 +51,8 @@ def test_export_and_drill() -> None:
         for number in range(3):
             cluster.good("put", "-", f"private-small-{number}", stdin=b"private content")
         cluster.good("replication", "set", "3", "private-small-0", "--wait")
-        wait_until(lambda: export(cluster)[1] == "", 60, "a healthy cluster needs no note")
+        wait_until(lambda: export(cluster)[1].count("note:") == 1, 60, "a healthy cluster needs no other note")
+        expect("do not report their file system" in export(cluster)[1], "a capacity hides the file system")
         scenario = export(cluster)[0]
         words = scenario["cluster"]
         servers = [host for host in words["hosts"] if "stored" in host]
@@ -77,6 +78,18 @@ def test_export_and_drill() -> None:
         expect(report["drills"][1]["target"] in ("left", "right"), report["drills"][1])
         cluster.bad(2, "> FILE", "cluster", "scenario", "out.json")
         cluster.bad(2, "does not apply", "cluster", "scenario", "--keep", "1")
+
+
+def test_shared_disk_and_stopped_server() -> None:
+    with Cluster(data=4, config=("heartbeat_interval=5s",)) as cluster:
+        cluster.good("put", cluster.random_file("large", 1_000_000), "large")
+        wait_until(lambda: export(cluster)[1] == "", 60, "a healthy cluster needs no note")
+        report = drill(cluster)
+        expect(report["drills"][0]["lost_bytes"] == 1_000_000, report["drills"][0])
+        expect("shared_disk" in [one["id"] for one in report["problems"]], report["problems"])
+        cluster.stop("d2")
+        scenario, notes = export(cluster)
+        expect(scenario["cluster"]["data"] == 3 and "left out 1 data server that is down" in notes, notes)
 
 
 def test_control_hosts() -> None:

@@ -23,6 +23,7 @@ struct export
     struct cli_survey survey;
     json_t *servers; /* the data servers that keep replicas, by name, each with its "machine" */
     json_t *hosts;
+    bool has_unknown_disks; /* of servers that share a machine */
     char description[DESCRIPTION_BYTES];
 };
 
@@ -101,9 +102,11 @@ static void choose_servers(struct export *export)
     for (size_t i = 0; i < json_array_size(export->survey.servers); i++) {
         json_t *server = json_array_get(export->survey.servers, i);
         const char *host = cli_text_of(server, "host");
+        const char *state = cli_text_of(server, "state");
         char ip[NAME_BYTES];
 
-        if (strcmp(cli_text_of(server, "state"), "EVICTED") == 0 || json_is_true(json_object_get(server, "draining"))) {
+        if (strcmp(state, "EVICTED") == 0 || strcmp(state, "MAINTENANCE") == 0 || strcmp(state, "SUSPECT") == 0 ||
+            json_is_true(json_object_get(server, "draining"))) {
             left_out++;
             continue;
         }
@@ -111,7 +114,7 @@ static void choose_servers(struct export *export)
         insert_by_name(export->servers, server);
     }
     if (left_out > 0)
-        note(export, "left out %zu data server%s that failed or %s being drained", left_out, cli_plural(left_out),
+        note(export, "left out %zu data server%s that %s down or being drained", left_out, cli_plural(left_out),
              left_out == 1 ? "is" : "are");
 }
 
@@ -122,19 +125,22 @@ static uint64_t stored_bytes(json_t *server)
 }
 
 /* Servers on one file system each get an equal part of its free space, and of what others use. */
-static void add_disk(const struct export *export, json_t *server, json_t *entry)
+static void add_disk(struct export *export, json_t *server, json_t *entry)
 {
     const uint64_t filesystem = cli_number_of(server, "filesystem");
     uint64_t all_stored = 0;
     uint64_t sharers = 0;
+    size_t first = 0;
 
     for (size_t i = 0; i < json_array_size(export->servers); i++) {
         json_t *other = json_array_get(export->servers, i);
 
+        export->has_unknown_disks |= other != server && filesystem == 0 &&
+                                     json_equal(json_object_get(other, "machine"), json_object_get(server, "machine"));
         if (other != server && (filesystem == 0 || cli_number_of(other, "filesystem") != filesystem))
             continue;
         all_stored += stored_bytes(other);
-        sharers++;
+        first = sharers++ == 0 ? i : first;
     }
     DFS_ASSERT(sharers > 0);
     const uint64_t used = cli_number_of(server, "used_bytes");
@@ -144,6 +150,8 @@ static void add_disk(const struct export *export, json_t *server, json_t *entry)
     const uint64_t capacity = dfs_max(
         taken, dfs_min(taken + cli_number_of(server, "free_bytes") / sharers, cli_number_of(server, "capacity_bytes")));
 
+    if (sharers > 1)
+        (void)json_object_set_new(entry, "filesystem", json_sprintf("fs%zu", first + 1));
     (void)json_object_set_new(entry, "capacity", size_json(dfs_max(capacity, CAPACITY_MIN)));
     (void)json_object_set_new(entry, "stored", size_json(stored_bytes(server)));
     (void)json_object_set_new(entry, "other", size_json(other));
@@ -170,6 +178,10 @@ static size_t add_data_servers(struct export *export)
     }
     const size_t count = json_object_size(zones);
 
+    if (export->has_unknown_disks)
+        note(
+            export,
+            "some data servers do not report their file system; if they share one, set \"filesystem\" in cluster.hosts");
     json_decref(zones);
     return count;
 }
