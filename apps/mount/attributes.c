@@ -48,9 +48,9 @@ static struct stat stat_of(const struct mount *mount, const struct dfs_files_att
                          .st_ctim = dfs_local_timespec(from->changed_ns)};
 }
 
-static double seconds(dfs_duration_ns ns)
+static double timeout_of(const struct mount *mount, dfs_duration_ns ns)
 {
-    return (double)ns / (double)DFS_SECONDS;
+    return mount->has_virtual_time ? 0 : (double)ns / (double)DFS_SECONDS;
 }
 
 /* A file handle, as NFS servers give out, is a node's number and 32 bits of generation. Every mount counts its nodes
@@ -65,8 +65,8 @@ struct fuse_entry_param mount_entry_of(const struct mount *mount, const struct d
     return (struct fuse_entry_param){.ino = from->node,
                                      .generation = generation_of(mount, from),
                                      .attr = stat_of(mount, from),
-                                     .attr_timeout = seconds(from->keep_ns),
-                                     .entry_timeout = seconds(from->name_keep_ns)};
+                                     .attr_timeout = timeout_of(mount, from->keep_ns),
+                                     .entry_timeout = timeout_of(mount, from->name_keep_ns)};
 }
 
 static void reply_attributes(struct mount_call *call, const struct dfs_files_result *result)
@@ -76,7 +76,7 @@ static void reply_attributes(struct mount_call *call, const struct dfs_files_res
     if (result->status != DFS_OK)
         mount_reply_status(call, result);
     else
-        (void)fuse_reply_attr(call->request, &attributes, seconds(result->attributes.keep_ns));
+        (void)fuse_reply_attr(call->request, &attributes, timeout_of(call->mount, result->attributes.keep_ns));
 }
 
 static void on_getattr(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *file)
@@ -122,7 +122,7 @@ static bool undoes_failed_write(fuse_req_t request, uint32_t sets, const struct 
     const struct mount *mount = fuse_req_userdata(request);
 
     return sets == DFS_FILES_SETS_SIZE && file != NULL && mount->has_seen_direct &&
-           mount_thread_is_writing(fuse_req_ctx(request)->pid);
+           mount_host_thread_is(mount, mount_thread_is_writing, fuse_req_ctx(request)->pid);
 }
 
 static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted, int sets, struct fuse_file_info *file)
@@ -141,16 +141,16 @@ static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted,
     argument.sets |= (sets & FUSE_SET_ATTR_SIZE) != 0 ? DFS_FILES_SETS_SIZE : 0;
     argument.sets |= (sets & (FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_MTIME_NOW)) != 0 ? DFS_SETS_MODIFIED : 0;
     if ((sets & FUSE_SET_ATTR_MTIME_NOW) != 0)
-        argument.attributes.modified_ns = dfs_real_wall();
+        argument.attributes.modified_ns = mount_host_wall(fuse_req_userdata(request));
     const bool is_empty =
         argument.sets == 0 && (sets & FUSE_SET_ATTR_ATIME) == 0; /* an access time changes the ctime */
     /* Before a write to a set-ID file, the kernel sends a new mode, or an empty request. */
     const bool may_clear =
         fuse_req_ctx(request)->uid != 0 && (is_empty || (sets & FUSE_SET_ATTR_SIZE) != 0 ||
                                             (argument.sets == DFS_SETS_MODE && (wanted->st_mode & S_ISGID) != 0));
-    uint32_t *groups =
-        may_clear ? mount_thread_groups(fuse_req_ctx(request)->pid, fuse_req_ctx(request)->gid, &argument.groups_count)
-                  : NULL;
+    uint32_t *groups = may_clear ? mount_host_thread_groups(fuse_req_userdata(request), fuse_req_ctx(request)->pid,
+                                                            fuse_req_ctx(request)->gid, &argument.groups_count)
+                                 : NULL;
 
     argument.groups = groups;
     if ((is_empty && !may_clear) || undoes_failed_write(request, argument.sets, file))

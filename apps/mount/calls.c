@@ -16,7 +16,7 @@
 /* The program learns an errno only, so the log says why, unless the status is part of every day. */
 static void complain(struct mount *mount, const struct dfs_files_result *result)
 {
-    const dfs_time_ns now = dfs_real_mono();
+    const dfs_time_ns now = mount_host_mono(mount);
 
     if (mount->complained != 0 && result->status == mount->complaint &&
         now < dfs_time_add(mount->complained, COMPLAIN_NS)) {
@@ -64,6 +64,15 @@ void mount_reply_name_status(struct mount_call *call, const struct dfs_files_res
     (void)fuse_reply_err(call->request, errno_of_name(call->mount, result));
 }
 
+void mount_calls_init(struct mount *mount)
+{
+    dfs_list_init(&mount->running);
+    dfs_list_init(&mount->empty_reads);
+    dfs_list_init(&mount->interrupted);
+    dfs_list_init(&mount->invalidated);
+    dfs_map_init(&mount->calls, offsetof(struct mount_call, id), sizeof(uint64_t), 0);
+}
+
 struct mount_call *mount_call_new(struct mount *mount, fuse_req_t request,
                                   void (*reply)(struct mount_call *call, const struct dfs_files_result *result))
 {
@@ -98,7 +107,7 @@ static void set_caller(struct mount *mount, uint32_t uid)
     if (uid == mount->caller)
         return;
     mount->caller = uid;
-    dfs_real_command(mount->real, 0, DFS_FILES_SET_CALLER, &(struct dfs_files_caller){uid});
+    mount_host_command(mount, 0, DFS_FILES_SET_CALLER, &(struct dfs_files_caller){uid});
 }
 
 void mount_call_start(struct mount_call *call, enum dfs_files_command code, const void *argument)
@@ -106,13 +115,13 @@ void mount_call_start(struct mount_call *call, enum dfs_files_command code, cons
     if (call->request != NULL)
         set_caller(call->mount, fuse_req_ctx(call->request)->uid);
     enlist(call, code);
-    dfs_real_command(call->mount->real, call->id, (uint32_t)code, argument);
+    mount_host_command(call->mount, call->id, (uint32_t)code, argument);
 }
 
 void mount_call_start_later(struct mount_call *call, enum dfs_files_command code, const void *argument, size_t bytes)
 {
     enlist(call, code);
-    dfs_real_post(call->mount->real, call->id, (uint32_t)code, memcpy(dfs_alloc(bytes), argument, bytes), dfs_free);
+    mount_host_post(call->mount, call->id, (uint32_t)code, memcpy(dfs_alloc(bytes), argument, bytes));
 }
 
 bool mount_calls_are_writing(const struct mount *mount)
@@ -211,40 +220,25 @@ static void hand_over(struct mount_call *call, const struct dfs_files_result *re
     }
     fuse_req_interrupt_func(call->request, NULL, NULL);
     dfs_list_push(&call->mount->running, &call->link);
-    dfs_real_offload(call->mount->real, reply_in_thread, replied, handover);
+    mount_host_offload(call->mount, reply_in_thread, replied, handover);
 }
 
-void mount_on_answer(void *ctx, uint64_t id, const void *answer)
+void mount_on_answer(struct mount *mount, uint64_t id, const struct dfs_files_result *result)
 {
-    const struct dfs_files_result *result = answer;
-    struct mount *mount = ctx;
-    struct mount_call *call;
+    struct mount_call *call = dfs_map_remove(&mount->calls, &id);
 
-    if (lib_keeper_on_answer(&mount->login.keeper, id, answer))
-        return;
-    if (id == DFS_FILES_INVALIDATE) {
-        mount_invalidate(mount, result);
-        return;
-    }
-    if (id == DFS_FILES_EVICT) {
-        mount_evict(mount, result->attributes.node, result->text);
-        return;
-    }
-    call = dfs_map_remove(&mount->calls, &id);
     if (call == NULL)
         return;
     dfs_list_remove(&call->link);
     dfs_list_remove(&call->interrupted);
-    /* The mount may be killed as soon as the program has the reply. */
-    mount_stage_mark(&mount->stage, dfs_files_has_unconfirmed(mount->files));
-    mount_login_judge(&mount->login, result->status);
+    mount_host_answered(mount, result);
     if (result->status == DFS_OK && result->attributes.node == DFS_NODE_ROOT)
         mount->root = result->attributes;
     if (call->node != 0 && result->status == DFS_OK && result->pieces_count == 0) {
         fuse_req_interrupt_func(call->request, NULL, NULL);
         dfs_list_push(&mount->empty_reads, &call->link);
     } else if (result->is_immutable && result->count >= HANDOVER_BYTES && result->pieces_count <= MOUNT_PIECES_MAX &&
-               dfs_real_has_io_threads(mount->real)) {
+               mount_host_has_io_threads(mount)) {
         hand_over(call, result);
     } else {
         call->reply(call, result);
@@ -271,7 +265,7 @@ void mount_calls_abort(struct mount *mount)
 
 void mount_send_later(struct mount *mount, enum dfs_files_command code, const void *argument, size_t bytes)
 {
-    dfs_real_post(mount->real, 0, (uint32_t)code, memcpy(dfs_alloc(bytes), argument, bytes), dfs_free);
+    mount_host_post(mount, 0, (uint32_t)code, memcpy(dfs_alloc(bytes), argument, bytes));
 }
 
 void mount_forget(struct mount *mount, uint64_t node, uint64_t times)

@@ -1,7 +1,6 @@
 /* Requests on open files. */
 #include "apps/mount/requests.h"
 
-#include "apps/mount/place.h"
 #include "core/base/mem.h"
 
 #include <errno.h>
@@ -69,7 +68,7 @@ static void on_create(fuse_req_t request, fuse_ino_t parent, const char *name, m
 
     argument.access = access_of(request, file);
     argument.exclusive = (file->flags & O_EXCL) != 0;
-    argument.is_unnamed = (file->flags & O_TMPFILE) == O_TMPFILE; /* see receiver.c */
+    argument.is_unnamed = (file->flags & O_TMPFILE) == O_TMPFILE; /* see requests.c */
     call->file = *file;
     mount_call_start(call, DFS_FILES_CREATE, &argument);
 }
@@ -153,13 +152,22 @@ static void on_written(struct mount_call *call, const struct dfs_files_result *r
     mount_call_start_later(sync, DFS_FILES_SYNC, &argument, sizeof argument);
 }
 
+static struct dfs_buf *copy_of(struct mount *mount, const void *bytes, size_t count)
+{
+    struct dfs_buf *buf = dfs_buf_new(&mount->receiver.pool, count);
+
+    if (buf != NULL)
+        memcpy(buf->bytes, bytes, count);
+    return buf;
+}
+
 /* The machine keeps large writes in the buffer in which they came. Small ones would keep too much memory with them. */
 static void on_write(fuse_req_t request, fuse_ino_t node, const char *bytes, size_t count, off_t offset,
                      struct fuse_file_info *file)
 {
     struct mount_call *call = mount_call_of(request, on_written);
     struct dfs_buf *received = call->mount->received;
-    struct dfs_buf *copy = count <= MOUNT_TRANSFER_BYTES / 2 ? mount_receiver_copy(call->mount, bytes, count) : NULL;
+    struct dfs_buf *copy = count <= MOUNT_TRANSFER_BYTES / 2 ? copy_of(call->mount, bytes, count) : NULL;
     const struct dfs_files_write argument = {.handle = file->fh,
                                              .offset = (uint64_t)offset,
                                              .buf = copy != NULL ? copy : received,
@@ -190,14 +198,6 @@ static void reply_copied(struct mount_call *call, const struct dfs_files_result 
         (void)fuse_reply_write(call->request, result->count);
 }
 
-/* The kernel syncs only what it writes itself. */
-static bool may_be_synchronous(const struct mount *mount)
-{
-    struct mount_entry entry;
-
-    return !mount_find(mount->place, &entry) || strcmp(entry.device, mount->device) != 0 || entry.is_synchronous;
-}
-
 static void on_copy_file_range(fuse_req_t request, fuse_ino_t from_node, off_t from_offset,
                                struct fuse_file_info *from_file, fuse_ino_t node, off_t offset,
                                struct fuse_file_info *file, size_t bytes, int flags)
@@ -210,7 +210,8 @@ static void on_copy_file_range(fuse_req_t request, fuse_ino_t from_node, off_t f
                                             .bytes = bytes};
 
     (void)from_node, (void)node, (void)flags;
-    if (bytes < DFS_FILES_BOUNDS.clone || may_be_synchronous(mount))
+    /* The kernel syncs only what it writes itself. */
+    if (bytes < DFS_FILES_BOUNDS.clone || mount_host_may_be_synchronous(mount))
         (void)fuse_reply_err(request, EOPNOTSUPP);
     else
         mount_call_start(mount_call_of(request, reply_copied), DFS_FILES_COPY, &argument);
@@ -280,7 +281,7 @@ static void on_release(fuse_req_t request, fuse_ino_t node, struct fuse_file_inf
     const struct dfs_files_handle argument = {.handle = file->fh};
 
     (void)node;
-    dfs_real_command(mount->real, 0, DFS_FILES_RELEASE, &argument);
+    mount_host_command(mount, 0, DFS_FILES_RELEASE, &argument);
     (void)fuse_reply_err(request, 0);
 }
 

@@ -6,8 +6,6 @@
  */
 #include "apps/mount/mount.h"
 
-#include "apps/mount/thread.h"
-
 #define POLL_NS (200 * DFS_MILLISECONDS)
 
 /* The signal of a thread that cannot be inspected counts as fatal after this time, which outlasts a failover. */
@@ -15,9 +13,10 @@
 
 static bool is_being_killed(const struct mount_call *call)
 {
-    const enum mount_thread_fate fate = mount_thread_fate(call->thread);
+    const enum mount_thread_fate fate = mount_host_thread_fate(call->mount, call->thread);
 
-    return fate == MOUNT_THREAD_HIDDEN ? dfs_real_mono() - call->signalled_at >= UNSEEN_NS : fate == MOUNT_THREAD_DIES;
+    return fate == MOUNT_THREAD_HIDDEN ? mount_host_mono(call->mount) - call->signalled_at >= UNSEEN_NS
+                                       : fate == MOUNT_THREAD_DIES;
 }
 
 void mount_on_interrupt(fuse_req_t request, void *ctx)
@@ -26,7 +25,7 @@ void mount_on_interrupt(fuse_req_t request, void *ctx)
 
     call->thread = fuse_req_ctx(request)->pid;
     if (!dfs_list_linked(&call->interrupted)) {
-        call->signalled_at = dfs_real_mono();
+        call->signalled_at = mount_host_mono(call->mount);
         dfs_list_push(&call->mount->interrupted, &call->interrupted);
     }
     call->mount->interrupts_due = 0;
@@ -36,8 +35,8 @@ int mount_interrupts_tend(struct mount *mount)
 {
     if (dfs_list_empty(&mount->interrupted))
         return -1;
-    if (dfs_real_mono() >= mount->interrupts_due) {
-        mount->interrupts_due = dfs_real_mono() + POLL_NS;
+    if (mount_host_mono(mount) >= mount->interrupts_due) {
+        mount->interrupts_due = mount_host_mono(mount) + POLL_NS;
         dfs_list_each(at, &mount->interrupted)
         {
             struct mount_call *call = dfs_container_of(at, struct mount_call, interrupted);

@@ -7,87 +7,10 @@
 #include <linux/fuse.h>
 #include <poll.h>
 #include <signal.h>
-#include <string.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #define DRAIN_POLL_MS 10
 #define EVICTIONS_MAX 8192
-
-struct job {
-    struct dfs_files_node argument; /* first: the loop frees the job by this address */
-    struct dfs_list link;
-    uint64_t grown_to; /* 0: the file has not grown */
-    off_t stale_from;
-    struct mount *mount;
-    bool awaits_writes;
-    bool evicts; /* `name` in that directory */
-    size_t stale_count;
-    char *name; /* in the place of `stale` */
-    struct dfs_w_span stale[];
-};
-
-/* A write beyond the size that the kernel knows zeroes the cached bytes in between, without asking for the size first.
- * FUSE has no notification for a size, but a nonempty store raises it before copying the data. This store's byte is
- * unreadable on purpose: it fails with EFAULT after that, and so cannot overwrite what a program has just written. */
-static void raise_size(struct fuse_session *session, uint64_t node, uint64_t size_bytes)
-{
-    struct fuse_notify_store_out store = {.nodeid = node, .offset = size_bytes - 1, .size = 1};
-    struct fuse_out_header header = {.len = sizeof header + sizeof store + 1, .error = FUSE_NOTIFY_STORE};
-    const struct iovec parts[] = {{&header, sizeof header}, {&store, sizeof store}, {NULL, 1}};
-
-    (void)!writev(fuse_session_fd(session), parts, sizeof parts / sizeof parts[0]);
-}
-
-static void invalidate(struct mount_invalidator *pool, const struct job *job)
-{
-    struct fuse_session *session = pool->mount->session;
-    const uint64_t node = job->argument.node;
-
-    if (job->evicts) {
-        if (!mount_submounts_have(&pool->submounts, pool->mount->device, job->name))
-            (void)fuse_lowlevel_notify_inval_entry(session, node, job->name, strlen(job->name));
-        return;
-    }
-    for (const struct dfs_w_span *span = job->stale; span < job->stale + job->stale_count; span++)
-        (void)fuse_lowlevel_notify_inval_inode(session, node, (off_t)span->from, (off_t)(span->to - span->from));
-    if (job->grown_to != 0) {
-        /* The old last page must go first, or readers would see its padding. */
-        (void)fuse_lowlevel_notify_inval_inode(session, node, job->stale_from, 0);
-        raise_size(session, node, job->grown_to);
-    }
-    /* It fails only if the kernel does not have the inode, and then nothing is cached. */
-    (void)fuse_lowlevel_notify_inval_inode(session, node, job->stale_from, 0);
-}
-
-/* On the loop. Up to Linux 6.12 at least, an invalidation does not wait for WRITEs that were queued earlier. */
-static void await_writes(void *ctx)
-{
-    struct job *job = ctx;
-
-    if (job->mount->is_over)
-        dfs_free(job);
-    else
-        dfs_list_push(&job->mount->invalidated, &job->link);
-}
-
-bool mount_invalidations_tend(struct mount *mount)
-{
-    if (dfs_list_empty(&mount->invalidated))
-        return false;
-    if (!mount_receiver_is_idle(mount))
-        return true;
-    dfs_list_each(at, &mount->invalidated)
-    {
-        struct job *job = dfs_container_of(at, struct job, link);
-
-        if (!mount_calls_delay_writeback(mount, job->argument.node)) {
-            dfs_list_remove(at);
-            dfs_real_post(mount->real, 0, DFS_FILES_INVALIDATED, job, dfs_free);
-        }
-    }
-    return !dfs_list_empty(&mount->invalidated);
-}
 
 static void *work(void *ctx)
 {
@@ -102,18 +25,17 @@ static void *work(void *ctx)
             (void)pthread_cond_wait(&pool->has_work, &pool->mutex);
             continue;
         }
-        struct job *job = dfs_container_of(link, struct job, link);
+        struct mount_invalidation *job = dfs_container_of(link, struct mount_invalidation, link);
 
         (void)pthread_mutex_unlock(&pool->mutex);
-        invalidate(pool, job);
+        if (!job->evicts || !mount_submounts_have(&pool->submounts, mount->device, job->name))
+            mount_invalidation_run(job);
         (void)pthread_mutex_lock(&pool->mutex);
         pool->unfinished--;
-        if (pool->is_closing || job->evicts)
+        if (pool->is_closing)
             dfs_free(job);
-        else if (job->awaits_writes)
-            dfs_real_call(mount->real, await_writes, job);
         else
-            dfs_real_post(mount->real, 0, DFS_FILES_INVALIDATED, job, dfs_free);
+            mount_invalidation_finish(job);
     }
     (void)pthread_mutex_unlock(&pool->mutex);
     return NULL;
@@ -152,18 +74,12 @@ int mount_invalidator_open(struct mount *mount)
 void mount_evict(struct mount *mount, uint64_t parent, const char *name)
 {
     struct mount_invalidator *pool = &mount->evictor;
-    const size_t bytes = strlen(name) + 1;
 
     if (pool->threads_count == 0)
         return;
     (void)pthread_mutex_lock(&pool->mutex);
     if (pool->unfinished < EVICTIONS_MAX) {
-        struct job *job = dfs_alloc_zero(sizeof *job + bytes);
-
-        job->argument.node = parent;
-        job->evicts = true;
-        job->name = memcpy(job->stale, name, bytes);
-        dfs_list_push(&pool->queue, &job->link);
+        dfs_list_push(&pool->queue, &mount_eviction_new(mount, parent, name)->link);
         pool->unfinished++;
     }
     (void)pthread_mutex_unlock(&pool->mutex);
@@ -173,17 +89,10 @@ void mount_evict(struct mount *mount, uint64_t parent, const char *name)
 void mount_invalidate(struct mount *mount, const struct dfs_files_result *notice)
 {
     struct mount_invalidator *pool = &mount->invalidator;
-    struct job *job = dfs_alloc_zero(sizeof *job + notice->stale_count * sizeof *job->stale);
+    struct mount_invalidation *job = mount_invalidation_new(mount, notice);
 
-    job->argument.node = notice->attributes.node;
-    job->grown_to = notice->attributes.size_bytes;
-    job->stale_from = (off_t)notice->stale_from;
-    for (; job->stale_count < notice->stale_count; job->stale_count++)
-        job->stale[job->stale_count] = notice->stale[job->stale_count];
-    job->mount = mount;
-    job->awaits_writes = notice->awaits_writes;
     if (pool->threads_count == 0) { /* not mounted yet */
-        dfs_real_post(mount->real, 0, DFS_FILES_INVALIDATED, job, dfs_free);
+        mount_host_post(mount, 0, DFS_FILES_INVALIDATED, job);
         return;
     }
     (void)pthread_mutex_lock(&pool->mutex);
@@ -238,5 +147,5 @@ void mount_invalidator_close(struct mount *mount)
 {
     pool_close(mount, &mount->invalidator);
     pool_close(mount, &mount->evictor);
-    dfs_list_each(at, &mount->invalidated) dfs_free(dfs_container_of(at, struct job, link));
+    dfs_list_each(at, &mount->invalidated) dfs_free(dfs_container_of(at, struct mount_invalidation, link));
 }

@@ -39,9 +39,6 @@ void mount_invalidator_close(struct mount *mount);
 /* Does what an answer with the id DFS_FILES_INVALIDATE asks, and then sends DFS_FILES_INVALIDATED to the machine. */
 void mount_invalidate(struct mount *mount, const struct dfs_files_result *notice);
 
-/* On the loop, after each poll: completes those with `awaits_writes`. Returns whether some still wait. */
-bool mount_invalidations_tend(struct mount *mount);
-
 /* Asks the kernel to drop a name, unless it is a mount point or too many such requests are waiting. */
 void mount_evict(struct mount *mount, uint64_t parent, const char *name);
 

@@ -25,7 +25,7 @@ static void reply_lock(struct mount_call *call, const struct dfs_files_result *r
     int error;
 
     if (result->status == DFS_REFUSED && call->lock.waits && !call->lock.is_ofd &&
-        mount_thread_waits_for_ofd_lock(fuse_req_ctx(call->request)->pid)) {
+        mount_host_thread_is(call->mount, mount_thread_waits_for_ofd_lock, fuse_req_ctx(call->request)->pid)) {
         wait_as_ofd(call);
         return;
     }

@@ -334,6 +334,21 @@ static int serve(struct mount *mount, const struct mount_caller *caller)
     return rc;
 }
 
+static void on_answer(void *ctx, uint64_t id, const void *answer)
+{
+    const struct dfs_files_result *result = answer;
+    struct mount *mount = ctx;
+
+    if (lib_keeper_on_answer(&mount->login.keeper, id, answer))
+        return;
+    if (id == DFS_FILES_INVALIDATE)
+        mount_invalidate(mount, result);
+    else if (id == DFS_FILES_EVICT)
+        mount_evict(mount, result->attributes.node, result->text);
+    else
+        mount_on_answer(mount, id, result);
+}
+
 static int make_host(struct mount *mount, const struct lib_account *account)
 {
     struct dfs_real_config host;
@@ -344,7 +359,7 @@ static int make_host(struct mount *mount, const struct lib_account *account)
     lib_account_host(account, &host);
     host.disk_directory = mount->stage.folder;
     host.ctx = mount;
-    host.answer = mount_on_answer;
+    host.answer = on_answer;
     host.log = on_log;
     host.signal = on_signal;
     status = dfs_real_new(&host, words, &mount->real);
@@ -450,11 +465,7 @@ int mount_run(const struct mount_options *options, const char *place, const stru
     mount->options = options;
     mount->place = place;
     mount->ignores_hangup = sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler == SIG_IGN;
-    dfs_list_init(&mount->running);
-    dfs_list_init(&mount->empty_reads);
-    dfs_list_init(&mount->interrupted);
-    dfs_list_init(&mount->invalidated);
-    dfs_map_init(&mount->calls, offsetof(struct mount_call, id), sizeof(uint64_t), 0);
+    mount_calls_init(mount);
     if (mount_stage_open(&mount->stage, options, place, &why) != DFS_OK) {
         (void)fprintf(stderr, "dfs: mount: cannot use the cache directory: %s; specify another one with --cache\n",
                       why.text);

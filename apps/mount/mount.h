@@ -10,6 +10,8 @@
 #define DFS_APPS_MOUNT_MOUNT_H
 
 #include "apps/lib/lib.h"
+#include "apps/mount/host.h"
+#include "apps/mount/invalidation.h"
 #include "apps/mount/invalidator.h"
 #include "apps/mount/login.h"
 #include "apps/mount/options.h"
@@ -90,8 +92,9 @@ struct mount {
     char device[24]; /* of the file system, as mount_entry has it; "": nothing is mounted */
     pthread_t detacher;
     bool has_detacher;
-    bool has_seen_direct; /* some program has used O_DIRECT */
-    bool ignores_hangup;  /* nohup(1) has started it */
+    bool has_virtual_time; /* so the kernel, which counts real time, must not cache names or attributes */
+    bool has_seen_direct;  /* some program has used O_DIRECT */
+    bool ignores_hangup;   /* nohup(1) has started it */
     bool is_signalled;
     bool is_answering; /* the kernel has said hello: programs get answers */
     bool is_ending;    /* the machine collects and stores what is left */
@@ -107,6 +110,9 @@ struct mount {
 
 /* What libfuse calls for a request, on the loop. The context is the mount. */
 struct fuse_lowlevel_ops mount_requests(const struct mount *mount);
+
+/* Handles the request at `offset`. The machine may keep a reference to the buffer. */
+void mount_request_handle(struct mount *mount, struct dfs_buf *buf, size_t offset, size_t count);
 
 /* A command on its way, and who waits for it. */
 struct mount_call {
@@ -132,6 +138,9 @@ struct mount_call {
     char xattr[DFS_XATTR_NAME_BYTES_MAX + 1]; /* GET_XATTRS: the wanted name */
 };
 
+/* Initializes the lists and the map `calls`. */
+void mount_calls_init(struct mount *mount);
+
 /* Makes a call, and gives it to the machine. `reply` is called during this or a later step; then the call is freed. */
 struct mount_call *mount_call_new(struct mount *mount, fuse_req_t request,
                                   void (*reply)(struct mount_call *call, const struct dfs_files_result *result));
@@ -147,8 +156,8 @@ bool mount_calls_are_writing(const struct mount *mount);
 /* Whether the kernel may hold back a WRITE of this node's pages, or one has not been answered yet. */
 bool mount_calls_delay_writeback(const struct mount *mount, uint64_t node);
 
-/* env.local.answer of the machine. */
-void mount_on_answer(void *ctx, uint64_t id, const void *answer);
+/* Completes the call with this number, if there is one. */
+void mount_on_answer(struct mount *mount, uint64_t id, const struct dfs_files_result *result);
 
 /* Ends the calls that the machine will never answer. */
 void mount_calls_abort(struct mount *mount);
@@ -185,9 +194,6 @@ void mount_receiver_stop(struct mount *mount); /* harmless if it does not run */
 
 /* Whether every request that the kernel has released so far has been handled. */
 bool mount_receiver_is_idle(struct mount *mount);
-
-/* A buffer for bytes that are less than half of one from the receiver, or NULL. */
-struct dfs_buf *mount_receiver_copy(struct mount *mount, const void *bytes, size_t count);
 
 /* The loop (loop.c) -------------------------------------------------------------------------------------------------- */
 

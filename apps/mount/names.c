@@ -30,7 +30,7 @@ static void on_forget(fuse_req_t request, fuse_ino_t node, uint64_t times)
     const struct mount *mount = fuse_req_userdata(request);
     const struct dfs_files_forget argument = {.node = node, .times = times};
 
-    dfs_real_command(mount->real, 0, DFS_FILES_FORGET, &argument);
+    mount_host_command(mount, 0, DFS_FILES_FORGET, &argument);
     fuse_reply_none(request);
 }
 
@@ -41,7 +41,7 @@ static void on_forget_multi(fuse_req_t request, size_t count, struct fuse_forget
     for (size_t i = 0; i < count; i++) {
         const struct dfs_files_forget argument = {.node = forgets[i].ino, .times = forgets[i].nlookup};
 
-        dfs_real_command(mount->real, 0, DFS_FILES_FORGET, &argument);
+        mount_host_command(mount, 0, DFS_FILES_FORGET, &argument);
     }
     fuse_reply_none(request);
 }
@@ -163,7 +163,7 @@ static void on_made(struct mount_call *call, const struct dfs_files_result *resu
     *making = (struct making){.attributes = result->attributes, .handle = result->handle};
     next = mount_call_of(call->request, reply_made);
     next->ctx = making;
-    dfs_real_call(call->mount->real, store_made, next);
+    mount_host_call(call->mount, store_made, next);
 }
 
 static void on_mknod(fuse_req_t request, fuse_ino_t parent, const char *name, mode_t mode, dev_t device)

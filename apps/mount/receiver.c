@@ -28,11 +28,6 @@
 /* Then the loop looks at its connections. */
 #define READS_PER_TURN 16u
 
-/* From the kernel's protocol. The opcode follows the length of a request. */
-#define OPCODE_OFFSET 4u
-#define OPCODE_CREATE 35u
-#define OPCODE_TMPFILE 51u
-
 static void watch(struct mount *mount);
 
 /* Free slots --------------------------------------------------------------------------------------------------------- */
@@ -69,40 +64,17 @@ static void on_buffer(struct dfs_buf_waiter *waiter)
     dfs_real_call(receiver->slots[0].mount->real, fill_slots, receiver);
 }
 
-struct dfs_buf *mount_receiver_copy(struct mount *mount, const void *bytes, size_t count)
-{
-    struct dfs_buf *buf = dfs_buf_new(&mount->receiver.pool, count);
-
-    if (buf != NULL)
-        memcpy(buf->bytes, bytes, count);
-    return buf;
-}
-
 /* Requests ----------------------------------------------------------------------------------------------------------- */
-
-/* libfuse 3.14 does not know TMPFILE. It has the layout of CREATE, and its flags tell the two apart. */
-static void translate_tmpfile(uint8_t *request)
-{
-    uint32_t opcode;
-
-    memcpy(&opcode, request + OPCODE_OFFSET, sizeof opcode);
-    if (opcode == OPCODE_TMPFILE)
-        memcpy(request + OPCODE_OFFSET, &(const uint32_t){OPCODE_CREATE}, sizeof opcode);
-}
 
 /* On the loop. */
 static void handle(void *ctx)
 {
     struct mount_slot *slot = ctx;
     struct mount *mount = slot->mount;
-    const struct fuse_buf request = {.size = slot->count, .mem = slot->buf->bytes + REQUEST_OFFSET};
 
     if (mount->is_over)
         return;
-    translate_tmpfile(request.mem);
-    mount->received = slot->buf;
-    fuse_session_process_buf(mount->session, &request);
-    mount->received = NULL;
+    mount_request_handle(mount, slot->buf, REQUEST_OFFSET, slot->count);
     if (slot->buf->references > 1) { /* the machine keeps it: it has data to be written */
         dfs_buf_unref(slot->buf);
         slot->buf = NULL;

@@ -1,6 +1,13 @@
 /* The requests and capabilities that the mount offers to the kernel. */
 #include "apps/mount/requests.h"
 
+#include <string.h>
+
+/* From the kernel's protocol. The opcode follows the length of a request. */
+#define OPCODE_OFFSET 4u
+#define OPCODE_CREATE 35u
+#define OPCODE_TMPFILE 51u
+
 static void on_init(void *ctx, struct fuse_conn_info *kernel)
 {
     struct mount *mount = ctx;
@@ -34,4 +41,24 @@ struct fuse_lowlevel_ops mount_requests(const struct mount *mount)
     if (mount->options->has_xattrs || mount->has_acls)
         mount_xattrs_register(&ops);
     return ops;
+}
+
+/* libfuse 3.14 does not know TMPFILE. It has the layout of CREATE, and its flags tell the two apart. */
+static void translate_tmpfile(uint8_t *request)
+{
+    uint32_t opcode;
+
+    memcpy(&opcode, request + OPCODE_OFFSET, sizeof opcode);
+    if (opcode == OPCODE_TMPFILE)
+        memcpy(request + OPCODE_OFFSET, &(const uint32_t){OPCODE_CREATE}, sizeof opcode);
+}
+
+void mount_request_handle(struct mount *mount, struct dfs_buf *buf, size_t offset, size_t count)
+{
+    const struct fuse_buf request = {.size = count, .mem = buf->bytes + offset};
+
+    translate_tmpfile(request.mem);
+    mount->received = buf;
+    fuse_session_process_buf(mount->session, &request);
+    mount->received = NULL;
 }

@@ -108,10 +108,10 @@ static void on_setxattr(fuse_req_t request, fuse_ino_t node, const char *name, c
                                        .value_bytes = bytes,
                                        .is_unprivileged =
                                            fuse_req_ctx(request)->uid != 0 && strcmp(name, DFS_XATTR_ACCESS_ACL) == 0};
-    uint32_t *groups =
-        argument.is_unprivileged
-            ? mount_thread_groups(fuse_req_ctx(request)->pid, fuse_req_ctx(request)->gid, &argument.groups_count)
-            : NULL;
+    uint32_t *groups = argument.is_unprivileged
+                           ? mount_host_thread_groups(fuse_req_userdata(request), fuse_req_ctx(request)->pid,
+                                                      fuse_req_ctx(request)->gid, &argument.groups_count)
+                           : NULL;
 
     argument.groups = groups;
     if (flags == (XATTR_CREATE | XATTR_REPLACE))
