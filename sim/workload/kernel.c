@@ -242,6 +242,13 @@ void sim_kernel_call(struct sim_kernel *kernel, struct sim_call *call)
 void sim_kernel_intercept(struct sim_kernel *kernel,
                           bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result), void *arg)
 {
+    sim_kernel_replace(kernel, take, arg);
+    kernel->is_exercised = take != NULL;
+}
+
+void sim_kernel_replace(struct sim_kernel *kernel,
+                        bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result), void *arg)
+{
     kernel->take = take;
     kernel->take_arg = arg;
 }
@@ -283,7 +290,9 @@ struct sim_kernel *sim_kernel_new(struct sim_run *run, uint32_t client)
     kernel->client = client;
     kernel->queued_since = kernel->lost_since = DFS_NEVER;
     dfs_list_init(&kernel->dentries);
-    dfs_list_init(&kernel->inodes);
+    dfs_list_init(&kernel->unnamed);
+    dfs_map_init(&kernel->dentries_by_key, offsetof(struct dentry, key), sizeof(struct dentry_key), 0);
+    dfs_map_init(&kernel->inodes, offsetof(struct inode, node), sizeof(uint64_t), 0);
     dfs_list_init(&kernel->calls);
     dfs_list_init(&kernel->timers);
     dfs_buf_pool_init(&kernel->pool, POOL_BYTES);
@@ -324,6 +333,8 @@ void sim_kernel_free(struct sim_kernel *kernel)
     drop_calls(kernel);
     sim_caches_clear(kernel);
     dfs_free(sim_inode_get(kernel, DFS_NODE_ROOT));
+    dfs_map_close(&kernel->inodes);
+    dfs_map_close(&kernel->dentries_by_key);
     for (struct dfs_list *at; (at = dfs_list_pop(&kernel->timers)) != NULL;)
         timer_free(dfs_container_of(at, struct timer, link));
     dfs_buf_pool_close(&kernel->pool);

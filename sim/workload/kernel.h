@@ -154,6 +154,10 @@ bool sim_kernel_answered(struct sim_kernel *kernel, uint64_t command, const stru
 void sim_kernel_intercept(struct sim_kernel *kernel,
                           bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result), void *arg);
 
+/* The same for a real kernel that takes this one's place. Changes that write-behind loses are still counted. */
+void sim_kernel_replace(struct sim_kernel *kernel,
+                        bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result), void *arg);
+
 /* Makes sim_kernel_lost_since work. `kernels`: one for each mount, borrowed. */
 void sim_kernels_watch(struct sim_run *run, struct sim_kernel **kernels);
 /* The world's time from which write-behind may have lost changes of this mount; usually DFS_NEVER. */

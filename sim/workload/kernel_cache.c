@@ -2,6 +2,7 @@
 #include "sim/workload/kernel_internal.h"
 
 #include "core/base/assert.h"
+#include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 
@@ -98,13 +99,7 @@ void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, const struct
 
 struct inode *sim_inode_find(const struct sim_kernel *kernel, uint64_t node)
 {
-    for (struct dfs_list *at = kernel->inodes.next; at != &kernel->inodes; at = at->next) {
-        struct inode *inode = dfs_container_of(at, struct inode, link);
-
-        if (inode->node == node)
-            return inode;
-    }
-    return NULL;
+    return dfs_map_find(&kernel->inodes, &node);
 }
 
 struct inode *sim_inode_get(const struct sim_kernel *kernel, uint64_t node)
@@ -121,12 +116,17 @@ static struct inode *inode_add(struct sim_kernel *kernel, uint64_t node, uint64_
 
     inode->node = node;
     inode->entry = entry;
-    dfs_list_push(&kernel->inodes, &inode->link);
+    inode->serial = ++kernel->inodes_added;
+    dfs_list_init(&inode->names);
+    dfs_list_init(&inode->children);
+    dfs_map_insert(&kernel->inodes, inode);
+    dfs_list_push(&kernel->unnamed, &inode->link);
     return inode;
 }
 
-static void inode_free(struct inode *inode)
+static void inode_free(struct sim_kernel *kernel, struct inode *inode)
 {
+    (void)dfs_map_remove(&kernel->inodes, &inode->node);
     dfs_list_remove(&inode->link);
     dfs_free(inode->bytes);
     dfs_free(inode->pages);
@@ -170,11 +170,6 @@ static bool is_used(struct sim_kernel *kernel, const struct inode *inode)
 
     if (node == DFS_NODE_ROOT || inode->opens > 0 || inode->invalidations_due + inode->invalidations_waiting > 0)
         return true;
-    dfs_list_each(at, &kernel->dentries)
-    {
-        if (dfs_container_of(at, struct dentry, link)->node == node)
-            return true;
-    }
     dfs_list_each(at, &kernel->calls)
     {
         const struct sim_walk *walks = dfs_container_of(at, struct sim_call, state.link)->state.walks;
@@ -187,23 +182,38 @@ static bool is_used(struct sim_kernel *kernel, const struct inode *inode)
     return false;
 }
 
+static void dentry_detach(struct sim_kernel *kernel, struct dentry *dentry)
+{
+    struct inode *inode = sim_inode_get(kernel, dentry->node);
+    struct dfs_list *older = kernel->unnamed.prev;
+
+    dfs_list_remove(&dentry->of_node);
+    kernel->has_garbage = true;
+    if (!dfs_list_empty(&inode->names))
+        return;
+    while (older != &kernel->unnamed && dfs_container_of(older, struct inode, link)->serial > inode->serial)
+        older = older->prev;
+    dfs_list_insert(older->next, &inode->link);
+}
+
 static void dentry_free(struct sim_kernel *kernel, struct dentry *dentry)
 {
+    dentry_detach(kernel, dentry);
+    (void)dfs_map_remove(&kernel->dentries_by_key, &dentry->key);
+    dfs_list_remove(&dentry->of_parent);
     dfs_list_remove(&dentry->link);
     dfs_free(dentry);
-    kernel->has_garbage = true;
 }
 
 /* Drops the names of the node, and those in it. */
 void sim_dentries_evict(struct sim_kernel *kernel, uint64_t node)
 {
-    for (struct dfs_list *at = kernel->dentries.next; at != &kernel->dentries;) {
-        struct dentry *dentry = dfs_container_of(at, struct dentry, link);
+    struct inode *inode = sim_inode_find(kernel, node);
 
-        at = at->next;
-        if (dentry->node == node || dentry->parent == node)
-            dentry_free(kernel, dentry);
-    }
+    if (inode == NULL)
+        return;
+    dfs_list_each(at, &inode->names) dentry_free(kernel, dfs_container_of(at, struct dentry, of_node));
+    dfs_list_each(at, &inode->children) dentry_free(kernel, dfs_container_of(at, struct dentry, of_parent));
 }
 
 void sim_inodes_collect(struct sim_kernel *kernel)
@@ -211,7 +221,7 @@ void sim_inodes_collect(struct sim_kernel *kernel)
     if (!kernel->has_garbage)
         return;
     kernel->has_garbage = false;
-    for (struct dfs_list *at = kernel->inodes.next; at != &kernel->inodes;) {
+    for (struct dfs_list *at = kernel->unnamed.next; at != &kernel->unnamed;) {
         struct inode *inode = dfs_container_of(at, struct inode, link);
         const struct dfs_files_forget forget = {.node = inode->node, .times = inode->lookups};
 
@@ -220,21 +230,25 @@ void sim_inodes_collect(struct sim_kernel *kernel)
             continue;
         sim_dentries_evict(kernel, inode->node);
         sim_kernel_notify(kernel, DFS_FILES_FORGET, &forget, sizeof forget);
-        inode_free(inode);
+        at = inode->link.next; /* its children may have joined the list */
+        inode_free(kernel, inode);
     }
 }
 
 /* Names ------------------------------------------------------------------------------------------------------------ */
 
+static struct dentry_key key_of(uint64_t parent, const char *name)
+{
+    return (struct dentry_key){parent, dfs_hash64(0, name, strlen(name))};
+}
+
 struct dentry *sim_dentry_find(const struct sim_kernel *kernel, uint64_t parent, const char *name)
 {
-    for (struct dfs_list *at = kernel->dentries.next; at != &kernel->dentries; at = at->next) {
-        struct dentry *dentry = dfs_container_of(at, struct dentry, link);
+    const struct dentry_key key = key_of(parent, name);
+    struct dentry *dentry = dfs_map_find(&kernel->dentries_by_key, &key);
 
-        if (dentry->parent == parent && strcmp(dentry->name, name) == 0)
-            return dentry;
-    }
-    return NULL;
+    DFS_ASSERT(dentry == NULL || strcmp(dentry->name, name) == 0);
+    return dentry;
 }
 
 void sim_dentry_drop(struct sim_kernel *kernel, uint64_t parent, const char *name)
@@ -248,40 +262,36 @@ void sim_dentry_drop(struct sim_kernel *kernel, uint64_t parent, const char *nam
 void sim_dentry_set(struct sim_kernel *kernel, uint64_t parent, const char *name, uint64_t node, dfs_time_ns until)
 {
     struct dentry *dentry = sim_dentry_find(kernel, parent, name);
+    struct inode *inode = sim_inode_get(kernel, node);
 
     if (dentry == NULL) {
         dentry = dfs_alloc_zero(sizeof *dentry + strlen(name) + 1);
-        dentry->parent = parent;
+        dentry->key = key_of(parent, name);
         memcpy(dentry->name, name, strlen(name));
         dfs_list_push(&kernel->dentries, &dentry->link);
-    } else if (dentry->node != node) {
-        kernel->has_garbage = true;
+        dfs_list_push(&sim_inode_get(kernel, parent)->children, &dentry->of_parent);
+        dfs_map_insert(&kernel->dentries_by_key, dentry);
+    } else {
+        dentry_detach(kernel, dentry);
     }
+    dfs_list_remove(&inode->link);
+    dfs_list_push(&inode->names, &dentry->of_node);
     dentry->node = node;
     dentry->valid_until = until;
 }
 
 bool sim_kernel_drop_caches(struct sim_kernel *kernel)
 {
-    for (struct dfs_list *at; (at = dfs_list_pop(&kernel->dentries)) != NULL;)
-        dfs_free(dfs_container_of(at, struct dentry, link));
+    dfs_list_each(at, &kernel->dentries) dentry_free(kernel, dfs_container_of(at, struct dentry, link));
     kernel->has_garbage = true;
     sim_inodes_collect(kernel);
-    return dfs_list_empty(&kernel->calls) && kernel->inodes.next->next == &kernel->inodes;
+    return dfs_list_empty(&kernel->calls) && kernel->inodes.count == 1;
 }
 
 /* Leaves only the root. */
 void sim_caches_clear(struct sim_kernel *kernel)
 {
-    struct dfs_list *at;
-
-    while ((at = dfs_list_pop(&kernel->dentries)) != NULL)
-        dfs_free(dfs_container_of(at, struct dentry, link));
-    for (at = kernel->inodes.next; at != &kernel->inodes;) {
-        struct inode *inode = dfs_container_of(at, struct inode, link);
-
-        at = at->next;
-        inode_free(inode);
-    }
+    dfs_list_each(at, &kernel->dentries) dentry_free(kernel, dfs_container_of(at, struct dentry, link));
+    dfs_list_each(at, &kernel->unnamed) inode_free(kernel, dfs_container_of(at, struct inode, link));
     (void)inode_add(kernel, DFS_NODE_ROOT, 0);
 }

@@ -2,6 +2,7 @@
 #ifndef DFS_SIM_WORKLOAD_KERNEL_INTERNAL_H
 #define DFS_SIM_WORKLOAD_KERNEL_INTERNAL_H
 
+#include "core/base/map.h"
 #include "sim/workload/kernel.h"
 
 #define PAGE_BYTES ((size_t)4096)
@@ -13,7 +14,10 @@ struct page {
 };
 
 struct inode {
-    struct dfs_list link;
+    struct dfs_list link; /* in `unnamed` */
+    struct dfs_list names;
+    struct dfs_list children;
+    uint64_t serial; /* orders inodes by age */
     uint64_t node;
     uint64_t entry;
     uint64_t lookups; /* for FORGET */
@@ -30,9 +34,16 @@ struct inode {
     size_t pages_count;
 };
 
+struct dentry_key {
+    uint64_t parent;
+    uint64_t name_hash;
+};
+
 struct dentry {
     struct dfs_list link;
-    uint64_t parent;
+    struct dfs_list of_node;   /* in its `names` */
+    struct dfs_list of_parent; /* in its `children` */
+    struct dentry_key key;
     uint64_t node;
     dfs_time_ns valid_until;
     char name[];
@@ -42,12 +53,16 @@ struct sim_kernel {
     struct sim_run *run;
     uint32_t client;
     struct dfs_list dentries;
-    struct dfs_list inodes;
+    struct dfs_map dentries_by_key;
+    struct dfs_map inodes;
+    struct dfs_list unnamed; /* inodes without a dentry, oldest first; only these can be forgotten */
+    uint64_t inodes_added;
     struct dfs_list calls;
     struct dfs_list timers;
     struct dfs_buf_pool pool;
     bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result);
     void *take_arg;
+    bool is_exercised;
     dfs_time_ns queued_since; /* DFS_NEVER: the write-behind queue is empty */
     dfs_time_ns lost_since;
     uint64_t queue_errors;

@@ -23,7 +23,7 @@ static void after_step(struct sim_run *run, void *state, struct sim_host *host, 
     if (kernel == NULL || files == NULL)
         return;
     /* The exerciser judges the losses that it causes. */
-    if (files->queue.errors > kernel->queue_errors && kernel->take == NULL) {
+    if (files->queue.errors > kernel->queue_errors && !kernel->is_exercised) {
         kernel->lost_since = dfs_time_min(kernel->lost_since, kernel->queued_since);
         kernel->dropped += files->queue.errors - kernel->queue_errors;
         sim_nemesis_each(run->nemesis, note_fault, &has_fault);
