@@ -184,7 +184,7 @@ endforeach()
 # The target "programs" is everything that is installed; "test-programs" is the rest.
 add_custom_target(programs)
 foreach(target dfs-manual dfs-auth-manual dfs-meta-manual dfs-data-manual dfs-control-manual
-    dfs-s3-manual mount.dfs-manual dfs_static dfs-sim-data)
+    dfs-s3-manual mount.dfs-manual dfs_static dfs-sim-data dfs-sim-exec)
   if(TARGET ${target})
     add_dependencies(programs ${target})
   endif()
@@ -197,6 +197,9 @@ set(CPACK_COMPONENTS_ALL dfs-server dfs-client dfs-s3 dfs-sim libdfs0 libdfs-dev
 if(TARGET mount.dfs)
   list(APPEND CPACK_COMPONENTS_ALL dfs-mount)
 endif()
+if(TARGET dfs-sim-exec)
+  list(APPEND CPACK_COMPONENTS_ALL dfs-sim-exec)
+endif()
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_GROUPING IGNORE)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
@@ -204,7 +207,7 @@ set(CPACK_STRIP_FILES ON)
 set(CPACK_PACKAGE_CONTACT "dfs maintainers <maintainers@dfs.invalid>")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-foreach(package SERVER CLIENT SIM MOUNT S3)
+foreach(package SERVER CLIENT SIM SIM-EXEC MOUNT S3)
   string(TOLOWER dfs-${package} CPACK_DEBIAN_DFS-${package}_PACKAGE_NAME)
 endforeach()
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_SECTION net)
@@ -230,6 +233,10 @@ set(CPACK_COMPONENT_DFS-S3_DESCRIPTION
 set(CPACK_DEBIAN_DFS-SIM_PACKAGE_SECTION devel)
 set(CPACK_COMPONENT_DFS-SIM_DESCRIPTION
   "Deterministic simulator for the dfs distributed file system.\nIt injects the faults of a scenario and checks that no acknowledged write is lost.")
+set(CPACK_DEBIAN_DFS-SIM-EXEC_PACKAGE_SECTION devel)
+set(CPACK_DEBIAN_DFS-SIM-EXEC_PACKAGE_DEPENDS "dfs-sim (= ${PROJECT_VERSION})")
+set(CPACK_COMPONENT_DFS-SIM-EXEC_DESCRIPTION
+  "Runs real programs on FUSE mounts of a simulated dfs cluster.\nIt provides the commands dfs-sim exec and dfs-sim replay.")
 set(CPACK_DEBIAN_LIBDFS0_PACKAGE_NAME libdfs0)
 set(CPACK_DEBIAN_LIBDFS0_PACKAGE_SECTION libs)
 set(CPACK_COMPONENT_LIBDFS0_DESCRIPTION

@@ -62,6 +62,7 @@ ARROWS = {
     "sim": ("core", "apps/options", "net_sim", "sim"),  # main.c
     **{f"sim/{folder}": ("core", "apps/options", "net_sim", *(f"sim/{lower}" for lower in SIM[:level]))
        for level, folder in enumerate(SIM)},
+    "sim/exec": ("core", "net_sim", "sim", "apps/common", "apps/mount"),  # dfs-sim-exec runs the mount's handlers
     "sim/posix": (),  # the model of the mount's contract shares nothing with what it judges
     "tests": ("core", "net_real", "net_sim", "apps", "sim"),
     "ci/benches": (),

@@ -1,7 +1,8 @@
 # dfs-sim is main.c over a library, so that tests reach everything else.
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
-list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.c)
+file(GLOB exec CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/exec/*.c)
+list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.c ${exec})
 dfs_archive(dfs_sim_lib SOURCES ${sources} LINK dfs_net_sim dfs_options dfs_core dfs_outside PkgConfig::JANSSON m)
 foreach(function dfs_jws_verify dfs_jwt_key_is_public_p256 # see world/memo.c
     meta_reply meta_reply_written # see s3/history.c
@@ -52,4 +53,8 @@ if(main)
   install(FILES ${PROJECT_SOURCE_DIR}/docs/simulator.md ${PROJECT_SOURCE_DIR}/docs/scenarios.md
           DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs-sim COMPONENT dfs-sim)
   install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs-sim RENAME copyright COMPONENT dfs-sim)
+endif()
+
+if(TARGET dfs_mount_handlers)
+  add_subdirectory(exec)
 endif()

@@ -5,7 +5,6 @@
 #include "core/conf/words.h"
 
 #include <commit.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
 #include <limits.h>
@@ -71,20 +70,6 @@ static void hold_standard_files(void)
     }
 }
 
-/* Checks that all output was written. Otherwise a user could not rely on exit code 0. */
-static int printed(int code)
-{
-    const bool bad = ferror(stdout) != 0;
-    const int error = fflush(stdout) == 0 ? 0 : errno;
-
-    if (!bad && error == 0)
-        return code;
-    const int world =
-        sim_world_error("cannot write standard output: %s", error != 0 ? strerror(error) : "incomplete write");
-
-    return code == 0 ? world : code;
-}
-
 static int command(int argc, char **argv)
 {
     const char *names[COMMANDS_MAX];
@@ -112,5 +97,5 @@ int main(int argc, char **argv)
     hold_standard_files();
     keep_memory();
     json_object_seed(1); /* otherwise the order of keys would depend on the process */
-    return printed(command(argc, argv));
+    return sim_command_flush(command(argc, argv));
 }

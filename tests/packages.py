@@ -46,6 +46,15 @@ def test_the_server_package_brings_kill() -> None:
     expect(settings("dfs-meta.service", "ExecReload")[0] == "kill" and "procps" in depends, f"Depends: {depends}")
 
 
+def test_only_exec_needs_fuse() -> None:
+    plain, extra = (output("dpkg-deb", "--field", *TOP.glob(f"{name}_*.deb"), "Depends")
+                    for name in ("dfs-sim", "dfs-sim-exec"))
+    expect("fuse" not in plain and "libfuse" in extra and "dfs-sim (=" in extra, f"Depends: {plain} and {extra}")
+    expect(os.access(TOP / "root/usr/share/doc/dfs-sim-exec/examples/results.sh", os.X_OK), "the examples cannot run")
+    _, _, err = harness.run(TOP / "root/usr/bin/dfs-sim", "replay", __file__)
+    expect(b"not a recording" in err, f"dfs-sim does not start dfs-sim-exec: {err!r}")
+
+
 def test_the_gateway_package() -> None:
     """Its unit is as confined as a server's, but has a user who cannot read the cluster's keys."""
     unit = "dfs-s3.service"

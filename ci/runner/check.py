@@ -26,6 +26,7 @@ REFERENCE = r"docs/.*|(apps|core|sim)/.*\.(c|h|def)"
 # Real tests are added by their COVERS, and clang-tidy for any C file.
 ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"sim/scenarios/README\.md", ("sim/language",)),
+    (r"sim/exec/.*|tests/exec/.*|docs/exec\.md", ("real/sim_exec",)),
     (r"README\.md|docs/quick-start\.md", ("real/quick_start",)),
     (r".*\.md|LICENSE|docs/.*|\.gitignore|\.flake8|\.clang-format|ci/bench.*", ()),
     (r"core/(base|env|wire|conf|setup)/.*\.(c|h|def)", (*CORE, *CORE_UNITS)),

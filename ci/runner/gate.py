@@ -80,7 +80,8 @@ def shorter(base: str) -> list[Test]:
         *variants(),
         suite.determinism([path for path in scenarios if part_of(path, PERTURBED_PART) == 0]),
         suite.tidy(base, "--no-analyzer"),
-        Test("mutants", "tests/mutants/run --without swarm explore unit --most 5", suite.RELEASE, 20, group="sim"),
+        Test("mutants", "tests/mutants/run --without swarm explore unit exec --most 5", suite.RELEASE, 20,
+             group="sim"),
         dataclasses.replace(traces, command=f"{traces.command} --extents on", group="real"),
     ]
 

@@ -118,6 +118,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                     [dataclasses.replace(test, command=f"DFS_ALL_ORDERS=1 {test.command}")
                      for test in suite.real("upgrade", prefix="soak/")]),
         "mount": ("third-party programs and test suites on a mount", suite.real("mount_soak", prefix="soak/")),
+        "exec": ("SQLite and git for 200 seeds each, fsx and other programs under dfs-sim exec, and their replays",
+                 suite.real("sim_exec_soak", prefix="soak/")),
         "s3-tests": ("the tests of ceph/s3-tests that lie within the gateway's scope", real("s3-tests", "s3_suite.py")),
         "old-kernel": ("tests of the mount on Debian's kernel, under qemu",
                        one("old-kernel", "tests/real/old_kernel.py")),

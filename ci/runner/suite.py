@@ -64,7 +64,8 @@ PATH_TESTS = ("unit/auth/*", "unit/client/*", "unit/data/*", "unit/meta/*", "sto
 
 # Scripts of tests/real that have no COVERS, because they are run in another way.
 REAL_ELSEWHERE = ("hosts", "hosts_backup", "hosts_control", "hosts_daily", "hosts_failover", "hosts_soak",
-                  "hosts_upgrade", "discovery_control", "library_sanitized", "mount_soak", "old_kernel", "s3_suite")
+                  "hosts_upgrade", "discovery_control", "library_sanitized", "mount_soak", "old_kernel", "s3_suite",
+                  "sim_exec_soak")
 
 # A change to one of these adds the tests in fresh Debian systems, which download them.
 PACKAGING = ("CMakeLists.txt", "apps/*CMakeLists.txt", "sim/CMakeLists.txt", "apps/packages/*", "ci/github/*",
@@ -257,7 +258,7 @@ def simulator(base: str) -> list[Test]:
         stage("perfetto", 3),
         Test("sim/page", f"tests/page/run {SIM} && tests/page/coverage {SIM}", RELEASE, 30, tools=("chromium",)),
         Test("sim/drill-page", f"tests/page/drill {SIM}", RELEASE, 10, tools=("chromium",)),
-        Test("mutants", "tests/mutants/run --without swarm --most 20" +
+        Test("mutants", "tests/mutants/run --without swarm exec --most 20" +
              (f" --changed {base} --sample 4" if base else ""), RELEASE, 80))
 
 

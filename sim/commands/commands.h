@@ -102,6 +102,8 @@ extern const struct sim_command sim_command_costs;
 extern const struct sim_command sim_command_explore;
 extern const struct sim_command sim_command_shrink;
 extern const struct sim_command sim_command_diverge;
+extern const struct sim_command sim_command_exec;
+extern const struct sim_command sim_command_replay;
 
 /* All commands; NULL ends the list. */
 extern const struct sim_command *const sim_commands[];

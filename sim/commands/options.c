@@ -292,3 +292,16 @@ uint32_t sim_command_workers(uint32_t most)
 
     return count < 1 ? 1 : count > (long)most ? most : (uint32_t)count;
 }
+
+int sim_command_flush(int code)
+{
+    const bool bad = ferror(stdout) != 0;
+    const int error = fflush(stdout) == 0 ? 0 : errno;
+
+    if (!bad && error == 0)
+        return code;
+    const int world =
+        sim_world_error("cannot write standard output: %s", error != 0 ? strerror(error) : "incomplete write");
+
+    return code == 0 ? world : code;
+}

@@ -88,6 +88,9 @@ bool sim_seeds_read(const char *text, uint64_t *ret_first, uint64_t *ret_last);
 int sim_usage_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int sim_world_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
+/* Flushes standard output. Returns `code`, or 7 instead of 0 if some output could not be written. */
+int sim_command_flush(int code);
+
 /* The default of --jobs: one process for each processor, but not more than `most`. */
 uint32_t sim_command_workers(uint32_t most);
 

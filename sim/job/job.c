@@ -138,6 +138,8 @@ static void attach(struct sim_run *run, void *arg)
 
     attachments->run = run;
     sim_crash_follow(run);
+    if (attachments->job->extension != NULL)
+        attachments->job->extension->attach(run, attachments->job->extension->driver.arg);
     if (attachments->job->progress)
         sim_progress_attach(run);
     if (attachments->streams[STREAM_TRACE] != NULL)
@@ -182,7 +184,7 @@ static json_t *run_scenario(const struct sim_job *job, const struct sim_scenario
     struct sim_run *run = sim_run_new(scenario, &options);
     json_t *outcome;
 
-    sim_run_go(run);
+    sim_run_drive(run, job->extension != NULL ? &job->extension->driver : NULL);
     at_work = NULL;
     outcome = json_pack("{s:o, s:o}", "result", sim_run_json(run), "coverage",
                         run->coverage != NULL ? sim_coverage_json(run->coverage) : json_null());
@@ -198,6 +200,8 @@ static json_t *run_scenario(const struct sim_job *job, const struct sim_scenario
 
     sim_crash_follow(NULL);
     sim_run_free(run);
+    if (job->extension != NULL)
+        job->extension->finish(outcome, job->extension->driver.arg);
     sim_record_free(attachments->record);
     sim_trace_file_free(attachments->trace);
     sim_html_free(attachments->html);
@@ -245,11 +249,16 @@ static json_t *job_do(const struct sim_job *job)
                                              [STREAM_HISTORY] = job->history_file};
     struct sim_scenario scenario;
     struct dfs_conf_error error;
+    struct dfs_why why;
     struct attachments attachments = {.job = job};
 
     if (sim_source_read(job->source, job->seed, &scenario, &error) != DFS_OK) {
         sim_scenario_close(&scenario);
         return failure(2, error.text);
+    }
+    if (job->extension != NULL && !job->extension->prepare(&scenario, job->extension->driver.arg, &why)) {
+        sim_scenario_close(&scenario);
+        return failure(2, why.text);
     }
     const char *bad = streams_open(attachments.streams, files);
     json_t *outcome = bad != NULL ? cannot_write(bad) : run_scenario(job, &scenario, &attachments);

@@ -35,8 +35,18 @@ void sim_source_close(struct sim_source *source);
 enum dfs_status sim_source_read(const struct sim_source *source, uint64_t seed, struct sim_scenario *ret_scenario,
                                 struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
 
+/* Adds an external workload to a job. All functions are called in the child, with `driver.arg`. */
+struct sim_job_extension {
+    /* May change the scenario, also during the run. false: it is unsuitable. */
+    bool (*prepare)(struct sim_scenario *scenario, void *arg, struct dfs_why *ret_why);
+    void (*attach)(struct sim_run *run, void *arg);
+    struct sim_driver driver;
+    void (*finish)(json_t *outcome, void *arg); /* after the run has been freed */
+};
+
 struct sim_job {
     const struct sim_source *source;
+    const struct sim_job_extension *extension; /* may be NULL */
     uint64_t seed;
     bool coverage;
     const char *trace_file; /* NULL: none */

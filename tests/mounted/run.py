@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Do ordinary programs work in a directory that is already a mount? One line a check; the exit code is 1 when one failed.
 
-    tests/mounted/run.py DIRECTORY [--only NAME...] [--soak]
+    tests/mounted/run.py DIRECTORY [--only NAME...] [--without NAME...] [--soak]
 
 Each check works in a new folder of the directory, which goes afterwards. On a plain directory of a disk all must pass.
 """
@@ -75,12 +75,17 @@ def main() -> int:
     parser = argparse.ArgumentParser(description="Try ordinary programs in a mounted directory.")
     parser.add_argument("directory", type=pathlib.Path, help="a directory of the mount")
     parser.add_argument("--only", nargs="+", default=[], metavar="NAME", choices=list(every_check()), help="these checks")
+    parser.add_argument("--without", nargs="+", default=[], metavar="NAME", choices=list(every_check()),
+                        help="omit these checks")
     parser.add_argument("--soak", action="store_true", help=f"work {SOAK_TIMES} times as long where that finds more")
     chosen = parser.parse_args()
     if not chosen.directory.is_dir():
         parser.error(f"{chosen.directory} is no directory")
+    names = [name for name in chosen.only or every_check() if name not in chosen.without]
+    if not names:
+        parser.error("--without leaves no check")
     harness.end_in_order()
-    return 1 if run(chosen.directory.resolve(), chosen.only, chosen.soak) else 0
+    return 1 if run(chosen.directory.resolve(), names, chosen.soak) else 0
 
 
 if __name__ == "__main__":
