@@ -12,6 +12,7 @@
  */
 #include "core/base/mem.h"
 #include "core/data/data.h"
+#include "core/meta/copies/removals.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/replication.h"
 #include "core/meta/server/server.h"
@@ -21,7 +22,6 @@
 #include "sim/checkers/kept.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
-#include "sim/world/settings.h"
 #include "sim/world/exemptions.h"
 
 #include <stdio.h>
@@ -39,10 +39,9 @@
 #define GIVEN_UP_NS (10 * DFS_SECONDS)
 
 struct quiet {
-    dfs_time_ns given_up_at;   /* when a metadata server was last seen that had given up; 0: never */
-    dfs_time_ns moved_at;      /* when such a message was last sent, in the world's time */
-    struct sim_host_set taken; /* servers whose store or identity a fault has taken */
-    bool is_busy;              /* when at_rest last looked */
+    dfs_time_ns given_up_at; /* when a metadata server was last seen that had given up; 0: never */
+    dfs_time_ns moved_at;    /* when such a message was last sent, in the world's time */
+    bool is_busy;            /* when at_rest last looked */
 };
 
 static void on_moved(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
@@ -63,10 +62,8 @@ static const struct sim_message_hook moving_messages[] = {
     {.number = DFS_MSG_JOIN, .when = SIM_SENT | SIM_BLIND, .seen = on_moved},
 };
 
-/* A server that runs without a fault must be a member again, even if it was refused several times. Exempt: servers
- * whose identity or store a fault has taken. */
-static bool members_at_rest(struct sim_run *run, const struct quiet *quiet, const struct dfs_meta *meta, char *why,
-                            size_t room)
+/* A server that runs without a fault must be a member again, even if it was refused several times. */
+static bool members_at_rest(struct sim_run *run, const struct dfs_meta *meta, char *why, size_t room)
 {
     struct dfs_meta_node_view view;
 
@@ -76,8 +73,7 @@ static bool members_at_rest(struct sim_run *run, const struct quiet *quiet, cons
         const uint32_t data = sim_checker_data_index(run, &view.node);
 
         if (data == UINT32_MAX || view.state == DFS_NODE_ACTIVE || view.state == DFS_NODE_DRAINING ||
-            sim_nemesis_touches(run->nemesis, 2 + data, 0) ||
-            SIM_EXEMPT(run, PROGRESS_STORE_TAKEN, sim_host_set_has(&quiet->taken, 2 + data)))
+            sim_nemesis_touches(run->nemesis, 2 + data, 0))
             continue;
         (void)snprintf(why, room, "d%u is running and unaffected by faults, but the metadata server considers it %s",
                        data + 1, dfs_node_state_name(view.state));
@@ -109,13 +105,26 @@ static bool standbys_follow(const struct sim_run *run, struct quiet *quiet, char
     return quiet->given_up_at == 0 || now - quiet->given_up_at >= GIVEN_UP_NS;
 }
 
-static void on_touch(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault, struct sim_host *host,
-                     bool begins)
+/* Whether a block of any version that the leader keeps, be it in the trash, lacks a usable replica. */
+static bool lacks_replicas(struct sim_run *run, const struct dfs_meta *meta)
 {
-    struct quiet *quiet = arg;
+    struct sim_host_set active;
 
-    (void)index, (void)begins;
-    sim_store_taken_note(run, &quiet->taken, fault, host);
+    (void)sim_copies_active(run, &active);
+    for (const struct sim_version *version = NULL; (version = sim_copies_version_next(run->copies, version)) != NULL;) {
+        for (uint32_t i = 0; i < version->blocks_count && meta_namespace_file(meta->ns, &version->file) != NULL; i++) {
+            const struct sim_block *block = version->blocks[i];
+            uint32_t usable = 0;
+
+            for (uint32_t k = 0; block != NULL && k < block->holders_count; k++)
+                usable += sim_host_set_has(&active, 2 + block->holders[k].data) &&
+                          (block->corrupt >> k % SIM_COPIES_PLACES_MAX & 1) == 0 &&
+                          sim_copies_has(run, block->holders[k].data, block);
+            if (block != NULL && usable < sim_copies_wanted(run, &block->id))
+                return true;
+        }
+    }
+    return false;
 }
 
 /* Stale counters do not keep a run from ending; the checker `accounting` reports them. */
@@ -129,12 +138,13 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
         (void)snprintf(why, room, "the metadata server is not serving requests");
         return !sim_cluster_any_meta_is_up(run->cluster);
     }
-    if (!standbys_follow(run, quiet, why, room) || !members_at_rest(run, quiet, meta, why, room))
+    if (!standbys_follow(run, quiet, why, room) || !members_at_rest(run, meta, why, room))
         return false;
     dfs_meta_account(meta, &account);
     const bool was_busy = quiet->is_busy;
 
-    quiet->is_busy = account.copies_running != 0 || account.removals_waiting != 0 || meta_replication_is_pending(meta);
+    quiet->is_busy = account.copies_running != 0 || account.removals_waiting != 0 ||
+                     meta_replication_is_pending(meta) || (account.blocks_under != 0 && !lacks_replicas(run, meta));
     if (!quiet->is_busy)
         return true;
     if (!was_busy) /* the work may have just begun, for example because a session has timed out */
@@ -151,21 +161,21 @@ const struct sim_checker sim_checker_progress = {
     .state_bytes = sizeof(struct quiet),
     .hooks = {.messages = moving_messages,
               .messages_count = sizeof moving_messages / sizeof moving_messages[0],
-              .fault = on_touch,
               .at_rest = at_rest}};
 
 /* accounting ----------------------------------------------------------------------------------------------------------- */
 
 /* A server in maintenance is told which blocks to remove when it comes back. */
-static bool any_in_maintenance(const struct dfs_meta *meta)
+static uint64_t count_deferred(const struct dfs_meta *meta)
 {
-    struct dfs_meta_node_view view;
+    uint64_t count = 0;
 
-    for (size_t i = 0; dfs_meta_node_at(meta, i, &view); i++) {
-        if (view.state == DFS_NODE_MAINTENANCE)
-            return true;
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        count += node->state == DFS_NODE_MAINTENANCE ? node->removals->count + node->removals->forgot : 0;
     }
-    return false;
+    return count;
 }
 
 struct accounting {
@@ -206,7 +216,6 @@ static void accounting_end(struct sim_run *run, void *arg, bool settled)
 {
     struct dfs_meta *meta = sim_cluster_meta(run->cluster);
     struct dfs_meta_accounting account;
-    struct sim_copies_count count;
 
     (void)arg;
     structures_check(run);
@@ -221,16 +230,11 @@ static void accounting_end(struct sim_run *run, void *arg, bool settled)
         sim_run_violation(run, "accounting", sim_cluster_meta_host(run->cluster),
                           "the cluster is idle, but %llu bytes are still reserved for block transfers",
                           (unsigned long long)account.receiving_bytes);
-    if (account.removals_waiting != 0 && !SIM_EXEMPT(run, ACCOUNTING_MAINTENANCE, any_in_maintenance(meta)))
+    if (account.removals_waiting != count_deferred(meta))
         sim_run_violation(run, "accounting", sim_cluster_meta_host(run->cluster),
                           "the cluster is idle, but %llu deletions are still counted as pending",
                           (unsigned long long)account.removals_waiting);
-    sim_copies_look(run, NULL, &count);
-    /* When every block can have all its copies, metadata's count must agree with the disks. With a trash it need not,
-     * because metadata also counts versions in the trash. */
-    if (count.under == 0 && count.active >= sim_setting_range(run->cluster, DFS_SETTING_AT_replication, 0).max &&
-        account.blocks_under != 0 &&
-        !SIM_EXEMPT(run, ACCOUNTING_TRASH, run->cluster->options.settings.trash_keep_ns != 0))
+    if (account.blocks_under != 0 && !lacks_replicas(run, meta))
         sim_run_violation(
             run, "accounting", sim_cluster_meta_host(run->cluster),
             "the metadata server counts %llu under-replicated blocks, but all blocks have enough replicas on disk",
@@ -259,11 +263,10 @@ struct upload {
 };
 
 struct state {
-    size_t part;               /* offset of struct upload in a file's record */
-    struct sim_host_set taken; /* servers whose store or identity a fault has taken */
-    dfs_time_ns scanned_at;    /* when the disks were last scanned; 0: not yet */
-    dfs_time_ns started_at;    /* metadata's newest start after time 0, in the world's time; 0: there was none */
-    dfs_time_ns *reported_at;  /* when each data server last sent JOIN or REMOVE_DONE, or was told to rejoin */
+    size_t part;              /* offset of struct upload in a file's record */
+    dfs_time_ns scanned_at;   /* when the disks were last scanned; 0: not yet */
+    dfs_time_ns started_at;   /* metadata's newest start after time 0, in the world's time; 0: there was none */
+    dfs_time_ns *reported_at; /* when each data server last sent JOIN or REMOVE_DONE, or was told to rejoin */
 };
 
 static void init(struct sim_run *run, void *arg)
@@ -361,15 +364,6 @@ static void on_status(struct sim_run *run, void *arg, const struct sim_seen *see
         note_report(run, arg, seen->message->to);
 }
 
-static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault, struct sim_host *host,
-                     bool begins)
-{
-    struct state *state = arg;
-
-    (void)index, (void)begins;
-    sim_store_taken_note(run, &state->taken, fault, host);
-}
-
 /* An upload that is silent may keep its blocks for this time. */
 static dfs_duration_ns young_ns(const struct sim_run *run)
 {
@@ -452,8 +446,8 @@ static uint64_t orphans_count(struct sim_run *run, struct state *state, bool str
         if (!sim_host_set_has(&active, i + 2))
             continue;
         scan.may_keep = sim_kept_blocks(run, i);
-        sim_disk_each(run->cluster->data[i].disk, SIM_NOW, check_block, &scan);
-        if (scan.orphans == 0 || SIM_EXEMPT(run, ORPHANS_STORE_TAKEN, sim_host_set_has(&state->taken, i + 2)))
+        sim_disk_each(sim_host_disk(sim_copies_host(run, i)), SIM_NOW, check_block, &scan);
+        if (scan.orphans == 0)
             continue;
         if (count == 0)
             *ret_scan = scan;
@@ -556,7 +550,6 @@ const struct sim_checker sim_checker_orphans = {.name = "orphans",
                                                           .close = close_state,
                                                           .messages = messages,
                                                           .messages_count = sizeof messages / sizeof messages[0],
-                                                          .fault = on_fault,
                                                           .metadata_changed = on_metadata,
                                                           .at_rest = orphans_at_rest,
                                                           .end = orphans_end}};

@@ -94,7 +94,9 @@ static const struct meta_version *leftover(struct sim_run *run)
         return NULL;
     sim_nemesis_each(run->nemesis, note_restore, &was_restored);
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL) {
-        if (version->path == 0 ||
+        const struct sim_version *known = sim_copies_version_of(run->copies, &version->file.id);
+
+        if (version->path == 0 || (known != NULL && known->snapshots > 0) ||
             (meta_version_is_hidden(version) &&
              SIM_EXEMPT(run, SESSIONS_RESTORED, was_restored && meta_trash_hold_ns(meta, version) > 0)))
             continue;

@@ -261,8 +261,7 @@ static struct dfs_meta_status *status_of(const struct sim_run *run)
     const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
 
     if (meta == NULL || run->nemesis == NULL ||
-        SIM_EXEMPT(run, HEALTH_METADATA_FAULT, sim_nemesis_touches_metadata(run->nemesis, NOTICE_NS)) ||
-        SIM_EXEMPT(run, HEALTH_OUTDATED, sim_nemesis_was_outdated(run->nemesis, 0)))
+        SIM_EXEMPT(run, HEALTH_METADATA_FAULT, sim_nemesis_touches_metadata(run->nemesis, NOTICE_NS)))
         return NULL;
     const uint16_t cap = dfs_meta_config_of(meta)->protocol_cap;
     struct dfs_meta_status *status = cap == 0 || cap >= DFS_PROTOCOL_7 ? dfs_meta_status_new(meta, true) : NULL;
