@@ -382,7 +382,7 @@ static bool plain_world(struct sim_scenario *scenario, size_t number)
     else if (number == 4)
         scenario->cluster.servers_per_host = 1;
     else
-        scenario->settle_ns = plain.settle_ns;
+        scenario->settle_ns = scenario->settle_restarts ? scenario->settle_ns : plain.settle_ns;
     return true;
 }
 

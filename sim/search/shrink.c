@@ -329,9 +329,8 @@ static void lossless(struct sim_scenario *scenario)
     leave_out(scenario, 0, 1);
 }
 
-/* Records the run with every loss as a fault, and takes the result if it still fails. First it tries without the
- * network's own losses, then with those before time 0. */
-static bool losses_as_faults(struct shrinking *s)
+/* Records a run of the best scenario so far. Close *recorded if it returns true. */
+static bool record_best(struct shrinking *s, unsigned detail, struct sim_scenario *recorded)
 {
     char *text = sim_scenario_text(&s->best);
     const struct sim_source best = {.file = "shrink", .bytes = text, .count = strlen(text)};
@@ -340,14 +339,22 @@ static bool losses_as_faults(struct shrinking *s)
                                 .events_max = s->events_max,
                                 .seconds_max = CANDIDATE_SECONDS,
                                 .record_file = s->record_file,
-                                .record_detail = SIM_RECORD_NETWORK};
-    struct sim_scenario recorded, without;
-    bool taken = false;
+                                .record_detail = detail};
 
     s->shrink->runs++;
     json_decref(sim_job_run(&job));
     dfs_free(text);
-    if (!scenario_load(s, &recorded))
+    return scenario_load(s, recorded);
+}
+
+/* Records the run with every loss as a fault, and takes the result if it still fails. First it tries without the
+ * network's own losses, then with those before time 0. */
+static bool losses_as_faults(struct shrinking *s)
+{
+    struct sim_scenario recorded, without;
+    bool taken = false;
+
+    if (!record_best(s, SIM_RECORD_NETWORK, &recorded))
         return false;
     if (is_lossy(&recorded) && recorded.faults_count > 0) {
         copy(&recorded, &without);
@@ -428,7 +435,59 @@ static enum dfs_status record(struct shrinking *s, struct dfs_why *why)
     return status;
 }
 
-static enum dfs_status read_record(struct shrinking *s, struct dfs_why *why)
+enum section { FAULTS, WORKLOAD, OPERATOR, GATEWAYS, EXERCISES, SCRIPT, SECTIONS };
+
+static bool make_without_section(struct sim_scenario *scenario, size_t section, size_t unused)
+{
+    char *before = sim_scenario_text(scenario);
+
+    (void)unused;
+    if (section == FAULTS)
+        scenario->faults_count = 0;
+    else if (section == WORKLOAD)
+        scenario->works_count = 0;
+    else if (section == OPERATOR)
+        scenario->admin = (struct sim_operator_words){0};
+    else if (section == GATEWAYS)
+        scenario->s3.gateways = 0;
+    else if (section == EXERCISES)
+        scenario->cluster.mount.exercise = scenario->cluster.mount.bursts = 0;
+    else
+        scenario->script[0] = '\0';
+    const bool changed = is_changed(before, scenario);
+
+    dfs_free(before);
+    return changed;
+}
+
+/* Takes the scenario as it was drawn or written, unless it has `random` faults, which only a recording can write. */
+static bool take_source(struct shrinking *s)
+{
+    struct sim_scenario source;
+    struct dfs_conf_error error;
+    bool is_writable = sim_source_read(s->shrink->source, s->shrink->seed, &source, &error) == DFS_OK;
+
+    for (size_t i = 0; i < source.faults_count; i++)
+        is_writable &= source.faults[i].kind != SIM_FAULT_RANDOM;
+    if (is_writable && take_if_it_fails(s, &source))
+        return true;
+    sim_scenario_close(&source);
+    return false;
+}
+
+/* Removes whole sections, faults and mixes. Then turns the mixes into single operations, if these still fail. */
+static void coarsely(struct shrinking *s)
+{
+    struct sim_scenario recorded;
+
+    for (size_t section = 0; section != SIZE_MAX;)
+        section = try_from(s, section, SECTIONS, make_without_section, 0);
+    (void)fewer(s);
+    if (record_best(s, 0, &recorded) && !take_if_it_fails(s, &recorded))
+        sim_scenario_close(&recorded);
+}
+
+static enum dfs_status begin(struct shrinking *s, struct dfs_why *why)
 {
     struct trial trial = {0};
 
@@ -437,6 +496,10 @@ static enum dfs_status read_record(struct shrinking *s, struct dfs_why *why)
                     s->shrink->way);
         return DFS_IO;
     }
+    s->shrink->faults_before = s->best.faults_count;
+    s->shrink->works_before = s->best.works_count;
+    if (take_source(s))
+        return DFS_OK;
     if (trial_start(s, &trial, &s->best))
         trial_end(s, &trial);
     if (!trial.fails) {
@@ -479,10 +542,9 @@ enum dfs_status sim_shrink_run(struct sim_shrink *shrink, struct dfs_why *ret_wh
     enum dfs_status status = record(&s, ret_why);
 
     if (status == DFS_OK)
-        status = read_record(&s, ret_why);
+        status = begin(&s, ret_why);
     if (status == DFS_OK) {
-        shrink->faults_before = s.best.faults_count;
-        shrink->works_before = s.best.works_count;
+        coarsely(&s);
         least(&s);
         least_losses(&s);
         shrink->faults_after = s.best.faults_count;

@@ -1,7 +1,8 @@
 /*
  * shrink.h - finds the smallest scenario that still fails in the same way.
  *
- * It records the run (record.h). Then it removes faults and operations as long as the run still fails (ddmin: halves,
+ * It removes whole sections, faults and mixes from the scenario itself, and records the rest (record.h) if that keeps
+ * the failure. Then it removes faults and operations as long as the run still fails (ddmin: halves,
  * quarters, down to single ones, at last pairs). It simplifies what is left (plainer.h), until nothing more helps or
  * the time is over. Losses that matter become faults if there are few. Each candidate runs in a process of its own,
  * with limits on events and time. The choice of candidates does not depend on how many run at once.
@@ -33,7 +34,7 @@ struct sim_shrink {
 };
 
 /* DFS_OK: the output was written. Otherwise *ret_why says what failed. IO: a file. BAD_CONFIG: the scenario cannot be
- * read. NOT_FOUND: the scenario does not fail, or its record does not; the record is then kept. */
+ * read. NOT_FOUND: the scenario does not fail, or no copy of it does; the record is then kept. */
 enum dfs_status sim_shrink_run(struct sim_shrink *shrink, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 #endif
