@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import multiprocessing
 import os
 import re
 import signal
@@ -14,6 +15,8 @@ from typing import Any, NamedTuple
 from table import ROOT, Mistake, Mutant
 
 HANG_S = 1800  # a sweep or unit test that takes longer has hung
+SWARM_CPU_S = 180  # for each mutant
+SWARM_BATCH = 50  # seeds between two looks at the budget
 
 
 class Outcome(NamedTuple):
@@ -79,6 +82,22 @@ def sweep(sim: str, run: str, seeds: int, checker: str) -> Outcome:
     return Outcome(checker in reporters(result), seed, " ".join(sorted(reporters(result))))
 
 
+def search_swarm(sim: str, run: str, checker: str) -> Outcome:
+    """Runs seeds until the checker objects. Needs a process to itself, whose children's CPU time it counts."""
+    seed, spent = 1, 0.0
+    others: set[str] = set()
+    while spent < SWARM_CPU_S:
+        failed = results(sim, "sweep", *run.split()[1:], "--seeds", f"{seed}..{seed + SWARM_BATCH - 1}", "--first",
+                         "-j", "1", "--timeout", "60s")
+        spent = os.times().children_user + os.times().children_system
+        names = reporters(failed[0]) if failed else set()
+        if checker in names:
+            return Outcome(True, str(failed[0]["seed"]), f"{' '.join(sorted(names))}; {spent:.0f} CPU-seconds")
+        others |= names
+        seed = failed[0]["seed"] + 1 if failed else seed + SWARM_BATCH
+    return Outcome(False, f">{seed - 1}", " ".join(sorted(others)) or "survived")
+
+
 def explore(sim: str, mutant: Mutant, also_swarm: bool) -> Outcome:
     with tempfile.TemporaryDirectory() as folder:
         found = results(sim, *mutant.run.split(), "--schedule", os.path.join(folder, "schedule.json"))
@@ -121,6 +140,9 @@ def judge(mutant: Mutant, program: str, plain_sim: str, also_swarm: bool) -> Out
         return Outcome(mutant.caught_by in names, "-", " ".join(sorted(names)))
     if how == "explore":
         return explore(program, mutant, also_swarm)
+    if how == "swarm":
+        with multiprocessing.get_context("spawn").Pool(1) as pool:
+            return pool.apply(search_swarm, (program, mutant.run, mutant.caught_by))
     if mutant.caught_by == "trace_hash":
         plain, mutated = (one_run(sim, "trace_hash", mutant.run) for sim in (plain_sim, program))
         return Outcome(mutated not in (plain, "no result"), "1", f"hash {mutated}")
