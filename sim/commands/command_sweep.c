@@ -199,6 +199,6 @@ const struct sim_command sim_command_sweep = {
               "them. If any file is invalid, nothing runs.\n",
     .after = "The exit code is that of the worst run. From worst to best: 6 aborted, 5 nondeterministic, 1 failed,\n"
              "4 no progress, 3 vacuous, 0 passed (see dfs-sim run --help). A sweep without a scenario also exits\n"
-             "with 3 if it tested too little: fewer than 40% of its runs had a data server failure and a\n"
-             "completed repair (30% with --write-behind).\n",
+             "with 3 if it tested too little: fewer than 15% of its runs had a data server failure and a\n"
+             "completed repair (5% with --write-behind or --s3).\n",
 };

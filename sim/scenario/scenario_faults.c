@@ -433,14 +433,11 @@ static const struct dfs_conf_key replay_rows[] = {
 static const struct dfs_keytable replay_table = {.name = "replay", SIM_ROWS(replay_rows)};
 
 /* Why the swarm draws no fault of the journal. */
-#define ONE_METADATA "random scenarios have only one metadata server"
-
 /* The words have the order of enum sim_journal_trouble. */
 static const struct dfs_conf_key journal_rows[] = {
     {.name = "is",
      .type = DFS_KEY_CHOICE,
      .offset = AT(journal),
-     SIM_NOT_DRAWN(ONE_METADATA),
      .words = "without majority|full|lost operations|lost answers|late operations|repeated appends|put back|"
               "lost and recovered",
      .help = "How the shared journal (etcd) fails. \"without majority\" (default): it has no quorum. \"full\": it "
@@ -449,32 +446,28 @@ static const struct dfs_conf_key journal_rows[] = {
              "\"repeated appends\": appends are delivered twice. \"put back\": an operator restores a snapshot. \"lost "
              "and recovered\": the journal is destroyed or rolled back to the time `taken`, and an operator then runs "
              "--recover-journal."},
-    HOSTS_ROW("host", hosts, 0, SIM_NOT_DRAWN(ONE_METADATA),
+    HOSTS_ROW("host", hosts, 0,
               .help =
                   "The metadata servers whose journal operations this fault drops, delays or repeats (default: all)."),
     {.name = "operation",
      .type = DFS_KEY_CHOICE,
      .offset = AT(log_operation),
-     SIM_NOT_DRAWN(ONE_METADATA),
      .words = LOG_VERB_WORDS,
      .help = "The kind of journal operation that this fault drops or delays (default: all)."},
     {.name = "count",
      .type = DFS_KEY_COUNT,
      .offset = AT(count),
      .min = 1,
-     SIM_NOT_DRAWN(ONE_METADATA),
      .help = "The fault ends after it has dropped, delayed or repeated this many journal operations."},
     {.name = "probability",
      .type = DFS_KEY_SHARE,
      .offset = AT(ppb),
      .seen = SEEN(ppb_seen),
-     SIM_NOT_DRAWN(ONE_METADATA),
      .help = "The probability that this fault drops, delays or repeats a journal operation (default: 1)."},
     {.name = "taken",
      .type = DFS_KEY_DURATION,
      .offset = AT(taken_ns),
      .seen = SEEN(taken_seen),
-     SIM_NOT_DRAWN(ONE_METADATA),
      .help = "The journal fault \"put back\" rolls the journal back to the contents that it had at this time "
              "(default: the start of the scenario)."},
 };
@@ -740,8 +733,7 @@ static const struct dfs_conf_key rows[] = {
          BY_HAND(journal_read, "{\"anyOf\":[{\"type\":\"string\",\"enum\":[\"without majority\",\"full\",\"lost "
                                "operations\",\"lost answers\",\"late operations\",\"repeated appends\",\"put "
                                "back\",\"lost and recovered\"]}," SIM_REF_SCHEMA("journal") "]}"),
-         .table = &journal_table, SIM_NOT_DRAWN(ONE_METADATA),
-         .help = "The journal shared by the metadata servers fails."),
+         .table = &journal_table, .help = "The journal shared by the metadata servers fails."),
     KIND(PROMOTE, "promote", DFS_KEY_CUSTOM, OF_HOSTS,
          .help = "An operator runs `dfs-auth promote` on the secondary auth server, which becomes the primary."),
     KIND(SET, "set", DFS_KEY_CUSTOM, .flags = DFS_KEY_FIXED, .offset = AT(stored), .read = sim_stored_read,
@@ -751,7 +743,7 @@ static const struct dfs_conf_key rows[] = {
          .help = "An operator gives all existing files this many replicas, with `dfs replication set N / -r`."),
     KIND(QUOTA, "quota", DFS_KEY_OBJECT, .offset = 0, .table = &quota_table,
          .help = "An operator runs `dfs quota set`, and `dfs quota unset` when the fault ends."),
-    KIND(HAND_OVER, "hand_over", DFS_KEY_CUSTOM, OF_HOSTS, SIM_NOT_DRAWN(ONE_METADATA),
+    KIND(HAND_OVER, "hand_over", DFS_KEY_CUSTOM, OF_HOSTS,
          .help = "An operator makes this metadata server the leader with `dfs meta leader`."),
     KIND(CONTROL_HOSTS, "control_hosts", DFS_KEY_CUSTOM, OF_HOSTS,
          .help = "An operator makes these metadata servers the control hosts, after moving the leadership to one of "

@@ -603,8 +603,8 @@ int sim_sweep_run(const struct sim_sweep *sweep)
     if (code != 0)
         return code;
     code = exit_code(&state.totals);
-    /* Of the clusters with mounts, only 37% have both. */
-    const unsigned percent = is_swarm(sweep) && sweep->sources[0].write_behind ? 30 : 40;
+    /* Few aimed seeds have both, and most clusters with mounts or gateways are those of aimed seeds. */
+    const unsigned percent = is_swarm(sweep) && (sweep->sources[0].write_behind || sweep->sources[0].s3) ? 5 : 15;
 
     if (code == 0 && is_swarm(sweep) && state.totals.seeds_repaired * 100 < state.totals.seeds * percent) {
         (void)fprintf(stderr,

@@ -4,10 +4,8 @@
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "sim/scenario/scenario_write.h"
-#include "sim/swarm/swarm_backups.h"
 #include "sim/swarm/swarm_control.h"
 #include "sim/swarm/swarm_features.h"
-#include "sim/swarm/swarm_mounts.h"
 #include "sim/swarm/swarm_operations.h"
 #include "sim/swarm/swarm_pages.h"
 #include "sim/swarm/swarm_partial.h"
@@ -24,17 +22,14 @@
 #define BOUND_ONE_IN 8
 
 /* Few removals at a time slow the cluster down: each join removes that many blocks of a server, and the next one finds
- * the rest. With hundreds of blocks and a slow link, that takes longer than the usual time to settle, and
- * longer than the operator's commands wait for a server. */
+ * the rest. That takes longer than the operator's commands wait for a server. */
 #define REMOVALS_FEW 8
 
-/* With one stream, a client or a data server transfers one block at a time, and the workload builds up a backlog. */
-#define STREAMS_FEW 2
-#define WAN_STREAMS_FEW 4
 #define WAN_INVENTORY_PAGE_MIN 8
 
-/* With few held responses, a connection serves only that many requests per journal sync, and a backlog builds up too. */
-#define ANSWERS_FEW 4
+/* A data server that remembers fewer changes keeps rejoining, and an upload with fewer placements fails by itself. */
+#define CHANGES_FEW 64
+#define PLACEMENTS_FEW 64
 
 /* With fewer writes at a time, data servers can refuse an upload without any fault. An operator's must succeed. */
 #define WRITES_FEW 16
@@ -50,7 +45,7 @@
 #define FOLDERS_PERCENT 25
 
 /* Percentage of seeds with programs on mounts. */
-#define PROGRAMS_PERCENT 15
+#define PROGRAMS_PERCENT 10
 
 /* Percentage of those in which processes also make random system calls. */
 #define CALLS_PERCENT 50
@@ -64,7 +59,14 @@
 /* Percentage of seeds that lose more servers than the copies allow. */
 #define BEYOND_PERCENT 10
 
-#define LOST_READS_SETTLE_NS (4 * 3600 * DFS_SECONDS)
+#define AIMED_PERCENT 50
+#define SEVERAL_METADATA_PERCENT 40
+
+/* Of the broad seeds. The operator's final writes are expensive, and aimed seeds have them too. */
+#define FINAL_WRITES_PERCENT 15
+
+/* A run is stuck if its outstanding work has not shrunk for this long. */
+#define STUCK_NS S(600)
 
 /* Cluster and settings --------------------------------------------------------------------------------------------------- */
 
@@ -87,14 +89,17 @@ static void knobs(struct swarm *swarm, struct dfs_settings *settings)
 
 /* Draws limits so that every order of magnitude is equally likely, because most faults appear with limits of a few.
  * Each is drawn by its name, so that a new one does not change the others. */
-static void bounds(const struct swarm *swarm, struct sim_bounds *bounds)
+void sim_swarm_bounds(const struct swarm *swarm, const char *prefix, uint32_t one_in)
 {
+    struct sim_bounds *bounds = &swarm->scenario->cluster.bounds;
+
     for (size_t i = 0; i < sim_bounds_table.count; i++) {
         const struct dfs_conf_key *row = &sim_bounds_table.rows[i];
         const uint64_t number = dfs_hash64(0, row->name, strlen(row->name));
         unsigned magnitudes = 1;
 
-        if (swarm_draw(swarm, DRAW_BOUND_WANTED, number) % BOUND_ONE_IN != 0)
+        if (swarm_draw(swarm, DRAW_BOUND_WANTED, number) % one_in != 0 ||
+            strncmp(row->name, prefix, strlen(prefix)) != 0)
             continue;
         while (row->min + (INT64_C(1) << magnitudes) <= row->max)
             magnitudes++;
@@ -146,20 +151,9 @@ static void cluster(struct swarm *swarm)
     limits(swarm, settings);
     if (chance(swarm, DRAW_SEALED, 0, SEALED_PERCENT))
         settings->data_transport = DFS_SETTING_DATA_TRANSPORT_SEALED;
-    bounds(swarm, &words->bounds);
-    if (words->bounds.meta_strays < REMOVALS_FEW || words->bounds.meta_removals_per_node < REMOVALS_FEW ||
-        settings->remove_page < REMOVALS_FEW || words->bounds.data_peers_out < STREAMS_FEW ||
-        words->bounds.client_streams < STREAMS_FEW || settings->parallel < STREAMS_FEW ||
-        words->bounds.meta_answers_per_peer < ANSWERS_FEW || words->bounds.client_nodes < STREAMS_FEW ||
-        words->bounds.meta_uploads < UPLOADS_FEW)
-        swarm->scenario->settle_ns = SLOW_SETTLE_NS;
-    if (words->bounds.data_writes < WRITES_FEW || words->bounds.meta_uploads < UPLOADS_FEW ||
-        words->bounds.meta_removals_per_node < REMOVALS_FEW)
-        swarm->scenario->admin.commands = swarm->scenario->admin.quotas = swarm->scenario->admin.lifecycle = 0;
-    if (words->bounds.meta_removals_per_node < REMOVALS_FEW) /* servers keep rejoining until all blocks are deleted */
-        swarm->scenario->admin.status_ns = 0;
-    if (swarm->scenario->admin.lifecycle == 0)
-        swarm->scenario->admin.lifecycle_acls = 0;
+    sim_swarm_bounds(swarm, "", BOUND_ONE_IN);
+    raise_to(&words->bounds.data_changes_kept, CHANGES_FEW);
+    raise_to(&words->bounds.meta_upload_vain, PLACEMENTS_FEW);
     words->replication = between(swarm, DRAW_CLUSTER, 3, 2, 3);
     words->replication_seen = true;
     settings->replication = words->replication;
@@ -227,33 +221,21 @@ static void programs(const struct swarm *swarm, struct sim_work *mix)
     for (unsigned kind = SIM_OP_PROGRAMS; kind < SIM_OP_CALLS; kind++)
         mix->weights[kind] = between(swarm, DRAW_PROGRAMS, 2 + kind, 0, 3);
     mix->weights[SIM_OP_READ] += 3;
-    /* A read of lost data takes up to a minute to fail, and the kernel lets one program at a time read a page. */
-    if (swarm->beyond)
-        swarm->scenario->settle_ns = LOST_READS_SETTLE_NS;
     if (chance(swarm, DRAW_CALLS, 0, CALLS_PERCENT))
         mix->weights[SIM_OP_CALLS] = between(swarm, DRAW_CALLS, 1, 4, 12);
 }
 
-/* Where missing folders are not made, the first one has to be there. */
-static void first_folder(struct swarm *swarm)
+struct sim_work *sim_swarm_step(struct swarm *swarm, enum sim_operation_kind kind, int64_t at_ns, const char *path)
 {
     struct sim_work *step = sim_scenario_work(swarm->scenario);
 
-    step->kind = SIM_OP_MKDIR;
-    (void)snprintf(step->path, sizeof step->path, "mix/f0");
-    step->client = (struct sim_host_ref){.kind = SIM_HOST_CLIENT};
-}
-
-/* One file is stored whatever becomes of the folders, and before too many servers die for any to be stored. */
-static void first_file(struct swarm *swarm)
-{
-    struct sim_work *step = sim_scenario_work(swarm->scenario);
-
-    step->kind = SIM_OP_PUT;
-    (void)snprintf(step->path, sizeof step->path, "first");
+    step->kind = kind;
+    step->at_ns = at_ns;
     step->client = (struct sim_host_ref){.kind = SIM_HOST_CLIENT};
     step->size = (struct dfs_spread){.low = 1000, .high = 1000};
-    step->size_seen = true;
+    step->size_seen = sim_operation_has_size(kind);
+    (void)snprintf(step->path, sizeof step->path, "%s", path);
+    return step;
 }
 
 static void workload(struct swarm *swarm)
@@ -266,9 +248,10 @@ static void workload(struct swarm *swarm)
     mix->to_ns = scenario->duration_ns;
     mix->clients.count = 0;
     sim_host_refs_add(&mix->clients, SIM_HOST_ALL_CLIENTS, 0);
-    mix->rate_millionths = 1000000 * between(swarm, DRAW_WORK, 0, 3, 12);
+    mix->rate_millionths = 1000000 * between(swarm, DRAW_WORK, 0, 2, 6);
     mix->paths = between(swarm, DRAW_WORK, 1, 3, 40);
-    mix->size = (struct dfs_spread){.low = 0, .high = 1000 * between(swarm, DRAW_WORK, 2, 4, 120)};
+    mix->size = (struct dfs_spread){
+        .low = 0, .high = 1000 * between(swarm, DRAW_WORK, 2, 4, chance(swarm, DRAW_WORK, 10, 30) ? 120 : 20)};
     mix->size_seen = true;
     memset(mix->weights, 0, sizeof mix->weights);
     mix->weights[SIM_OP_PUT] = 5;
@@ -288,9 +271,9 @@ static void workload(struct swarm *swarm)
     const bool in_folder = mix->in_folder; /* adding a step may reallocate `mix` */
 
     if (in_folder)
-        first_folder(swarm);
-    if (in_folder || swarm->beyond)
-        first_file(swarm);
+        (void)sim_swarm_step(swarm, SIM_OP_MKDIR, 0, "mix/f0");
+    if (in_folder || swarm->beyond) /* the mix may store nothing */
+        (void)sim_swarm_step(swarm, SIM_OP_PUT, 0, "first");
     if (chance(swarm, DRAW_STEP, 0, STEPS_PERCENT))
         steps(swarm);
 }
@@ -339,15 +322,45 @@ static void unlike_hosts(struct swarm *swarm)
 
 /* The scenario ------------------------------------------------------------------------------------------------------------ */
 
-/* Each block of an upload and each page of an inventory takes several round trips between sites. */
-static void allow_for_distance(struct sim_scenario *scenario)
+/* The operator predicts exact replies, so no limit may refuse a request or outlast its retries. */
+static void allow_for_operator(struct sim_scenario *scenario)
 {
-    struct dfs_settings *settings = &scenario->cluster.settings;
+    const struct sim_operator_words *admin = &scenario->admin;
+    struct sim_bounds *bounds = &scenario->cluster.bounds;
 
-    if (settings->parallel < WAN_STREAMS_FEW)
-        scenario->settle_ns = SLOW_SETTLE_NS;
-    if (settings->inventory_page < WAN_INVENTORY_PAGE_MIN) /* a failover would outlast the operator's commands */
-        settings->inventory_page = WAN_INVENTORY_PAGE_MIN;
+    if (admin->commands + admin->quotas + admin->lifecycle + admin->status_ns + admin->accounts_ns + admin->shutdown ==
+        0)
+        return;
+    raise_to(&bounds->data_writes, WRITES_FEW);
+    raise_to(&bounds->meta_uploads, UPLOADS_FEW);
+    raise_to(&bounds->meta_removals_per_node, REMOVALS_FEW);
+    if (scenario->cluster.sites > 1)
+        raise_to(&scenario->cluster.settings.inventory_page, WAN_INVENTORY_PAGE_MIN);
+}
+
+static void broad(struct swarm *swarm)
+{
+    struct sim_operator_words *admin = &swarm->scenario->admin;
+
+    if (!chance(swarm, DRAW_TOPIC, 1, FINAL_WRITES_PERCENT))
+        admin->commands = admin->quotas = admin->lifecycle = 0;
+    if (admin->lifecycle == 0)
+        admin->lifecycle_acls = 0;
+    workload(swarm);
+    sim_swarm_async(swarm);
+    if (swarm->beyond)
+        sim_swarm_faults_beyond(swarm);
+    else if (!sim_swarm_forged(swarm) && !sim_swarm_partial(swarm))
+        sim_swarm_faults(swarm);
+    keep_quorums_alive(swarm);
+    unlike_hosts(swarm);
+    sim_swarm_auth(swarm);
+    sim_swarm_releases(swarm);
+    sim_swarm_features(swarm);
+    sim_swarm_control(swarm);
+    sim_swarm_s3(swarm);
+    sim_swarm_pages(swarm);
+    sim_swarm_metadata(swarm);
 }
 
 void sim_swarm_name(uint64_t seed, struct sim_scenario *scenario)
@@ -357,42 +370,24 @@ void sim_swarm_name(uint64_t seed, struct sim_scenario *scenario)
                    "Randomly generated scenario (swarm) for seed %llu.", (unsigned long long)seed);
 }
 
-void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
+void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scenario)
 {
     struct swarm swarm = {.scenario = scenario, .key = sim_mix(seed, UINT64_C(0x7377617266))};
+    const bool is_aimed = chance(&swarm, DRAW_TOPIC, 0, AIMED_PERCENT);
+    const int64_t drawn =
+        chance(&swarm, DRAW_METADATA, 0, SEVERAL_METADATA_PERCENT) ? between(&swarm, DRAW_METADATA, 1, 2, 3) : 1;
 
-    swarm.beyond = chance(&swarm, DRAW_BEYOND, 0, BEYOND_PERCENT);
-
+    swarm.metadata = metadata > 0 ? metadata : (uint32_t)drawn;
+    swarm.beyond = !is_aimed && chance(&swarm, DRAW_BEYOND, 0, BEYOND_PERCENT);
     sim_scenario_init(scenario);
     sim_swarm_name(seed, scenario);
     scenario->duration_ns = S(20);
+    scenario->settle_ns = STUCK_NS;
+    scenario->settle_restarts = true;
     sim_swarm_rows(&swarm, &sim_scenario_table, 0, scenario);
     cluster(&swarm);
-    if (sim_swarm_backups(&swarm))
-        return;
-    if (sim_swarm_mounts(&swarm)) {
-        sim_swarm_features(&swarm);
-        return;
-    }
-    workload(&swarm);
-    sim_swarm_async(&swarm);
-    if (swarm.beyond)
-        sim_swarm_faults_beyond(&swarm);
-    else if (!sim_swarm_forged(&swarm) && !sim_swarm_partial(&swarm))
-        sim_swarm_faults(&swarm);
-    keep_quorums_alive(&swarm);
-    unlike_hosts(&swarm);
-    sim_swarm_auth(&swarm);
-    sim_swarm_releases(&swarm);
-    sim_swarm_features(&swarm);
-    sim_swarm_control(&swarm);
-    sim_swarm_s3(&swarm);
-    sim_swarm_pages(&swarm);
-    /* With too few servers, a PUT fails only after minutes, and programs that lock one file wait for each other. */
-    if (swarm.gone > 0 && swarm.gone + swarm.replication > swarm.data && scenario->settle_ns < SLOW_SETTLE_NS)
-        scenario->settle_ns = SLOW_SETTLE_NS;
-    if (scenario->cluster.sites > 1)
-        allow_for_distance(scenario);
+    (is_aimed ? sim_swarm_aimed : broad)(&swarm);
+    allow_for_operator(scenario);
 }
 
 /* A run does not have to explain why a drawn fault or step had no effect: only entries with a line must have one. */
@@ -411,7 +406,7 @@ void sim_swarm_draw(uint64_t seed, uint32_t metadata, struct sim_scenario *scena
     struct sim_scenario words;
     struct dfs_conf_error error;
 
-    sim_swarm_words(seed, &words);
+    sim_swarm_words(seed, metadata, &words);
     char *text = sim_scenario_text(&words);
 
     sim_scenario_close(&words);
@@ -422,10 +417,4 @@ void sim_swarm_draw(uint64_t seed, uint32_t metadata, struct sim_scenario *scena
     }
     dfs_free(text);
     forget_lines(scenario);
-    if (metadata > 0)
-        sim_swarm_metadata(seed, metadata, scenario);
-    if (scenario->cluster.bounds.data_changes_kept < 64)
-        scenario->cluster.bounds.data_changes_kept = 64;
-    if (scenario->cluster.bounds.meta_upload_vain < 64)
-        scenario->cluster.bounds.meta_upload_vain = 64;
 }

@@ -3,8 +3,7 @@
 
 #include "sim/swarm/swarm_features.h"
 
-#define BACKUPS_PERCENT 4
-#define NEWEST_FIRST_PERCENT 20 /* of those */
+#define NEWEST_FIRST_PERCENT 20
 #define BACKUPS 3
 #define WRITES_END_NS S(5)
 
@@ -48,16 +47,11 @@ static void add_restores(struct swarm *swarm)
     }
 }
 
-bool sim_swarm_backups(struct swarm *swarm)
+void sim_swarm_backups(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
 
-    if (swarm->beyond || !chance(swarm, DRAW_BACKUPS, 0, BACKUPS_PERCENT))
-        return false;
-    sim_swarm_holds_nothing(swarm);
-    scenario->cluster.owns_count = 0;
     scenario->duration_ns = S(25);
-    scenario->settle_ns = SLOW_SETTLE_NS;
     add_writers(swarm);
     add_restores(swarm);
     sim_swarm_snapshots(swarm);
@@ -65,5 +59,4 @@ bool sim_swarm_backups(struct swarm *swarm)
 
     lost->kind = SIM_EXPECT_LOST;
     lost->at_least_seen = true;
-    return true;
 }

@@ -4,7 +4,7 @@
 
 #include "sim/swarm/swarm_internal.h"
 
-/* Draws the workload and the faults. false: the seed is not one of them, and the scenario is unchanged. */
-bool sim_swarm_backups(struct swarm *swarm);
+/* Draws the workload and the faults. */
+void sim_swarm_backups(struct swarm *swarm);
 
 #endif

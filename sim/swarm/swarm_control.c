@@ -46,13 +46,13 @@ static struct sim_fault *add(struct dice *dice, enum sim_fault_kind kind)
     return sim_swarm_fault(&dice->swarm, kind, MS(roll(dice, 3000, 15000)), 0);
 }
 
-/* An older journal forgets the changes, only sealing detects forged blocks, and expectations rely on settings. */
+/* Only sealing detects forged blocks, and expectations rely on settings. */
 static bool may_change(const struct sim_scenario *scenario)
 {
     for (size_t i = 0; i < scenario->faults_count; i++) {
         const struct sim_fault *fault = &scenario->faults[i];
 
-        if ((fault->kind == SIM_FAULT_START_ON && fault->disk == SIM_START_OLDER) || fault->undetectable)
+        if (fault->undetectable)
             return false;
     }
     for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
@@ -114,11 +114,6 @@ static void slow_inventories(struct dice *dice)
     fault->by_ns = MS(roll(dice, 20, 150));
     cluster->settings.inventory_page = roll(dice, 1, 3);
     cluster->bounds.data_inventory_window = 1;
-    /* With a short queue, each of these inventories would delete only a few blocks, and the run would never settle. */
-    if (cluster->bounds.meta_removals_per_node < 64)
-        cluster->bounds.meta_removals_per_node = 64;
-    if (cluster->bounds.meta_strays < 64)
-        cluster->bounds.meta_strays = 64;
 }
 
 /* Never below the initial setting, for which the faults were planned. */

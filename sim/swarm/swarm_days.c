@@ -107,7 +107,7 @@ static void rush(const struct day *day, enum sim_operation_kind kind, int64_t fr
     day->swarm->rush_from_ns = mix->from_ns;
     day->swarm->rush_to_ns = mix->to_ns;
     sim_host_refs_add(&mix->clients, SIM_HOST_ALL_CLIENTS, 0);
-    mix->rate_millionths = 1000000 * number(day, 60, 20, 60);
+    mix->rate_millionths = 1000000 * number(day, 60, 10, 30);
     mix->paths = usual->paths;
     mix->size = usual->size;
     mix->size_seen = true;
@@ -190,6 +190,8 @@ static void one_on_another_disk(struct day *day)
         start->taken_ns = day->at_ns - ms(day, 2, 100, day->at_ns / MS(1) - 100);
     if (start->disk == SIM_START_OTHER)
         sim_host_refs_add(&start->other, SIM_HOST_DATA, other_host(day, 1));
+    if (for_good && start->disk != SIM_START_OLDER)
+        sim_swarm_retire(day->swarm, day->host);
     day->swarm->gone += for_good;
     sim_swarm_occupy(day->swarm, day->host, day->at_ns,
                      for_good ? day->at_ns + day->swarm->recovery_ns + S(4)
@@ -432,12 +434,8 @@ static void passed_on_slowly(struct day *day)
     settings->upload_lease_ns = S(5);
     scenario->cluster.bounds.data_pass_window = 1;
     scenario->works[0].size = (struct dfs_spread){.low = 100000, .high = 1500000};
+    scenario->works[0].rate_millionths = 2000000;
     scenario->works[0].weights[SIM_OP_LOG] = 0; /* only appends of up to 64 KiB are atomic */
-    /* With loss, TCP between sites can be as slow as 200 KB/s, which is far too little for these files. */
-    if (scenario->cluster.sites > 1) {
-        scenario->between_sites.loss_seen = true;
-        scenario->between_sites.loss_ppb = 0;
-    }
     protect_all(day, S(20));
 }
 

@@ -15,15 +15,9 @@ enum { WORK_SYNC = 1, WORK_ASYNC };
 /* Small files that nobody overwrites, so that damage to them is still there at the end. */
 static struct sim_work *kept_files(struct swarm *swarm, enum sim_operation_kind kind, int64_t at_ns)
 {
-    struct sim_work *step = sim_scenario_work(swarm->scenario);
+    struct sim_work *step = sim_swarm_step(swarm, kind, at_ns, "kept/{n}");
 
-    step->kind = kind;
-    step->at_ns = at_ns;
     step->repeat = (struct sim_repeat){.every_ns = MS(50), .until_ns = at_ns + S(1), .until_seen = true};
-    step->client = (struct sim_host_ref){.kind = SIM_HOST_CLIENT};
-    step->size = (struct dfs_spread){.low = 1000, .high = 1000};
-    step->size_seen = kind == SIM_OP_PUT;
-    (void)snprintf(step->path, sizeof step->path, "kept/{n}");
     return step;
 }
 

@@ -514,7 +514,7 @@ static void attacker_fill(struct swarm *swarm, uint64_t number, struct sim_fault
 {
     fault->spoiler = SIM_SPOILER_PATH;
     fault->message = DFS_MSG_BLOCK_DATA;
-    fault->for_ns = 0;
+    fault->for_ns = swarm->scenario->duration_ns;
     sim_host_refs_add(&fault->to, SIM_HOST_ALL, 0);
     if (chance(swarm, DRAW_SECOND, 20 * number + 5, 40))
         fault->nth = between(swarm, DRAW_SECOND, 20 * number + 6, 1, 20);
@@ -607,8 +607,13 @@ static void seconds(struct swarm *swarm)
     }
 }
 
-/* These faults do not end with the workload. The rest of the cluster must finish without them. Silent servers are
- * evicted, slow ones stay members. */
+void sim_swarm_retire(struct swarm *swarm, uint32_t host)
+{
+    sim_host_refs_add(&sim_swarm_fault(swarm, SIM_FAULT_CRASH, swarm->scenario->duration_ns - MS(1), 0)->hosts,
+                      SIM_HOST_DATA, host);
+}
+
+/* These faults last until the workload ends. Then a slow server recovers, and a silent one may die instead. */
 static void lasting(struct swarm *swarm)
 {
     static const enum extra silent[] = {EXTRA_PAUSE, EXTRA_PARTITION, EXTRA_ONE_WAY, EXTRA_DROP_HEARTBEAT};
@@ -629,9 +634,9 @@ static void lasting(struct swarm *swarm)
             continue;
         sim_swarm_occupy(swarm, host, at_ns, to_ns);
         swarm->gone += is_silent;
-        if (extra == EXTRA_DISK_SLOW)
-            swarm->scenario->settle_ns = SLOW_SETTLE_NS;
-        (void)extra_fill(swarm, 200 + i, extra, host, at_ns, 0);
+        (void)extra_fill(swarm, 200 + i, extra, host, at_ns, swarm->scenario->duration_ns);
+        if (is_silent && chance(swarm, DRAW_LASTING, 10 * i + 5, 50))
+            sim_swarm_retire(swarm, host);
     }
 }
 

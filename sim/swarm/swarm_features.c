@@ -4,7 +4,7 @@
 
 #define NEW_CLUSTER_PERCENT 70
 #define ENABLED_LATER_PERCENT 60 /* of the others */
-#define SNAPSHOTS_PERCENT 50     /* of the seeds with features */
+#define SNAPSHOTS_PERCENT 25     /* of the seeds with features */
 #define SPARSE_PERCENT 35
 #define LINKS_PERCENT 70 /* of the seeds with directories or mounts */
 
@@ -63,7 +63,7 @@ void sim_swarm_features(struct swarm *swarm)
         cluster->bounds.meta_names_per_recall = 1;
     if (cluster->mounts > 0 && chance(swarm, DRAW_FEATURES, 61, 20))
         cluster->bounds.meta_exclusions = between(swarm, DRAW_FEATURES, 62, 1, 3);
-    cluster->features = upgraded_ns(scenario) == 0 && chance(swarm, DRAW_FEATURES, 0, NEW_CLUSTER_PERCENT);
+    cluster->features |= upgraded_ns(scenario) == 0 && chance(swarm, DRAW_FEATURES, 0, NEW_CLUSTER_PERCENT);
     if (!cluster->features && !chance(swarm, DRAW_FEATURES, 1, ENABLED_LATER_PERCENT))
         return;
     if (!cluster->features)

@@ -52,7 +52,8 @@ enum draw {
     DRAW_PARTIAL,
     DRAW_SNAPSHOTS,
     DRAW_S3,
-    DRAW_PAGES
+    DRAW_PAGES,
+    DRAW_TOPIC
 };
 
 /* Faults beside the main crash. */
@@ -84,7 +85,8 @@ struct swarm {
     int64_t recovery_ns; /* longest expected time from the loss of a server until all copies are replaced */
     uint32_t data;
     uint32_t replication;
-    bool beyond; /* more servers are lost than the copies allow */
+    uint32_t metadata; /* servers */
+    bool beyond;       /* more servers are lost than the copies allow */
     /* the plan of the faults */
     struct window windows[WINDOWS_MAX];
     uint32_t windows_count;
@@ -119,8 +121,24 @@ static inline bool chance(const struct swarm *swarm, enum draw what, uint64_t nu
 #define MS(n) ((int64_t)(n)*1000000)
 #define S(n) ((int64_t)(n)*1000000000)
 
-/* Time to settle for seeds whose limits or lasting faults slow the cluster down. */
-#define SLOW_SETTLE_NS S(1200)
+#define COUNT_OF(array) (sizeof(array) / sizeof(array)[0])
+
+static inline void raise_to(int64_t *value, int64_t least)
+{
+    *value = *value < least ? least : *value;
+}
+
+/* swarm.c: draws one in so many of the internal limits whose names begin with `prefix`. */
+void sim_swarm_bounds(const struct swarm *swarm, const char *prefix, uint32_t one_in);
+
+/* Adds an operation of the first client. The pointer is valid until the next one is added. */
+struct sim_work *sim_swarm_step(struct swarm *swarm, enum sim_operation_kind kind, int64_t at_ns, const char *path);
+
+/* swarm_aimed.c: draws the workload and the faults of a seed that tests one subsystem. */
+void sim_swarm_aimed(struct swarm *swarm);
+
+/* swarm_metadata.c: adds the faults that only several metadata servers can have. */
+void sim_swarm_metadata(const struct swarm *drawn);
 
 /* swarm_rows.c: draws the keys of a table for which it has a range. `number` tells the object from others. */
 void sim_swarm_rows(const struct swarm *swarm, const struct dfs_keytable *table, uint64_t number, void *base);
@@ -142,6 +160,9 @@ struct sim_fault *sim_swarm_fault(struct swarm *swarm, enum sim_fault_kind kind,
 
 /* Adds the crash of a data server that is evicted and later returns, which causes repairs and then surplus replicas. */
 void sim_swarm_outage(struct swarm *swarm);
+
+/* Stops a data server permanently when the workload ends, so that its fault does not outlast the workload. */
+void sim_swarm_retire(struct swarm *swarm, uint32_t host);
 
 /* Notes that the data server fails in that time. */
 void sim_swarm_occupy(struct swarm *swarm, uint32_t host, int64_t from_ns, int64_t to_ns);

@@ -75,11 +75,11 @@ static bool may_have_troubles(const struct sim_scenario *scenario)
     for (size_t i = 0; i < scenario->faults_count; i++) {
         const struct sim_fault *fault = &scenario->faults[i];
 
-        if (fault->kind == SIM_FAULT_EXHAUST) /* a start fails without descriptors */
-            return false;
-        lasting += fault->for_ns == 0 && (fault->kind == SIM_FAULT_CRASH || fault->kind == SIM_FAULT_LEAVE ||
-                                          fault->kind == SIM_FAULT_PARTITION || fault->kind == SIM_FAULT_DROP ||
-                                          fault->kind == SIM_FAULT_PAUSE || fault->kind == SIM_FAULT_START_ON);
+        lasting +=
+            (fault->for_ns == 0 || fault->for_ns >= scenario->duration_ns) &&
+            fault->at_ns < scenario->duration_ns - MS(1) &&
+            (fault->kind == SIM_FAULT_CRASH || fault->kind == SIM_FAULT_LEAVE || fault->kind == SIM_FAULT_PARTITION ||
+             fault->kind == SIM_FAULT_DROP || fault->kind == SIM_FAULT_PAUSE || fault->kind == SIM_FAULT_START_ON);
     }
     for (size_t i = 0; i < scenario->works_count; i++) {
         if (scenario->works[i].kind == SIM_OP_RESTORE) /* it expects that each step ends before the next one begins */
@@ -100,9 +100,11 @@ static void shorten_pauses(struct sim_scenario *scenario)
     }
 }
 
-void sim_swarm_metadata(uint64_t seed, uint32_t servers, struct sim_scenario *scenario)
+void sim_swarm_metadata(const struct swarm *drawn)
 {
-    struct swarm swarm = {.scenario = scenario, .key = sim_mix(seed, UINT64_C(0x6d6574616461))};
+    struct sim_scenario *scenario = drawn->scenario;
+    struct swarm swarm = {.scenario = scenario, .key = sim_mix(drawn->key, DRAW_METADATA)};
+    const uint32_t servers = drawn->metadata;
 
     scenario->cluster.metadata = servers;
     if (servers > 1 && chance(&swarm, DRAW_METADATA, 4, QUOTA_PERCENT))

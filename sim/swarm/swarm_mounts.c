@@ -1,11 +1,11 @@
 /* The servers of these seeds stay up, because after most faults the checkers must excuse errors and delays. */
 #include "sim/swarm/swarm_mounts.h"
 
+#include "sim/swarm/swarm_features.h"
+
 #include <stdio.h>
 
-#define MOUNTS_PERCENT 12
-#define OUTAGES_PERCENT 5      /* of the other seeds */
-#define SMALL_STAGE_PERCENT 50 /* of those */
+#define SMALL_STAGE_PERCENT 50
 
 enum theme { NO_FAULTS, LOST_SESSIONS, STAGE_ERRORS, PAUSED_ALONE, FULL_CLUSTER };
 
@@ -35,9 +35,7 @@ static void use_defaults(struct sim_scenario *scenario)
     sim_scenario_init(&usual);
     scenario->network = usual.network;
     scenario->disk = usual.disk;
-    scenario->admin = usual.admin;
     scenario->cluster.bounds = usual.cluster.bounds;
-    scenario->cluster.owns_count = 0;
     sim_scenario_close(&usual);
 }
 
@@ -62,9 +60,8 @@ static void lose_sessions(struct swarm *swarm)
     struct sim_scenario *scenario = swarm->scenario;
 
     scenario->duration_ns = S(76);
-    scenario->settle_ns = SLOW_SETTLE_NS;
-    add_mix(swarm, SIM_OP_CALLS, 0, S(3), 12);
-    add_mix(swarm, SIM_OP_CALLS, S(62), S(74), 3);
+    add_mix(swarm, SIM_OP_CALLS, 0, S(3), 8);
+    add_mix(swarm, SIM_OP_CALLS, S(62), S(74), 2);
     for (uint32_t client = 1; client < scenario->cluster.mounts; client++)
         silence_mount(swarm, client);
 }
@@ -92,7 +89,6 @@ static void pause_alone(struct swarm *swarm)
     struct sim_scenario *scenario = swarm->scenario;
 
     scenario->duration_ns = S(80);
-    scenario->settle_ns = SLOW_SETTLE_NS;
     scenario->cluster.mount.hard = true;
     for (uint32_t client = 0; client < scenario->cluster.mounts; client++) {
         const uint64_t number = 200 + 10 * (uint64_t)client;
@@ -117,14 +113,13 @@ static void fill_cluster(struct swarm *swarm)
 
     sim_host_refs_add(&fault->hosts, SIM_HOST_ALL_DATA, 0);
     swarm->scenario->duration_ns = S(32);
-    swarm->scenario->settle_ns = SLOW_SETTLE_NS;
-    add_mix(swarm, SIM_OP_CALLS, 0, S(32), 2);
+    add_mix(swarm, SIM_OP_CALLS, 0, S(32), 1);
 }
 
 static void break_stage(struct swarm *swarm)
 {
     struct sim_fault *fault =
-        sim_swarm_fault(swarm, SIM_FAULT_DISK_ERROR, MS(between(swarm, DRAW_MOUNTS, 21, 1000, 5000)), S(5));
+        sim_swarm_fault(swarm, SIM_FAULT_DISK_ERROR, MS(between(swarm, DRAW_MOUNTS, 21, 500, 3000)), S(5));
 
     sim_host_refs_add(&fault->hosts, SIM_HOST_CLIENT, 0);
     fault->ppb_seen = true;
@@ -132,32 +127,16 @@ static void break_stage(struct swarm *swarm)
     swarm->scenario->cluster.mount.memory_bytes = 1000 * between(swarm, DRAW_MOUNTS, 23, 8, 40);
 }
 
-/* Returns false if the seed is not about mounts. */
-static bool draw_theme(const struct swarm *swarm, enum theme *ret_theme)
+void sim_swarm_mounts(struct swarm *swarm)
 {
-    static const enum theme themes[] = {NO_FAULTS, NO_FAULTS, NO_FAULTS, LOST_SESSIONS, LOST_SESSIONS, STAGE_ERRORS};
-
-    if (chance(swarm, DRAW_MOUNTS, 0, MOUNTS_PERCENT)) {
-        *ret_theme = themes[between(swarm, DRAW_MOUNTS, 1, 0, sizeof themes / sizeof themes[0] - 1)];
-        return true;
-    }
-    *ret_theme = chance(swarm, DRAW_MOUNTS, 53, 60) ? PAUSED_ALONE : FULL_CLUSTER;
-    return chance(swarm, DRAW_MOUNTS, 50, OUTAGES_PERCENT);
-}
-
-bool sim_swarm_mounts(struct swarm *swarm)
-{
-    enum theme theme;
+    static const enum theme themes[] = {NO_FAULTS,    NO_FAULTS,    NO_FAULTS,    LOST_SESSIONS, LOST_SESSIONS,
+                                        STAGE_ERRORS, STAGE_ERRORS, PAUSED_ALONE, FULL_CLUSTER};
+    const enum theme theme = themes[between(swarm, DRAW_MOUNTS, 1, 0, COUNT_OF(themes) - 1)];
     struct sim_scenario *scenario = swarm->scenario;
     struct sim_cluster_words *cluster = &scenario->cluster;
-
-    if (swarm->beyond || !draw_theme(swarm, &theme))
-        return false;
     const bool is_brief = theme == NO_FAULTS || theme == STAGE_ERRORS;
 
     use_defaults(scenario);
-    sim_swarm_holds_nothing(swarm);
-
     cluster->mounts = between(swarm, DRAW_MOUNTS, 2, 2, 3);
     cluster->clients = cluster->mounts + 1;
     cluster->libdfs = chance(swarm, DRAW_MOUNTS, 7, 50);
@@ -171,6 +150,7 @@ bool sim_swarm_mounts(struct swarm *swarm)
         cluster->mount.stage_bytes = 1000 * between(swarm, DRAW_MOUNTS, 4, 40, 100);
     }
     cluster->mount.hard = chance(swarm, DRAW_MOUNTS, 31, 40);
+    scenario->duration_ns = S(8);
     if (theme == LOST_SESSIONS)
         lose_sessions(swarm);
     else if (theme == PAUSED_ALONE)
@@ -178,8 +158,8 @@ bool sim_swarm_mounts(struct swarm *swarm)
     else if (theme == FULL_CLUSTER)
         fill_cluster(swarm);
     else
-        add_mix(swarm, SIM_OP_CALLS, 0, S(10), between(swarm, DRAW_MOUNTS, 5, 4, 10));
+        add_mix(swarm, SIM_OP_CALLS, 0, S(4), between(swarm, DRAW_MOUNTS, 5, 4, 10));
     if (theme == STAGE_ERRORS)
         break_stage(swarm);
-    return true;
+    sim_swarm_features(swarm);
 }

@@ -4,7 +4,7 @@
 
 #include "sim/swarm/swarm_internal.h"
 
-/* Draws the workload and all faults of some seeds. false: this seed is not one of them. */
-bool sim_swarm_mounts(struct swarm *swarm);
+/* Draws the workload and the faults. */
+void sim_swarm_mounts(struct swarm *swarm);
 
 #endif

@@ -42,7 +42,7 @@ void sim_swarm_auth(struct swarm *swarm)
     if (interval_ns == 0)
         return;
     scenario->cluster.auth = 1 + chance(swarm, DRAW_ACCOUNTS, 0, SECONDARY_PERCENT);
-    if (swarm->needs_auth || swarm->meta_has_its_day || swarm->beyond || has_auth_fault(scenario))
+    if (swarm->needs_auth || has_auth_fault(scenario))
         return;
     if (scenario->cluster.auth > 1 && chance(swarm, DRAW_ACCOUNTS, 1, PROMOTE_PERCENT)) {
         const int64_t at_ns = MS(100) * between(swarm, DRAW_ACCOUNTS, 2, 20, 60);
@@ -82,15 +82,21 @@ void sim_swarm_releases(struct swarm *swarm)
     struct sim_scenario *scenario = swarm->scenario;
     struct sim_cluster_words *cluster = &scenario->cluster;
 
-    if (!chance(swarm, DRAW_RELEASES, 0, RELEASES_PERCENT) || sim_scenario_mounts(scenario) > 0)
+    if (!chance(swarm, DRAW_RELEASES, 0, RELEASES_PERCENT))
         return;
+    /* Mounts have sessions since version 6. */
+    const bool is_recent = sim_scenario_mounts(scenario) > 0 || chance(swarm, DRAW_RELEASES, 999, 30);
+    const int64_t protocol = is_recent                                           ? DFS_PROTOCOL_6
+                             : needs_protocol_5(scenario) || swarm->metadata > 1 ? DFS_PROTOCOL_5
+                                                                                 : DFS_PROTOCOL_1;
+
     for (uint32_t host = 1; host < 2 + cluster->data + cluster->clients; host++) {
         if (chance(swarm, DRAW_RELEASES, host, 50))
             continue;
         cluster->owns = dfs_realloc_array(cluster->owns, cluster->owns_count + 1, sizeof *cluster->owns);
         struct sim_own *own = &cluster->owns[cluster->owns_count++];
 
-        *own = (struct sim_own){.protocol = needs_protocol_5(scenario) ? DFS_PROTOCOL_5 : DFS_PROTOCOL_1,
+        *own = (struct sim_own){.protocol = protocol,
                                 .upgraded_ns = S(1) * between(swarm, DRAW_RELEASES, 1000 + host, 1, 10)};
         sim_host_refs_add_number(&own->hosts, sim_scenario_hosts(scenario), host);
     }

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PAGES_PERCENT 5
+#define PAGES_PERCENT 3
 #define BURSTS 3
 
 /* Long names fill a page with few files: a listing by prefix has whole paths, that of a directory only names. */
@@ -40,6 +40,4 @@ void sim_swarm_pages(struct swarm *swarm)
         (void)add_steps(swarm, by_directory ? SIM_OP_READ_FOLDER : SIM_OP_LIST,
                         MS(between(swarm, DRAW_PAGES, 2 * i, 3000, 19000)), 1,
                         between(swarm, DRAW_PAGES, 2 * i + 1, 10, 40));
-    if (swarm->scenario->settle_ns < SLOW_SETTLE_NS)
-        swarm->scenario->settle_ns = SLOW_SETTLE_NS;
 }

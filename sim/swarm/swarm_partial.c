@@ -77,7 +77,6 @@ bool sim_swarm_partial(struct swarm *swarm)
         return false;
     scenario->duration_ns = scenario->works[0].to_ns = DURATION_NS;
     scenario->works[0].rate_millionths /= 5;
-    scenario->settle_ns = SLOW_SETTLE_NS;
     add_failure(swarm, 10, host);
     if (swarm->replication > 2 && chance(swarm, DRAW_PARTIAL, 2, 40))
         add_failure(swarm, 20, (host + 1) % swarm->data);

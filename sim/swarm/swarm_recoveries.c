@@ -56,8 +56,8 @@ static void disk_failed(struct swarm *swarm)
     const int64_t at_ns = MS(number(swarm, 3, 2000, 12000));
 
     (void)fault_of(swarm, SIM_FAULT_DISK_ERROR, at_ns, 0, server);
+    sim_swarm_retire(swarm, server.index);
     crash(swarm, at_ns + MS(number(swarm, 4, -1000, 3000)), (struct sim_host_ref){.kind = SIM_HOST_LEADER});
-    swarm->scenario->settle_ns = SLOW_SETTLE_NS;
 }
 
 /* The disks of one role are full, and a server restarts before the operator frees some space. */
@@ -178,7 +178,6 @@ static void metadata_damaged(struct swarm *swarm)
 void sim_swarm_recovery_metadata(struct swarm *swarm)
 {
     swarm->scenario->faults_count = 0;
-    swarm->scenario->settle_ns = SLOW_SETTLE_NS;
     (number(swarm, 0, 0, 1) == 0 ? journal_lost : metadata_damaged)(swarm);
     sim_swarm_outage(swarm);
 }

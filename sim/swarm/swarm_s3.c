@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define GATEWAYS_PERCENT 20 /* of the seeds that can have them, which are about half */
+#define GATEWAYS_PERCENT 10 /* of the seeds that can have them, which are about half */
 #define MOUNTS_PERCENT 70
 #define MIX_PERCENT 70
 #define FAULT_PERCENT 45
@@ -93,17 +93,24 @@ static void include_gateways(struct sim_host_refs *refs)
         sim_host_refs_add(refs, SIM_HOST_ALL_GATEWAYS, 0);
 }
 
+void sim_swarm_gateways(struct swarm *swarm)
+{
+    struct sim_scenario *scenario = swarm->scenario;
+
+    scenario->s3.gateways = chance(swarm, DRAW_S3, 1, 85) ? 2 : 1;
+    if (may_add_mounts(scenario) && chance(swarm, DRAW_S3, 2, MOUNTS_PERCENT))
+        scenario->cluster.mounts = between(swarm, DRAW_S3, 3, 1, scenario->cluster.clients);
+    if (chance(swarm, DRAW_S3, 4, MIX_PERCENT))
+        add_mix(swarm);
+}
+
 void sim_swarm_s3(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
 
     if (!may_have_gateways(scenario) || !chance(swarm, DRAW_S3, 0, GATEWAYS_PERCENT))
         return;
-    scenario->s3.gateways = chance(swarm, DRAW_S3, 1, 85) ? 2 : 1;
-    if (may_add_mounts(scenario) && chance(swarm, DRAW_S3, 2, MOUNTS_PERCENT))
-        scenario->cluster.mounts = between(swarm, DRAW_S3, 3, 1, scenario->cluster.clients);
-    if (chance(swarm, DRAW_S3, 4, MIX_PERCENT))
-        add_mix(swarm);
+    sim_swarm_gateways(swarm);
     for (size_t i = 0; i < scenario->faults_count; i++) {
         include_gateways(&scenario->faults[i].from);
         if (scenario->faults[i].kind == SIM_FAULT_QUOTA)

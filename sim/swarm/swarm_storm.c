@@ -4,7 +4,7 @@
  * A storm may take down any number of hosts at once. None of its faults destroys synced data, and all end with the
  * workload. So nothing has to succeed during the storm, but every checker applies, and the cluster must recover.
  */
-#include "sim/swarm/swarm_internal.h"
+#include "sim/swarm/swarm_storm.h"
 
 #include "core/auth/auth.h"
 #include "core/client/client.h"
@@ -12,34 +12,10 @@
 #include "core/files/files.h"
 #include "core/meta/meta.h"
 #include "core/wire/message.h"
+#include "sim/scenario/transitions.h"
 
 #include <stdio.h>
 #include <string.h>
-
-/* The draws of a storm depend on each other, so they are numbered as they are made. No call may have two
- * arguments that draw, because compilers evaluate them in different orders. */
-struct storm {
-    struct swarm *swarm;
-    uint64_t draws;
-};
-
-static int64_t roll(struct storm *storm, int64_t low, int64_t high)
-{
-    return between(storm->swarm, DRAW_AIMED, storm->draws++, low, high);
-}
-
-static bool one_in(struct storm *storm, int64_t count)
-{
-    return roll(storm, 1, count) == 1;
-}
-
-/* From 1 to 2^bits, with every order of magnitude equally likely. */
-static int64_t magnitude(struct storm *storm, int64_t bits)
-{
-    return roll(storm, 1, INT64_C(1) << roll(storm, 0, bits));
-}
-
-#define ONE_OF(storm, array) ((array)[roll((storm), 0, (int64_t)(sizeof(array) / sizeof(array)[0]) - 1)])
 
 /* Hosts ------------------------------------------------------------------------------------------------------------ */
 
@@ -51,10 +27,12 @@ static void add(struct sim_host_refs *refs, struct sim_host_ref host)
 static struct sim_host_ref host_of(struct storm *storm, enum sim_host_kind kind)
 {
     const struct sim_cluster_words *cluster = &storm->swarm->scenario->cluster;
-    const int64_t count = kind == SIM_HOST_DATA     ? cluster->data
-                          : kind == SIM_HOST_CLIENT ? cluster->clients
-                          : kind == SIM_HOST_META   ? cluster->metadata
-                                                    : 1;
+    const int64_t count = kind == SIM_HOST_DATA      ? cluster->data
+                          : kind == SIM_HOST_CLIENT  ? cluster->clients
+                          : kind == SIM_HOST_META    ? cluster->metadata
+                          : kind == SIM_HOST_AUTH    ? cluster->auth
+                          : kind == SIM_HOST_GATEWAY ? storm->swarm->scenario->s3.gateways
+                                                     : 1;
 
     return (struct sim_host_ref){(uint8_t)kind, (uint16_t)roll(storm, 0, count - 1)};
 }
@@ -70,6 +48,12 @@ static struct sim_host_ref any_host(struct storm *storm)
 static bool is_metadata(struct sim_host_ref host)
 {
     return host.kind == SIM_HOST_META || sim_host_ref_is_role(host);
+}
+
+/* A time during the workload, but not near its ends. */
+static int64_t moment(struct storm *storm)
+{
+    return storm->swarm->scenario->duration_ns / 1000 * roll(storm, 50, 850);
 }
 
 /* What happens ----------------------------------------------------------------------------------------------------- */
@@ -161,8 +145,13 @@ static void fail_journal(struct storm *storm, struct sim_fault *fault)
 {
     fault->kind = SIM_FAULT_JOURNAL;
     fault->journal = (int)roll(storm, 0, SIM_JOURNAL_REPEATED_APPENDS);
-    if (fault->journal >= SIM_JOURNAL_LOST_OPERATIONS)
-        fault->count = magnitude(storm, 3);
+    if (fault->journal < SIM_JOURNAL_LOST_OPERATIONS)
+        return;
+    fault->count = magnitude(storm, 3);
+    if (one_in(storm, 3))
+        add(&fault->hosts, host_of(storm, SIM_HOST_META));
+    if (fault->journal != SIM_JOURNAL_REPEATED_APPENDS && one_in(storm, 2))
+        fault->log_operation = (int)roll(storm, 1, DFS_LOG_VERB_COUNT);
 }
 
 /* Adds a fault of this host at a random time. The pointer is valid until the next one is added. */
@@ -173,9 +162,9 @@ static struct sim_fault *strike(struct storm *storm, struct sim_host_ref host)
     static const effect of_servers[] = {crash, crash, crash, freeze, cut_off, reset, restart, fail_disk, fail_disk};
     struct sim_fault *fault = sim_scenario_fault(storm->swarm->scenario);
 
-    fault->at_ns = MS(roll(storm, 1000, 17000));
-    fault->for_ns = MS(50) * magnitude(storm, 7);
-    if (host.kind == SIM_HOST_CLIENT)
+    fault->at_ns = moment(storm);
+    fault->for_ns = storm->swarm->scenario->duration_ns / 400 * magnitude(storm, 7);
+    if (sim_host_ref_is_client(host))
         ONE_OF(storm, of_clients)(storm, host, fault);
     else if (storm->swarm->scenario->cluster.metadata > 1 && is_metadata(host) && one_in(storm, 5))
         fail_journal(storm, fault);
@@ -186,26 +175,23 @@ static struct sim_fault *strike(struct storm *storm, struct sim_host_ref host)
 
 /* When it happens -------------------------------------------------------------------------------------------------- */
 
-/* These run only with mounts, so they have draws of their own. */
-static const char *const mount_machines[] = {"lock",         "mount_session", "compaction",  "write_lease",
-                                             "write_behind", "lock_grant",    "meta_session"};
+#define MOUNT_MACHINES "lock mount_session compaction write_lease write_behind lock_grant meta_session"
 
-static bool always_runs(const struct dfs_gate *gate)
+static bool has_word(const char *list, const char *word)
 {
-    for (size_t i = 0; i < sizeof mount_machines / sizeof mount_machines[0]; i++) {
-        if (strcmp(gate->machine, mount_machines[i]) == 0)
-            return false;
+    const size_t bytes = strlen(word);
+
+    for (const char *at = list; (at = strstr(at, word)) != NULL; at++) {
+        if ((at == list || at[-1] == ' ') && (at[bytes] == ' ' || at[bytes] == '\0'))
+            return true;
     }
-    if (strcmp(gate->machine, "snapshot") == 0 || strcmp(gate->machine, "clone") == 0)
-        return false;
-    return strcmp(gate->machine, "recovery") != 0; /* a storm loses no journal */
+    return false;
 }
 
-static const struct dfs_gate *gate_named(const struct dfs_gate *const *gates, const char *machine)
+/* A storm loses no journal, and few workloads have clones or snapshots. */
+static bool always_runs(const struct dfs_gate *gate)
 {
-    while (*gates != NULL && strcmp((*gates)->machine, machine) != 0)
-        gates++;
-    return *gates;
+    return !has_word(MOUNT_MACHINES " recovery clone snapshot", gate->machine);
 }
 
 static const struct dfs_gate *gate_of(struct storm *storm, struct sim_host_ref host)
@@ -228,14 +214,17 @@ static const struct dfs_gate *gate_of(struct storm *storm, struct sim_host_ref h
 
 static void on_edge(struct storm *storm, const struct dfs_gate *gate, struct sim_host_ref host, struct sim_trigger *on)
 {
-    int64_t from;
-    int64_t to;
+    int64_t edges = 0;
+    unsigned from = 0;
+    unsigned to = 0;
 
-    DFS_ASSERT(gate != NULL);
-    do {
-        from = roll(storm, 0, gate->count - 1);
-        to = roll(storm, 0, gate->count - 1);
-    } while ((gate->edges[from] >> to & 1u) == 0);
+    for (unsigned i = 0; i < gate->count * gate->count; i++) {
+        if ((gate->edges[i / gate->count] >> i % gate->count & 1u) != 0 && one_in(storm, ++edges)) {
+            from = i / gate->count;
+            to = i % gate->count;
+        }
+    }
+    DFS_ASSERT(edges > 0);
     *on = (struct sim_trigger){.event = SIM_EVENT_TRANSITION, .nth = magnitude(storm, 4)};
     add(&on->host, host);
     (void)snprintf(on->machine, sizeof on->machine, "%s", gate->machine);
@@ -331,12 +320,11 @@ static uint32_t start_expiry(struct storm *storm, int64_t at_ns)
     return one_in(storm, 2) ? DFS_MSG_REMOVE_BLOCK : DFS_MSG_REMOVE_DONE;
 }
 
-/* Faults that hit a drain, a change of replication or the expiry of the trash while it is under way. */
-static void strike_background_work(struct storm *storm)
+void sim_storm_background(struct storm *storm)
 {
     static uint32_t (*const starts[])(struct storm *, int64_t) = {start_drain, start_replication, start_expiry};
     uint32_t (*const start)(struct storm *, int64_t) = ONE_OF(storm, starts);
-    const uint32_t message = start(storm, MS(roll(storm, 2000, 8000)));
+    const uint32_t message = start(storm, S(1) + moment(storm) / 2);
 
     for (int64_t left = roll(storm, 1, 3); left > 0; left--) {
         const struct sim_trigger on = {.event = SIM_EVENT_MESSAGE, .message = message, .nth = magnitude(storm, 4)};
@@ -345,21 +333,84 @@ static void strike_background_work(struct storm *storm)
     }
 }
 
-/* A fault at a step of a protocol between a mount and the leader. It hits either of them. */
-static void aim_at_mount(struct storm *storm)
+/* One subsystem ---------------------------------------------------------------------------------------------------- */
+
+static struct sim_host_ref host_of_role(struct storm *storm, const struct dfs_gate *const *gates)
 {
-    const char *machine = ONE_OF(storm, mount_machines);
-    const struct dfs_gate *gate = gate_named(dfs_files_gates, machine);
-    const struct sim_host_ref mount = {SIM_HOST_CLIENT,
-                                       (uint16_t)roll(storm, 0, storm->swarm->scenario->cluster.mounts - 1)};
-    const struct sim_host_ref leader = {.kind = SIM_HOST_LEADER};
+    const struct sim_scenario *scenario = storm->swarm->scenario;
+
+    if (gates == dfs_files_gates)
+        return (struct sim_host_ref){SIM_HOST_CLIENT, (uint16_t)roll(storm, 0, scenario->cluster.mounts - 1)};
+    if (gates == dfs_meta_gates)
+        return host_of(storm, one_in(storm, 4) ? SIM_HOST_META : SIM_HOST_LEADER);
+    if (gates == dfs_data_gates || gates == dfs_auth_gates)
+        return host_of(storm, gates == dfs_data_gates ? SIM_HOST_DATA : SIM_HOST_AUTH);
+    return host_of(storm, scenario->s3.gateways > 0 ? SIM_HOST_GATEWAY : SIM_HOST_CLIENT);
+}
+
+/* Every edge is as likely as any other, however seldom runs take it. A rare one occurs only once or twice, so most
+ * triggers wait for no more. The fault hits the machine's host or a peer. */
+static void aim_at_gate(struct storm *storm, const struct dfs_gate *const *gates, const struct dfs_gate *gate)
+{
+    const struct sim_host_ref host = host_of_role(storm, gates);
+    const enum sim_host_kind peer = is_metadata(host) ? SIM_HOST_CLIENT : SIM_HOST_LEADER;
     struct sim_trigger on;
 
-    if (gate != NULL)
-        on_edge(storm, gate, mount, &on);
-    else
-        on_edge(storm, gate_named(dfs_meta_gates, machine), leader, &on);
-    strike_on(storm, one_in(storm, 2) ? mount : leader, &on);
+    on_edge(storm, gate, host, &on);
+    strike_on(storm, one_in(storm, 3) ? host_of(storm, peer) : host, &on);
+}
+
+void sim_storm_machines(struct storm *storm, const char *machines)
+{
+    for (const struct sim_role_gates *role = sim_role_gates; role->role != NULL; role++) {
+        for (const struct dfs_gate *const *gate = role->gates; *gate != NULL; gate++) {
+            for (int64_t left = has_word(machines, (*gate)->machine) ? roll(storm, -1, 2) : 0; left > 0; left--)
+                aim_at_gate(storm, role->gates, *gate);
+        }
+    }
+}
+
+static uint32_t message_of(struct storm *storm, const uint32_t *messages)
+{
+    int64_t count = 1;
+
+    while (messages[count] != 0)
+        count++;
+    return messages[roll(storm, 0, count - 1)];
+}
+
+/* A dropped message breaks its connection, and a delayed one lets its request time out. */
+static struct sim_fault *fail_message(struct storm *storm, const uint32_t *messages, int64_t for_ns)
+{
+    const enum sim_fault_kind kind = one_in(storm, 3) ? SIM_FAULT_DELAY : SIM_FAULT_DROP;
+    struct sim_fault *fault = sim_swarm_fault(storm->swarm, kind, moment(storm) / 2, for_ns);
+
+    fault->message = message_of(storm, messages);
+    sim_host_refs_add(&fault->from, SIM_HOST_ALL, 0);
+    if (kind == SIM_FAULT_DELAY)
+        fault->by_ns = for_ns;
+    return fault;
+}
+
+void sim_storm_messages(struct storm *storm, const uint32_t *messages)
+{
+    struct sim_trigger on = {.event = SIM_EVENT_MESSAGE, .nth = magnitude(storm, 4)};
+
+    if (one_in(storm, 2)) {
+        fail_message(storm, messages, moment(storm) / 2)->count = on.nth;
+        return;
+    }
+    on.message = message_of(storm, messages);
+    strike_on(storm, one_in(storm, 2) ? any_host(storm) : host_of(storm, SIM_HOST_LEADER), &on);
+}
+
+int64_t sim_storm_blockade(struct storm *storm, const uint32_t *messages)
+{
+    const int64_t request_ns = storm->swarm->scenario->cluster.settings.request_timeout_ns;
+    const int64_t timeout_ns = one_in(storm, 3) ? (int64_t)DFS_SESSION_TIMEOUT_NS : request_ns;
+    const struct sim_fault *fault = fail_message(storm, messages, timeout_ns / 10 * roll(storm, 11, 25));
+
+    return fault->at_ns + fault->for_ns;
 }
 
 void sim_swarm_interrupt(const struct swarm *swarm, struct sim_host_ref host, const char *machine,
@@ -387,24 +438,10 @@ void sim_swarm_interrupt(const struct swarm *swarm, struct sim_host_ref host, co
 
 /* The storm -------------------------------------------------------------------------------------------------------- */
 
-/* The storm can kill the steps that the random operations depend on, and a run without a file would be vacuous. */
-static void last_file(struct sim_scenario *scenario)
-{
-    struct sim_work *step = sim_scenario_work(scenario);
-
-    step->kind = SIM_OP_PUT;
-    step->at_ns = scenario->duration_ns - MS(1);
-    step->client = (struct sim_host_ref){.kind = SIM_HOST_CLIENT};
-    step->size = (struct dfs_spread){.low = 1000, .high = 1000};
-    step->size_seen = true;
-    (void)snprintf(step->path, sizeof step->path, "last");
-}
-
 void sim_swarm_storm(struct swarm *swarm)
 {
     struct storm storm = {.swarm = swarm};
 
-    swarm->scenario->settle_ns = SLOW_SETTLE_NS;
     if (one_in(&storm, 2))
         swarm->scenario->cluster.settings.checkpoint_every_bytes = 4096 * magnitude(&storm, 2);
     swarm->scenario->cluster.settings.rebalance_bandwidth_bytes_per_s = 500000 * magnitude(&storm, 7);
@@ -415,11 +452,12 @@ void sim_swarm_storm(struct swarm *swarm)
     for (int64_t left = roll(&storm, 1, 6); left > 0; left--)
         (void)strike(&storm, any_host(&storm));
     if (!one_in(&storm, 3) && swarm->data > swarm->replication + 1)
-        strike_background_work(&storm);
-    for (int64_t left = swarm->scenario->cluster.mounts > 0 ? roll(&storm, 2, 6) : 0; left > 0; left--)
-        aim_at_mount(&storm);
+        sim_storm_background(&storm);
+    if (swarm->scenario->cluster.mounts > 0)
+        sim_storm_machines(&storm, MOUNT_MACHINES);
     sim_swarm_outage(swarm);
-    last_file(swarm->scenario);
+    /* The storm may fail every other upload, and a run without a file would be vacuous. */
+    (void)sim_swarm_step(swarm, SIM_OP_PUT, swarm->scenario->duration_ns - MS(1), "last");
 }
 
 bool sim_swarm_storm_metadata(struct swarm *swarm)

@@ -109,7 +109,7 @@ static void every_key_is_drawn_or_has_a_reason(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_scenario scenario;
 
-        sim_swarm_words(seed, &scenario);
+        sim_swarm_words(seed, 0, &scenario);
         json_t *object = sim_scenario_json(&scenario);
 
         keys_see(&keys, &sim_scenario_table, object);
@@ -130,9 +130,8 @@ static void every_key_is_drawn_or_has_a_reason(void **state)
     assert_int_equal(missing, 0);
 }
 
-/* Every kind of fault is drawn except five. `restart` is the end of a drawn crash, `random` draws faults that the
- * swarm draws itself, a drained server is switched off instead of undrained, one metadata server has neither a shared journal
- * nor a successor. */
+/* Every kind of fault is drawn except three. `restart` is the end of a drawn crash, `random` draws faults that the
+ * swarm draws itself, and `undrain` is the end of a drawn drain. */
 static void every_kind_of_fault_is_drawn(void **state)
 {
     uint32_t drawn[SIM_FAULT_COUNT] = {0};
@@ -147,8 +146,7 @@ static void every_kind_of_fault_is_drawn(void **state)
         sim_scenario_close(&scenario);
     }
     for (uint32_t kind = 0; kind < SIM_FAULT_COUNT; kind++) {
-        if (kind == SIM_FAULT_RESTART || kind == SIM_FAULT_RANDOM || kind == SIM_FAULT_UNDRAIN ||
-            kind == SIM_FAULT_JOURNAL || kind == SIM_FAULT_HAND_OVER)
+        if (kind == SIM_FAULT_RESTART || kind == SIM_FAULT_RANDOM || kind == SIM_FAULT_UNDRAIN)
             assert_int_equal(drawn[kind], 0);
         else if (drawn[kind] == 0)
             fail_msg("no seed draws %s", sim_fault_name((enum sim_fault_kind)kind));
@@ -186,12 +184,11 @@ static void every_setting_is_drawn_or_has_a_reason(void **state)
     uint32_t wrong = 0;
 
     (void)state;
-    sim_swarm_words(0, &first);
+    sim_swarm_words(0, 0, &first);
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_scenario scenario;
 
-        sim_swarm_words(seed, &scenario);
-        sim_swarm_metadata(seed, 1 + (uint32_t)(seed % 3), &scenario);
+        sim_swarm_words(seed, 0, &scenario);
         for (size_t i = 0; i < DFS_SETTING_COUNT; i++) {
             const struct dfs_conf_key *row = &dfs_settings_table.rows[i];
 
@@ -221,8 +218,7 @@ static void no_checker_is_turned_off(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_scenario scenario;
 
-        sim_swarm_words(seed, &scenario);
-        sim_swarm_metadata(seed, 1 + (uint32_t)(seed % 3), &scenario);
+        sim_swarm_words(seed, 0, &scenario);
         assert_memory_equal(&scenario.without, &none, sizeof none);
         sim_scenario_close(&scenario);
     }
@@ -240,7 +236,7 @@ static void pages_and_batches_go_down_to_one(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_scenario scenario;
 
-        sim_swarm_words(seed, &scenario);
+        sim_swarm_words(seed, 0, &scenario);
         for (size_t i = 0; i < DFS_SETTING_COUNT; i++) {
             const struct dfs_conf_key *row = &dfs_settings_table.rows[i];
             int64_t low = 0;
@@ -281,7 +277,7 @@ static void internal_limits_go_down_to_their_minimum(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_scenario scenario;
 
-        sim_swarm_words(seed, &scenario);
+        sim_swarm_words(seed, 0, &scenario);
         for (size_t i = 0; i < sim_bounds_table.count; i++) {
             const struct dfs_conf_key *row = &sim_bounds_table.rows[i];
             const int64_t value = dfs_key_get(row, &scenario.cluster.bounds);
@@ -303,51 +299,61 @@ static void internal_limits_go_down_to_their_minimum(void **state)
         if (row->max > 1000 && seen[i].most < row->max / 4)
             fail_msg("%s is never drawn above %lld", row->name, (long long)seen[i].most);
     }
-    assert_in_range(turned, SEEDS * 3, SEEDS * 8); /* a few in each seed */
+    assert_in_range(turned, SEEDS * 3, SEEDS * 10); /* a few in each seed */
 }
 
-/* When each join removes only a few blocks, hundreds of joins may be needed. */
-static void small_batches_get_more_time_to_settle(void **state)
+static bool is_retired(const struct sim_scenario *scenario, struct sim_host_ref host)
 {
-    uint32_t slow = 0;
-
-    (void)state;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct sim_scenario scenario;
-        int64_t least;
-
-        sim_swarm_words(seed, &scenario);
-        least = scenario.cluster.bounds.meta_strays < scenario.cluster.bounds.meta_removals_per_node
-                    ? scenario.cluster.bounds.meta_strays
-                    : scenario.cluster.bounds.meta_removals_per_node;
-        slow += least <= 4;
-        assert_true(scenario.settle_ns >= (int64_t)((least <= 4 ? 1000 : 100) * DFS_SECONDS));
-        sim_scenario_close(&scenario);
+    for (const struct sim_fault *fault = scenario->faults; fault < scenario->faults + scenario->faults_count; fault++) {
+        if (fault->kind == SIM_FAULT_CRASH && fault->for_ns == 0 && fault->hosts.refs[0].kind == host.kind &&
+            fault->hosts.refs[0].index == host.index)
+            return true;
     }
-    assert_in_range(slow, 10, SEEDS / 4);
+    return false;
 }
 
-/* Loss between sites limits TCP to a rate at which a workload of large files cannot finish in time. */
-static void large_files_never_cross_a_lossy_link_between_sites(void **state)
+static void hosts_end_healthy_or_dead(void **state)
 {
-    uint32_t large = 0;
+    static const char impairments[] = " pause slow partition link drop delay corrupt clock exhaust wrong_address "
+                                      "disk_full disk_error disk_slow disk_vanish sync_error sync_slow journal ";
 
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_scenario scenario;
 
-        sim_swarm_words(seed, &scenario);
-        const struct sim_network *link = scenario.between_sites.loss_seen ? &scenario.between_sites : &scenario.network;
+        sim_swarm_words(seed, 0, &scenario);
+        assert_true(scenario.settle_restarts);
+        assert_int_equal(scenario.settle_ns, 600 * DFS_SECONDS);
+        for (size_t i = 0; i < scenario.faults_count; i++) {
+            const struct sim_fault *fault = &scenario.faults[i];
 
-        for (size_t i = 0; scenario.cluster.sites > 1 && i < scenario.works_count; i++) {
-            if (scenario.works[i].is_mix && scenario.works[i].size.high > 500000) {
-                large++;
-                assert_int_equal(link->loss_ppb, 0);
-            }
+            if (fault->for_ns + fault->count + fault->nth == 0 &&
+                strstr(impairments, sim_fault_name(fault->kind)) != NULL)
+                assert_true(fault->hosts.count == 1 && is_retired(&scenario, fault->hosts.refs[0]));
         }
         sim_scenario_close(&scenario);
     }
-    assert_true(large > 0);
+}
+
+static void half_are_aimed_and_many_have_standbys(void **state)
+{
+    uint32_t aimed = 0;
+    uint32_t with_standbys = 0;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= 1000; seed++) {
+        struct sim_scenario scenario;
+
+        sim_swarm_words(seed, 0, &scenario);
+        aimed += strstr(scenario.description, "aimed at") != NULL;
+        with_standbys += scenario.cluster.metadata > 1;
+        sim_scenario_close(&scenario);
+        sim_swarm_words(seed, 1 + (uint32_t)(seed % 5), &scenario);
+        assert_int_equal(scenario.cluster.metadata, 1 + seed % 5);
+        sim_scenario_close(&scenario);
+    }
+    assert_in_range(aimed, 450, 550);
+    assert_in_range(with_standbys, 350, 450);
 }
 
 /* Sealed files are not the rule, and some of them stand beside plain ones that the cluster holds from the beginning. */
@@ -360,7 +366,7 @@ static void some_seeds_seal_and_some_of_these_hold_plain_files(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_scenario scenario;
 
-        sim_swarm_words(seed, &scenario);
+        sim_swarm_words(seed, 0, &scenario);
         assert_int_not_equal(scenario.cluster.settings.data_transport, DFS_SETTING_DATA_TRANSPORT_PLAIN);
         if (scenario.cluster.settings.data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED) {
             sealed++;
@@ -381,8 +387,8 @@ int main(void)
         cmocka_unit_test(no_checker_is_turned_off),
         cmocka_unit_test(pages_and_batches_go_down_to_one),
         cmocka_unit_test(internal_limits_go_down_to_their_minimum),
-        cmocka_unit_test(small_batches_get_more_time_to_settle),
-        cmocka_unit_test(large_files_never_cross_a_lossy_link_between_sites),
+        cmocka_unit_test(hosts_end_healthy_or_dead),
+        cmocka_unit_test(half_are_aimed_and_many_have_standbys),
         cmocka_unit_test(some_seeds_seal_and_some_of_these_hold_plain_files),
     };
 

@@ -1,0 +1,355 @@
+/*
+ * swarm_aimed.c - seeds that test one subsystem: a small cluster, a few busy seconds with tiny files, and a storm on
+ * that subsystem's state machines and messages.
+ */
+#include "core/wire/message.h"
+#include "sim/swarm/swarm_backups.h"
+#include "sim/swarm/swarm_features.h"
+#include "sim/swarm/swarm_mounts.h"
+#include "sim/swarm/swarm_s3.h"
+#include "sim/swarm/swarm_storm.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define BUSY_NS S(6)
+#define OP(NAME) (UINT64_C(1) << SIM_OP_##NAME)
+
+static struct sim_scenario *scenario_of(const struct storm *storm)
+{
+    return storm->swarm->scenario;
+}
+
+/* Has all kinds in `always`, and a random subset of `sometimes`: one kind can undo the state that another needs. */
+static struct sim_work *add_mix(struct storm *storm, int64_t rate, uint64_t always, uint64_t sometimes)
+{
+    struct sim_work *mix = sim_scenario_work(scenario_of(storm));
+
+    mix->is_mix = mix->size_seen = mix->to_seen = true;
+    mix->to_ns = scenario_of(storm)->duration_ns;
+    sim_host_refs_add(&mix->clients, SIM_HOST_ALL_CLIENTS, 0);
+    mix->rate_millionths = 1000000 * roll(storm, (rate + 1) / 2, rate);
+    mix->paths = 1 + magnitude(storm, 3);
+    mix->size = (struct dfs_spread){.low = 0, .high = 500 * magnitude(storm, 4)};
+    for (unsigned kind = 0; kind < SIM_OP_COUNT; kind++)
+        mix->weights[kind] = (always >> kind & 1) != 0 ? 4 : (sometimes >> kind & 1) != 0 ? roll(storm, 0, 3) : 0;
+    return mix;
+}
+
+/* Topics ----------------------------------------------------------------------------------------------------------- */
+
+static void transfers(struct storm *storm)
+{
+    struct dfs_settings *settings = &scenario_of(storm)->cluster.settings;
+    const bool has_chunks = one_in(storm, 4);
+
+    if (has_chunks)
+        settings->block_min_bytes = settings->block_max_bytes = DFS_CHUNK_BYTES / 2 * roll(storm, 2, 6);
+    if (one_in(storm, 4))
+        settings->data_transport = DFS_SETTING_DATA_TRANSPORT_SEALED;
+    for (int i = 0; i < 2; i++) {
+        struct sim_work *mix =
+            add_mix(storm, has_chunks ? 3 : 8, OP(PUT) | OP(GET), OP(RANGE_GET) | OP(APPEND) | OP(ABORT_PUT));
+
+        mix->size.high = has_chunks ? 2 * settings->block_max_bytes : 4 * mix->size.high;
+        if (one_in(storm, 4)) /* at the edge of a block */
+            mix->size =
+                (struct dfs_spread){.low = settings->block_min_bytes - 1, .high = settings->block_min_bytes + 1};
+        mix->ack = (int)roll(storm, 0, 2);
+        mix->stream = one_in(storm, 3);
+        mix->if_absent = one_in(storm, 6);
+    }
+    sim_swarm_bounds(storm->swarm, one_in(storm, 2) ? "client_" : "data_", 3);
+    sim_swarm_async(storm->swarm);
+}
+
+static void trash(struct storm *storm)
+{
+    (void)add_mix(storm, 30, OP(PUT) | OP(REMOVE),
+                  OP(GET) | OP(STAT) | OP(LIST) | OP(MOVE) | OP(APPEND) | OP(RESTORE) | OP(PURGE));
+    if (one_in(storm, 2))
+        scenario_of(storm)->cluster.settings.trash_keep_ns = S(roll(storm, 0, 4));
+    sim_swarm_bounds(storm->swarm, "meta_", 5);
+}
+
+static void names(struct storm *storm)
+{
+    struct sim_work *mix = add_mix(storm, 40, OP(PUT) | OP(RENAME),
+                                   OP(GET) | OP(STAT) | OP(LIST) | OP(MOVE) | OP(REMOVE) | OP(APPEND) | OP(MKDIR) |
+                                       OP(RMDIR) | OP(LINK) | OP(ATTRIBUTES) | OP(READ_FOLDER));
+
+    mix->folders = roll(storm, 1, 2);
+    mix->paths = roll(storm, 1, 4);
+    sim_swarm_async(storm->swarm);
+}
+
+static void snapshots(struct storm *storm)
+{
+    names(storm);
+    scenario_of(storm)->cluster.features = true;
+    int64_t *weights = scenario_of(storm)->works[0].weights;
+
+    weights[SIM_OP_COPY] = roll(storm, 0, 8);
+    if (one_in(storm, 2)) {
+        scenario_of(storm)->admin.snapshots_ns = MS(roll(storm, 20, 80));
+    } else {
+        weights[SIM_OP_SNAPSHOT] = roll(storm, 1, 3);
+        weights[SIM_OP_DELETE_SNAPSHOT] = roll(storm, 0, 2);
+        weights[SIM_OP_GET] += 4;
+    }
+    scenario_of(storm)->cluster.settings.trash_keep_ns = S(roll(storm, 0, 4));
+}
+
+static void repair(struct storm *storm)
+{
+    struct sim_scenario *scenario = scenario_of(storm);
+
+    add_mix(storm, 8, OP(PUT), OP(GET) | OP(REMOVE) | OP(APPEND))->paths = 20;
+    scenario->duration_ns = S(16);
+    scenario->cluster.data = storm->swarm->data = storm->swarm->replication + 2;
+    scenario->cluster.settings.scrub_interval_ns = S(roll(storm, 2, 20));
+    scenario->admin.status_ns = S(1);
+    sim_swarm_outage(storm->swarm);
+    sim_storm_background(storm);
+    if (one_in(storm, 2))
+        return;
+    struct sim_fault *rot = sim_swarm_fault(storm->swarm, SIM_FAULT_BIT_ROT, MS(roll(storm, 1000, 9000)), 0);
+
+    sim_host_refs_add(&rot->hosts, SIM_HOST_DATA, 0); /* the only disk that a storm misreads */
+    rot->blocks = magnitude(storm, 5);
+}
+
+static void programs(struct storm *storm)
+{
+    struct sim_cluster_words *cluster = &scenario_of(storm)->cluster;
+    struct sim_work *mix = one_in(storm, 3)
+                               ? add_mix(storm, 12, OP(READ) | OP(EDIT), OP(LOG) | OP(UNTAR) | OP(RSYNC) | OP(DATABASE))
+                               : add_mix(storm, 6, OP(CALLS), 0);
+
+    mix->paths = magnitude(storm, 3);
+    cluster->mounts = roll(storm, 1, cluster->clients);
+    cluster->libdfs = one_in(storm, 2);
+    cluster->mount.hard = one_in(storm, 3);
+    cluster->mount.write_behind = one_in(storm, 2);
+    cluster->mount.timed_commit = one_in(storm, 5);
+    cluster->mount.posix = one_in(storm, 3) ? roll(storm, 1, cluster->mounts) : 0;
+}
+
+static void gateways(struct storm *storm)
+{
+    (void)add_mix(storm, 1, OP(PUT), 0);
+    scenario_of(storm)->cluster.features = true;
+    scenario_of(storm)->s3.requests = roll(storm, 60, 150);
+    scenario_of(storm)->s3.size = (struct dfs_spread){.low = 0, .high = 2000 * magnitude(storm, 4)};
+    sim_swarm_gateways(storm->swarm);
+}
+
+static void accounts(struct storm *storm)
+{
+    struct sim_scenario *scenario = scenario_of(storm);
+
+    (void)add_mix(storm, 4, OP(PUT) | OP(GET), OP(LOGIN) | OP(STAT));
+    scenario->cluster.clients = 2; /* one may steal the token of the other */
+    scenario->cluster.auth = roll(storm, 1, 2);
+    scenario->admin.accounts_ns = MS(roll(storm, 50, 200));
+    sim_swarm_bounds(storm->swarm, "auth_", 3);
+    for (int64_t left = roll(storm, 0, 2); left > 0; left--) {
+        struct sim_work *step = sim_swarm_step(storm->swarm, SIM_OP_GET, MS(roll(storm, 500, 5000)), "first");
+
+        step->token = (int)roll(storm, SIM_TOKEN_GOOD + 1, SIM_TOKEN_COUNT - 1);
+    }
+    if (one_in(storm, 3))
+        (void)sim_swarm_fault(storm->swarm, SIM_FAULT_ROTATE_KEYS, MS(roll(storm, 500, 5000)), 0);
+}
+
+/* The final steps have exact models and inject their own faults, so they need hardly any workload. */
+static struct sim_operator_words *final_steps(struct storm *storm)
+{
+    struct sim_scenario *scenario = scenario_of(storm);
+
+    scenario->duration_ns = S(1);
+    scenario->cluster.features = true;
+    scenario->admin.lost_replies_ppb = one_in(storm, 2) ? DFS_SHARE_ONE / 100 * roll(storm, 1, 10) : 0;
+    (void)add_mix(storm, 8, OP(PUT), OP(REMOVE));
+    sim_swarm_features(storm->swarm);
+    return &scenario->admin;
+}
+
+static void commands(struct storm *storm)
+{
+    struct sim_operator_words *admin = final_steps(storm);
+
+    admin->commands = roll(storm, 50, 150);
+    admin->status_ns = MS(500);
+    admin->shutdown = one_in(storm, 2);
+}
+
+static void quotas(struct storm *storm)
+{
+    struct sim_operator_words *admin = final_steps(storm);
+
+    admin->quotas = roll(storm, 40, 120);
+}
+
+static void lifecycle(struct storm *storm)
+{
+    struct sim_operator_words *admin = final_steps(storm);
+
+    admin->lifecycle = roll(storm, 80, 200);
+    admin->lifecycle_acls = one_in(storm, 2) ? roll(storm, 50, 120) : 0;
+}
+
+static void mounts(struct storm *storm)
+{
+    sim_swarm_mounts(storm->swarm);
+}
+
+static void backups(struct storm *storm)
+{
+    sim_swarm_backups(storm->swarm);
+}
+
+#define M(NAME) DFS_MSG_##NAME
+#define MESSAGES_MAX 32
+
+/* clang-format off */
+static const struct topic {
+    const char *name;
+    void (*draw)(struct storm *storm);
+    int64_t weight;
+    const char *machines; /* NULL: it has no storm */
+    uint32_t messages[MESSAGES_MAX];
+} topics[] = {
+    {"transfers", transfers, 10, "put put_block get get_block data_link write pass",
+     {M(HELLO), M(WELCOME), M(PUT_OPEN), M(PUT_PLAN), M(PUT_PLACE), M(PUT_PLACED), M(PUT_COMMIT), M(PUT_DONE),
+      M(PUT_ABORT), M(GET_OPEN), M(GET_PLAN), M(BLOCK_WRITE), M(BLOCK_DATA), M(BLOCK_WRITTEN), M(BLOCK_READ),
+      M(BLOCK_END), M(BLOCK_EVENTS), M(STATUS)}},
+    {"the trash", trash, 6, "checkpoint meta session",
+     {M(CHANGED), M(CHANGED), M(PUT_DONE), M(STATUS), M(MOVE), M(REMOVE), M(RESTORE), M(PURGE), M(STAT_DONE),
+      M(LIST_PAGE), M(REMOVE_BLOCK), M(REMOVE_DONE)}},
+    {"names", names, 9, "checkpoint lead meta meta_peer",
+     {M(MADE), M(MADE), M(CHANGED), M(PUT_DONE), M(STATUS), M(MAKE), M(RENAME), M(UNLINK), M(LINK), M(EXCHANGE),
+      M(SET_XATTR), M(SET_ATTRIBUTES), M(FOLDER_PAGE), M(BACKUP_DATA)}},
+    {"snapshots and clones", snapshots, 7, "snapshot clone checkpoint lead",
+     {M(SET_SNAPSHOT), M(SET_SCHEDULE), M(SNAPSHOTS_PAGE), M(COMPARE), M(PLAN_CLONE), M(PUT_COMMIT),
+      M(MADE), M(CHANGED), M(PUT_DONE)}},
+    {"repair", repair, 7, "node lease member",
+     {M(JOIN), M(JOINED), M(RESUME), M(RESUMED), M(INVENTORY), M(INVENTORY_END), M(BLOCK_EVENTS), M(BLOCK_BAD),
+      M(COPY), M(COPY_DONE), M(BLOCK_COPY), M(VERIFY), M(VERIFY_DONE), M(REMOVE_BLOCK), M(REMOVE_DONE), M(LOCATE),
+      M(LOCATED), M(PROBE), M(PROBED), M(KEYS_UPDATE), M(HEARTBEAT), M(HEARTBEAT_ACK)}},
+    {"programs", programs, 16,
+     "lock mount_session compaction write_lease write_behind dirty stage lock_grant meta_session",
+     {M(SESSION_OPENED), M(RENEW), M(RENEWED), M(CREATE), M(ABANDON), M(LOCK), M(LOCKED), M(RECALL), M(LEASE_RETURN),
+      M(EXTENTS_PAGE), M(WRITE_LEASED), M(TRUNCATING), M(LOOKED), M(MADE), M(RENAME), M(UNLINK), M(SET_ATTRIBUTES),
+      M(FOLDER_PAGE), M(PUT_OPEN), M(PUT_COMMIT), M(PUT_DONE), M(GET_PLAN), M(BLOCK_READ), M(BLOCK_WRITE)}},
+    {"S3", gateways, 13, "s3_request clone put get session",
+     {M(ACCESS_KEY), M(ACCESS_KEY_DONE), M(OBJECTS_PAGE), M(PLAN_CLONE), M(LOOKED), M(MADE), M(RENAME), M(UNLINK),
+      M(PUT_OPEN), M(PUT_COMMIT), M(PUT_DONE), M(GET_PLAN), M(BLOCK_READ), M(BLOCK_WRITE), M(RENEW)}},
+    {"accounts", accounts, 7, "auth_role auth_store login",
+     {M(LOGIN), M(REFRESH), M(TOKEN), M(KEYS_GET), M(KEYS), M(KEEP), M(KEPT), M(LOGIN_AGAIN), M(KEYS_UPDATE)}},
+    {"commands", commands, 6, NULL, {0}},
+    {"quotas", quotas, 3, NULL, {0}},
+    {"the lifecycle", lifecycle, 7, NULL, {0}},
+    {"mounts", mounts, 11, NULL, {0}},
+    {"backups", backups, 2, NULL, {0}},
+};
+/* clang-format on */
+
+/* The seed --------------------------------------------------------------------------------------------------------- */
+
+static const struct topic *draw_topic(struct storm *storm)
+{
+    const struct topic *chosen = topics;
+    int64_t total = 0;
+
+    for (const struct topic *topic = topics; topic < topics + COUNT_OF(topics); topic++) {
+        total += topic->weight;
+        chosen = roll(storm, 1, total) <= topic->weight ? topic : chosen;
+    }
+    return chosen;
+}
+
+/* Even a few files fill its pages and checkpoints. On a clean network, the checkers excuse no retry or delay. */
+static void small_cluster(struct storm *storm)
+{
+    struct sim_scenario *scenario = scenario_of(storm);
+    struct sim_cluster_words *cluster = &scenario->cluster;
+    struct sim_scenario usual;
+
+    sim_scenario_init(&usual);
+    if (!one_in(storm, 4)) {
+        scenario->network = usual.network;
+        scenario->disk = usual.disk;
+    }
+    scenario->between_sites = usual.between_sites;
+    scenario->admin = usual.admin;
+    sim_scenario_close(&usual);
+    sim_swarm_holds_nothing(storm->swarm);
+    scenario->duration_ns = BUSY_NS;
+    cluster->sites = 1;
+    cluster->owns_count = 0;
+    cluster->metadata = storm->swarm->metadata;
+    cluster->data = storm->swarm->data = storm->swarm->replication + 1;
+    cluster->settings.lead_timeout_ns = MS(100) * roll(storm, 8, 25);
+    if (one_in(storm, 2))
+        cluster->settings.checkpoint_every_bytes = 4096 * magnitude(storm, 2);
+    if (one_in(storm, 2))
+        cluster->settings.list_page = cluster->settings.placement_page = magnitude(storm, 2);
+}
+
+/* Repeats the first mix for a moment, to see what the faults have left behind. */
+static void resume_at(struct sim_scenario *scenario, int64_t at_ns)
+{
+    struct sim_work *again = sim_scenario_work(scenario);
+    const int64_t stretch = 1 + at_ns / scenario->duration_ns / 2;
+
+    *again = scenario->works[0];
+    again->from_ns = at_ns;
+    again->to_ns = at_ns + S(2);
+    raise_to(&scenario->duration_ns, again->to_ns);
+    scenario->admin.accounts_ns *= stretch; /* about as many actions as in other seeds */
+    scenario->admin.snapshots_ns =
+        (int64_t)dfs_time_min((dfs_time_ns)(scenario->admin.snapshots_ns * stretch), DFS_SECONDS);
+}
+
+/* Whatever the journal or a checkpoint fails to record is lost here. */
+static void restart_metadata(struct storm *storm)
+{
+    const int64_t at_ns = scenario_of(storm)->duration_ns - MS(roll(storm, 100, 3000));
+    struct sim_fault *crash = sim_swarm_fault(storm->swarm, SIM_FAULT_CRASH, at_ns, MS(50));
+
+    sim_host_refs_add(&crash->hosts, SIM_HOST_ALL_META, 0);
+    crash->streams = 2;
+}
+
+static void add_storm(struct storm *storm, const struct topic *topic)
+{
+    struct sim_scenario *scenario = scenario_of(storm);
+
+    sim_swarm_features(storm->swarm);
+    if (one_in(storm, 2))
+        sim_storm_machines(storm, topic->machines);
+    for (int64_t left = roll(storm, -1, 4); left > 0; left--)
+        sim_storm_messages(storm, topic->messages);
+    if (one_in(storm, 4))
+        resume_at(scenario, sim_storm_blockade(storm, topic->messages));
+    if (one_in(storm, 2))
+        restart_metadata(storm);
+    /* The storm may fail every other upload, and a run without a file would be vacuous. */
+    (void)sim_swarm_step(storm->swarm, SIM_OP_PUT, 0, "first");
+    (void)sim_swarm_step(storm->swarm, SIM_OP_PUT, scenario->duration_ns - MS(1), "last");
+}
+
+void sim_swarm_aimed(struct swarm *swarm)
+{
+    struct storm storm = {.swarm = swarm};
+    const struct topic *topic = draw_topic(&storm);
+    char *description = swarm->scenario->description;
+    const size_t bytes = strlen(description);
+
+    (void)snprintf(description + bytes, SIM_TEXT_BYTES - bytes, " It is aimed at %s.", topic->name);
+    small_cluster(&storm);
+    topic->draw(&storm);
+    if (topic->machines != NULL)
+        add_storm(&storm, topic);
+}
