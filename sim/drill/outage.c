@@ -184,6 +184,11 @@ bool sim_drill_outage(const struct sim_drill_plan *plan, enum sim_drill_kind kin
     struct sim_scenario scenario;
     struct sim_action action;
 
+    /* With no data server left, simulating the clients' retries would take minutes and show nothing. */
+    if (kind != SIM_DRILL_DRAIN && result->fullest.text[0] == '\0') {
+        result->reads.is_endless = result->writes.is_endless = true;
+        return true;
+    }
     plan->options.progress("outage", 0);
     scenario_make(plan, kind, &scenario);
     const bool is_measured = sim_action_open(&action, &scenario, &plan->options, &hooks, &probes, &result->why) &&

@@ -61,7 +61,8 @@ static void print_table(FILE *out, const struct sim_drill_report *report)
         const struct sim_drill_result *result = &report->results[kind];
 
         if (!result->is_judged) {
-            (void)fprintf(out, "  %-17snot judged: %s\n", sim_drill_title(kind), result->why.text);
+            (void)fprintf(out, "  %-17s%s%s\n", sim_drill_title(kind),
+                          result->is_skipped ? "" : "not judged: ", result->why.text);
             continue;
         }
         (void)fprintf(out, "  %-17s%s (%s)%s%s\n", sim_drill_title(kind), result->target.name.text,

@@ -84,8 +84,9 @@ static void asked(struct sim_run *run, void *state, const struct sim_operation *
         work->file_count = source->file_count;
     work->ack = source->ack;
     work->durability = source->durability;
-    work->if_absent = source->if_absent && (work->kind == SIM_OP_PUT || work->kind == SIM_OP_ABORT_PUT ||
-                                            work->kind == SIM_OP_MOVE || work->kind == SIM_OP_RENAME);
+    work->if_absent =
+        source->if_absent && (work->kind == SIM_OP_PUT || work->kind == SIM_OP_ABORT_PUT || work->kind == SIM_OP_MOVE ||
+                              work->kind == SIM_OP_RENAME || work->kind == SIM_OP_COPY);
     work->sparse = source->sparse;
     work->stream = source->stream && (work->sparse || work->kind == SIM_OP_PUT || work->kind == SIM_OP_ABORT_PUT);
     work->in_folder = source->in_folder && sim_operation_has_folder(work->kind);

@@ -9,7 +9,7 @@
 #include "core/meta/persist/versions.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/trees.h"
-#include "sim/replicas/copies.h"
+#include "sim/replicas/copies_internal.h"
 
 #include <string.h>
 
@@ -42,7 +42,7 @@ static bool read_slice(struct sim_run *run, const struct dfs_meta *meta, const s
         const struct sim_disk *disk = sim_host_disk(sim_copies_host(run, block->holders[i].data));
         const struct sim_file *file = sim_disk_find(disk, SIM_NOW, name);
 
-        is_read = file != NULL && sim_copies_verifies(run, &block->id, file) &&
+        is_read = file != NULL && sim_block_is_file(run->copies, block, file) &&
                   sim_file_read(file, SIM_NOW, 0, bytes, block->length_bytes) == block->length_bytes &&
                   unseal(meta, block, bytes);
     }

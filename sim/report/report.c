@@ -110,12 +110,18 @@ void sim_report_times(FILE *out, const char *head, const json_t *operations)
     const char *kind;
     json_t *counts;
     bool is_first = true;
+    int width = 9;
 
+    json_object_foreach((json_t *)(uintptr_t)operations, kind, counts)
+    {
+        if (integer(counts, "ok") + integer(counts, "failed") > 0 && (int)strlen(kind) > width)
+            width = (int)strlen(kind);
+    }
     json_object_foreach((json_t *)(uintptr_t)operations, kind, counts)
     {
         if (integer(counts, "ok") + integer(counts, "failed") == 0)
             continue;
-        (void)fprintf(out, "%*s%-9s ", indent, is_first ? head : "", kind);
+        (void)fprintf(out, "%*s%-*s ", indent, is_first ? head : "", width, kind);
         is_first = false;
         print_us(out, "p50", integer(counts, "p50_us"));
         print_us(out, ", p99", integer(counts, "p99_us"));

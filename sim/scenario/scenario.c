@@ -776,6 +776,21 @@ static enum dfs_status check_mounts(struct dfs_key_reader *reader, const struct 
     return DFS_OK;
 }
 
+static enum dfs_status check_snapshots(struct dfs_key_reader *reader, const struct dfs_json_node *object,
+                                       const struct sim_scenario *scenario)
+{
+    for (size_t i = 0; i < scenario->works_count && !scenario->cluster.features && scenario->admin.features_ns == 0;
+         i++) {
+        const struct sim_work *work = &scenario->works[i];
+
+        if (work->is_mix ? work->weights[SIM_OP_SNAPSHOT] > 0 : work->kind == SIM_OP_SNAPSHOT)
+            return dfs_key_refuse(reader, dfs_json_get(reader->doc, object, "workload"),
+                                  "the snapshot on line %u needs features; set \"features\" to true in \"cluster\"",
+                                  work->line);
+    }
+    return DFS_OK;
+}
+
 static bool rolls_back_all_metadata(const struct sim_scenario *scenario, const struct sim_fault *fault)
 {
     const struct sim_host_counts counts = sim_scenario_hosts(scenario);
@@ -862,7 +877,8 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
     if ((reading->cluster_is_read || !has_cluster) && check_journal(reader, object, scenario) != DFS_OK &&
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
-    if ((reading->cluster_is_read || !has_cluster) && sim_s3_check(reader, object, scenario) != DFS_OK &&
+    if ((reading->cluster_is_read || !has_cluster) &&
+        (sim_s3_check(reader, object, scenario) != DFS_OK || check_snapshots(reader, object, scenario) != DFS_OK) &&
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
     if (sim_own_settle(reader, dfs_json_get(reader->doc, object, "cluster"), scenario) != DFS_OK &&
@@ -1009,6 +1025,10 @@ static bool asks_from(const struct sim_scenario *scenario, enum sim_operation_ki
 
 bool sim_scenario_has_folders(const struct sim_scenario *scenario)
 {
+    for (size_t i = 0; i < scenario->works_count; i++) {
+        if (sim_snapshot_in(scenario->works[i].path, &(unsigned){0}) != NULL)
+            return true;
+    }
     return asks_from(scenario, SIM_OP_FOLDERS) || scenario->s3.gateways > 0;
 }
 

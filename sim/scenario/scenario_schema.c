@@ -131,10 +131,11 @@ static const struct {
     {"message_fault", IF(HAS("nth"), ALL_OF(HAS_NOT("count") "," HAS_NOT("probability")))},
     {"delay", IF(HAS("nth"), ALL_OF(HAS_NOT("count") "," HAS_NOT("probability")))},
     {"random", "{\"oneOf\":[" HAS("rate") "," HAS("count") "]}"},
-    {"work", IF(ANY_OF(HAS("move") "," HAS("rename") "," HAS("link") "," HAS("hard_link") "," HAS("exchange")),
-                HAS("to_path"))},
-    {"work", IF(ALL_OF(HAS_NOT("move") "," HAS_NOT("rename") "," HAS_NOT("link") "," HAS_NOT("hard_link") "," HAS_NOT(
-                    "exchange")),
+    {"work",
+     IF(ANY_OF(HAS("move") "," HAS("copy") "," HAS("rename") "," HAS("link") "," HAS("hard_link") "," HAS("exchange")),
+        HAS("to_path"))},
+    {"work", IF(ALL_OF(HAS_NOT("move") "," HAS_NOT("copy") "," HAS_NOT("rename") "," HAS_NOT("link") "," HAS_NOT(
+                    "hard_link") "," HAS_NOT("exchange")),
                 HAS_NOT("to_path"))},
     {"work", IF(ALL_OF(HAS("at") "," HAS("in_folder")),
                 ANY_OF(HAS("put") "," HAS("abort_put") "," HAS("append") "," HAS("mkdir") "," HAS("rmdir") "," HAS(

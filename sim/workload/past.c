@@ -4,11 +4,14 @@
 #include "core/base/minmax.h"
 #include "core/meta/tree/item.h"
 #include "sim/model/content.h"
+#include "sim/replicas/copies.h"
 #include "sim/replicas/snapshots.h"
 #include "sim/replicas/stored.h"
 #include "sim/world/listen.h"
 
 #include <string.h>
+
+#define ITEM_PATH_BYTES (2 * (size_t)SIM_SNAPSHOT_PATH_BYTES)
 
 /* What the path of a running operation has meant. */
 struct view {
@@ -40,18 +43,25 @@ static void violation(struct sim_run *run, const char *checker, const struct sim
 
 /* Bytes ------------------------------------------------------------------------------------------------------------ */
 
-/* The caller frees the result. NULL: the file is gone, has another size, or has no intact replica. */
-static uint8_t *bytes_of(struct sim_run *run, const struct dfs_id *file, uint64_t size)
+static const struct meta_version *version_of(const struct sim_run *run, const struct dfs_id *file)
 {
     const struct dfs_meta *meta = leader_of(run);
     const struct meta_version *version = meta != NULL ? meta_namespace_file(meta->ns, file) : NULL;
+
+    return version != NULL && version->path != 0 ? version : NULL;
+}
+
+/* The caller frees the result. NULL: the file is gone, has another size, or has no intact replica. */
+static uint8_t *bytes_of(struct sim_run *run, const struct dfs_id *file, uint64_t size)
+{
+    const struct meta_version *version = version_of(run, file);
     const uint64_t key = sim_ledger_key_of(&run->ledger, file);
     uint8_t *bytes = dfs_alloc_zero(size + 1);
 
     if (key != 0) {
         sim_content_fill(key, 0, bytes, size);
-    } else if (version == NULL || version->path == 0 || version->size_bytes != size ||
-               !sim_read_from_disks(run, meta, version, bytes)) {
+    } else if (version == NULL || version->size_bytes != size ||
+               !sim_read_from_disks(run, leader_of(run), version, bytes)) {
         dfs_free(bytes);
         return NULL;
     }
@@ -62,10 +72,12 @@ static uint8_t *bytes_of(struct sim_run *run, const struct dfs_id *file, uint64_
 static void judge_copy(struct sim_run *run, const struct sim_operation *operation, const struct dfs_id *file)
 {
     const struct dfs_w_source *source = &operation->source;
+    const struct meta_version *version = version_of(run, file);
     uint8_t *expected = bytes_of(run, &source->file, source->length);
     uint8_t *stored = bytes_of(run, file, source->length);
 
-    if (expected != NULL && stored != NULL && memcmp(expected, stored, source->length) != 0)
+    if ((version != NULL && version->size_bytes != source->length) ||
+        (expected != NULL && stored != NULL && memcmp(expected, stored, source->length) != 0))
         violation(run, "acked_data", operation, "stored different data than its source has");
     if ((expected == NULL || stored == NULL) && !sim_ledger_has_stored(&run->ledger, &source->file))
         sim_run_unchecked(run, "copies", "the copy of %.100s could not be compared with its source",
@@ -141,11 +153,16 @@ static struct view view_now(const struct sim_run *run, const struct dfs_meta *me
     return view;
 }
 
-static bool is_watched(const struct sim_operation *operation)
+static const char *name_of(const struct sim_operation *operation)
 {
     const char *name = operation->path != NULL ? sim_snapshot_in(operation->path->name, &(unsigned){0}) : NULL;
 
-    return name != NULL && name[0] != '\0' && operation->wanted_version == 0;
+    return name != NULL ? name : "";
+}
+
+static bool is_watched(const struct sim_operation *operation)
+{
+    return name_of(operation)[0] != '\0' && operation->wanted_version == 0;
 }
 
 static void look(struct sim_past *past, const struct sim_operation *operation)
@@ -206,30 +223,53 @@ static bool fits_folder(const struct sim_snapshot *snapshot, const struct sim_co
     return count == page->items_count && (item == end || page->more != 0);
 }
 
+/* What the operation's path names, or NULL, and its path in the snapshot. */
+static const struct sim_copied *item_of(const struct view *view, char ret_path[ITEM_PATH_BYTES])
+{
+    const char *slash = strchr(name_of(view->operation), '/');
+    const char *rest = slash != NULL ? slash + 1 : "";
+
+    (void)snprintf(ret_path, ITEM_PATH_BYTES, "%s%s%s", view->snapshot != NULL ? view->top : "", rest,
+                   view->operation->kind == SIM_OP_READ_FOLDER && rest[0] != '\0' ? "/" : "");
+    return view->snapshot != NULL ? sim_snapshot_find(view->snapshot, ret_path) : NULL;
+}
+
+enum sim_loss sim_past_loss(const struct sim_past *past, const struct sim_operation *read, dfs_duration_ns lately)
+{
+    enum sim_loss loss = SIM_LOSS_NONE;
+    char path[ITEM_PATH_BYTES];
+
+    for (size_t i = 0; i < past->count && loss == SIM_LOSS_NONE; i++) {
+        const struct sim_copied *item = past->views[i].operation == read ? item_of(&past->views[i], path) : NULL;
+        const struct sim_version *version =
+            item != NULL ? sim_copies_version_of(past->run->copies, &item->facts.file) : NULL;
+
+        if (version != NULL)
+            loss = sim_loss_of(past->run, version, lately);
+    }
+    return loss;
+}
+
 /* The status is OK or NOT_FOUND. */
 static bool fits(struct sim_run *run, const struct view *view, const struct dfs_client_result *result,
                  const struct dfs_id *file)
 {
     const struct sim_operation *operation = view->operation;
-    const char *slash = strchr(sim_snapshot_in(operation->path->name, &(unsigned){0}), '/');
-    const char *rest = slash != NULL ? slash + 1 : "";
-    char path[2 * SIM_SNAPSHOT_PATH_BYTES];
-
-    (void)snprintf(path, sizeof path, "%s%s%s", view->snapshot != NULL ? view->top : "", rest,
-                   operation->kind == SIM_OP_READ_FOLDER && rest[0] != '\0' ? "/" : "");
-    const struct sim_copied *item = view->snapshot != NULL ? sim_snapshot_find(view->snapshot, path) : NULL;
+    const bool is_top = strchr(name_of(operation), '/') == NULL;
+    char path[ITEM_PATH_BYTES];
+    const struct sim_copied *item = item_of(view, path);
 
     if (operation->kind == SIM_OP_COPY && !dfs_id_is_zero(&operation->source.file))
         return item != NULL && dfs_id_equal(&item->facts.file, &operation->source.file);
     if (result->status == DFS_NOT_FOUND)
-        return item == NULL || (rest[0] == '\0' && operation->kind < SIM_OP_FOLDERS);
+        return item == NULL || (is_top && (operation->kind < SIM_OP_FOLDERS || operation->kind == SIM_OP_COPY));
     switch ((int)operation->kind) {
     case SIM_OP_SNAPSHOT:
         return item != NULL;
     case SIM_OP_DELETE_SNAPSHOT:
         return item == NULL;
     case SIM_OP_LIST:
-        return slash == NULL || fits_list(view, path, result->message);
+        return is_top || fits_list(view, path, result->message);
     case SIM_OP_READ_FOLDER:
         return item != NULL && fits_folder(view->snapshot, item, result->message);
     case SIM_OP_STAT:

@@ -251,6 +251,7 @@ static bool is_excused(const struct sim_workload *workload, const struct sim_ope
                SIM_EXEMPT(run, READ_OUT_OF_REACH, sim_loss_of_version_is_by_faults(run, version));
     }
     loss = sim_loss_of_path(run, operation->path->name, operation->asked_at, lately);
+    loss = loss != SIM_LOSS_NONE ? loss : sim_past_loss(workload->past, operation, lately);
     /* At the end, a block without any good copy was destroyed either by faults of disks or by the cluster itself. */
     return SIM_EXEMPT(run, READ_OUT_OF_REACH,
                       operation->audit && loss == SIM_LOSS_GONE ? sim_loss_is_by_faults(run, operation->path->name)
