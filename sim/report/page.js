@@ -58,6 +58,7 @@
       + `${count(data.faults.length, 'fault')}, ${count(result.evictions.length, 'eviction')}, ${count(repairs.copies, 'replica')} repaired`
       + (moves.copies ? `, ${moves.copies.toLocaleString('en')} moved` : '') + (failovers ? `, ${count(failovers, 'failover')}` : '')
       + (first ? `; the first failure is ${first.name} ${first.when}.` : '.'));
+    for (const words of Object.values(result.unchecked ?? {})) at('summary').append(element('br'), `Unchecked: ${words}.`);
     at('description').append(data.description, element('br'), `Seed ${result.seed}, trace hash ${result.trace_hash}.`);
     const cards = [[result.messages.toLocaleString('en'), 'messages'], [result.events.toLocaleString('en'), 'events'],
       [ops[0].toLocaleString('en'), 'operations succeeded'], [ops[1].toLocaleString('en'), 'failed'],
