@@ -430,3 +430,10 @@ void sim_streams_free(struct sim_world *world)
     while (!dfs_list_empty(&world->conns))
         conn_free(dfs_container_of(dfs_list_first(&world->conns), struct sim_conn, of_world));
 }
+
+uint64_t sim_env_connection(const struct dfs_env *env, dfs_conn handle)
+{
+    struct sim_endpoint *end = sim_endpoint_find(env->ctx, handle);
+
+    return end == NULL ? 0 : sim_endpoint_conn(end)->number;
+}

@@ -273,6 +273,9 @@ void *sim_host_user(const struct sim_host *host);
 /* The host's clocks now, and the world's time for a monotonic time of the host's present life. */
 dfs_time_ns sim_host_mono(const struct sim_host *host);
 dfs_wall_ns sim_host_wall(const struct sim_host *host);
+
+/* The number in struct sim_message of a connection of the machine with this environment; 0: it is closed. */
+uint64_t sim_env_connection(const struct dfs_env *env, dfs_conn handle);
 dfs_time_ns sim_host_world_time(const struct sim_host *host, dfs_time_ns mono);
 
 /* Find a host by its name or address; NULL when there is none. */

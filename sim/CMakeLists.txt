@@ -5,7 +5,6 @@ file(GLOB exec CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/exec/*.c)
 list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.c ${exec})
 dfs_archive(dfs_sim_lib SOURCES ${sources} LINK dfs_net_sim dfs_options dfs_core dfs_outside PkgConfig::JANSSON m)
 foreach(function dfs_jws_verify dfs_jwt_key_is_public_p256 # see world/memo.c
-    meta_reply meta_reply_written # see s3/history.c
     dfs_alloc dfs_alloc_zero dfs_alloc_zero_array dfs_realloc_array dfs_free) # see job/heap.h
   target_link_options(dfs_sim_lib INTERFACE LINKER:--wrap=${function},--undefined=__wrap_${function})
 endforeach()

@@ -12,7 +12,7 @@ fail() {
 
 while read -r row; do
     grep -rqE "(SIM_EXEMPT_|, |^ +)$row\b" sim --include='*.c' || fail "no checker uses the exemption $row"
-done < <(sed -n 's/^X(\([A-Z_]*\),.*/\1/p' sim/world/exemptions.def)
+done < <(sed -nE 's/^(X|STOPS)\(([A-Z0-9_]*),.*/\2/p' sim/world/exemptions.def)
 "$sim" exemptions | grep -v '^ ' >"$work/names"
 [ -z "$(sort "$work/names" | uniq -d)" ] || fail "two exemptions have the same name"
 while read -r name; do

@@ -15,6 +15,7 @@
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/witness.h"
 #include "core/meta/sessions/features.h"
 #include "core/wire/cause.h"
 #include "core/wire/version.h"
@@ -220,11 +221,15 @@ static void handle(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
     dfs_arena_reset(&meta->scratch);
     meta->parked->number = number;
     meta->parked->body = body;
-    if (handler->call != NULL)
+    if (handler->call != NULL) {
         handler->call(meta, peer, request, body);
-    else
-        handle_request(meta, &(struct meta_request){.peer = peer, .id = request, .reply = handler->reply}, handler,
-                       body);
+        return;
+    }
+    const struct meta_witnessed witnessed = {peer, request, number, body};
+
+    META_WITNESS(meta, deciding, &witnessed);
+    handle_request(meta, &(struct meta_request){.peer = peer, .id = request, .reply = handler->reply}, handler, body);
+    META_WITNESS(meta, deciding, NULL);
 }
 
 static void handle_parked(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number,

@@ -70,11 +70,6 @@ uint32_t sim_checker_data_index(const struct sim_run *run, const struct dfs_id *
 /* Returns the role of a host. NONE: it is the second host of an identity. */
 enum dfs_role sim_checker_role(const struct sim_run *run, const struct sim_host *host);
 
-/* Adds the host to `taken` when the fault takes its store or its identity away. It may never be a member again, and
- * metadata removes nothing from its disk. */
-void sim_store_taken_note(const struct sim_run *run, struct sim_host_set *taken, const struct sim_fault *fault,
-                          const struct sim_host *host);
-
 /* Whether the fault replaces the journal with an older or foreign one. */
 bool sim_checker_replaces_journal(const struct sim_run *run, const struct sim_fault *fault,
                                   const struct sim_host *host);

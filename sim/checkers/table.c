@@ -69,15 +69,6 @@ enum dfs_role sim_checker_role(const struct sim_run *run, const struct sim_host 
     return ((const struct sim_node *)sim_host_user(host))->role;
 }
 
-void sim_store_taken_note(const struct sim_run *run, struct sim_host_set *taken, const struct sim_fault *fault,
-                          const struct sim_host *host)
-{
-    const uint32_t number = host == NULL ? UINT32_MAX : sim_run_host_number(run, host);
-
-    if (number != UINT32_MAX && (fault->kind == SIM_FAULT_DISK_VANISH || fault->kind == SIM_FAULT_IMPERSONATE))
-        sim_host_set_add(taken, number);
-}
-
 bool sim_checker_replaces_journal(const struct sim_run *run, const struct sim_fault *fault, const struct sim_host *host)
 {
     return (fault->kind == SIM_FAULT_JOURNAL && fault->journal >= SIM_JOURNAL_PUT_BACK) ||

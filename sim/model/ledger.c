@@ -413,91 +413,54 @@ static uint32_t put_of(struct sim_ledger *ledger, const struct sim_operation *ge
     return *maker;
 }
 
-/* Notes that at some moment this version and all older ones did not exist at the path. */
-static void path_gone(const struct sim_ledger *ledger, struct sim_path *path, uint64_t version)
+/* Whether its result says something about the present state of its paths. */
+static bool is_evidence(const struct sim_ledger *ledger, const struct sim_operation *operation)
 {
-    if (version > path->gone_version && !ledger->has_folders)
+    return !ledger->has_folders && (ledger->revoked_at == 0 || operation->asked_at > ledger->revoked_at);
+}
+
+/* Notes that at some moment this version and all older ones did not exist at the path. */
+static void path_gone(struct sim_path *path, uint64_t version)
+{
+    if (version > path->gone_version)
         path->gone_version = version;
 }
 
-/* A read may have begun before its version was removed. */
-static bool is_news(uint64_t version, bool present, uint64_t known_version, bool known_present)
+/* Notes a certain change: later reads must not show older ones. A REMOVE names the version that it removed. */
+static void path_certain(const struct sim_ledger *ledger, const struct sim_operation *operation, struct sim_path *path,
+                         bool present)
 {
-    return version > known_version || (version == known_version && (known_present || !present));
-}
+    const uint64_t version = operation->version;
 
-static void floor_raise(struct sim_path *path, uint64_t version, bool present)
-{
-    if (!is_news(version, present, path->floor_version, path->floor_present))
+    DFS_ASSERT(path != NULL);
+    if (!is_evidence(ledger, operation)) {
+        path->removers_lost |= !present;
+        return;
+    }
+    if (!present)
+        path_gone(path, version);
+    /* A read may have begun before its version was removed. */
+    if (version < path->floor_version || (version == path->floor_version && present && !path->floor_present))
         return;
     path->floor_version = version;
     path->floor_present = present;
     path->removers_maybe = false;
 }
 
-/* Notes a certain change: later reads must not show older ones. A REMOVE names the version that it removed. */
-static void path_certain(const struct sim_ledger *ledger, struct sim_path *path, uint64_t version, bool present)
-{
-    DFS_ASSERT(path != NULL);
-    if (ledger->has_folders)
-        return;
-    if (!present)
-        path_gone(ledger, path, version);
-    floor_raise(path, version, present);
-    if (!is_news(version, present, path->durable_version, path->durable_present))
-        return;
-    path->durable_version = version;
-    path->durable_present = present;
-}
-
-/* All other answers wait for the journal's sync, also those to readers. */
-static void path_async(const struct sim_ledger *ledger, const struct sim_operation *put)
-{
-    struct sim_path *path = put->path;
-
-    if (ledger->has_folders || put->version <= path->floor_version)
-        return;
-    if (put->asked_at <= ledger->revoked_at) { /* the answer may have been on its way */
-        path->revoked_version = put->version > path->revoked_version ? put->version : path->revoked_version;
-        return;
-    }
-    path->durable_present = path->durable_present && !path->removers_maybe;
-    path->async_at = put->answered_at;
-    floor_raise(path, put->version, true);
-}
-
-void sim_ledger_revoke(struct sim_ledger *ledger, dfs_time_ns since, dfs_time_ns now)
+void sim_ledger_roll_back(struct sim_ledger *ledger, dfs_time_ns now)
 {
     ledger->revoked_at = now;
-    for (size_t i = 0; i < ledger->paths_count && !ledger->has_folders; i++) {
-        struct sim_path *path = ledger->paths[i];
-
-        if (path->floor_version <= path->durable_version)
-            continue;
-        if (path->async_at < since) {
-            path->durable_version = path->floor_version;
-            path->durable_present = true;
-            continue;
-        }
-        path->revoked_version = path->floor_version;
-        path->floor_version = path->durable_version;
-        path->floor_present = path->durable_present;
+    for (size_t i = 0; i < ledger->paths_count; i++) {
+        ledger->paths[i]->floor_version = ledger->paths[i]->gone_version = 0;
+        ledger->paths[i]->floor_present = false;
     }
     dfs_list_each(at, &ledger->running)
     {
         struct sim_operation *operation = dfs_container_of(at, struct sim_operation, of_running);
 
-        if (operation->path != NULL && operation->floor_version > operation->path->floor_version) {
-            operation->floor_version = 0;
-            operation->floor_present = false;
-        }
+        operation->floor_version = operation->gone_version = 0;
+        operation->floor_present = false;
     }
-}
-
-bool sim_path_is_revoked(const struct sim_path *path)
-{
-    return path->revoked_version > path->floor_version && path->removers_open == 0 && !path->removers_maybe &&
-           !path->removers_lost;
 }
 
 bool sim_ledger_has_stored(const struct sim_ledger *ledger, const struct dfs_id *file)
@@ -526,18 +489,6 @@ bool sim_ledger_has_changed(const struct sim_ledger *ledger, const char *name)
             return true;
     }
     return false;
-}
-
-void sim_ledger_stands(struct sim_ledger *ledger, const char *path, uint64_t version)
-{
-    struct sim_path *stands = sim_ledger_path(ledger, path);
-
-    DFS_ASSERT(ledger->has_folders);
-    stands->floor_version = version;
-    stands->floor_present = true;
-    stands->removers_maybe = false;
-    stands->removers_lost = false;
-    stands->removers_open = 0;
 }
 
 __attribute__((format(printf, 4, 5))) static bool violated(struct sim_ledger_violation *ret, const char *checker,
@@ -643,12 +594,11 @@ static bool answer_get(struct sim_ledger *ledger, struct sim_operation *get, str
                         ", written by operation %" PRIu32 ")",
                         get->version, put->number);
     if (get->wanted_version == 0)
-        path_certain(ledger, get->path, get->version, true);
+        path_certain(ledger, get, get->path, true);
     return true;
 }
 
-static bool answer_absent(const struct sim_ledger *ledger, struct sim_operation *operation,
-                          struct sim_ledger_violation *ret)
+static bool answer_absent(struct sim_operation *operation, struct sim_ledger_violation *ret)
 {
     /* The file certainly existed at the time of this request. Only a removal that began later explains why it is
      * gone. */
@@ -656,18 +606,8 @@ static bool answer_absent(const struct sim_ledger *ledger, struct sim_operation 
         return violated(ret, "acked_data", operation, "an acknowledged file was not found (version %" PRIu64 ")",
                         operation->floor_version);
     if (operation->wanted_version == 0)
-        path_gone(ledger, operation->path, operation->floor_version);
+        path_gone(operation->path, operation->floor_version);
     return true;
-}
-
-static void changed_maybe(const struct sim_operation *operation)
-{
-    if (!sim_operation_changes(operation))
-        return;
-    DFS_ASSERT(operation->path != NULL);
-    operation->path->changed_maybe = true;
-    if (operation->to_path != NULL)
-        operation->to_path->changed_maybe = true;
 }
 
 /* The client lost its good token while it waited for the answer, and sent the change again with the other one. */
@@ -681,18 +621,14 @@ static void answer_change(struct sim_ledger *ledger, struct sim_operation *opera
 {
     struct sim_path *removed = removed_path(operation);
 
-    if (removed != NULL) {
+    if (removed != NULL)
         removed->removers_open--;
-        removed->revoked_version = 0; /* nobody wants it there any more */
-    }
     if (operation->status != DFS_OK) {
         operation->maybe = sim_status_leaves_open(operation->status) || is_refused_later(operation);
         if (removed != NULL && operation->maybe) {
             removed->removers_maybe = true;
             removed->removers_lost |= operation->status != DFS_NOT_FOUND;
         }
-        if (operation->maybe)
-            changed_maybe(operation);
         if (operation->put != 0 && !operation->maybe) {
             open_put_forget(ledger, operation->put);
             put_at(ledger, operation->put)->path = 0;
@@ -705,10 +641,7 @@ static void answer_change(struct sim_ledger *ledger, struct sim_operation *opera
     case SIM_OP_APPEND:
         open_put_forget(ledger, operation->put);
         *maker_of(ledger, &operation->file) = operation->put;
-        if (operation->is_async)
-            path_async(ledger, operation);
-        else
-            path_certain(ledger, operation->path, operation->version, true);
+        path_certain(ledger, operation, operation->path, true);
         ledger->put_acknowledged++;
         break;
     case SIM_OP_COPY:
@@ -716,14 +649,14 @@ static void answer_change(struct sim_ledger *ledger, struct sim_operation *opera
         break;
     case SIM_OP_MOVE:
         if (operation->to_path != operation->path) /* otherwise nothing has changed */
-            path_certain(ledger, operation->path, operation->version, false);
-        path_certain(ledger, operation->to_path, operation->version, true);
+            path_certain(ledger, operation, operation->path, false);
+        path_certain(ledger, operation, operation->to_path, true);
         break;
     case SIM_OP_REMOVE:
-        path_certain(ledger, operation->path, operation->version, false);
+        path_certain(ledger, operation, operation->path, false);
         break;
     case SIM_OP_RESTORE:
-        path_certain(ledger, operation->path, operation->version, true);
+        path_certain(ledger, operation, operation->path, true);
         break;
     case SIM_OP_GET:
     case SIM_OP_RANGE_GET:
@@ -763,14 +696,14 @@ static bool answer_append(struct sim_ledger *ledger, const struct sim_operation 
     for (size_t i = 0; i < ledger->appends_count && append->base_version != 0; i++) {
         const struct sim_append *other = &ledger->appends[i];
 
-        if (other->is_stored && other->base_version == append->base_version &&
-            other->revocable_from >= ledger->revoked_at)
+        if (other->is_stored && other->base_version == append->base_version && other->asked_at >= ledger->revoked_at &&
+            operation->asked_at >= ledger->revoked_at)
             return violated(ret, "acked_data", operation,
                             "overwrote data that a concurrent APPEND had added to the file (version %" PRIu64 ")",
                             append->base_version);
     }
     append->is_stored = true;
-    append->revocable_from = operation->is_async ? operation->asked_at : DFS_NEVER;
+    append->asked_at = operation->asked_at;
     return true;
 }
 
@@ -782,7 +715,6 @@ void sim_ledger_lose(struct sim_ledger *ledger, struct sim_operation *operation)
     dfs_list_remove(&operation->of_running);
     operation->lost = true;
     operation->maybe = true;
-    changed_maybe(operation);
     if (removed != NULL) {
         removed->removers_open--;
         removed->removers_lost = true;
@@ -808,7 +740,7 @@ static bool answer(struct sim_ledger *ledger, struct sim_operation *operation, d
     if (file != NULL && dfs_id_is_zero(&operation->file))
         operation->file = *file;
     if (!operation->audit)
-        sim_answers_add(&ledger->answers[operation->kind], sim_operation_status(operation), now - operation->asked_at);
+        sim_answers_add(&ledger->answers[operation->kind], operation->status, now - operation->asked_at);
     if (!operation->audit && status == DFS_OK)
         ledger->ok[operation->kind]++;
     else if (!operation->audit)
@@ -829,7 +761,7 @@ static bool answer(struct sim_ledger *ledger, struct sim_operation *operation, d
         return true;
     }
     if (status == DFS_NOT_FOUND)
-        return answer_absent(ledger, operation, ret_violation);
+        return answer_absent(operation, ret_violation);
     if (status == DFS_DATA_LOST)
         return violated(ret_violation, "acked_data", operation, "no intact replica remains (version %" PRIu64 ")",
                         operation->floor_version);
@@ -838,7 +770,7 @@ static bool answer(struct sim_ledger *ledger, struct sim_operation *operation, d
     if (operation->kind == SIM_OP_STAT) {
         if (!answer_version(operation, ret_violation))
             return false;
-        path_certain(ledger, operation->path, version, true);
+        path_certain(ledger, operation, operation->path, true);
         return true;
     }
     return answer_get(ledger, operation, ret_violation);

@@ -10,8 +10,8 @@
  * After a timeout or a lost connection, it is not known whether an operation has happened. It may take effect at any
  * time after its request. The ledger accepts its effects but does not demand them.
  *
- * An asynchronous PUT is certain too, until metadata stops soon after it. Then the floor falls back to the last durable
- * change, and the audit at the end finds out whether the file was lost.
+ * This is the view of the clients, so it also serves runs against real daemons. In the simulator, sim/history tells the
+ * ledger when a fault has taken acknowledged changes back.
  *
  * sim_ledger_forget reuses the memory of an answered operation. What each PUT has stored (struct sim_put) is kept,
  * since a GET may return its bytes at any time.
@@ -55,7 +55,7 @@ struct sim_append {
     uint64_t base_version; /* 0: there was none */
     uint64_t base_bytes;
     bool is_stored;
-    dfs_time_ns revocable_from; /* a later stop of the metadata server may undo it; DFS_NEVER: it is durable */
+    dfs_time_ns asked_at; /* a later rollback may undo it */
 };
 
 struct sim_operation {
@@ -69,8 +69,6 @@ struct sim_operation {
     uint32_t step; /* the step of the scenario, for expectations; UINT32_MAX: it comes from a mix */
     uint32_t work; /* the entry of the scenario's workload, a step or a mix; 0 for the audit */
     enum dfs_status status;
-    /* Metadata that was rolled back answered NOT_FOUND. That proves nothing to checkers, so `status` is UNAVAILABLE. */
-    bool is_forgotten;
     bool has_wrong_bytes; /* a GET has succeeded with data that was not written */
     bool aborting;
     bool if_absent;
@@ -79,7 +77,6 @@ struct sim_operation {
     bool lost;    /* its client went down, so it will never be answered */
     bool audit;   /* requested by the simulator at the end, not by the scenario */
     bool floor_present;
-    bool is_async;                   /* a PUT that was acknowledged without a durable replica */
     struct sim_appending *appending; /* APPEND: while it runs (run/append.h); owned */
     struct dfs_w_patch *patches;     /* of a sparse PUT, while it runs; owned */
     struct sim_path *path;
@@ -108,12 +105,6 @@ struct sim_operation {
     uint64_t wanted_version; /* GET: the version that was requested; 0: the newest */
 };
 
-/* The status that the client received, for results and expectations. */
-static inline enum dfs_status sim_operation_status(const struct sim_operation *operation)
-{
-    return operation->is_forgotten ? DFS_NOT_FOUND : operation->status;
-}
-
 /* The key of a path in a map: a hash so long that no two paths of a run share one. */
 struct sim_path_key {
     uint64_t words[2];
@@ -130,21 +121,15 @@ struct sim_path {
     bool floor_present;     /* a file exists here after that change */
     uint64_t
         gone_version; /* this version and all older ones were certainly gone at some moment, so no later read may show them; 0: none */
-    uint64_t durable_version; /* the newest certain change that no power failure takes back */
-    bool durable_present;
-    dfs_time_ns async_at;     /* when the floor was acknowledged, if it is newer than that */
-    uint64_t revoked_version; /* an acknowledged PUT that metadata may have lost; 0: none */
-    uint64_t movers;          /* the number of MOVEs and RESTOREs to this path, which bring files from elsewhere */
-    uint64_t listed_by;       /* the number of the last LIST that showed it */
-    uint32_t number;          /* from 1, in the order of first use */
-    uint32_t removers_open;   /* REMOVEs and MOVEs from this path that run now */
-    uint64_t remover_newest;  /* the number of the last REMOVE or MOVE from this path */
-    bool removers_maybe;      /* one failed and may have removed the file nevertheless; until the next certain change */
-    bool changed_maybe;       /* a change was lost or failed, and may have happened nevertheless */
-    bool removers_lost;       /* one ended without a clear answer, and may take effect at any time */
-    bool is_changed;          /* an operation that is no program has asked for a change here */
-    bool is_rolled_back;      /* a metadata backup has taken back its acknowledged file */
-    bool is_misread;          /* the audit's read through a mount did not find what programs had closed */
+    uint64_t movers;         /* the number of MOVEs and RESTOREs to this path, which bring files from elsewhere */
+    uint32_t number;         /* from 1, in the order of first use */
+    uint32_t removers_open;  /* REMOVEs and MOVEs from this path that run now */
+    uint64_t remover_newest; /* the number of the last REMOVE or MOVE from this path */
+    bool removers_maybe;     /* one failed and may have removed the file nevertheless; until the next certain change */
+    bool removers_lost;      /* one ended without a clear answer, and may take effect at any time */
+    bool is_changed;         /* an operation that is no program has asked for a change here */
+    bool is_rolled_back;     /* a rollback has taken its acknowledged file (sim/run/audit_rollback.h) */
+    bool is_misread;         /* the audit's read through a mount did not find what programs had closed */
     enum dfs_status mount_status; /* of that read, if it failed */
     enum sim_finding finding;
     uint32_t unread; /* its place among the lost files, from 1; 0: none of its versions is lost */
@@ -171,7 +156,7 @@ struct sim_ledger {
     bool has_folders;
     /* With durability "async", a power cut of metadata may take back what programs have closed. */
     bool forgets;
-    dfs_time_ns revoked_at; /* the newest sim_ledger_revoke; 0: none */
+    dfs_time_ns revoked_at; /* the newest sim_ledger_roll_back; 0: none */
     /* Programs store files, too. The ledger does not know their bytes; sim/model/closes.h does. */
     bool has_programs;
     /* So do gateways, at the ledger's own paths and at any time. sim/s3 judges their files. */
@@ -179,8 +164,6 @@ struct sim_ledger {
     /* With gateways: the content that a file in a bucket had at its commit, and its size. NULL: it is not known. */
     const uint8_t *(*object_bytes)(const void *arg, const struct dfs_id *file, uint64_t *ret_size);
     const void *object_arg;
-    /* A restricted account changes files. What its requests do depends on its scope, which the checker `tree` ignores. */
-    bool has_scopes;
     struct sim_files files; /* the records of all files, in which checkers have parts too */
     size_t
         part; /* the ledger's part, a uint32_t: the place of the PUT whose bytes the file has, from 1; 0: not known */
@@ -215,9 +198,6 @@ void sim_ledger_put(struct sim_ledger *ledger, struct sim_operation *operation, 
  * is a violation: that version contains what the earlier try has added. */
 bool sim_ledger_append(struct sim_ledger *ledger, const struct sim_operation *operation, const struct dfs_id *base,
                        uint64_t base_version, uint64_t base_bytes);
-
-/* In a run with folders, when nothing moves any more: this version certainly stands there. */
-void sim_ledger_stands(struct sim_ledger *ledger, const char *path, uint64_t version);
 
 /* Has a PUT or APPEND of the workload stored this file? Programs store files too. */
 bool sim_ledger_has_stored(const struct sim_ledger *ledger, const struct dfs_id *file);
@@ -264,11 +244,9 @@ bool sim_ledger_answer(struct sim_ledger *ledger, struct sim_operation *operatio
                        enum dfs_status status, uint64_t version, const struct dfs_id *file,
                        struct sim_ledger_violation *ret_violation);
 
-/* Metadata has stopped, and its journal may lack the asynchronous PUTs that were acknowledged since `since`. */
-void sim_ledger_revoke(struct sim_ledger *ledger, dfs_time_ns since, dfs_time_ns now);
-
-/* Whether such a PUT is the last that was heard of this path. If a read does not find it, it is lost. */
-bool sim_path_is_revoked(const struct sim_path *path);
+/* Acknowledged changes were taken back. The ledger forgets all floors, which the caller may then set, and the results of
+ * running operations raise none. */
+void sim_ledger_roll_back(struct sim_ledger *ledger, dfs_time_ns now);
 
 /* Whether a change that failed with this status may have happened nevertheless. */
 bool sim_status_leaves_open(enum dfs_status status);

@@ -6,8 +6,9 @@ static bool is_absent(const struct sim_operation *operation)
     const bool is_of_newest =
         operation->kind != SIM_OP_RESTORE && operation->kind != SIM_OP_PURGE && operation->wanted_version == 0;
 
-    return operation->path == NULL || !is_of_newest || !operation->floor_present ||
-           !sim_path_must_exist(operation->path);
+    if (operation->path == NULL || !is_of_newest)
+        return true;
+    return !operation->path->is_rolled_back && (!operation->floor_present || !sim_path_must_exist(operation->path));
 }
 
 /* Tells whether the status is the right answer to a request that does not fit the folders, files and links that are there. The
@@ -41,8 +42,8 @@ enum sim_outcome sim_operation_outcome(const struct sim_operation *operation)
         return SIM_OUTCOME_LOST;
     if (operation->status == DFS_OK || (operation->kind == SIM_OP_ABORT_PUT && operation->status == DFS_ABORTED))
         return SIM_OUTCOME_SUCCESS;
-    if (operation->token != SIM_TOKEN_GOOD ||
-        (sim_operation_status(operation) == DFS_NOT_FOUND && is_absent(operation)) || is_refused_by_names(operation))
+    if (operation->token != SIM_TOKEN_GOOD || (operation->status == DFS_NOT_FOUND && is_absent(operation)) ||
+        is_refused_by_names(operation))
         return SIM_OUTCOME_REFUSED;
     return SIM_OUTCOME_FAILURE;
 }
@@ -95,7 +96,7 @@ void sim_service_answered(struct sim_service *service, const struct sim_operatio
         gap_end(service, now);
         break;
     case SIM_OUTCOME_FAILURE:
-        service->failed[sim_operation_status(operation)]++;
+        service->failed[operation->status]++;
         note_miss(service, operation, now);
         service->has_failed = true;
         service->last = now;

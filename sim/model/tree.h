@@ -1,91 +1,112 @@
 /*
- * tree.h - a plain tree of folders, files and links, and what each request makes of it.
+ * tree.h - a reference model of directories, files and links: what each request must do, and what its reply must say.
  *
- * It says what metadata has to answer, and shares no code with metadata. What no answer has named yet, such as the
- * version of a new file, is 0. The first answer that names it sets it, and later ones must agree.
+ * It shares no code with the metadata server. Identifiers are the server's choice, so the model asks for each new one,
+ * and checks that it is new. An attribute that no request determines is learned from the first reply that shows it.
  *
- * A folder is *made* when somebody asked for it. Otherwise a file below it implies it, and it goes with the last one. A
- * file and a folder may have the same name. A reserved file takes its name, but only its holders see it.
+ * A directory is explicit (`made`), or implied by what it contains, and then goes with the last name in it. A file and
+ * a directory may have the same name. A reserved file occupies its name, but only its holders see it.
  */
 #ifndef DFS_SIM_MODEL_TREE_H
 #define DFS_SIM_MODEL_TREE_H
 
+#include "core/base/arena.h"
+#include "core/base/avl.h"
+#include "core/base/list.h"
 #include "core/base/map.h"
 #include "core/base/status.h"
 #include "core/conf/text.h"
 #include "core/wire/message.h"
 
-/* What all trees of a run share: every name that was used, once, so that two equal names are the same pointer; and how
- * many nodes there were. */
+/* Keeps one terminated copy of each text until it is closed, so equal texts are the same pointer. */
 struct sim_tree_names {
-    uint64_t births;
     struct dfs_map by_key;
-    struct sim_tree_name **all;
-    size_t count;
-    size_t room;
+    struct dfs_arena arena;
 };
 void sim_tree_names_init(struct sim_tree_names *names);
 void sim_tree_names_close(struct sim_tree_names *names);
 const char *sim_tree_names_keep(struct sim_tree_names *names, const char *text, size_t bytes);
 
-#define SIM_TREE_ROOT 0
-#define SIM_TREE_NONE UINT32_MAX
-
-struct sim_tree_node {
-    uint64_t birth;  /* tells it from all others for its whole life; 0: this place is free */
-    uint32_t folder; /* the place of the folder in which it lies */
-    const char *name;
-    enum dfs_kind kind;
-    bool made;               /* a folder */
-    bool may_have_snapshots; /* or a schedule; the checker `snapshots` knows when they go */
-    /* A folder that is not shown any more. If removed versions have kept it, it is the same folder when something lies in it
-     * again. */
-    bool is_gone;
-    uint64_t entry;
-    uint64_t entry_elsewhere; /* that it had on the metadata server's other directory; a hint while `entry` is 0 */
-    uint64_t replaced_entry;  /* of the inode that an object has replaced; `entry` must differ from it */
-    uint64_t version;
+/* What the server has chosen for a file or directory. The last two count only where no request determines them. */
+struct sim_tree_choice {
+    uint64_t entry;   /* 0: it has nothing at the path */
+    uint64_t version; /* of a directory: the number that uploads into it are bound to */
     struct dfs_id file;
-    uint64_t holders; /* a bit for each session that holds its reservation; 0: it is not reserved */
-    uint32_t sets;    /* attributes that are known */
-    struct dfs_w_attributes attributes;
-    const char *xattrs; /* as on the wire, in any order; NULL: not known */
-    uint64_t inode;     /* the same for all names of a file; 0: it never had another */
-    uint32_t alias;     /* 0: the file's main name. If that is removed, the highest alias takes over */
+    uint64_t size_bytes;
+    enum dfs_kind kind;
 };
 
-/* An operation whose answer was lost, and which was decided in this tree. */
-struct sim_tree_done {
-    struct dfs_id operation;
-    uint64_t statuses; /* a bit for the status with which it was decided; several when trees were merged */
-    bool maybe;        /* or it has not: the tree is the same in both cases */
+struct sim_tree_inode {
+    struct sim_tree_choice is;
+    struct dfs_list names;
+    uint32_t names_count; /* 0: it was removed */
+    uint32_t known;       /* the attributes that are known, as DFS_SETS_... */
+    struct dfs_w_attributes attributes;
+    uint64_t modified_least_ns; /* of a directory */
+    uint64_t changed_least_ns;
+    const char *xattrs; /* as on the wire, in any order; NULL: not known */
+    const char *target; /* of a symbolic link; NULL: not known */
+    struct sim_tree_holder *holders;
+    bool is_reserved;
+};
+
+/* One name. */
+struct sim_tree_node {
+    struct dfs_avl_node sibling;
+    struct sim_tree_node *parent; /* NULL: the root */
+    struct dfs_text name;
+    struct sim_tree_inode *inode;
+    struct dfs_list of_inode;
+    struct dfs_avl children;
+    bool is_folder;
+    bool made;
+    bool may_have_snapshots; /* or a schedule; the checker `snapshots` knows when they go */
+};
+
+struct sim_tree_owner {
+    void *arg;
+    /* `path` is valid after the present change. */
+    struct sim_tree_choice (*choose)(void *arg, struct dfs_text path, bool is_folder);
+    /* A version that is not a reservation has gained or lost a path. */
+    void (*named)(void *arg, const struct sim_tree_choice *version, struct dfs_text path, bool has_name);
 };
 
 struct sim_tree {
-    struct sim_tree_node *nodes; /* by place */
-    uint32_t count;
-    uint32_t room;
-    struct sim_tree_done *done;
-    uint32_t done_count;
+    struct sim_tree_owner owner;
+    struct sim_tree_names names;
+    struct sim_tree_node *root;
+    struct dfs_map by_entry;  /* inodes, including removed ones */
+    struct dfs_map by_number; /* the inodes of directories */
+    struct dfs_map ended;     /* sessions */
+    uint64_t newest;          /* new version numbers must be higher */
+    bool has_links;
+    bool has_acls; /* or other attributes with side effects; the model of inodes.h then judges modes and xattrs */
 };
 
 enum sim_tree_verb {
     /* changes */
-    SIM_TREE_MAKE,
+    SIM_TREE_MAKE, /* `to_path`: the target of a symbolic link */
     SIM_TREE_SET,
     SIM_TREE_RENAME,
     SIM_TREE_UNLINK,
     SIM_TREE_LINK,
     SIM_TREE_EXCHANGE,
-    SIM_TREE_SET_XATTR, /* `to_path` is the attribute */
+    SIM_TREE_SET_XATTR, /* `to_path`: the attribute */
     SIM_TREE_MOVE,      /* of older clients: a file only */
     SIM_TREE_REMOVE,    /* the same */
-    SIM_TREE_RESTORE,   /* the same */
-    SIM_TREE_COMMIT,    /* an upload becomes a file */
-    SIM_TREE_CREATE,    /* a mount reserves a name, or opens what is there */
-    SIM_TREE_EDIT,      /* an upload becomes the newest version of the entry `at` */
-    SIM_TREE_LEAVE,     /* a holder leaves the reservation at `path`, or all of them if that is empty; never answered */
-    SIM_TREE_SNAPSHOT,  /* a directory gets a snapshot or a schedule */
+    SIM_TREE_RESTORE,
+    SIM_TREE_PURGE,
+    SIM_TREE_COMMIT,   /* an upload becomes a file */
+    SIM_TREE_CREATE,   /* a mount reserves a name, or opens what is there */
+    SIM_TREE_EDIT,     /* an upload, or a truncation, becomes the newest version of `at` */
+    SIM_TREE_SNAPSHOT, /* a directory gets a snapshot or a schedule with the name `to_path` */
+    SIM_TREE_OTHER,    /* it changes nothing that the model has */
+    /* changes whose time the server chooses */
+    SIM_TREE_LEAVE, /* `session` gives up its reservation of `at`, or ends if that is 0 */
+    SIM_TREE_DROP,  /* the reservation `at` goes, unless it has holders */
+    SIM_TREE_KEEP,  /* the directory `at` becomes explicit */
+    SIM_TREE_TRASH, /* the version `operation` is created in the trash of `path` */
+    SIM_TREE_TICK,  /* the snapshot `number` is taken, or `discards` it; `to_path`: the name that was requested */
     /* questions */
     SIM_TREE_OPEN, /* an upload begins */
     SIM_TREE_LOOK,
@@ -101,92 +122,90 @@ static inline bool sim_tree_changes(enum sim_tree_verb verb)
     return verb < SIM_TREE_OPEN;
 }
 
+/* Fields without a comment are those of the messages in core/wire/schema.h. */
 struct sim_tree_request {
     enum sim_tree_verb verb;
-    struct dfs_id operation; /* of COMMIT: the file */
-    struct dfs_text path;
-    struct dfs_text to_path; /* RENAME, MOVE. Listings: begin behind this name */
     enum dfs_kind kind;
-    enum dfs_xattr_action action;
-    bool in_folder;
-    bool publishes; /* CREATE */
-    bool if_absent;
-    bool separates_links;   /* OPEN, COMMIT: as in PUT_OPEN_2 */
-    bool fills_reservation; /* the same */
-    uint64_t if_number;     /* SET: only this entry; UNLINK, REMOVE, COMMIT: only this version; 0: any */
-    uint64_t folder; /* COMMIT: the birth of the folder into which it goes, wherever that is now; 0: by its path */
-    uint32_t sets;
-    struct dfs_w_attributes attributes;
-    uint64_t at;            /* the entry to which `path` is relative; 0: the root */
-    uint64_t to_at;         /* the same for `to_path` of RENAME */
-    uint64_t holder;        /* the bit of its session in `holders`; 0: it has none */
-    struct dfs_id expected; /* EDIT: the version that it changes; zeros: it is unconditional */
-    /* RESTORE, COMMIT: the name has got this inode, which has no other name; 0: the inode at the name gets the version.
-     * The tree has no trash and knows no protocols, so it must be told. */
-    uint64_t sole_entry;
-
-    /* The fields of the S3 gateway, as in core/wire/schema.h. */
-    bool is_object;
-    bool recursive;
-    bool skips_below;
-    uint16_t bucket_bytes;
+    struct dfs_id operation; /* COMMIT, EDIT: the file */
+    uint64_t wall_ns;        /* the server's clock; 0: not known */
+    uint64_t session;
+    uint64_t at;
+    uint64_t to_at;
+    struct dfs_text path;
+    struct dfs_text to_path; /* of listings: `after` */
     struct dfs_text required;
     struct dfs_text consumed;
+    struct dfs_w_attributes attributes;
+    uint32_t sets;
+    enum dfs_xattr_action action;
+    uint64_t number;     /* SET: only this entry; others: only this version; 0: any */
+    uint64_t folder;     /* COMMIT: the number of its directory, wherever that is now; 0: it goes by its path */
+    uint64_t size_bytes; /* COMMIT, EDIT, TRASH: of the content, unless `is_composed` */
+    uint64_t keep_ms;
+    struct dfs_id expected; /* EDIT: the version that it changes; zeros: it is unconditional */
+    uint16_t bucket_bytes;
+    uint8_t separates_links;
+    bool is_composed; /* it reuses older content */
+    bool is_old;      /* in a protocol without hard links and special files */
+    bool is_unnamed;  /* TRASH: the version is hidden */
+    bool is_object;
+    bool in_folder;
+    bool publishes;
+    bool if_absent;
+    bool fills_reservation;
+    bool discards;
+    bool recursive;
+    bool skips_below;
 };
 
-/* What an answer says. Texts are valid during the call only. */
+/* What a reply says. Zero or NULL means that it has no such field. */
 struct sim_tree_answer {
     enum dfs_status status;
-    uint64_t version; /* 0: it names none */
+    uint64_t version;
     struct dfs_id file;
-    const struct dfs_w_item *item; /* NULL: none */
+    const uint64_t *size_bytes;
+    const struct dfs_w_item *item;
+    const struct dfs_w_state *state;
     const struct dfs_w_item *items;
     const struct dfs_w_entry *entries;
     const struct dfs_w_object *objects;
     uint32_t count; /* of items, entries or objects */
     bool more;
-    struct dfs_text next; /* OBJECTS_PAGE */
-    bool is_explicit;     /* LOOKED */
-    bool is_removed;      /* the item has no name any more */
-    bool is_reserved;
-    const struct dfs_w_state *state; /* of the item; NULL: none */
-    bool is_old;                     /* in a protocol without hard links and special files */
+    bool is_explicit;
+    struct dfs_text next;
     struct dfs_text xattrs;
 };
 
-/* An empty tree: the root. */
-void sim_tree_init(struct sim_tree *tree, struct sim_tree_names *names);
+/* Only the root. The tree must not be moved afterwards. */
+void sim_tree_init(struct sim_tree *tree, const struct sim_tree_owner *owner);
 void sim_tree_close(struct sim_tree *tree);
-void sim_tree_copy(const struct sim_tree *tree, struct sim_tree *ret_copy);
 
-/* Can no answer tell them apart? */
-bool sim_tree_is_like(const struct sim_tree *a, const struct sim_tree *b);
+/* Judges a reply, and makes the change if both it and the model say OK. false: *ret_why says what is wrong. */
+bool sim_tree_judge(struct sim_tree *tree, const struct sim_tree_request *request, const struct sim_tree_answer *answer,
+                    struct dfs_why *ret_why);
 
-/* The place of what is there; ANY means a folder, or else a file or link; "" is the root. */
-uint32_t sim_tree_find(const struct sim_tree *tree, struct sim_tree_names *names, struct dfs_text path,
-                       enum dfs_kind kind);
+/* Compares all that is known of a name with what a server has. false: *ret_why says what differs. */
+bool sim_tree_node_fits(struct sim_tree *tree, const struct sim_tree_node *node, const struct sim_tree_answer *found,
+                        struct dfs_why *ret_why);
 
-/* The place of the folder around this path. */
-uint32_t sim_tree_around(const struct sim_tree *tree, struct sim_tree_names *names, struct dfs_text path);
+/* These return NULL if there is none. ANY means a directory, or else anything else; "" is the root. */
+struct sim_tree_node *sim_tree_find(const struct sim_tree *tree, struct dfs_text path, enum dfs_kind kind);
+struct sim_tree_node *sim_tree_around(const struct sim_tree *tree, struct dfs_text path);
+struct sim_tree_node *sim_tree_entry(const struct sim_tree *tree, uint64_t entry); /* any of its names */
 
-/* Writes the whole path; returns its length. */
-size_t sim_tree_path(const struct sim_tree *tree, uint32_t place, char ret_text[DFS_PATH_BYTES_MAX + 1]);
+/* What precedes the last slash. */
+struct dfs_text sim_tree_above(struct dfs_text path);
 
-/*
- * Makes a change, and returns the status with which it has to end. `told` decides where the tree does not know enough,
- * for example whether a version is the wanted one. *ret_place: what it was about, as it is now; SIM_TREE_NONE: nothing is
- * there.
- */
-enum dfs_status sim_tree_change(struct sim_tree *tree, struct sim_tree_names *names,
-                                const struct sim_tree_request *request, enum dfs_status told, uint32_t *ret_place);
+/* Iterates over all that is below `top`, in the order of paths. Begin with `top` itself. NULL: past the end. */
+struct sim_tree_node *sim_tree_next(const struct sim_tree_node *top, const struct sim_tree_node *node);
 
-/* Does the answer fit the tree? Of a change: after it was made, with its place. It may set what was not known. false:
- * ret_why says what does not fit. */
-bool sim_tree_fits(struct sim_tree *tree, struct sim_tree_names *names, const struct sim_tree_request *request,
-                   uint32_t place, const struct sim_tree_answer *answer, struct dfs_why *ret_why);
+/* Writes the terminated path, which ends in '/' for a directory other than the root. */
+#define SIM_TREE_PATH_BYTES (2 * DFS_PATH_BYTES_MAX + 4)
+struct dfs_text sim_tree_path(const struct sim_tree_node *node, char ret_text[SIM_TREE_PATH_BYTES]);
 
-/* The answer to a repeated change may be the first that names an entry. */
-void sim_tree_learn(struct sim_tree *tree, struct sim_tree_names *names, const struct sim_tree_request *request,
-                    const struct sim_tree_answer *answer);
+static inline bool sim_tree_is_regular(const struct sim_tree_node *node)
+{
+    return node != NULL && node->inode->is.kind == DFS_KIND_FILE && !node->inode->is_reserved;
+}
 
 #endif

@@ -1,379 +1,319 @@
-#include "core/base/mem.h"
+/* Compares replies with the tree. */
+#include "core/base/minmax.h"
 #include "sim/model/tree_internal.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-/* Are the two the same, as far as both are known? */
-static bool number_fits(uint64_t *known, uint64_t told)
+/* One name --------------------------------------------------------------------------------------------------------- */
+
+/* Each function returns what is wrong, or NULL. */
+
+static const char *times_misfit(const struct sim_tree_inode *inode, const struct dfs_w_item *item)
 {
-    if (*known == 0)
-        *known = told;
-    return told == 0 || *known == told;
+    const uint64_t modified_ns = item->attributes.modified_ns;
+
+    if ((inode->known & DFS_SETS_MODIFIED) != 0
+            ? modified_ns != inode->attributes.modified_ns
+            : inode->modified_least_ns != 0 && (int64_t)modified_ns < (int64_t)inode->modified_least_ns)
+        return "modification time";
+    return item->changed_ns < inode->changed_least_ns ? "change time" : NULL;
 }
 
-static bool file_fits(struct sim_tree_node *node, uint64_t version, const struct dfs_id *file)
+static const char *attributes_misfit(const struct sim_tree_step *step, struct sim_tree_inode *inode,
+                                     const struct dfs_w_item *item)
 {
-    if (dfs_id_is_zero(&node->file))
-        node->file = *file;
-    return number_fits(&node->version, version) && (dfs_id_is_zero(file) || dfs_id_equal(&node->file, file));
+    const struct dfs_w_attributes *told = &item->attributes;
+    const bool has_times = !step->request.is_old || told->modified_ns != 0; /* it cannot show those before 1970 */
+    const char *misfit = has_times ? times_misfit(inode, item) : NULL;
+
+    if ((inode->known & DFS_SETS_MODE) != 0 && inode->attributes.mode != told->mode && !step->tree->has_acls)
+        return "mode";
+    if (((inode->known & DFS_SETS_UID) != 0 && inode->attributes.uid != told->uid) ||
+        ((inode->known & DFS_SETS_GID) != 0 && inode->attributes.gid != told->gid))
+        return "owner";
+    sim_tree_set(inode, has_times ? DFS_SETS_ALL : SIM_TREE_SETS_OWNER, told);
+    return misfit;
 }
 
-static bool attributes_fit(struct sim_tree_node *node, const struct dfs_w_attributes *told)
+static const char *content_misfit(const struct sim_tree_inode *inode, uint64_t version, const struct dfs_id *file,
+                                  const uint64_t *size_bytes)
 {
-    const struct dfs_w_attributes *known = &node->attributes;
-    const uint32_t sets = node->sets;
-
-    if (((sets & DFS_SETS_MODE) != 0 && known->mode != told->mode) ||
-        ((sets & DFS_SETS_UID) != 0 && known->uid != told->uid) ||
-        ((sets & DFS_SETS_GID) != 0 && known->gid != told->gid) ||
-        ((sets & DFS_SETS_MODIFIED) != 0 && known->modified_ns != told->modified_ns))
-        return false;
-    sim_tree_attributes_set(node, DFS_SETS_ALL, told);
-    return true;
+    if (inode->is.kind == DFS_KIND_FOLDER)
+        return NULL;
+    if ((version != 0 && version != inode->is.version) ||
+        (!dfs_id_is_zero(file) && !dfs_id_equal(file, &inode->is.file)))
+        return "version";
+    return size_bytes != NULL && *size_bytes != inode->is.size_bytes ? "size" : NULL;
 }
 
-static bool text_is(struct dfs_text text, const char *name)
+static const char *item_misfit(const struct sim_tree_step *step, struct sim_tree_inode *inode,
+                               const struct dfs_w_item *item)
 {
-    return strlen(name) == text.count && memcmp(name, text.at, text.count) == 0;
-}
+    const bool is_old = step->request.is_old;
+    const char *misfit = content_misfit(inode, item->version, &item->file, &item->size_bytes);
 
-/* An answer, and what it is compared with. */
-struct comparison {
-    struct sim_tree *tree;
-    const struct sim_tree_request *request;
-    const struct sim_tree_answer *answer;
-};
-
-/* A request about a file that has had hard links may get any of its names, or none. */
-static bool name_fits(struct comparison with, const struct sim_tree_node *node, struct dfs_text name)
-{
-    const struct sim_tree_request *request = with.request;
-    const bool is_any = request->verb == SIM_TREE_FIND || request->verb == SIM_TREE_CREATE ||
-                        request->verb == SIM_TREE_COMMIT ||
-                        (request->at == node->entry && request->verb != SIM_TREE_LINK && request->at != 0);
-
-    if (is_any && node->inode != 0 && name.count == 0)
-        return true;
-    for (uint32_t i = 0; is_any && node->inode != 0 && i < with.tree->count; i++) {
-        const struct sim_tree_node *other = &with.tree->nodes[i];
-
-        if (sim_tree_is_other_name(node, other) && text_is(name, other->name))
-            return true;
-    }
-    return text_is(name, node->name);
-}
-
-/* What does not fit, for people; NULL: all does. */
-static const char *item_misfit(struct comparison with, struct sim_tree_node *node, const struct dfs_w_item *item)
-{
-    const enum dfs_kind kind = with.answer->is_old && node->kind >= DFS_KIND_FIFO ? DFS_KIND_FILE : node->kind;
-    const bool has_derived_entry = with.answer->is_old && sim_tree_other_names(with.tree, node) > 0;
-
-    if (item->kind != (uint8_t)kind || !name_fits(with, node, item->name))
-        return "name or type";
-    if (!has_derived_entry && ((node->entry == 0 && item->entry == node->replaced_entry && item->entry != 0) ||
-                               !number_fits(&node->entry, item->entry)))
+    if (item->kind != (is_old && inode->is.kind >= DFS_KIND_FIFO ? DFS_KIND_FILE : inode->is.kind))
+        return "type";
+    if (item->entry != inode->is.entry && !(is_old && inode->names_count > 1))
         return "inode number";
-    if (!attributes_fit(node, &item->attributes))
-        return "attributes";
-    return node->kind == DFS_KIND_FOLDER || file_fits(node, item->version, &item->file) ? NULL : "version";
+    if (inode->target != NULL && item->target.count > 0 && !dfs_text_equal(item->target, dfs_text_of(inode->target)))
+        return "target";
+    return misfit != NULL ? misfit : attributes_misfit(step, inode, item);
 }
 
-static bool item_fits(struct comparison with, struct sim_tree_node *node, const struct dfs_w_item *item,
-                      struct dfs_why *ret_why)
+static const char *state_misfit(const struct sim_tree *tree, const struct sim_tree_inode *inode,
+                                const struct dfs_w_state *state)
 {
-    const char *misfit = item_misfit(with, node, item);
+    if (state->is_removed != 0 || state->other_names + 1u != inode->names_count)
+        return "number of hard links";
+    if (inode->xattrs != NULL && !tree->has_acls && (state->has_xattrs != 0) != (inode->xattrs[0] != '\0'))
+        return "extended attributes";
+    return (state->is_reserved != 0) != inode->is_reserved ? "reservation" : NULL;
+}
 
-    sim_tree_share(with.tree, node);
+static bool xattrs_fit(struct sim_tree *tree, struct sim_tree_inode *inode, struct dfs_text told)
+{
+    const char *all = sim_tree_names_keep(&tree->names, told.at, told.count);
+
+    if (inode->xattrs == NULL || tree->has_acls)
+        inode->xattrs = all;
+    for (const char *at = inode->xattrs, *end; (end = strchr(at, ';')) != NULL; at = end + 1) {
+        if (*sim_tree_xattr(all, at, (size_t)(end + 1 - at)) == '\0')
+            return false;
+    }
+    return strlen(inode->xattrs) == told.count;
+}
+
+static const char *answer_misfit(const struct sim_tree_step *step, const struct sim_tree_node *node,
+                                 const struct sim_tree_answer *answer)
+{
+    const struct dfs_w_item *item = answer->item;
+    const char *misfit = content_misfit(node->inode, answer->version, &answer->file, answer->size_bytes);
+
+    if (step->request.verb == SIM_TREE_XATTRS && !xattrs_fit(step->tree, node->inode, answer->xattrs))
+        return "extended attributes";
+    if (step->request.is_object && !sim_tree_changes(step->request.verb) && answer->is_explicit != node->made)
+        return "kind of directory (explicit or implied)";
+    if (misfit != NULL || item == NULL || item->kind == DFS_KIND_ANY)
+        return misfit;
+    if (node->inode->names_count == 1 && !dfs_text_equal(item->name, node->name))
+        return "name";
+    misfit = item_misfit(step, node->inode, item);
+    return misfit != NULL || answer->state == NULL ? misfit : state_misfit(step->tree, node->inode, answer->state);
+}
+
+static bool fits(const struct sim_tree_node *node, const char *misfit, struct dfs_why *ret_why)
+{
+    char path[SIM_TREE_PATH_BYTES];
+
     if (misfit != NULL)
-        dfs_why_set(ret_why, "expected the entry \"%s\", but the %s of the returned entry \"%.*s\" did not match",
-                    node->name, misfit, (int)item->name.count, item->name.at);
+        dfs_why_set(ret_why, "\"%s\" has the wrong %s", sim_tree_path(node, path).at, misfit);
     return misfit == NULL;
 }
 
-/* Something that a listing shows, with the text by which it is sorted. */
-struct shown {
-    uint32_t place;
-    uint32_t bytes;
-    char text[DFS_PATH_BYTES_MAX + 2];
+bool sim_tree_node_fits(struct sim_tree *tree, const struct sim_tree_node *node, const struct sim_tree_answer *found,
+                        struct dfs_why *ret_why)
+{
+    const struct sim_tree_step step = {.tree = tree, .request = {.verb = SIM_TREE_XATTRS, .is_object = true}};
+
+    return fits(node, answer_misfit(&step, node, found), ret_why);
+}
+
+/* Listings --------------------------------------------------------------------------------------------------------- */
+
+/* Walks over the paths that begin with `prefix` and come after `after`. */
+struct listing {
+    const struct sim_tree_step *step;
+    struct dfs_text prefix;
+    struct dfs_text after;
+    struct sim_tree_node *next;
+    struct dfs_text path; /* of the node that was returned last */
+    char text[SIM_TREE_PATH_BYTES];
+    bool has_hidden; /* it has passed other sessions' reservations since then */
 };
 
-static int compare_texts(const char *a, size_t a_bytes, const char *b, size_t b_bytes)
+static int compare(struct dfs_text a, struct dfs_text b)
 {
-    const size_t common = a_bytes < b_bytes ? a_bytes : b_bytes;
-    const int order = common == 0 ? 0 : memcmp(a, b, common);
+    const size_t common = dfs_min(a.count, b.count);
+    const int order = common == 0 ? 0 : memcmp(a.at, b.at, common);
 
-    return order != 0 ? order : (a_bytes > b_bytes) - (a_bytes < b_bytes);
+    return order != 0 ? order : (a.count > b.count) - (a.count < b.count);
 }
 
-static int by_text(const void *a, const void *b)
+static bool begins_with(struct dfs_text text, struct dfs_text prefix)
 {
-    const struct shown *x = a;
-    const struct shown *y = b;
-
-    return compare_texts(x->text, x->bytes, y->text, y->bytes);
+    return text.count >= prefix.count && compare((struct dfs_text){text.at, prefix.count}, prefix) == 0;
 }
 
-/* What a page has to show from its beginning on: of a folder what lies in it, otherwise the files below a prefix. */
-static struct shown *shown_by(const struct sim_tree *tree, const struct sim_tree_request *request, uint32_t folder,
-                              uint32_t *ret_count)
+static bool is_listed(const struct listing *listing, struct sim_tree_node *node)
 {
-    struct shown *all = dfs_alloc_zero_array(tree->count, sizeof *all);
-    uint32_t count = 0;
+    const struct sim_tree_request *request = &listing->step->request;
+    const uint32_t below = listing->path.count - listing->prefix.count;
 
-    for (uint32_t i = 1; i < tree->count; i++) {
-        const struct sim_tree_node *node = &tree->nodes[i];
-        const bool is_folder = node->kind == DFS_KIND_FOLDER;
-        struct shown *shown = &all[count];
-
-        if (!sim_tree_is_there(node) || !sim_tree_is_shown(node, request) ||
-            (folder != SIM_TREE_NONE ? node->folder != folder : is_folder))
-            continue;
-        shown->place = i;
-        if (folder != SIM_TREE_NONE) {
-            shown->bytes = (uint32_t)strlen(node->name);
-            memcpy(shown->text, node->name, shown->bytes);
-            if (is_folder)
-                shown->text[shown->bytes++] = '/';
-        } else {
-            shown->bytes = (uint32_t)sim_tree_path(tree, i, shown->text);
-            if (shown->bytes < request->path.count ||
-                (request->path.count > 0 && memcmp(shown->text, request->path.at, request->path.count) != 0))
-                continue;
-        }
-        count += request->to_path.count == 0 ||
-                 compare_texts(shown->text, shown->bytes, request->to_path.at, request->to_path.count) > 0;
-    }
-    qsort(all, count, sizeof *all, by_text);
-    *ret_count = count;
-    return all;
-}
-
-/* A full page may announce more although only other sessions' reservations follow. */
-static bool hides_any(const struct sim_tree *tree, const struct sim_tree_request *request, uint32_t folder)
-{
-    for (uint32_t i = 1; i < tree->count; i++) {
-        const struct sim_tree_node *node = &tree->nodes[i];
-
-        if (sim_tree_is_there(node) && !sim_tree_is_shown(node, request) &&
-            (folder == SIM_TREE_NONE || node->folder == folder))
-            return true;
-    }
-    return false;
-}
-
-static bool page_fits(struct sim_tree *tree, const struct sim_tree_request *request, uint32_t folder,
-                      const struct sim_tree_answer *answer, struct dfs_why *ret_why)
-{
-    uint32_t count;
-    struct shown *all = shown_by(tree, request, folder, &count);
-    bool fits = true;
-
-    for (uint32_t i = 0; fits && i < answer->count && i < count; i++) {
-        struct sim_tree_node *node = &tree->nodes[all[i].place];
-        const struct dfs_w_entry *entry = folder == SIM_TREE_NONE ? &answer->entries[i] : NULL;
-
-        if (entry == NULL) {
-            fits = item_fits((struct comparison){tree, request, answer}, node, &answer->items[i], ret_why);
-            continue;
-        }
-        fits = compare_texts(all[i].text, all[i].bytes, entry->path.at, entry->path.count) == 0 &&
-               number_fits(&node->version, entry->version);
-        sim_tree_share(tree, node);
-        if (!fits)
-            dfs_why_set(ret_why, "expected \"%s\" at version %llu, found \"%.*s\" at version %llu", all[i].text,
-                        (unsigned long long)node->version, (int)entry->path.count, entry->path.at,
-                        (unsigned long long)entry->version);
-    }
-    if (fits && (answer->more ? answer->count >= count + hides_any(tree, request, folder) : answer->count != count)) {
-        dfs_why_set(ret_why, "expected %u entries, found %u", count, answer->count);
-        fits = false;
-    }
-    dfs_free(all);
-    return fits;
-}
-
-static bool begins_with(const struct shown *shown, struct dfs_text text)
-{
-    return shown->bytes >= text.count && (text.count == 0 || memcmp(shown->text, text.at, text.count) == 0);
-}
-
-/* Whether LIST_OBJECTS shows this node, whose path is in `shown`. */
-static bool is_listed_object(const struct sim_tree_request *request, const struct sim_tree_node *node,
-                             const struct shown *shown)
-{
-    const struct dfs_text after = request->to_path;
-    const uint32_t skipped = request->path.count;
-
-    if (!begins_with(shown, request->path) || compare_texts(shown->text, shown->bytes, after.at, after.count) <= 0 ||
-        (request->skips_below && after.count > 0 && begins_with(shown, after)))
+    if (compare(listing->path, listing->after) <= 0 ||
+        (request->skips_below && listing->after.count > 0 && begins_with(listing->path, listing->after)))
         return false;
-    if (!request->recursive && shown->bytes > skipped &&
-        memchr(shown->text + skipped, '/', shown->bytes - skipped - 1) != NULL)
+    if (!request->recursive && below > 0 && memchr(listing->path.at + listing->prefix.count, '/', below - 1) != NULL)
         return false;
-    if (node->kind == DFS_KIND_FOLDER)
-        return node->made || (!request->recursive && shown->bytes > skipped);
-    return node->kind == DFS_KIND_FILE && node->holders == 0;
+    if (node->is_folder)
+        return (request->verb == SIM_TREE_LIST_OBJECTS && node->made) || (!request->recursive && below > 0);
+    return request->verb == SIM_TREE_LIST_OBJECTS ? sim_tree_is_regular(node)
+                                                  : sim_tree_visible(listing->step, node) != NULL;
 }
 
-/* The objects that the page must have, in order: with `more`, those up to `next`. */
-static struct shown *objects_of_page(struct comparison with, uint32_t *ret_count)
+static const struct sim_tree_node *listing_next(struct listing *listing)
 {
-    const struct dfs_text next = with.answer->next;
-    struct shown *all = dfs_alloc_zero_array(with.tree->count, sizeof *all);
-    uint32_t count = 0;
+    const struct sim_tree_node *root = listing->step->tree->root;
 
-    for (uint32_t i = 1; i < with.tree->count; i++) {
-        const struct sim_tree_node *node = &with.tree->nodes[i];
-        struct shown *shown = &all[count];
+    listing->has_hidden = false;
+    for (struct sim_tree_node *node; (node = listing->next) != NULL;) {
+        listing->path = sim_tree_path(node, listing->text);
+        if (!begins_with(listing->path, listing->prefix))
+            break;
+        const bool descends = listing->step->request.recursive || listing->path.count == listing->prefix.count;
 
-        if (!sim_tree_is_there(node))
-            continue;
-        shown->place = i;
-        shown->bytes = (uint32_t)sim_tree_path(with.tree, i, shown->text);
-        if (node->kind == DFS_KIND_FOLDER)
-            shown->text[shown->bytes++] = '/';
-        count += is_listed_object(with.request, node, shown) &&
-                 (!with.answer->more || compare_texts(shown->text, shown->bytes, next.at, next.count) <= 0);
+        listing->next = descends ? sim_tree_next(root, node) : sim_tree_skip(root, node);
+        if (is_listed(listing, node))
+            return node;
+        listing->has_hidden |= node->inode->is_reserved;
     }
-    qsort(all, count, sizeof *all, by_text);
-    *ret_count = count;
-    return all;
+    return NULL;
 }
 
-static bool objects_fit(struct comparison with, struct dfs_why *ret_why)
+static bool listed_fits(struct listing *listing, const struct sim_tree_answer *page, uint32_t i,
+                        struct dfs_why *ret_why)
 {
-    uint32_t count;
-    struct shown *all = objects_of_page(with, &count);
-    bool fits = true;
+    const struct sim_tree_node *node = listing_next(listing);
+    const struct dfs_w_entry *entry = page->entries != NULL ? &page->entries[i] : NULL;
+    const struct dfs_w_item *item = page->items != NULL ? &page->items[i]
+                                    : entry == NULL     ? &page->objects[i].item
+                                                        : NULL;
+    const struct dfs_text name = entry != NULL ? entry->path : item->name;
 
-    for (uint32_t i = 0; fits && i < count && i < with.answer->count; i++) {
-        struct sim_tree_node *node = &with.tree->nodes[all[i].place];
-        struct dfs_w_item item = with.answer->objects[i].item;
-
-        dfs_why_set(ret_why, "expected \"%.*s\", found \"%.*s\"", (int)all[i].bytes, all[i].text, (int)item.name.count,
-                    item.name.at);
-        fits = compare_texts(all[i].text, all[i].bytes, item.name.at, item.name.count) == 0;
-        item.name = dfs_text_of(node->name);
-        fits = fits && item_fits(with, node, &item, ret_why);
-    }
-    dfs_free(all);
-    if (fits && count != with.answer->count)
-        dfs_why_set(ret_why, "expected %u objects, found %u", count, with.answer->count);
-    return fits && count == with.answer->count;
-}
-
-static bool state_fits(const struct sim_tree *tree, const struct sim_tree_node *node,
-                       const struct sim_tree_answer *answer, struct dfs_why *ret_why)
-{
-    const struct dfs_w_state *state = answer->is_old ? NULL : answer->state;
-
-    if (state != NULL && state->other_names != sim_tree_other_names(tree, node)) {
-        dfs_why_set(ret_why, "\"%s\" has %u hard links, not %u", node->name, sim_tree_other_names(tree, node) + 1,
-                    state->other_names + 1u);
+    if (node == NULL || !dfs_text_equal(name, page->items != NULL ? node->name : listing->path)) {
+        dfs_why_set(ret_why, "the listing has \"%.*s\" in place of %s", (int)name.count, name.at,
+                    node == NULL ? "its end" : listing->text);
         return false;
     }
-    if (state != NULL && node->xattrs != NULL && (state->has_xattrs != 0) != (node->xattrs[0] != '\0')) {
-        dfs_why_set(ret_why, "\"%s\" has %sextended attributes", node->name, state->has_xattrs != 0 ? "no " : "");
+    return fits(node,
+                entry != NULL ? content_misfit(node->inode, entry->version, &page->file, &entry->size_bytes)
+                              : item_misfit(listing->step, node->inode, item),
+                ret_why);
+}
+
+static struct dfs_text join(const struct sim_tree_node *directory, struct dfs_text rest, char text[SIM_TREE_PATH_BYTES])
+{
+    const uint32_t count = sim_tree_path(directory, text).count;
+
+    if (rest.count > 0)
+        memcpy(text + count, rest.at, rest.count);
+    return (struct dfs_text){text, count + rest.count};
+}
+
+static bool page_fits(const struct sim_tree_step *step, const struct sim_tree_answer *page, struct dfs_why *ret_why)
+{
+    struct listing listing = {.step = step, .prefix = step->request.path, .after = step->request.to_path};
+    const bool has_cursor = step->request.verb == SIM_TREE_LIST_OBJECTS;
+    char after[SIM_TREE_PATH_BYTES];
+
+    if (step->request.verb == SIM_TREE_READ_FOLDER) {
+        listing.after = join(step->about, step->request.to_path, after);
+        listing.prefix = (struct dfs_text){after, listing.after.count - step->request.to_path.count};
+    }
+    listing.next =
+        sim_tree_seek(step->tree, compare(listing.after, listing.prefix) > 0 ? listing.after : listing.prefix);
+    for (uint32_t i = 0; i < page->count; i++) {
+        if (!listed_fits(&listing, page, i, ret_why))
+            return false;
+    }
+    if (page->more && has_cursor && page->count > 0 && compare(listing.path, page->next) > 0) {
+        dfs_why_set(ret_why, "the next page would repeat \"%s\"", listing.text);
         return false;
     }
-    if (!answer->is_removed && answer->is_reserved == (node->holders != 0))
-        return true;
-    dfs_why_set(ret_why, "according to the checker's model, \"%s\" is %s", node->name,
-                node->holders != 0 ? "reserved (being created, and hidden from other clients)"
-                                   : "an ordinary entry, neither removed nor still being created");
-    return false;
-}
-
-/* A question about one thing: it is there, and as the answer says; or it is not there. */
-static bool one_fits(struct sim_tree *tree, struct sim_tree_names *names, const struct sim_tree_request *request,
-                     const struct sim_tree_answer *answer, struct dfs_why *ret_why)
-{
-    uint32_t place =
-        sim_tree_find_for(tree, names, request, request->verb != SIM_TREE_FIND ? request->kind : DFS_KIND_FILE);
-
-    if (request->is_object && place != SIM_TREE_NONE && tree->nodes[place].kind >= DFS_KIND_LINK)
-        place = SIM_TREE_NONE;
-    dfs_why_set(ret_why, place == SIM_TREE_NONE
-                             ? "the path does not exist"
-                             : "the path exists, but the response does not report its current version");
-    if (answer->status != DFS_OK || place == SIM_TREE_NONE)
-        return answer->status != DFS_OK && place == SIM_TREE_NONE;
-    struct sim_tree_node *node = &tree->nodes[place];
-
-    if (request->is_object && answer->is_explicit != node->made) {
-        dfs_why_set(ret_why, "the directory is %s", node->made ? "explicit" : "implied");
-        return false;
+    if (listing_next(&listing) == NULL) {
+        dfs_why_set(ret_why, "the listing announces more names, but there are none");
+        return !page->more || has_cursor || listing.has_hidden;
     }
-    if (answer->item != NULL && answer->item->kind != DFS_KIND_ANY)
-        return item_fits((struct comparison){tree, request, answer}, node, answer->item, ret_why) &&
-               state_fits(tree, node, answer, ret_why);
-    const bool fits = request->verb == SIM_TREE_XATTRS ? sim_tree_xattrs_fit(node, names, answer->xattrs)
-                                                       : file_fits(node, answer->version, &answer->file);
-
-    sim_tree_share(tree, node);
-    return fits;
+    dfs_why_set(ret_why, "the listing omits \"%s\"", listing.text);
+    return page->more && (!has_cursor || compare(listing.path, page->next) > 0);
 }
 
-static bool change_fits(struct sim_tree *tree, const struct sim_tree_request *request, uint32_t place,
-                        const struct sim_tree_answer *answer, struct dfs_why *ret_why)
-{
-    struct sim_tree_node *node = place == SIM_TREE_NONE ? NULL : &tree->nodes[place];
-    const bool has_version = request->verb == SIM_TREE_COMMIT || request->verb == SIM_TREE_EDIT ||
-                             request->verb == SIM_TREE_MOVE || request->verb == SIM_TREE_RESTORE;
+/* Requests --------------------------------------------------------------------------------------------------------- */
 
-    if (answer->status != DFS_OK)
-        return true;
-    dfs_why_set(ret_why, "the inode is no longer linked to any path");
-    if (node == NULL)
-        return !sim_tree_may_be_removed(request) || answer->is_removed || answer->item == NULL ||
-               answer->item->kind == DFS_KIND_ANY;
-    if (answer->item != NULL && answer->item->kind != DFS_KIND_ANY &&
-        !(item_fits((struct comparison){tree, request, answer}, node, answer->item, ret_why) &&
-          state_fits(tree, node, answer, ret_why)))
+/* Makes a path that is relative to `base` a whole one. false: there is no such directory. */
+static bool make_whole(const struct sim_tree_node *base, struct dfs_text *path, char text[SIM_TREE_PATH_BYTES])
+{
+    const bool is_base = path->count == 0;
+
+    if (base == NULL || (!base->is_folder && !is_base))
         return false;
-    dfs_why_set(ret_why, "the current version is %llu", (unsigned long long)node->version);
-    const bool fits = !has_version || number_fits(&node->version, answer->version);
-
-    sim_tree_share(tree, node);
-    return fits;
+    *path = join(base, *path, text);
+    path->count -= is_base && base->is_folder && base->parent != NULL;
+    return true;
 }
 
-static bool folder_fits(struct sim_tree *tree, struct sim_tree_names *names, const struct sim_tree_request *request,
-                        const struct sim_tree_answer *answer, struct dfs_why *ret_why)
+static bool resolve(struct sim_tree_step *step, char texts[2][SIM_TREE_PATH_BYTES])
 {
-    const uint32_t folder = sim_tree_find(tree, names, request->path, DFS_KIND_FOLDER);
-    const bool is_file = sim_tree_find(tree, names, request->path, DFS_KIND_FILE) != SIM_TREE_NONE;
-    const enum dfs_status status = folder != SIM_TREE_NONE ? DFS_OK : is_file ? DFS_NOT_A_FOLDER : DFS_NOT_FOUND;
+    struct sim_tree_request *request = &step->request;
 
-    dfs_why_set(ret_why, "the correct response is %s", dfs_status_name(status));
-    return answer->status == status && (status != DFS_OK || page_fits(tree, request, folder, answer, ret_why));
+    if (request->to_at != 0 && !make_whole(sim_tree_entry(step->tree, request->to_at), &request->to_path, texts[1]))
+        return false;
+    if (request->folder != 0) {
+        const uint32_t above = sim_tree_above(request->path).count;
+        const uint32_t skipped = above + (above > 0);
+
+        request->path = (struct dfs_text){request->path.at + skipped, request->path.count - skipped};
+        return make_whole(sim_tree_first_name(dfs_map_find(&step->tree->by_number, &request->folder)), &request->path,
+                          texts[0]);
+    }
+    const struct sim_tree_node *base = request->at == 0 ? NULL : sim_tree_entry(step->tree, request->at);
+
+    if (base != NULL && !base->is_folder)
+        request->kind = DFS_KIND_FILE; /* not a directory of the same name */
+    step->is_unlinked =
+        request->at != 0 && base == NULL && request->path.count == 0 && request->verb != SIM_TREE_READ_FOLDER;
+    return request->at == 0 || step->is_unlinked || make_whole(base, &request->path, texts[0]);
 }
 
-bool sim_tree_fits(struct sim_tree *tree, struct sim_tree_names *names, const struct sim_tree_request *request,
-                   uint32_t place, const struct sim_tree_answer *answer, struct dfs_why *ret_why)
+static enum dfs_status question_status(struct sim_tree_step *step)
 {
-    struct sim_tree_resolved resolved;
+    const struct sim_tree_request *request = &step->request;
 
-    if (sim_tree_changes(request->verb))
-        return change_fits(tree, request, place, answer, ret_why);
-    if (!sim_tree_resolve(tree, request, answer->status, &resolved)) {
+    if (step->is_unlinked || request->verb >= SIM_TREE_LIST)
+        return step->told;
+    step->about = sim_tree_find(step->tree, request->path, request->kind);
+    if (request->verb == SIM_TREE_READ_FOLDER && step->about != NULL && !step->about->is_folder)
+        return DFS_NOT_A_FOLDER;
+    if (sim_tree_visible(step, step->about) == NULL)
+        return DFS_NOT_FOUND;
+    return request->is_object && step->about->inode->is.kind >= DFS_KIND_LINK ? DFS_NOT_FOUND : DFS_OK;
+}
+
+bool sim_tree_judge(struct sim_tree *tree, const struct sim_tree_request *request, const struct sim_tree_answer *answer,
+                    struct dfs_why *ret_why)
+{
+    struct sim_tree_step step = {.tree = tree, .request = *request, .told = answer->status, .newest = tree->newest};
+    char texts[2][SIM_TREE_PATH_BYTES];
+    enum dfs_status status = DFS_NOT_FOUND;
+
+    if (resolve(&step, texts))
+        status = request->verb <= SIM_TREE_OPEN ? sim_tree_change(&step) : question_status(&step);
+    else if (answer->status == DFS_NOT_A_FOLDER) /* the base is a file, possibly one without names */
+        status = DFS_NOT_A_FOLDER;
+    if (status != answer->status)
+        dfs_why_set(ret_why, "the correct response is %s", dfs_status_name(status));
+    else if (step.wrong_choice != NULL)
+        dfs_why_set(ret_why, "%s", step.wrong_choice);
+    else if (status == DFS_OK && request->verb >= SIM_TREE_READ_FOLDER)
+        return page_fits(&step, answer, ret_why);
+    else if (status == DFS_OK && step.about != NULL)
+        return fits(step.about, answer_misfit(&step, step.about, answer), ret_why);
+    else if (step.version != 0 && answer->version != 0 && answer->version != step.version)
+        dfs_why_set(ret_why, "the current version was %llu", (unsigned long long)step.version);
+    else if (step.is_unlinked && answer->state != NULL && answer->state->is_removed == 0 &&
+             answer->item->kind != DFS_KIND_ANY)
         dfs_why_set(ret_why, "the inode is no longer linked to any path");
-        return answer->status == DFS_NOT_FOUND ||
-               (sim_tree_may_be_removed(request) && (answer->is_removed || request->verb == SIM_TREE_XATTRS));
-    }
-    request = &resolved.request;
-    switch ((int)request->verb) {
-    case SIM_TREE_LOOK:
-    case SIM_TREE_XATTRS:
-    case SIM_TREE_FIND:
-        return one_fits(tree, names, request, answer, ret_why);
-    case SIM_TREE_READ_FOLDER:
-        return folder_fits(tree, names, request, answer, ret_why);
-    case SIM_TREE_LIST_OBJECTS:
-        return answer->status != DFS_OK || objects_fit((struct comparison){tree, request, answer}, ret_why);
-    default:
-        return answer->status != DFS_OK || page_fits(tree, request, SIM_TREE_NONE, answer, ret_why);
-    }
+    else
+        return true;
+    return false;
 }

@@ -1,72 +1,72 @@
-/* tree_internal.h - what the files of the tree share: tree.c makes changes, tree_answers.c compares answers with it. */
+/* tree_internal.h - shared by tree.c (lookups), tree_nodes.c and tree_changes.c (changes) and tree_answers.c. */
 #ifndef DFS_SIM_MODEL_TREE_INTERNAL_H
 #define DFS_SIM_MODEL_TREE_INTERNAL_H
 
 #include "sim/model/tree.h"
 
-/* Is something at this place, and shown? */
-static inline bool sim_tree_is_there(const struct sim_tree_node *node)
-{
-    return node->birth != 0 && !node->is_gone;
-}
-
-/* Sets those that `sets` names. They are known from now on. */
-void sim_tree_attributes_set(struct sim_tree_node *node, uint32_t sets, const struct dfs_w_attributes *attributes);
-
-/* The upload of this request becomes the file's version. */
-void sim_tree_store(struct sim_tree_node *node, const struct sim_tree_request *request);
-void sim_tree_remove(struct sim_tree *tree, uint32_t place);
-
-/* The folder that is there again where this one was. */
-uint32_t sim_tree_come_back(const struct sim_tree *tree, uint32_t place);
-
-/* tree_links.c */
-
-static inline bool sim_tree_is_other_name(const struct sim_tree_node *node, const struct sim_tree_node *other)
-{
-    return other != node && other->birth != 0 && node->inode != 0 && other->inode == node->inode;
-}
-
-uint32_t sim_tree_other_names(const struct sim_tree *tree, const struct sim_tree_node *node);
-/* Copies what is known of a file to its other names. */
-void sim_tree_share(struct sim_tree *tree, const struct sim_tree_node *node);
-void sim_tree_link(struct sim_tree *tree, struct sim_tree_node *node, struct sim_tree_node *added);
-/* A change by path makes that the main name. The directory of the previous one then counts as made. */
-void sim_tree_prefer(struct sim_tree *tree, struct sim_tree_node *node);
-/* The name no longer leads to the same file as the others. */
-void sim_tree_detach(struct sim_tree *tree, struct sim_tree_node *node);
-
-enum dfs_status sim_tree_set_xattr(struct sim_tree_node *node, struct sim_tree_names *names,
-                                   const struct sim_tree_request *request, enum dfs_status told);
-bool sim_tree_xattrs_fit(struct sim_tree_node *node, struct sim_tree_names *names, struct dfs_text told);
-
-/* tree_entries.c */
-
-static inline bool sim_tree_is_shown(const struct sim_tree_node *node, const struct sim_tree_request *request)
-{
-    return node->holders == 0 || (node->holders & request->holder) != 0;
-}
-
-/* Finds the request's path, unless it is reserved by others. */
-uint32_t sim_tree_find_for(const struct sim_tree *tree, struct sim_tree_names *names,
-                           const struct sim_tree_request *request, enum dfs_kind kind);
-
-/* A request whose paths begin at the root. */
-struct sim_tree_resolved {
-    struct sim_tree_request request;
-    char path[2 * DFS_PATH_BYTES_MAX + 2];
-    char to_path[2 * DFS_PATH_BYTES_MAX + 2];
+struct sim_tree_holder {
+    uint64_t session; /* 0: it has left */
+    struct sim_tree_holder *next;
 };
 
-/* Returns false if an entry that the request names is not in the tree. */
-bool sim_tree_resolve(const struct sim_tree *tree, const struct sim_tree_request *request, enum dfs_status told,
-                      struct sim_tree_resolved *ret);
+/* One request while it is judged. */
+struct sim_tree_step {
+    struct sim_tree *tree;
+    struct sim_tree_request request; /* with whole paths */
+    enum dfs_status told;
+    uint64_t newest;             /* of the tree, before this request */
+    struct sim_tree_node *about; /* what the reply must describe; NULL: nothing that has a name */
+    uint64_t version;            /* that the reply must have if `about` is NULL; 0: any */
+    const char *wrong_choice;    /* NULL: the server's choices were valid */
+    bool is_unlinked;            /* it addresses a file without names, of which the model knows nothing */
+};
 
-/* Whether the request can address a file that has lost its name. The tree does not know how long that is kept. */
-bool sim_tree_may_be_removed(const struct sim_tree_request *request);
+#define SIM_TREE_SETS_OWNER (DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID)
 
-enum dfs_status sim_tree_edit(struct sim_tree *tree, struct sim_tree_names *names,
-                              const struct sim_tree_request *request, enum dfs_status told, uint32_t *ret_place);
-void sim_tree_leave(struct sim_tree *tree, struct sim_tree_names *names, const struct sim_tree_request *request);
+static inline void *sim_tree_alloc(struct sim_tree *tree, size_t bytes)
+{
+    return dfs_arena_take(&tree->names.arena, 1, bytes);
+}
+
+static inline struct sim_tree_node *sim_tree_first_name(const struct sim_tree_inode *inode)
+{
+    return inode == NULL || inode->names_count == 0
+               ? NULL
+               : dfs_container_of(inode->names.next, struct sim_tree_node, of_inode);
+}
+
+/* tree.c */
+struct sim_tree_node *sim_tree_node_new(struct sim_tree *tree, struct sim_tree_inode *inode);
+struct sim_tree_inode *sim_tree_inode_new(struct sim_tree *tree, struct sim_tree_choice choice);
+/* Returns the deepest existing directory above the path, and leaves the rest of the path. */
+struct sim_tree_node *sim_tree_follow(const struct sim_tree *tree, struct dfs_text *path);
+/* The first node whose path is not less than `from`; the first one after all that is below `node`. */
+struct sim_tree_node *sim_tree_seek(const struct sim_tree *tree, struct dfs_text from);
+struct sim_tree_node *sim_tree_skip(const struct sim_tree_node *top, const struct sim_tree_node *node);
+/* Session 0: by any. */
+bool sim_tree_is_held(const struct sim_tree *tree, const struct sim_tree_inode *inode, uint64_t session);
+/* The node, or NULL if that is NULL or reserved by others. */
+struct sim_tree_node *sim_tree_visible(const struct sim_tree_step *step, struct sim_tree_node *node);
+
+/* tree_nodes.c. A change first takes names away, then gives names, and last prunes the directories that it has left. */
+void sim_tree_set(struct sim_tree_inode *inode, uint32_t sets, const struct dfs_w_attributes *attributes);
+void sim_tree_inherit(struct sim_tree_inode *inode, const struct sim_tree_node *directory);
+void sim_tree_touch(const struct sim_tree_node *directory, uint64_t wall_ns);
+void sim_tree_changed(const struct sim_tree_step *step, struct sim_tree_inode *inode);
+struct sim_tree_choice sim_tree_choose(struct sim_tree_step *step, struct dfs_text path, bool is_folder);
+void sim_tree_renumber(struct sim_tree_step *step, struct sim_tree_inode *inode, struct dfs_text path);
+void sim_tree_announce(const struct sim_tree_step *step, const struct sim_tree_node *node, bool has_name);
+void sim_tree_detach(struct sim_tree_step *step, struct sim_tree_node *node);
+void sim_tree_attach(struct sim_tree_step *step, struct sim_tree_node *node, struct dfs_text path);
+void sim_tree_unlink(struct sim_tree_step *step, struct sim_tree_node *node); /* detaches it permanently */
+void sim_tree_prune(struct sim_tree_step *step, struct sim_tree_node *directory);
+/* Gives a path a new inode, or the inode there new content. */
+struct sim_tree_node *sim_tree_add(struct sim_tree_step *step, struct dfs_text path, struct sim_tree_choice choice);
+void sim_tree_replace(struct sim_tree_step *step, struct sim_tree_inode *inode, struct sim_tree_choice choice);
+
+/* tree_changes.c. Returns the right status, and changes the tree only if that and `told` are OK. */
+enum dfs_status sim_tree_change(struct sim_tree_step *step);
+/* The "NAME=VALUE;" that begins with these bytes, or the end of `all`. */
+const char *sim_tree_xattr(const char *all, const char *begin, size_t bytes);
 
 #endif

@@ -66,11 +66,11 @@ enum sim_loss sim_loss_of_path(struct sim_run *run, const char *path, dfs_time_n
     enum sim_loss worst = SIM_LOSS_NONE;
 
     for (const struct sim_version *version = NULL; (version = sim_copies_version_next(run->copies, version)) != NULL;) {
-        if (!version->committed || !was_at(version, path, since))
+        if (!(version->committed || version->is_stranded) || !was_at(version, path, since))
             continue;
         if (version->removed && version->removed_at < since)
             continue;
-        if ((version->removed && now - version->removed_at >= trash) || sim_copies_is_purged(run->copies, version))
+        if (version->removed && (now - version->removed_at >= trash || version->is_purged))
             return SIM_LOSS_GONE; /* removed while it was read */
         const enum sim_loss loss = sim_loss_of(run, version, lately);
 
@@ -81,7 +81,8 @@ enum sim_loss sim_loss_of_path(struct sim_run *run, const char *path, dfs_time_n
 
 static bool is_purged(const struct sim_run *run, const struct sim_version *version)
 {
-    return sim_copies_is_purged(run->copies, version);
+    (void)run;
+    return version->is_purged;
 }
 
 /* What a backup lists is kept for trash_keep after it was replaced or removed, unless the trash is emptied. */
@@ -95,20 +96,15 @@ static bool has_outlived_backup(const struct sim_run *run, const struct sim_bloc
            sim_copies_owner(run, &block->id, is_purged) != NULL;
 }
 
-/* The model has no time of commit for a version that was hidden from the start. */
-static bool was_public_at_backup(const struct sim_run *run, const struct sim_version *version)
+static bool was_public(const struct sim_run *run, const struct sim_version *version)
 {
-    return version->committed && (!version->is_hidden || version->committed_at != 0) &&
-           sim_run_world_time(run, version->committed_at) <= run->nemesis->restores.last_taken_at;
+    (void)run;
+    return version->committed && (!version->is_hidden || version->changed_by->request.verb != SIM_TREE_TRASH);
 }
 
 static bool is_kept_after_restore(const struct sim_run *run, const struct sim_version *version)
 {
-    const struct sim_restores *restores = &run->nemesis->restores;
-    const dfs_time_ns committed_at = sim_run_world_time(run, version->committed_at);
-
-    return sim_copies_are_kept(run, version) &&
-           (committed_at <= restores->last_taken_at || committed_at >= restores->last_at);
+    return version->committed && sim_copies_are_kept(run, version);
 }
 
 bool sim_loss_has_expired_since_restore(const struct sim_run *run, const struct dfs_block_id *block)
@@ -121,7 +117,7 @@ bool sim_loss_has_expired_since_restore(const struct sim_run *run, const struct 
 
     /* The clock of the metadata server may be a little fast. */
     return sim_world_now(run->world) >= first_at + keep - keep / 100 &&
-           sim_copies_owner(run, block, was_public_at_backup) != NULL &&
+           sim_copies_owner(run, block, was_public) != NULL &&
            sim_copies_owner(run, block, is_kept_after_restore) == NULL;
 }
 

@@ -56,9 +56,6 @@ bool sim_nemesis_destroyed(const struct sim_nemesis *nemesis, uint32_t host);
  * then be out of date. */
 bool sim_nemesis_was_outdated(const struct sim_nemesis *nemesis, dfs_time_ns since);
 
-/* Whether metadata runs on a backup that was restored, and not on its own disk. It does not know files that are newer. */
-bool sim_nemesis_has_restored(const struct sim_nemesis *nemesis);
-
 /* Whether a fault has marked a metadata server's disk as restored. That server ends all sessions when it first leads,
  * even if etcd has kept the journal, so that nothing is outdated. */
 bool sim_nemesis_may_end_sessions(const struct sim_nemesis *nemesis);

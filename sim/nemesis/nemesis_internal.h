@@ -88,8 +88,6 @@ struct sim_touch {
 struct sim_restores {
     dfs_time_ns first_at;
     dfs_time_ns oldest_taken_at;
-    dfs_time_ns last_at;
-    dfs_time_ns last_taken_at;
 };
 
 /* The operator's recoveries of a lost journal. */
@@ -125,7 +123,6 @@ struct sim_nemesis {
     size_t copies_count;
     dfs_time_ns
         outdated_until; /* until when metadata ran on an older copy of its disk, in the world's time; 0: it never did */
-    bool is_restored;   /* it does so now, and data servers have accepted that copy */
     struct sim_restores restores;
     bool copy_changed; /* it has changed files while it ran on that copy */
     struct sim_disk_copy *disk_copies;

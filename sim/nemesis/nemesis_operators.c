@@ -143,11 +143,6 @@ bool sim_nemesis_was_outdated(const struct sim_nemesis *nemesis, dfs_time_ns sin
     return nemesis->outdated_until != 0 && nemesis->outdated_until >= since;
 }
 
-bool sim_nemesis_has_restored(const struct sim_nemesis *nemesis)
-{
-    return nemesis->is_restored;
-}
-
 static void note_marked(void *arg, const struct sim_begun_fault *begun)
 {
     *(bool *)arg |= begun->fault->restored;
@@ -166,8 +161,6 @@ static void note_restore(struct sim_restores *restores, dfs_time_ns taken_at, df
     if (restores->first_at == 0)
         *restores = (struct sim_restores){.first_at = now, .oldest_taken_at = taken_at};
     restores->oldest_taken_at = dfs_time_min(restores->oldest_taken_at, taken_at);
-    restores->last_at = now;
-    restores->last_taken_at = taken_at;
 }
 
 /* Notes that metadata begins or stops running on an older copy of its disk. Several servers have what is newer in their
@@ -179,8 +172,7 @@ static void outdated_update(struct sim_nemesis *nemesis, const struct sim_inject
     sim_host_refs_expand(&injection->fault->hosts, sim_scenario_hosts(nemesis->run->scenario), &hosts);
     if (injection->fault->disk != SIM_START_OLDER || !sim_host_set_has(&hosts, 1) || nemesis->run->cluster->log != NULL)
         return;
-    nemesis->is_restored = begins && injection->fault->restored;
-    if (nemesis->is_restored)
+    if (begins && injection->fault->restored)
         note_restore(&nemesis->restores, sim_nemesis_taken_at(nemesis, injection->plan->index),
                      sim_world_now(nemesis->run->world));
     nemesis->outdated_until = begins ? DFS_NEVER : sim_world_now(nemesis->run->world);

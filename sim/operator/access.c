@@ -210,14 +210,12 @@ static void check_scope(struct sim_console *console)
 
     for (uint32_t i = 0; page != NULL && i < page->servers_count; i++)
         SIM_EQUAL(console, page->servers[i].capacity_bytes, 0);
-    if (!console->run->ledger.has_folders) /* the checker `tree` knows no scopes */
-        check_root(console);
+    check_root(console);
     check_path(console, ".home/a", true, true);
     check_path(console, ".homes/a", false, false);
     check_path(console, ".shared/docs/a", true, false);
     check_path(console, ".shared/doc/a", false, false);
-    if (!console->run->ledger.has_folders)
-        check_moves(console);
+    check_moves(console);
     check_links(console);
 }
 

@@ -99,7 +99,6 @@ static const void *put_interrupted(struct model *model, const struct dfs_client_
               dfs_client_progress(sim_host_machine(console->node.host), console->commands, &done_bytes, &total_bytes),
               console->is_busy);
     SIM_WITHIN(console, done_bytes, 0, console->file.size_bytes);
-    sim_copies_doubt(console->run, put->path);
     sim_host_crash(meta, SIM_UNSYNCED_KEEP, SIM_STREAMS_RESET);
     sim_host_restart(meta);
     sim_console_await(console, &console->is_busy);

@@ -239,7 +239,6 @@ void sim_lifecycle_run(struct sim_lifecycle *life, struct sim_console *owner, ui
                           "\"lifecycle\" was skipped: it needs free space and one primary auth server");
         return;
     }
-    life->run->ledger.has_scopes = true;
     life_set(life, DFS_SETTING_AT_trash_keep, TRASH_KEEP_NS);
     names_make(life);
     guest_add(life);

@@ -87,8 +87,6 @@ static void fault_begin(void *arg, struct sim_world *world)
     const dfs_duration_ns duration = life_draw(life, is_data ? DATA_FAULT_MS_MAX : FAULT_MS_MAX) * DFS_MILLISECONDS;
 
     sim_nemesis_note_fault(life->run->nemesis, life->victim, true);
-    if (sim_cluster_is_meta(life->run->cluster, life->victim))
-        sim_copies_doubt(life->run, LIFE_TOP "/");
     if (life->fault == LIFE_CRASH)
         sim_host_crash(life->victim, SIM_UNSYNCED_KEEP, SIM_STREAMS_RESET);
     else if (life->fault == LIFE_PAUSE)

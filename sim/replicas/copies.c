@@ -12,10 +12,9 @@ static void after_step(struct sim_run *run, void *state, struct sim_host *host, 
     const struct dfs_meta *leader = sim_cluster_meta(run->cluster);
 
     (void)event, (void)deadline;
-    if ((!dfs_list_empty(&copies->edits) || copies->has_stale_roots) && host == sim_cluster_meta_host(run->cluster) &&
-        dfs_meta_is_ready(sim_host_machine(host)))
-        sim_edits_step(copies, sim_host_machine(host));
     if (leader != NULL && leader == sim_host_machine(host) && dfs_meta_is_ready(leader)) {
+        if (copies->has_stale_roots)
+            sim_edits_refresh(copies, leader);
         sim_servers_step(copies);
         sim_commits_step(copies);
     }
@@ -27,8 +26,6 @@ static void on_trace(struct sim_run *run, void *state, struct sim_host *host, co
 
     if (trace->kind != DFS_TRACE_REPAIR_STARTED)
         copies->changed_at = sim_run_time(run);
-    sim_versions_on_trace(copies, trace);
-    sim_links_on_trace(copies, sim_host_machine(host), trace);
     sim_servers_on_trace(copies, host, trace);
 }
 
@@ -48,17 +45,11 @@ static void on_metadata(struct sim_run *run, void *state, struct sim_host *host,
     copies->are_joins_judged = false;
     for (uint32_t i = 0; i < run->cluster->options.data; i++)
         copies->active_since[i] = DFS_NEVER;
-    if (run->cluster->log == NULL) /* a shared journal has no page cache */
-        sim_ledger_revoke(&run->ledger, now > SIM_WRITE_BACK_NS ? now - SIM_WRITE_BACK_NS : 0, now);
-    sim_versions_mark_uncertain(copies, &run->ledger);
 }
 
 static const struct sim_message_hook message_hooks[] = {
     {DFS_MSG_PUT_PLAN, SIM_SENT | SIM_BLIND, sim_commits_on_plan},
     {DFS_MSG_PUT_COMMIT, SIM_DELIVERED, sim_commits_on_commit},
-    {DFS_MSG_PUT_DONE, SIM_SENT, sim_versions_on_done},
-    {DFS_MSG_PURGE, SIM_DELIVERED, sim_versions_on_purge},
-    {DFS_MSG_CHANGED, SIM_SENT | SIM_BLIND, sim_versions_on_changed},
     {DFS_MSG_JOINED, SIM_DELIVERED, sim_servers_on_joined},
     {DFS_MSG_DRAIN, SIM_DELIVERED, sim_servers_on_drain},
     {DFS_MSG_STATUS, SIM_SENT, sim_servers_on_status},
@@ -66,10 +57,8 @@ static const struct sim_message_hook message_hooks[] = {
 };
 
 static const struct sim_hooks hooks = {
-    .traces = 1u << DFS_TRACE_COMMITTED | 1u << DFS_TRACE_REMOVED | 1u << DFS_TRACE_MOVED | 1u << DFS_TRACE_PUBLISHED |
-              1u << DFS_TRACE_JOINED | 1u << DFS_TRACE_EVICTED | 1u << DFS_TRACE_DELETED | 1u << DFS_TRACE_BLOCK_BAD |
-              1u << DFS_TRACE_LINKED | 1u << DFS_TRACE_UNLINKED | 1u << DFS_TRACE_EXCHANGED |
-              1u << DFS_TRACE_REPAIR_STARTED,
+    .traces = 1u << DFS_TRACE_PUBLISHED | 1u << DFS_TRACE_JOINED | 1u << DFS_TRACE_EVICTED | 1u << DFS_TRACE_DELETED |
+              1u << DFS_TRACE_BLOCK_BAD | 1u << DFS_TRACE_REPAIR_STARTED,
     .trace = on_trace,
     .messages = message_hooks,
     .messages_count = sizeof message_hooks / sizeof message_hooks[0],
@@ -78,7 +67,8 @@ static const struct sim_hooks hooks = {
     .disk_done_verbs = 1u << DFS_DISK_PUBLISH,
     .disk_done_of = 1u << DFS_ROLE_DATA,
     .disk_done = sim_servers_on_renamed,
-    .asked = sim_versions_on_asked,
+    .changed = sim_versions_on_changed,
+    .rolled_back = sim_versions_on_rolled_back,
     .answered = sim_versions_on_answered,
     .host_changed = sim_servers_on_host,
     .fault = sim_servers_on_fault,
@@ -98,7 +88,6 @@ struct sim_copies *sim_copies_new(struct sim_run *run)
     copies->part = sim_files_part(copies->files, sizeof(struct sim_copies_about));
     dfs_list_init(&copies->versions);
     dfs_list_init(&copies->live);
-    dfs_list_init(&copies->edits);
     copies->hosts = dfs_alloc_zero_array(run->cluster->options.data, sizeof(struct sim_host *));
     copies->risks = sim_risks_new(run->cluster->options.data, (uint32_t)run->scenario->cluster.settings.replication);
     copies->active_since = dfs_alloc_zero_array(run->cluster->options.data, sizeof *copies->active_since);
@@ -109,7 +98,6 @@ struct sim_copies *sim_copies_new(struct sim_run *run)
         copies->members[i] = (struct sim_member){
             .away_since = DFS_NEVER, .drained_since = DFS_NEVER, .disk = run->cluster->data[i].disk};
     }
-    sim_versions_init(copies);
     dfs_map_init(&copies->blocks_by_id, offsetof(struct sim_block, id), sizeof(struct dfs_block_id), 0);
     *(struct sim_copies **)sim_listeners_add_owned(run, "copies", &hooks, sizeof(void *)) = copies;
     return copies;
@@ -120,7 +108,6 @@ void sim_copies_free(struct sim_copies *copies)
     if (copies == NULL)
         return;
     sim_records_close(copies);
-    sim_versions_close(copies);
     dfs_free(copies->hosts);
     dfs_free(copies->active_since);
     dfs_free(copies->members);

@@ -1,15 +1,14 @@
 /*
  * copies.h - knows which blocks the cluster must keep, and counts their good copies on the disks.
  *
- * It learns of blocks from messages and traces (PUT_COMMIT, COMMITTED, REMOVED, MOVED, PUBLISHED) and from the answers
- * to clients. It counts copies by reading the simulated disks, never by asking metadata. Sometimes no one can know
- * whether a change has happened, for example because metadata crashed during it. Its files are then uncertain, and no
- * checker demands them.
+ * It learns of versions from the history, and of their blocks from commits and data servers. It counts replicas by
+ * reading the simulated disks, never by asking the metadata server.
  */
 #ifndef DFS_SIM_REPLICAS_COPIES_H
 #define DFS_SIM_REPLICAS_COPIES_H
 
 #include "core/base/list.h"
+#include "sim/history/history.h"
 #include "sim/replicas/risk.h"
 #include "sim/world/state.h"
 
@@ -64,16 +63,16 @@ struct sim_stay {
 
 /* One version of a file. */
 struct sim_version {
-    struct dfs_list of_path;
     struct dfs_list of_live; /* while it is committed and not removed */
     /* The blocks by index, as in the newest PUT_COMMIT before it was committed. Points to block_own if there is one
      * only, otherwise to an allocation; NULL: none. */
     struct sim_block **blocks;
     uint32_t blocks_count;
-    bool committed; /* was visible at some time */
-    bool removed;   /* was replaced or removed */
-    bool uncertain;
-    uint64_t number; /* the version number; 0: not known yet */
+    bool committed;   /* the history has it */
+    bool removed;     /* was replaced or removed */
+    bool is_stranded; /* only a journal that a fault has replaced has it; the other fields describe that one */
+    const struct sim_change *changed_by; /* the last change of its names, or its purge */
+    uint64_t number;                     /* the version number; 0: not known yet */
     struct sim_block *block_own;
     dfs_time_ns removed_at;  /* in the world's time, if `removed` */
     uint32_t snapshots;      /* its names in all snapshots */
@@ -89,17 +88,15 @@ struct sim_version {
     uint32_t own_count;
     const char **links; /* its names other than `path` */
     uint32_t links_count;
-    uint32_t replication;     /* of its newest PUT_PLAN; 0: the scenario's */
-    uint64_t root;            /* of the extent tree from which `blocks` were taken, one for each slice */
-    bool is_sliced;           /* it keeps `own` too, even those that no slice uses */
-    bool compacts;            /* its commit changes the blocks of another version */
-    bool is_edit;             /* a mount has committed it by entry */
-    bool supersedes;          /* that edit need not leave the version before it in the trash */
-    bool is_hidden;           /* it is removed, and only kept while a session pins it */
-    bool is_purged;           /* a PURGE has named it */
-    bool was_replaced;        /* its commit had no trace, and it was no longer current at its PUT_DONE */
-    bool is_seen;             /* a client without a session has read it, so no edit may hide it */
-    struct dfs_list of_edits; /* while its commit is undecided */
+    uint32_t replication; /* of its newest PUT_PLAN; 0: the scenario's */
+    uint64_t root;        /* of the extent tree from which `blocks` were taken, one for each slice */
+    bool is_sliced;       /* it keeps `own` too, even those that no slice uses */
+    bool compacts;        /* its commit changes the blocks of another version */
+    bool is_edit;         /* a mount has committed it by entry */
+    bool supersedes;      /* that edit need not leave the version before it in the trash */
+    bool is_hidden;       /* it is removed, and only kept while a session pins it */
+    bool is_purged;       /* a request has made it skip or leave the trash */
+    bool is_seen;         /* a client without a session has read it, so no edit may hide it */
 };
 
 /* A block that the cluster has before anything runs. */
@@ -134,11 +131,7 @@ uint32_t sim_copies_wanted(const struct sim_run *run, const struct dfs_block_id 
 /* The fewest that the block may ever have needed. */
 uint32_t sim_copies_least(const struct sim_run *run, const struct dfs_block_id *block);
 
-/* The leader is about to fail during a change of a file below `prefix`, which the ledger does not know. That change may
- * leave no trace, so these files are uncertain from now on. */
-void sim_copies_doubt(struct sim_run *run, const char *prefix);
-
-/* Whether the version certainly exists: committed, not removed and not uncertain. */
+/* Whether the version is committed and not removed. */
 bool sim_version_is_live(const struct sim_version *version);
 
 bool sim_version_has_name(const struct sim_version *version, const char *path);
@@ -191,9 +184,6 @@ bool sim_copies_removed(struct sim_run *run, uint32_t data, const struct sim_dis
  * the new one. Reads all names of the disk. */
 bool sim_copies_is_replaced(struct sim_run *run, const struct sim_disk *disk, const struct sim_block *block);
 
-/* Whether the version was removed, and a client asked to delete removed versions of its path for good. */
-bool sim_copies_is_purged(const struct sim_copies *copies, const struct sim_version *version);
-
 /* Whether the copies of this version must be kept now. That is so if it was certainly committed, and was not removed or
  * is still in the trash, or if a snapshot has it. */
 bool sim_copies_are_kept(const struct sim_run *run, const struct sim_version *version);
@@ -229,8 +219,7 @@ struct sim_copies_count {
 /* Counts the copies of all blocks, or only of those at `path` if it is not NULL. */
 void sim_copies_look(struct sim_run *run, const char *path, struct sim_copies_count *ret_count);
 
-/* The same with `servers` in place of the active servers. A block needs one replica even if that set is empty.
- * Uncertain versions count if the leader has them. */
+/* The same with `servers` in place of the active servers. A block needs one replica even if that set is empty. */
 void sim_copies_look_on(struct sim_run *run, const char *path, const struct sim_host_set *servers,
                         struct sim_copies_count *ret_count);
 

@@ -31,7 +31,7 @@ static const struct sim_version *version_numbered(const struct sim_copies *copie
     for (const struct dfs_list *at = copies->versions.prev; at != &copies->versions; at = at->prev) {
         const struct sim_version *version = dfs_container_of_const(at, struct sim_version, of_all);
 
-        if (version->number == number)
+        if (version->committed && version->number == number)
             return version;
     }
     return sim_edits_numbered(copies, number);
@@ -78,9 +78,11 @@ static void on_composed(struct sim_copies *copies, struct sim_version *version, 
         }
         take_receipt(copies, &version->own[index], &m->receipts[i]);
     }
-    if (m->last && version->is_edit)
-        sim_edits_asked(copies, version, &m->edit);
-    else if (m->last)
+    if (!m->last)
+        return;
+    version->compacts = m->edit.kind == DFS_EDIT_COMPACT;
+    version->supersedes = m->edit.kind > DFS_EDIT_REPLACE && m->edit.keeps_previous == 0;
+    if (!version->is_edit)
         composed(copies, version, m);
 }
 
@@ -94,7 +96,7 @@ void sim_commits_on_commit(struct sim_run *run, void *state, const struct sim_se
         return;
     struct sim_version *version = sim_version_of(copies, &m->file);
 
-    if (version->committed || (version->is_sliced && !version->is_edit))
+    if (version->committed || version->is_stranded || (version->is_sliced && !version->is_edit))
         return;
     version->size_bytes = m->size_bytes > m->edit.least_bytes ? m->size_bytes : m->edit.least_bytes;
     if (is_edit(m) && !version->is_edit) {

@@ -189,9 +189,8 @@ bool sim_copies_still_miss(struct sim_run *run)
     return false;
 }
 
-/* `asks_leader`: an uncertain version counts if the leader has it. */
 static void look(struct sim_run *run, const char *path, const struct sim_host_set *active, uint32_t wanted_max,
-                 bool asks_leader, struct sim_copies_count *ret_count)
+                 struct sim_copies_count *ret_count)
 {
     struct sim_copies *copies = run->copies;
 
@@ -202,8 +201,7 @@ static void look(struct sim_run *run, const char *path, const struct sim_host_se
     {
         const struct sim_version *version = dfs_container_of(at, struct sim_version, of_live);
 
-        if (!(sim_version_is_live(version) || (asks_leader && sim_versions_is_current(run, &version->file))) ||
-            (path != NULL && !sim_version_has_name(version, path)))
+        if (path != NULL && !sim_version_has_name(version, path))
             continue;
         for (uint32_t j = 0; j < version->blocks_count; j++) {
             const uint64_t missing = ret_count->missing;
@@ -222,7 +220,7 @@ void sim_copies_look(struct sim_run *run, const char *path, struct sim_copies_co
     struct sim_host_set active;
     const uint32_t count = sim_copies_active(run, &active);
 
-    look(run, path, &active, count, false, ret_count);
+    look(run, path, &active, count, ret_count);
 }
 
 void sim_copies_look_on(struct sim_run *run, const char *path, const struct sim_host_set *servers,
@@ -230,7 +228,7 @@ void sim_copies_look_on(struct sim_run *run, const char *path, const struct sim_
 {
     const uint32_t count = sim_host_set_count(servers);
 
-    look(run, path, servers, count > 0 ? count : 1, true, ret_count);
+    look(run, path, servers, count > 0 ? count : 1, ret_count);
 }
 
 uint32_t sim_copies_each(struct sim_run *run,

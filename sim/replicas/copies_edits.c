@@ -1,6 +1,6 @@
 /*
  * The versions that mounts commit by entry. The metadata server may put such an edit on top of appends that its writer
- * has not seen, and it hides some versions without a trace. So their blocks are read from its private state; the
+ * has not seen, so their blocks are read from its private state; the
  * checkers of programs judge whether they are the right ones. The same holds for compactions and for clones in
  * the trash.
  */
@@ -8,17 +8,7 @@
 #include "core/meta/copies/copymap.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/state/trees.h"
-#include "core/meta/state/uploads.h"
 #include "sim/replicas/copies_internal.h"
-
-void sim_edits_asked(struct sim_copies *copies, struct sim_version *version, const struct dfs_w_edit *edit)
-{
-    version->is_edit = true;
-    version->compacts = edit->kind == DFS_EDIT_COMPACT;
-    version->supersedes = edit->kind != DFS_EDIT_NONE && edit->kind != DFS_EDIT_REPLACE && edit->keeps_previous == 0;
-    if (!dfs_list_linked(&version->of_edits))
-        dfs_list_push(&copies->edits, &version->of_edits);
-}
 
 /* A commit that was lost in a crash may get other blocks the next time. */
 static void unshare_all(struct sim_version *version)
@@ -70,7 +60,7 @@ static void layout_take(struct sim_copies *copies, struct sim_version *version, 
     own_take(copies, version, meta, stored);
 }
 
-static void roots_refresh(struct sim_copies *copies, const struct dfs_meta *meta)
+void sim_edits_refresh(struct sim_copies *copies, const struct dfs_meta *meta)
 {
     dfs_list_each(at, &copies->versions)
     {
@@ -91,18 +81,16 @@ static void roots_refresh(struct sim_copies *copies, const struct dfs_meta *meta
     copies->has_stale_roots = false;
 }
 
-void sim_edits_clone(struct sim_copies *copies, const struct dfs_meta *meta, const struct dfs_trace *unlinked)
+void sim_edits_take(struct sim_copies *copies, struct sim_version *version)
 {
-    const struct meta_version *stored = meta_namespace_file(meta->ns, &unlinked->block.file);
-    struct sim_version *clone = sim_version_of(copies, &unlinked->block.file);
+    const struct dfs_meta *leader = sim_host_machine(sim_cluster_meta_host(copies->run->cluster));
+    const struct meta_version *stored = meta_namespace_file(leader->ns, &version->file);
 
+    version->is_edit = true;
     if (stored != NULL && stored->path != 0)
-        layout_take(copies, clone, meta, stored);
-    clone->path = sim_versions_keep_path(copies, unlinked->text);
-    clone->number = unlinked->b;
-    clone->is_edit = clone->committed = clone->removed = true;
-    clone->committed_at = sim_run_time(copies->run);
-    clone->removed_at = sim_world_now(copies->run->world);
+        layout_take(copies, version, leader, stored);
+    if (version->compacts)
+        copies->has_compacted = copies->has_stale_roots = true;
 }
 
 const struct sim_version *sim_edits_numbered(const struct sim_copies *copies, uint64_t number)
@@ -116,24 +104,4 @@ const struct sim_version *sim_edits_numbered(const struct sim_copies *copies, ui
             return sim_copies_version_of(copies, &stored->file.id);
     }
     return NULL;
-}
-
-void sim_edits_step(struct sim_copies *copies, const struct dfs_meta *meta)
-{
-    dfs_list_each(at, &copies->edits)
-    {
-        struct sim_version *version = dfs_container_of(at, struct sim_version, of_edits);
-        const struct meta_version *stored = meta_namespace_file(meta->ns, &version->file);
-
-        if (stored != NULL && stored->path != 0 && !version->committed) {
-            layout_take(copies, version, meta, stored);
-            version->uncertain = true; /* until it is durable */
-        }
-        if (stored != NULL && version->compacts)
-            copies->has_compacted = copies->has_stale_roots = true;
-        if (stored != NULL || meta_uploads_find(meta->uploads, &version->file) == NULL)
-            dfs_list_remove(&version->of_edits);
-    }
-    if (copies->has_stale_roots)
-        roots_refresh(copies, meta);
 }

@@ -42,30 +42,16 @@ struct sim_missing {
     uint64_t step;
 };
 
-/* The newest requests to purge. */
-#define SIM_PURGES_KEPT 16
-
 struct sim_copies {
-    struct {
-        uint64_t conn;
-        uint32_t request;
-    } purges[SIM_PURGES_KEPT];
-    size_t purges_count;
     struct sim_run *run;
     struct sim_files *files;
-    size_t part; /* struct sim_copies_about */
-    struct dfs_map places_by_path;
-    struct place **places; /* owned */
-    size_t places_count;
-    size_t places_room;
+    size_t part;                 /* struct sim_copies_about */
     struct dfs_list live;        /* versions, in the order in which they became visible */
     struct dfs_map blocks_by_id; /* blocks that are not the first of their file */
     struct sim_block **blocks;   /* the blocks of that map; owned */
     size_t blocks_count;
     size_t blocks_room;
     struct dfs_list versions; /* of_all; in the records */
-    struct dfs_list edits;    /* of_edits */
-    struct sim_version *removed_last;
     bool has_compacted;
     bool has_stale_roots; /* after a compaction, or a restart that may have undone one */
     struct sim_risks *risks;
@@ -105,27 +91,11 @@ void sim_commits_note_wanted(const struct sim_copies *copies, struct sim_block *
 void sim_commits_step(struct sim_copies *copies);
 
 /* In copies_versions.c. */
-void sim_versions_init(struct sim_copies *copies);
-void sim_versions_close(struct sim_copies *copies);
-bool sim_versions_is_current(const struct sim_run *run, const struct dfs_id *file); /* for the leader; false: none */
-void sim_versions_on_trace(struct sim_copies *copies, const struct dfs_trace *trace);
-void sim_versions_on_done(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
-void sim_versions_on_purge(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
-void sim_versions_on_changed(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
-void sim_versions_on_asked(struct sim_run *run, void *state, const struct sim_operation *operation);
+void sim_versions_on_changed(struct sim_run *run, void *state, const struct sim_change *change);
+void sim_versions_on_rolled_back(struct sim_run *run, void *state, const struct sim_rollback *rollback);
 void sim_versions_on_answered(struct sim_run *run, void *state, const struct sim_operation *operation,
                               const struct dfs_client_result *result);
-void sim_versions_mark_uncertain(struct sim_copies *copies, const struct sim_ledger *ledger);
-const char *sim_versions_keep_path(struct sim_copies *copies, const char *path); /* valid for the whole run */
-void sim_version_set_path(struct sim_copies *copies, struct sim_version *version, const char *path);
-void sim_version_leave(const struct sim_copies *copies, struct sim_version *version, const char *kept_path);
 void sim_version_count(const struct sim_copies *copies, const struct sim_version *version, bool live);
-
-/* In copies_links.c. A version inherits the other names of the one that it replaces. */
-void sim_links_on_trace(struct sim_copies *copies, const struct dfs_meta *meta, const struct dfs_trace *trace);
-void sim_links_rename(struct sim_copies *copies, struct sim_version *version, const char *from, const char *to);
-void sim_links_move_all(struct sim_copies *copies, const struct dfs_trace *trace);
-void sim_links_inherit(struct sim_copies *copies, struct sim_version *version, const struct sim_version *previous);
 
 /* In copies_servers.c. */
 void sim_servers_step(struct sim_copies *copies); /* the leader is ready and has made a step */
@@ -139,10 +109,9 @@ void sim_servers_on_fault(struct sim_run *run, void *state, size_t index, const 
                           struct sim_host *host, bool begins);
 void sim_servers_on_host(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change);
 
-/* In copies_edits.c: the last page of an edit's commit has arrived; the leader has made a step. */
-void sim_edits_asked(struct sim_copies *copies, struct sim_version *version, const struct dfs_w_edit *edit);
-void sim_edits_step(struct sim_copies *copies, const struct dfs_meta *meta);
-void sim_edits_clone(struct sim_copies *copies, const struct dfs_meta *meta, const struct dfs_trace *unlinked);
+/* In copies_edits.c: read the blocks of a new version from the leader; those of all that a compaction has changed. */
+void sim_edits_take(struct sim_copies *copies, struct sim_version *version);
+void sim_edits_refresh(struct sim_copies *copies, const struct dfs_meta *meta);
 /* The version that has this number on the leader, or NULL. Links and exchanges renumber versions. */
 const struct sim_version *sim_edits_numbered(const struct sim_copies *copies, uint64_t number);
 

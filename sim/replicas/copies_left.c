@@ -15,11 +15,6 @@
  */
 #define GOOD_FAITH_INTERVALS 4
 
-/* Metadata notes the time of a removal when it is requested. This model sees it when the journal is synced, which may
- * take a while on a slow disk, and longer when several servers share a journal that does not answer. */
-#define TRASH_SLACK_NS (5 * DFS_SECONDS)
-#define TRASH_SLACK_SHARED_NS (10 * DFS_SECONDS)
-
 const struct sim_file *sim_block_file(const struct sim_disk *disk, enum sim_view view, const struct sim_block *block)
 {
     char name[DFS_FILE_NAME_BYTES_MAX];
@@ -79,16 +74,16 @@ void sim_copies_disk_change(struct sim_copies *copies, uint32_t data, const stru
 bool sim_copies_are_kept(const struct sim_run *run, const struct sim_version *version)
 {
     const dfs_duration_ns keep = sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, version->removed_at).min;
-    const dfs_duration_ns slack = run->cluster->log != NULL ? TRASH_SLACK_SHARED_NS : TRASH_SLACK_NS;
 
     if (version->snapshots > 0)
         return true;
-    if (!version->committed || version->uncertain || sim_copies_is_purged(run->copies, version))
+    if (!version->committed && !version->is_stranded)
         return false;
-    if (version->removed && version->is_hidden && !version->is_seen)
-        return false;
-    /* The clock of metadata may be a little fast. */
-    return !version->removed || sim_world_now(run->world) - version->removed_at + keep / 100 + slack < keep;
+    if (!version->removed || (version->committed && !version->changed_by->is_durable))
+        return true;
+    /* The clock of the metadata server may be a little fast. */
+    return !version->is_purged && (!version->is_hidden || version->is_seen) &&
+           sim_world_now(run->world) - version->removed_at + keep / 100 < keep;
 }
 
 /*

@@ -104,9 +104,7 @@ struct sim_version *sim_version_of(struct sim_copies *copies, const struct dfs_i
     about->is_heard_of = true;
     version->file = *file;
     version->path = "";
-    dfs_list_init(&version->of_path);
     dfs_list_init(&version->of_live);
-    dfs_list_init(&version->of_edits);
     dfs_list_push(&copies->versions, &version->of_all);
     return version;
 }

@@ -50,8 +50,8 @@ struct sim_snapshot {
     bool is_present;  /* on the leader */
     bool pins;        /* the replicas of its files must stay */
     uint64_t changes; /* of is_present */
-    uint64_t batch;   /* of the leader's journal, whose sync makes the last such change durable */
-    bool is_durable;
+    const struct sim_change *taken_by;
+    uint64_t keep_ms; /* as requested; 0: without a limit */
 };
 
 struct sim_snapshots {

@@ -187,7 +187,7 @@ static void operation_note(struct sim_html *html, struct sim_run *run, const str
                             sim_operation_name(operation->kind), operation->path == NULL ? "" : operation->path->name,
                             operation_ms(run, operation->asked_at),
                             answered ? json_real(operation_ms(run, operation->answered_at)) : json_null(),
-                            answered ? dfs_status_name(sim_operation_status(operation)) : "never answered",
+                            answered ? dfs_status_name(operation->status) : "never answered",
                             operation->status != DFS_OK && result != NULL ? result->words : "",
                             answered && sim_operation_outcome(operation) == SIM_OUTCOME_REFUSED);
     last_add(&html->operations, row);
@@ -201,11 +201,11 @@ static void on_answered(struct sim_run *run, void *state, const struct sim_opera
     operation_note(state, run, operation, result);
     if (operation->answered_at == DFS_NEVER)
         return;
-    (void)snprintf(
-        words, sizeof words, "%.200s %s after %.1f ms%s%.200s", operation->path == NULL ? "" : operation->path->name,
-        dfs_status_name(sim_operation_status(operation)), ms_of(operation->answered_at - operation->asked_at),
-        operation->status != DFS_OK && result != NULL ? ": " : "",
-        operation->status != DFS_OK && result != NULL ? result->words : "");
+    (void)snprintf(words, sizeof words, "%.200s %s after %.1f ms%s%.200s",
+                   operation->path == NULL ? "" : operation->path->name, dfs_status_name(operation->status),
+                   ms_of(operation->answered_at - operation->asked_at),
+                   operation->status != DFS_OK && result != NULL ? ": " : "",
+                   operation->status != DFS_OK && result != NULL ? result->words : "");
     row(state, run, sim_operation_name(operation->kind), host_name(run->cluster->clients[operation->client].host),
         words);
 }

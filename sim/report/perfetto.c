@@ -161,7 +161,7 @@ static void put_operation(struct sim_perfetto *perfetto, const struct sim_operat
     put_text(perfetto->file, operation->path != NULL ? operation->path->name : "");
     if (phase == 'e') {
         (void)fputs(",\"status\":", perfetto->file);
-        put_text(perfetto->file, operation->lost ? "never answered" : dfs_status_name(sim_operation_status(operation)));
+        put_text(perfetto->file, operation->lost ? "never answered" : dfs_status_name(operation->status));
     }
     (void)fputs("}}", perfetto->file);
 }

@@ -193,7 +193,7 @@ static void on_answered(struct sim_run *run, void *state, const struct sim_opera
 
     if (begin(trace, run->cluster->clients[operation->client].host, "answered"))
         (void)fprintf(trace->file, "operation %" PRIu64 ": %s version=%" PRIu64 "%s%s\n", operation->number,
-                      operation->lost ? "never" : dfs_status_name(sim_operation_status(operation)), operation->version,
+                      operation->lost ? "never" : dfs_status_name(operation->status), operation->version,
                       result != NULL && result->status != DFS_OK ? " " : "",
                       result != NULL && result->status != DFS_OK ? result->words : "");
     end(trace);

@@ -168,7 +168,6 @@ static void judge_error(const struct judging *judging, const struct sim_audit_fi
 static void judge_failure(struct judging *judging, const struct sim_audit_file *file)
 {
     struct sim_run *run = judging->run;
-    const bool has_restored = sim_nemesis_has_restored(run->nemesis);
     const enum sim_loss loss = loss_of(run, file);
 
     if (!file->is_asked || needs_upgrade(run, file)) {
@@ -180,13 +179,7 @@ static void judge_failure(struct judging *judging, const struct sim_audit_file *
             gap_add(file->is_asked ? &judging->too_old : &judging->cut_off, file);
         return;
     }
-    /* A restored backup does not know newer files; the workload has turned its NOT_FOUND into UNAVAILABLE. */
-    if (file->status == DFS_UNAVAILABLE && has_restored) {
-        lose(run, file, DFS_NOT_FOUND);
-        return;
-    }
-    /* A backup can name an older version, whose blocks were deleted since. */
-    const bool is_reader_at_fault = loss == SIM_LOSS_NONE && !(file->status == DFS_DATA_LOST && has_restored);
+    const bool is_reader_at_fault = loss == SIM_LOSS_NONE;
     /* A script ends with its last assertion, and need not start its servers again. */
     const bool is_left_down = loss == SIM_LOSS_REACH && file->get == NULL;
 
@@ -194,7 +187,7 @@ static void judge_failure(struct judging *judging, const struct sim_audit_file *
         gap_add(&judging->cut_off, file);
         return;
     }
-    lose(run, file, file->get != NULL && file->is_answered ? sim_operation_status(file->get) : file->status);
+    lose(run, file, file->status);
     if (judging->readers->untouched)
         judge_error(judging, file, loss);
 }
@@ -219,14 +212,6 @@ static void judge_mount_read(const struct judging *judging, const struct sim_aud
         sim_run_violation(run, "acked_data", run->cluster->clients[readers->clients[0]].host,
                           "%s cannot be read back through a mount at the end of the run: %s", file->path->name,
                           dfs_status_name(status));
-}
-
-/* Whether the read shows that an asynchronous PUT did not survive. */
-static bool is_revoked(const struct sim_audit_file *file)
-{
-    return file->get != NULL && file->trashed == 0 && sim_path_is_revoked(file->path) &&
-           (file->status == DFS_NOT_FOUND ||
-            (file->status == DFS_OK && file->get->version < file->path->revoked_version));
 }
 
 /* The list --------------------------------------------------------------------------------------------------------- */
@@ -263,7 +248,7 @@ static void judge_unsampled(struct judging *judging, const struct sim_audit_file
 
 static void judge_file(struct judging *judging, const struct sim_audit_file *file)
 {
-    if (file->is_forgotten || is_revoked(file)) {
+    if (file->is_forgotten) {
         lose(judging->run, file, DFS_NOT_FOUND);
     } else if (file->is_unsampled) {
         judge_unsampled(judging, file);

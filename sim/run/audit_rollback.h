@@ -1,7 +1,7 @@
 /*
- * audit_rollback.h - finds the acknowledged names that a metadata backup has taken back.
+ * audit_rollback.h - finds the acknowledged names that a rollback of the history has taken.
  *
- * When the metadata server is ready on an older copy of its disk, each name that is missing or has older content is
+ * After a restore, or a power cut with asynchronous commits, each name that is missing or has older content is
  * marked. The mark stays until the whole content is replaced or removed, and returns if that content is restored. A
  * refused change, an APPEND or an edit in place keeps it. Other changes that the backup lacks are listed as unchecked.
  */
@@ -10,7 +10,7 @@
 
 #include "sim/world/state.h"
 
-/* Adds the listener if the scenario restores a backup. At the end it sets `is_rolled_back` of the marked paths. */
+/* Adds the listener, which keeps `is_rolled_back` of the ledger's paths up to date. */
 void sim_audit_rollback_listen(struct sim_run *run);
 
 #endif

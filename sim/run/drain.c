@@ -40,7 +40,6 @@ struct sim_drain sim_drain_measure(struct sim_run *run, uint32_t data, bool coun
         return drain;
     (void)sim_serving_members(run, &staying);
     while ((counts_all || drain.pending == 0) && (version = sim_copies_version_next(run->copies, version)) != NULL) {
-        /* A crash of the leader leaves it uncertain whether a file was removed. It is kept either way. */
         const bool is_kept = version->committed && (!version->removed || sim_copies_are_kept(run, version));
 
         for (uint32_t i = 0; i < version->blocks_count && is_kept; i++) {

@@ -264,17 +264,12 @@ static void note_unfinished_replication(void *arg, const struct sim_begun_fault 
     *(bool *)arg |= begun->fault->kind == SIM_FAULT_REPLICATION && begun->effect == 0;
 }
 
-/* The model keeps the versions that a rollback has taken, and their replicas stay on the disks for a while. */
-static bool is_forgotten(const struct sim_run *run, const char *path)
+static bool is_forgotten(const struct sim_run *run, const char *name)
 {
-    const struct meta_namespace *ns = sim_audit_namespace(run);
+    const struct sim_path_key key = sim_path_key(name);
+    const struct sim_path *path = dfs_map_find(&run->ledger.by_path, &key);
 
-    if (ns == NULL || !sim_nemesis_may_have_lost_changes(run->nemesis))
-        return false;
-    const struct meta_version *stored = meta_namespace_current(ns, path, strlen(path));
-    const struct sim_version *version = stored == NULL ? NULL : sim_copies_version_of(run->copies, &stored->file.id);
-
-    return stored == NULL || (version != NULL && version->removed);
+    return path != NULL && path->is_rolled_back;
 }
 
 static const char *obstacle_of(const struct sim_run *run, const struct sim_expect *expect)
@@ -640,7 +635,8 @@ static void choose_clients(struct state *state)
 
 static void reading_add(struct state *state, const struct sim_path *path, const struct sim_version *version)
 {
-    if (!state->expect->all && strcmp(path->name, state->expect->path) != 0)
+    if ((!state->expect->all && strcmp(path->name, state->expect->path) != 0) ||
+        (version != NULL && path->is_rolled_back))
         return;
     state->readings = dfs_realloc_array(state->readings, state->readings_count + 1, sizeof *state->readings);
     state->readings[state->readings_count++] = (struct reading){.path = path, .version = version};
@@ -669,8 +665,8 @@ static void read_begin(void *arg, struct sim_world *world)
     choose_clients(state);
     if (ledger->has_folders)
         readings_add_committed(state);
-    for (size_t i = 0; i < ledger->paths_count && !ledger->has_folders; i++) {
-        if (sim_path_must_exist(ledger->paths[i]))
+    for (size_t i = 0; i < ledger->paths_count; i++) {
+        if (sim_path_must_exist(ledger->paths[i]) || ledger->paths[i]->is_rolled_back)
             reading_add(state, ledger->paths[i], NULL);
     }
     if (state->clients_count > 0)
@@ -679,6 +675,8 @@ static void read_begin(void *arg, struct sim_world *world)
 
 static bool is_still_there(const struct reading *reading)
 {
+    if (reading->path->is_rolled_back)
+        return true;
     if (reading->version == NULL)
         return sim_path_must_exist(reading->path);
     return sim_version_is_live(reading->version) && sim_version_has_name(reading->version, reading->path->name);
@@ -689,10 +687,7 @@ static bool shows_other_data(const struct reading *reading)
 {
     const struct sim_operation *get = reading->operation;
 
-    if (reading->version != NULL)
-        return get->has_wrong_bytes || (is_still_there(reading) && !dfs_id_equal(&get->file, &reading->version->file) &&
-                                        get->version < reading->version->number);
-    return get->has_wrong_bytes || get->version < get->floor_version;
+    return get->has_wrong_bytes || get->version < get->floor_version || reading->path->is_rolled_back;
 }
 
 static bool is_read(const struct state *state, const struct reading *reading)
@@ -725,7 +720,7 @@ static const char *why_unread(const struct reading *reading)
     if (operation->answered_at == DFS_NEVER)
         return "no answer";
     if (operation->status != DFS_OK)
-        return dfs_status_name(sim_operation_status(operation));
+        return dfs_status_name(operation->status);
     return shows_other_data(reading) ? "it had older or wrong data" : "the read took longer";
 }
 
@@ -844,10 +839,10 @@ static void decide_operation(struct state *state)
     }
     state->at = operation->answered_at - run->zero;
     for (uint32_t i = 0; i < expect->statuses_count; i++)
-        state->ok = state->ok || expect->statuses[i] == sim_operation_status(operation);
+        state->ok = state->ok || expect->statuses[i] == operation->status;
     if (!state->ok)
         (void)snprintf(state->message, sizeof state->message, "%s ended with %s instead of %s", expect->id,
-                       dfs_status_name(sim_operation_status(operation)), dfs_status_name(expect->statuses[0]));
+                       dfs_status_name(operation->status), dfs_status_name(expect->statuses[0]));
 }
 
 /* When the expectation's window closed. DFS_NEVER: it was open until the end of the run. */

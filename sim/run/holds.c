@@ -6,6 +6,7 @@
 #include "core/meta/journal/epochs.h"
 #include "core/meta/nodes/placement.h"
 #include "core/wire/grant.h"
+#include "sim/history/history.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/block_image.h"
 #include "sim/model/content.h"
@@ -365,6 +366,7 @@ static void tell(struct sim_run *run, uint64_t number, uint64_t size_bytes)
     struct sim_operation *put =
         sim_ledger_ask(ledger, SIM_OP_PUT, 0, path_of(number, path), NULL, sim_world_now(run->world));
 
+    sim_history_preload(run->history, path, &file, number, size_bytes);
     put->audit = true;
     sim_ledger_put(ledger, put, content_of(run, number), size_bytes);
     sim_tell_asked(run, put);

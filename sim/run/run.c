@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/meta/nodes/table.h"
+#include "sim/history/history.h"
 #include "sim/run/audit.h"
 #include "sim/run/audit_fsck.h"
 #include "sim/run/audit_rollback.h"
@@ -408,6 +409,7 @@ struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct si
     const struct sim_client_hooks hooks = sim_workload_hooks(run->workload);
 
     run->cluster = sim_cluster_new(run->world, &cluster, &hooks);
+    run->history = sim_history_new(run);
     run->copies = sim_copies_new(run);
     run->nemesis = sim_nemesis_new(run);
     run->expects = sim_expects_new(run);
@@ -672,6 +674,7 @@ static void conclude(struct sim_run *run, bool is_stuck, const struct sim_driver
     if (audits && driver != NULL)
         driver->check(run, driver->arg);
     run_final_steps(run, audits);
+    sim_exemptions_list_stopped(run);
     sim_expects_decide_audit(run->expects);
     sim_tell_finish(run);
 }

@@ -1,11 +1,9 @@
 #include "sim/s3/history.h"
 
 #include "core/base/mem.h"
-#include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
-#include "core/meta/server/reply.h"
 #include "core/meta/server/server.h"
-#include "core/meta/state/order.h"
+#include "sim/history/history.h"
 #include "sim/s3/sign.h"
 #include "sim/replicas/stored.h"
 #include "sim/world/exemptions.h"
@@ -13,8 +11,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-
-static struct sim_s3_history *current;
 
 /* Files ------------------------------------------------------------------------------------------------------------ */
 
@@ -71,64 +67,42 @@ bool sim_s3_file_equals(const struct sim_s3_file *file, const uint8_t *bytes, ui
 
 /* States ----------------------------------------------------------------------------------------------------------- */
 
-static struct sim_s3_name name_of_file(struct sim_s3_history *history, const struct dfs_meta *meta,
-                                       const struct meta_version *version)
+/* The properties and the stored bytes are what the judges compare with the requests. */
+static struct sim_s3_name name_of(struct sim_s3_history *history, const struct sim_tree_node *node)
 {
-    if (meta_version_is_reserved(version))
-        return (struct sim_s3_name){.kind = SIM_S3_RESERVED};
-    if (!meta_version_is_regular(version))
-        return (struct sim_s3_name){.kind = SIM_S3_SPECIAL};
-    const struct sim_s3_file *file = dfs_map_find(&history->files, &version->file.id);
+    const struct dfs_meta *leader = sim_host_machine(sim_cluster_meta_host(history->run->cluster));
+    const struct sim_tree_choice *is = &node->inode->is;
+    const struct meta_version *version = sim_tree_is_regular(node) ? meta_namespace_file(leader->ns, &is->file) : NULL;
+    const struct sim_s3_file *file = dfs_map_find(&history->files, &is->file);
 
+    if (node->is_folder)
+        return (struct sim_s3_name){.kind = node->made ? SIM_S3_EXPLICIT : SIM_S3_IMPLIED};
+    if (version == NULL)
+        return (struct sim_s3_name){.kind = node->inode->is_reserved ? SIM_S3_RESERVED : SIM_S3_SPECIAL};
     return (struct sim_s3_name){.kind = SIM_S3_OBJECT,
-                                .file = file != NULL ? file : file_new(history, meta, version),
-                                .entry = version->entry,
-                                .version = version->version,
-                                .tag = write_number(meta, version, "s3.tags")};
+                                .file = file != NULL ? file : file_new(history, leader, version),
+                                .entry = is->entry,
+                                .version = is->version,
+                                .tag = write_number(leader, version, "s3.tags")};
 }
 
-static void add_below(struct sim_s3_history *history, struct sim_s3_state *state, const struct dfs_meta *meta,
-                      const char *above)
+static void add_below(struct sim_s3_history *history, struct sim_s3_state *state, const char *above)
 {
-    const struct meta_namespace *ns = meta->ns;
-    const struct meta_folder *folder = meta_namespace_folder(ns, above, strlen(above) - 1);
-    char path[DFS_PATH_BYTES_MAX + 2];
+    const struct sim_tree_node *top = sim_tree_around(sim_history_tree(history->run->history), dfs_text_of(above));
+    char text[SIM_TREE_PATH_BYTES];
 
-    for (const struct meta_path *at = folder == NULL ? NULL : meta_order_at_least(&ns->paths, folder->first, "", 0);
-         at != NULL; at = meta_order_next(&ns->paths, at)) {
-        size_t bytes = meta_path_write(ns, at, path);
-        struct sim_s3_name name = {.kind = SIM_S3_IMPLIED};
+    for (const struct sim_tree_node *node = top; top != NULL && (node = sim_tree_next(top, node)) != NULL;) {
+        const struct dfs_text path = sim_tree_path(node, text);
 
-        if (!at->is_folder)
-            name = name_of_file(history, meta, meta_path_current(ns, at));
-        else if (meta_folder_at(&ns->folders, at->current)->made)
-            name.kind = SIM_S3_EXPLICIT;
-        if (at->is_folder)
-            path[bytes++] = '/';
-        name.path = sim_tree_names_keep(&history->paths, path, bytes);
         state->names = dfs_grow_array(state->names, state->count, sizeof *state->names);
-        state->names[state->count++] = name;
+        state->names[state->count] = name_of(history, node);
+        state->names[state->count++].path = sim_tree_names_keep(&history->paths, path.at, path.count);
     }
 }
 
 static int by_path(const void *a, const void *b)
 {
     return strcmp(((const struct sim_s3_name *)a)->path, ((const struct sim_s3_name *)b)->path);
-}
-
-static struct sim_s3_state read_state(struct sim_s3_history *history, const struct dfs_meta *meta)
-{
-    struct sim_s3_state state = {.is_first_of_leader = history->has_new_leader};
-
-    add_below(history, &state, meta, SIM_GATEWAY_UPLOADS);
-    add_below(history, &state, meta, SIM_GATEWAY_ROOT "/");
-    for (size_t i = 0; i < state.count; i++) {
-        if (state.names[i].kind >= SIM_S3_EXPLICIT)
-            add_below(history, &state, meta, state.names[i].path);
-    }
-    if (state.count > 0)
-        qsort(state.names, state.count, sizeof *state.names, by_path);
-    return state;
 }
 
 static bool is_same(const struct sim_s3_state *a, const struct sim_s3_state *b)
@@ -168,10 +142,10 @@ static void tell_changes(struct sim_s3_history *history)
         const bool is_new = file->tag == UINT64_MAX;
 
         file->tag = name->tag;
-        if (!now->is_first_of_leader)
+        if (!now->is_rolled_back)
             (is_new ? watcher->created : watcher->tagged)(watcher->arg, name);
     }
-    for (size_t i = 0; i < before->count && !now->is_first_of_leader; i++) {
+    for (size_t i = 0; i < before->count && !now->is_rolled_back; i++) {
         const struct sim_s3_name *name = &before->names[i];
 
         if (name->file != NULL && sim_s3_at(history, sim_s3_now(history), name->path)->file == NULL)
@@ -185,64 +159,40 @@ static void add_state(struct sim_s3_history *history, struct sim_s3_state state)
     history->states[history->count++] = state;
 }
 
-static void look(struct sim_s3_history *history, const struct dfs_meta *meta)
+static void look(struct sim_s3_history *history, bool is_rolled_back)
 {
-    if (meta == NULL || meta != sim_cluster_meta(history->run->cluster) || !dfs_meta_is_ready(meta) ||
-        (meta->journal->records == history->records && !history->has_new_leader))
-        return;
-    const struct sim_s3_state state = read_state(history, meta);
+    struct sim_s3_state state = {.is_rolled_back = is_rolled_back};
 
-    history->records = meta->journal->records;
-    history->has_new_leader = false;
+    add_below(history, &state, SIM_GATEWAY_UPLOADS);
+    add_below(history, &state, SIM_GATEWAY_ROOT "/");
+    if (state.count > 0)
+        qsort(state.names, state.count, sizeof *state.names, by_path);
     if (is_same(&state, &history->states[sim_s3_now(history)])) {
         dfs_free(state.names);
-    } else {
-        add_state(history, state);
-        tell_changes(history);
+        return;
     }
-    if (state.is_first_of_leader)
-        history->watcher.leader_changed(history->watcher.arg, meta);
+    add_state(history, state);
+    tell_changes(history);
 }
 
-/* Hooks ------------------------------------------------------------------------------------------------------------ */
-
-/* One step may decide many parked requests, and no trace or message shows the states between them. So the linker sends
- * the leader's replies here (--wrap in sim/CMakeLists.txt). */
-__typeof__(meta_reply) __real_meta_reply, __wrap_meta_reply, __real_meta_reply_written, __wrap_meta_reply_written;
-
-void __wrap_meta_reply(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number,
-                       const void *value)
+static void on_changed(struct sim_run *run, void *history, const struct sim_change *change)
 {
-    if (current != NULL && request != 0)
-        look(current, meta);
-    __real_meta_reply(meta, peer, request, number, value);
+    (void)run, (void)change;
+    look(history, false);
 }
 
-void __wrap_meta_reply_written(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number,
-                               const void *value)
+static void on_rolled_back(struct sim_run *run, void *arg, const struct sim_rollback *rollback)
 {
-    if (current != NULL)
-        look(current, meta);
-    __real_meta_reply_written(meta, peer, request, number, value);
-}
+    struct sim_s3_history *history = arg;
 
-static void after_step(struct sim_run *run, void *history, struct sim_host *host, const struct dfs_event *event,
-                       dfs_time_ns deadline)
-{
-    (void)run, (void)event, (void)deadline;
-    look(history, sim_host_machine(host));
-}
-
-static void on_leader(struct sim_run *run, void *history, struct sim_host *host, enum sim_host_change change)
-{
-    (void)run, (void)host;
-    ((struct sim_s3_history *)history)->has_new_leader |= change == SIM_HOST_STARTED;
+    (void)run, (void)rollback;
+    look(history, true);
+    history->watcher.rolled_back(history->watcher.arg);
 }
 
 void sim_s3_history_init(struct sim_s3_history *history, struct sim_run *run, const struct sim_s3_watcher *watcher)
 {
-    static const struct sim_hooks hooks = {
-        .steps = 1u << DFS_ROLE_META, .after_step = after_step, .metadata_changed = on_leader};
+    static const struct sim_hooks hooks = {.changed = on_changed, .rolled_back = on_rolled_back};
 
     *history = (struct sim_s3_history){.run = run, .watcher = *watcher};
     dfs_map_init(&history->files, offsetof(struct sim_s3_file, id), sizeof(struct dfs_id), 0);
@@ -250,12 +200,10 @@ void sim_s3_history_init(struct sim_s3_history *history, struct sim_run *run, co
     sim_tree_names_init(&history->paths);
     add_state(history, (struct sim_s3_state){.count = 0});
     sim_run_listen(run, "s3-history", &hooks, history);
-    current = history;
 }
 
 void sim_s3_history_close(struct sim_s3_history *history)
 {
-    current = NULL;
     for (size_t i = 0; i < history->count; i++)
         dfs_free(history->states[i].names);
     dfs_free(history->states);

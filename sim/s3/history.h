@@ -1,7 +1,7 @@
 /*
- * history.h - every state that the leader's namespace has had below the gateways' root and their uploads.
+ * history.h - every state that the tree of sim/history has had below the gateways' root and their uploads.
  *
- * It is read from the leader's memory, so it includes changes that a crash takes back before anyone sees them.
+ * That includes changes that a crash takes back before anyone sees them.
  */
 #ifndef DFS_SIM_S3_HISTORY_H
 #define DFS_SIM_S3_HISTORY_H
@@ -39,7 +39,7 @@ struct sim_s3_name {
 struct sim_s3_state {
     struct sim_s3_name *names; /* ordered by path */
     size_t count;
-    bool is_first_of_leader; /* it may lack changes of the previous state */
+    bool is_rolled_back; /* it may lack changes of the previous state */
 };
 
 /* All are called when the new state is the last one. */
@@ -48,7 +48,7 @@ struct sim_s3_watcher {
     void (*created)(void *arg, const struct sim_s3_name *name); /* its file was never seen before */
     void (*tagged)(void *arg, const struct sim_s3_name *name);
     void (*removed)(void *arg, const struct sim_s3_name *name); /* an object of the previous state */
-    void (*leader_changed)(void *arg, const struct dfs_meta *leader);
+    void (*rolled_back)(void *arg);
 };
 
 struct sim_s3_history {
@@ -59,11 +59,9 @@ struct sim_s3_history {
     struct dfs_map files;
     struct sim_tree_names paths;
     struct dfs_arena arena;
-    uint64_t records; /* of the leader's journal at the last look */
-    bool has_new_leader;
 };
 
-/* Adds a listener. A process has one history at a time. */
+/* Adds a listener. */
 void sim_s3_history_init(struct sim_s3_history *history, struct sim_run *run, const struct sim_s3_watcher *watcher);
 void sim_s3_history_close(struct sim_s3_history *history);
 

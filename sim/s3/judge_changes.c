@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
+#include "sim/replicas/copies.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -137,7 +138,7 @@ static void on_removed(void *arg, const struct sim_s3_name *name)
 }
 
 /* A request may be refused if a crash has taken its first attempt back. */
-static void on_leader(void *arg, const struct dfs_meta *leader)
+static void on_rolled_back(void *arg)
 {
     struct sim_s3 *s3 = arg;
     const size_t now = sim_s3_now(&s3->history);
@@ -147,7 +148,7 @@ static void on_leader(void *arg, const struct dfs_meta *leader)
         const struct sim_s3_request *request = effect->request;
 
         effect->is_undone |=
-            meta_namespace_file(leader->ns, &effect->file->id) == NULL ||
+            !sim_copies_version_of(s3->run->copies, &effect->file->id)->committed ||
             (request->verb == SIM_S3_SET_TAGS && sim_s3_at(&s3->history, now, request->path)->tag != request->number);
     }
     for (size_t i = s3->removals_count; i-- > 0;) {
@@ -158,7 +159,7 @@ static void on_leader(void *arg, const struct dfs_meta *leader)
 
 struct sim_s3_watcher sim_s3_change_judges(struct sim_s3 *s3)
 {
-    return (struct sim_s3_watcher){s3, on_created, on_tagged, on_removed, on_leader};
+    return (struct sim_s3_watcher){s3, on_created, on_tagged, on_removed, on_rolled_back};
 }
 
 /* At the end ------------------------------------------------------------------------------------------------------- */

@@ -1,6 +1,7 @@
 /* Actions on the records in a stopped metadata server's files. Checksums stay valid. */
 #include "core/meta/journal/batch.h"
 #include "core/meta/journal/record.h"
+#include "sim/history/history.h"
 #include "sim/script/script_internal.h"
 
 /* A journal file or a checkpoint, with room for one more record. */
@@ -60,6 +61,7 @@ static void store(struct sim_script *script, struct sim_host *host, const struct
 {
     const struct script_words fields = script_slice(words, 2, words->count);
 
+    sim_history_invalidate(script->run->history);
     script_fields_set(script, meta_record_layout(image->number), record, &fields);
     const size_t bytes = meta_record_bytes(image->number, record);
     struct dfs_wr writer = dfs_wr_make(records_of(image) + from, bytes);

@@ -871,12 +871,23 @@ static void note_losses(const struct sim_calls *calls, struct directory *directo
     }
 }
 
+static bool is_checked(const struct sim_calls *calls)
+{
+    return !calls->run->options.no_checkers && calls->directories_count > 0 &&
+           !SIM_EXEMPT(calls->run, POSIX_LOST_CHANGES, sim_nemesis_may_have_lost_changes(calls->run->nemesis));
+}
+
+/* The expectation `verified` is decided before the calls are checked. */
+static void announce_gap(struct sim_run *run, void *calls, bool settled)
+{
+    (void)run, (void)settled, (void)is_checked(calls);
+}
+
 static void check_all(struct sim_run *run, void *state)
 {
     struct sim_calls *calls = state;
 
-    if (run->options.no_checkers || calls->directories_count == 0 ||
-        SIM_EXEMPT(run, POSIX_LOST_CHANGES, sim_nemesis_may_have_lost_changes(run->nemesis)))
+    if (!is_checked(calls))
         return;
     for (size_t i = 0; i < calls->directories_count; i++) {
         struct directory *directory = calls->directories[i];
@@ -953,8 +964,10 @@ struct sim_calls *sim_calls_new(struct sim_run *run, struct sim_kernel *const *k
         {DFS_MSG_MAKE, SIM_SENT, on_sent},     {DFS_MSG_MAKE_SPECIAL, SIM_SENT, on_sent},
         {DFS_MSG_LINK, SIM_SENT, on_sent},     {DFS_MSG_MOVE, SIM_SENT, on_sent},
         {DFS_MSG_REMOVE, SIM_SENT, on_sent},   {DFS_MSG_STATUS, SIM_DELIVERED, on_status}};
-    static const struct sim_hooks hooks = {
-        .messages = messages, .messages_count = sizeof messages / sizeof messages[0], .finish = check_all};
+    static const struct sim_hooks hooks = {.messages = messages,
+                                           .messages_count = sizeof messages / sizeof messages[0],
+                                           .end = announce_gap,
+                                           .finish = check_all};
     struct sim_calls *calls = dfs_alloc_zero(sizeof *calls);
 
     *calls = (struct sim_calls){.run = run, .kernels = kernels, .ended = ended, .arg = arg};

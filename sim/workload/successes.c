@@ -12,7 +12,7 @@ void sim_successes_add(struct sim_successes *successes, const struct sim_operati
     kind->succeeded += succeeded;
     if (succeeded || !must_succeed)
         return;
-    kind->by_status[sim_operation_status(operation)]++;
+    kind->by_status[operation->status]++;
     kind->of_steps += operation->step != UINT32_MAX;
     kind->of_mixes += operation->step == UINT32_MAX;
 }

@@ -234,8 +234,6 @@ static bool is_excused(const struct sim_workload *workload, const struct sim_ope
     const uint32_t client = 2 + run->cluster->options.data + operation->client;
     enum sim_loss loss;
 
-    if (SIM_EXEMPT(run, READ_OUTDATED, sim_nemesis_was_outdated(run->nemesis, operation->asked_at)))
-        return true;
     /* Its time in the trash may end at any moment. The audit judges whether it has. */
     if (operation->audit && operation->wanted_version != 0 && operation->status != DFS_OK &&
         !sim_copies_are_kept(run, sim_copies_version_of(run->copies, &operation->listed)))
@@ -360,16 +358,8 @@ static void operation_answered(struct sim_workload *workload, struct sim_operati
     workload->clients[index].steps_running -= operation->step != UINT32_MAX;
     named(result, &version, &file);
     sim_past_judge(workload->past, operation, result, file);
-    operation->is_async = result->message != NULL && result->number == DFS_MSG_PUT_DONE &&
-                          ((const struct dfs_m_put_done *)result->message)->replicas_durable == 0;
-    /* If metadata runs on an older copy of its disk, NOT_FOUND proves nothing. Files that it finds and acknowledges
-     * still count. */
-    operation->is_forgotten =
-        result->status == DFS_NOT_FOUND &&
-        SIM_EXEMPT(run, READ_OUTDATED, sim_nemesis_was_outdated(run->nemesis, operation->asked_at));
-    const enum dfs_status status = operation->is_forgotten ? DFS_UNAVAILABLE : result->status;
-    const bool kept =
-        sim_ledger_answer(&run->ledger, operation, sim_world_now(run->world), status, version, file, &violation);
+    const bool kept = sim_ledger_answer(&run->ledger, operation, sim_world_now(run->world), result->status, version,
+                                        file, &violation);
 
     hash_outcome(run, operation);
     line_of_operation(run, operation);

@@ -64,6 +64,7 @@ static void *meta_create(void *arg, const struct dfs_env *env)
      * not mounted. Further metadata servers get their state from the first. */
     node->config.meta.fresh_store = node->cluster->active_now == 0 && node == &node->cluster->meta;
     node->config.meta.protocol_cap = node->protocol = node->has.protocol;
+    node->config.meta.witness = node->cluster->witness;
     dfs_setup_meta_ranges(&node->config.meta, true);
     *sim_host_map(node->host) = (struct dfs_cluster_map){0}; /* it has the journal instead */
     return dfs_meta_new(&node->config.meta, env);

@@ -6,9 +6,12 @@
 static const struct {
     const char *name;
     const char *reason;
+    bool stops;
 } rows[SIM_EXEMPTION_COUNT] = {
-#define X(NAME, name, reason) {name, reason},
+#define X(NAME, name, reason) {name, reason, false},
+#define STOPS(NAME, name, reason) {name, reason, true},
 #include "sim/world/exemptions.def"
+#undef STOPS
 #undef X
 };
 
@@ -29,6 +32,14 @@ bool sim_exempt(const struct sim_run *run, enum sim_exemption exemption, bool ap
     DFS_ASSERT((unsigned)exemption < SIM_EXEMPTION_COUNT);
     run->exempted[exemption] |= applies;
     return applies;
+}
+
+void sim_exemptions_list_stopped(struct sim_run *run)
+{
+    for (unsigned i = 0; i < SIM_EXEMPTION_COUNT; i++) {
+        if (run->exempted[i] && rows[i].stops)
+            sim_run_unchecked(run, rows[i].name, "%s: %s", rows[i].name, rows[i].reason);
+    }
 }
 
 json_t *sim_exemptions_json(const struct sim_run *run)

@@ -13,7 +13,9 @@ struct sim_run;
 
 enum sim_exemption {
 #define X(NAME, name, reason) SIM_EXEMPT_##NAME,
+#define STOPS X
 #include "sim/world/exemptions.def"
+#undef STOPS
 #undef X
     SIM_EXEMPTION_COUNT
 };
@@ -25,6 +27,9 @@ const char *sim_exemption_reason(enum sim_exemption exemption);
  * after it has failed, so that a use means a violation that was not reported. */
 bool sim_exempt(const struct sim_run *run, enum sim_exemption exemption, bool applies);
 #define SIM_EXEMPT(run, NAME, applies) sim_exempt(run, SIM_EXEMPT_##NAME, applies)
+
+/* Lists each used exemption that has ended a check as unchecked. */
+void sim_exemptions_list_stopped(struct sim_run *run);
 
 /* The names of those that the run has used, in the order of the table. The caller owns the array. */
 json_t *sim_exemptions_json(const struct sim_run *run);

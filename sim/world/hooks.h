@@ -15,6 +15,8 @@
 #include "sim/scenario/fault.h"
 
 struct sim_run;
+struct sim_change;
+struct sim_rollback;
 
 /* A message that a host sent, which a filter may still drop, or that was delivered: a frame when the sink has all of
  * it, a datagram before the host's step. */
@@ -78,6 +80,10 @@ struct sim_hooks {
     void (*not_rejoined)(struct sim_run *run, void *state, struct sim_host *host);
     /* The log of several metadata servers has carried out an operation. */
     void (*log_happened)(struct sim_run *run, void *state, const struct sim_log_event *event);
+
+    /* The history has a new change, or has been rolled back (sim/history/history.h). Both come inside the leader's step. */
+    void (*changed)(struct sim_run *run, void *state, const struct sim_change *change);
+    void (*rolled_back)(struct sim_run *run, void *state, const struct sim_rollback *rollback);
 
     /* The workload asked an operation; it was answered. Then its status, version, bytes and times are filled. If its
      * client went down, answered_at stays DFS_NEVER and `result`, the client's answer, is NULL. */

@@ -47,7 +47,8 @@ struct sim_listeners {
     size_t count;
     struct trace_hearers traces[DFS_TRACE_COUNT];
     struct hearers before_step, after_step, disk_submitted, disk_done, datagram_lost, connection_opened,
-        connection_closed, host_changed, metadata_changed, log_happened, asked, answered, called, fault, not_rejoined;
+        connection_closed, host_changed, metadata_changed, log_happened, asked, answered, called, fault, not_rejoined,
+        changed, rolled_back;
     struct sim_host *leader; /* of several metadata servers: whose claim is the newest one; NULL: nobody's */
     bool leads;              /* its machine has not ended since */
     bool any_trace;
@@ -88,6 +89,8 @@ void sim_listeners_free(struct sim_listeners *listeners)
         &listeners->metadata_changed,
         &listeners->log_happened,
         &listeners->not_rejoined,
+        &listeners->changed,
+        &listeners->rolled_back,
     };
 
     for (size_t i = 0; i < listeners->count; i++) {
@@ -186,6 +189,8 @@ static void add(struct sim_run *run, const struct listener *listener)
     HEAR(answered);
     HEAR(fault);
     HEAR(not_rejoined);
+    HEAR(changed);
+    HEAR(rolled_back);
 #undef HEAR
 }
 
@@ -490,6 +495,16 @@ void sim_tell_begun(struct sim_run *run)
 void sim_tell_called(struct sim_run *run, struct sim_host *host, const char *text)
 {
     TELL(run->listeners, called, called, host, text);
+}
+
+void sim_tell_changed(struct sim_run *run, const struct sim_change *change)
+{
+    TELL(run->listeners, changed, changed, change);
+}
+
+void sim_tell_rolled_back(struct sim_run *run, const struct sim_rollback *rollback)
+{
+    TELL(run->listeners, rolled_back, rolled_back, rollback);
 }
 
 void sim_tell_not_rejoined(struct sim_run *run, struct sim_host *host)

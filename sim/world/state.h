@@ -21,6 +21,7 @@ struct sim_operator;
 struct sim_s3;
 struct sim_nemesis;
 struct sim_expects;
+struct sim_history;
 struct sim_copies;
 struct sim_snapshots;
 struct sim_coverage;
@@ -114,6 +115,7 @@ struct sim_run {
     struct sim_s3 *s3; /* NULL: there are no gateways */
     struct sim_nemesis *nemesis;
     struct sim_expects *expects;
+    struct sim_history *history;
     struct sim_copies *copies;
     struct sim_snapshots *snapshots; /* NULL: the checker `snapshots`, which owns them, is off */
     struct sim_coverage *coverage;   /* NULL: not wanted */
@@ -129,8 +131,6 @@ struct sim_run {
     dfs_time_ns fault_last;
 
     struct sim_host_set destroyed; /* hosts whose data a fault may have destroyed permanently */
-    dfs_time_ns
-        rolled_back_at; /* when a backup last replaced the metadata or gave way, in the world's time; 0: never */
 
     /* The line of the scenario to which a violation most probably belongs. It is that of the last fault or step that
      * began or ended, or before these that of a mix. 0: none, or it is in no file. */

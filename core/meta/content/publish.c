@@ -262,8 +262,7 @@ static void append_current(struct dfs_meta *meta, const struct meta_upload *uplo
         meta_inode_set_content(meta, commit->request, path, file, how_it_ends(meta, upload, commit));
         return;
     }
-    if (commit->previous == NULL || upload->is_new_inode)
-        file->touched_ns = meta->wall / DFS_MILLISECONDS * DFS_MILLISECONDS; /* as the file's */
+    file->touched_ns = meta->wall / DFS_MILLISECONDS * DFS_MILLISECONDS; /* as the file's */
     if (follows_regular(commit))
         meta_replication_inherit(meta, commit->previous, file);
     meta_append_group(meta);

@@ -11,6 +11,7 @@
 #include "core/meta/persist/settings.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/trash.h"
+#include "core/meta/server/witness.h"
 
 #include <stdio.h>
 
@@ -115,6 +116,7 @@ void meta_epoch_begin(struct dfs_meta *meta)
 {
     const struct meta_epoch *last = meta_epochs_find(meta->epochs, meta->mark);
     const bool is_new_cluster = last == NULL && meta->nodes->count == 0 && meta->ns->sequence == 0;
+    const uint64_t last_mark = meta->mark;
 
     meta->admits_newer = !meta->unconfirmed && (meta->restored || (last != NULL && last->restoring));
     meta_numbers_begin(meta);
@@ -150,4 +152,5 @@ void meta_epoch_begin(struct dfs_meta *meta)
         store_initial_settings(meta);
     if (meta->restored)
         meta_numbers_skip(meta);
+    META_WITNESS(meta, began, last_mark, meta->recovered & META_BATCH_MASK);
 }

@@ -392,11 +392,8 @@ static bool is_of_another_start(const struct sim_run *run, const struct state *s
 
 static bool is_visible(const struct sim_run *run, const struct sim_version *version)
 {
-    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
-
-    /* A crash can lose the trace of a commit. That the version is in the trash, or in the journal, proves it. */
-    return version->committed || version->removed || version->uncertain ||
-           (meta != NULL && dfs_meta_is_ready(meta) && meta_namespace_file(meta->ns, &version->file) != NULL);
+    (void)run;
+    return version->committed || version->is_stranded;
 }
 
 static bool check_block(void *arg, const char *name, const struct sim_file *file)

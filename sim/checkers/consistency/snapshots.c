@@ -10,10 +10,8 @@
 #include "core/meta/snapshots/take.h"
 #include "core/meta/state/past.h"
 #include "sim/checkers/checkers.h"
-#include "sim/nemesis/nemesis.h"
 #include "sim/replicas/copies.h"
 #include "sim/replicas/snapshots.h"
-#include "sim/world/exemptions.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -23,10 +21,7 @@
 
 struct state {
     struct sim_snapshots snapshots;
-    bool is_new_leader;
-    bool may_be_older; /* a fault has replaced the journal */
     bool has_failed;
-    uint64_t sequence; /* at the last look */
     uint64_t records;
     uint64_t credit;
     uint64_t cost;   /* of the last comparison */
@@ -204,8 +199,14 @@ static void compare(struct sim_run *run, struct state *state, const struct dfs_m
     }
     state->rows = dfs_realloc_array(state->rows, state->cost + 1, sizeof *state->rows);
     for (size_t i = 0; i < snapshots->count; i++) {
-        if (snapshots->all[i]->is_present)
-            check_snapshot(&(struct look){run, state, meta, snapshots->all[i], next_of_folder(snapshots, i)});
+        const struct sim_snapshot *snapshot = snapshots->all[i];
+        const struct look look = {run, state, meta, snapshot, next_of_folder(snapshots, i)};
+
+        if (snapshot->is_present !=
+            sim_snapshot_is(snapshot, meta_snapshots_find(&meta->ns->snapshots, snapshot->taken.tick)))
+            fail(&look, "", snapshot->is_present ? "has vanished or changed" : "is back after its deletion", "");
+        else if (snapshot->is_present)
+            check_snapshot(&look);
     }
     if (!state->has_failed && meta->taking->passes == 0 && present == meta->ns->snapshots.by_tick.count)
         check_leftovers(run, state, meta->ns);
@@ -213,80 +214,114 @@ static void compare(struct sim_run *run, struct state *state, const struct dfs_m
 
 /* Which snapshots exist -------------------------------------------------------------------------------------------- */
 
-static void set_present(struct sim_run *run, struct sim_snapshot *snapshot, const struct dfs_meta *meta,
-                        bool is_present, bool pins)
+static void set_present(struct sim_run *run, struct sim_snapshot *snapshot, bool is_present, bool pins)
 {
     for (size_t i = 0; pins != snapshot->pins && i < snapshot->count; i++)
         sim_copies_pin(run, &snapshot->items[i].facts.file, pins);
     snapshot->pins = pins;
     snapshot->is_present = is_present;
     snapshot->changes++;
-    snapshot->batch = meta_journal_newest(meta->journal);
-    snapshot->is_durable = false;
 }
 
-static void follow(const struct look *look, struct sim_snapshot *snapshot, bool deletes)
+static bool has_prefix(const struct sim_snapshot *snapshot, struct dfs_text name)
 {
-    const struct dfs_meta *meta = look->meta;
-    const struct state *state = look->state;
-    const bool is_present = sim_snapshot_is(snapshot, meta_snapshots_find(&meta->ns->snapshots, snapshot->taken.tick));
-
-    if (state->is_new_leader)
-        snapshot->batch = meta_journal_newest(meta->journal);
-    else
-        snapshot->is_durable |= snapshot->batch <= meta->journal->synced;
-    if (is_present == snapshot->is_present)
-        return;
-    const bool is_due = !is_present && (deletes || snapshot->taken.due_ms <= meta_served_ms(meta));
-    const bool is_older = state->may_be_older || sim_nemesis_was_outdated(look->run->nemesis, 0);
-
-    if (!is_due && !(state->is_new_leader && !snapshot->is_durable) &&
-        !SIM_EXEMPT(look->run, SNAPSHOTS_OUTDATED, state->is_new_leader && is_older))
-        fail(look, "", is_present ? "is back after its deletion" : "has vanished without a deletion or expiry", "");
-    /* The blocks of one that a backup brings back may have been deleted since. */
-    set_present(look->run, snapshot, meta, is_present, is_present && !is_older);
+    return name.count <= snapshot->taken.key_bytes && memcmp(snapshot->taken.key, name.at, name.count) == 0;
 }
 
-/* Returns the leader, or NULL. `deletes`: it has just deleted a snapshot on request. */
-static const struct dfs_meta *observe(struct sim_run *run, struct state *state, struct sim_host *host, bool deletes)
+/* The name of a scheduled snapshot begins with that of its schedule. */
+static bool has_requested_keep(const struct sim_snapshot *snapshot)
+{
+    if (snapshot->taken_by->request.to_path.count > 0 || snapshot->taken_by->request.keep_ms != 0)
+        return snapshot->keep_ms == snapshot->taken_by->request.keep_ms;
+    for (const struct sim_change *at = snapshot->taken_by; at != NULL; at = at->previous) {
+        if (at->request.verb == SIM_TREE_SNAPSHOT && at->request.keep_ms == snapshot->keep_ms &&
+            has_prefix(snapshot, at->request.to_path))
+            return true;
+    }
+    return snapshot->keep_ms == 0;
+}
+
+/* The clock of the metadata server may be a little fast. */
+static bool may_go(const struct sim_snapshot *snapshot, const struct sim_change *removal)
+{
+    const uint64_t age_ms = (removal->at - snapshot->taken_by->at) / DFS_MILLISECONDS;
+
+    if (removal->request.to_path.count > 0)
+        return has_prefix(snapshot, removal->request.to_path);
+    return snapshot->keep_ms != 0 && age_ms + age_ms / 100 + 1 >= snapshot->keep_ms;
+}
+
+static bool removes(const struct sim_change *change, const struct sim_snapshot *snapshot)
+{
+    return change->request.verb == SIM_TREE_TICK && change->request.discards &&
+           change->request.number == snapshot->taken.tick;
+}
+
+static void on_changed(struct sim_run *run, void *arg, const struct sim_change *change)
+{
+    const struct dfs_meta *meta = sim_host_machine(sim_cluster_meta_host(run->cluster));
+    struct state *state = arg;
+
+    if (change->request.verb != SIM_TREE_TICK)
+        return;
+    for (size_t i = 0; i < state->snapshots.count; i++) {
+        struct sim_snapshot *snapshot = state->snapshots.all[i];
+
+        if (!snapshot->is_present || !removes(change, snapshot))
+            continue;
+        if (!may_go(snapshot, change))
+            fail(&(struct look){run, state, meta, snapshot, NULL}, "", "has vanished without a deletion or expiry", "");
+        set_present(run, snapshot, false, false);
+    }
+    if (change->request.discards)
+        return;
+    const struct meta_snapshot *taken = meta_snapshots_find(&meta->ns->snapshots, change->request.number);
+    struct sim_snapshot *added = sim_snapshots_add(&state->snapshots, meta, taken);
+
+    added->taken_by = change;
+    added->keep_ms = taken->due_ms == META_FOREVER ? 0 : taken->due_ms - meta_served_ms(meta);
+    set_present(run, added, true, true);
+    if (!has_requested_keep(added))
+        fail(&(struct look){run, state, meta, added, NULL}, "", "is not kept for the requested time", "");
+}
+
+static void on_rolled_back(struct sim_run *run, void *arg, const struct sim_rollback *rollback)
+{
+    const struct sim_snapshots *snapshots = &((struct state *)arg)->snapshots;
+    size_t count;
+    struct sim_change *const *changes = sim_history_changes(run->history, &count);
+
+    for (size_t i = 0; i < snapshots->count; i++) {
+        struct sim_snapshot *snapshot = snapshots->all[i];
+        bool is_present = sim_history_has(run->history, snapshot->taken_by);
+
+        for (size_t k = snapshot->taken_by->index; is_present && k < count; k++)
+            is_present = !removes(changes[k], snapshot);
+        /* The blocks of one that a backup brings back may have been deleted since. */
+        if (is_present != snapshot->is_present)
+            set_present(run, snapshot, is_present, is_present && !rollback->is_journal_replaced);
+    }
+}
+
+/* NULL: the host is not the leader, or there is nothing to compare. */
+static const struct dfs_meta *leader_on(const struct sim_run *run, const struct state *state, struct sim_host *host)
 {
     const struct dfs_meta *meta = host == sim_cluster_meta_host(run->cluster) ? sim_host_machine(host) : NULL;
-    const struct meta_snapshot *taken;
 
-    state->may_be_older |= meta != NULL && meta->restored;
-    if (meta == NULL || !meta_is_serving(meta) || state->has_failed)
-        return NULL;
-    for (size_t i = 0; i < state->snapshots.count; i++)
-        follow(&(struct look){run, state, meta, state->snapshots.all[i], NULL}, state->snapshots.all[i], deletes);
-    for (uint64_t tick = state->sequence + 1;
-         !state->is_new_leader && (taken = meta_snapshots_from(&meta->ns->snapshots, tick)) != NULL;
-         tick = taken->tick + 1) {
-        const struct sim_snapshots *known = &state->snapshots;
-
-        if (known->count == 0 || !sim_snapshot_is(known->all[known->count - 1], taken))
-            set_present(run, sim_snapshots_add(&state->snapshots, meta, taken), meta, true, true);
-    }
-    state->sequence = meta->ns->sequence;
-    state->credit += state->is_new_leader ? state->cost : 0;
-    state->is_new_leader = false;
-    return meta;
-}
-
-/* Other requests may change the tree within the same step. Schedules run after all of them. */
-static void on_audit(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
-{
-    if (trace->status == DFS_OK && strstr(trace->text, "snapshot ") == trace->text)
-        (void)observe(run, arg, host, strcmp(trace->text, "snapshot deleted") == 0);
+    return meta != NULL && meta_is_serving(meta) && !state->has_failed && sim_history_is_valid(run->history) &&
+                   state->snapshots.count > 0
+               ? meta
+               : NULL;
 }
 
 static void after_step(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_event *event,
                        dfs_time_ns deadline)
 {
     struct state *state = arg;
-    const struct dfs_meta *meta = observe(run, state, host, false);
+    const struct dfs_meta *meta = leader_on(run, state, host);
 
     (void)event, (void)deadline;
-    if (meta == NULL || state->snapshots.count == 0)
+    if (meta == NULL)
         return;
     const uint64_t records = meta->journal->records + meta->journal->open_records;
 
@@ -298,23 +333,18 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
 
 static void on_metadata(struct sim_run *run, void *arg, struct sim_host *host, enum sim_host_change change)
 {
-    (void)run, (void)host;
-    ((struct state *)arg)->is_new_leader |= change == SIM_HOST_CRASHED || change == SIM_HOST_STOPPED;
-}
+    struct state *state = arg;
 
-static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault, struct sim_host *host,
-                     bool begins)
-{
-    (void)index, (void)begins;
-    ((struct state *)arg)->may_be_older |= sim_checker_replaces_journal(run, fault, host);
+    (void)run, (void)host, (void)change;
+    state->credit = state->cost + 1;
 }
 
 static void finish(struct sim_run *run, void *arg)
 {
     struct state *state = arg;
-    const struct dfs_meta *meta = observe(run, state, sim_cluster_meta_host(run->cluster), false);
+    const struct dfs_meta *meta = leader_on(run, state, sim_cluster_meta_host(run->cluster));
 
-    if (meta != NULL && state->snapshots.count > 0)
+    if (meta != NULL)
         compare(run, state, meta);
 }
 
@@ -336,11 +366,9 @@ const struct sim_checker sim_checker_snapshots = {.name = "snapshots",
                                                   .state_bytes = sizeof(struct state),
                                                   .hooks = {.init = init,
                                                             .close = close_state,
-                                                            .traces = 1u << DFS_TRACE_AUDIT,
-                                                            .traces_of = 1u << DFS_ROLE_META,
-                                                            .trace = on_audit,
+                                                            .changed = on_changed,
                                                             .steps = 1u << DFS_ROLE_META,
                                                             .after_step = after_step,
                                                             .metadata_changed = on_metadata,
-                                                            .fault = on_fault,
+                                                            .rolled_back = on_rolled_back,
                                                             .finish = finish}};

@@ -14,7 +14,6 @@ struct state {
     struct dfs_meta_config files[SIM_METADATA_MAX]; /* with which each process has started */
     bool is_checked;                                /* the present leader */
     bool has_new_secret;
-    bool is_journal_replaced;
     bool is_off; /* a violation was reported */
 };
 
@@ -44,10 +43,9 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
 {
     struct state *state = arg;
 
-    (void)index, (void)begins;
+    (void)run, (void)index, (void)host, (void)begins;
     state->is_checked = false;
     state->has_new_secret |= fault->kind == SIM_FAULT_ADD_SECRET;
-    state->is_journal_replaced |= sim_checker_replaces_journal(run, fault, host);
 }
 
 static uint64_t member_of(const struct dfs_meta_config *config, enum dfs_setting setting)
@@ -71,14 +69,15 @@ static uint64_t effect_of(const struct sim_cluster *cluster, const struct sim_se
     return member_of(&config, value->setting);
 }
 
-static bool is_possible(const struct sim_cluster *cluster, enum dfs_setting setting, uint64_t found, uint64_t of_file)
+static bool is_possible(const struct sim_cluster *cluster, enum dfs_setting setting, uint64_t found, uint64_t of_file,
+                        dfs_time_ns since)
 {
     bool was_requested = false;
 
     for (size_t i = 0; i < cluster->values_count; i++) {
         const struct sim_setting_value *value = &cluster->values[i];
 
-        if (value->setting != setting || value->until != DFS_NEVER)
+        if (value->setting != setting || value->until < since)
             continue;
         if (found == (value->is_set ? effect_of(cluster, value) : of_file))
             return true;
@@ -98,9 +97,12 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     state->is_checked = true;
     for (enum dfs_setting setting = 0; setting < DFS_SETTING_COUNT && !state->is_off; setting++) {
         const uint64_t found = member_of(dfs_meta_config_of(sim_host_machine(host)), setting);
+        const uint64_t of_file = member_of(file_of(run, state, host), setting);
 
-        if (is_possible(run->cluster, setting, found, member_of(file_of(run, state, host), setting)) ||
-            SIM_EXEMPT(run, SETTINGS_JOURNAL_REPLACED, state->is_journal_replaced))
+        if (is_possible(run->cluster, setting, found, of_file, DFS_NEVER) ||
+            SIM_EXEMPT(run, SETTINGS_JOURNAL_REPLACED,
+                       sim_nemesis_was_outdated(run->nemesis, 0) &&
+                           is_possible(run->cluster, setting, found, of_file, 0)))
             continue;
         sim_run_violation(run, "cluster_settings", host, "the leader does not use the configured value of %s",
                           dfs_settings_table.rows[setting].name);
@@ -115,7 +117,7 @@ static void on_plan(struct sim_run *run, void *arg, const struct sim_seen *seen,
     const struct dfs_m_put_plan *plan = may_differ ? sim_seen_body(run, seen) : NULL;
 
     (void)when;
-    if (plan == NULL || SIM_EXEMPT(run, SETTINGS_JOURNAL_REPLACED, state->is_journal_replaced))
+    if (plan == NULL)
         return;
     /* A repeated PUT_OPEN gets the plan of the first one. */
     const struct sim_range replication = sim_setting_range(run->cluster, DFS_SETTING_AT_replication, 0);

@@ -9,6 +9,7 @@
 #include "core/data/data.h"
 #include "sim/checkers/checkers.h"
 #include "sim/nemesis/loss.h"
+#include "sim/nemesis/nemesis.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/exemptions.h"
 #include "sim/world/settings.h"
@@ -110,17 +111,6 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
                           trace->block.index);
 }
 
-struct state {
-    bool is_journal_replaced;
-};
-
-static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault, struct sim_host *host,
-                     bool begins)
-{
-    (void)index, (void)begins;
-    ((struct state *)arg)->is_journal_replaced |= sim_checker_replaces_journal(run, fault, host);
-}
-
 /* The operator's last change of replication has reached each file that stayed in its place meanwhile. */
 static void check_replicated(struct sim_run *run, const struct sim_version *version)
 {
@@ -149,10 +139,11 @@ static void end(struct sim_run *run, void *arg, bool settled)
 {
     struct sim_copies_count count;
 
+    (void)arg;
     if (!settled)
         return;
     if (run->cluster->replicated.last != 0 &&
-        !SIM_EXEMPT(run, COPIES_JOURNAL_REPLACED, ((struct state *)arg)->is_journal_replaced)) {
+        !SIM_EXEMPT(run, COPIES_JOURNAL_REPLACED, sim_nemesis_was_outdated(run->nemesis, 0))) {
         for (const struct sim_version *at = NULL; (at = sim_copies_version_next(run->copies, at)) != NULL;)
             check_replicated(run, at);
     }
@@ -173,10 +164,8 @@ static const struct sim_message_hook messages[] = {
 };
 
 const struct sim_checker sim_checker_copies = {.name = "copies",
-                                               .state_bytes = sizeof(struct state),
                                                .hooks = {.traces = 1u << DFS_TRACE_PUBLISHED,
                                                          .trace = on_trace,
-                                                         .fault = on_fault,
                                                          .disk_done_verbs = 1u << DFS_DISK_REMOVE,
                                                          .disk_done_of = 1u << DFS_ROLE_DATA,
                                                          .disk_done = on_disk_done,

@@ -62,7 +62,7 @@ static bool may_be_forgotten(const struct sim_run *run, const struct sim_version
 
 static bool may_be_needed(const struct sim_run *run, const struct sim_version *version)
 {
-    return version->uncertain || !version->removed || !version->committed || version->snapshots > 0 ||
+    return !version->removed || !version->committed || version->snapshots > 0 ||
            sim_kept_for_lapsed(run, &version->file) ||
            sim_world_now(run->world) - dfs_time_max(version->removed_at, version->unpinned_at) < patience(run);
 }

@@ -10,6 +10,7 @@
 #include "core/base/seal.h"
 #include "core/wire/grant.h"
 #include "sim/checkers/checkers.h"
+#include "sim/model/keys.h"
 
 #include <string.h>
 
@@ -74,6 +75,15 @@ static void close_state(struct sim_run *run, void *arg)
 
 /* Which blocks are sealed ------------------------------------------------------------------------------------------------ */
 
+static struct dfs_key key_of(const struct dfs_meta_config *config, const struct dfs_m_put_plan *plan)
+{
+    for (uint32_t i = 0; i < config->data_secrets_count; i++) {
+        if (config->data_secrets[i].number == (plan->secret & DFS_DATA_SECRET_MAX))
+            return sim_file_key(&config->data_secrets[i].key, &config->cluster, &plan->file);
+    }
+    return (struct dfs_key){{0}};
+}
+
 static void on_plan(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     struct state *state = arg;
@@ -90,11 +100,11 @@ static void on_plan(struct sim_run *run, void *arg, const struct sim_seen *seen,
     if (file == NULL) {
         file = dfs_arena_take(&state->arena, 1, sizeof *file);
         file->id = plan->file;
-        memcpy(file->key.bytes, plan->key, sizeof file->key.bytes);
+        file->key = key_of(dfs_meta_config_of(sim_host_machine(seen->message->from)), plan);
         dfs_map_insert(&state->files, file);
-    } else if (memcmp(file->key.bytes, plan->key, sizeof file->key.bytes) != 0) {
-        sim_run_violation(run, "sealed", seen->message->from, "issued two different encryption keys for the same file");
     }
+    if (memcmp(file->key.bytes, plan->key, sizeof file->key.bytes) != 0)
+        sim_run_violation(run, "sealed", seen->message->from, "issued the wrong encryption key for a file");
 }
 
 static const struct dfs_w_block *block_of(uint32_t number, const void *body)
@@ -145,12 +155,11 @@ static void on_request(struct sim_run *run, void *arg, const struct sim_seen *se
 
 static struct dfs_seal *seal_of(struct state *state, const struct transfer *transfer)
 {
-    struct dfs_key key;
-
     if (state->seal_of == transfer)
         return state->seal;
+    const struct dfs_key key = sim_block_key(&transfer->file->key, transfer->index);
+
     dfs_seal_free(state->seal);
-    dfs_seal_block_key(&transfer->file->key, transfer->index, &key);
     state->seal = dfs_seal_new(&key);
     state->seal_of = transfer;
     return state->seal;

@@ -129,7 +129,7 @@ static void files_in_the_trash_are_kept(void **state)
     removed.removed_at = sim_world_now(story.run->world) - 60 * DFS_SECONDS;
     assert_false(sim_copies_are_kept(story.run, &removed));
     removed.removed = false;
-    removed.uncertain = true;
+    removed.committed = false;
     assert_false(sim_copies_are_kept(story.run, &removed));
     end(&story);
 }

@@ -90,32 +90,19 @@ static bool get_answers(struct fixture *f, const char *path, uint64_t key, uint6
     return answer(f, get, DFS_OK, version, file);
 }
 
-static void put_async(struct fixture *f, const char *path, uint64_t version, uint8_t file)
-{
-    struct sim_operation *operation = ask_put(f, path);
-
-    operation->is_async = true;
-    assert_true(answer(f, operation, DFS_OK, version, file));
-}
-
-static void only_a_recent_async_put_may_go_with_metadata(void **state)
+static void only_a_rollback_takes_an_acknowledged_put(void **state)
 {
     struct fixture *f = *state;
-
-    put_async(f, "old", 1, 1);
-    const dfs_time_ns since = ++f->now;
     const uint64_t key = put(f, "a", 2, 2)->key;
+    struct sim_operation *late = ask_put(f, "late");
 
-    put_async(f, "a", 3, 3);
-    put_async(f, "new", 4, 4);
-    assert_false(answer(f, ask(f, SIM_OP_GET, "new", NULL), DFS_NOT_FOUND, 0, 0));
-    sim_ledger_revoke(&f->ledger, since, ++f->now);
-    assert_true(answer(f, ask(f, SIM_OP_GET, "new", NULL), DFS_NOT_FOUND, 0, 0));
+    (void)put(f, "a", 3, 3);
+    assert_false(get_answers(f, "a", key, 2, 2));
+    sim_ledger_roll_back(&f->ledger, ++f->now);
+    assert_true(answer(f, late, DFS_OK, 4, 4)); /* its reply was already in transit */
+    assert_true(answer(f, ask(f, SIM_OP_GET, "late", NULL), DFS_NOT_FOUND, 0, 0));
     assert_true(get_answers(f, "a", key, 2, 2));
-    assert_true(sim_path_is_revoked(sim_ledger_path(&f->ledger, "new"))); /* the audit counts both as lost */
-    assert_true(sim_path_is_revoked(sim_ledger_path(&f->ledger, "a")));
     assert_false(answer(f, ask(f, SIM_OP_GET, "a", NULL), DFS_NOT_FOUND, 0, 0));
-    assert_false(answer(f, ask(f, SIM_OP_GET, "old", NULL), DFS_NOT_FOUND, 0, 0));
 }
 
 static void content_is_a_function_of_key_and_offset(void **state)
@@ -423,7 +410,7 @@ static void a_forgotten_change_may_still_happen(void **state)
     (void)put(f, "x", 1, 1);
     operation = ask(f, SIM_OP_REMOVE, "x", NULL);
     assert_true(answer(f, operation, DFS_TIMEOUT, 0, 0));
-    assert_true(operation->path->changed_maybe);
+    assert_true(operation->maybe);
     sim_ledger_forget(&f->ledger, operation);
     operation = ask(f, SIM_OP_GET, "x", NULL);
     assert_true(answer(f, operation, DFS_NOT_FOUND, 0, 0));
@@ -494,7 +481,7 @@ int main(void)
         TEST(bytes_of_a_forgotten_put_are_still_recognised),
         TEST(a_forgotten_change_may_still_happen),
         TEST(operations_of_steps_are_not_forgotten),
-        TEST(only_a_recent_async_put_may_go_with_metadata),
+        TEST(only_a_rollback_takes_an_acknowledged_put),
         TEST(answers_are_counted_by_status_and_time),
     };
 

@@ -108,10 +108,10 @@ static void a_fault_explains_a_loss_in_a_snapshot(void **state)
 static void a_mount_reads_around_the_life_of_a_snapshot(void **state)
 {
     (void)state;
-    REPORTS(
-        "'workload':[" PUT ",{'at':'3s','snapshot':'d/.snapshots/s'},{'at':'5s','delete_snapshot':'d/.snapshots/s'},"
-        "{'at':'2s','repeat':'50ms','until':'7s','read':'d/.snapshots/s/a'}],'without':{'tree':'it rejects past inodes'}",
-        PASS);
+    REPORTS("'workload':[" PUT
+            ",{'at':'3s','snapshot':'d/.snapshots/s'},{'at':'5s','delete_snapshot':'d/.snapshots/s'},"
+            "{'at':'2s','repeat':'50ms','until':'7s','read':'d/.snapshots/s/a'}]",
+            PASS);
 }
 
 int main(void)

@@ -168,7 +168,7 @@ static void removed_files_stay_known(void **state)
 
     assert_non_null(block);
     assert_non_null(version);
-    assert_true(version->committed && version->removed && !version->uncertain);
+    assert_true(version->committed && version->removed);
     assert_ptr_equal(version->blocks[0], block);
     assert_int_equal(block->length_bytes, 1000);
     assert_int_equal(block->holders_count, 3);

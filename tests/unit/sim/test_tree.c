@@ -1,5 +1,6 @@
-/* The model of folders: what each request does, and which trees are possible after lost answers. */
-#include "sim/model/trees.h"
+/* The model of names: what each request does, and which replies it rejects. */
+#include "core/base/time.h"
+#include "sim/model/tree.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,346 +9,208 @@
 
 #include <cmocka.h>
 
-struct fixture {
-    struct sim_trees trees;
-    uint8_t operations;
-};
+#define WALL (5 * DFS_SECONDS)
+#define TEXT(text) dfs_text_of(text)
+#define ASK(VERB, ...) (&(struct sim_tree_request){.verb = SIM_TREE_##VERB, .wall_ns = WALL, __VA_ARGS__})
 
-static struct fixture fixture;
+static struct {
+    struct sim_tree tree;
+    uint64_t number;
+    uint64_t entry; /* for the next file; 0: a new one */
+    int names;
+} fixture;
+
+static struct sim_tree_choice choose(void *arg, struct dfs_text path, bool is_folder)
+{
+    (void)arg, (void)path;
+    fixture.number++;
+    return (struct sim_tree_choice){.entry = fixture.entry != 0 ? fixture.entry : 100 + fixture.number,
+                                    .version = fixture.number,
+                                    .kind = is_folder ? DFS_KIND_FOLDER : DFS_KIND_FILE};
+}
+
+static void named(void *arg, const struct sim_tree_choice *version, struct dfs_text path, bool has_name)
+{
+    (void)arg, (void)version, (void)path;
+    fixture.names += has_name ? 1 : -1;
+}
 
 static int setup(void **state)
 {
-    fixture = (struct fixture){.operations = 0};
-    sim_trees_init(&fixture.trees);
-    *state = &fixture;
+    (void)state;
+    fixture.number = 1;
+    fixture.entry = 0;
+    fixture.names = 0;
+    sim_tree_init(&fixture.tree, &(struct sim_tree_owner){NULL, choose, named});
     return 0;
 }
 
 static int teardown(void **state)
 {
     (void)state;
-    sim_trees_close(&fixture.trees);
+    sim_tree_close(&fixture.tree);
     return 0;
 }
 
-static struct sim_tree_request ask(enum sim_tree_verb verb, const char *path, const char *to_path)
+static bool accepts(const struct sim_tree_request *request, struct sim_tree_answer answer)
 {
-    return (struct sim_tree_request){.verb = verb,
-                                     .operation = {.bytes = {1, ++fixture.operations}},
-                                     .path = dfs_text_of(path),
-                                     .to_path = dfs_text_of(to_path),
-                                     .kind = verb == SIM_TREE_MAKE ? DFS_KIND_FOLDER : DFS_KIND_ANY};
+    struct dfs_why why;
+
+    return sim_tree_judge(&fixture.tree, request, &answer, &why);
 }
 
 static bool fits(const struct sim_tree_request *request, enum dfs_status status)
 {
-    const struct sim_tree_answer answer = {.status = status};
-    struct dfs_why why;
-
-    return sim_trees_answered(&fixture.trees, request, &answer, false, &why);
+    return accepts(request, (struct sim_tree_answer){.status = status});
 }
 
-static bool has(const char *path, enum dfs_kind kind)
+static const struct sim_tree_node *find(const char *path)
 {
-    return sim_tree_find(&fixture.trees.all[0], &fixture.trees.names, dfs_text_of(path), kind) != SIM_TREE_NONE;
+    return sim_tree_find(&fixture.tree, TEXT(path), DFS_KIND_ANY);
 }
 
 static void store(const char *path)
 {
-    const struct sim_tree_request request = ask(SIM_TREE_COMMIT, path, "");
-
-    assert_true(fits(&request, DFS_OK));
+    assert_true(fits(ASK(COMMIT, .path = TEXT(path), .size_bytes = 9), DFS_OK));
 }
 
-static void a_folder_moves_with_all_that_is_in_it(void **state)
+/* The right description of what `store` has created. */
+static struct dfs_w_item item_of(const char *path)
 {
-    struct sim_tree_request rename;
+    return (struct dfs_w_item){.name = TEXT(path),
+                               .kind = DFS_KIND_FILE,
+                               .entry = find(path)->inode->is.entry,
+                               .attributes = {.mode = 0644, .uid = DFS_NOBODY, .gid = DFS_NOBODY, .modified_ns = WALL},
+                               .changed_ns = WALL,
+                               .size_bytes = 9,
+                               .version = find(path)->inode->is.version};
+}
 
+static void a_directory_moves_with_its_content(void **state)
+{
     (void)state;
     store("a/b/one");
     store("a/two");
-    rename = ask(SIM_TREE_RENAME, "a", "c/d");
-    assert_true(fits(&rename, DFS_OK));
-    assert_true(has("c/d/b/one", DFS_KIND_FILE));
-    assert_true(has("c/d/two", DFS_KIND_FILE));
-    assert_false(has("a", DFS_KIND_FOLDER));
-    rename = ask(SIM_TREE_RENAME, "c", "c/d/e");
-    assert_true(fits(&rename, DFS_BAD_REQUEST));
+    assert_false(fits(ASK(UNLINK, .path = TEXT("a")), DFS_OK));
+    assert_true(fits(ASK(RENAME, .path = TEXT("a"), .to_path = TEXT("c/d")), DFS_OK));
+    assert_true(find("c/d/b/one") != NULL && find("c/d/two") != NULL && find("a") == NULL);
+    assert_int_equal(fixture.names, 2);
+    assert_true(fits(ASK(RENAME, .path = TEXT("c"), .to_path = TEXT("c/d/e")), DFS_BAD_REQUEST));
 }
 
-static void a_wrong_answer_fits_no_tree(void **state)
+static void an_implied_directory_goes_with_its_last_file(void **state)
 {
-    struct sim_tree_request remove;
-
     (void)state;
-    store("a/one");
-    remove = ask(SIM_TREE_UNLINK, "a", "");
-    assert_false(fits(&remove, DFS_OK));
-}
-
-static void an_implied_folder_goes_with_its_last_file(void **state)
-{
-    struct sim_tree_request make = ask(SIM_TREE_MAKE, "made", "");
-    struct sim_tree_request remove;
-
-    (void)state;
-    assert_true(fits(&make, DFS_OK));
+    assert_true(fits(ASK(MAKE, .path = TEXT("made"), .kind = DFS_KIND_FOLDER), DFS_OK));
     store("made/one");
     store("implied/one");
-    remove = ask(SIM_TREE_REMOVE, "made/one", "");
-    assert_true(fits(&remove, DFS_OK));
-    remove = ask(SIM_TREE_REMOVE, "implied/one", "");
-    assert_true(fits(&remove, DFS_OK));
-    assert_true(has("made", DFS_KIND_FOLDER));
-    assert_false(has("implied", DFS_KIND_FOLDER));
+    assert_true(fits(ASK(UNLINK, .path = TEXT("made/one")), DFS_OK));
+    assert_true(fits(ASK(UNLINK, .path = TEXT("implied/one")), DFS_OK));
+    assert_true(find("made") != NULL && find("implied") == NULL);
 }
 
-static void a_lost_answer_leaves_two_trees_until_somebody_looks(void **state)
+static void each_wrong_field_of_a_reply_is_rejected(void **state)
 {
-    const struct sim_tree_request make = ask(SIM_TREE_MAKE, "a", "");
-    const struct sim_tree_request read = ask(SIM_TREE_READ_FOLDER, "a", "");
+    for (int wrong = 0; wrong <= 7; wrong++) {
+        store("f");
+        struct dfs_w_item item = item_of("f");
 
-    (void)state;
-    sim_trees_unanswered(&fixture.trees, &make);
-    assert_int_equal(fixture.trees.count, 2);
-    assert_true(fits(&read, DFS_NOT_FOUND));
-    assert_int_equal(fixture.trees.count, 1);
-    assert_true(fits(&make, DFS_OK)); /* asked again: it had not happened */
-    assert_true(has("a", DFS_KIND_FOLDER));
-}
-
-static void a_late_acknowledgement_needs_a_tree_with_the_change(void **state)
-{
-    const struct sim_tree_request kept = ask(SIM_TREE_MAKE, "a", "");
-    const struct sim_tree_request lost = ask(SIM_TREE_MAKE, "b", "");
-    const struct sim_tree_request read = ask(SIM_TREE_READ_FOLDER, "b", "");
-
-    (void)state;
-    sim_trees_unanswered(&fixture.trees, &kept);
-    assert_true(sim_trees_confirm(&fixture.trees, &kept));
-    assert_int_equal(fixture.trees.count, 1);
-    assert_true(has("a", DFS_KIND_FOLDER));
-    sim_trees_unanswered(&fixture.trees, &lost);
-    assert_true(fits(&read, DFS_NOT_FOUND));
-    assert_false(sim_trees_confirm(&fixture.trees, &lost));
-}
-
-static void a_change_that_may_have_happened_may_happen_at_its_next_try(void **state)
-{
-    const struct sim_tree_request remove = ask(SIM_TREE_REMOVE, "a", "");
-    const struct sim_tree_request other = ask(SIM_TREE_REMOVE, "a", "");
-
-    (void)state;
-    store("a");
-    sim_trees_unanswered(&fixture.trees, &remove);
-    store("a");
-    assert_int_equal(fixture.trees.count, 1);
-    sim_trees_unanswered(&fixture.trees, &remove);
-    assert_true(fits(&other, DFS_NOT_FOUND));
-    assert_true(fits(&remove, DFS_OK));
-}
-
-static void merged_trees_keep_the_outcomes_of_both(void **state)
-{
-    const struct sim_tree_request remove = ask(SIM_TREE_REMOVE, "a", "");
-    const struct sim_tree_request other = ask(SIM_TREE_REMOVE, "a", "");
-    const struct sim_tree_request last = ask(SIM_TREE_REMOVE, "a", "");
-
-    (void)state;
-    sim_trees_unanswered(&fixture.trees, &remove); /* refused, if it has happened */
-    store("a");
-    sim_trees_unanswered(&fixture.trees, &other);
-    sim_trees_unanswered(&fixture.trees, &remove);
-    store("a");
-    assert_true(fits(&remove, DFS_OK));
-    assert_true(fits(&last, DFS_OK)); /* so it had happened before the last store */
-}
-
-static void of_unanswered_changes_a_first_part_has_happened(void **state)
-{
-    const struct sim_tree_request first = ask(SIM_TREE_MAKE, "a", "");
-    const struct sim_tree_request second = ask(SIM_TREE_MAKE, "b", "");
-    const struct sim_tree_request *const both[] = {&first, &second};
-    const struct sim_tree_request read_a = ask(SIM_TREE_READ_FOLDER, "a", "");
-    const struct sim_tree_request read_b = ask(SIM_TREE_READ_FOLDER, "b", "");
-
-    (void)state;
-    sim_trees_ended(&fixture.trees, both, 2);
-    assert_int_equal(fixture.trees.count, 3);
-    assert_true(fits(&read_b, DFS_OK));
-    assert_false(fits(&read_a, DFS_NOT_FOUND));
-}
-
-static void an_older_copy_has_the_older_tree(void **state)
-{
-    const struct sim_tree_request make = ask(SIM_TREE_MAKE, "a", "");
-    const struct sim_tree_request rename = ask(SIM_TREE_RENAME, "a", "b");
-
-    (void)state;
-    fixture.trees.keeps_past = true;
-    assert_true(fits(&make, DFS_OK));
-    sim_trees_note(&fixture.trees, 10, 11);
-    assert_true(fits(&rename, DFS_OK));
-    sim_trees_note(&fixture.trees, 20, 21);
-    sim_trees_go_back(&fixture.trees, 15, false);
-    assert_int_equal(fixture.trees.count, 1);
-    assert_true(has("a", DFS_KIND_FOLDER));
-}
-
-#define ENTRY 7
-
-/* The answer names the file with ENTRY. */
-static bool fits_file(const struct sim_tree_request *request, const char *name, struct sim_tree_answer answer)
-{
-    const struct dfs_w_item item = {.name = dfs_text_of(name), .kind = DFS_KIND_FILE, .entry = ENTRY};
-    struct dfs_why why;
-
-    answer.item = &item;
-    return sim_trees_answered(&fixture.trees, request, &answer, false, &why);
-}
-
-static struct sim_tree_request ask_as(uint64_t holder, enum sim_tree_verb verb, const char *path)
-{
-    struct sim_tree_request request = ask(verb, path, "");
-
-    request.holder = holder;
-    return request;
-}
-
-static void reserve(uint64_t holder, const char *name)
-{
-    const struct sim_tree_request create = ask_as(holder, SIM_TREE_CREATE, name);
-
-    assert_true(fits_file(&create, name, (struct sim_tree_answer){.is_reserved = true}));
-}
-
-static void only_its_holders_see_a_reservation(void **state)
-{
-    const struct sim_tree_request own = ask_as(1, SIM_TREE_LOOK, "a");
-    const struct sim_tree_request foreign = ask_as(2, SIM_TREE_LOOK, "a");
-    const struct sim_tree_request make = ask_as(2, SIM_TREE_MAKE, "a");
-
-    (void)state;
-    reserve(1, "a");
-    assert_true(fits_file(&own, "a", (struct sim_tree_answer){.is_reserved = true}));
-    assert_true(fits(&foreign, DFS_NOT_FOUND));
-    assert_true(fits(&make, DFS_EXISTS));
-    assert_false(fits_file(&foreign, "a", (struct sim_tree_answer){.is_reserved = true}));
-}
-
-static void a_reservation_ends_with_its_last_holder(void **state)
-{
-    const struct sim_tree_request abandon = ask_as(1, SIM_TREE_LEAVE, "a");
-    const struct sim_tree_request session_end = ask_as(2, SIM_TREE_LEAVE, "");
-
-    (void)state;
-    reserve(1, "a");
-    reserve(2, "a");
-    sim_trees_happened(&fixture.trees, &abandon);
-    assert_true(has("a", DFS_KIND_FILE));
-    sim_trees_happened(&fixture.trees, &session_end);
-    assert_false(has("a", DFS_KIND_FILE));
-}
-
-static void an_edit_follows_its_entry(void **state)
-{
-    struct sim_tree_request rename = ask(SIM_TREE_RENAME, "a", "b");
-    struct sim_tree_request edit = ask(SIM_TREE_EDIT, "", "");
-    const struct sim_tree_request foreign = ask_as(2, SIM_TREE_LOOK, "b");
-
-    (void)state;
-    reserve(1, "a");
-    rename.holder = 1;
-    edit.at = ENTRY;
-    assert_true(fits(&rename, DFS_OK));
-    assert_true(fits_file(&edit, "b", (struct sim_tree_answer){.status = DFS_OK}));
-    assert_true(fits_file(&foreign, "b", (struct sim_tree_answer){.status = DFS_OK}));
-    assert_false(has("a", DFS_KIND_FILE));
-}
-
-static void an_edit_does_not_bring_a_removed_file_back(void **state)
-{
-    const struct sim_tree_request unlink = ask_as(1, SIM_TREE_UNLINK, "a");
-    struct sim_tree_request edit = ask(SIM_TREE_EDIT, "", "");
-
-    (void)state;
-    reserve(1, "a");
-    edit.at = ENTRY;
-    assert_true(fits(&unlink, DFS_OK));
-    assert_true(fits_file(&edit, "a", (struct sim_tree_answer){.is_removed = true}));
-    assert_false(fits_file(&edit, "a", (struct sim_tree_answer){.is_removed = false}));
-}
-
-static void an_object_is_a_new_inode(void **state)
-{
-    struct dfs_w_item item = {.name = dfs_text_of("k"), .kind = DFS_KIND_FILE, .entry = 7};
-    const struct sim_tree_answer answer = {.status = DFS_OK, .item = &item};
-    struct dfs_why why;
-
-    (void)state;
-    for (int i = 0; i < 3; i++) {
-        struct sim_tree_request put = ask(SIM_TREE_COMMIT, "k", "");
-
-        put.is_object = true;
-        item.entry += i == 1;
-        assert_int_equal(sim_trees_answered(&fixture.trees, &put, &answer, false, &why), i < 2);
+        item.entry += wrong == 1;
+        item.version += wrong == 2;
+        item.size_bytes += wrong == 3;
+        item.attributes.mode += wrong == 4;
+        item.attributes.gid -= wrong == 5;
+        item.attributes.modified_ns += wrong == 6;
+        item.changed_ns -= wrong == 7;
+        assert_int_equal(accepts(ASK(LOOK, .path = TEXT("f")), (struct sim_tree_answer){.item = &item}), wrong == 0);
+        assert_int_equal(teardown(state), 0);
+        assert_int_equal(setup(state), 0);
     }
+}
+
+static void identifiers_must_be_new(void **state)
+{
+    (void)state;
+    store("k");
+    fixture.entry = find("k")->inode->is.entry;
+    store("k");
+    assert_false(fits(ASK(COMMIT, .path = TEXT("k"), .is_object = true), DFS_OK));
+    fixture.number--;
+    assert_false(fits(ASK(COMMIT, .path = TEXT("k")), DFS_OK));
+}
+
+static void a_reservation_is_private_and_lasts_while_it_is_held(void **state)
+{
+    (void)state;
+    assert_true(fits(ASK(CREATE, .path = TEXT("a"), .session = 1), DFS_OK));
+    const uint64_t entry = find("a")->inode->is.entry;
+
+    assert_true(fits(ASK(LOOK, .path = TEXT("a"), .session = 1), DFS_OK));
+    assert_true(fits(ASK(LOOK, .path = TEXT("a"), .session = 2), DFS_NOT_FOUND));
+    assert_true(fits(ASK(MAKE, .path = TEXT("a"), .kind = DFS_KIND_FOLDER), DFS_EXISTS));
+    assert_true(fits(ASK(CREATE, .path = TEXT("a"), .session = 2), DFS_OK));
+    assert_true(fits(ASK(LEAVE, .at = entry, .session = 1), DFS_OK) && fits(ASK(DROP, .at = entry), DFS_OK));
+    assert_non_null(find("a"));
+    assert_true(fits(ASK(LEAVE, .session = 2), DFS_OK) && fits(ASK(DROP, .at = entry), DFS_OK));
+    assert_null(find("a"));
+    assert_int_equal(fixture.names, 0);
+}
+
+static void an_edit_follows_its_inode_but_gives_it_no_name(void **state)
+{
+    (void)state;
+    store("a");
+    const struct dfs_w_item item = item_of("a");
+    const struct dfs_w_state linked = {.is_removed = 0};
+
+    fixture.entry = item.entry;
+    assert_true(fits(ASK(RENAME, .path = TEXT("a"), .to_path = TEXT("b")), DFS_OK));
+    assert_true(fits(ASK(EDIT, .at = item.entry, .size_bytes = 3), DFS_OK));
+    assert_int_equal(find("b")->inode->is.size_bytes, 3);
+    assert_true(fits(ASK(UNLINK, .path = TEXT("b")), DFS_OK));
+    assert_false(accepts(ASK(EDIT, .at = item.entry), (struct sim_tree_answer){.item = &item, .state = &linked}));
+    assert_int_equal(fixture.names, 0);
 }
 
 static void a_commit_needs_what_it_requires_and_consumes(void **state)
 {
-    struct sim_tree_request put = ask(SIM_TREE_COMMIT, "b/k", "");
-
     (void)state;
     store("uploads/u");
-    put.required = dfs_text_of("b/");
-    assert_true(fits(&put, DFS_NOT_FOUND));
-    put = ask(SIM_TREE_COMMIT, "b/k", "");
-    put.consumed = dfs_text_of("uploads/u");
-    assert_true(fits(&put, DFS_OK));
-    assert_false(has("uploads", DFS_KIND_FOLDER));
-    put.operation.bytes[2]++;
-    assert_false(fits(&put, DFS_OK));
+    assert_true(fits(ASK(COMMIT, .path = TEXT("b/k"), .required = TEXT("b/")), DFS_NOT_FOUND));
+    assert_true(fits(ASK(COMMIT, .path = TEXT("b/k"), .consumed = TEXT("uploads/u")), DFS_OK));
+    assert_null(find("uploads"));
+    assert_true(fits(ASK(COMMIT, .path = TEXT("b/k"), .consumed = TEXT("uploads/u")), DFS_NOT_FOUND));
 }
 
 static void a_page_of_objects_has_everything_up_to_its_cursor(void **state)
 {
-    struct sim_tree_request make = ask(SIM_TREE_MAKE, "b/a", "");
-    struct sim_tree_request list = ask(SIM_TREE_LIST_OBJECTS, "b/", "");
-    const struct dfs_w_object objects[] = {{.item = {.name = dfs_text_of("b/a+"), .kind = DFS_KIND_FILE}},
-                                           {.item = {.name = dfs_text_of("b/a/"), .kind = DFS_KIND_FOLDER}}};
-    struct sim_tree_answer answer = {.objects = objects, .count = 2, .more = true, .next = dfs_text_of("b/a/")};
-    struct dfs_why why;
-
     (void)state;
     store("b/a+");
     store("b/a/x");
-    make.is_object = list.recursive = true;
-    assert_true(fits(&make, DFS_OK));
-    assert_true(sim_trees_answered(&fixture.trees, &list, &answer, false, &why));
-    answer.next = dfs_text_of("b/a1");
-    assert_false(sim_trees_answered(&fixture.trees, &list, &answer, false, &why));
+    const struct sim_tree_request *list = ASK(LIST_OBJECTS, .path = TEXT("b/"), .recursive = true);
+    const struct dfs_w_object object = {.item = item_of("b/a+")};
+    struct sim_tree_answer page = {.objects = &object, .count = 1, .more = true, .next = TEXT("b/a/")};
+
+    assert_true(accepts(list, page));
+    page.next = TEXT("b/a1");
+    assert_false(accepts(list, page));
+    page.next = TEXT("b/a");
+    assert_false(accepts(list, page));
 }
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_folder_moves_with_all_that_is_in_it, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_wrong_answer_fits_no_tree, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_implied_folder_goes_with_its_last_file, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_lost_answer_leaves_two_trees_until_somebody_looks, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_late_acknowledgement_needs_a_tree_with_the_change, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_change_that_may_have_happened_may_happen_at_its_next_try, setup, teardown),
-        cmocka_unit_test_setup_teardown(merged_trees_keep_the_outcomes_of_both, setup, teardown),
-        cmocka_unit_test_setup_teardown(of_unanswered_changes_a_first_part_has_happened, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_older_copy_has_the_older_tree, setup, teardown),
-        cmocka_unit_test_setup_teardown(only_its_holders_see_a_reservation, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_reservation_ends_with_its_last_holder, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_edit_follows_its_entry, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_edit_does_not_bring_a_removed_file_back, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_object_is_a_new_inode, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_commit_needs_what_it_requires_and_consumes, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_page_of_objects_has_everything_up_to_its_cursor, setup, teardown),
+        TEST(a_directory_moves_with_its_content),
+        TEST(an_implied_directory_goes_with_its_last_file),
+        TEST(each_wrong_field_of_a_reply_is_rejected),
+        TEST(identifiers_must_be_new),
+        TEST(a_reservation_is_private_and_lasts_while_it_is_held),
+        TEST(an_edit_follows_its_inode_but_gives_it_no_name),
+        TEST(a_commit_needs_what_it_requires_and_consumes),
+        TEST(a_page_of_objects_has_everything_up_to_its_cursor),
     };
 
     return cmocka_run_group_tests_name("sim/tree", tests, NULL, NULL);
