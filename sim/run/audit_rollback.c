@@ -11,6 +11,7 @@ struct mark {
     struct dfs_id lost;          /* the acknowledged file; zeros: the last acknowledged change removed the name */
     struct dfs_id older;         /* what the path had instead, or the last edit of that; zeros: nothing */
     const struct sim_change *by; /* the last change that concerned it since; NULL: none */
+    bool was_durable;
 };
 
 struct state {
@@ -23,7 +24,7 @@ struct state {
 
 /* Rollbacks -------------------------------------------------------------------------------------------------------- */
 
-static void mark_lost(struct state *state, struct sim_path *path, const struct sim_effect *effect)
+static void mark_lost(struct state *state, struct sim_path *path, const struct sim_effect *effect, bool was_durable)
 {
     size_t i = 0;
 
@@ -31,7 +32,8 @@ static void mark_lost(struct state *state, struct sim_path *path, const struct s
         i++;
     if (i == state->count)
         state->marks = dfs_grow_array(state->marks, state->count++, sizeof *state->marks);
-    state->marks[i] = (struct mark){.path = path, .lost = effect->has_name ? effect->file : (struct dfs_id){{0}}};
+    state->marks[i] = (struct mark){
+        .path = path, .lost = effect->has_name ? effect->file : (struct dfs_id){{0}}, .was_durable = was_durable};
 }
 
 static void compare(const struct sim_run *run, struct mark *mark)
@@ -59,7 +61,7 @@ static void on_rolled_back(struct sim_run *run, void *arg, const struct sim_roll
         if (change->request.verb < SIM_TREE_RESTORE)
             state->other = change;
         for (const struct sim_effect *effect = change->effects; effect != NULL; effect = effect->next)
-            mark_lost(state, sim_ledger_path(&run->ledger, effect->path), effect);
+            mark_lost(state, sim_ledger_path(&run->ledger, effect->path), effect, change->is_durable);
     }
     for (size_t i = 0; i < state->count; i++) {
         if (!sim_history_has(run->history, state->marks[i].by))
@@ -130,9 +132,10 @@ static void follow(const struct sim_run *run, const struct state *state, struct 
     if (mark->path->is_rolled_back && ((has_older && is_edit(state, &change->request.operation)) ||
                                        (takes_path && is_only_appended(&run->ledger, mark->path))))
         mark->older = change->request.operation;
-    else
-        mark->path->is_rolled_back =
-            !takes_path && sim_version_is_live(sim_copies_version_of(run->copies, &mark->older));
+    else if (takes_path)
+        mark->path->is_rolled_back = false;
+    else /* a restore brings the older content back */
+        mark->path->is_rolled_back |= sim_version_is_live(sim_copies_version_of(run->copies, &mark->older));
 }
 
 static void on_changed(struct sim_run *run, void *arg, const struct sim_change *change)
@@ -142,6 +145,21 @@ static void on_changed(struct sim_run *run, void *arg, const struct sim_change *
     for (size_t i = 0; i < state->count && change->request.verb != SIM_TREE_TRASH; i++) {
         if (!dfs_id_is_zero(&state->marks[i].lost))
             follow(run, state, &state->marks[i], change);
+    }
+}
+
+/* A durable file would still be in the trash after its removal, but an asynchronous one is no longer missed. */
+static void on_answered(struct sim_run *run, void *arg, const struct sim_operation *operation,
+                        const struct dfs_client_result *result)
+{
+    struct state *state = arg;
+
+    (void)run, (void)result;
+    for (size_t i = 0; i < state->count && (operation->kind == SIM_OP_REMOVE || operation->kind == SIM_OP_MOVE); i++) {
+        if (state->marks[i].path == operation->path && !state->marks[i].was_durable) {
+            state->marks[i].lost = (struct dfs_id){{0}};
+            operation->path->is_rolled_back = false;
+        }
     }
 }
 
@@ -167,6 +185,7 @@ void sim_audit_rollback_listen(struct sim_run *run)
                                            .messages = &commit,
                                            .messages_count = 1,
                                            .changed = on_changed,
+                                           .answered = on_answered,
                                            .rolled_back = on_rolled_back,
                                            .end = end};
 

@@ -543,7 +543,7 @@ static void a_result_says_what_was_not_checked(void **state)
     shows(FINAL(MANY, "'workload':[]"), SIM_PASS, "\"unchecked\":{\"sample\":");
     shows(FINAL(MANY, "'expect':[{'verified':'all'}]"), SIM_PASS, "\"files_read_back\":150");
     shows(FINAL("", "'script':['client a; a PUT path=f data=a10; meta stop']"), SIM_PASS, "\"last_files\":\"1 ");
-    shows(FINAL("", "'expect':[{'never_evicted':'c1'}],'script':['sleep 1s']"), SIM_VACUOUS, "script was skipped");
+    shows(FINAL("", "'expect':[{'never_evicted':'c1'}],'script':['client a; a GET path=f']"), SIM_FAIL, "NOT_FOUND");
     shows(FINAL("", "'settle':'5s','expect':[{'event':'evicted','to':'1h','at_most':0}]"), SIM_PASS, "\"window\":");
     shows(FINAL("", "'workload':[" WRITE(CALLS("write 0 8; close")) "]"), SIM_VACUOUS, "all calls of step 0");
     shows(FINAL("", "'operator':{'snapshots':'100ms'},'workload':[]"), SIM_PASS, "took no snapshot");
