@@ -87,7 +87,7 @@ void exec_mount_tend(struct exec_mount *mount);                         /* betwe
 
 /* requests.c: matches replies with requests, and reports I/O errors. */
 bool exec_request_is_call(const void *request); /* false for the kernel's housekeeping */
-void exec_request_begin(struct exec_mount *mount, const void *request, size_t count);
+void exec_request_begin(struct exec_mount *mount, const void *bytes, size_t count);
 void exec_request_end(struct exec_mount *mount, const struct iovec *reply, int parts);
 bool exec_requests_only_wait_for_locks(struct exec_mount *mount);
 void exec_io_error(struct exec_mount *mount, const char *call, const char *path, int error);

@@ -206,7 +206,9 @@ static _Noreturn void supervise(const struct exec_sandbox *sandbox, char *const 
 
     (void)sigfillset(&signals);
     (void)sigprocmask(SIG_SETMASK, &signals, NULL);
-    (void)setsid(); /* to survive a SIGKILL for the simulator's process group */
+    /* It must survive a SIGKILL for the simulator's process group or name. */
+    (void)setsid();
+    (void)prctl(PR_SET_NAME, "job-supervisor");
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     const int error = mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) == 0 ? 0 : errno;
 

@@ -21,12 +21,12 @@ COVERS = ["sim/exec/*", "sim/commands/command_exec.*", "apps/mount/*.[ch]", "tes
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 JOBS = ROOT / "tests/exec"
 CALM = JOBS / "calm.json"
-FAULTS = JOBS / "faults.json"
 SIM = harness.program("dfs-sim")
 SCRATCH = tempfile.TemporaryDirectory(prefix="dfs-exec-")
 TOP = pathlib.Path(SCRATCH.name)
 TOP.chmod(0o755)
 HARD = {"data": 3, "clients": 2, "features": True, "mount": {"hard": True, "posix": 2}}
+PROGRAMS = {"git": ("git", 12_000), "sqlite": ("sqlite3", 1200)}  # job -> its program, and a lower bound of its calls
 AS_USER = ("unshare", "--map-user=1000", "--map-group=1000")
 
 # These take seconds each, and are left to ci/soak.
@@ -48,6 +48,19 @@ def scenario(**keys):
 
 def at_call(nth, **fault):
     return {"on": {"event": "call", "nth": nth}, **fault}
+
+
+def faults(calls):
+    """Five faults, anywhere in a job of at least this many calls. None lasts long enough to end a session."""
+    def fault(shortest, longest, **keys):
+        return at_call({"between": [1, calls]}, **keys, **{"for": {"between": [f"{shortest}s", f"{longest}s"]}})
+
+    partition = fault(11, 15, partition=["c1", "rest"])
+    partition["on"] |= {"host": "c1", "nth": {"between": [1, calls // 3]}}
+    return scenario(duration="1h", settle="10m",
+                    cluster={**HARD, "data": 4, "metadata": 2, "mount": {"hard": True, "posix": {"between": [0, 2]}}},
+                    faults=[fault(1, 20, crash="leader"), fault(1, 40, crash="d1"), fault(1, 10, pause="d2"),
+                            fault(1, 10, pause="c2"), partition])
 
 
 def expect_replay(result, code):
@@ -73,16 +86,16 @@ def expect_error(code, words, *command, env=None):
 
 
 def test_mounted():
-    _, output = execute(0, FAULTS, f'"$TESTS/mounted/run.py" "$DFS_MOUNT" --without {" ".join(SLOW_CHECKS)}')
+    _, output = execute(0, faults(10_000), f'"$TESTS/mounted/run.py" "$DFS_MOUNT" --without {" ".join(SLOW_CHECKS)}')
     expect(output.count(" ok\n") >= 25, output)
 
 
 def test_two_mounts():
     execute(0, CALM, '"$TESTS/exec/sharing.py"')
-    for name, program in (("git", "git"), ("sqlite", "sqlite3")):
+    for name, (program, calls) in PROGRAMS.items():
         if shutil.which(program) is None:
             raise harness.Skipped(f"{program} is not installed")
-        execute(0, FAULTS, f'"$TESTS/exec/{name}.sh" job', "--check", f'"$TESTS/exec/{name}.sh" check')
+        execute(0, faults(calls), f'"$TESTS/exec/{name}.sh" job', "--check", f'"$TESTS/exec/{name}.sh" check')
 
 
 def test_unprivileged_user():
