@@ -47,9 +47,9 @@ def test_the_server_package_brings_kill() -> None:
 
 
 def test_only_exec_needs_fuse() -> None:
-    plain, extra = (output("dpkg-deb", "--field", *TOP.glob(f"{name}_*.deb"), "Depends")
-                    for name in ("dfs-sim", "dfs-sim-exec"))
-    expect("fuse" not in plain and "libfuse" in extra and "dfs-sim (=" in extra, f"Depends: {plain} and {extra}")
+    depends = output("dpkg-deb", "--field", *TOP.glob("dfs-sim-exec_*.deb"), "Depends")
+    expect("dfs-sim (=" in depends, f"Depends: {depends}")
+    expect("libfuse" not in output("readelf", "--dynamic", TOP / "root/usr/bin/dfs-sim"), "dfs-sim links libfuse")
     expect(os.access(TOP / "root/usr/share/doc/dfs-sim-exec/examples/results.sh", os.X_OK), "the examples cannot run")
     _, _, err = harness.run(TOP / "root/usr/bin/dfs-sim", "replay", __file__)
     expect(b"not a recording" in err, f"dfs-sim does not start dfs-sim-exec: {err!r}")

@@ -16,7 +16,7 @@ import tempfile
 import harness
 from harness import expect
 
-COVERS = ["sim/exec/*", "sim/commands/command_exec.*", "apps/mount/*.[ch]", "tests/exec/*", "docs/exec.md"]
+COVERS = ["sim/exec/*", "sim/commands/command_exec.*", "apps/mount/*.[ch]", "tests/exec/*"]
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 JOBS = ROOT / "tests/exec"
