@@ -86,8 +86,8 @@ const struct sim_command sim_command_shrink = {
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"
-              "SCENARIO is a file or \"swarm\". The command records the run, then "
-              "removes or reduces faults, operations, hosts,\n"
+              "SCENARIO is a file or \"swarm\". The command "
+              "removes or reduces whole sections, faults, operations, hosts,\n"
               "replicas, settings, sizes and times for as long as the scenario fails with the "
               "same verdict and the same checker, expectation\n"
               "or assertion. Keep SMALLER as a regression test, and run it "

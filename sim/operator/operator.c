@@ -202,6 +202,8 @@ bool sim_operator_finish(struct sim_operator *admin)
         sim_accounts_finish(admin->accounts);
     if (words->lifecycle + words->lifecycle_acls > 0 && has_enough_servers(run))
         sim_lifecycle_run(admin->lifecycle, console, (uint32_t)words->lifecycle, (uint32_t)words->lifecycle_acls);
+    if (words->commands > 0 && words->snapshots_ns > 0 && run->scenario->cluster.features)
+        sim_catalog_check(console, (uint32_t)words->commands / 2);
     if (admin->accounts != NULL) {
         sim_access_check(console, &admin->joiner);
         (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);

@@ -362,6 +362,65 @@ static void check_without(struct sim_console *console, const struct census *cens
     SIM_WITHIN(console, sum.thin_bytes, expected.thin_bytes, lost > 0 ? UINT64_MAX : expected.thin_bytes);
 }
 
+/* What `dfs cluster scenario` exports. */
+static void check_export(struct sim_console *console, const struct census *census)
+{
+    const uint64_t lost = sim_metric(sim_cluster_meta_host(console->run->cluster), "dfs_meta_blocks_lost");
+    uint64_t blocks = 0;
+    uint64_t uncounted_bytes = 0;
+    uint64_t servers = 0;
+    uint32_t next = 0;
+
+    sim_console_subject(console, "the description of the cluster");
+    for (const struct block *block = census->blocks; block != NULL; block = block->next)
+        uncounted_bytes += block->length_bytes;
+    do {
+        const struct dfs_m_census_page *page = SIM_REQUEST(console, DFS_OK, CENSUS, census, .next = next);
+
+        for (uint32_t i = 0; page != NULL && i < page->classes_count; i++) {
+            blocks += page->classes[i].blocks;
+            uncounted_bytes -= page->classes[i].bytes;
+        }
+        next = page != NULL ? page->next : 0;
+    } while (next != 0);
+    SIM_EQUAL(console, blocks, census->by_id.count + lost);
+    SIM_TRUE(console, uncounted_bytes == 0 || lost > 0);
+    do {
+        const struct dfs_m_domains_page *page = SIM_REQUEST(console, DFS_OK, DOMAINS, domains, .next = next);
+
+        for (uint32_t i = 0; page != NULL && i < page->servers_count; i++) {
+            const struct sim_node *node = sim_cluster_data_by_id(console->run->cluster, &page->servers[i].node);
+
+            servers += node != NULL && sim_host_is_up(node->host);
+        }
+        next = page != NULL ? page->next : 0;
+    } while (next != 0);
+    SIM_EQUAL(console, servers, count_of(census->up));
+}
+
+static void check_settings(struct sim_console *console)
+{
+    const struct dfs_settings *settings = &console->run->cluster->options.settings;
+
+    sim_console_subject(console, "the settings");
+    const struct dfs_m_settings_done *done = SIM_REQUEST(console, DFS_OK, SETTINGS, settings, 0);
+
+    for (uint32_t i = 0; done != NULL && i < done->settings_count; i++) {
+        const struct dfs_w_setting *shown = &done->settings[i];
+
+        for (const struct dfs_conf_key *row = dfs_settings_table.rows;
+             row < dfs_settings_table.rows + DFS_SETTING_COUNT; row++) {
+            if (sim_text_is(shown->name, row->name))
+                sim_console_equal(console, row->name, shown->value,
+                                  shown->is_set ? (uint64_t)dfs_key_get(row, settings) : shown->file_value);
+        }
+    }
+    const struct dfs_m_mount_defaults_done *defaults = SIM_REQUEST(console, DFS_OK, MOUNT_DEFAULTS, mount_defaults, 0);
+
+    if (defaults != NULL)
+        SIM_EQUAL(console, defaults->mode, (uint64_t)settings->mount_mode);
+}
+
 /* A listing gives the length of a link's target as its size, but df counts only what is on data servers. */
 static uint64_t trashed_link_bytes(const struct dfs_meta *meta)
 {
@@ -452,9 +511,11 @@ static void check_all(struct sim_console *console, const struct census *census)
     check_health(console, census);
     check_servers(console, census);
     check_space(console);
+    check_settings(console);
     if (census->is_damaged)
         return;
     check_old_list(console, census);
+    check_export(console, census);
     check_without(console, census, census->up & sim_world_draw(console->run->world, "operator-without", 0));
 }
 

@@ -189,6 +189,9 @@ void sim_s3_send_later(struct sim_s3_request *request, dfs_duration_ns longest);
 const char *sim_s3_path(struct sim_s3 *s3, const char *bucket, const char *key);
 const char *sim_s3_operation(const struct sim_s3_request *request);
 
+/* commands.c: runs the world, so it is only for the end of a run. */
+void sim_s3_commands(struct sim_s3 *s3, uint32_t count);
+
 /* operations.c */
 void sim_s3_operation_begin(struct sim_s3_request *request);
 void sim_s3_operation_end(struct sim_s3_request *request);

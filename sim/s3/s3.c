@@ -142,6 +142,8 @@ void sim_s3_finish(struct sim_s3 *s3)
     if (checker != NULL)
         sim_run_violation(run, checker, NULL, "at the end of the run, %s", why);
     s3->is_finished = true;
+    if (run->settled && run->scenario->admin.commands > 0 && run->scenario->faults_count == 0 && !s3->is_overloaded)
+        sim_s3_commands(s3, (uint32_t)run->scenario->admin.commands);
     for (uint32_t i = 0; i < run->cluster->options.gateways; i++) {
         if (sim_host_is_up(run->cluster->gateways[i].host))
             sim_host_stop(run->cluster->gateways[i].host);

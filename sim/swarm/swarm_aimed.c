@@ -4,8 +4,10 @@
  */
 #include "core/wire/message.h"
 #include "sim/swarm/swarm_backups.h"
+#include "sim/swarm/swarm_control.h"
 #include "sim/swarm/swarm_features.h"
 #include "sim/swarm/swarm_mounts.h"
+#include "sim/swarm/swarm_operations.h"
 #include "sim/swarm/swarm_s3.h"
 #include "sim/swarm/swarm_storm.h"
 
@@ -133,29 +135,32 @@ static void programs(struct storm *storm)
     cluster->mount.write_behind = one_in(storm, 2);
     cluster->mount.timed_commit = one_in(storm, 5);
     cluster->mount.posix = one_in(storm, 3) ? roll(storm, 1, cluster->mounts) : 0;
+    sim_swarm_async(storm->swarm);
 }
 
 static void gateways(struct storm *storm)
 {
     (void)add_mix(storm, 1, OP(PUT), 0);
     scenario_of(storm)->cluster.features = true;
-    scenario_of(storm)->s3.requests = roll(storm, 60, 150);
+    scenario_of(storm)->s3.requests = roll(storm, 40, 100);
     scenario_of(storm)->s3.size = (struct dfs_spread){.low = 0, .high = 2000 * magnitude(storm, 4)};
     sim_swarm_gateways(storm->swarm);
+    sim_swarm_async(storm->swarm);
 }
 
 static void accounts(struct storm *storm)
 {
     struct sim_scenario *scenario = scenario_of(storm);
 
-    (void)add_mix(storm, 4, OP(PUT) | OP(GET), OP(LOGIN) | OP(STAT));
-    scenario->cluster.clients = 2; /* one may steal the token of the other */
+    add_mix(storm, 4, OP(PUT) | OP(GET), OP(LOGIN) | OP(STAT))->clients.refs[0].kind = SIM_HOST_CLIENT;
+    scenario->cluster.clients = 2; /* the second has the invalid tokens */
     scenario->cluster.auth = roll(storm, 1, 2);
     scenario->admin.accounts_ns = MS(roll(storm, 50, 200));
     sim_swarm_bounds(storm->swarm, "auth_", 3);
     for (int64_t left = roll(storm, 0, 2); left > 0; left--) {
         struct sim_work *step = sim_swarm_step(storm->swarm, SIM_OP_GET, MS(roll(storm, 500, 5000)), "first");
 
+        step->client.index = 1;
         step->token = (int)roll(storm, SIM_TOKEN_GOOD + 1, SIM_TOKEN_COUNT - 1);
     }
     if (one_in(storm, 3))
@@ -181,7 +186,19 @@ static void commands(struct storm *storm)
 
     admin->commands = roll(storm, 50, 150);
     admin->status_ns = MS(500);
+    admin->snapshots_ns = one_in(storm, 2) ? MS(200) : 0;
     admin->shutdown = one_in(storm, 2);
+}
+
+static void s3_commands(struct storm *storm)
+{
+    struct sim_operator_words *admin = final_steps(storm);
+    struct sim_s3_words *s3 = &scenario_of(storm)->s3;
+
+    admin->commands = roll(storm, 60, 120);
+    s3->gateways = roll(storm, 1, 2);
+    s3->requests = 10;
+    s3->upload_keep_ns = S(20);
 }
 
 static void quotas(struct storm *storm)
@@ -197,6 +214,21 @@ static void lifecycle(struct storm *storm)
 
     admin->lifecycle = roll(storm, 80, 200);
     admin->lifecycle_acls = one_in(storm, 2) ? roll(storm, 50, 120) : 0;
+}
+
+static void control(struct storm *storm)
+{
+    scenario_of(storm)->duration_ns = S(20);
+    scenario_of(storm)->admin.status_ns = S(1);
+    scenario_of(storm)->admin.accounts_ns = one_in(storm, 2) ? MS(600) : 0;
+    (void)add_mix(storm, 2, OP(PUT) | OP(GET), OP(REMOVE));
+    (void)sim_swarm_step(storm->swarm, SIM_OP_PUT, 0, "first");
+    sim_swarm_features(storm->swarm);
+    sim_swarm_auth(storm->swarm);
+    sim_swarm_control(storm->swarm);
+    if (storm->swarm->metadata == 1)
+        sim_swarm_recovery(storm->swarm);
+    sim_swarm_metadata(storm->swarm);
 }
 
 static void mounts(struct storm *storm)
@@ -248,9 +280,11 @@ static const struct topic {
     {"accounts", accounts, 7, "auth_role auth_store login",
      {M(LOGIN), M(REFRESH), M(TOKEN), M(KEYS_GET), M(KEYS), M(KEEP), M(KEPT), M(LOGIN_AGAIN), M(KEYS_UPDATE)}},
     {"commands", commands, 6, NULL, {0}},
+    {"S3 commands", s3_commands, 4, NULL, {0}},
+    {"control hosts", control, 5, NULL, {0}},
     {"quotas", quotas, 3, NULL, {0}},
     {"the lifecycle", lifecycle, 7, NULL, {0}},
-    {"mounts", mounts, 11, NULL, {0}},
+    {"mounts", mounts, 9, NULL, {0}},
     {"backups", backups, 2, NULL, {0}},
 };
 /* clang-format on */
@@ -295,6 +329,9 @@ static void small_cluster(struct storm *storm)
         cluster->settings.checkpoint_every_bytes = 4096 * magnitude(storm, 2);
     if (one_in(storm, 2))
         cluster->settings.list_page = cluster->settings.placement_page = magnitude(storm, 2);
+    if (one_in(storm, 4))
+        cluster->bounds.meta_nodes_page = cluster->bounds.meta_fsck_blocks = cluster->bounds.meta_walk_slice =
+            cluster->bounds.meta_checkpoint_extents = 1 + magnitude(storm, 2);
 }
 
 /* Repeats the first mix for a moment, to see what the faults have left behind. */
@@ -320,6 +357,13 @@ static void restart_metadata(struct storm *storm)
 
     sim_host_refs_add(&crash->hosts, SIM_HOST_ALL_META, 0);
     crash->streams = 2;
+    if (!one_in(storm, 4))
+        return;
+    struct sim_fault *error = sim_swarm_fault(storm->swarm, SIM_FAULT_DISK_ERROR, at_ns, S(1));
+
+    sim_host_refs_add(&error->hosts, SIM_HOST_META, 0); /* while it loads its state */
+    error->ppb = DFS_SHARE_ONE / 5;
+    error->count = 1;
 }
 
 static void add_storm(struct storm *storm, const struct topic *topic)
@@ -327,12 +371,18 @@ static void add_storm(struct storm *storm, const struct topic *topic)
     struct sim_scenario *scenario = scenario_of(storm);
 
     sim_swarm_features(storm->swarm);
-    if (one_in(storm, 2))
+    if (!one_in(storm, 3))
         sim_storm_machines(storm, topic->machines);
     for (int64_t left = roll(storm, -1, 4); left > 0; left--)
         sim_storm_messages(storm, topic->messages);
-    if (one_in(storm, 4))
-        resume_at(scenario, sim_storm_blockade(storm, topic->messages));
+    if (one_in(storm, 3))
+        sim_swarm_control(storm->swarm);
+    if (one_in(storm, 3)) { /* tokens and keys then expire during the run */
+        scenario->cluster.settings.token_lifetime_ns = S(roll(storm, 40, 60));
+        scenario->cluster.settings.key_lifetime_ns = S(roll(storm, 10, 30));
+    }
+    if (one_in(storm, 3))
+        resume_at(scenario, one_in(storm, 5) ? S(roll(storm, 30, 100)) : sim_storm_blockade(storm, topic->messages));
     if (one_in(storm, 2))
         restart_metadata(storm);
     /* The storm may fail every other upload, and a run without a file would be vacuous. */

@@ -40,10 +40,18 @@ static bool hits(struct dice *dice, int64_t percent)
     return roll(dice, 1, 100) <= percent;
 }
 
+/* Times are given for a workload of 20 s, and shrink with a shorter one. */
+static int64_t roll_time(struct dice *dice, int64_t low_ms, int64_t high_ms)
+{
+    const int64_t duration_ns = dice->swarm.scenario->duration_ns;
+
+    return roll(dice, low_ms, high_ms) * (duration_ns < S(20) ? duration_ns / 20000 : MS(1));
+}
+
 /* By then, the leader knows its standbys. */
 static struct sim_fault *add(struct dice *dice, enum sim_fault_kind kind)
 {
-    return sim_swarm_fault(&dice->swarm, kind, MS(roll(dice, 3000, 15000)), 0);
+    return sim_swarm_fault(&dice->swarm, kind, roll_time(dice, 3000, 15000), 0);
 }
 
 /* Only sealing detects forged blocks, and expectations rely on settings. */
@@ -99,7 +107,7 @@ static void change_setting(struct dice *dice)
     stored.at[0].is_unset = true;
     /* Too few data servers may be left for the higher replication. */
     if (hits(dice, 50) || choices[i].setting == DFS_SETTING_AT_replication)
-        sim_swarm_fault(&dice->swarm, SIM_FAULT_SET, fault->at_ns + MS(roll(dice, 1, 4000)), 0)->stored = stored;
+        sim_swarm_fault(&dice->swarm, SIM_FAULT_SET, fault->at_ns + roll_time(dice, 1, 4000), 0)->stored = stored;
 }
 
 /* As with millions of blocks: after a restart or failover, clients work for seconds while data servers report. */
@@ -131,12 +139,12 @@ static void change_replication(struct dice *dice)
 /* About as much as the workload stores, so that programs meet refusals and successes, and continue after both. */
 static void set_quota(struct dice *dice)
 {
-    const int64_t for_ns = MS(roll(dice, 1000, 9000));
-    struct sim_fault *fault = sim_swarm_fault(&dice->swarm, SIM_FAULT_QUOTA, MS(roll(dice, 1000, 8000)), for_ns);
+    const int64_t for_ns = roll_time(dice, 1000, 9000);
+    struct sim_fault *fault = sim_swarm_fault(&dice->swarm, SIM_FAULT_QUOTA, roll_time(dice, 1000, 8000), for_ns);
     struct sim_quota *quota = &fault->quota;
 
     if (hits(dice, 60))
-        (void)snprintf(quota->directory, sizeof quota->directory, "mix");
+        (void)snprintf(quota->directory, sizeof quota->directory, dice->swarm.scenario->s3.gateways > 0 ? "s3" : "mix");
     else
         (void)snprintf(quota->account, sizeof quota->account, "c%d",
                        (int)roll(dice, 1, dice->swarm.scenario->cluster.clients));

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-/* Percentage of seeds without directory operations or programs that mix both durabilities. */
+/* Percentage of seeds that mix both durabilities. */
 #define ASYNC_PERCENT 15
 
 /* Percentage of sealed seeds with a forged disk. */
@@ -26,18 +26,19 @@ void sim_swarm_async(struct swarm *swarm)
     struct sim_scenario *scenario = swarm->scenario;
     const bool is_default = chance(swarm, DRAW_DURABILITY, 1, 50);
 
-    /* The checker `tree` does not know that the answer to such a PUT overtakes others, or may be taken back. */
-    if (!chance(swarm, DRAW_DURABILITY, 0, ASYNC_PERCENT) || sim_scenario_has_folders(scenario))
+    if (!chance(swarm, DRAW_DURABILITY, 0, ASYNC_PERCENT))
         return;
     struct sim_work *other = sim_scenario_work(scenario);
     const struct sim_work *mix = &scenario->works[0];
 
     /* A second mix on the same paths, so that versions of one durability are composed of blocks of the other. */
     other->is_mix = true;
+    other->to_seen = mix->to_seen;
     other->to_ns = mix->to_ns;
     sim_host_refs_add(&other->clients, SIM_HOST_ALL_CLIENTS, 0);
     other->rate_millionths = mix->rate_millionths / 2;
     other->paths = mix->paths;
+    other->folders = mix->folders;
     other->size = mix->size;
     other->size_seen = true;
     other->weights[SIM_OP_PUT] = 4;

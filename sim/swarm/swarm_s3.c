@@ -15,27 +15,11 @@ static bool may_have_gateways(const struct sim_scenario *scenario)
 {
     const struct sim_cluster_words *cluster = &scenario->cluster;
 
-    /* Gateways turn on the checker `tree`, which does not know that a crash may undo an asynchronous PUT. */
-    for (size_t i = 0; i < scenario->works_count; i++) {
-        if (scenario->works[i].durability != 0)
-            return false;
-    }
     for (size_t i = 0; i < cluster->owns_count; i++) {
         if (cluster->owns[i].protocol != 0)
             return false;
     }
     return cluster->features;
-}
-
-/* After a start on an older journal, the tree model forgets the inode numbers that it learned there. A mount keeps
- * using them. */
-static bool may_add_mounts(const struct sim_scenario *scenario)
-{
-    for (size_t i = 0; i < scenario->faults_count; i++) {
-        if (scenario->faults[i].kind == SIM_FAULT_START_ON && scenario->faults[i].disk == SIM_START_OLDER)
-            return false;
-    }
-    return scenario->cluster.mounts == 0;
 }
 
 /* Ordinary clients use the keys of the bucket `shared` as paths. */
@@ -98,7 +82,7 @@ void sim_swarm_gateways(struct swarm *swarm)
     struct sim_scenario *scenario = swarm->scenario;
 
     scenario->s3.gateways = chance(swarm, DRAW_S3, 1, 85) ? 2 : 1;
-    if (may_add_mounts(scenario) && chance(swarm, DRAW_S3, 2, MOUNTS_PERCENT))
+    if (scenario->cluster.mounts == 0 && chance(swarm, DRAW_S3, 2, MOUNTS_PERCENT))
         scenario->cluster.mounts = between(swarm, DRAW_S3, 3, 1, scenario->cluster.clients);
     if (chance(swarm, DRAW_S3, 4, MIX_PERCENT))
         add_mix(swarm);

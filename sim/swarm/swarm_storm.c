@@ -158,7 +158,7 @@ static void fail_journal(struct storm *storm, struct sim_fault *fault)
 static struct sim_fault *strike(struct storm *storm, struct sim_host_ref host)
 {
     typedef void (*effect)(struct storm *, struct sim_host_ref, struct sim_fault *);
-    static const effect of_clients[] = {crash, freeze, cut_off, reset};
+    static const effect of_clients[] = {crash, freeze, cut_off, reset, reset, restart};
     static const effect of_servers[] = {crash, crash, crash, freeze, cut_off, reset, restart, fail_disk, fail_disk};
     struct sim_fault *fault = sim_scenario_fault(storm->swarm->scenario);
 

@@ -310,6 +310,8 @@ static void on_token(struct sim_run *run, void *state, const struct sim_seen *se
     client->token[m->token.count] = '\0';
     client->token_expires_s = m->expires_s;
     client->token_at = sim_run_time(run);
+    if (client->spoiled != NULL) /* a login of a mix has replaced the bad token, and a retry uses the new one */
+        client->spoiled->token = SIM_TOKEN_GOOD;
 }
 
 static void question_end(struct sim_workload *workload, const struct dfs_client_result *result)

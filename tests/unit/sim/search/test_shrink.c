@@ -276,6 +276,46 @@ static void unneeded_faults_and_operations_are_removed(void **state)
     json_decref(file);
 }
 
+/* The script fails, although the fault makes the run vacuous before it. Nothing else is needed. */
+static void vacuity_hides_no_failure_of_the_final_steps(void **state)
+{
+    static const char text[] =
+        "{\"dfs_scenario\":1,\"duration\":\"10s\"," CLUSTER "\"workload\":[" MIX "],"
+        "\"faults\":[{\"at\":\"3s\",\"restart\":\"d4\"}],\"script\":[\"client a; a DOMAINS -> next=77\"]}";
+    const struct sim_source source = source_of(text);
+    struct sim_shrink shrink = shrink_of(&source, 1);
+    struct dfs_why why;
+
+    (void)state;
+    assert_int_equal(sim_shrink_run(&shrink, &why), DFS_OK);
+    assert_string_equal(shrink.verdict, "fail");
+    assert_int_equal(shrink.faults_after + shrink.works_after, 0);
+}
+
+/* Twenty uploads through a slow link take far longer than `settle`, but keep ending. A partition stops them. */
+static void only_a_run_without_progress_is_stuck(void **state)
+{
+    static const char *const cases[][3] = {{"false", "", "stuck"},
+                                           {"true", "", "pass"},
+                                           {"true", "{\"at\":\"1900ms\",\"partition\":[\"c1\",\"rest\"]}", "stuck"}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char text[512];
+
+        (void)snprintf(
+            text, sizeof text,
+            "{\"dfs_scenario\":1,\"duration\":\"2s\",\"settle\":\"6s\",\"settle_restarts\":%s,"
+            "\"cluster\":{\"clients\":1,\"config\":{\"parallel\":1}},\"network\":{\"bandwidth\":\"200KB/s\"},"
+            "\"workload\":[{\"rate\":10,\"size\":\"90KB\",\"mix\":{\"put\":1}}],\"faults\":[%s]}",
+            cases[i][0], cases[i][1]);
+        json_t *outcome = record(text, 1);
+
+        assert_string_equal(text_of(outcome, "verdict"), cases[i][2]);
+        json_decref(outcome);
+    }
+}
+
 /* The fault without effect makes the run vacuous, so it stays. The other one is removed. */
 static void a_vacuous_run_can_be_shrunk(void **state)
 {
@@ -407,6 +447,8 @@ int main(void)
         cmocka_unit_test(each_loss_becomes_a_fault),
         cmocka_unit_test(a_message_explains_why_the_trace_hash_differs),
         cmocka_unit_test(an_aborted_run_leaves_its_record),
+        cmocka_unit_test(vacuity_hides_no_failure_of_the_final_steps),
+        cmocka_unit_test(only_a_run_without_progress_is_stuck),
         cmocka_unit_test(a_vacuous_run_can_be_shrunk),
         cmocka_unit_test(hosts_and_times_are_reduced_too),
         cmocka_unit_test(simplifying_steps_come_to_an_end),
