@@ -73,5 +73,6 @@ bool sim_kept_stream(const struct sim_run *run, const struct dfs_id *file)
     const struct meta_session *session = upload != NULL ? meta_sessions_find(meta->sessions, upload->session) : NULL;
 
     return session != NULL && session->is_mount && upload->size_bytes == DFS_SIZE_UNKNOWN &&
-           meta_session_silent_ns(meta, session) > DFS_LEASE_NS;
+           (meta_session_silent_ns(meta, session) > DFS_LEASE_NS ||
+            meta->fair - session->returned_at < meta->config.upload_lease_ns);
 }

@@ -89,6 +89,9 @@ static bool is_paused_stream(const struct dfs_meta *meta, const struct meta_uplo
 
     if (session == NULL || !session->is_mount || upload->size_bytes != DFS_SIZE_UNKNOWN)
         return false;
+    /* The mount's timers stood still, so it renews the upload up to half a lease after the pause. */
+    if (session->returned_at != 0 && meta->fair - session->returned_at < meta->config.upload_lease_ns)
+        return true;
     return session->has_lapsed ? !is_space_needed(meta, upload->account, meta->now - PINNED_AGAIN_NS)
                                : meta_session_silent_ns(meta, session) >= PINNED_AGAIN_NS;
 }

@@ -175,6 +175,8 @@ static void pins_replace(struct dfs_meta *meta, struct meta_session *session, co
     }
     session->is_on_probation = false;
     session->echoed = body->stamp;
+    if (meta_session_silent_ns(meta, session) > DFS_LEASE_NS * 3 / 2) /* even an idle mount renews once per lease */
+        session->returned_at = meta->fair;
     session->renewed_at = meta->fair;
     session->reported_at = dfs_time_max(session->reported_at, body->stamp);
     meta_unreported_prune(session);
