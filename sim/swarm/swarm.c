@@ -377,6 +377,7 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
     const int64_t drawn =
         chance(&swarm, DRAW_METADATA, 0, SEVERAL_METADATA_PERCENT) ? between(&swarm, DRAW_METADATA, 1, 2, 3) : 1;
 
+    swarm.metadata_given = metadata;
     swarm.metadata = metadata > 0 ? metadata : (uint32_t)drawn;
     swarm.beyond = !is_aimed && chance(&swarm, DRAW_BEYOND, 0, BEYOND_PERCENT);
     sim_scenario_init(scenario);

@@ -52,6 +52,7 @@ void sim_swarm_backups(struct swarm *swarm)
     struct sim_scenario *scenario = swarm->scenario;
 
     scenario->duration_ns = S(25);
+    sim_swarm_prefer_one_metadata(swarm);
     add_writers(swarm);
     add_restores(swarm);
     sim_swarm_snapshots(swarm);

@@ -134,6 +134,7 @@ static void meta_on_backup(struct day *day)
     const int64_t heard_ns = 3 * day->swarm->interval_ns + MS(500);
     struct sim_fault *start;
 
+    sim_swarm_prefer_one_metadata(day->swarm);
     day->at_ns = heard_ns + ms(day, 0, 2000, 6000);
     start = fault_of_set(day, SIM_FAULT_START_ON, 0, day->for_ns, SIM_HOST_META);
     start->disk = SIM_START_OLDER;

@@ -85,8 +85,9 @@ struct swarm {
     int64_t recovery_ns; /* longest expected time from the loss of a server until all copies are replaced */
     uint32_t data;
     uint32_t replication;
-    uint32_t metadata; /* servers */
-    bool beyond;       /* more servers are lost than the copies allow */
+    uint32_t metadata;       /* servers */
+    uint32_t metadata_given; /* by the user; 0: the seed decides */
+    bool beyond;             /* more servers are lost than the copies allow */
     /* the plan of the faults */
     struct window windows[WINDOWS_MAX];
     uint32_t windows_count;
@@ -174,6 +175,13 @@ static inline void sim_swarm_holds_nothing(struct swarm *swarm)
 
     *holds = (struct sim_holds_words){.files = 0};
     dfs_keytable_defaults(dfs_keytable_find(sim_scenario_part("cluster"), "holds")->table, holds);
+}
+
+/* A shared journal makes an older disk harmless, so such a seed would test little with several metadata servers. */
+static inline void sim_swarm_prefer_one_metadata(struct swarm *swarm)
+{
+    if (swarm->metadata_given == 0)
+        swarm->scenario->cluster.metadata = swarm->metadata = 1;
 }
 
 /* swarm_days.c: draws one of the days that operators know. Call it before all other faults are

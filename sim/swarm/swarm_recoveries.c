@@ -29,6 +29,7 @@ static void backup_restored(struct swarm *swarm)
     const int64_t at_ns = MS(number(swarm, 2, 4000, 9000));
     struct sim_fault *restore = fault_of(swarm, SIM_FAULT_START_ON, at_ns, 0, meta);
 
+    sim_swarm_prefer_one_metadata(swarm);
     restore->disk = SIM_START_OLDER;
     restore->restored = true;
     restore->taken_ns = at_ns - MS(number(swarm, 3, 1, 3000));

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 from table import ROOT, Mistake, Mutant
 
 HANG_S = 1800  # a sweep or unit test that takes longer has hung
-SWARM_CPU_S = 180  # for each mutant
+SWARM_CPU_S = 600  # the default for each mutant
 SWARM_BATCH = 50  # seeds between two looks at the budget
 
 
@@ -82,11 +82,11 @@ def sweep(sim: str, run: str, seeds: int, checker: str) -> Outcome:
     return Outcome(checker in reporters(result), seed, " ".join(sorted(reporters(result))))
 
 
-def search_swarm(sim: str, run: str, checker: str) -> Outcome:
+def search_swarm(sim: str, run: str, checker: str, budget_s: int) -> Outcome:
     """Runs seeds until the checker objects. Needs a process to itself, whose children's CPU time it counts."""
     seed, spent = 1, 0.0
     others: set[str] = set()
-    while spent < SWARM_CPU_S:
+    while spent < budget_s:
         failed = results(sim, "sweep", *run.split()[1:], "--seeds", f"{seed}..{seed + SWARM_BATCH - 1}", "--first",
                          "-j", "1", "--timeout", "60s")
         spent = os.times().children_user + os.times().children_system
@@ -120,7 +120,7 @@ def one_run(sim: str, key: str, *words: str) -> str:
     return str(found[0][key]) if found else "no result"
 
 
-def judge(mutant: Mutant, program: str, plain_sim: str, also_swarm: bool) -> Outcome:
+def judge(mutant: Mutant, program: str, plain_sim: str, also_swarm: bool, budget_s: int = SWARM_CPU_S) -> Outcome:
     """`program` is the mutated one (build.program_of), `plain_sim` a dfs-sim without the mutation."""
     how, _, rest = mutant.run.partition(" ")
     if how == "unit":
@@ -142,7 +142,7 @@ def judge(mutant: Mutant, program: str, plain_sim: str, also_swarm: bool) -> Out
         return explore(program, mutant, also_swarm)
     if how == "swarm":
         with multiprocessing.get_context("spawn").Pool(1) as pool:
-            return pool.apply(search_swarm, (program, mutant.run, mutant.caught_by))
+            return pool.apply(search_swarm, (program, mutant.run, mutant.caught_by, budget_s))
     if mutant.caught_by == "trace_hash":
         plain, mutated = (one_run(sim, "trace_hash", mutant.run) for sim in (plain_sim, program))
         return Outcome(mutated not in (plain, "no result"), "1", f"hash {mutated}")

@@ -276,12 +276,12 @@ static void unneeded_faults_and_operations_are_removed(void **state)
     json_decref(file);
 }
 
-/* The script fails, although the fault makes the run vacuous before it. Nothing else is needed. */
+/* The script fails, although the read of a missing file makes the run vacuous before it. Nothing else is needed. */
 static void vacuity_hides_no_failure_of_the_final_steps(void **state)
 {
-    static const char text[] =
-        "{\"dfs_scenario\":1,\"duration\":\"10s\"," CLUSTER "\"workload\":[" MIX "],"
-        "\"faults\":[{\"at\":\"3s\",\"restart\":\"d4\"}],\"script\":[\"client a; a DOMAINS -> next=77\"]}";
+    static const char text[] = "{\"dfs_scenario\":1,\"duration\":\"10s\"," CLUSTER "\"workload\":["
+                               "{\"at\":\"1s\",\"get\":\"x\"}],"
+                               "\"script\":[\"client a; a DOMAINS -> next=77\"]}";
     const struct sim_source source = source_of(text);
     struct sim_shrink shrink = shrink_of(&source, 1);
     struct dfs_why why;
