@@ -8,10 +8,10 @@
 
 struct mark {
     struct sim_path *path;
-    struct dfs_id lost;          /* the acknowledged file; zeros: the last acknowledged change removed the name */
-    struct dfs_id older;         /* what the path had instead, or the last edit of that; zeros: nothing */
-    const struct sim_change *by; /* the last change that concerned it since; NULL: none */
-    bool was_durable;
+    struct dfs_id lost;              /* the acknowledged file; zeros: the last acknowledged change removed the name */
+    struct dfs_id older;             /* what the path had instead, or the last edit of that; zeros: nothing */
+    const struct sim_change *by;     /* the last change that concerned it since; NULL: none */
+    const struct sim_change *undone; /* the change that made `lost` */
 };
 
 struct state {
@@ -24,7 +24,8 @@ struct state {
 
 /* Rollbacks -------------------------------------------------------------------------------------------------------- */
 
-static void mark_lost(struct state *state, struct sim_path *path, const struct sim_effect *effect, bool was_durable)
+static void mark_lost(struct state *state, struct sim_path *path, const struct sim_effect *effect,
+                      const struct sim_change *undone)
 {
     size_t i = 0;
 
@@ -32,8 +33,8 @@ static void mark_lost(struct state *state, struct sim_path *path, const struct s
         i++;
     if (i == state->count)
         state->marks = dfs_grow_array(state->marks, state->count++, sizeof *state->marks);
-    state->marks[i] = (struct mark){
-        .path = path, .lost = effect->has_name ? effect->file : (struct dfs_id){{0}}, .was_durable = was_durable};
+    state->marks[i] =
+        (struct mark){.path = path, .lost = effect->has_name ? effect->file : (struct dfs_id){{0}}, .undone = undone};
 }
 
 static void compare(const struct sim_run *run, struct mark *mark)
@@ -41,7 +42,7 @@ static void compare(const struct sim_run *run, struct mark *mark)
     const struct sim_tree_inode *inode = sim_history_file(run->history, mark->path->name);
     const struct dfs_id found = inode != NULL ? inode->is.file : (struct dfs_id){{0}};
 
-    if (dfs_id_equal(&found, &mark->lost))
+    if (dfs_id_equal(&found, &mark->lost) || sim_history_has(run->history, mark->undone))
         mark->lost = (struct dfs_id){{0}};
     mark->older = found;
     mark->path->is_rolled_back = !dfs_id_is_zero(&mark->lost);
@@ -61,7 +62,7 @@ static void on_rolled_back(struct sim_run *run, void *arg, const struct sim_roll
         if (change->request.verb < SIM_TREE_RESTORE)
             state->other = change;
         for (const struct sim_effect *effect = change->effects; effect != NULL; effect = effect->next)
-            mark_lost(state, sim_ledger_path(&run->ledger, effect->path), effect, change->is_durable);
+            mark_lost(state, sim_ledger_path(&run->ledger, effect->path), effect, change);
     }
     for (size_t i = 0; i < state->count; i++) {
         if (!sim_history_has(run->history, state->marks[i].by))
@@ -156,7 +157,7 @@ static void on_answered(struct sim_run *run, void *arg, const struct sim_operati
 
     (void)run, (void)result;
     for (size_t i = 0; i < state->count && (operation->kind == SIM_OP_REMOVE || operation->kind == SIM_OP_MOVE); i++) {
-        if (state->marks[i].path == operation->path && !state->marks[i].was_durable) {
+        if (state->marks[i].path == operation->path && !state->marks[i].undone->is_durable) {
             state->marks[i].lost = (struct dfs_id){{0}};
             operation->path->is_rolled_back = false;
         }

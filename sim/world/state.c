@@ -34,17 +34,18 @@ int sim_verdict_exit_code(enum sim_verdict_kind verdict)
 
 void sim_run_verdict(struct sim_run *run, enum sim_verdict_kind verdict, const char *format, ...)
 {
-    const size_t at = strlen(run->reason);
+    char lines[2][SIM_REASON_BYTES];
+    const bool goes_first = run->verdict == SIM_VACUOUS && verdict > SIM_VACUOUS; /* the first line names the cause */
     va_list arguments;
 
     if (verdict > run->verdict)
         run->verdict = verdict;
-    if (at + 1 >= sizeof run->reason)
-        return;
-    run->reason[at] = '\n';
+    memcpy(lines[goes_first], run->reason, sizeof run->reason);
     va_start(arguments, format);
-    (void)vsnprintf(run->reason + at + (at > 0), sizeof run->reason - at - (at > 0), format, arguments);
+    (void)vsnprintf(lines[!goes_first], sizeof lines[0], format, arguments);
     va_end(arguments);
+    if (snprintf(run->reason, sizeof run->reason, "%s%s%s", lines[0], lines[0][0] != '\0' ? "\n" : "", lines[1]) < 0)
+        run->reason[0] = '\0';
 }
 
 void sim_run_violation(struct sim_run *run, const char *checker, const struct sim_host *host, const char *format, ...)

@@ -276,12 +276,12 @@ static void unneeded_faults_and_operations_are_removed(void **state)
     json_decref(file);
 }
 
-/* The script fails, although the read of a missing file makes the run vacuous before it. Nothing else is needed. */
+/* The script fails, although the expectation makes the run vacuous before it. */
 static void vacuity_hides_no_failure_of_the_final_steps(void **state)
 {
-    static const char text[] = "{\"dfs_scenario\":1,\"duration\":\"10s\"," CLUSTER "\"workload\":["
-                               "{\"at\":\"1s\",\"get\":\"x\"}],"
-                               "\"script\":[\"client a; a DOMAINS -> next=77\"]}";
+    static const char text[] =
+        "{\"dfs_scenario\":1,\"duration\":\"10s\"," CLUSTER "\"expect\":[{\"replicated\":\"all\",\"by\":\"1s\"}],"
+        "\"script\":[\"client a; a DOMAINS -> next=77\"]}";
     const struct sim_source source = source_of(text);
     struct sim_shrink shrink = shrink_of(&source, 1);
     struct dfs_why why;
@@ -289,7 +289,7 @@ static void vacuity_hides_no_failure_of_the_final_steps(void **state)
     (void)state;
     assert_int_equal(sim_shrink_run(&shrink, &why), DFS_OK);
     assert_string_equal(shrink.verdict, "fail");
-    assert_int_equal(shrink.faults_after + shrink.works_after, 0);
+    assert_non_null(strstr(shrink.way, "script["));
 }
 
 /* Twenty uploads through a slow link take far longer than `settle`, but keep ending. A partition stops them. */
