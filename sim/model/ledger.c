@@ -528,11 +528,12 @@ static bool answer_version(const struct sim_operation *read, struct sim_ledger_v
     return true;
 }
 
-/* Zeros do not tell which PUT has made the file, because they fit the holes of many. Nor do copied bytes. */
+/* Zeros do not tell which PUT has made the file, because they fit the holes of many. Nor do copied bytes, or a
+ * range that may lie in the base of an append. */
 static bool fits_any_put(struct sim_ledger *ledger, const struct sim_operation *get)
 {
     if (*maker_of(ledger, &get->file) != 0 ||
-        (ledger->asked[SIM_OP_COPY] == 0 &&
+        (ledger->asked[SIM_OP_COPY] == 0 && (get->kind == SIM_OP_GET || ledger->appends_count == 0) &&
          (get->got_bytes == 0 || get->got[0] != 0 || memcmp(get->got, get->got + 1, get->got_bytes - 1) != 0)))
         return false;
     const bool fits = put_of(ledger, get) != 0;

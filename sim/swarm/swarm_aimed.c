@@ -176,6 +176,7 @@ static struct sim_operator_words *final_steps(struct storm *storm)
     scenario->cluster.features = true;
     scenario->admin.lost_replies_ppb = one_in(storm, 2) ? DFS_SHARE_ONE / 100 * roll(storm, 1, 10) : 0;
     (void)add_mix(storm, 8, OP(PUT), OP(REMOVE));
+    (void)sim_swarm_step(storm->swarm, SIM_OP_PUT, 0, "first");
     sim_swarm_features(storm->swarm);
     return &scenario->admin;
 }
