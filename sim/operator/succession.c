@@ -16,7 +16,9 @@
 #define SERVERS 2
 #define EVERY_NS (350 * DFS_MILLISECONDS)
 #define STALL_NS (30 * DFS_SECONDS)
-#define FULL_STALL_NS (15 * DFS_SECONDS) /* the only fault is one server's full disk */
+/* If the only fault is one server's full disk: the leader waits 10 s, the successor learns of its turn at its next
+ * report, and its first change waits for the lease of the server that cannot copy it. */
+#define FULL_STALL_NS (12 * DFS_SECONDS + DFS_AUTH_REPORT_EVERY_NS + DFS_AUTH_LEASE_NS)
 #define SCOPE "r:/"
 
 static const char *const users[SERVERS] = {"counter1", "counter2"};

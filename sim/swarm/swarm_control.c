@@ -233,7 +233,7 @@ static void hand_auth_over(struct dice *dice)
     sim_host_refs_add(&sim_swarm_fault(&dice->swarm, SIM_FAULT_CONTROL_HOSTS, MS(500), 0)->hosts, SIM_HOST_ALL_META, 0);
     if (hits(dice, AUTH_DISK_PERCENT)) {
         struct sim_fault *fault =
-            sim_swarm_fault(&dice->swarm, SIM_FAULT_DISK_FULL, at_ns, MS(roll(dice, 16000, 28000)));
+            sim_swarm_fault(&dice->swarm, SIM_FAULT_DISK_FULL, at_ns, MS(roll(dice, 20000, 28000)));
 
         sim_host_refs_add(&fault->hosts, SIM_HOST_AUTH, hits(dice, 30));
         /* A primary that stays in office shows only after the handover is overdue. */
