@@ -311,7 +311,8 @@ static void print_lost(FILE *out, const json_t *result)
 
         (void)fprintf(out, "%s%s (%s", i > 0 ? ", " : "", text(file, "path"), text(file, "status"));
         if (integer(file, "trashed_version") > 0)
-            (void)fprintf(out, ", version %lld in the trash", (long long)integer(file, "trashed_version"));
+            (void)fprintf(out, ", version %lld %s", (long long)integer(file, "trashed_version"),
+                          json_is_true(json_object_get(file, "in_snapshot")) ? "kept by a snapshot" : "in the trash");
         (void)fprintf(out, ")");
     }
     (void)fprintf(out, "%s\n", count > SHOWN_MAX ? " and others (see --json)" : "");
@@ -396,6 +397,7 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
         (void)fprintf(out, "  settled      idle %s at %.3f s; %lld files read back",
                       json_is_true(json_object_get(stats, "metadata_down")) ? "without a metadata server"
                       : json_object_get(stats, "unrepaired") != NULL        ? "but under-replicated"
+                      : integer(stats, "files_lost") > 0                    ? "but with lost files"
                                                                             : "and fully repaired",
                       (double)json_integer_value(settled) / 1e3, (long long)integer(stats, "files_read_back"));
     if (json_is_integer(settled) && integer(stats, "trash_read_back") > 0)

@@ -3,6 +3,7 @@
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/operator.h"
 #include "sim/report/report.h"
+#include "sim/run/audit.h"
 #include "sim/run/expect.h"
 #include "sim/run/run.h"
 #include "sim/s3/s3.h"
@@ -65,6 +66,8 @@ static json_t *unread_json(const struct sim_run *run)
 
         if (unread->trashed != 0)
             (void)json_object_set_new(file, "trashed_version", json_integer((json_int_t)unread->trashed));
+        if (sim_audit_is_of_snapshot(run, unread))
+            (void)json_object_set_new(file, "in_snapshot", json_true());
         (void)json_array_append_new(list, file);
     }
     return list;

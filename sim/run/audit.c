@@ -35,7 +35,7 @@ void sim_audit(struct sim_run *run, enum sim_audit_pass pass)
     sim_audit_judge(run, pass, &readers, &list);
     dfs_free(list.at);
     if (pass != SIM_AUDIT_CURRENT)
-        sim_audit_snapshots(run);
+        sim_audit_snapshots(run, pass == SIM_AUDIT_TRASH);
     if (is_thorough && readers.untouched)
         sim_audit_fsck(run, readers.clients[0]);
 }

@@ -25,8 +25,12 @@ void sim_audit_free(struct sim_run *run); /* after the world */
  * which servers have it, what metadata says of it, and which hosts have a fault. */
 void sim_audit_stuck(struct sim_run *run);
 
-/* Counts as lost each version that only snapshots keep, if a block of it has no intact replica on any disk. The audit
- * does this too, but the operator has deleted its snapshots by then. */
-void sim_audit_snapshots(struct sim_run *run);
+/* Counts as lost each version that only snapshots keep, if a block of it has no intact replica on any disk or, with
+ * `needs_server`, on any server that can serve it. The audit does this too, but the operator has deleted its snapshots
+ * by then. */
+void sim_audit_snapshots(struct sim_run *run, bool needs_server);
+
+/* Whether the lost version is an older one that a snapshot kept. */
+bool sim_audit_is_of_snapshot(const struct sim_run *run, const struct sim_unread *unread);
 
 #endif

@@ -2,12 +2,11 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "sim/run/audit_internal.h"
 #include "sim/workload/workload.h"
 
 #include <string.h>
 
-/* How long metadata may take for a page. */
-#define PAGE_LIMIT_NS (30 * DFS_SECONDS)
 #define SLICE_NS (10 * DFS_MILLISECONDS)
 
 /* A folder that is still to be read. */
@@ -69,7 +68,8 @@ static bool read_page(struct sim_run *run, uint32_t client, struct reading *read
     reading->answered = false;
     if (!sim_workload_question(run->workload, client, DFS_CLIENT_READ_FOLDER, &ask, sizeof ask, on_page, reading))
         return false;
-    for (dfs_time_ns waited = 0; !reading->answered && waited < PAGE_LIMIT_NS && goes_on; waited += SLICE_NS)
+    for (dfs_time_ns waited = 0; !reading->answered && waited < sim_audit_page_limit(run) && goes_on;
+         waited += SLICE_NS)
         goes_on = sim_world_run(run->world, sim_world_now(run->world) + SLICE_NS) != SIM_END_BUDGET;
     sim_workload_question_drop(run->workload);
     return reading->answered;

@@ -4,12 +4,12 @@
 #include "sim/nemesis/loss.h"
 #include "sim/replicas/copies.h"
 #include "sim/replicas/forged.h"
+#include "sim/run/audit_internal.h"
 #include "sim/workload/workload.h"
 
 #include <string.h>
 
 #define SLICE_NS (100 * DFS_MILLISECONDS)
-#define PAGE_LIMIT_NS (30 * DFS_SECONDS)
 
 /* With more paths, the comparison is skipped: its cost grows with the square of their number. */
 #define PATHS_MAX 900
@@ -170,7 +170,7 @@ static bool request_page(struct sim_run *run, struct sim_fsck *fsck)
 
     if (!sim_workload_question(run->workload, fsck->client, DFS_CLIENT_FSCK, &ask, sizeof ask, on_answer, fsck))
         return false;
-    for (dfs_time_ns waited = 0; !fsck->answered && waited < PAGE_LIMIT_NS && continues; waited += SLICE_NS)
+    for (dfs_time_ns waited = 0; !fsck->answered && waited < sim_audit_page_limit(run) && continues; waited += SLICE_NS)
         continues = sim_world_run(run->world, sim_world_now(run->world) + SLICE_NS) != SIM_END_BUDGET;
     sim_workload_question_drop(run->workload);
     return true;

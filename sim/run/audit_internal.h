@@ -14,6 +14,12 @@
 /* How long a running server may take to answer. */
 #define SIM_AUDIT_ANSWER_NS (30 * DFS_SECONDS)
 
+/* A listing also waits until the session of a crashed mount with write-behind has expired. */
+static inline dfs_duration_ns sim_audit_page_limit(const struct sim_run *run)
+{
+    return run->scenario->cluster.mount.write_behind ? SIM_AUDIT_PATIENCE_NS : SIM_AUDIT_ANSWER_NS;
+}
+
 /* One acknowledged version, and the result of reading it. */
 struct sim_audit_file {
     struct sim_path *path;

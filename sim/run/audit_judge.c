@@ -314,8 +314,32 @@ void sim_audit_judge(struct sim_run *run, enum sim_audit_pass pass, const struct
     report_gaps(&judging, pass);
 }
 
+/* Snapshots -------------------------------------------------------------------------------------------------------- */
+
+static bool lacks_server(struct sim_run *run, const struct sim_version *version)
+{
+    struct judging judging = {.run = run};
+
+    sim_serving_servers(run, &judging.serving);
+    for (uint32_t i = 0; i < version->blocks_count; i++) {
+        if (version->blocks[i] != NULL && !is_served(&judging, version->blocks[i]))
+            return true;
+    }
+    return false;
+}
+
+bool sim_audit_is_of_snapshot(const struct sim_run *run, const struct sim_unread *unread)
+{
+    for (const struct sim_version *version = NULL;
+         unread->trashed != 0 && (version = sim_copies_version_next(run->copies, version)) != NULL;) {
+        if (version->number == unread->trashed)
+            return version->snapshots > 0 || (version->unpinned_at != 0 && (version->is_purged || version->is_hidden));
+    }
+    return false;
+}
+
 /* A backup may bring back a snapshot whose blocks were rightly deleted. */
-void sim_audit_snapshots(struct sim_run *run)
+void sim_audit_snapshots(struct sim_run *run, bool needs_server)
 {
     const struct meta_namespace *ns = sim_audit_namespace(run);
     char name[DFS_PATH_BYTES_MAX + 1];
@@ -330,7 +354,10 @@ void sim_audit_snapshots(struct sim_run *run)
             !meta_past_has_version(ns, stored, NULL, NULL))
             continue;
         name[meta_path_write(ns, meta_version_path(ns, stored), name)] = '\0';
-        if (loss_of(run, &file) != SIM_LOSS_GONE)
+        const enum sim_loss loss = loss_of(run, &file);
+
+        if (loss == SIM_LOSS_NONE ||
+            (loss == SIM_LOSS_REACH && !(needs_server && lacks_server(run, version_of(run, &file)))))
             continue;
         file.path = sim_ledger_path(&run->ledger, name);
         lose(run, &file, DFS_DATA_LOST);

@@ -120,7 +120,11 @@ static void add_missing_trash(struct listing *listing, const struct sim_version 
 {
     struct sim_run *run = listing->run;
 
-    if (version->is_hidden || version->is_purged || version->blocks_count == 0 || !sim_copies_are_kept(run, version) ||
+    /* With a leader, sim_audit_snapshots judges what only a snapshot keeps. */
+    const bool is_in_snapshot = listing->ns == NULL && version->snapshots > 0;
+
+    if (((version->is_hidden || version->is_purged) && !is_in_snapshot) || version->blocks_count == 0 ||
+        !sim_copies_are_kept(run, version) ||
         (listing->ns != NULL && meta_namespace_file(listing->ns, &version->file) != NULL))
         return;
     /* The model of settings does not see the commands of a script. */

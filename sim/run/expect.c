@@ -6,6 +6,7 @@
 #include "sim/replicas/copies.h"
 #include "sim/run/audit_internal.h"
 #include "sim/run/balance.h"
+#include "sim/run/audit.h"
 #include "sim/run/drain.h"
 #include "sim/world/listen.h"
 #include "sim/nemesis/nemesis.h"
@@ -1070,9 +1071,12 @@ static void judge_unread(struct sim_run *run)
         if (sim_expect_means_loss(run->scenario, &run->ledger, unread->path))
             continue;
         if (count++ < NAMED_MAX &&
-            used + strlen(unread->path) + strlen(status) + sizeof ",  ( in the trash)" < sizeof names)
+            used + strlen(unread->path) + strlen(status) + sizeof ",  ( in a snapshot)" < sizeof names)
             used += (size_t)snprintf(names + used, sizeof names - used, "%s%s (%s%s)", used > 0 ? ", " : "",
-                                     unread->path, status, unread->trashed != 0 ? " in the trash" : "");
+                                     unread->path, status,
+                                     sim_audit_is_of_snapshot(run, unread) ? " in a snapshot"
+                                     : unread->trashed != 0                ? " in the trash"
+                                                                           : "");
     }
     if (count > 0)
         sim_run_verdict(run, SIM_FAIL,

@@ -559,7 +559,7 @@ bool sim_run_begin(struct sim_run *run)
 void sim_run_stop(struct sim_run *run)
 {
     run->over = true;
-    sim_audit_snapshots(run);
+    sim_audit_snapshots(run, false);
     sim_workload_stop(run->workload);
     sim_nemesis_stop(run->nemesis);
 }
