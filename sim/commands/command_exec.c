@@ -23,6 +23,16 @@ static bool read_max_bytes(void *base, const char *text, struct dfs_why *ret_why
     return dfs_size_parse(text, &((struct sim_exec_options *)base)->max_bytes, ret_why) == DFS_OK;
 }
 
+static bool read_check(void *base, const char *text, struct dfs_why *ret_why)
+{
+    struct sim_exec_options *options = base;
+    const bool is_first = options->check == NULL;
+
+    options->check = (char *)(uintptr_t)text;
+    dfs_why_set(ret_why, "may be given only once; join the commands with &&");
+    return is_first;
+}
+
 #define AT(member) offsetof(struct sim_exec_options, member)
 
 static const struct sim_option exec_options[] = {
@@ -33,8 +43,8 @@ static const struct sim_option exec_options[] = {
      .help = "run COMMAND once for each of these seeds (default: 1)"},
     {.name = "check",
      .argument = "CMD",
-     .type = SIM_OPTION_TEXT,
-     .offset = AT(check),
+     .type = SIM_OPTION_CUSTOM,
+     .read = read_check,
      .help = "when the cluster has recovered, run this shell command on fresh mounts; it must exit with 0"},
     {.name = "pace",
      .argument = "fast|real",

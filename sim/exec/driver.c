@@ -1,6 +1,8 @@
 /* The course of a run: mount, run the job, and after the audit remount and run the check. */
 #include "sim/exec/exec.h"
 
+#include "core/base/mem.h"
+#include "sim/nemesis/nemesis.h"
 #include "sim/workload/workload.h"
 
 #include <errno.h>
@@ -14,6 +16,9 @@
 
 /* For the check, whose faults have ended: only a permanent one can delay it this long. */
 #define CHECK_LIMIT_NS (3600 * DFS_SECONDS)
+
+/* The usual default of "duration" is shorter than the outages that a mount survives. */
+#define JOB_LIMIT_NS (3600 * DFS_SECONDS)
 
 struct phase {
     struct exec *exec;
@@ -54,6 +59,15 @@ static void advance(struct phase *phase, dfs_duration_ns duration)
 
 /* Mounts ----------------------------------------------------------------------------------------------------------- */
 
+/* A program runs on the clients whose mounts it uses, and dies with any of them. */
+static void kill_program(struct exec *exec)
+{
+    exec->has_lost_client = true;
+    exec_faults_expose(exec);
+    if (exec->is_running && exec->tape.is_live)
+        exec_sandbox_kill(&exec->live.sandbox);
+}
+
 static void on_host(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change)
 {
     struct exec *exec = state;
@@ -65,9 +79,8 @@ static void on_host(struct sim_run *run, void *state, struct sim_host *host, enu
         if (change != SIM_HOST_CRASHED && change != SIM_HOST_STOPPED)
             return;
         exec->mounts[i].is_down = true;
-        exec->has_lost_client = true;
-        if (exec->is_running && exec->tape.is_live)
-            exec_sandbox_kill(&exec->live.sandbox);
+        if ((exec->used & 1u << i) != 0)
+            kill_program(exec);
     }
 }
 
@@ -76,6 +89,7 @@ static void open_mounts(struct exec *exec)
     for (uint32_t i = 0; i < exec->mounts_count; i++)
         exec_mount_open(&exec->mounts[i]);
     exec->is_open = true;
+    exec->used = 0;
 }
 
 /* A client is restarted for a fresh mount, or because it has open files that no kernel will release. */
@@ -137,27 +151,40 @@ static void admit(struct phase *phase, struct exec_mount *mount, const struct ex
     struct sim_run *run = phase->exec->run;
 
     if (exec_request_is_call(request->bytes)) {
+        phase->exec->used |= 1u << mount->index;
+        if (mount->is_down && !phase->exec->has_lost_client)
+            kill_program(phase->exec);
         if (!run->over) {
             phase->exec->calls++;
             sim_run_event(run, SIM_EVENT_CALL, mount->host);
         }
         (void)sim_workload_login(run->workload, mount->index);
         advance(phase, CALL_NS);
+        if (!exec_request_is_release(request->bytes))
+            exec_faults_expose(phase->exec);
     }
     exec_mount_request(mount, request->bytes, request->count);
 }
 
-static void judge_exit(const struct phase *phase, int status)
+static void judge_exit(const struct phase *phase, const struct exec_input *input)
 {
     struct exec *exec = phase->exec;
+    const int status = (int)input->value;
 
+    /* These are the shell's codes for a bad command. After a call, they may mean that a file on a mount is lost. */
+    if (exec->run->over && exec->used == 0 && (WEXITSTATUS(status) == 126 || WEXITSTATUS(status) == 127)) {
+        exec->failure_code = 2;
+        dfs_why_set(&exec->failure, "--check: the command was not found or is not executable");
+    }
     if (exec->has_lost_client && !exec->run->over && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
         exec->is_killed = true;
     else if (WIFSIGNALED(status))
         sim_run_violation(exec->run, phase->name, NULL, "the %s was terminated by signal %d (%s)", phase->name,
                           WTERMSIG(status), strsignal(WTERMSIG(status)));
     else if (WEXITSTATUS(status) != 0)
-        sim_run_violation(exec->run, phase->name, NULL, "the %s exited with code %d", phase->name, WEXITSTATUS(status));
+        sim_run_violation(exec->run, phase->name, NULL, "the %s exited with code %d%s%.*s", phase->name,
+                          WEXITSTATUS(status), input->count > 0 ? ": " : "", (int)input->count,
+                          (const char *)input->bytes);
 }
 
 static void apply(struct phase *phase, const struct exec_input *input)
@@ -170,7 +197,7 @@ static void apply(struct phase *phase, const struct exec_input *input)
     } else if (input->kind == EXEC_ADVANCE) {
         advance(phase, input->value);
     } else if (input->kind == EXEC_EXITED) {
-        judge_exit(phase, (int)input->value);
+        judge_exit(phase, input);
     } else if (input->kind == EXEC_LIMIT) {
         sim_run_verdict(exec->run, SIM_STUCK, "the %s was killed at %.3f s, because it exceeded %.*s", phase->name,
                         (double)sim_run_time(exec->run) / 1e9, (int)input->count, (const char *)input->bytes);
@@ -225,6 +252,8 @@ static void run_job(struct sim_run *run, void *arg)
     run_phase(&job);
     exec->is_complete = !job.is_abandoned;
     exec->scenario->duration_ns = (int64_t)sim_run_time(run);
+    sim_nemesis_job_ended(run->nemesis);
+    exec_faults_report(exec);
     if (exec->is_complete && exec->calls == 0)
         sim_run_verdict(run, SIM_VACUOUS, "the job never used a mount; it must work in $DFS_MOUNT");
     if (!exec->has_check || !exec->is_complete)
@@ -249,6 +278,16 @@ static void run_check(struct sim_run *run, void *arg)
 
 /* The extension of the job ----------------------------------------------------------------------------------------- */
 
+/* Whether the duration decides how many operations or faults there are, or when. */
+static bool fills_duration(const struct sim_scenario *scenario)
+{
+    bool fills = scenario->works_count > 0 || scenario->s3.gateways > 0;
+
+    for (size_t i = 0; i < scenario->faults_count; i++)
+        fills |= scenario->faults[i].kind == SIM_FAULT_RANDOM || scenario->faults[i].is_again;
+    return fills;
+}
+
 static bool prepare(struct sim_scenario *scenario, void *arg, struct dfs_why *ret_why)
 {
     struct exec *exec = arg;
@@ -266,6 +305,8 @@ static bool prepare(struct sim_scenario *scenario, void *arg, struct dfs_why *re
     else if (mounts > EXEC_MOUNTS_MAX)
         problem = "more than 16 mounts; set a lower \"mounts\" in \"cluster\"";
     cluster->mounts = mounts;
+    if (!exec->has_duration && !fills_duration(scenario))
+        scenario->duration_ns = JOB_LIMIT_NS;
     exec->scenario = scenario;
     if (problem != NULL)
         dfs_why_set(ret_why, "%s: exec does not support %s", dfs_quote_text(exec->options->file).text, problem);
@@ -278,6 +319,7 @@ static void attach(struct sim_run *run, void *arg)
     struct exec *exec = arg;
 
     exec->run = exec->tape.run = run;
+    run->ledger.has_folders = true; /* as for other programs: the history, not the ledger, knows the job's files */
     exec->io_errors = json_array();
     exec->mount_options.writes_behind = run->scenario->cluster.mount.write_behind;
     exec->mount_options.has_xattrs = true;
@@ -291,6 +333,7 @@ static void attach(struct sim_run *run, void *arg)
         dfs_buf_pool_init(&exec->mounts[i].mount.receiver.pool, SIZE_MAX / 2);
     }
     sim_run_listen(run, "exec", &hooks, exec);
+    exec_faults_attach(exec);
 }
 
 static void finish(json_t *outcome, void *arg)
@@ -299,6 +342,7 @@ static void finish(json_t *outcome, void *arg)
 
     for (uint32_t i = 0; i < exec->mounts_count; i++)
         dfs_buf_pool_close(&exec->mounts[i].mount.receiver.pool);
+    dfs_free(exec->faults);
     (void)json_object_set_new(json_object_get(outcome, "result"), "job",
                               json_pack("{s:I, s:I, s:b, s:o}", "calls", (json_int_t)exec->calls, "ended_at_ms",
                                         (json_int_t)exec->scenario->duration_ns / 1000000, "killed", exec->is_killed,
@@ -314,5 +358,5 @@ static void finish(json_t *outcome, void *arg)
 
 struct sim_job_extension exec_extension(struct exec *exec)
 {
-    return (struct sim_job_extension){prepare, attach, {run_job, run_check, exec}, finish};
+    return (struct sim_job_extension){prepare, attach, {run_job, run_check, exec}, finish, exec->wall};
 }

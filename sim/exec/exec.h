@@ -41,6 +41,10 @@ struct exec_live {
     dfs_time_ns last_input_at; /* virtual */
     bool follows_request;
     uint32_t turn;
+    int errors;          /* the read end of sandbox.errors */
+    char last_line[256]; /* of those errors; not terminated */
+    size_t last_line_bytes;
+    bool is_line_complete;
 };
 
 struct exec {
@@ -50,6 +54,8 @@ struct exec {
     bool has_check;
     uint32_t uid;
     uint32_t gid;
+    dfs_wall_ns wall;  /* the real time at which the live run began */
+    bool has_duration; /* the scenario states it */
 
     struct sim_scenario *scenario;
     struct sim_run *run;
@@ -57,8 +63,10 @@ struct exec {
     struct exec_mount mounts[EXEC_MOUNTS_MAX];
     uint32_t mounts_count;
     struct exec_live live;
-    bool is_open;    /* the mounts are */
-    bool is_running; /* a program uses them */
+    bool is_open;              /* the mounts are */
+    bool is_running;           /* a program uses them */
+    uint32_t used;             /* a bit for each mount that this program has called */
+    struct exec_fault *faults; /* one for each of the scenario */
     bool has_lost_client;
     bool is_killed;   /* the job was, for that reason */
     bool is_complete; /* the job has ended within its limits */
@@ -71,6 +79,11 @@ struct exec {
 
 /* driver.c: the course of a run, and its verdict. */
 struct sim_job_extension exec_extension(struct exec *exec);
+
+/* faults.c: lists the faults that the job has not been exposed to as unchecked. */
+void exec_faults_attach(struct exec *exec);
+void exec_faults_expose(struct exec *exec); /* the job depends on the cluster at this moment */
+void exec_faults_report(struct exec *exec);
 
 /* live.c: the inputs of a live run. If the first two return false, they have set `failure`. */
 bool exec_live_start(struct exec *exec, char *const *argv);
@@ -86,7 +99,8 @@ bool exec_mount_invalidated(struct exec_mount *mount, uint64_t number); /* false
 void exec_mount_tend(struct exec_mount *mount);                         /* between steps: does the deferred work */
 
 /* requests.c: matches replies with requests, and reports I/O errors. */
-bool exec_request_is_call(const void *request); /* false for the kernel's housekeeping */
+bool exec_request_is_call(const void *request);    /* false for the kernel's housekeeping */
+bool exec_request_is_release(const void *request); /* no program waits for it */
 void exec_request_begin(struct exec_mount *mount, const void *bytes, size_t count);
 void exec_request_end(struct exec_mount *mount, const struct iovec *reply, int parts);
 bool exec_requests_only_wait_for_locks(struct exec_mount *mount);

@@ -11,6 +11,7 @@
 #include "sim/nemesis/nemesis.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -126,21 +127,40 @@ static bool read_request(struct exec *exec, const struct pollfd *kernels, struct
     return false;
 }
 
+/* Passes the check's errors on, and keeps the last line for the result. One read empties the pipe. */
+static void relay_errors(struct exec_live *live)
+{
+    static char bytes[65536];
+    const ssize_t count = read(live->errors, bytes, sizeof bytes);
+
+    (void)fwrite(bytes, 1, count > 0 ? (size_t)count : 0, stderr);
+    for (ssize_t i = 0; i < count; i++) {
+        if (bytes[i] != '\n' && live->is_line_complete)
+            live->last_line_bytes = 0;
+        live->is_line_complete = bytes[i] == '\n';
+        if (!live->is_line_complete && live->last_line_bytes < sizeof live->last_line)
+            live->last_line[live->last_line_bytes++] = (char)(bytes[i] >= ' ' && bytes[i] <= '~' ? bytes[i] : '?');
+    }
+}
+
 static bool receive(struct exec *exec, int wait_ms, struct exec_input *ret_input)
 {
     struct exec_live *live = &exec->live;
-    struct pollfd fds[2 + EXEC_MOUNTS_MAX] = {{live->sandbox.has_exited ? -1 : live->sandbox.reports, POLLIN, 0},
-                                              {live->completions[0], POLLIN, 0}};
+    struct pollfd fds[3 + EXEC_MOUNTS_MAX] = {{live->sandbox.has_exited ? -1 : live->sandbox.reports, POLLIN, 0},
+                                              {live->completions[0], POLLIN, 0},
+                                              {live->errors, POLLIN, 0}};
 
     for (uint32_t i = 0; i < exec->mounts_count; i++)
-        fds[2 + i] = (struct pollfd){live->sandbox.kernels[i], POLLIN, 0};
-    if (poll(fds, 2 + exec->mounts_count, wait_ms) <= 0)
+        fds[3 + i] = (struct pollfd){live->sandbox.kernels[i], POLLIN, 0};
+    if (poll(fds, 3 + exec->mounts_count, wait_ms) <= 0)
         return false;
     if (fds[0].revents != 0)
         exec_sandbox_read(&live->sandbox);
+    if (fds[2].revents != 0)
+        relay_errors(live);
     if (fds[1].revents != 0)
         return read(fds[1].fd, ret_input, sizeof *ret_input) > 0;
-    return read_request(exec, fds + 2, ret_input);
+    return read_request(exec, fds + 3, ret_input);
 }
 
 /* Returns false if nothing has happened. */
@@ -165,7 +185,8 @@ static bool try_next(struct exec *exec, struct exec_input *ret_input)
     else if (receive(exec, pace.wait_ms, ret_input))
         exec->live.last_input_at = sim_run_time(exec->run);
     else if (had_exited && waiting == FOR_NOTHING)
-        *ret_input = (struct exec_input){EXEC_EXITED, .value = (uint64_t)exec->live.sandbox.status};
+        *ret_input = (struct exec_input){EXEC_EXITED, .value = (uint64_t)exec->live.sandbox.status,
+                                         .bytes = exec->live.last_line, .count = exec->live.last_line_bytes};
     else if (pace.stride > 0)
         *ret_input = (struct exec_input){EXEC_ADVANCE, .value = pace.stride};
     else
@@ -190,6 +211,17 @@ bool exec_live_next(struct exec *exec, struct exec_input *ret_input)
     return true;
 }
 
+/* Only for the check, so that the job keeps its terminal. */
+static bool open_errors(struct exec *exec)
+{
+    int ends[2] = {-1, -1};
+    const bool is_open = !exec->run->over || pipe2(ends, O_CLOEXEC) == 0;
+
+    exec->live.errors = ends[0];
+    exec->live.sandbox.errors = ends[1];
+    return is_open;
+}
+
 bool exec_live_start(struct exec *exec, char *const *argv)
 {
     struct exec_live *live = &exec->live;
@@ -200,8 +232,8 @@ bool exec_live_start(struct exec *exec, char *const *argv)
     live->sandbox.diverts_output = exec->options->json;
     live->real_start = real_now();
     live->virtual_start = live->last_input_at = sim_run_time(exec->run);
-    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, live->completions) != 0)
-        dfs_why_set(&exec->failure, "cannot create a socket pair: %s", strerror(errno));
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, live->completions) != 0 || !open_errors(exec))
+        dfs_why_set(&exec->failure, "cannot create a socket pair or pipe: %s", strerror(errno));
     else if (exec_sandbox_open(&live->sandbox, argv, &exec->failure))
         return true;
     exec->failure_code = 7;
@@ -213,4 +245,8 @@ void exec_live_stop(struct exec *exec)
     exec_sandbox_close(&exec->live.sandbox);
     (void)close(exec->live.completions[0]);
     (void)close(exec->live.completions[1]);
+    if (exec->live.errors >= 0) {
+        (void)close(exec->live.errors);
+        (void)close(exec->live.sandbox.errors);
+    }
 }

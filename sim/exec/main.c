@@ -12,11 +12,22 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #define BUILD DFS_VERSION DFS_COMMIT
+
+static bool states_duration(const struct sim_source *source)
+{
+    json_t *scenario = json_loadb(source->bytes, source->count, 0, NULL);
+    const bool states = scenario == NULL || json_object_get(scenario, "duration") != NULL;
+
+    json_decref(scenario);
+    return states;
+}
 
 /* Returns 0 and a new reference to the result, or an exit code after printing an error. */
 static int run(struct exec *exec, const struct sim_source *source, uint64_t seed, json_t **ret_result)
@@ -24,6 +35,7 @@ static int run(struct exec *exec, const struct sim_source *source, uint64_t seed
     const struct sim_job_extension extension = exec_extension(exec);
     struct sim_job job = exec->options->job;
 
+    exec->has_duration = states_duration(source);
     job.source = source;
     job.seed = seed;
     job.extension = &extension;
@@ -45,8 +57,8 @@ static void print_result(const struct sim_exec_options *options, const json_t *r
     const json_t *job = json_object_get(result, "job");
     char repeat[SIM_REPEAT_BYTES];
 
-    (void)snprintf(repeat, sizeof repeat, "%s replay %s", sim_shell_word(program_invocation_name).text,
-                   sim_shell_word(file).text);
+    (void)snprintf(repeat, sizeof repeat, "%s replay %s    # for details, add --html FILE or --trace FILE",
+                   sim_shell_word(program_invocation_name).text, sim_shell_word(file).text);
     if (options->json) {
         (void)json_dumpf(result, stdout, JSON_COMPACT);
         (void)putchar('\n');
@@ -71,10 +83,11 @@ static json_t *ending_of(const json_t *result)
 
 static int save(const struct exec *exec, const struct sim_source *source, json_t *result, const char *file)
 {
-    json_t *header = json_pack("{s:s, s:s, s:s%, s:O, s:I, s:I, s:b, s:o}", "build", BUILD, "file",
-                               dfs_quote_text(basename(source->file)).text, "scenario", source->bytes, source->count,
-                               "seed", json_object_get(result, "seed"), "uid", (json_int_t)exec->uid, "gid",
-                               (json_int_t)exec->gid, "check", exec->has_check, "ending", ending_of(result));
+    json_t *header =
+        json_pack("{s:s, s:s, s:s%, s:O, s:I, s:I, s:b, s:I, s:o}", "build", BUILD, "file",
+                  dfs_quote_text(basename(source->file)).text, "scenario", source->bytes, source->count, "seed",
+                  json_object_get(result, "seed"), "uid", (json_int_t)exec->uid, "gid", (json_int_t)exec->gid, "check",
+                  exec->has_check, "wall", (json_int_t)exec->wall, "ending", ending_of(result));
     const int code = exec_recording_save(file, header, exec->tape.fd);
 
     if (code == 0)
@@ -83,14 +96,41 @@ static int save(const struct exec *exec, const struct sim_source *source, json_t
     return code;
 }
 
+/* Of the seeds that have run. */
+struct tally {
+    enum sim_verdict_kind worst;
+    uint64_t passed;
+    uint64_t killed;
+    uint64_t unexposed;
+};
+
+static void tally_add(struct tally *tally, const json_t *result)
+{
+    const enum sim_verdict_kind verdict = sim_result_verdict(result);
+
+    tally->worst = verdict > tally->worst ? verdict : tally->worst;
+    tally->passed += verdict == SIM_PASS;
+    tally->killed += json_is_true(json_object_get(json_object_get(result, "job"), "killed"));
+    tally->unexposed += json_object_get(json_object_get(result, "unchecked"), "job_faults") != NULL;
+}
+
+static dfs_wall_ns wall_now(void)
+{
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    return (dfs_wall_ns)now.tv_sec * DFS_SECONDS + (dfs_wall_ns)now.tv_nsec;
+}
+
 static int run_seed(const struct sim_exec_options *options, const struct sim_source *source, uint64_t seed,
-                    enum sim_verdict_kind *ret_verdict)
+                    struct tally *tally)
 {
     struct exec exec = {.options = options,
                         .tape = {.is_live = true, .fd = memfd_create("tape", MFD_CLOEXEC)},
                         .has_check = options->check != NULL,
                         .uid = geteuid(),
-                        .gid = getegid()};
+                        .gid = getegid(),
+                        .wall = wall_now()};
     const char *name = basename(source->file);
     const char *suffix = strrchr(name, '.');
     char file[2 * PATH_MAX];
@@ -100,8 +140,8 @@ static int run_seed(const struct sim_exec_options *options, const struct sim_sou
     (void)snprintf(file, sizeof file, "%s/%.*s-%" PRIu64 ".calls", options->recordings,
                    suffix != NULL ? (int)(suffix - name) : NAME_MAX, name, seed);
     if (code == 0) {
-        *ret_verdict = sim_result_verdict(result);
-        if (*ret_verdict != SIM_PASS || options->records_all)
+        tally_add(tally, result);
+        if (sim_result_verdict(result) != SIM_PASS || options->records_all)
             code = save(&exec, source, result, file);
         print_result(options, result, file);
     }
@@ -110,26 +150,38 @@ static int run_seed(const struct sim_exec_options *options, const struct sim_sou
     return code;
 }
 
+/* Input is not forwarded: only the first seed would get it, and an idle pipe would block the job. */
+static void warn_of_input(void)
+{
+    int bytes = 0;
+
+    if (!isatty(STDIN_FILENO) && ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes != 0)
+        (void)fputs("dfs-sim: warning: the job did not get the standard input; use -- sh -c 'COMMAND <FILE'\n", stderr);
+}
+
 static int run_seeds(const struct sim_exec_options *options, const struct sim_source *source)
 {
-    enum sim_verdict_kind worst = SIM_PASS;
-    uint64_t passed = 0;
+    struct tally tally = {.worst = SIM_PASS};
     uint64_t seed = options->first_seed;
 
-    for (; seed <= options->last_seed && (worst == SIM_PASS || options->keeps_going); seed++) {
-        enum sim_verdict_kind verdict = SIM_PASS;
-        const int code = run_seed(options, source, seed, &verdict);
+    for (; seed <= options->last_seed && (tally.worst == SIM_PASS || options->keeps_going); seed++) {
+        const int code = run_seed(options, source, seed, &tally);
 
         if (code != 0)
             return code;
-        passed += verdict == SIM_PASS;
-        worst = verdict > worst ? verdict : worst;
     }
-    if (!options->json && options->first_seed < options->last_seed)
-        (void)printf("%" PRIu64 " of %" PRIu64 " seeds passed%s%s\n", passed, seed - options->first_seed,
-                     options->check == NULL ? "; without --check, the job's files were not verified" : "",
-                     seed <= options->last_seed ? "; use --keep-going to run the rest" : "");
-    return sim_verdict_exit_code(worst);
+    warn_of_input();
+    if (options->json || options->first_seed == options->last_seed)
+        return sim_verdict_exit_code(tally.worst);
+    (void)printf("%" PRIu64 " of %" PRIu64 " seeds passed%s%s\n", tally.passed, seed - options->first_seed,
+                 options->check == NULL ? "; without --check, the job's files were not verified" : "",
+                 seed <= options->last_seed ? "; use --keep-going to run the rest" : "");
+    if (tally.killed > 0)
+        (void)printf("  in %" PRIu64 ", the job was killed with its client\n", tally.killed);
+    if (tally.unexposed > 0)
+        (void)printf("  in %" PRIu64 ", a fault is unchecked, because the job made no call that it could affect\n",
+                     tally.unexposed);
+    return sim_verdict_exit_code(tally.worst);
 }
 
 static int command_exec(const struct sim_exec_options *options)
@@ -172,13 +224,13 @@ static int replay(const struct sim_exec_options *options, const struct exec_reco
 {
     struct sim_source source = {0};
     const char *build = "?";
-    json_int_t seed, uid, gid;
+    json_int_t seed, uid, gid, wall;
     int has_check;
     json_t *result = NULL;
 
-    if (json_unpack(recording->header, "{s:s, s:s, s:s%, s:I, s:I, s:I, s:b}", "build", &build, "file", &source.file,
-                    "scenario", &source.bytes, &source.count, "seed", &seed, "uid", &uid, "gid", &gid, "check",
-                    &has_check) != 0 ||
+    if (json_unpack(recording->header, "{s:s, s:s, s:s%, s:I, s:I, s:I, s:b, s:I}", "build", &build, "file",
+                    &source.file, "scenario", &source.bytes, &source.count, "seed", &seed, "uid", &uid, "gid", &gid,
+                    "check", &has_check, "wall", &wall) != 0 ||
         strcmp(build, BUILD) != 0)
         return sim_usage_error("%s was recorded by dfs-sim %s, but this is " BUILD "; replay it with that version",
                                options->file, dfs_quote_text(build).text);
@@ -186,7 +238,8 @@ static int replay(const struct sim_exec_options *options, const struct exec_reco
                         .tape = {.bytes = recording->tape, .count = recording->tape_bytes},
                         .has_check = has_check != 0,
                         .uid = (uint32_t)uid,
-                        .gid = (uint32_t)gid};
+                        .gid = (uint32_t)gid,
+                        .wall = (dfs_wall_ns)wall};
     int code = run(&exec, &source, (uint64_t)seed, &result);
 
     if (code != 0)

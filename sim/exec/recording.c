@@ -2,6 +2,7 @@
 
 #include "core/base/hash.h"
 #include "sim/commands/options.h"
+#include "sim/job/job.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MAGIC "dfs-sim calls\n"
+#define MAGIC SIM_RECORDING_MAGIC
 #define MAGIC_BYTES (sizeof MAGIC - 1)
 
 /* An empty file cannot be mapped, so the mapping has one more byte, which is never read. NULL: see errno. */

@@ -90,6 +90,14 @@ bool exec_request_is_call(const void *request)
            header.opcode != FUSE_BATCH_FORGET;
 }
 
+bool exec_request_is_release(const void *request)
+{
+    struct fuse_in_header header;
+
+    memcpy(&header, request, sizeof header);
+    return header.opcode == FUSE_RELEASE || header.opcode == FUSE_RELEASEDIR;
+}
+
 void exec_request_begin(struct exec_mount *mount, const void *bytes, size_t count)
 {
     struct request *request = dfs_alloc_zero(sizeof *request);

@@ -162,6 +162,8 @@ static _Noreturn void become_program(const struct exec_sandbox *sandbox, char *c
     (void)dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
     if (sandbox->diverts_output)
         (void)dup2(STDERR_FILENO, STDOUT_FILENO);
+    if (sandbox->errors >= 0)
+        (void)dup2(sandbox->errors, STDERR_FILENO);
     (void)setpgid(0, 0); /* `kill 0` in a script must not reach the supervisor */
     (void)sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);

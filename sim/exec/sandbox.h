@@ -23,6 +23,7 @@ struct exec_sandbox {
     uint64_t seed;
     bool writes_behind;
     bool diverts_output; /* the program's standard output goes to standard error */
+    int errors;          /* replaces the program's standard error; -1: nothing does */
 
     char directory[PATH_MAX];     /* the same each time the sandbox is opened */
     int kernels[EXEC_MOUNTS_MAX]; /* /dev/fuse, nonblocking; the caller closes them after the sandbox */

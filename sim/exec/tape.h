@@ -13,7 +13,7 @@ enum exec_input_kind {
     EXEC_REQUEST,     /* `bytes` have come from the kernel of `mount` */
     EXEC_INVALIDATED, /* invalidation number `value` of `mount` is complete */
     EXEC_ADVANCE,     /* the world runs for `value` nanoseconds, or until it has something for a kernel */
-    EXEC_EXITED,      /* the program has ended with the wait status `value`, and the mounts are idle */
+    EXEC_EXITED,      /* the program has ended with wait status `value` and message `bytes`; the mounts are idle */
     EXEC_LIMIT,       /* the program has exceeded the limit that the text in `bytes` names */
     EXEC_FACT         /* see exec_tape_fact */
 };

@@ -86,6 +86,10 @@ static enum dfs_status source_read(const struct sim_source *source, uint64_t see
     const enum dfs_status status =
         sim_scenario_read_with(ret_scenario, source->file, source->bytes, source->count, seed, overrides, ret_error);
 
+    if (source->count >= sizeof SIM_RECORDING_MAGIC &&
+        memcmp(source->bytes, SIM_RECORDING_MAGIC, sizeof SIM_RECORDING_MAGIC - 1) == 0)
+        (void)snprintf(ret_error->text, sizeof ret_error->text, "%s is a recording, not a scenario; use dfs-sim replay",
+                       source->file);
     if (status == DFS_OK && ret_scenario->name[0] == '\0')
         name_after(source->file, ret_scenario->name);
     return status;
@@ -181,7 +185,7 @@ static json_t *run_scenario(const struct sim_job *job, const struct sim_scenario
                                             .attach_arg = attachments};
 
     sim_heap_begin();
-    struct sim_run *run = sim_run_new(scenario, &options);
+    struct sim_run *run = sim_run_new_at(scenario, &options, job->extension != NULL ? job->extension->wall : 0);
     json_t *outcome;
 
     sim_run_drive(run, job->extension != NULL ? &job->extension->driver : NULL);

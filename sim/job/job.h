@@ -35,6 +35,9 @@ void sim_source_close(struct sim_source *source);
 enum dfs_status sim_source_read(const struct sim_source *source, uint64_t seed, struct sim_scenario *ret_scenario,
                                 struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
 
+/* The first line of a recording of `exec`. */
+#define SIM_RECORDING_MAGIC "dfs-sim calls\n"
+
 /* Adds an external workload to a job. All functions are called in the child, with `driver.arg`. */
 struct sim_job_extension {
     /* May change the scenario, also during the run. false: it is unsuitable. */
@@ -42,6 +45,7 @@ struct sim_job_extension {
     void (*attach)(struct sim_run *run, void *arg);
     struct sim_driver driver;
     void (*finish)(json_t *outcome, void *arg); /* after the run has been freed */
+    dfs_wall_ns wall;                           /* when the cluster starts */
 };
 
 struct sim_job {

@@ -514,6 +514,11 @@ void sim_nemesis_stop(struct sim_nemesis *nemesis)
     }
 }
 
+void sim_nemesis_job_ended(struct sim_nemesis *nemesis)
+{
+    nemesis->has_job_ended = true;
+}
+
 void sim_nemesis_each(const struct sim_nemesis *nemesis, void (*each)(void *arg, const struct sim_begun_fault *begun),
                       void *arg)
 {
@@ -622,6 +627,15 @@ static void say_never_triggered(const struct sim_planned *plan, size_t index)
                     (unsigned long long)plan->trigger_seen, plan->trigger_seen == 1 ? "" : "s");
 }
 
+static bool is_after_job(const struct sim_planned *plan)
+{
+    if (!plan->nemesis->has_job_ended || plan->fired)
+        return false;
+    if (plan->fault->triggered)
+        return plan->trigger_seen > 0 && plan->trigger_seen >= (uint64_t)plan->fault->on.nth;
+    return plan->fault->kind != SIM_FAULT_RANDOM || (plan->asked > 0 && plan->passed_over == 0);
+}
+
 /* How often a repeated fault had an effect, at all of its times together. */
 static uint64_t effect_of_all(const struct sim_nemesis *nemesis, size_t first)
 {
@@ -647,7 +661,13 @@ void sim_nemesis_vacuity(struct sim_nemesis *nemesis)
             continue;
         if (plan->fault->line == 0)
             continue; /* the scenario does not name this fault, so it need not have an effect */
-        if (plan->fault->triggered && !plan->fired)
+        if (is_after_job(plan))
+            sim_run_verdict(nemesis->run, SIM_VACUOUS,
+                            "fault %zu (line %u, %s) never took effect: the job ended first, at %.3f s; start faults "
+                            "with \"on\": {\"event\": \"call\"}, or use --pace real if the job computes or sleeps",
+                            i, plan->fault->line, sim_fault_name(plan->fault->kind),
+                            (double)nemesis->run->scenario->duration_ns / 1e9);
+        else if (plan->fault->triggered && !plan->fired)
             say_never_triggered(plan, i);
         else
             say_nothing_happened(plan, i);

@@ -16,6 +16,9 @@ void sim_nemesis_begin(struct sim_nemesis *nemesis);
 /* Called at the end of the scenario's duration: ends all faults that have an end, and lets no new one begin. */
 void sim_nemesis_stop(struct sim_nemesis *nemesis);
 
+/* The job of `exec` has cut the duration short, which explains the faults that have not begun. */
+void sim_nemesis_job_ended(struct sim_nemesis *nemesis);
+
 /* Lets no further fault begin, neither from the scenario nor a random one. Faults in force end at their own time, and
  * crashed hosts start again when the scenario says so. */
 void sim_nemesis_calm(struct sim_nemesis *nemesis);

@@ -111,6 +111,7 @@ struct sim_nemesis {
     uint32_t places_count;   /* the hosts, and the journal that several metadata servers share */
     struct dfs_list turns;   /* faults that affect their hosts one after another */
     struct dfs_list moments; /* times of random faults to come, and those that a new draw has replaced */
+    bool has_job_ended;
     bool stopped;
     bool calm;    /* sim_nemesis_calm */
     bool filters; /* some fault or trigger looks at messages */

@@ -305,8 +305,10 @@ struct sim_random_account sim_nemesis_random_account(const struct sim_nemesis *n
     struct sim_random_account account = {.asked = 0};
 
     for (size_t i = 0; i < nemesis->planned_count; i++) {
-        account.asked += nemesis->planned[i].asked;
-        account.applied += nemesis->planned[i].applied;
+        const struct sim_planned *plan = &nemesis->planned[i];
+
+        account.asked += nemesis->has_job_ended ? plan->applied + plan->passed_over : plan->asked;
+        account.applied += plan->applied;
     }
     return account;
 }

@@ -292,10 +292,12 @@ static const struct sim_hooks coverage_hooks = {.traces = 1u << DFS_TRACE_STATE 
 static const struct sim_hooks transition_hooks = {.traces = 1u << DFS_TRACE_STATE, .trace = on_transition};
 static const struct sim_hooks copies_hooks = {.at_rest = copies_at_rest};
 
-static struct sim_world *make_world(const struct sim_scenario *scenario, const struct sim_run_options *options)
+static struct sim_world *make_world(const struct sim_scenario *scenario, const struct sim_run_options *options,
+                                    dfs_wall_ns wall)
 {
     struct sim_world_options world = sim_world_options_default();
 
+    world.wall = wall != 0 ? wall : world.wall;
     world.link = sim_network_options(&scenario->network, &world.link);
     world.port_bytes_per_second = world.link.bytes_per_second; /* of hosts; only a fault limits a link */
     world.link.bytes_per_second = 0;
@@ -390,6 +392,12 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
 
 struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct sim_run_options *options)
 {
+    return sim_run_new_at(scenario, options, 0);
+}
+
+struct sim_run *sim_run_new_at(const struct sim_scenario *scenario, const struct sim_run_options *options,
+                               dfs_wall_ns wall)
+{
     struct sim_run *run = dfs_alloc_zero(sizeof *run);
 
     run->scenario = scenario;
@@ -397,7 +405,7 @@ struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct si
     run->zero = DFS_NEVER;
     run->fault_last = DFS_NEVER;
     run->exempted = dfs_alloc_zero_array(SIM_EXEMPTION_COUNT, sizeof *run->exempted);
-    run->world = make_world(scenario, options);
+    run->world = make_world(scenario, options, wall);
     sim_ledger_init(&run->ledger);
     run->ledger.has_folders = sim_scenario_has_folders(scenario);
     run->ledger.has_programs = sim_scenario_mounts(scenario) > 0;

@@ -23,6 +23,10 @@
 /* Makes the world and the cluster. The scenario must outlive the run. */
 struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct sim_run_options *options);
 
+/* The same with another date than the fixed one, unless `wall` is 0. */
+struct sim_run *sim_run_new_at(const struct sim_scenario *scenario, const struct sim_run_options *options,
+                               dfs_wall_ns wall);
+
 /* Runs everything from the start to the verdict. Call it once. */
 void sim_run_go(struct sim_run *run);
 

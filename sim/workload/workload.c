@@ -159,13 +159,27 @@ static size_t on_fill_counted(void *arg, uint32_t client, uint64_t source, uint6
     return got;
 }
 
+/* The job of `exec` may leave sparse files that are far larger than memory. */
+static bool has_job(const struct sim_run *run)
+{
+    return run->events_seen[SIM_EVENT_CALL] > 0;
+}
+
+/* No model knows the bytes of a job's file, so they are not kept. The client verifies their checksums. */
+static bool reads_job_file(const struct sim_run *run, const struct sim_operation *get)
+{
+    return has_job(run) && !run->ledger.has_gateways && !dfs_id_is_zero(&get->listed) &&
+           !sim_ledger_has_stored(&run->ledger, &get->listed);
+}
+
 static void on_accept(void *arg, uint32_t client, uint64_t sink, uint64_t offset, const uint8_t *bytes, size_t count)
 {
     struct sim_workload *workload = arg;
     struct sim_operation *operation = operation_by_number(workload, sink);
 
     (void)client;
-    if (operation != NULL && operation->answered_at == DFS_NEVER && !operation->lost)
+    if (operation != NULL && operation->answered_at == DFS_NEVER && !operation->lost &&
+        !reads_job_file(workload->run, operation))
         sim_ledger_got(operation, offset, bytes, count);
 }
 
@@ -823,8 +837,12 @@ void sim_workload_stop(struct sim_workload *workload)
 struct sim_operation *sim_workload_get(struct sim_workload *workload, uint32_t client, const char *path,
                                        uint64_t version)
 {
-    const struct sim_wish wish = {
-        .kind = SIM_OP_GET, .path = path, .version = version, .step = UINT32_MAX, .audit = true};
+    const struct sim_wish wish = {.kind = SIM_OP_GET,
+                                  .path = path,
+                                  .version = version,
+                                  .sparse = has_job(workload->run),
+                                  .step = UINT32_MAX,
+                                  .audit = true};
 
     return ask(workload, client, &wish, SIM_TOKEN_GOOD);
 }

@@ -137,16 +137,53 @@ def test_verdicts():
             (1, CALM, f"{write}; kill -KILL $$", (), "the job was terminated by signal 9"),
             (1, CALM, write, ("--check", 'grep 2 "$DFS_MOUNT_2/file"'), "the check exited with code 1"),
             (3, CALM, "true", (), "never used a mount"),
-            (3, scenario(faults=[{"at": "30s", "crash": "d1"}]), write, (), "never took effect"),
+            (3, scenario(faults=[{"at": "30s", "crash": "d1"}]), write, (), "the job ended first"),
+            (1, CALM, write, ("--check", "seq 99999 >&2; false"), "the check exited with code 1: 99999"),
+            (1, CALM, write, ("--check", '"$DFS_MOUNT/lost"'), "the check exited with code 127"),
             (4, CALM, 'sleep 999 >"$DFS_MOUNT/file"', ("--timeout", "300ms"), "exceeded --timeout"),
             (4, CALM, 'yes >"$DFS_MOUNT/file"', ("--max-bytes", "5MB"), "exceeded --max-bytes")):
         result, _ = execute(code, file, script, *options)
         expect(words in json.dumps(result), f"{script}: {result}")
-    result, _ = execute(4, scenario(faults=[at_call(1, crash="meta", **{"for": "100s"})]), write)
+    outage = [at_call(1, crash="meta", **{"for": "100s"})]
+    execute(0, scenario(faults=outage), write)
+    result, _ = execute(4, scenario(duration="60s", faults=outage), write)
     expect('raise "duration"' in result["reason"], result)
     for options, words in (((), "1 of 2 seeds passed"), (("--keep-going",), "2 of 3 seeds passed")):
         expect_error(1, words, SIM, "exec", CALM, "--seeds", "1..3", "--recordings", TOP, *options,
                      "--", "sh", "-c", f"{write}; [ $DFS_SEED != 2 ]")
+
+
+def test_audit():
+    """The job's files are read back, whatever the check says."""
+    script = 'cd "$DFS_MOUNT"; for i in {1..10}; do echo $i >$i; done; for i in {1..200}; do [ -e . ]; done'
+    for cluster, fault in (({"replication": 1}, {"crash": "d1"}),
+                           ({"config": {"durability": "async"}},
+                            {"crash": ["data", "meta"], "unsynced": "lose", "for": "1s"})):
+        file = scenario(cluster={**HARD, **cluster}, faults=[at_call(200, **fault)])
+        result, _ = execute(1, file, script, "--check", "true")
+        expect(result["stats"]["files_lost"] > 0 and not result["violations"], result)
+    result, _ = execute(0, scenario(), f"{script}; truncate -s 100G 1")
+    expect(result["stats"]["files_read_back"] == 10, result)
+    execute(0, ROOT / "sim/exec/examples/power-cut.json", '"$TESTS/../sim/exec/examples/orders.sh" close "$TOP/log"')
+
+
+def test_faults_that_miss_the_job():
+    script = 'echo 1 >"$DFS_MOUNT/file"'
+    last = execute(0, scenario(), script)[0]["job"]["calls"]
+    for nth, host, misses in ((2, "meta", False), (2, "c1", False), (2, "c2", True), (last, "meta", True)):
+        result, _ = execute(0, scenario(faults=[at_call(nth, crash=host, **{"for": "1s"})]), script)
+        expect(("job_faults" in result["unchecked"]) == misses and result["job"]["killed"] == (host == "c1"), result)
+    for words, job in (("in 2, a fault is unchecked", script),
+                       ("in 2, the job was killed", f"{script}; ls $DFS_MOUNT_2")):
+        expect_error(0, words, SIM, "exec", scenario(faults=[at_call(2, crash="c2")]), "--seeds", "1..2",
+                     "--recordings", TOP, "--", "sh", "-c", job)
+    for fault in ({"random": {"kinds": ["crash"], "rate": 1}, "from": "5s"}, at_call(1, crash="d1", after="9s")):
+        result, _ = execute(3, scenario(faults=[fault]), script)
+        expect("the job ended first" in result["reason"] and "random_faults" not in result["stats"], result)
+
+
+def test_date():
+    execute(0, CALM, 'echo 1 >"$DFS_MOUNT/file"; [ "$DFS_MOUNT/file" -nt "$TOP" ]')
 
 
 def test_io_errors():
@@ -181,6 +218,8 @@ def test_bad_input():
             (2, "then -- and a COMMAND", (CALM, "--")),
             (2, "invalid seed range", (CALM, "--seeds", "2..1", "--", "true")),
             (2, "the command is empty", (CALM, "--check", "", "--", "true")),
+            (2, "only once", (CALM, "--check", "false", "--check", "true", "--", "true")),
+            (2, "was not found", (CALM, "--check", TOP / "absent", "--", "true")),
             (2, "cannot run", (CALM, "--", TOP / "absent")),
             (2, "needs a scenario file", ("swarm", "--", "true")),
             (7, "absent", (TOP / "absent", "--", "true")),
@@ -191,6 +230,9 @@ def test_bad_input():
                         ("simulated kernel", {"cluster": {**HARD, "mount": {"unmount": True}}}),
                         ("operations on mounts", {"workload": [{"rate": 1, "mix": {"calls": 1}}]})):
         expect_error(2, words, SIM, "exec", scenario(**keys), "--", "true")
+    expect_error(2, "use dfs-sim replay", SIM, "run", TOP / "calm-1.calls")
+    expect_error(0, "did not get the standard input", "bash", "-c", '"$@" <<<text', "bash",
+                 SIM, "exec", CALM, "--", "sh", "-c", 'ls "$DFS_MOUNT"')
     expect_error(7, "TMPDIR", SIM, "exec", CALM, "--", "true", env={"TMPDIR": str(TOP / "absent")})
     expect_error(7, "install the package dfs-sim-exec", shutil.copy(SIM, TOP), "exec", CALM, "--", "true")
     without_fuse = ("unshare", "-m" if os.geteuid() == 0 else "-rm", "sh", "-ec",

@@ -105,6 +105,17 @@ static void a_fault_explains_a_loss_in_a_snapshot(void **state)
         PASS);
 }
 
+static void a_version_that_only_a_snapshot_keeps_is_audited(void **state)
+{
+#define PURGED \
+    "'workload':[" PUT ",{'at':'2s','snapshot':'.snapshots/s'},{'at':'3s','remove':'d/a'},{'at':'4s','purge':'d/a'}],"
+    (void)state;
+    REPORTS(PURGED "'faults':[{'at':'6s','crash':'data'}]", FAIL, "kept by a snapshot", "!trash", "!fully repaired");
+    REPORTS(PURGED "'faults':[{'at':'6s','crash':'data','for':'1h'}]", PASS);
+    REPORTS(PURGED "'faults':[{'at':'6s','crash':['d1','d2']}]", PASS);
+    REPORTS(PURGED "'faults':[{'at':'6s','crash':'meta'}]", "(such as d/a) were not read back");
+}
+
 static void a_mount_reads_around_the_life_of_a_snapshot(void **state)
 {
     (void)state;
@@ -122,6 +133,7 @@ int main(void)
         cmocka_unit_test(missing_and_damaged_replicas_are_stated),
         cmocka_unit_test(s3_requests_are_operations),
         cmocka_unit_test(a_fault_explains_a_loss_in_a_snapshot),
+        cmocka_unit_test(a_version_that_only_a_snapshot_keeps_is_audited),
         cmocka_unit_test(a_mount_reads_around_the_life_of_a_snapshot),
     };
 
