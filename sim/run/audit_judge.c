@@ -147,8 +147,7 @@ static void judge_error(const struct judging *judging, const struct sim_audit_fi
     const bool claims_loss = file->status == DFS_NOT_FOUND || file->status == DFS_DATA_LOST;
     char name[DFS_PATH_BYTES_MAX + 64];
 
-    if (!file->is_answered && loss == SIM_LOSS_REACH &&
-        (run->scenario->cluster.mount.hard || run->scenario->cluster.mount.posix > 0))
+    if (!file->is_answered && loss == SIM_LOSS_REACH && run->scenario->cluster.mount.hard)
         return; /* a hard mount waits for the server to return */
     if (file->trashed != 0)
         (void)snprintf(name, sizeof name, "version %llu in the trash of %s", (unsigned long long)file->trashed,
