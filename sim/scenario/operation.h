@@ -32,7 +32,7 @@ enum sim_operation_kind {
 #undef X
         SIM_OP_COUNT
 };
-/* The kinds of S3 requests continue that list. They appear in results and expectations, but not in steps or the ledger. */
+/* The kinds of S3 requests continue that list. Results and expectations use them; steps and the ledger do not. */
 enum {
     SIM_OP_S3 = SIM_OP_COUNT, /* in expectations: all of them */
 #define X(name, text) SIM_OP_##name,

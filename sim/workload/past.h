@@ -2,7 +2,8 @@
  * past.h - judges copies, and operations on snapshots and the paths below them.
  *
  * A result must fit what its path meant at some moment of the operation, according to the full copies of
- * sim/replicas/snapshots.h. The bytes of a file are those that its PUT sent. For other writers, they come from the disks.
+ * sim/replicas/snapshots.h. The bytes of a file are those that its PUT sent. For other writers, they come from the
+ * disks.
  */
 #ifndef DFS_SIM_WORKLOAD_PAST_H
 #define DFS_SIM_WORKLOAD_PAST_H

@@ -179,9 +179,8 @@ static size_t add_data_servers(struct export *export)
     const size_t count = json_object_size(zones);
 
     if (export->has_unknown_disks)
-        note(
-            export,
-            "some data servers do not report their file system; if they share one, set \"filesystem\" in cluster.hosts");
+        note(export, "some data servers do not report their file system; "
+                     "if they share one, set \"filesystem\" in cluster.hosts");
     json_decref(zones);
     return count;
 }

@@ -72,6 +72,16 @@ static void a_fault_without_attempts_is_unchecked(void **state)
             "the length of that outage is unknown");
 }
 
+static void a_stopped_checker_is_unchecked(void **state)
+{
+#define CALLS "'workload':[{'to':'1s','rate':5,'paths':1,'mix':{'calls':1}}],"
+#define RESTORE "'faults':[{'at':'30s','start_on':{'host':'meta','disk':'older','taken':'29s','restored':true}}]"
+    (void)state;
+    REPORTS(CALLS RESTORE, PASS, "posix_names.lost_changes: System calls are not compared");
+    REPORTS(CALLS RESTORE ",'expect':[{'verified':'all'}]", FAIL);
+    REPORTS(CALLS "'faults':[{'at':'30s','crash':'meta','for':'1s'}],'expect':[{'verified':'all'}]", PASS);
+}
+
 static void missing_and_damaged_replicas_are_stated(void **state)
 {
     (void)state;
@@ -130,6 +140,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(readable_states_and_limits_its_wait),
         cmocka_unit_test(a_fault_without_attempts_is_unchecked),
+        cmocka_unit_test(a_stopped_checker_is_unchecked),
         cmocka_unit_test(missing_and_damaged_replicas_are_stated),
         cmocka_unit_test(s3_requests_are_operations),
         cmocka_unit_test(a_fault_explains_a_loss_in_a_snapshot),
