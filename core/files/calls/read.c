@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/files/cache/ahead.h"
+#include "core/files/cache/refresh.h"
 #include "core/files/dirty/dirty.h"
 #include "core/files/dirty/backpressure.h"
 #include "core/files/dirty/fill.h"
@@ -622,6 +623,12 @@ static void start(struct files_request *request, enum dfs_status status, const c
         stored_read(read);
 }
 
+static void on_followed(struct files_request *request, enum dfs_status status, const char *words)
+{
+    request->go = start;
+    start(request, status == DFS_NOT_FOUND ? DFS_IO : status, words);
+}
+
 void dfs_files_on_read(struct dfs_files *files, uint64_t id, const struct dfs_files_read *wanted)
 {
     struct files_handle *handle = dfs_files_handle_of(files, id, wanted->handle);
@@ -641,6 +648,11 @@ void dfs_files_on_read(struct dfs_files *files, uint64_t id, const struct dfs_fi
     read->base.go = start;
     read->offset = wanted->offset;
     read->wanted_end = wanted->offset > UINT64_MAX - bytes ? UINT64_MAX : wanted->offset + bytes;
+    if (handle->node->must_follow && !dfs_files_has_changes(handle->node)) { /* its version may predate the open */
+        read->base.go = on_followed;
+        dfs_files_refresh(&read->base, FILES_REFRESH_CONTENT);
+        return;
+    }
     start(&read->base, DFS_OK, NULL);
 }
 
