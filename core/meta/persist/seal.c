@@ -131,7 +131,11 @@ static uint32_t number_shared(const struct dfs_meta *meta)
             return 0;
         name = server->told.secret;
     }
-    return name != 0 ? name & DFS_DATA_SECRET_MAX : DFS_DATA_SECRET_MAX;
+    /* A list that was read before this server got a secret may lack servers that were running by then. */
+    const struct meta_server *own = meta_servers_find(meta->servers, &meta->config.node);
+    const uint32_t reported = own != NULL ? own->told.secret & DFS_DATA_SECRET_MAX : DFS_DATA_SECRET_MAX;
+
+    return name != 0 && (name & DFS_DATA_SECRET_MAX) < reported ? name & DFS_DATA_SECRET_MAX : reported;
 }
 
 uint32_t meta_seal_newest(const struct dfs_meta *meta)
