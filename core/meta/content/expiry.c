@@ -112,6 +112,9 @@ static void expire_uploads(struct dfs_meta *meta)
             continue;
         }
         meta->counters.uploads_expired++;
+        /* After LEASE_EXPIRED, a repeated commit may have been applied, so a mount could not upload an append again. */
+        if (upload->session != 0 && upload->size_bytes != DFS_SIZE_UNKNOWN && !upload->resumed)
+            meta_outcome_refused(meta, &upload->file, DFS_UPLOAD_LOST, 0);
         meta_upload_end(meta, upload, false);
     }
 }
