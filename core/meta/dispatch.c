@@ -15,7 +15,7 @@
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
-#include "core/meta/server/witness.h"
+#include "core/meta/server/observer.h"
 #include "core/meta/sessions/features.h"
 #include "core/wire/cause.h"
 #include "core/wire/version.h"
@@ -225,11 +225,11 @@ static void handle(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
         handler->call(meta, peer, request, body);
         return;
     }
-    const struct meta_witnessed witnessed = {peer, request, number, body};
+    const struct meta_observed observed = {peer, request, number, body};
 
-    META_WITNESS(meta, deciding, &witnessed);
+    META_OBSERVE(meta, deciding, &observed);
     handle_request(meta, &(struct meta_request){.peer = peer, .id = request, .reply = handler->reply}, handler, body);
-    META_WITNESS(meta, deciding, NULL);
+    META_OBSERVE(meta, deciding, NULL);
 }
 
 static void handle_parked(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number,

@@ -162,7 +162,7 @@ struct dfs_meta_config {
     struct dfs_meta_host host;
     uint32_t release;      /* of this program (core/wire/release.h) */
     uint16_t protocol_cap; /* for the simulator: negotiates like a release with this protocol; 0: the newest */
-    const struct meta_witness *witness; /* for the simulator (server/witness.h); it outlives the machine */
+    const struct meta_observer *observer; /* for the simulator (server/observer.h); it outlives the machine */
     struct dfs_meta_range ranges[DFS_META_SETTING_COUNT]; /* of the values that SET_SETTING accepts */
     /* For the audit log: a value as a configuration file would have it. */
     void (*print_setting)(enum dfs_meta_setting setting, uint64_t value, char ret_text[DFS_META_VALUE_BYTES]);

@@ -1,4 +1,4 @@
-/* Turns what the witness reports into changes, and checks what the replies promise. */
+/* Turns what the observer reports into changes, and checks what the replies promise. */
 #include "core/base/minmax.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/server/conn.h"
@@ -57,7 +57,7 @@ static uint64_t wall_of(const struct sim_history *history)
     return sim_host_wall(sim_cluster_meta_host(history->run->cluster));
 }
 
-void sim_history_on_deciding(void *arg, const struct dfs_meta *meta, const struct meta_witnessed *message)
+void sim_history_on_deciding(void *arg, const struct dfs_meta *meta, const struct meta_observed *message)
 {
     struct sim_history *history = arg;
     struct sim_deciding *now = &history->deciding;
@@ -231,9 +231,9 @@ static struct sim_change *decide_change(struct sim_history *history, const struc
 }
 
 /* The checker acked_data judges whether a commit may say that it is not durable. */
-static bool is_async(const struct sim_history *history, const struct meta_witnessed *reply)
+static bool is_async(const struct sim_history *history, const struct meta_observed *reply)
 {
-    const struct meta_witnessed *request = history->deciding.message;
+    const struct meta_observed *request = history->deciding.message;
 
     if (history->run->cluster->log != NULL)
         return false;
@@ -247,7 +247,7 @@ static bool is_async(const struct sim_history *history, const struct meta_witnes
 }
 
 static struct sim_reply *await_reply(struct sim_history *history, const struct dfs_meta *meta,
-                                     const struct meta_witnessed *reply)
+                                     const struct meta_observed *reply)
 {
     const uint64_t key[] = {sim_env_connection(&meta->env, reply->peer->link.conn), reply->request};
     struct sim_reply *awaited = dfs_map_remove(&history->replies, key);
@@ -262,7 +262,7 @@ static struct sim_reply *await_reply(struct sim_history *history, const struct d
     return awaited;
 }
 
-void sim_history_on_replied(void *arg, const struct dfs_meta *meta, const struct meta_witnessed *reply)
+void sim_history_on_replied(void *arg, const struct dfs_meta *meta, const struct meta_observed *reply)
 {
     struct sim_history *history = arg;
     const struct sim_deciding *now = &history->deciding;

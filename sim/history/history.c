@@ -308,15 +308,15 @@ struct sim_history *sim_history_new(struct sim_run *run)
     struct sim_history *history = sim_listeners_add_owned(run, "history", &hooks, sizeof *history);
 
     history->run = run;
-    history->witness = (struct meta_witness){history, on_began, sim_history_on_deciding, sim_history_on_appended,
-                                             sim_history_on_replied};
+    history->observer = (struct meta_observer){history, on_began, sim_history_on_deciding, sim_history_on_appended,
+                                               sim_history_on_replied};
     history->is_journal_replaced = run->scenario->script[0] != '\0'; /* it changes disks without a fault */
     sim_tree_names_init(&history->names);
     dfs_map_init(&history->decided, 0, sizeof(struct dfs_id), 0);
     dfs_map_init(&history->replies, 0, 2 * sizeof(uint64_t), 0);
     history->epoch = sim_history_alloc(history, sizeof *history->epoch);
     replay(history, NULL);
-    run->cluster->witness = &history->witness;
+    run->cluster->observer = &history->observer;
     return history;
 }
 

@@ -1,7 +1,7 @@
 /*
  * history.h - the one history of a run: every change of the namespace, in the order in which the leaders decided.
  *
- * A leader reports each decision with its journal position (core/meta/server/witness.h), and each new leader reports
+ * A leader reports each decision with its journal position (core/meta/server/observer.h), and each new leader reports
  * the position from which it continues. The history applies the requests to the model of sim/model/tree.h, judges each
  * reply when it is decided, and returns to that position after a crash, a failover or a restore. So it never has to
  * guess whether a change without a reply has happened. It also checks that the order is a legal one:

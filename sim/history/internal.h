@@ -2,7 +2,7 @@
 #ifndef DFS_SIM_HISTORY_INTERNAL_H
 #define DFS_SIM_HISTORY_INTERNAL_H
 
-#include "core/meta/server/witness.h"
+#include "core/meta/server/observer.h"
 #include "sim/history/history.h"
 
 /* The identifiers that the leader chose for a change, for a replay. */
@@ -30,7 +30,7 @@ struct sim_decided {
 
 /* The request that a server is deciding. */
 struct sim_deciding {
-    const struct meta_witnessed *message; /* NULL: none */
+    const struct meta_observed *message; /* NULL: none */
     struct sim_tree_request request;
     bool is_modeled;
     bool has_outcome;
@@ -39,7 +39,7 @@ struct sim_deciding {
 
 struct sim_history {
     struct sim_run *run;
-    struct meta_witness witness;
+    struct meta_observer observer;
     struct sim_tree tree;
     struct sim_tree_names names; /* its arena has all that lives as long as the run */
     struct sim_change **changes;
@@ -88,15 +88,15 @@ struct sim_change *sim_history_add(struct sim_history *history, const struct dfs
 /* `request` may be NULL. */
 void sim_history_violation(struct sim_history *history, const struct sim_tree_request *request, const char *text);
 
-/* decisions.c: the witness, and the replies that leave. */
-void sim_history_on_deciding(void *arg, const struct dfs_meta *meta, const struct meta_witnessed *message);
+/* decisions.c: the observer, and the replies that leave. */
+void sim_history_on_deciding(void *arg, const struct dfs_meta *meta, const struct meta_observed *message);
 void sim_history_on_appended(void *arg, const struct dfs_meta *meta, uint32_t type, const void *record);
-void sim_history_on_replied(void *arg, const struct dfs_meta *meta, const struct meta_witnessed *reply);
+void sim_history_on_replied(void *arg, const struct dfs_meta *meta, const struct meta_observed *reply);
 void sim_history_on_sent(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when);
 
 /* messages.c. The results point into the message. false: the model does not know that message. */
-bool sim_history_request_of(const struct meta_witnessed *message, struct sim_tree_request *ret);
-bool sim_history_answer_of(const struct meta_witnessed *message, struct sim_tree_answer *ret);
+bool sim_history_request_of(const struct meta_observed *message, struct sim_tree_request *ret);
+bool sim_history_answer_of(const struct meta_observed *message, struct sim_tree_answer *ret);
 const char *sim_history_verb_name(enum sim_tree_verb verb);
 
 /* leader.c: all that is read from a leader's namespace. */

@@ -17,7 +17,7 @@
 #define TO .to_at = m->to_at, .to_path = m->to_path
 #define KIND .kind = (enum dfs_kind)m->kind
 
-static bool upload_of(const struct meta_witnessed *message, struct sim_tree_request *ret)
+static bool upload_of(const struct meta_observed *message, struct sim_tree_request *ret)
 {
     const struct dfs_m_put_open *m = message->body;
 
@@ -45,7 +45,7 @@ static bool is_public(const struct dfs_w_edit *edit)
     return edit->kind != DFS_EDIT_SPILL && edit->kind != DFS_EDIT_REBASE && edit->kind != DFS_EDIT_COMPACT;
 }
 
-bool sim_history_request_of(const struct meta_witnessed *message, struct sim_tree_request *ret)
+bool sim_history_request_of(const struct meta_observed *message, struct sim_tree_request *ret)
 {
     switch (message->number) {
         TRANSLATE(PUT_COMMIT, put_commit, m->last && is_public(&m->edit), .verb = SIM_TREE_COMMIT, .operation = m->file,
@@ -95,7 +95,7 @@ bool sim_history_request_of(const struct meta_witnessed *message, struct sim_tre
 #define VERSION_OF .version = m->version, .file = m->file
 #define PAGE_OF(list) .list = m->list, .count = m->list##_count, .more = m->more
 
-bool sim_history_answer_of(const struct meta_witnessed *message, struct sim_tree_answer *ret)
+bool sim_history_answer_of(const struct meta_observed *message, struct sim_tree_answer *ret)
 {
     switch (message->number) {
         TRANSLATE(STATUS, status, true, STATUS_OF)

@@ -64,7 +64,7 @@ static void *meta_create(void *arg, const struct dfs_env *env)
      * not mounted. Further metadata servers get their state from the first. */
     node->config.meta.fresh_store = node->cluster->active_now == 0 && node == &node->cluster->meta;
     node->config.meta.protocol_cap = node->protocol = node->has.protocol;
-    node->config.meta.witness = node->cluster->witness;
+    node->config.meta.observer = node->cluster->observer;
     dfs_setup_meta_ranges(&node->config.meta, true);
     *sim_host_map(node->host) = (struct dfs_cluster_map){0}; /* it has the journal instead */
     return dfs_meta_new(&node->config.meta, env);
@@ -270,7 +270,7 @@ static void auth_answer(void *arg, uint64_t command, const void *result)
 
     if (command == SIM_AUTH_PROMOTE_COMMAND && answer->status == DFS_OK)
         node->cluster->auth_primary = node;
-    if (command == SIM_AUTH_OPERATOR_COMMAND)
+    if (command == SIM_AUTH_OPERATOR_COMMAND && node->cluster->auth_answered != NULL)
         node->cluster->auth_answered(node->cluster->auth_answered_arg, answer);
     if (command == SIM_AUTH_REMOVE_KEY_COMMAND && answer->status == DFS_OK)
         node->cluster->key_removed_at = sim_world_now(node->cluster->world);
@@ -340,7 +340,7 @@ static struct dfs_files_bounds mount_bounds(const struct sim_cluster_mount *moun
 {
     const uint64_t large_bytes = mount->large_bytes;
     struct dfs_files_bounds bounds = DFS_FILES_BOUNDS;
-    uint32_t *const thresholds[] = {&bounds.stream, &bounds.whole, &bounds.read_whole, &bounds.fill};
+    uint32_t *const thresholds[] = {&bounds.stream, &bounds.whole, &bounds.read_whole, &bounds.fill, &bounds.clone};
 
     for (size_t i = 0; large_bytes > 0 && i < sizeof thresholds / sizeof thresholds[0]; i++) {
         if (large_bytes < *thresholds[i])

@@ -139,7 +139,7 @@ struct sim_cluster {
     struct sim_node meta;                        /* the first of them */
     struct sim_node metas[SIM_METADATA_MAX - 1]; /* the others: meta2 is metas[0] */
     struct sim_log *log;                         /* NULL: one metadata server, with a journal on its disk */
-    const struct meta_witness *witness;          /* of all metadata servers; NULL: none */
+    const struct meta_observer *observer;        /* of all metadata servers; NULL: none */
     struct sim_host *claimer;                    /* whose claim of the log is the newest one; NULL: nobody's */
     struct sim_node *data;                       /* options.data of them; d1 is data[0] */
     struct sim_node *clients;                    /* c1 is clients[0] */

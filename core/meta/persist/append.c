@@ -5,7 +5,7 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/server/reply.h"
-#include "core/meta/server/witness.h"
+#include "core/meta/server/observer.h"
 
 #include <string.h>
 
@@ -46,7 +46,7 @@ void meta_append(struct dfs_meta *meta, enum meta_record_number number, const vo
         meta->answers->other_batch = meta_journal_newest(meta->journal);
     if (changes_files(number))
         meta_position_changed(meta);
-    META_WITNESS(meta, appended, number, record);
+    META_OBSERVE(meta, appended, number, record);
 }
 
 void meta_append_node(struct dfs_meta *meta, const struct meta_node *node)

@@ -11,7 +11,7 @@
 #include "core/meta/persist/settings.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/trash.h"
-#include "core/meta/server/witness.h"
+#include "core/meta/server/observer.h"
 
 #include <stdio.h>
 
@@ -152,5 +152,5 @@ void meta_epoch_begin(struct dfs_meta *meta)
         store_initial_settings(meta);
     if (meta->restored)
         meta_numbers_skip(meta);
-    META_WITNESS(meta, began, last_mark, meta->recovered & META_BATCH_MASK);
+    META_OBSERVE(meta, began, last_mark, meta->recovered & META_BATCH_MASK);
 }

@@ -3,7 +3,7 @@
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
-#include "core/meta/server/witness.h"
+#include "core/meta/server/observer.h"
 
 #include <string.h>
 
@@ -151,7 +151,7 @@ static struct meta_answer *answer_hold(struct dfs_meta *meta, struct meta_peer *
 static struct meta_answer *reply(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number,
                                  const void *value)
 {
-    META_WITNESS(meta, replied, &(struct meta_witnessed){peer, request, number, value});
+    META_OBSERVE(meta, replied, &(struct meta_observed){peer, request, number, value});
     if (peer->phase == META_PEER_CLOSED)
         return NULL;
     if (!can_answer_now(meta) && !may_overtake(meta, number))
@@ -203,7 +203,7 @@ void meta_reply_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
 
 void meta_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number, const void *value)
 {
-    META_WITNESS(meta, replied, &(struct meta_witnessed){peer, request, number, value});
+    META_OBSERVE(meta, replied, &(struct meta_observed){peer, request, number, value});
     if (meta_lead_is_alone(meta->lead))
         dfs_link_send(&peer->link, request, number, value);
     else if (peer->phase != META_PEER_CLOSED)
