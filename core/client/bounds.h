@@ -23,6 +23,9 @@
     X(place_unknown, 4, 1, \
       "Number of blocks that a client asks the metadata server to allocate at once when it uploads a file of unknown " \
       "size, such as a pipe.") \
+    X(commit_page, 1024, 1, \
+      "Maximum number of receipts, and of changed ranges, that a client sends in one message of a commit. The size " \
+      "of the message may impose a lower limit.") \
     X(get_window, 2, 1, \
       "Maximum number of frames (pieces of a block) that a client buffers for each block that it downloads. The " \
       "setting `frame` sets the frame size.") \

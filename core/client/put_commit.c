@@ -35,10 +35,16 @@ static struct dfs_w_run *add_parts(const struct client_put *put, struct dfs_m_pu
     return runs;
 }
 
+static size_t receipts_per_page(const struct client_put *put)
+{
+    return dfs_min(put->client->config.bounds.commit_page, DFS_RECEIPT_PAGE_MAX);
+}
+
 /* Sources take room in the page too. */
 static size_t patches_per_page(const struct client_put *put)
 {
-    return put->sources != NULL ? DFS_SOURCES_PAGE_MAX : DFS_PATCHES_PAGE_MAX;
+    return dfs_min(put->client->config.bounds.commit_page,
+                   put->sources != NULL ? DFS_SOURCES_PAGE_MAX : DFS_PATCHES_PAGE_MAX);
 }
 
 /* How many of the first `count` patches are clones. */
@@ -53,15 +59,15 @@ static uint32_t sources_of(const struct client_put *put, uint32_t count)
 
 static bool is_last_page(const struct client_put *put)
 {
-    return (put->committed + 1) * DFS_RECEIPT_PAGE_MAX >= put->receipts_count &&
+    return (put->committed + 1) * receipts_per_page(put) >= put->receipts_count &&
            (put->committed + 1) * patches_per_page(put) >= put->patches_count;
 }
 
 static void commit_send(struct client_request *request)
 {
     struct client_put *put = dfs_container_of(request, struct client_put, commit);
-    const size_t first = dfs_min(put->committed * DFS_RECEIPT_PAGE_MAX, put->receipts_count);
-    const uint32_t count = (uint32_t)dfs_min(put->receipts_count - first, DFS_RECEIPT_PAGE_MAX);
+    const size_t first = dfs_min(put->committed * receipts_per_page(put), put->receipts_count);
+    const uint32_t count = (uint32_t)dfs_min(put->receipts_count - first, receipts_per_page(put));
     const uint32_t first_patch = (uint32_t)dfs_min(put->committed * patches_per_page(put), put->patches_count);
     const uint32_t patches = (uint32_t)dfs_min(put->patches_count - first_patch, patches_per_page(put));
     const uint32_t first_source = sources_of(put, first_patch);

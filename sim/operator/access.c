@@ -394,5 +394,6 @@ void sim_access_check(struct sim_console *console, struct sim_node *joiner)
     check_damaged_token(console);
     check_join(console, joiner);
     check_rate(console);
+    sim_registry_check(console);
     sim_console_report(console, "accounts");
 }

@@ -21,6 +21,9 @@ void sim_access_set_user(struct sim_console *console, const char *user, const ch
 /* false: clients ask a former primary auth server first, which does not know new accounts. */
 bool sim_access_has_one_primary(const struct sim_run *run);
 
+/* registry.c: random changes of accounts, gateways and access keys. It replaces the console's login. */
+void sim_registry_check(struct sim_console *console);
+
 /* catalog.c: so many random changes and listings of snapshots and schedules. */
 void sim_catalog_check(struct sim_console *console, uint32_t count);
 

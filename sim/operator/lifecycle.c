@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "net_sim/prf.h"
 #include "sim/model/content.h"
 #include "sim/operator/activities.h"
@@ -165,11 +166,20 @@ static void guest_add(struct sim_lifecycle *life)
 
 /* Steps ------------------------------------------------------------------------------------------------------------ */
 
-/* Long enough for pins to be renewed, and sometimes for cached read plans to expire. */
+/* Long enough for pins to be renewed, and sometimes for cached read plans to expire. Then statfs is current. */
 static void idle(struct sim_lifecycle *life)
 {
     life_subject(life, "nothing happens");
     sim_console_sleep(life->owner, life_draw(life, 4) == 0 ? 11 * DFS_SECONDS : 1200 * DFS_MILLISECONDS);
+    if (life->victim != NULL || life->run->scenario->admin.lost_replies_ppb > 0) /* statfs would return old figures */
+        return;
+    struct sim_program *mount = &life->programs[LIFE_GUEST_MOUNT].calls;
+    const struct dfs_w_quota usage = sim_inodes_usage(&life->model);
+    const dfs_time_ns asked_at = sim_run_time(life->run);
+
+    if (sim_program_call(mount, DFS_FILES_SPACE, NULL, 0) == DFS_OK &&
+        sim_run_time(life->run) - asked_at < DFS_SECONDS && usage.files_max != DFS_UNLIMITED)
+        SIM_EQUAL(life->owner, mount->result.count, usage.files_max - dfs_min(usage.files, usage.files_max));
 }
 
 static void step(struct sim_lifecycle *life)

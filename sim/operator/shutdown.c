@@ -8,6 +8,12 @@
 #define POLLS 600
 #define POLL_NS (100 * DFS_MILLISECONDS)
 
+/* What the administrator has changed must survive this. */
+static void restart(struct sim_console *console, uint64_t number)
+{
+    sim_commands_restart(console, (uint32_t)(sim_world_draw(console->run->world, "operator-shutdown", number) % 3));
+}
+
 static void check_unknown(struct sim_console *console)
 {
     struct dfs_w_member unknown = {.node = {{1}}};
@@ -83,6 +89,7 @@ static void check_backup(struct sim_console *console)
         check_backup_file(console, backup->operation, &backup->files[i]);
     (void)SIM_REQUEST(console, DFS_OK, BACKUP_END, backup_end, .operation = backup->operation, .done = true,
                       .position = backup->position, .taken_ms = backup->taken_ms);
+    restart(console, 1);
     const struct dfs_m_health_done *health = SIM_REQUEST(console, DFS_OK, HEALTH, health, 0);
 
     if (health != NULL)
@@ -105,6 +112,16 @@ static const struct dfs_w_server *listed(struct sim_console *console, const stru
         }
     } while (page != NULL && page->more);
     return NULL;
+}
+
+static void check_drain(struct sim_console *console, const struct sim_node *node, bool drains)
+{
+    sim_console_subject(console, "the start or the end of a drain");
+    (void)SIM_REQUEST(console, DFS_OK, DRAIN, drain, .node = node->id, .on = drains);
+    restart(console, 2u + drains);
+    const struct dfs_w_server *server = listed(console, node);
+
+    SIM_TRUE(console, server != NULL && server->draining == drains);
 }
 
 /* The status warns 30 days before a certificate expires. */
@@ -167,6 +184,7 @@ static void retire(struct sim_console *console, struct sim_node *node, bool revo
             (int64_t)(sim_run_time(console->run) - begin + 8 * DFS_SECONDS))
         (void)SIM_REQUEST(console, DFS_REFUSED, FORGET, forget, .node = node->id);
     (void)SIM_REQUEST(console, DFS_OK, FORGET, forget, .node = node->id, .force = !revoke, .revoke = revoke);
+    restart(console, 4);
     (void)SIM_REQUEST(console, DFS_NOT_FOUND, FORGET, forget, .node = node->id);
     SIM_TRUE(console, listed(console, node) == NULL);
     const struct dfs_m_health_done *health = SIM_REQUEST(console, DFS_OK, HEALTH, health, 0);
@@ -186,6 +204,8 @@ void sim_shutdown_check(struct sim_console *console)
     check_session(console);
     check_backup(console);
     if (sim_copies_active_since(console->run, data) != DFS_NEVER) {
+        check_drain(console, &cluster->data[data], true);
+        check_drain(console, &cluster->data[data], false);
         check_certificate(console, &cluster->data[data], days[drawn % 3]);
         retire(console, &cluster->data[data], drawn % 2 == 0);
     }

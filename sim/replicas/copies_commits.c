@@ -99,11 +99,16 @@ void sim_commits_on_commit(struct sim_run *run, void *state, const struct sim_se
     if (version->committed || version->is_stranded || (version->is_sliced && !version->is_edit))
         return;
     version->size_bytes = m->size_bytes > m->edit.least_bytes ? m->size_bytes : m->edit.least_bytes;
-    if (is_edit(m) && !version->is_edit) {
-        version->is_edit = true;
-        sim_version_resize(version, 0); /* of earlier pages */
+    version->is_edit |= is_edit(m);
+    if ((m->runs_count > 0 || version->is_edit) &&
+        version->own == NULL) { /* earlier pages looked like a plain file's */
+        version->own_count = version->blocks_count;
+        version->own = dfs_alloc_zero_array(version->own_count + 1, sizeof(struct sim_block *));
+        for (uint32_t i = 0; i < version->own_count; i++)
+            version->own[i] = version->blocks[i];
+        sim_version_resize(version, 0);
     }
-    if (m->is_extended && (m->runs_count > 0 || version->is_edit || version->own != NULL)) {
+    if (version->own != NULL) {
         on_composed(copies, version, m);
         return;
     }

@@ -1,6 +1,6 @@
 /*
  * The operator's S3 requests, one at a time in a bucket of their own. A model predicts each response, so these use the
- * options that concurrent requests leave out: dates, part numbers, checksums, and the listings of uploads and buckets.
+ * options that concurrent requests leave out: dates, part numbers, checksums, directives, and all kinds of listing.
  */
 #include "sim/s3/internal.h"
 
@@ -12,12 +12,13 @@
 #include <string.h>
 
 #define BUCKET "/commands"
-#define KEYS 4
+#define KEYS 5
+#define BUCKETS 4
 #define PARTS 3
 #define PAGES_MAX 10
 #define TEXT(...) sim_s3_print(&self->s3->arena, __VA_ARGS__)
 
-static const char *const keys[KEYS] = {"a +%", "d/1", "d/2", "z&"}; /* in order */
+static const char *const keys[KEYS] = {"a-+ %", "a-2", "d/1", "d/2", "z&"}; /* in order */
 static const char *const part_numbers[PARTS] = {"2", "10", "10000"};
 
 struct blob {
@@ -46,6 +47,14 @@ struct model {
 static size_t roll(struct model *self, size_t count)
 {
     return (size_t)sim_s3_roll(&self->dice, count);
+}
+
+/* Prefers the least and the greatest value. */
+static size_t roll_edge(struct model *self, size_t count)
+{
+    const size_t how = roll(self, 3);
+
+    return how < 2 ? how * (count - 1) : roll(self, count);
 }
 
 /* Requests --------------------------------------------------------------------------------------------------------- */
@@ -161,6 +170,29 @@ static void put(struct model *self, struct slot *slot)
     (void)call(self, "PUT", slot->path, 200);
 }
 
+/* The headers and the tags are each copied or replaced. */
+static void copy(struct model *self, struct slot *slot)
+{
+    const struct slot *source = &self->slots[1 + roll(self, 3)]; /* these keys need no escapes */
+    struct blob object = source->object;
+    const bool is_outdated = roll(self, 4) == 0;
+
+    if (source == slot || object.etag == NULL || object.parts > 0)
+        return;
+    field(self, "x-amz-copy-source", source->path);
+    field(self, "x-amz-copy-source-if-match", TEXT("\"%s\"", is_outdated ? "0" : object.etag));
+    if (roll(self, 2) == 0) {
+        field(self, "x-amz-metadata-directive", "REPLACE");
+        field(self, "content-type", object.type = "text/x-copy");
+    }
+    if (roll(self, 2) == 0) {
+        field(self, "x-amz-tagging-directive", "REPLACE");
+        object.has_tags = false;
+    }
+    if (call(self, "PUT", slot->path, is_outdated ? 412 : 200))
+        slot->object = object;
+}
+
 static void delete_some(struct model *self, struct slot *slot)
 {
     const size_t how = slot->object.etag != NULL ? roll(self, 4) : 3;
@@ -182,15 +214,21 @@ static void get(struct model *self, struct slot *slot)
         (void)call(self, "GET", slot->path, 404);
         return;
     }
+    if (roll(self, 8) == 0) {
+        field(self, "range", roll(self, 2) == 0 ? "bytes=-0" : TEXT("bytes=%zu-", object->size));
+        (void)call(self, "GET", slot->path, 416);
+        return;
+    }
     const size_t how = roll(self, object->parts > 1 ? 6 : 3);
     const size_t part = how > 2 ? roll(self, object->parts) : 0;
-    const size_t first = how == 0 || how > 2 ? object->starts[part] : roll(self, object->size);
+    const size_t first = how == 0 || how > 2 ? object->starts[part] : roll_edge(self, object->size);
     const size_t size = (how > 2 ? object->starts[part + 1] : object->size) - first;
 
     if (how == 0)
         field(self, "x-amz-checksum-mode", "ENABLED");
     else if (how < 3)
-        field(self, "range", how == 1 ? TEXT("bytes=%zu-", first) : TEXT("bytes=-%zu", size));
+        field(self, "range",
+              how == 1 ? TEXT("bytes=%zu-", first) : TEXT("bytes=-%zu", size + (first == 0 ? roll(self, 2) : 0)));
     else
         query(self, "partNumber", TEXT("%zu", part + 1));
     if (!call(self, "GET", slot->path, how == 0 ? 200 : 206))
@@ -300,7 +338,7 @@ static void expect_pages(struct model *self, const char *path, const struct pagi
     bool has_more = true;
 
     for (unsigned page = 0; page < PAGES_MAX && has_more; page++) {
-        size_t left = 1 + roll(self, 3);
+        size_t left = 1 + roll(self, 4) % 3;
 
         self->draft = draft;
         query(self, paging->limit, TEXT("%zu", left));
@@ -310,11 +348,42 @@ static void expect_pages(struct model *self, const char *path, const struct pagi
             return;
         const char *at = (const char *)self->last->exchange.bytes;
 
-        has_more = strstr(at, "<IsTruncated>true") != NULL || strstr(at, "<ContinuationToken>") != NULL;
+        has_more = strstr(at, "<IsTruncated>true") != NULL ||
+                   (strcmp(path, "/") == 0 && strstr(at, "<ContinuationToken>") != NULL);
         for (const char *item; left > 0 && (item = sim_s3_element_next(self->last, &at, paging->item)) != NULL; left--)
             items = TEXT("%s%s,", items, item);
     }
     expect(self, "the listing", has_more ? "endless" : items, expected);
+}
+
+/* Checks either the keys or the common prefixes, in any of the three kinds of listing. */
+static void list_objects(struct model *self, struct slot *slot)
+{
+    static const char *const markers[][2] = {
+        {"marker", "NextMarker"}, {"continuation-token", "NextContinuationToken"}, {"key-marker", "NextKeyMarker"}};
+    static const char *const delimiters[] = {"/", "-", "-2"};
+    const size_t kind = roll(self, 3);
+    const char *delimiter = delimiters[roll(self, 3)];
+    const bool of_prefixes = roll(self, 2) == 0;
+    const struct paging paging = {
+        of_prefixes ? "CommonPrefixes" : "Key", "max-keys", {{markers[kind][0], markers[kind][1]}}};
+    const char *after = kind == 1 && !of_prefixes ? keys[slot - self->slots] : "";
+    const char *expected = "";
+
+    for (size_t i = 0; i < KEYS; i++) {
+        const char *cut = strstr(keys[i], delimiter);
+        const char *item =
+            cut == NULL ? keys[i] : TEXT("<Prefix>%.*s%s</Prefix>", (int)(cut - keys[i]), keys[i], delimiter);
+
+        if (self->slots[i].object.etag != NULL && (cut != NULL) == of_prefixes && strcmp(keys[i], after) > 0 &&
+            strstr(expected, item) == NULL)
+            expected = TEXT("%s%s,", expected, item);
+    }
+    query(self, "delimiter", delimiter);
+    query(self, "list-type", kind == 1 ? "2" : NULL);
+    query(self, "start-after", after[0] != '\0' ? after : NULL);
+    query(self, "versions", kind == 2 ? "" : NULL);
+    expect_pages(self, BUCKET, &paging, expected);
 }
 
 static void list_parts(struct model *self, struct slot *slot)
@@ -362,7 +431,8 @@ static void leave_to_model(void *arg, const struct sim_s3_name *name)
 void sim_s3_commands(struct sim_s3 *s3, uint32_t count)
 {
     static void (*const commands[])(struct model *, struct slot *) = {
-        put, delete_some, get, get, get, get_if, upload, upload, complete, complete, list_parts, list_uploads};
+        put, put,    copy,   copy,   list_objects, list_objects, delete_some, get,         get,
+        get, get_if, upload, upload, complete,     complete,     list_parts,  list_uploads};
     static const struct paging buckets = {"Name", "max-buckets", {{"continuation-token", "ContinuationToken"}}};
     struct sim_world *world = s3->run->world;
     struct model *self = &(struct model){.s3 = s3, .dice.key = sim_world_draw(world, "s3-commands", 0)};
@@ -370,10 +440,10 @@ void sim_s3_commands(struct sim_s3 *s3, uint32_t count)
         sim_world_now(world) + (dfs_duration_ns)s3->words->upload_keep_ns / 2; /* before any sweep */
 
     s3->history.watcher.created = s3->history.watcher.tagged = s3->history.watcher.removed = leave_to_model;
-    for (size_t i = 0; i < KEYS; i++) {
+    for (size_t i = 0; i < KEYS; i++)
         self->slots[i].path = TEXT(BUCKET "/%s", keys[i]);
-        (void)call(self, "PUT", TEXT(BUCKET "%.*s", (int)i, "xyz"), 200);
-    }
+    for (int i = 0; i < BUCKETS; i++)
+        (void)call(self, "PUT", TEXT(BUCKET "%.*s", i, "xyz"), 200);
     (void)call(self, "HEAD", BUCKET, 200);
     query(self, "prefix", "commands");
     expect_pages(self, "/", &buckets, "commands,commandsx,commandsxy,commandsxyz,");

@@ -40,6 +40,23 @@ static struct sim_work *add_mix(struct storm *storm, int64_t rate, uint64_t alwa
 
 /* Topics ----------------------------------------------------------------------------------------------------------- */
 
+/* A data server is evicted while plans or receipts that name it are on their way. */
+static void outdate_transfers(struct storm *storm)
+{
+    static const uint32_t messages[] = {DFS_MSG_PUT_COMMIT, DFS_MSG_PUT_COMMIT, DFS_MSG_GET_PLAN, DFS_MSG_PUT_PLAN};
+    const int64_t eviction_ns = 4 * scenario_of(storm)->cluster.settings.heartbeat_interval_ns;
+    struct sim_fault *delay = sim_swarm_fault(storm->swarm, SIM_FAULT_DELAY, S(1), S(1));
+
+    delay->message = ONE_OF(storm, messages);
+    delay->by_ns = S(1) + eviction_ns;
+    sim_host_refs_add(&delay->from, SIM_HOST_ALL, 0);
+    struct sim_fault *crash = sim_swarm_fault(storm->swarm, SIM_FAULT_CRASH, S(2), S(2) + eviction_ns);
+
+    for (int64_t i = roll(storm, 1, storm->swarm->replication); i > 0; i--)
+        sim_host_refs_add(&crash->hosts, SIM_HOST_DATA, (uint32_t)i);
+    raise_to(&scenario_of(storm)->duration_ns, S(5) + eviction_ns);
+}
+
 static void transfers(struct storm *storm)
 {
     struct dfs_settings *settings = &scenario_of(storm)->cluster.settings;
@@ -61,6 +78,8 @@ static void transfers(struct storm *storm)
         mix->stream = one_in(storm, 3);
         mix->if_absent = one_in(storm, 6);
     }
+    if (one_in(storm, 2))
+        outdate_transfers(storm);
     sim_swarm_bounds(storm->swarm, one_in(storm, 2) ? "client_" : "data_", 3);
     sim_swarm_async(storm->swarm);
 }
@@ -111,6 +130,8 @@ static void repair(struct storm *storm)
     scenario->cluster.data = storm->swarm->data = storm->swarm->replication + 2;
     scenario->cluster.settings.scrub_interval_ns = S(roll(storm, 2, 20));
     scenario->admin.status_ns = S(1);
+    if (one_in(storm, 2)) /* an orderly restart then outlasts it */
+        scenario->cluster.settings.maintenance_ns = S(1);
     sim_swarm_outage(storm->swarm);
     sim_storm_background(storm);
     if (one_in(storm, 2))
@@ -196,7 +217,7 @@ static void s3_commands(struct storm *storm)
     struct sim_operator_words *admin = final_steps(storm);
     struct sim_s3_words *s3 = &scenario_of(storm)->s3;
 
-    admin->commands = roll(storm, 60, 120);
+    admin->commands = roll(storm, 150, 300);
     s3->gateways = roll(storm, 1, 2);
     s3->requests = 10;
     s3->upload_keep_ns = S(20);
@@ -330,6 +351,8 @@ static void small_cluster(struct storm *storm)
         cluster->settings.checkpoint_every_bytes = 4096 * magnitude(storm, 2);
     if (one_in(storm, 2))
         cluster->settings.list_page = cluster->settings.placement_page = magnitude(storm, 2);
+    if (one_in(storm, 2))
+        cluster->bounds.client_commit_page = 1 + magnitude(storm, 2);
     if (one_in(storm, 4))
         cluster->bounds.meta_nodes_page = cluster->bounds.meta_fsck_blocks = cluster->bounds.meta_walk_slice =
             cluster->bounds.meta_checkpoint_extents = 1 + magnitude(storm, 2);

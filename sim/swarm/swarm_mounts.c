@@ -54,6 +54,18 @@ static void silence_mount(struct swarm *swarm, uint32_t client)
     }
 }
 
+/* Delays the last fault until the mount has queued a change. At a random time, it would hardly ever have one. */
+static void await_queue(struct swarm *swarm, uint32_t client)
+{
+    struct sim_fault *fault = &swarm->scenario->faults[swarm->scenario->faults_count - 1];
+
+    fault->at_ns = 0;
+    fault->triggered = true;
+    fault->on = (struct sim_trigger){.event = SIM_EVENT_TRANSITION, .machine = "write_behind", .leaves = "NEW"};
+    fault->on.nth = between(swarm, DRAW_MOUNTS, 103 + 10 * (uint64_t)client, 1, 4);
+    sim_host_refs_add(&fault->on.host, SIM_HOST_CLIENT, client);
+}
+
 /* All mounts but one are silent for about the session timeout, and that one then wants their locks and names. */
 static void lose_sessions(struct swarm *swarm)
 {
@@ -62,8 +74,11 @@ static void lose_sessions(struct swarm *swarm)
     scenario->duration_ns = S(76);
     add_mix(swarm, SIM_OP_CALLS, 0, S(3), 8);
     add_mix(swarm, SIM_OP_CALLS, S(62), S(74), 2);
-    for (uint32_t client = 1; client < scenario->cluster.mounts; client++)
+    for (uint32_t client = 1; client < scenario->cluster.mounts; client++) {
         silence_mount(swarm, client);
+        if (scenario->cluster.mount.write_behind)
+            await_queue(swarm, client);
+    }
 }
 
 static void add_process(struct swarm *swarm, uint32_t client, const char *directory, int64_t at_ns, const char *script)

@@ -130,6 +130,7 @@ static void unmount_while_writing(struct exercise_mount *mount)
     exercise_status(mount, "WRITE", exercise_write(mount, write, "last"), DFS_OK);
     exercise_equal(mount, "the number of written bytes that are not uploaded yet",
                    dfs_files_unstored_bytes(sim_host_machine(exercise_host(mount))), 4);
+    exercise_status(mount, "draining", exercise_call(mount, DFS_FILES_DRAIN, NULL, 0), DFS_OK);
     unmount(mount);
     mount = mount->other;
     exercise_check_file(mount, "file", "last", 4);
@@ -157,6 +158,9 @@ static void run_other_mode(struct exercise_mount *mount)
     config->has_writeback_cache = mode == WRITEBACK_CACHE;
     config->bounds.folder_page = 1 + exercise_draw(mount, 3);
     config->bounds.memory_file = exercise_draw(mount, EXERCISE_FILE_BYTES / 2);
+    config->bounds.read_ahead = exercise_draw(mount, EXERCISE_FILE_BYTES);
+    config->bounds.plans = exercise_draw(mount, 8);
+    config->bounds.clone = 1;
     sim_host_stop(exercise_host(mount));
     exercise_restart(mount);
     run_round(mount, exercise_data);

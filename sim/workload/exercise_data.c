@@ -29,6 +29,7 @@ struct file {
     uint64_t written_ns;
     uint32_t size;
     uint8_t bytes[EXERCISE_FILE_BYTES];
+    uint8_t copied[EXERCISE_FILE_BYTES];
 };
 
 static const struct dfs_files_config *config_of(const struct file *file)
@@ -145,6 +146,44 @@ static void punch_hole(struct file *file)
     resize(file, file->size);
     send_set(file, (struct dfs_files_set){
                        .handle = file->handle, .sets = DFS_FILES_SETS_SIZE, .only_extends = true, .zeros = {from, to}});
+}
+
+/* As copy_file_range(2), but if the mount declines, nothing is copied. Returns whether it has copied. */
+static bool copy_range(struct file *file, struct dfs_files_copy copy)
+{
+    const enum dfs_status status = exercise_call(file->mount, DFS_FILES_COPY, &copy, sizeof copy);
+
+    return status != DFS_REFUSED && succeeded(file, "COPY", status) &&
+           exercise_equal(file->mount, "the number of copied bytes", file->mount->last.result.count, copy.bytes);
+}
+
+/* Copies the end of the file, with any uncommitted writes, to a new file. From there it returns to another offset. */
+static void copy_through_file(struct file *file)
+{
+    struct exercise_mount *mount = file->mount;
+    char name[EXERCISE_NAME_BYTES];
+
+    if (file->appends || file->size == 0 || (file->attributes.mode & 06000) != 0)
+        return;
+    const uint32_t from = exercise_draw(mount, file->size);
+    const uint32_t to = draw_offset(file);
+    const uint32_t bytes = (uint32_t)dfs_min(file->size - from, EXERCISE_FILE_BYTES - to);
+
+    (void)snprintf(name, sizeof name, "copy-%llu", (unsigned long long)mount->exercise->draws);
+    const uint64_t copy = exercise_create(mount, name, false);
+
+    if (copy_range(file, (struct dfs_files_copy){file->handle, from, copy, 0, bytes})) {
+        EXPECT(mount, DFS_OK, SYNC, handle, .handle = copy);
+        exercise_check_file(exercise_either(mount), name, file->bytes + from, bytes);
+        memcpy(file->copied, file->bytes + from, bytes);
+        write_anywhere(file);
+        if (copy_range(file, (struct dfs_files_copy){copy, 0, file->handle, to, bytes})) {
+            resize(file, (uint32_t)dfs_max(file->size, to + bytes));
+            memcpy(file->bytes + to, file->copied, bytes);
+            file->has_written = false;
+        }
+    }
+    succeeded(file, "closing a copy", exercise_close(mount, copy));
 }
 
 /* SEEK_DATA skips only zeros, and SEEK_HOLE stops at one or at the end. */
@@ -278,10 +317,10 @@ static void reopen(struct file *file)
 void exercise_data(struct exercise_mount *mount)
 {
     static void (*const steps[])(struct file *) = {
-        write_anywhere, write_anywhere,    write_anywhere,  write_sequentially, write_sequentially,
-        change_size,    change_attributes, read_back,       read_back,          commit,
-        commit,         write_scattered,   write_scattered, punch_hole,         seek,
-        change_link,    change_xattr};
+        write_anywhere, write_anywhere,    write_anywhere,    write_sequentially, write_sequentially,
+        change_size,    change_attributes, read_back,         read_back,          commit,
+        commit,         write_scattered,   write_scattered,   punch_hole,         seek,
+        change_link,    change_xattr,      copy_through_file, copy_through_file};
     struct file *file = dfs_alloc_zero(sizeof *file);
 
     file->mount = mount;
