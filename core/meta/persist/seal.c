@@ -119,23 +119,23 @@ uint32_t meta_seal_highest(const struct dfs_meta *meta)
 static uint32_t number_shared(const struct dfs_meta *meta)
 {
     uint32_t name = 0;
+    uint32_t own = DFS_DATA_SECRET_MAX;
 
     if (meta->env.log != NULL && meta->servers->count == 0)
         return 0;
     for (uint32_t i = 0; i < meta->servers->count; i++) {
         const struct meta_server *server = &meta->servers->at[i];
+        const bool is_own = dfs_id_equal(&server->id, &meta->config.node);
 
-        if (server->told.format == 0 || dfs_id_equal(&server->id, &meta->config.node))
+        own = is_own ? server->told.secret : own;
+        if (server->told.format == 0 || is_own)
             continue;
         if (!meta_seal_has(meta, server->told.secret) || (name != 0 && name != server->told.secret))
             return 0;
         name = server->told.secret;
     }
-    /* A list that was read before this server got a secret may lack servers that were running by then. */
-    const struct meta_server *own = meta_servers_find(meta->servers, &meta->config.node);
-    const uint32_t reported = own != NULL ? own->told.secret & DFS_DATA_SECRET_MAX : DFS_DATA_SECRET_MAX;
-
-    return name != 0 && (name & DFS_DATA_SECRET_MAX) < reported ? name & DFS_DATA_SECRET_MAX : reported;
+    /* If it seems to be alone, the list must be newer than its secret: an older one may lack a running server. */
+    return (name != 0 ? name : own) & DFS_DATA_SECRET_MAX;
 }
 
 uint32_t meta_seal_newest(const struct dfs_meta *meta)
