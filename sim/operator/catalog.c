@@ -11,6 +11,7 @@ static const char *const names[ENTRIES] = {"a", "b", "ab", "ba", "abc", "c"};
 struct catalog {
     struct sim_console *console;
     uint64_t draws;
+    uint64_t restarted_ms; /* a crash forgets some service time, so older snapshots may expire late */
     struct entry {
         uint64_t tick; /* of the snapshot with this name; 0: there is none */
         struct sim_range created_ms;
@@ -81,7 +82,7 @@ static void check_page(struct catalog *self, const struct dfs_m_snapshots_page *
         const struct dfs_w_snapshot *shown = &page->snapshots[k];
         const uint32_t i = find(shown->path, shown->name);
 
-        seen[i] += i < ENTRIES || sim_text_is(shown->path, directories[0]);
+        seen[i] += i < ENTRIES || (sim_text_is(shown->path, directories[0]) && shown->created_ms >= self->restarted_ms);
         if (i == ENTRIES)
             continue;
         const struct entry *entry = &self->entries[i];
@@ -141,6 +142,7 @@ static void check_expiry(struct catalog *self)
     sim_console_subject(self->console, "a schedule that takes a snapshot every second");
     schedule(self, 0, 1000);
     sim_commands_restart(self->console, draw(self, 4));
+    self->restarted_ms = wall_ms(self);
     sim_console_sleep(self->console, turnover_ns);
     const uint64_t before_ms = wall_ms(self);
     const uint32_t kept = list(self, false);

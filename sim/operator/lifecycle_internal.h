@@ -39,6 +39,7 @@ struct life_program {
     struct sim_inode_version opened;           /* with its own committed writes */
     struct life_write writes[LIFE_WRITES_MAX]; /* not committed yet */
     uint32_t writes_count;
+    bool may_be_empty; /* a POSIX mount has committed its truncation before the new content */
 };
 
 struct sim_lifecycle {

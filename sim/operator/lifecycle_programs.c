@@ -263,6 +263,9 @@ static void store(struct sim_lifecycle *life, struct life_program *program, stru
                                                   attributes->uid, attributes->gid, .access = access);
     const uint64_t handle = calls->result.handle;
 
+    for (struct life_program *other = life->programs; other < life->programs + SIM_INODES_DESCRIPTORS; other++)
+        other->may_be_empty |= program->is_posix && other->is_posix &&
+                               descriptor_of(life, other)->inode == life->model.names[change.name].inode;
     if (status == DFS_OK) {
         if (source != 0)
             copy_pieces(life, program, source, handle, change.content);
@@ -445,6 +448,7 @@ static void open_file(struct sim_lifecycle *life, struct life_program *program)
     if (node != 0 && sim_program_expect(calls, "open", SIM_CALL(calls, OPEN, open, node, access))) {
         program->handle = calls->result.handle;
         program->name = name;
+        program->may_be_empty = false;
         program->opened = life->model.names[name];
         sim_inodes_open(&life->model, place_of(life, program), name,
                         (struct sim_descriptor){.is_guest = program->is_guest,
@@ -484,7 +488,7 @@ static void read_file(struct sim_lifecycle *life, struct life_program *program)
 
     if ((status == DFS_DENIED || status == expired) && descriptor_of(life, program)->may_be_denied)
         return;
-    if (sim_program_expect(calls, "read", status) &&
+    if (sim_program_expect(calls, "read", status) && !(program->may_be_empty && calls->bytes_count == 0) &&
         !sim_inodes_judge_read(&life->model, place_of(life, program), content_read(life, program), &why))
         sim_console_mismatch(life->owner, "%s", why.text);
 }

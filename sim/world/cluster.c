@@ -545,10 +545,11 @@ static bool is_wrong_directory(enum dfs_status status)
 }
 
 /* Whether the process ends with this status. Metadata also ends when it cannot write its journal, for example while its
- * disk is away. */
+ * disk is away, or when it starts without file descriptors. */
 static bool ends_process(const struct sim_node *node, enum dfs_status status)
 {
-    return is_wrong_directory(status) || (node->role == DFS_ROLE_META && status == DFS_IO);
+    return is_wrong_directory(status) ||
+           (node->role == DFS_ROLE_META && (status == DFS_IO || status == DFS_UNAVAILABLE));
 }
 
 static void start_again(void *arg, struct sim_world *world)
