@@ -88,29 +88,53 @@ static struct data_block *block_removed(const struct removal *removal, uint32_t 
     return block;
 }
 
-static void on_removed(const struct data_io *io, const struct dfs_disk_done *done)
+static void remove_end(struct removal *removal, uint32_t place, enum dfs_status status)
 {
-    struct removal *removal = io->owner;
     struct data_removals *removals = removal->removals;
-    struct data_block *block = block_removed(removal, (uint32_t)io->tag);
+    struct data_block *block = block_removed(removal, place);
 
     DFS_ASSERT(removal->pending > 0);
-    if (done->status == DFS_NOT_FOUND && removals->store->marker.misses > 0) {
-        removal->results[io->tag].status = DFS_UNAVAILABLE; /* the whole store may be away */
-        if (block != NULL)
-            block->removing = false;
-    } else if (done->status == DFS_OK || done->status == DFS_NOT_FOUND) {
-        removals->server->counters.removes_done += block != NULL || done->status == DFS_OK;
+    if (status == DFS_OK || status == DFS_NOT_FOUND) {
+        removals->server->counters.removes_done += block != NULL || status == DFS_OK;
         if (block != NULL)
             data_block_removed(&removals->store->index, block);
     } else {
-        removal->results[io->tag].status = (uint8_t)done->status;
+        removal->results[place].status = (uint8_t)status;
         if (block != NULL)
             block->removing = false;
     }
     removal->pending--;
     removal->removed = true;
     removal_continue(removal);
+}
+
+static void on_marker(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    remove_end(io->owner, (uint32_t)io->tag, done->status == DFS_NOT_FOUND ? DFS_UNAVAILABLE : DFS_NOT_FOUND);
+}
+
+/* A missing file counts as deleted only if the marker is there. Otherwise the disk is unmounted, and still has it. */
+static void on_removed(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    struct removal *removal = io->owner;
+    struct data_removals *removals = removal->removals;
+    const uint32_t place = (uint32_t)io->tag;
+    const bool may_be_unmounted = removals->store->marker.misses > 0;
+
+    if (done->status != DFS_NOT_FOUND || (!may_be_unmounted && block_removed(removal, place) == NULL)) {
+        remove_end(removal, place, done->status);
+        return;
+    }
+    struct dfs_buf *buf = may_be_unmounted ? NULL : dfs_buf_new(&removals->server->pool, 1);
+
+    if (buf == NULL) {
+        remove_end(removal, place, DFS_UNAVAILABLE);
+        return;
+    }
+    data_io_submit(
+        removals->server, &removal->ios, on_marker, removal, place,
+        (struct dfs_disk_op){.verb = DFS_DISK_READ, .name = DATA_MARKER_NAME, .buf = buf, .length = 1, .again = true});
+    dfs_buf_unref(buf);
 }
 
 /* OK: REMOVE is under way, or there is nothing to remove. */
