@@ -545,7 +545,7 @@ static bool is_wrong_directory(enum dfs_status status)
 }
 
 /* Whether the process ends with this status. Metadata also ends when it cannot write its journal, for example while its
- * disk is away, or when it starts without file descriptors. */
+ * disk is unmounted, or when it starts without file descriptors. */
 static bool ends_process(const struct sim_node *node, enum dfs_status status)
 {
     return is_wrong_directory(status) ||
