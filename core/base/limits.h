@@ -41,8 +41,9 @@
 #define DFS_PROTOCOL_5 5
 #define DFS_PROTOCOL_6 6
 #define DFS_PROTOCOL_7 7
+#define DFS_PROTOCOL_8 8
 #define DFS_PROTOCOL_LEAST DFS_PROTOCOL_1
-#define DFS_PROTOCOL_MOST DFS_PROTOCOL_7
+#define DFS_PROTOCOL_MOST DFS_PROTOCOL_8
 
 /* Sessions of mounts and open files ------------------------------------------------------------------------------- */
 

@@ -145,6 +145,10 @@ struct dfs_client_put {
     const char *consumed;
     const struct dfs_w_property *properties; /* of the new version; copied */
     uint32_t properties_count;
+    /* As in PUT_COMMIT_2 and PUT_OPEN_2; copied. With any of these three, metadata older than version 8: REFUSED. */
+    const struct dfs_w_exact *exact; /* NULL: none */
+    struct dfs_w_past revives;       /* of a CLONE; tick 0: none */
+    uint8_t replaces;
 };
 /*
  * Stores the concatenation of some ranges of other versions in one commit, and is answered as a PUT is. It shares their
@@ -218,6 +222,7 @@ struct dfs_client_result {
     uint64_t bytes;        /* PUT, GET: of the file, or range */
     uint64_t copied_bytes; /* CLONE: those that were not shared */
     bool may_be_committed; /* a PUT has failed after it sent its commit, which may have taken effect or still may */
+    uint16_t protocol;     /* of the latest connection to a metadata server; 0: there has been none */
 };
 
 /* Progress of a running PUT, GET or CLONE, for a progress bar; false when no such command runs. */

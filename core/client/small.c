@@ -17,6 +17,7 @@ struct request_kind {
 #define LEAST_V5 DFS_PROTOCOL_5
 #define LEAST_V6 DFS_PROTOCOL_6
 #define LEAST_V7 DFS_PROTOCOL_7
+#define LEAST_V8 DFS_PROTOCOL_8
 
 static const struct request_kind kinds[DFS_MSG_NUMBER_MAX + 1] = {
 #define X(number, NAME, name, versions, description, REPLY, admission, flags, verb) \

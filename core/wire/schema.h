@@ -5,7 +5,7 @@
  * metadata server, printers, goldens and the Wireshark dissector are generated from them. Numbers never change, so a new
  * message goes at the end. core/README.md has the recipe for a new request.
  *
- * The protocol has versions 1, 5, 6 and 7. The fields of version 1 messages never change. Later messages can grow: a new
+ * The protocol has versions 1 and 5 to 8. The fields of version 1 messages never change. Later messages can grow: a new
  * field goes at the end and must allow zero. A reader ignores fields that it does not know, and reads zeros (empty texts
  * and lists) for fields that an older sender left out.
  *
@@ -42,7 +42,7 @@
  *
  *   MESSAGE(number, NAME, name, versions, description)
  *       Declares DFS_MSG_NAME and `struct dfs_m_name`, which has the fields DFS_FIELDS_M_NAME.
- *       versions: V1, V5, V6, V7, or BOTH for a message of version 1 that also has an EXTENDED row.
+ *       versions: V1, V5, V6, V7, V8, or BOTH for a message of version 1 that also has an EXTENDED row.
  *   REPLY(the same)
  *       A message that the metadata server sends to a client.
  *   REQUEST(the same, REPLY, admission, flags, verb)
@@ -341,7 +341,10 @@
     REPLY(242, OBJECTS_PAGE, objects_page, V7, "A paginated list of objects.") \
     MESSAGE(243, ACCESS_KEY, access_key, V7, "A gateway asks the auth server about an S3 access key.") \
     MESSAGE(244, ACCESS_KEY_DONE, access_key_done, V7, "The secret of an access key, and a token for its account.") \
-    MESSAGE(245, STANDBY_PROBE, standby_probe, V7, "The leader tests the heartbeat port of a standby, which replies (UDP).")
+    MESSAGE(245, STANDBY_PROBE, standby_probe, V7, "The leader tests the heartbeat port of a standby, which replies (UDP).") \
+    /* Version 8: copies of trees */ \
+    REQUEST(246, HOLD_SNAPSHOT, hold_snapshot, V8, "A client keeps a snapshot from expiring while it reads it.", \
+            CHANGED, INTENT, DFS_ONCE | DFS_QUIET, "hold snapshot")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -826,19 +829,22 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_LOOK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
-    LIST(S, within, past, 1) DFS_BOOL(NUM, S, is_object)
+    LIST(S, within, past, 1) DFS_BOOL(NUM, S, is_object) \
+    DFS_BOOL(NUM, S, wants_details)
 /* is_async: the file has blocks, and was stored with durability "async". lease: on the directory that has the name.
  * is_explicit: the directory stays when it is empty. was_truncated: the truncation that this session has announced for
  * the file counts as committed. */
 #define DFS_FIELDS_M_LOOKED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     PART(S, item, item) DFS_BOOL(NUM, S, is_async) PART(S, state, state) PART(S, lease, lease) \
     LIST(S, pasts, past, 1) LIST(S, properties, property, DFS_PROPERTIES_MAX) DFS_BOOL(NUM, S, is_explicit) \
-    DFS_BOOL(NUM, S, was_truncated)
+    DFS_BOOL(NUM, S, was_truncated) \
+    LIST(S, details, details, 1)
 /* What lies in a folder, behind the name `after`; that of a folder ends in '/'. */
 #define DFS_FIELDS_M_READ_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, after, DFS_PATH_BYTES_MAX) NUM(S, limit, uint32_t, 4, 1, DFS_LIST_PAGE_MAX) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
-    LIST(S, within, past, 1)
+    LIST(S, within, past, 1) \
+    DFS_BOOL(NUM, S, wants_details)
 /* states: one for each item, for clients of version 6. folder: the directory itself, without its name.
  * is_filtered: the scope may hide some names. implied: the positions of the directories that exist only while they are
  * not empty; it is left empty for a session. */
@@ -846,7 +852,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_BOOL(NUM, S, more) LIST(S, items, item, DFS_LIST_PAGE_MAX) \
     LIST(S, states, state, DFS_LIST_PAGE_MAX) PART(S, lease, lease) \
     PART(S, folder, item) PART(S, folder_state, state) DFS_BOOL(NUM, S, is_filtered) \
-    LIST(S, pasts, past, DFS_LIST_PAGE_MAX) LIST(S, implied, number, DFS_LIST_PAGE_MAX)
+    LIST(S, pasts, past, DFS_LIST_PAGE_MAX) LIST(S, implied, number, DFS_LIST_PAGE_MAX) \
+    LIST(S, details, details, DFS_LIST_PAGE_MAX)
 /* Makes a folder or a symbolic link. Like the next three it is answered by MADE.
  * entry: an inode number from WRITE_LEASED, or 0. A directory that is made with one comes with its write lease.
  * umasked: the bits that the umask has removed from the mode. A default ACL of the parent gives them back.
@@ -856,12 +863,14 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     PART(S, attributes, attributes) TEXT(S, target, DFS_TARGET_BYTES_MAX) DFS_BOOL(NUM, S, in_folder) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     DFS_U64(NUM, S, entry) NUM(S, umasked, uint16_t, 2, 0, 0777) \
-    DFS_BOOL(NUM, S, is_object) TEXT(S, required, DFS_PATH_BYTES_MAX + 1)
+    DFS_BOOL(NUM, S, is_object) TEXT(S, required, DFS_PATH_BYTES_MAX + 1) \
+    LIST(S, exact, exact, 1) NUM(S, replaces, uint8_t, 1, 0, DFS_REPLACES_ALL)
 /* sets: DFS_SETS_... entry: only if this is still at the path; 0: whatever is there. */
 #define DFS_FIELDS_M_SET_ATTRIBUTES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) DFS_U64(NUM, S, entry) \
     NUM(S, sets, uint32_t, 4, 0, DFS_SETS_ALL) PART(S, attributes, attributes) \
-    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
+    LIST(S, exact, exact, 1)
 /* A file, link or folder with all that is in it gets another path, at once. It replaces a file, or an empty folder, unless `if_absent`. */
 #define DFS_FIELDS_M_RENAME(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
@@ -903,7 +912,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_BOOL(NUM, S, is_patch) NUM(S, spare, uint8_t, 1, 0, DFS_SPARE_LAST) ID(S, rewrites) \
     NUM(S, separates_links, uint8_t, 1, 0, DFS_SEPARATES_ALL) DFS_BOOL(NUM, S, fills_reservation) \
     DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards) TEXT(S, required, DFS_PATH_BYTES_MAX + 1) \
-    TEXT(S, consumed, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_exact)
+    TEXT(S, consumed, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_exact) \
+    LIST(S, revives, past, 1) NUM(S, replaces, uint8_t, 1, 0, DFS_REPLACES_ALL)
 /* As PUT_PLAN, of an upload whose blocks the client seals. key: of the file, from which those of its blocks are derived. secret: the number of the data secret
  * from which metadata has derived it. tag_keys: as in PUT_PLACED_2. */
 #define DFS_FIELDS_M_PUT_PLAN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -927,7 +937,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     TEXT(S, from, DFS_PATH_BYTES_MAX) LIST(S, runs, run, DFS_RUNS_PAGE_MAX) LIST(S, properties, property, DFS_PROPERTIES_MAX) \
     DFS_BOOL(NUM, S, once) PART(S, edit, edit) \
     DFS_U32(NUM, S, first_patch) LIST(S, patches, patch, DFS_PATCHES_PAGE_MAX) \
-    LIST(S, sources, source, DFS_SOURCES_PAGE_MAX)
+    LIST(S, sources, source, DFS_SOURCES_PAGE_MAX) \
+    LIST(S, exact, exact, 1)
 /* As PUT_DONE. item: as it is now, if this version is still the current one, or the commit was an edit; otherwise zeros.
  * previous: the version to which an edit was applied; zeros in the reply to a repeated commit.
  * may_compact: enough has changed that the client should ask EXTENTS for fragmented ranges. words: may explain a refusal.
@@ -1117,7 +1128,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_LINK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, to_path, DFS_PATH_BYTES_MAX) \
     DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_U64(NUM, S, to_at) \
-    DFS_BOOL(NUM, S, is_unnamed)
+    DFS_BOOL(NUM, S, is_unnamed) \
+    NUM(S, replaces, uint8_t, 1, 0, DFS_REPLACES_ALL)
 /* Both paths must exist, and may be of different kinds. The reply has no item. */
 #define DFS_FIELDS_M_EXCHANGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, to_path, DFS_PATH_BYTES_MAX) \
@@ -1139,7 +1151,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_MAKE_SPECIAL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FIFO, DFS_KIND_SOCKET) \
     PART(S, attributes, attributes) DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
-    NUM(S, umasked, uint16_t, 2, 0, 0777)
+    NUM(S, umasked, uint16_t, 2, 0, 0777) \
+    LIST(S, exact, exact, 1) NUM(S, replaces, uint8_t, 1, 0, DFS_REPLACES_ALL)
 
 /* As STATUS, for UNAVAILABLE, to a client of version 7 or later. outage: enum dfs_outage (outage.h). */
 #define DFS_FIELDS_M_STATUS_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -1295,7 +1308,8 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
 #define DFS_FIELDS_M_SET_SNAPSHOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, deletes) \
     NUM(S, keep_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX) DFS_BOOL(NUM, S, is_protected) DFS_BOOL(NUM, S, adds_tick) \
-    DFS_U64(NUM, S, tick)
+    DFS_U64(NUM, S, tick) \
+    NUM(S, use, uint8_t, 1, 0, DFS_SNAPSHOT_USE_LAST) DFS_U64(NUM, S, created_ms)
 /* Needs 'a' on the directory. every_ms 0: removes the schedule, but not its snapshots. */
 #define DFS_FIELDS_M_SET_SCHEDULE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, name, DFS_PATH_BYTES_MAX) \
@@ -1305,7 +1319,8 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
  * reply; zeros at first. A page may be empty. */
 #define DFS_FIELDS_M_SNAPSHOTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_all) DFS_BOOL(NUM, S, of_schedules) DFS_U64(NUM, S, after) \
-    TEXT(S, after_name, DFS_SNAPSHOT_NAME_BYTES_MAX + 1)
+    TEXT(S, after_name, DFS_SNAPSHOT_NAME_BYTES_MAX + 1) \
+    DFS_BOOL(NUM, S, lists_temporary)
 #define DFS_FIELDS_M_SNAPSHOTS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) DFS_U64(NUM, S, after) TEXT(S, after_name, DFS_SNAPSHOT_NAME_BYTES_MAX + 1) ID(S, cluster) \
     LIST(S, snapshots, snapshot, DFS_SNAPSHOTS_PAGE_MAX) LIST(S, schedules, schedule, DFS_SNAPSHOTS_PAGE_MAX)
@@ -1343,6 +1358,29 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
 #define DFS_FIELDS_M_ACCESS_KEY_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, root, DFS_PATH_BYTES_MAX) TEXT(S, account, DFS_USER_BYTES_MAX) SECRET(S, secret, DFS_ACCESS_KEY_BYTES_MAX) \
     TEXT(S, scope, DFS_SCOPE_BYTES_MAX) DFS_U64(NUM, S, expires_s) SECRET(S, token, DFS_TOKEN_BYTES_MAX)
+
+/* Version 8: copies of trees ---------------------------------------------------------------------------------------- */
+
+/*
+ * wants_details in LOOK and READ_FOLDER: the reply has one DETAILS for each item.
+ *
+ * exact in MAKE, MAKE_SPECIAL, PUT_COMMIT_2 and SET_ATTRIBUTES: the entry gets these extended attributes in the same
+ * change as its mode, owner and time. REFUSED: the cluster cannot store one of their classes; nothing has changed.
+ *
+ * replaces in MAKE, MAKE_SPECIAL, LINK and PUT_OPEN_2: DFS_REPLACES_...
+ *
+ * revives in PUT_OPEN_2: the commit's only source is the whole version that this directory of a snapshot has under the
+ * same name. With 'r' and 'w' on both, and if the path is the one that it had there, the new version shares every
+ * block, and keeps the replication and durability. REFUSED otherwise, and the client then makes an ordinary clone.
+ *
+ * use in SET_SNAPSHOT: enum dfs_snapshot_use. created_ms: the time to show, for a copy of a snapshot; 0: now.
+ */
+
+/* Keeps a snapshot for at least keep_ms from now, unless it is deleted; 0 releases the hold. Needs 'r' on the directory
+ * `within`, of which only `tick` and `folder` count. holder: any ID; an account has one hold for each ID and snapshot.
+ * NOT_FOUND: the snapshot is gone. QUOTA_EXCEEDED: too many holds. REFUSED: the journal cannot store holds yet. */
+#define DFS_FIELDS_M_HOLD_SNAPSHOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) PART(S, within, past) ID(S, holder) NUM(S, keep_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX)
 
 /* clang-format on */
 

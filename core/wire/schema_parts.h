@@ -167,6 +167,22 @@ enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
 /* A flag of the list: the journal has arrived in the etcd that the control agents run. */
 #define DFS_HOSTS_MOVED 2u
 
+/* What a new name does to one that is in its way. FILE: it atomically replaces anything but a directory, as a rename
+ * does; a directory replaces nothing, and an upload needs no such flag. BESIDE: a file may have the name of a directory
+ * and the reverse, and either may hide the index of snapshots. */
+#define DFS_REPLACES_FILE 1u
+#define DFS_REPLACES_BESIDE 2u
+#define DFS_REPLACES_ALL 3u
+
+/* UNDO: it keeps the state before a restore. TEMPORARY: it serves one copy, and is listed only with lists_temporary.
+ * Both have limits of their own, and neither keeps its directory from being removed. */
+enum dfs_snapshot_use {
+    DFS_SNAPSHOT_ORDINARY,
+    DFS_SNAPSHOT_UNDO,
+    DFS_SNAPSHOT_TEMPORARY,
+    DFS_SNAPSHOT_USE_LAST = DFS_SNAPSHOT_TEMPORARY
+};
+
 #define DFS_UNLIMITED UINT64_MAX
 
 /* Locks of different classes never conflict. */
@@ -195,7 +211,8 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client) \
     X(DISK, disk) X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
     X(RELEASE_COUNT, release_count) X(LINKS, links) X(FILE_CLASS, file_class) X(DOMAIN, domain) X(INODE, inode) \
-    X(SOURCE, source) X(PAST, past) X(SNAPSHOT, snapshot) X(SCHEDULE, schedule) X(OBJECT, object)
+    X(SOURCE, source) X(PAST, past) X(SNAPSHOT, snapshot) X(SCHEDULE, schedule) X(OBJECT, object) \
+    X(ORIGIN, origin) X(EXACT, exact) X(DETAILS, details)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) \
@@ -481,6 +498,22 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 /* How many servers run a release (core/wire/release.h). */
 #define DFS_FIELDS_RELEASE_COUNT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, release) DFS_U32(NUM, S, servers)
+
+/* Parts of messages of version 8. */
+
+/* The content key and the ID of a version, usually in another cluster, that a file was copied from. The server stores
+ * them without checking, and drops them with any change of the content. Zeros: none. */
+#define DFS_FIELDS_ORIGIN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, key) ID(S, file)
+/* xattrs: are all set. classes: DFS_XATTRS_...; of these, the entry keeps and inherits no others. The mode is stored as
+ * given, unless a default ACL is inherited as the access ACL. origin: of a regular file; zeros change nothing. */
+#define DFS_FIELDS_EXACT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U8(NUM, S, classes) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) PART(S, origin, origin)
+/* key: of a regular file, a hash of its size and slices. Files with equal keys have equal bytes, and a clone that shares
+ * every block has the key of its source. is_lost: a block has no replica, as fsck reports it. has_old_secret: a block
+ * is sealed, but not with the current secret. xattrs, properties: as XATTRS and PROPERTIES return them. */
+#define DFS_FIELDS_DETAILS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, key) PART(S, origin, origin) DFS_BOOL(NUM, S, is_lost) DFS_BOOL(NUM, S, has_old_secret) \
+    TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) LIST(S, properties, property, DFS_PROPERTIES_MAX)
 
 /* clang-format on */
 

@@ -2,6 +2,8 @@
 
 static uint16_t choose(uint16_t least, uint16_t most)
 {
+    if (least <= DFS_PROTOCOL_8 && most >= DFS_PROTOCOL_8)
+        return DFS_PROTOCOL_8;
     if (least <= DFS_PROTOCOL_7 && most >= DFS_PROTOCOL_7)
         return DFS_PROTOCOL_7;
     if (least <= DFS_PROTOCOL_6 && most >= DFS_PROTOCOL_6)

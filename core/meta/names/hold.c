@@ -1,0 +1,16 @@
+/* HOLD_SNAPSHOT. */
+#include "core/meta/admit/admit.h"
+
+struct meta_intent meta_intent_hold_snapshot(struct dfs_m_hold_snapshot *body)
+{
+    return (struct meta_intent){.operation = &body->operation};
+}
+
+struct meta_result meta_on_hold_snapshot(struct dfs_meta *meta, struct meta_request *request,
+                                         const struct dfs_m_hold_snapshot *body)
+{
+    (void)meta;
+    (void)request;
+    (void)body;
+    return meta_status(DFS_REFUSED, "the journal cannot store holds");
+}
