@@ -63,6 +63,9 @@ extern const struct sim_checker sim_checker_resources;
 extern const struct sim_checker sim_checker_s3_object;
 extern const struct sim_checker sim_checker_s3_list;
 extern const struct sim_checker sim_checker_s3_uploads;
+extern const struct sim_checker sim_checker_sync_result;
+extern const struct sim_checker sim_checker_sync_steps;
+extern const struct sim_checker sim_checker_sync_bytes;
 
 /* Finds the data server by the id that a message or a trace names. UINT32_MAX: the cluster has none with this id. */
 uint32_t sim_checker_data_index(const struct sim_run *run, const struct dfs_id *id);

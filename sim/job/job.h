@@ -20,10 +20,11 @@ struct sim_source {
     bool sealed;       /* data_transport is sealed, whatever the scenario says (--sealed) */
     bool write_behind; /* the same for mounts, which every seed of the swarm then has (--write-behind) */
     bool s3;           /* every seed of the swarm has gateways and mounts (--s3) */
+    bool trees;        /* every seed of the swarm runs tree commands (--trees) */
 };
 
 /* The options that repeat this, for commands that are shown: " --metadata 2 --sealed" or "". */
-#define SIM_SOURCE_WORDS_BYTES 64
+#define SIM_SOURCE_WORDS_BYTES 80
 void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WORDS_BYTES]);
 
 /* Loads a file; "swarm" where no file of this name is there is the swarm. IO: ret_why. */

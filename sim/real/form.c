@@ -191,6 +191,8 @@ static const char *unsupported(const struct sim_scenario *scenario, const struct
         return "\"balanced\"";
     case SIM_EXPECT_DRAINED:
         return "\"drained\"";
+    case SIM_EXPECT_MIRROR_LAG:
+        return "\"mirror_lag\"";
     case SIM_EXPECT_VERIFIED:
         return "\"verified\"";
     case SIM_EXPECT_LOST:

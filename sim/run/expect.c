@@ -172,6 +172,7 @@ void sim_expects_event(struct sim_expects *expects, enum sim_event event, struct
         case SIM_EXPECT_REPLICATED:
         case SIM_EXPECT_BALANCED:
         case SIM_EXPECT_DRAINED:
+        case SIM_EXPECT_MIRROR_LAG:
         case SIM_EXPECT_VERIFIED:
         case SIM_EXPECT_READABLE:
         case SIM_EXPECT_OPERATION:
@@ -982,6 +983,7 @@ static void decide(struct state *state)
         if (state->at == DFS_NEVER)
             (void)snprintf(state->message, sizeof state->message, "the run ended before the drain did");
         return;
+    case SIM_EXPECT_MIRROR_LAG:
     case SIM_EXPECT_VERIFIED:
         decide_verified(state);
         return;
@@ -1151,6 +1153,7 @@ static void why_vacuous(struct state *state, char *text, size_t room)
         if (state->count == 0)
             (void)snprintf(text, room, "the server had stored no block");
         return;
+    case SIM_EXPECT_MIRROR_LAG:
     case SIM_EXPECT_VERIFIED:
     case SIM_EXPECT_EVICTED:
     case SIM_EXPECT_JOINED:
@@ -1225,6 +1228,7 @@ static bool waits(const struct state *state, dfs_time_ns now)
         return sim_expect_awaits_events(expect, events_of(state), now);
     case SIM_EXPECT_DRAINED:
         return state->at == DFS_NEVER;
+    case SIM_EXPECT_MIRROR_LAG:
     case SIM_EXPECT_VERIFIED:
     case SIM_EXPECT_NEVER_EVICTED:
     case SIM_EXPECT_OPERATION:

@@ -101,6 +101,7 @@ enum sim_expect_kind {
     SIM_EXPECT_BALANCED,
     SIM_EXPECT_DRAINED,
     SIM_EXPECT_VERIFIED,
+    SIM_EXPECT_MIRROR_LAG,
     SIM_EXPECT_COUNT
 };
 
@@ -128,6 +129,7 @@ struct sim_expect {
     int64_t longest_gap_ns;
     bool succeed_seen, within_seen, longest_gap_seen;
     int64_t tolerance_ppb; /* BALANCED */
+    int64_t lag_ns;        /* MIRROR_LAG */
     int verified;          /* VERIFIED: its only word is "all" */
     int64_t at_least;
     int64_t at_most; /* INT64_MAX: no limit */
@@ -294,7 +296,10 @@ struct sim_cluster_words {
     X(lifecycle) \
     X(s3_object) \
     X(s3_list) \
-    X(s3_uploads)
+    X(s3_uploads) \
+    X(sync_result) \
+    X(sync_steps) \
+    X(sync_bytes)
 
 /* Why each checker is off; "": it is on. */
 #define SIM_WITHOUT_BYTES 256
@@ -342,6 +347,38 @@ struct sim_s3_words {
     int64_t upload_keep_ns;
 };
 
+/* Random tree commands (sim/sync). */
+struct sim_trees_words {
+    int64_t runs; /* 0: none, and the rest has no meaning */
+    int commands; /* enum sim_trees_commands */
+    int64_t changes;
+    int64_t size_bytes;
+    int64_t interruptions_ppb;
+    int64_t obstacles_ppb;
+    int64_t protocol; /* 0: the newest */
+    /* for struct dfs_sync_limits */
+    int64_t window;
+    int64_t page;
+    int64_t part_bytes;
+    int64_t shared_bytes;
+    int64_t hold_ns;
+};
+enum sim_trees_commands {
+    SIM_TREES_ALL,
+    SIM_TREES_RESTORE,
+    SIM_TREES_COPY,
+    SIM_TREES_IMPORT,
+    SIM_TREES_MIRROR,
+    SIM_TREES_LOCAL_MIRROR
+};
+
+/* A periodic mirror of a directory of the workload (sim/sync). */
+struct sim_mirror_words {
+    int64_t interval_ns; /* 0: there is none */
+    int64_t bandwidth_bytes_per_s;
+    char directory[SIM_NAME_BYTES];
+};
+
 struct sim_scenario {
     int64_t version;
     char name[SIM_NAME_BYTES];
@@ -355,6 +392,8 @@ struct sim_scenario {
     struct sim_disk_words disk;
     struct sim_operator_words admin; /* "operator" */
     struct sim_s3_words s3;
+    struct sim_trees_words trees;
+    struct sim_mirror_words mirror;
     struct sim_without without;
     struct sim_work *works;
     size_t works_count;

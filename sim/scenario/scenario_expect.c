@@ -21,6 +21,7 @@ static const char *const kind_names[SIM_EXPECT_COUNT] = {
     [SIM_EXPECT_BALANCED] = "balanced",
     [SIM_EXPECT_DRAINED] = "drained",
     [SIM_EXPECT_VERIFIED] = "verified",
+    [SIM_EXPECT_MIRROR_LAG] = "mirror_lag",
 };
 
 const char *sim_expect_name(enum sim_expect_kind kind)

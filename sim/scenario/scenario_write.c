@@ -354,6 +354,9 @@ static json_t *expect_json(const struct sim_expect *expect)
         put(object, key, hosts_json(&expect->hosts));
         put_duration(object, "by", expect->by_ns);
         break;
+    case SIM_EXPECT_MIRROR_LAG:
+        put_duration(object, key, expect->lag_ns);
+        break;
     case SIM_EXPECT_VERIFIED:
         put(object, key, json_string("all"));
         break;

@@ -19,6 +19,8 @@
 struct sim_workload;
 struct sim_operator;
 struct sim_s3;
+struct sim_trees;
+struct sim_mirror;
 struct sim_nemesis;
 struct sim_expects;
 struct sim_history;
@@ -112,7 +114,9 @@ struct sim_run {
     struct sim_ledger ledger;
     struct sim_workload *workload;
     struct sim_operator *admin;
-    struct sim_s3 *s3; /* NULL: there are no gateways */
+    struct sim_s3 *s3;       /* NULL: there are no gateways */
+    struct sim_trees *trees; /* NULL: the scenario has none, like the next */
+    struct sim_mirror *mirror;
     struct sim_nemesis *nemesis;
     struct sim_expects *expects;
     struct sim_history *history;
