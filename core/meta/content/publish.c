@@ -39,13 +39,13 @@ static void blocks_append(struct dfs_meta *meta, const struct meta_upload *uploa
 static void runs_append(struct dfs_meta *meta, const struct meta_upload *upload,
                         const struct meta_composition *composition)
 {
-    struct dfs_w_origin runs[DFS_META_MOST_extents];
+    struct dfs_w_stretch runs[DFS_META_MOST_extents];
     struct meta_r_runs record = {.file = upload->file, .runs = runs};
 
     for (uint32_t i = 0; i < composition->runs_count; i++) {
         const struct meta_run *run = &composition->runs[i];
 
-        runs[record.runs_count++] = (struct dfs_w_origin){.file = run->file, .first = run->first, .count = run->count};
+        runs[record.runs_count++] = (struct dfs_w_stretch){.file = run->file, .first = run->first, .count = run->count};
         if (record.runs_count >= meta->config.bounds.extents || record.runs_count == META_RUNS_PAGE_MAX ||
             i + 1 == composition->runs_count) {
             meta_append(meta, META_RECORD_RUNS, &record);

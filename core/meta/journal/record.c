@@ -4,6 +4,7 @@
 #include "core/wire/layout.h"
 
 enum { fixed_of_slice = 0 DFS_EXPAND(DFS_FIELDS_SLICE, 0, DFS_B_ALL) };
+enum { fixed_of_origin = 0 DFS_EXPAND(DFS_FIELDS_ORIGIN, 0, DFS_B_ALL) };
 enum { fixed_of_disk = 0 DFS_EXPAND(DFS_FIELDS_DISK, 0, DFS_B_ALL) };
 
 #define X(NAME, name_) \

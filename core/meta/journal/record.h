@@ -15,7 +15,8 @@
 /* clang-format off */
 
 /* Parts of records: struct dfs_w_NAME, as the schema's parts are. */
-#define META_PART_MAP(X) X(EXTENT, extent) X(LEFT, left) X(ORIGIN, origin) X(PIECE, piece) X(CHILD, child) X(VALUE, value)
+#define META_PART_MAP(X) \
+    X(EXTENT, extent) X(LEFT, left) X(STRETCH, stretch) X(PIECE, piece) X(CHILD, child) X(VALUE, value)
 
 #define META_FIELDS_EXTENT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, generation, uint32_t, 4, 1, UINT32_MAX) NUM(S, length_bytes, uint32_t, 4, 1, DFS_BLOCK_BYTES_MAX) \
@@ -25,7 +26,7 @@
 #define META_FIELDS_LEFT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, index) PART(S, extent, extent)
 /* Consecutive blocks that were uploaded for `file`. */
-#define META_FIELDS_ORIGIN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+#define META_FIELDS_STRETCH(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U32(NUM, S, first) NUM(S, count, uint32_t, 4, 1, DFS_BLOCKS_PER_FILE_MAX)
 
 /* A slice of the block `index` that was uploaded for `file`. */
@@ -204,7 +205,7 @@
 
 /* Runs first, first+1, ... of a composed file whose FILE_2 record follows; without it they mean nothing. */
 #define META_FIELDS_R_RUNS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    ID(S, file) DFS_U32(NUM, S, first) LIST(S, runs, origin, META_RUNS_PAGE_MAX)
+    ID(S, file) DFS_U32(NUM, S, first) LIST(S, runs, stretch, META_RUNS_PAGE_MAX)
 #define META_RUNS_PAGE_MAX 2048
 /* In checkpoints: a file that has expired, and some of its blocks, which other files have. Further blocks may follow in the same way. secret: as in
  * FILE_2. */
@@ -224,9 +225,9 @@
 #define META_FIELDS_R_REPLICATION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) NUM(S, copies_wanted, uint8_t, 1, 1, DFS_REPLICAS_MAX) DFS_U8(NUM, S, choice)
 
-/* All that is noted of a known file. */
+/* All that is noted of a known file. Older readers drop the origin, which only makes a mirror send the file again. */
 #define META_FIELDS_R_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    ID(S, file) LIST(S, properties, property, DFS_PROPERTIES_MAX)
+    ID(S, file) LIST(S, properties, property, DFS_PROPERTIES_MAX) PART(S, origin, origin)
 
 /* A session of a client with open files. bearer: the fingerprint of its certificate. An ended one loses its holds.
  * first_entry: as in WRITE_LEASED; 0: it has never had a write lease. */

@@ -262,13 +262,13 @@ static void put_blocks(struct dfs_meta *meta, const struct meta_version *version
 static void put_runs(struct dfs_meta *meta, const struct meta_version *version, const struct meta_layout *layout)
 {
     struct meta_checkpoint *checkpoint = meta->checkpoint;
-    struct dfs_w_origin runs[DFS_META_MOST_checkpoint_extents];
+    struct dfs_w_stretch runs[DFS_META_MOST_checkpoint_extents];
     struct meta_r_runs record = {.file = version->file.id, .first = checkpoint->run, .runs = runs};
 
     while (record.runs_count < meta->config.bounds.checkpoint_extents && checkpoint->run < layout->runs_count) {
         const struct meta_run run = meta_layout_run(layout, checkpoint->run++);
 
-        runs[record.runs_count++] = (struct dfs_w_origin){.file = run.file, .first = run.first, .count = run.count};
+        runs[record.runs_count++] = (struct dfs_w_stretch){.file = run.file, .first = run.first, .count = run.count};
     }
     piece_put(meta, META_RECORD_RUNS, &record);
 }

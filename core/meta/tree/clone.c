@@ -57,13 +57,13 @@ static uint32_t clone_runs(struct dfs_meta *meta, const struct meta_version *ver
     const struct meta_layout *layout = meta_layouts_find(meta->layouts, version->number);
     const struct meta_run whole = {.file = version->file.id, .count = version->file.blocks_count};
     const uint32_t count = layout != NULL ? layout->runs_count : whole.count > 0 && !meta_version_is_sliced(version);
-    struct dfs_w_origin runs[DFS_META_MOST_extents];
+    struct dfs_w_stretch runs[DFS_META_MOST_extents];
     struct meta_r_runs record = {.file = *clone, .runs = runs};
 
     for (uint32_t i = 0; i < count; i++) {
         const struct meta_run run = layout != NULL ? meta_layout_run(layout, i) : whole;
 
-        runs[record.runs_count++] = (struct dfs_w_origin){run.file, run.first, run.count};
+        runs[record.runs_count++] = (struct dfs_w_stretch){run.file, run.first, run.count};
         if (record.runs_count == meta->config.bounds.extents || i + 1 == count) {
             meta_append(meta, META_RECORD_RUNS, &record);
             record.first = i + 1;
