@@ -344,7 +344,13 @@
     MESSAGE(245, STANDBY_PROBE, standby_probe, V7, "The leader tests the heartbeat port of a standby, which replies (UDP).") \
     /* Version 8: copies of trees */ \
     REQUEST(246, HOLD_SNAPSHOT, hold_snapshot, V8, "A client keeps a snapshot from expiring while it reads it.", \
-            CHANGED, INTENT, DFS_ONCE | DFS_QUIET, "hold snapshot")
+            CHANGED, INTENT, DFS_ONCE | DFS_QUIET, "hold snapshot") \
+    REQUEST(247, KEEP_SNAPSHOT, keep_snapshot, V8, "A client postpones the expiry of a snapshot, or ends its holds.", \
+            CHANGED, INTENT, DFS_ONCE, "change snapshot of") \
+    REQUEST(248, RESTORE_FOLDER, restore_folder, V8, "A client restores a directory from the trash.", \
+            CHANGED, INTENT, DFS_ONCE, "restore") \
+    REQUEST(249, PURGE_FOLDER, purge_folder, V8, "A client permanently deletes a directory in the trash.", \
+            CHANGED, INTENT, DFS_ONCE, "purge")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -803,11 +809,12 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_U64(NUM, S, enforced) DFS_BOOL(NUM, S, has_wrong_clock) ADDR(S, primary) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX)
 
 /* Lists removed and replaced versions whose paths begin with `prefix`, in no order. `next` is `after` of the next page;
- * 0: this is the last one. A page may be empty. */
+ * 0: this is the last one. A page may be empty. wants_trees: with DFS_FEATURE_FORMAT_7, removed directories are listed
+ * too, as version 0, and the reply has one DELETION for each entry. */
 #define DFS_FIELDS_M_TRASH(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    TEXT(S, prefix, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, after)
+    TEXT(S, prefix, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, after) DFS_BOOL(NUM, S, wants_trees)
 #define DFS_FIELDS_M_TRASH_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, next) LIST(S, versions, trashed, DFS_LIST_PAGE_MAX)
+    DFS_U64(NUM, S, next) LIST(S, versions, trashed, DFS_LIST_PAGE_MAX) LIST(S, deletions, deletion, DFS_LIST_PAGE_MAX)
 /* Removes a version in the trash of a path for good, before its time; version 0: the one that was removed last. Answered
  * by CHANGED. */
 #define DFS_FIELDS_M_PURGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -1320,10 +1327,11 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
 #define DFS_FIELDS_M_SNAPSHOTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_all) DFS_BOOL(NUM, S, of_schedules) DFS_U64(NUM, S, after) \
     TEXT(S, after_name, DFS_SNAPSHOT_NAME_BYTES_MAX + 1) \
-    DFS_BOOL(NUM, S, lists_temporary)
+    DFS_BOOL(NUM, S, lists_temporary) DFS_BOOL(NUM, S, may_be_removed)
 #define DFS_FIELDS_M_SNAPSHOTS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) DFS_U64(NUM, S, after) TEXT(S, after_name, DFS_SNAPSHOT_NAME_BYTES_MAX + 1) ID(S, cluster) \
-    LIST(S, snapshots, snapshot, DFS_SNAPSHOTS_PAGE_MAX) LIST(S, schedules, schedule, DFS_SNAPSHOTS_PAGE_MAX)
+    LIST(S, snapshots, snapshot, DFS_SNAPSHOTS_PAGE_MAX) LIST(S, schedules, schedule, DFS_SNAPSHOTS_PAGE_MAX) \
+    LIST(S, retentions, retention, DFS_SNAPSHOTS_PAGE_MAX)
 
 /* Version 7: the S3 gateway ---------------------------------------------------------------------------------------- */
 
@@ -1374,6 +1382,11 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
  * block, and keeps the replication and durability. REFUSED otherwise, and the client then makes an ordinary clone.
  *
  * use in SET_SNAPSHOT: enum dfs_snapshot_use. created_ms: the time to show, for a copy of a snapshot; 0: now.
+ * A time more than an hour ahead also means now. Without DFS_FEATURE_FORMAT_7, UNDO means ORDINARY, and TEMPORARY is
+ * REFUSED.
+ *
+ * may_be_removed in SNAPSHOTS: the directory need not exist any more; the snapshots that contain its path are listed.
+ * SNAPSHOTS_PAGE has one RETENTION for each snapshot.
  */
 
 /* Keeps a snapshot for at least keep_ms from now, unless it is deleted; 0 releases the hold. Needs 'r' on the directory
@@ -1381,6 +1394,16 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
  * NOT_FOUND: the snapshot is gone. QUOTA_EXCEEDED: too many holds. REFUSED: the journal cannot store holds yet. */
 #define DFS_FIELDS_M_HOLD_SNAPSHOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) PART(S, within, past) ID(S, holder) NUM(S, keep_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX)
+/* The snapshot expires no sooner than keep_ms from now. Needs 'w' on its directory, and 'a' for a protected snapshot or
+ * for ends_holds. The reply's version is the tick. REFUSED without DFS_FEATURE_FORMAT_7. */
+#define DFS_FIELDS_M_KEEP_SNAPSHOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, name, DFS_PATH_BYTES_MAX) \
+    NUM(S, keep_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX) DFS_BOOL(NUM, S, ends_holds)
+/* Both need 'w', and concern only the directory itself, not the trash below it. NOT_FOUND: it is not in the trash. */
+#define DFS_FIELDS_M_RESTORE_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX)
+#define DFS_FIELDS_M_PURGE_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX)
 
 /* clang-format on */
 

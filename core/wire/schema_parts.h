@@ -155,8 +155,9 @@ enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
 #define DFS_FEATURE_EXTENTS 1u
 #define DFS_FEATURE_ACLS 2u
 #define DFS_FEATURE_SNAPSHOTS 4u
-#define DFS_FEATURES_ALL (DFS_FEATURE_EXTENTS | DFS_FEATURE_ACLS | DFS_FEATURE_SNAPSHOTS)
-#define DFS_FEATURES_DEFAULT (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS) /* of a new cluster */
+#define DFS_FEATURE_FORMAT_7 8u /* all that needs this format of the journal (core/meta/journal/record.h) */
+#define DFS_FEATURES_ALL (DFS_FEATURE_EXTENTS | DFS_FEATURE_ACLS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7)
+#define DFS_FEATURES_DEFAULT (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7) /* of a new cluster */
 
 /* Flags of a control host. WITNESS: it runs only etcd. PRIMARY: its auth server is the primary. JOINING: it has not
  * started its servers yet. LEAVING: it is being removed. Other bits are stored for the control agents. */
@@ -212,7 +213,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(DISK, disk) X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
     X(RELEASE_COUNT, release_count) X(LINKS, links) X(FILE_CLASS, file_class) X(DOMAIN, domain) X(INODE, inode) \
     X(SOURCE, source) X(PAST, past) X(SNAPSHOT, snapshot) X(SCHEDULE, schedule) X(OBJECT, object) \
-    X(ORIGIN, origin) X(EXACT, exact) X(DETAILS, details)
+    X(ORIGIN, origin) X(EXACT, exact) X(DETAILS, details) X(RETENTION, retention) X(DELETION, deletion)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) \
@@ -514,6 +515,17 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 #define DFS_FIELDS_DETAILS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, key) PART(S, origin, origin) DFS_BOOL(NUM, S, is_lost) DFS_BOOL(NUM, S, has_old_secret) \
     TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) LIST(S, properties, property, DFS_PROPERTIES_MAX)
+/* Why a snapshot exists. is_expired: only holds keep it. held_ms, holder: the wall time at which the last of its holds
+ * lapses, and the account of that hold. */
+#define DFS_FIELDS_RETENTION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U8(NUM, S, use) DFS_BOOL(NUM, S, is_expired) DFS_U32(NUM, S, holds) DFS_U64(NUM, S, held_ms) \
+    TEXT(S, holder, DFS_USER_BYTES_MAX)
+/* More about an entry of the trash. parent_modified_ns: the time that its directory had before the removal; 0:
+ * unknown. original: the version that the name led to. It differs from `file` if that version kept other names,
+ * so entries with the same original were hard links. linked: a name that the original still has; empty: none. */
+#define DFS_FIELDS_DELETION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, parent_modified_ns) ID(S, file) ID(S, original) \
+    TEXT(S, linked, DFS_PATH_BYTES_MAX)
 
 /* clang-format on */
 

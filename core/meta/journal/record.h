@@ -16,7 +16,8 @@
 
 /* Parts of records: struct dfs_w_NAME, as the schema's parts are. */
 #define META_PART_MAP(X) \
-    X(EXTENT, extent) X(LEFT, left) X(STRETCH, stretch) X(PIECE, piece) X(CHILD, child) X(VALUE, value)
+    X(EXTENT, extent) X(LEFT, left) X(STRETCH, stretch) X(PIECE, piece) X(CHILD, child) X(VALUE, value) \
+    X(SNAPSHOT_HOLD, snapshot_hold)
 
 #define META_FIELDS_EXTENT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, generation, uint32_t, 4, 1, UINT32_MAX) NUM(S, length_bytes, uint32_t, 4, 1, DFS_BLOCK_BYTES_MAX) \
@@ -37,6 +38,9 @@
 
 #define META_FIELDS_VALUE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, name, DFS_SETTING_NAME_BYTES_MAX) DFS_U64(NUM, S, value)
+
+#define META_FIELDS_SNAPSHOT_HOLD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, account, DFS_USER_BYTES_MAX) ID(S, holder) DFS_U64(NUM, S, until_ms)
 
 /* X(number, NAME, name): struct meta_r_name, fields META_FIELDS_R_NAME, number META_RECORD_NAME */
 #define META_RECORD_MAP(X) \
@@ -63,8 +67,11 @@
  *   5  sessions, slices, hard links, special files, "user." attributes, stored settings, control hosts and quotas
  *   6  ACLs, other extended attributes, the settings mount_mode and metrics_access, changes of replication, and
  *      snapshots
+ *   7  holds, undo and temporary snapshots, postponed expiry, and directories in the trash; only
+ *      DFS_FEATURE_FORMAT_7 converts a journal to it
  */
-#define META_FORMAT 6
+#define META_FORMAT 7
+#define META_FORMAT_7 7
 #define META_FORMAT_ACLS 6
 #define META_FORMAT_REPLICATION 6
 #define META_FORMAT_SNAPSHOTS 6
@@ -142,9 +149,10 @@
     DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, position) ID(S, host)
 
 /* Behind the FILE or PLACE that says that a version is in the trash: what metadata had served in all (SERVED) when it went there. Without this record, in
- * journals of format 1, removed_ms decides. is_hidden: it is kept only for the sessions that pin it. */
+ * journals of format 1, removed_ms decides. is_hidden: it is kept only for the sessions that pin it.
+ * The last two: as in struct meta_trash. */
 #define META_FIELDS_R_TRASHED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, file) DFS_U64(NUM, S, served_ms) \
-    DFS_BOOL(NUM, S, is_hidden)
+    DFS_BOOL(NUM, S, is_hidden) DFS_U64(NUM, S, parent_modified_ns) ID(S, original)
 
 /* Whether metadata moves blocks to emptier data servers. */
 #define META_FIELDS_R_REBALANCE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_BOOL(NUM, S, on)
@@ -164,14 +172,15 @@
  * it is there because of what lies in it, and goes with that. number 1, parent 0: the root, of which only the attributes mean something. touched_ns: when
  * a name came or went in the folder `parent`, and in `from` if that is not 0; 0: none did. newest: the highest number that any folder was
  * given. entry: its inode number; 0: the same as `number`. xattrs: see core/wire/xattrs.h.
- * birth: see state/folders.h. */
+ * birth: see state/folders.h. The last three: as in struct meta_folder_trash, unless removed_ms is 0 or it is made. */
 #define META_FIELDS_R_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, number) DFS_U64(NUM, S, parent) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, made) \
     NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns) \
     DFS_U64(NUM, S, changed_ns) DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, newest) DFS_U64(NUM, S, from) \
     DFS_U64(NUM, S, entry) \
     TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) \
-    DFS_BOOL(NUM, S, has_quota) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max) DFS_U64(NUM, S, birth)
+    DFS_BOOL(NUM, S, has_quota) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max) DFS_U64(NUM, S, birth) \
+    DFS_U64(NUM, S, removed_ms) DFS_U64(NUM, S, served_ms) DFS_U64(NUM, S, parent_modified_ns)
 
 /* The milliseconds to add to changed_s. Older readers ignore them, which only makes a ctime less precise. */
 #define META_CHANGED_MS(NUM, S) NUM(S, changed_ms, uint16_t, 2, 0, 999)
@@ -268,7 +277,10 @@
 #define META_FIELDS_R_SNAPSHOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, tick, uint64_t, 8, 1, UINT64_MAX) DFS_BOOL(NUM, S, is_gone) DFS_U64(NUM, S, folder) \
     TEXT(S, name, DFS_SNAPSHOT_NAME_BYTES_MAX) TEXT(S, account, DFS_USER_BYTES_MAX) DFS_U64(NUM, S, created_ms) \
-    DFS_U64(NUM, S, due_ms) DFS_BOOL(NUM, S, is_protected)
+    DFS_U64(NUM, S, due_ms) DFS_BOOL(NUM, S, is_protected) \
+    DFS_U64(NUM, S, shown_ms) NUM(S, use, uint8_t, 1, 0, DFS_SNAPSHOT_USE_LAST) DFS_BOOL(NUM, S, is_expired) \
+    LIST(S, holds, snapshot_hold, META_HOLDS_PER_SNAPSHOT_MAX)
+#define META_HOLDS_PER_SNAPSHOT_MAX 256
 /* Likewise. every_ms 0: it is gone. */
 #define META_FIELDS_R_SCHEDULE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, folder) TEXT(S, name, DFS_SCHEDULE_NAME_BYTES_MAX) TEXT(S, account, DFS_USER_BYTES_MAX) \
