@@ -77,6 +77,7 @@ struct clone {
     uint64_t position; /* where that request continues, relative to this source */
     uint64_t join_bytes;
     uint32_t refusals;
+    bool skips_plan; /* it tries to share everything first; the commit checks whether it may */
 
     struct dfs_list fetches;
     enum dfs_status failure; /* of a fetch, or a cancellation; it replaces that of the PUT */
@@ -206,6 +207,7 @@ static void plan_again(struct clone *clone, enum dfs_status why)
 {
     dfs_client_plan_copy_nothing(&clone->plan);
     enter(clone, CLONE_PLANNING, dfs_status_name(why));
+    clone->skips_plan = false;
     clone->page = 0;
     clone->position = 0;
 }
@@ -295,6 +297,7 @@ static void start_put(struct clone *clone, const struct client_clone_patches *pa
     put.rereadable = true;
     put.required = clone->extras.required;
     put.consumed = clone->extras.consumed;
+    put.exact = clone->extras.exact;
     put.properties = clone->extras.noted != NULL ? clone->extras.noted->properties : NULL;
     put.is_patch = put.is_patch || clone->plan.copied_bytes < clone->plan.bytes;
     if (put.is_patch) {
@@ -306,6 +309,8 @@ static void start_put(struct clone *clone, const struct client_clone_patches *pa
         put.is_exact = !clone->wanted.shares_all && clone->join_bytes == 0;
         put.edit.least_bytes = dfs_max(put.edit.least_bytes, clone->wanted.offset + clone->plan.bytes);
     }
+    if (!clone->skips_plan)
+        put.revives.tick = 0;
     enter(clone, put.size_bytes > 0 ? CLONE_COPYING : CLONE_SHARING, "ready");
     clone->base.delegate = put.source;
     dfs_client_put_start(clone->client, put.source, &put);
@@ -327,7 +332,8 @@ static void store(struct clone *clone)
 
 static void on_stored(struct clone *clone, struct dfs_client_result result)
 {
-    if (result.status == DFS_REFUSED && !result.may_be_committed && ++clone->refusals < REFUSALS_MAX) {
+    if (result.status == DFS_REFUSED && !result.may_be_committed &&
+        (clone->skips_plan || ++clone->refusals < REFUSALS_MAX)) {
         plan_again(clone, DFS_REFUSED);
         return;
     }
@@ -445,7 +451,7 @@ static void clone_advance(struct clone *clone)
     } else if (clone->failure != DFS_OK) {
         end(clone, (struct dfs_client_result){.status = clone->failure, .words = clone->words});
         clone_free(clone);
-    } else if (clone->page < clone->plan.sources_count) {
+    } else if (!clone->skips_plan && clone->page < clone->plan.sources_count) {
         ask_plan(clone);
     } else {
         store(clone);
@@ -496,6 +502,8 @@ void dfs_client_clone_start(struct dfs_client *client, uint64_t id, const struct
     clone->wanted.put.from = NULL;
     clone->from = dfs_client_copy_text(wanted->put.from != NULL ? wanted->put.from : wanted->put.path);
     dfs_client_extras_init(&clone->extras, &wanted->put);
+    /* Copies of trees clone whole files, whose blocks can nearly always be shared. */
+    clone->skips_plan = (wanted->put.revives.tick != 0 || wanted->put.exact != NULL) && wanted->sources_count <= 1;
     dfs_list_init(&clone->fetches);
     task_init(&clone->task, clone);
     task_due(&clone->task);

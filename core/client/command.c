@@ -193,9 +193,11 @@ void dfs_client_command_forget(struct client_command *command)
 static void answer(const struct client_commands *commands, uint64_t id, const struct dfs_client_result *result)
 {
     const struct dfs_env *env = dfs_client_env_for(id, commands->env, commands->inner);
+    struct dfs_client_result whole = *result;
 
+    whole.protocol = *commands->protocol;
     if (id != 0)
-        env->local->answer(env->ctx, id, result);
+        env->local->answer(env->ctx, id, &whole);
 }
 
 void dfs_client_command_end(struct client_command *command, const struct dfs_client_result *result)

@@ -24,6 +24,7 @@ struct client_commands {
     const struct dfs_env *inner; /* inner.h */
     const struct dfs_client_config *config;
     struct client_clock *clock;
+    const uint16_t *protocol; /* for results; the session owns it */
     struct dfs_list all;
     size_t count;
     uint64_t advances;      /* counts each start, progress and end of a command */

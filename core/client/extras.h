@@ -10,6 +10,7 @@ struct client_extras {
     char *required; /* "": none, as for the next */
     char *consumed;
     struct dfs_m_set_properties *noted; /* only its properties are used; NULL: there are none */
+    struct dfs_w_exact *exact;          /* followed by its text; NULL: none */
 };
 
 /* Why the server would reject them, or NULL. The result is static, or in `reason`. */

@@ -251,7 +251,7 @@ static void begin_again(struct client_put *put, const struct client_status *answ
 
 /* Going on after metadata has forgotten the upload ---------------------------------------------------------------------------- */
 
-static struct dfs_m_put_open open_message(const struct client_put *put, const struct dfs_id *file);
+static struct dfs_m_put_open open_message(struct client_put *put, const struct dfs_id *file);
 
 static void resume_send(struct client_request *request)
 {
@@ -351,6 +351,9 @@ void dfs_client_put_refused(struct client_put *put, struct client_request *reque
         dfs_client_request_start_after(request, wait_ns);
     } else if (!is_loss(answer->status) || put->phase == CLIENT_PUT_OPENING) {
         put->is_refused = put->commits_sent <= 1 || !dfs_client_is_about_token(answer->status);
+        /* After a failover to an older server, the session refuses without asking what became of the commit. */
+        if (answer->status == DFS_REFUSED && request->least > put->client->session.version)
+            put->is_refused = false;
         dfs_client_put_fail(put, answer->status, answer->words);
     } else if (!put->can_begin_again && resume(put, request, answer)) {
         return;
@@ -576,18 +579,23 @@ static bool has_object_fields(const struct client_put *put)
     return put->is_object || put->discards || put->extras.required[0] != '\0' || put->extras.consumed[0] != '\0';
 }
 
+static bool has_tree_fields(const struct client_put *put)
+{
+    return put->extras.exact != NULL || put->revives.tick != 0 || put->replaces != 0;
+}
+
 bool dfs_client_put_is_new(const struct client_put *put)
 {
     return put->client->session.version >= DFS_PROTOCOL_5 &&
            (put->in_folder || put->entry != 0 || put->sets != 0 || put->parts != NULL || put->is_patch ||
-            has_object_fields(put) || put->extras.noted != NULL);
+            has_object_fields(put) || has_tree_fields(put) || put->extras.noted != NULL);
 }
 
 static void source_grew(struct client_put *put);
 
 /* The plan ------------------------------------------------------------------------------------------------------------------- */
 
-static struct dfs_m_put_open open_message(const struct client_put *put, const struct dfs_id *file)
+static struct dfs_m_put_open open_message(struct client_put *put, const struct dfs_id *file)
 {
     return (struct dfs_m_put_open){.is_extended = dfs_client_put_is_new(put) || !dfs_id_is_zero(file),
                                    .operation = put->operation,
@@ -613,6 +621,10 @@ static struct dfs_m_put_open open_message(const struct client_put *put, const st
                                    .is_object = put->is_object,
                                    .discards = put->discards,
                                    .is_exact = put->is_exact,
+                                   .revives = &put->revives,
+                                   .revives_count = put->revives.tick != 0,
+                                   .replaces = put->replaces,
+                                   .requires_sealed = put->client->config.unsealed == DFS_UNSEALED_REFUSE,
                                    .required = dfs_text_of(put->extras.required),
                                    .consumed = dfs_text_of(put->extras.consumed)};
 }
@@ -983,6 +995,8 @@ bool dfs_client_put_grew(struct dfs_client *client, const struct dfs_client_put_
 /* The version has to be known before a message is chosen. */
 static uint16_t least_version(const struct client_put *put)
 {
+    if (has_tree_fields(put))
+        return DFS_PROTOCOL_8;
     if (has_object_fields(put))
         return DFS_PROTOCOL_7;
     if (put->entry != 0 || put->is_patch)
@@ -1027,6 +1041,8 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     put->is_object = wanted->is_object;
     put->discards = wanted->discards;
     put->is_exact = wanted->is_exact;
+    put->replaces = wanted->replaces;
+    put->revives = wanted->revives;
     dfs_client_extras_init(&put->extras, wanted);
     put->block_size_wanted = wanted->block_size_bytes;
     put->cut_by_size = wanted->size_bytes == DFS_SIZE_UNKNOWN;

@@ -49,6 +49,8 @@ struct client_put {
     bool is_object;
     bool discards;
     bool is_exact;
+    uint8_t replaces;
+    struct dfs_w_past revives;
     struct client_extras extras;
     uint32_t block_size_wanted;
     bool rereadable;      /* block by block: a failed block is read again */

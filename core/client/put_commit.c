@@ -87,6 +87,8 @@ static void commit_send(struct client_request *request)
                                  .attributes = put->attributes,
                                  .once = is_once,
                                  .edit = put->edit,
+                                 .exact = put->extras.exact,
+                                 .exact_count = put->extras.exact != NULL && is_last_page(put),
                                  .first_patch = first_patch,
                                  .patches = patches > 0 ? put->patches + first_patch : NULL,
                                  .patches_count = patches,

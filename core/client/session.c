@@ -673,6 +673,7 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
         session->refresh = 0;
         session->hello_closed = 0;
         session->version = ((const struct dfs_m_welcome *)in->body)->version;
+        session->last_version = session->version;
         if (session->version >= DFS_PROTOCOL_6)
             dfs_discovery_on_admitted(&session->discovery);
         send_or_refuse(session);
@@ -683,6 +684,7 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
             session->hello_old = false;
             reset(session, "hello");
         } else {
+            session->last_version = session->version;
             send_or_refuse(session);
         }
         return;

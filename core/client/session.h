@@ -50,6 +50,7 @@ struct client_session {
     bool hello_old;            /* the next HELLO is of version 1: metadata closed the connection at HELLO_2 */
     uint32_t hello_closed;     /* how often it did so since it last answered HELLO_2 */
     uint16_t version;          /* of the protocol, as agreed with metadata */
+    uint16_t last_version;     /* the same, but kept during a reconnection; 0: none was agreed yet */
     uint64_t serial;           /* of the token that this connection showed */
     uint32_t tries;            /* connections since the last answer */
     uint64_t refresh;          /* of the token, for which the next HELLO waits; 0: none */

@@ -174,6 +174,21 @@ static bool has_object_fields(uint32_t number, const void *message)
     return number == DFS_MSG_LOOK && ((const struct dfs_m_look *)message)->is_object != 0;
 }
 
+/* Likewise. */
+static bool has_tree_fields(uint32_t number, const void *message)
+{
+    const struct dfs_m_make *make = message;
+    const struct dfs_m_make_special *special = message;
+
+    if (number == DFS_MSG_MAKE)
+        return make->exact_count > 0 || make->replaces != 0;
+    if (number == DFS_MSG_MAKE_SPECIAL)
+        return special->exact_count > 0 || special->replaces != 0;
+    if (number == DFS_MSG_LINK)
+        return ((const struct dfs_m_link *)message)->replaces != 0;
+    return number == DFS_MSG_SET_ATTRIBUTES && ((const struct dfs_m_set_attributes *)message)->exact_count > 0;
+}
+
 void dfs_client_small_start(struct dfs_client *client, uint64_t id, uint32_t number, const void *message)
 {
     struct small *small = dfs_alloc_zero(sizeof *small);
@@ -186,6 +201,8 @@ void dfs_client_small_start(struct dfs_client *client, uint64_t id, uint32_t num
     small->message = dfs_message_copy(number, message);
     dfs_client_request_init(&small->request, &client->session, &small->base, small_send, small_answered);
     small->request.least = has_object_fields(number, small->message) ? DFS_PROTOCOL_7 : small->kind->least;
+    if (has_tree_fields(number, small->message))
+        small->request.least = DFS_PROTOCOL_8;
     if (small->kind->is_once)
         draw_operation(small);
     if (dfs_message_is_valid(number, small->message, reason))

@@ -920,7 +920,7 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     NUM(S, separates_links, uint8_t, 1, 0, DFS_SEPARATES_ALL) DFS_BOOL(NUM, S, fills_reservation) \
     DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards) TEXT(S, required, DFS_PATH_BYTES_MAX + 1) \
     TEXT(S, consumed, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_exact) \
-    LIST(S, revives, past, 1) NUM(S, replaces, uint8_t, 1, 0, DFS_REPLACES_ALL)
+    LIST(S, revives, past, 1) NUM(S, replaces, uint8_t, 1, 0, DFS_REPLACES_ALL) DFS_BOOL(NUM, S, requires_sealed)
 /* As PUT_PLAN, of an upload whose blocks the client seals. key: of the file, from which those of its blocks are derived. secret: the number of the data secret
  * from which metadata has derived it. tag_keys: as in PUT_PLACED_2. */
 #define DFS_FIELDS_M_PUT_PLAN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -1380,6 +1380,7 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
  * revives in PUT_OPEN_2: the commit's only source is the whole version that this directory of a snapshot has under the
  * same name. With 'r' and 'w' on both, and if the path is the one that it had there, the new version shares every
  * block, and keeps the replication and durability. REFUSED otherwise, and the client then makes an ordinary clone.
+ * That is also the answer if a block is lost, or with requires_sealed if one is not sealed.
  *
  * use in SET_SNAPSHOT: enum dfs_snapshot_use. created_ms: the time to show, for a copy of a snapshot; 0: now.
  * A time more than an hour ahead also means now. Without DFS_FEATURE_FORMAT_7, UNDO means ORDINARY, and TEMPORARY is

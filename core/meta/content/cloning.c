@@ -21,7 +21,7 @@ static bool may_hold(const struct dfs_meta *meta, const struct meta_peer *peer, 
 }
 
 /* Copying it fails, so nobody takes the clone for a good copy. A server that is down may never return. */
-static bool is_lost(const struct dfs_meta *meta, meta_block_no block)
+bool meta_block_is_lost(const struct dfs_meta *meta, meta_block_no block)
 {
     uint16_t nodes[DFS_REPLICAS_MAX];
 
@@ -40,7 +40,14 @@ bool meta_may_share(const struct dfs_meta *meta, const struct meta_peer *peer, u
     if (meta->config.seals && meta_seal_name(meta, meta_seal_number(found)) != meta_seal_shared(meta))
         return false;
     return may_hold(meta, peer, dfs_container_of_const(found->file, struct meta_version, file)) &&
-           !is_lost(meta, block);
+           !meta_block_is_lost(meta, block);
+}
+
+static bool may_revive(const struct dfs_meta *meta, const struct meta_upload *upload, meta_block_no block)
+{
+    if (upload->requires_sealed && meta_seal_number(meta_blockmap_block(meta->map, block)) == 0)
+        return false;
+    return !meta_block_is_lost(meta, block);
 }
 
 enum dfs_status meta_source_find(const struct dfs_meta *meta, const struct meta_peer *peer,
@@ -82,6 +89,7 @@ enum dfs_status meta_cloning_check(const struct dfs_meta *meta, const struct met
                                    const struct meta_upload *upload, const struct dfs_w_edit *edit, bool *ret_is_whole,
                                    const char **ret_words)
 {
+    const bool revives = upload->revives.tick != 0;
     uint64_t whole_bytes = 0;
     uint32_t count = 0;
 
@@ -98,14 +106,15 @@ enum dfs_status meta_cloning_check(const struct dfs_meta *meta, const struct met
             if (count == DFS_BLOCKS_PER_FILE_MAX)
                 return DFS_TOO_LARGE;
             *ret_words = "some blocks of the source can no longer be shared; repeat the copy";
-            if (!meta_may_share(meta, peer, upload->durability, slice.block))
+            if (revives ? !may_revive(meta, upload, slice.block)
+                        : !meta_may_share(meta, peer, upload->durability, slice.block))
                 return DFS_REFUSED;
             if (slice.length == meta_block_bytes(meta_blockmap_block(meta->map, slice.block)))
                 whole_bytes += slice.length;
         }
     }
     *ret_words = "the source was defragmented during the copy; repeat the copy";
-    if (upload->is_exact && !uses_whole_blocks(meta, upload))
+    if (!revives && upload->is_exact && !uses_whole_blocks(meta, upload))
         return DFS_REFUSED;
     *ret_words = NULL;
     /* Patches do not overlap, so if they also end within the file, they are all of it. */

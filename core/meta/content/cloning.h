@@ -9,6 +9,9 @@
 
 #include "core/meta/content/compose.h"
 
+/* As fsck decides it. false while data servers have yet to report. */
+bool meta_block_is_lost(const struct dfs_meta *meta, meta_block_no block);
+
 /* `durability` is that of the clone, and not DEFAULT. */
 bool meta_may_share(const struct dfs_meta *meta, const struct meta_peer *peer, uint8_t durability, meta_block_no block);
 

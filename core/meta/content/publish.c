@@ -11,7 +11,6 @@
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/object.h"
-#include "core/wire/acl.h"
 
 #include <string.h>
 
@@ -145,33 +144,29 @@ static bool keeps_inode(const struct dfs_meta *meta, const struct meta_upload *u
            (!upload->separates_links || meta_inode_names(meta->ns, commit->previous) == 1);
 }
 
-/* The result may point into `room`. */
-static struct meta_attributes attributes_of(const struct dfs_meta *meta, const struct meta_upload *upload,
-                                            const struct meta_commit *commit, struct dfs_xattrs_text *room)
+enum dfs_status meta_commit_draft(const struct dfs_meta *meta, const struct meta_upload *upload,
+                                  const struct meta_commit *commit, struct meta_draft *ret_draft,
+                                  const char **ret_words)
 {
     const struct dfs_m_put_commit *body = commit->body;
-
-    if (upload->is_object)
-        return meta_attributes_merge(
-            meta_object_attributes(meta, (struct dfs_text){upload->path, upload->path_bytes}, DFS_KIND_FILE, room),
-            &body->attributes, body->sets);
+    const struct dfs_text path = {upload->path, upload->path_bytes};
     struct meta_attributes attributes =
         follows_regular(commit)
             ? meta_version_attributes(meta->ns, commit->previous)
             : (struct meta_attributes){.mode = META_MODE_FILE, .uid = META_NOBODY, .gid = META_NOBODY};
 
     attributes.modified_ns = meta->wall;
-    attributes = meta_attributes_merge(attributes, &body->attributes, body->sets);
+    if (upload->is_object)
+        attributes = meta_object_attributes(meta, path, DFS_KIND_FILE, &ret_draft->room);
+    ret_draft->attributes = meta_attributes_merge(attributes, &body->attributes, body->sets);
+    ret_draft->exact = body->exact_count > 0 ? body->exact : NULL;
     /* The kernel removes a capability at a buffered write, but not at a direct one, nor for other clients. */
     if (follows_regular(commit))
-        dfs_xattrs_select((struct dfs_text){attributes.xattrs, attributes.xattrs_bytes},
-                          DFS_XATTRS_ALL & ~DFS_XATTRS_CAPABILITY, attributes.mode, room);
-    else
-        (void)meta_path_inherit(meta->ns, (struct dfs_text){upload->path, upload->path_bytes}, DFS_KIND_FILE,
-                                (body->sets & DFS_SETS_MODE) != 0 ? 0 : 0666 & ~META_MODE_FILE, &attributes.mode, room);
-    attributes.xattrs = room->at;
-    attributes.xattrs_bytes = room->count;
-    return attributes;
+        meta_draft_drop(ret_draft, DFS_XATTRS_CAPABILITY);
+    else if (!upload->is_object)
+        meta_draft_inherit(meta, ret_draft, path, DFS_KIND_FILE,
+                           (body->sets & DFS_SETS_MODE) != 0 ? 0 : 0666 & ~META_MODE_FILE);
+    return meta_draft_finish(meta, ret_draft, DFS_KIND_FILE, ret_words);
 }
 
 /* A clone of a whole file onto itself, as for new S3 metadata. */
@@ -200,11 +195,11 @@ static uint32_t generation_of(const struct dfs_meta *meta, const struct meta_upl
 }
 
 static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct meta_upload *upload,
-                                      const struct meta_commit *commit, struct dfs_xattrs_text *room)
+                                      const struct meta_commit *commit)
 {
     const struct dfs_m_put_commit *body = commit->body;
     const bool is_same = follows_regular(commit) && !upload->is_new_inode;
-    const struct meta_attributes attributes = attributes_of(meta, upload, commit, room);
+    const struct meta_attributes attributes = commit->draft->attributes;
 
     return (struct meta_r_file_2){
         .file = upload->file,
@@ -217,6 +212,7 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
         .runs = commit->composition->runs_count,
         .secret = upload->secret,
         .copies_wanted = upload->file_copies,
+        .choice = commit->revived != NULL ? commit->revived->file.choice : 0,
         .ack = upload->ack,
         .durability = upload->durability,
         .generation = is_same ? generation_of(meta, upload, commit) : 0,
@@ -300,8 +296,7 @@ static bool may_have_weaker_blocks(const struct dfs_meta *meta, const struct met
 uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit)
 {
     const struct dfs_m_put_commit *body = commit->body;
-    struct dfs_xattrs_text xattrs;
-    struct meta_r_file_2 file = record_of(meta, upload, commit, &xattrs);
+    struct meta_r_file_2 file = record_of(meta, upload, commit);
     const bool is_hidden = file.is_spilled != 0 || (commit->previous != NULL && commit->previous->trash != 0);
     const bool compacts = body->edit.kind == DFS_EDIT_COMPACT;
     const uint64_t replaced = commit->previous != NULL ? commit->previous->version : 0;
@@ -310,6 +305,7 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
                                      .blocks = commit->composition->blocks,
                                      .replicas_durable = commit->durable};
 
+    meta_draft_append_format(meta, commit->draft);
     if (compacts || is_hidden) {
         meta_append_group(meta);
         stage_content(meta, upload, commit);
@@ -328,6 +324,8 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
         meta_trees_find(meta->trees, (compacts ? commit->previous : version)->number)->debt = commit->composition->debt;
     if (body->properties_count > 0)
         (void)meta_note(meta, version, body->properties, body->properties_count);
+    if (body->exact_count > 0 && version != NULL)
+        meta_note_origin(meta, version, &body->exact->origin);
     meta_append(meta, META_RECORD_OUTCOME, &outcome);
     if (version != NULL && may_have_weaker_blocks(meta, upload, body, version))
         (void)meta_replication_choose(meta, version, version->file.choice);

@@ -16,6 +16,7 @@
 #include "core/meta/content/publish.h"
 #include "core/meta/content/put.h"
 #include "core/meta/content/quota.h"
+#include "core/meta/content/revive.h"
 #include "core/meta/content/truncation.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/doubts.h"
@@ -50,6 +51,10 @@ struct asker {
 static bool may_be_lost(const struct dfs_meta *meta, const struct meta_version *version,
                         const struct dfs_m_put_done *done)
 {
+    const struct meta_upload *upload = meta_uploads_find(meta->uploads, &done->file);
+
+    if (upload != NULL && upload->revives.tick != 0) /* its durability is the source's, not the client's wish */
+        return false;
     return version != NULL && version->file.durability == DFS_DURABILITY_ASYNC && done->status == DFS_OK &&
            done->replicas_durable == 0 && meta_numbers_may_tell(meta, done->version);
 }
@@ -453,6 +458,8 @@ static enum dfs_status path_follow(const struct dfs_meta *meta, struct meta_uplo
     upload->path_bytes = (uint32_t)(above + bytes);
     upload->path = dfs_alloc(upload->path_bytes);
     memcpy(upload->path, text, upload->path_bytes);
+    if ((upload->replaces & DFS_REPLACES_BESIDE) != 0)
+        return DFS_OK;
     return meta_find(meta, (struct dfs_text){.at = upload->path, .count = upload->path_bytes}, DFS_KIND_FOLDER)
                        .folder != NULL
                ? DFS_IS_A_FOLDER
@@ -488,6 +495,7 @@ static bool admit_target(struct dfs_meta *meta, const struct asker *asker, struc
                                             .at = &upload->entry,
                                             .modes = "w",
                                             .reach = META_REACH_INODE,
+                                            .may_hide_index = (upload->replaces & DFS_REPLACES_BESIDE) != 0,
                                             .changes = changes},
                                  .to = {.path = paths[1].count > 0 ? &paths[1] : NULL, .modes = "r"},
                                  .required = upload->required};
@@ -556,6 +564,7 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
     struct dfs_m_put_done done = {.file = upload->file};
     const char *words = NULL;
     const char *fault = NULL;
+    struct meta_draft draft;
     enum dfs_status status = meta_required_check(meta, upload->required, &words);
 
     if (status == DFS_OK)
@@ -564,6 +573,10 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         status = precondition_test(upload, wanted->previous);
     if (status == DFS_OK)
         status = meta_note_check(body->properties, body->properties_count);
+    if (status == DFS_OK)
+        status = meta_commit_draft(meta, upload, wanted, &draft, &words);
+    if (status == DFS_OK && upload->revives.tick != 0)
+        status = meta_revive(meta, upload, wanted, &words);
     if (status == DFS_OK)
         status = meta_compose(meta, asker->peer, upload, body, &composition, &words);
     if (status == DFS_OK)
@@ -575,6 +588,7 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
     else if (status == DFS_OK && fault == NULL && upload->entry != 0)
         status = meta_edit_apply(meta, upload, &body->edit, wanted->previous, &composition, &words);
     wanted->composition = &composition;
+    wanted->draft = &draft;
     if (status == DFS_OK && fault == NULL)
         status = meta_quota_commit(meta, upload, wanted, meta_commit_hides_previous(meta, upload, wanted), &words);
     if (status != DFS_OK) {
@@ -597,6 +611,7 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         meta_upload_end(meta, upload, true);
     }
     wanted->composition = NULL;
+    wanted->draft = NULL;
     meta_composition_close(&composition);
 }
 

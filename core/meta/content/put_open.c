@@ -130,7 +130,7 @@ static enum dfs_status precondition_now(const struct dfs_meta *meta, const struc
         status = meta_object_check_place(meta, body->path, DFS_KIND_FILE, ret_words);
     if (status != DFS_OK)
         return status;
-    if (body->in_folder != 0 && meta_find(meta, body->path, DFS_KIND_FOLDER).folder != NULL)
+    if (body->in_folder != 0 && meta_find_obstacle(meta, body->path, DFS_KIND_FILE, body->replaces).folder != NULL)
         return DFS_IS_A_FOLDER;
     /* The commit of an open file may wait for a reservation to end. */
     if (body->precondition == DFS_IF_ABSENT && current != NULL &&
@@ -224,6 +224,9 @@ static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const 
     upload->is_object = body->is_object != 0;
     upload->discards = body->discards != 0;
     upload->is_exact = body->is_exact != 0;
+    upload->requires_sealed = body->requires_sealed != 0;
+    upload->replaces = body->replaces;
+    upload->revives = body->revives_count > 0 ? *body->revives : (struct dfs_w_past){0};
     upload->entry = upload->is_spare ? 0 : body->at;
     upload->session = body->session;
     if (body->in_folder != 0 && body->at == 0) {
@@ -299,7 +302,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_p
     const uint64_t size_max = (uint64_t)DFS_BLOCKS_PER_FILE_MAX * meta->config.block_max_bytes;
 
     *ret_words = NULL;
-    if (body->is_patch != 0 && (meta->records->features & DFS_FEATURE_EXTENTS) == 0) {
+    if (body->is_patch != 0 && body->revives_count == 0 && (meta->records->features & DFS_FEATURE_EXTENTS) == 0) {
         *ret_words = "sparse files are not enabled in this cluster; see dfs features";
         return DFS_REFUSED;
     }
@@ -406,6 +409,7 @@ struct meta_intent meta_intent_put_open(struct dfs_m_put_open *body)
                                            .reach = META_REACH_INODE,
                                            .kind = DFS_KIND_FILE,
                                            .adds_name = true,
+                                           .may_hide_index = (body->replaces & DFS_REPLACES_BESIDE) != 0,
                                            .may_be_file = true},
                                 .to = {.path = body->consumed.count > 0 ? &body->consumed : NULL, .modes = "w"},
                                 .required = body->required};

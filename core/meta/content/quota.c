@@ -332,6 +332,8 @@ enum dfs_status meta_quota_open(struct dfs_meta *meta, const struct meta_peer *p
         if ((upload->discards && previous != NULL) || upload->consumed.count > 0)
             change.charged.files = 0; /* the commit may free as many as it adds */
     }
+    if (upload->revives.tick != 0)
+        change.charged.files = 0;
     return decide_early(&change, upload, ret_words);
 }
 
@@ -420,6 +422,8 @@ enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_uploa
         change.charged.files = !hides_previous || meta_version_account(meta->ns, commit->previous) != account;
     if (upload->consumed.count > 0)
         change.charged.files -= meta_version_account(meta->ns, consumed_by(meta->ns, upload)) == account;
+    if (commit->revived != NULL) /* it counts afterward, but a restore must not stop halfway */
+        change.charged.files = 0;
     /* A spill does not count for directories. But if it could not be published, its writer should learn that now. */
     add_upload(&change, upload, commit->composition->size_bytes);
     return decide(&change, ret_words);

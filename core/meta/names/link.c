@@ -12,12 +12,20 @@ static bool is_first_name(const struct dfs_m_link *body, const struct meta_versi
     return body->is_unnamed != 0 && source != NULL && meta_version_is_hidden(source) && meta_version_is_regular(source);
 }
 
+static bool has_name(const struct dfs_meta *meta, const struct dfs_m_link *body, const struct meta_version *source)
+{
+    return meta_find(meta, body->to_path, DFS_KIND_FILE).version == source;
+}
+
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_link *body,
                                const struct meta_found *source, const char **ret_words)
 {
-    const struct meta_found target = meta_find(meta, body->to_path, DFS_KIND_ANY);
+    const struct meta_found target = meta_find_obstacle(meta, body->to_path, DFS_KIND_FILE, body->replaces);
     struct meta_folder *around;
 
+    *ret_words = "an unnamed file cannot replace another file";
+    if (body->is_unnamed != 0 && body->replaces != 0)
+        return DFS_BAD_REQUEST;
     *ret_words = "a directory cannot have hard links";
     if (source->folder != NULL)
         return DFS_IS_A_FOLDER;
@@ -29,7 +37,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_l
         return DFS_NOT_FOUND;
     if (meta_found_is_any(&target))
         return DFS_EXISTS;
-    if (meta_inode_names(meta->ns, source->version) >= DFS_LINKS_MAX)
+    if (meta_inode_names(meta->ns, source->version) >= DFS_LINKS_MAX && !has_name(meta, body, source->version))
         return DFS_TOO_MANY_LINKS;
     return body->in_folder != 0 ? meta_folder_around(meta, body->to_path, &around) : DFS_OK;
 }
@@ -48,6 +56,7 @@ struct meta_intent meta_intent_link(struct dfs_m_link *body)
                .changes = true,
                .kind = DFS_KIND_FILE,
                .adds_name = true,
+               .may_hide_index = (body->replaces & DFS_REPLACES_BESIDE) != 0,
                .is_in_reply = true}};
 }
 
@@ -65,6 +74,8 @@ struct meta_result meta_on_link(struct dfs_meta *meta, struct meta_request *requ
         words = meta_exposure_of_link(meta, request->peer, body->to_path);
         status = words != NULL ? DFS_DENIED : DFS_OK;
     }
+    if (status == DFS_OK && has_name(meta, body, source.version))
+        return (struct meta_result){.found = meta_find(meta, body->to_path, DFS_KIND_FILE)};
     if (status == DFS_OK)
         status = is_first ? meta_quota_first_name(meta, request->peer, body->to_path, source.version, &words)
                           : meta_quota_new_name(meta, request->peer, body->to_path, source.version, false, &words);

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/truncation.h"
+#include "core/meta/names/details.h"
 #include "core/meta/names/look_past.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/apply.h"
@@ -39,7 +40,8 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
         return meta_look_past(meta, request, body);
     const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
     struct dfs_w_property properties[DFS_PROPERTIES_MAX];
-    struct dfs_m_looked looked = {.properties = properties};
+    struct dfs_w_details details;
+    struct dfs_m_looked looked = {.properties = properties, .details = &details, .details_count = body->wants_details};
 
     if (body->is_object != 0 && body->within_count > 0)
         return meta_status(DFS_BAD_REQUEST, "snapshots contain no objects");
@@ -60,6 +62,8 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
     }
     if (body->is_object != 0 && found.version != NULL)
         looked.properties_count = meta_version_properties(meta, found.version, properties);
+    if (body->wants_details != 0)
+        details = meta_details_of(meta, &found, meta_scope_allows(request->peer, "r", body->path));
     looked.is_explicit = body->is_object != 0 && found.folder != NULL && found.folder->made;
     const struct meta_path *name = found.folder != NULL && found.folder->path != 0
                                        ? meta_path_at(&meta->ns->paths, found.folder->path)
@@ -83,13 +87,14 @@ static bool may_see(const struct meta_peer *peer, const struct meta_path *path, 
 }
 
 /* Fills the page with what this client may see. */
-static void page_fill(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_path *path,
+static void page_fill(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_path *path,
                       const struct dfs_m_read_folder *body, uint32_t most, struct dfs_m_folder_page *page)
 {
     const struct dfs_text folder = body->path;
     char text[2 * DFS_PATH_BYTES_MAX + 2];
     size_t above = folder.count;
     size_t bytes = 0;
+    uint64_t work = 0;
 
     if (above > 0) {
         memcpy(text, folder.at, above);
@@ -120,7 +125,14 @@ static void page_fill(const struct dfs_meta *meta, const struct meta_peer *peer,
         const bool is_implied = page->implied != NULL && found.folder != NULL && !found.folder->made;
 
         bytes += META_ITEM_BYTES + item->name.count + item->target.count + is_implied * sizeof *page->implied;
-        if (bytes > META_PAGE_BYTES_MAX) {
+        const bool is_too_costly = page->details != NULL && !meta_details_afford(meta, item, &work);
+
+        if (page->details != NULL && !is_too_costly) {
+            page->details[page->items_count] = meta_details_of(
+                meta, &found, dfs_scope_allows(peer->claims.scope, 'r', text, above + path->text_bytes));
+            bytes += meta_details_bytes(&page->details[page->items_count]);
+        }
+        if (is_too_costly || bytes > META_PAGE_BYTES_MAX) {
             page->more = 1;
             return;
         }
@@ -161,10 +173,15 @@ struct meta_result meta_on_read_folder(struct dfs_meta *meta, struct meta_reques
         page.implied = dfs_arena_take(&meta->scratch, most, sizeof *page.implied);
         DFS_ASSERT(page.implied != NULL);
     }
+    if (body->wants_details != 0) {
+        page.details = dfs_arena_take(&meta->scratch, most, sizeof *page.details);
+        DFS_ASSERT(page.details != NULL);
+    }
     page_fill(meta, request->peer,
               meta_order_above(&meta->ns->paths, found.folder->first, body->after.at, body->after.count), body, most,
               &page);
     page.states_count = request->peer->version >= DFS_PROTOCOL_6 ? page.items_count : 0;
+    page.details_count = page.details != NULL ? page.items_count : 0;
     meta_item_of(meta, request->peer, &found, &page.folder);
     page.folder.name = dfs_text_of("");
     page.folder_state = meta_state_of_found(meta, &found);

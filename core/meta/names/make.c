@@ -2,6 +2,7 @@
  * MAKE, MAKE_SPECIAL and SET_ATTRIBUTES: folders, symbolic links, FIFOs, sockets, and what programs set of files and folders.
  */
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/exact.h"
 #include "core/meta/content/quota.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
@@ -10,18 +11,19 @@
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/file_id.h"
 #include "core/meta/tree/inode.h"
+#include "core/meta/tree/note.h"
 #include "core/meta/tree/object.h"
-#include "core/wire/acl.h"
 
 /* Why nothing can be made there, or OK. */
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_make *body, const char **ret_words)
 {
-    const struct meta_found found = meta_find(meta, body->path, body->is_object != 0 ? DFS_KIND_FOLDER : DFS_KIND_ANY);
+    const struct meta_found found = meta_find_obstacle(meta, body->path, (enum dfs_kind)body->kind,
+                                                       body->is_object != 0 ? DFS_REPLACES_BESIDE : body->replaces);
     struct meta_folder *around;
 
     *ret_words = NULL;
-    if (body->is_object != 0 && (body->kind != DFS_KIND_FOLDER || body->in_folder != 0)) {
-        *ret_words = "only a directory with a whole path can be created as an object";
+    if (body->is_object != 0 && (body->kind != DFS_KIND_FOLDER || body->in_folder != 0 || body->exact_count > 0)) {
+        *ret_words = "only a directory with a whole path and inherited attributes can be created as an object";
         return DFS_BAD_REQUEST;
     }
     if (meta_required_check(meta, body->required, ret_words) != DFS_OK)
@@ -47,16 +49,24 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_m
     return body->in_folder != 0 ? meta_folder_around(meta, body->path, &around) : DFS_OK;
 }
 
-static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
+static enum dfs_status draft_new(const struct dfs_meta *meta, const struct dfs_m_make *body,
+                                 struct meta_draft *ret_draft, const char **ret_words)
 {
-    struct meta_attributes attributes = {
-        .mode = body->attributes.mode, .uid = body->attributes.uid, .gid = body->attributes.gid};
-    struct dfs_xattrs_text xattrs;
-
+    ret_draft->exact = body->exact_count > 0 ? body->exact : NULL;
+    ret_draft->attributes =
+        (struct meta_attributes){.mode = body->attributes.mode,
+                                 .uid = body->attributes.uid,
+                                 .gid = body->attributes.gid,
+                                 .modified_ns = body->exact_count > 0 ? body->attributes.modified_ns : meta->wall};
     if (body->is_object != 0)
-        attributes = meta_object_attributes(meta, body->path, DFS_KIND_FOLDER, &xattrs);
+        ret_draft->attributes = meta_object_attributes(meta, body->path, DFS_KIND_FOLDER, &ret_draft->room);
     else
-        (void)meta_path_inherit(meta->ns, body->path, DFS_KIND_FOLDER, body->umasked, &attributes.mode, &xattrs);
+        meta_draft_inherit(meta, ret_draft, body->path, (enum dfs_kind)body->kind, body->umasked);
+    return meta_draft_finish(meta, ret_draft, (enum dfs_kind)body->kind, ret_words);
+}
+
+static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body, struct meta_attributes attributes)
+{
     const struct meta_spot spot = body->is_object != 0 ? meta_spot_make_for_object(meta, body->path)
                                                        : meta_spot_make_for_folder(meta, body->path, attributes.uid);
     /* One that is not shown, because it has removed versions only, becomes the new one. */
@@ -73,10 +83,10 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
                                          .name = spot.name,
                                          .made = 1,
                                          .mode = attributes.mode,
-                                         .xattrs = dfs_xattrs_view(&xattrs),
+                                         .xattrs = {attributes.xattrs, attributes.xattrs_bytes},
                                          .uid = attributes.uid,
                                          .gid = attributes.gid,
-                                         .modified_ns = meta->wall,
+                                         .modified_ns = attributes.modified_ns,
                                          .changed_ns = meta->wall,
                                          .touched_ns = meta->wall};
 
@@ -86,12 +96,12 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
 }
 
 /* An implied directory keeps its attributes, because mounts may have used them. */
-static void make_object_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
+static void make_object_folder(struct dfs_meta *meta, const struct dfs_m_make *body, struct meta_attributes attributes)
 {
     const struct meta_folder *implied = meta_find(meta, body->path, DFS_KIND_FOLDER).folder;
 
     if (implied == NULL) {
-        make_folder(meta, body);
+        make_folder(meta, body, attributes);
         return;
     }
     meta_append_group(meta);
@@ -99,13 +109,13 @@ static void make_object_folder(struct dfs_meta *meta, const struct dfs_m_make *b
 }
 
 static void make_blockless(struct dfs_meta *meta, const struct meta_request *request, const struct dfs_m_make *body,
-                           const struct dfs_id *file)
+                           const struct dfs_id *file, struct meta_attributes attributes)
 {
     struct meta_r_file_2 content = meta_content_without_blocks(meta, file, &body->attributes);
-    struct dfs_xattrs_text xattrs;
 
-    (void)meta_path_inherit(meta->ns, body->path, (enum dfs_kind)body->kind, body->umasked, &content.mode, &xattrs);
-    content.xattrs = dfs_xattrs_view(&xattrs);
+    content.mode = attributes.mode;
+    content.modified_ns = attributes.modified_ns;
+    content.xattrs = (struct dfs_text){attributes.xattrs, attributes.xattrs_bytes};
     if (body->kind == DFS_KIND_LINK)
         content.mode = 0777;
     else
@@ -126,7 +136,9 @@ struct meta_intent meta_intent_make(struct dfs_m_make *body)
                                            .at = &body->at,
                                            .modes = "w",
                                            .changes = true,
+                                           .kind = body->replaces != 0 ? (enum dfs_kind)body->kind : DFS_KIND_ANY,
                                            .adds_name = true,
+                                           .may_hide_index = (body->replaces & DFS_REPLACES_BESIDE) != 0,
                                            .is_in_reply = true},
                                 .required = body->required};
 }
@@ -139,24 +151,28 @@ struct meta_result meta_on_make(struct dfs_meta *meta, struct meta_request *requ
                                           [DFS_KIND_SOCKET] = "socket created"};
     const char *words;
     enum dfs_status status = refusal(meta, body, &words);
+    struct meta_draft draft;
     struct dfs_id file;
 
+    if (status == DFS_OK)
+        status = draft_new(meta, body, &draft, &words);
     if (status == DFS_OK && body->kind != DFS_KIND_FOLDER)
         status = meta_quota_new_file(meta, request->peer, body->path, &words);
     if (status == DFS_OK && body->kind != DFS_KIND_FOLDER && !meta_file_id_draw(meta, &file))
         status = DFS_INTERNAL;
     if (status != DFS_OK)
         return meta_status(status, words);
+    meta_draft_append_format(meta, &draft);
     if (body->kind != DFS_KIND_FOLDER)
-        make_blockless(meta, request, body, &file);
+        make_blockless(meta, request, body, &file, draft.attributes);
     else if (body->is_object != 0)
-        make_object_folder(meta, body);
+        make_object_folder(meta, body, draft.attributes);
     else
-        make_folder(meta, body);
+        make_folder(meta, body, draft.attributes);
     struct meta_result result = {.is_applied = true,
                                  .audit = audited[body->kind],
                                  .version = meta->ns->sequence,
-                                 .found = meta_find(meta, body->path, DFS_KIND_ANY)};
+                                 .found = meta_find(meta, body->path, (enum dfs_kind)body->kind)};
 
     /* With a lease on the empty directory, a mount that fills it need not look up each name first. */
     if (result.found.folder != NULL && result.found.folder->first == 0) {
@@ -176,7 +192,9 @@ struct meta_intent meta_intent_make_special(struct dfs_m_make_special *body)
                                            .at = &body->at,
                                            .modes = "w",
                                            .changes = true,
+                                           .kind = body->replaces != 0 ? (enum dfs_kind)body->kind : DFS_KIND_ANY,
                                            .adds_name = true,
+                                           .may_hide_index = (body->replaces & DFS_REPLACES_BESIDE) != 0,
                                            .is_in_reply = true}};
 }
 
@@ -189,6 +207,9 @@ struct meta_result meta_on_make_special(struct dfs_meta *meta, struct meta_reque
                                     .attributes = body->attributes,
                                     .umasked = body->umasked,
                                     .in_folder = body->in_folder,
+                                    .exact = body->exact,
+                                    .exact_count = body->exact_count,
+                                    .replaces = body->replaces,
                                     .session = body->session};
 
     return meta_on_make(meta, request, &make);
@@ -218,18 +239,22 @@ struct meta_result meta_on_set_attributes(struct dfs_meta *meta, struct meta_req
         meta_item_of(meta, request->peer, &found, &item);
     if (item.entry == 0 || (body->entry != 0 && body->entry != item.entry))
         return meta_status(DFS_NOT_FOUND, NULL);
-    meta_append_group(meta);
-    struct meta_attributes merged =
-        meta_attributes_merge(meta_found_attributes(meta, &found), &body->attributes, body->sets);
-    struct dfs_xattrs_text kept;
+    struct meta_draft draft = {
+        .attributes = meta_attributes_merge(meta_found_attributes(meta, &found), &body->attributes, body->sets),
+        .exact = body->exact_count > 0 ? body->exact : NULL};
+    const char *words = NULL;
 
     /* As in Linux, any chown of a file removes its capability, even one that changes nothing. */
-    if (found.folder == NULL && (body->sets & (DFS_SETS_UID | DFS_SETS_GID)) != 0) {
-        dfs_xattrs_select((struct dfs_text){merged.xattrs, merged.xattrs_bytes},
-                          DFS_XATTRS_ALL & ~DFS_XATTRS_CAPABILITY, merged.mode, &kept);
-        merged.xattrs = kept.at;
-        merged.xattrs_bytes = kept.count;
-    }
-    meta_attributes_append(meta, &found, &merged);
+    if (found.folder == NULL && (body->sets & (DFS_SETS_UID | DFS_SETS_GID)) != 0)
+        meta_draft_drop(&draft, DFS_XATTRS_CAPABILITY);
+    const enum dfs_status status = meta_draft_finish(meta, &draft, meta_found_kind(&found), &words);
+
+    if (status != DFS_OK)
+        return meta_status(status, words);
+    meta_append_group(meta);
+    meta_draft_append_format(meta, &draft);
+    meta_attributes_append(meta, &found, &draft.attributes);
+    if (draft.exact != NULL && meta_found_kind(&found) == DFS_KIND_FILE)
+        meta_note_origin(meta, found.version, &draft.exact->origin);
     return (struct meta_result){.is_applied = true, .version = meta->ns->sequence, .found = found};
 }

@@ -2,8 +2,8 @@
  * XATTRS and SET_XATTR. Like mode and owner, extended attributes carry over to the next version of a file.
  */
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/exact.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/persist/apply.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/view.h"
@@ -72,46 +72,26 @@ struct change {
     const char *words;
 };
 
-static enum dfs_status refuse(struct change *change, enum dfs_status status, const char *words)
-{
-    change->words = words;
-    return status;
-}
-
 static enum dfs_status apply(struct change *change, struct dfs_text one, enum dfs_xattr_action action)
 {
     const struct dfs_text before = {change->attributes.xattrs, change->attributes.xattrs_bytes};
     const enum dfs_status status = dfs_xattrs_change(before, one, action, &change->all);
 
     if (status == DFS_NO_SPACE)
-        change->words = "a file or directory can have at most 32 extended attributes, totalling 4096 bytes";
+        change->words = META_XATTRS_FULL;
     else if (status == DFS_EXISTS)
         change->words = "the extended attribute already exists";
     return status;
 }
 
 /* As in Linux, CREATE and REPLACE mean nothing for an ACL, and removing one that is absent succeeds. */
-static enum dfs_status apply_acl(const struct dfs_meta *meta, const struct dfs_m_set_xattr *body,
-                                 const struct meta_found *found, struct change *change)
+static enum dfs_status apply_acl(const struct dfs_m_set_xattr *body, struct change *change)
 {
     const struct dfs_xattr *acl = &change->xattr;
     const bool is_default = strcmp(acl->name, DFS_XATTR_DEFAULT_ACL) == 0;
     const bool sets = body->action != DFS_XATTR_REMOVE;
+    const bool stores = sets && meta_xattr_is_stored(acl);
 
-    if (found->version != NULL && (found->version->file.flags & META_FILE_LINK) != 0)
-        return refuse(change, DFS_BAD_REQUEST, "a symbolic link cannot have an ACL");
-    if (sets && is_default && found->folder == NULL)
-        return refuse(change, DFS_BAD_REQUEST, "only a directory can have a default ACL");
-    if (sets && !dfs_acl_is_valid(acl))
-        return refuse(change, DFS_BAD_REQUEST,
-                      "invalid ACL: it needs entries for the owner, the group and others, in the order of getfacl, "
-                      "and a mask if it names users or groups");
-    if (sets && is_default && dfs_acl_entries(acl) > DFS_ACL_DEFAULT_ENTRIES_MAX)
-        return refuse(change, DFS_NO_SPACE, "a default ACL can have at most 252 entries; name groups instead of users");
-    const bool stores = sets && (is_default || !dfs_acl_is_minimal(acl));
-
-    if (stores && (meta->records->features & DFS_FEATURE_ACLS) == 0)
-        return refuse(change, DFS_REFUSED, "ACLs are disabled; an administrator can run: dfs features enable acls");
     if (sets && !is_default)
         change->attributes.mode = dfs_acl_mode(acl, change->attributes.mode, body->clears_set_group != 0);
     const enum dfs_status status = apply(change, body->xattr, stores ? DFS_XATTR_SET : DFS_XATTR_REMOVE);
@@ -128,25 +108,15 @@ static enum dfs_status decide(const struct dfs_meta *meta, const struct dfs_m_se
         return DFS_NOT_FOUND;
     if (!dfs_xattrs_next(&rest, &change->xattr))
         return DFS_BAD_REQUEST;
-    const unsigned class = dfs_xattr_class(change->xattr.name);
+    const enum dfs_status status = meta_xattr_check(meta, &change->xattr, meta_found_kind(found),
+                                                    body->action != DFS_XATTR_REMOVE, &change->words);
 
+    if (status != DFS_OK)
+        return status;
     change->attributes = meta_found_attributes(meta, found);
-    if (class == DFS_XATTRS_ACL)
-        return apply_acl(meta, body, found, change);
-    if (class == DFS_XATTRS_USER && found->version != NULL && !meta_version_is_regular(found->version))
-        return refuse(change, DFS_BAD_REQUEST, "only regular files and directories can have extended attributes");
+    if (dfs_xattr_class(change->xattr.name) == DFS_XATTRS_ACL)
+        return apply_acl(body, change);
     return apply(change, body->xattr, (enum dfs_xattr_action)body->action);
-}
-
-/* An older server would drop the names that it does not know. For ACLs, the feature has raised the format already. */
-static uint32_t format_of(const struct dfs_m_set_xattr *body)
-{
-    struct dfs_text rest = body->xattr;
-    struct dfs_xattr xattr;
-    const unsigned class =
-        body->action != DFS_XATTR_REMOVE && dfs_xattrs_next(&rest, &xattr) ? dfs_xattr_class(xattr.name) : 0;
-
-    return class == DFS_XATTRS_TRUSTED || class == DFS_XATTRS_CAPABILITY ? META_FORMAT_ACLS : META_FORMAT_SESSIONS;
 }
 
 struct meta_intent meta_intent_set_xattr(struct dfs_m_set_xattr *body)
@@ -154,7 +124,8 @@ struct meta_intent meta_intent_set_xattr(struct dfs_m_set_xattr *body)
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
                                 .session = &body->session,
-                                .format = format_of(body),
+                                .format = body->action != DFS_XATTR_REMOVE ? meta_xattrs_format(body->xattr)
+                                                                           : META_FORMAT_SESSIONS,
                                 .target = {.path = &body->path,
                                            .at = &body->at,
                                            .modes = "w",

@@ -470,7 +470,7 @@ static enum dfs_status apply_properties(struct dfs_meta *meta, const struct meta
                                         .name_bytes = (uint16_t)record->properties[i].name.count,
                                         .value_bytes = (uint16_t)record->properties[i].value.count};
     if (version != NULL)
-        meta_properties_set(meta->properties, version->number, all, record->properties_count);
+        meta_properties_set(meta->properties, version->number, all, record->properties_count, &record->origin);
     return DFS_OK;
 }
 

@@ -18,6 +18,7 @@
 #include "core/meta/persist/versions.h"
 #include "core/meta/state/layouts.h"
 #include "core/meta/state/outcomes.h"
+#include "core/meta/state/properties.h"
 #include "core/meta/state/trees.h"
 
 #include <stdio.h>
@@ -305,10 +306,12 @@ static void put_left(struct dfs_meta *meta, const struct meta_version *version)
 static void put_properties(struct dfs_meta *meta, const struct meta_version *version)
 {
     struct dfs_w_property all[DFS_PROPERTIES_MAX];
-    const struct meta_r_properties record = {
-        .file = version->file.id, .properties = all, .properties_count = meta_version_properties(meta, version, all)};
+    const struct meta_r_properties record = {.file = version->file.id,
+                                             .properties = all,
+                                             .properties_count = meta_version_properties(meta, version, all),
+                                             .origin = meta_properties_origin(meta->properties, version->number)};
 
-    if (record.properties_count > 0)
+    if (record.properties_count > 0 || meta_origin_is_set(&record.origin))
         piece_put(meta, META_RECORD_PROPERTIES, &record);
 }
 

@@ -152,7 +152,7 @@ void meta_replication_inherit(const struct dfs_meta *meta, const struct meta_ver
     const uint8_t choice = previous->file.choice;
     const uint32_t setting = meta->config.replication;
 
-    if (choice == 0)
+    if (choice == 0 || content->choice != 0) /* a revived version has its own */
         return;
     if (choice != meta_choice_replicas(choice) || content->runs > 0 || content->is_sliced != 0) {
         content->choice = choice;

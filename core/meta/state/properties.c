@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/wire/message.h"
 
 #include <string.h>
 
@@ -42,11 +43,16 @@ static uint32_t find(const struct meta_properties *properties, meta_version_no v
     return number;
 }
 
+static size_t bytes_of(const struct meta_noted *noted)
+{
+    return noted->bytes + (noted->has_origin ? sizeof(struct dfs_w_origin) : 0);
+}
+
 static void drop(struct meta_properties *properties, uint32_t number)
 {
     struct meta_noted *noted = meta_pool_at(&properties->pool, number);
 
-    properties->bytes -= noted->bytes;
+    properties->bytes -= bytes_of(noted);
     meta_index_remove(&properties->index, meta_index_hash(noted->version), number);
     dfs_free(noted->at);
     meta_pool_give(&properties->pool, number);
@@ -107,24 +113,44 @@ uint32_t meta_properties_unpack(const uint8_t *packed, size_t bytes, struct meta
     return count;
 }
 
+bool meta_origin_is_set(const struct dfs_w_origin *origin)
+{
+    return origin != NULL && !(dfs_id_is_zero(&origin->key) && dfs_id_is_zero(&origin->file));
+}
+
 void meta_properties_set(struct meta_properties *properties, meta_version_no version, const struct meta_property *all,
-                         uint32_t count)
+                         uint32_t count, const struct dfs_w_origin *origin)
 {
     const uint32_t before = find(properties, version);
-    struct meta_noted noted = {.version = version, .bytes = (uint32_t)meta_properties_packed_bytes(all, count)};
+    struct meta_noted noted = {.version = version,
+                               .bytes = (uint32_t)meta_properties_packed_bytes(all, count),
+                               .has_origin = meta_origin_is_set(origin)};
     uint32_t number;
 
     DFS_ASSERT(count <= DFS_PROPERTIES_MAX);
-    noted.at = count == 0 ? NULL : dfs_alloc(noted.bytes);
+    noted.at = count == 0 && !noted.has_origin ? NULL : dfs_alloc(bytes_of(&noted));
     meta_properties_pack(all, count, noted.at);
+    if (noted.has_origin)
+        memcpy(noted.at + noted.bytes, origin, sizeof *origin);
     if (before != 0) /* only now: the texts may be those of before */
         drop(properties, before);
-    if (count == 0)
+    if (noted.at == NULL)
         return;
     number = meta_pool_take(&properties->pool);
     memcpy(meta_pool_at(&properties->pool, number), &noted, sizeof noted);
     meta_index_add(&properties->index, meta_index_hash(version), number);
-    properties->bytes += noted.bytes;
+    properties->bytes += bytes_of(&noted);
+}
+
+struct dfs_w_origin meta_properties_origin(const struct meta_properties *properties, meta_version_no version)
+{
+    const uint32_t number = find(properties, version);
+    const struct meta_noted *noted = number == 0 ? NULL : meta_pool_at(&properties->pool, number);
+    struct dfs_w_origin origin = {0};
+
+    if (noted != NULL && noted->has_origin)
+        memcpy(&origin, noted->at + noted->bytes, sizeof origin);
+    return origin;
 }
 
 uint32_t meta_properties_get(const struct meta_properties *properties, meta_version_no version,

@@ -8,6 +8,8 @@
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/pool.h"
 
+struct dfs_w_origin;
+
 struct meta_property {
     const char *name;
     const char *value;
@@ -19,7 +21,8 @@ struct meta_noted {
     meta_version_no version; /* 0: this slot of the pool is free */
     uint32_t chain;
     uint32_t bytes;
-    uint8_t *at; /* packed */
+    bool has_origin;
+    uint8_t *at; /* `bytes` of packed properties, and then the origin */
 };
 
 struct meta_properties {
@@ -32,9 +35,12 @@ void meta_properties_init(struct meta_properties *properties);
 void meta_properties_close(struct meta_properties *properties); /* drops all */
 uint64_t meta_properties_bytes(const struct meta_properties *properties);
 
-/* All of a version, in place of what was noted before; copied. count 0: nothing is. */
+/* All of a version, in place of what was noted before; copied. `origin` may be NULL. */
 void meta_properties_set(struct meta_properties *properties, meta_version_no version, const struct meta_property *all,
-                         uint32_t count);
+                         uint32_t count, const struct dfs_w_origin *origin);
+/* Zeros: it has none. */
+struct dfs_w_origin meta_properties_origin(const struct meta_properties *properties, meta_version_no version);
+bool meta_origin_is_set(const struct dfs_w_origin *origin);
 /* Returns how many there are; the texts point into this module. */
 uint32_t meta_properties_get(const struct meta_properties *properties, meta_version_no version,
                              struct meta_property ret_all[DFS_PROPERTIES_MAX]);

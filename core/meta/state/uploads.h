@@ -93,12 +93,13 @@ struct meta_upload {
     bool discards;
     struct dfs_text required; /* both point into the memory of `path` */
     struct dfs_text consumed;
-    bool is_exact;             /* as in PUT_OPEN_2 */
-    bool is_patch;             /* the commit says where in the file its bytes go (content/patch.h) */
-    bool is_compaction;        /* by its PUT_OPEN */
-    bool is_spare;             /* it has no file yet (enum dfs_spare) */
-    bool is_overtaken;         /* its session has committed a later upload to the same entry */
-    uint8_t replaces;          /* as in PUT_OPEN_2, like the next */
+    bool is_exact;      /* as in PUT_OPEN_2 */
+    bool is_patch;      /* the commit says where in the file its bytes go (content/patch.h) */
+    bool is_compaction; /* by its PUT_OPEN */
+    bool is_spare;      /* it has no file yet (enum dfs_spare) */
+    bool is_overtaken;  /* its session has committed a later upload to the same entry */
+    uint8_t replaces;   /* as in PUT_OPEN_2, like the next two */
+    bool requires_sealed;
     struct dfs_w_past revives; /* tick 0: none */
     struct dfs_w_patch *patches;
     uint32_t patches_count;

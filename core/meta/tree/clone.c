@@ -6,6 +6,7 @@
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/versions.h"
+#include "core/meta/state/properties.h"
 #include "core/meta/state/uploads.h"
 #include "core/meta/tree/file_id.h"
 
@@ -112,7 +113,8 @@ static bool clone_append(struct dfs_meta *meta, const struct meta_version *versi
         &(struct meta_r_trashed){.file = *ret_clone, .served_ms = meta_served_ms(meta), .is_hidden = alias != NULL});
     noted.file = *ret_clone;
     noted.properties_count = meta_version_properties(meta, version, properties);
-    if (noted.properties_count > 0)
+    noted.origin = meta_properties_origin(meta->properties, version->number);
+    if (noted.properties_count > 0 || meta_origin_is_set(&noted.origin))
         meta_append(meta, META_RECORD_PROPERTIES, &noted);
     return true;
 }

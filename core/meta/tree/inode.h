@@ -93,7 +93,7 @@ uint64_t meta_inode_revive(struct dfs_meta *meta, const struct meta_request *req
 
 /* Each of these gives the inode a new version number, which is the namespace's `sequence` afterward. */
 
-/* Adds the name `to_path`, which is free, to the file at `path`. `id`: an unused file ID. */
+/* Adds the name `to_path`, which another file there loses, to the file at `path`. `id`: an unused file ID. */
 void meta_name_add(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
                    struct dfs_text to_path, const struct dfs_id *id);
 

@@ -24,6 +24,21 @@ struct meta_found meta_find(const struct dfs_meta *meta, struct dfs_text path, e
     return found;
 }
 
+enum dfs_kind meta_found_kind(const struct meta_found *found)
+{
+    return found->folder != NULL ? DFS_KIND_FOLDER : meta_version_kind(found->version);
+}
+
+struct meta_found meta_find_obstacle(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind,
+                                     uint8_t replaces)
+{
+    struct meta_found found = meta_find(meta, path, (replaces & DFS_REPLACES_BESIDE) != 0 ? kind : DFS_KIND_ANY);
+
+    if (kind != DFS_KIND_FOLDER && (replaces & DFS_REPLACES_FILE) != 0)
+        found.version = NULL;
+    return found;
+}
+
 struct meta_version *meta_version_removed(const struct dfs_meta *meta, struct dfs_text path_text, uint64_t number)
 {
     const struct meta_path *path = meta_namespace_path(meta->ns, path_text.at, path_text.count);

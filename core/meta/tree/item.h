@@ -26,6 +26,13 @@ static inline bool meta_found_is_any(const struct meta_found *found)
 struct meta_found meta_find_for(const struct dfs_meta *meta, uint64_t session, uint64_t at, struct dfs_text path,
                                 enum dfs_kind kind);
 
+/* Something must have been found. */
+enum dfs_kind meta_found_kind(const struct meta_found *found);
+
+/* What keeps a new entry of this kind from getting the path, despite `replaces` (DFS_REPLACES_...). */
+struct meta_found meta_find_obstacle(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind,
+                                     uint8_t replaces);
+
 /* A version of a path, current or in its trash; number 0: the one that was removed last. NULL: there is none. */
 struct meta_version *meta_version_removed(const struct dfs_meta *meta, struct dfs_text path, uint64_t number);
 

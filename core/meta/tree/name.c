@@ -20,12 +20,15 @@ void meta_name_add(struct dfs_meta *meta, const struct meta_request *request, st
                    struct dfs_text to_path, const struct dfs_id *id)
 {
     const struct meta_version *inode = inode_at(meta, request, path);
+    struct meta_version *old = meta_namespace_current(meta->ns, to_path.at, to_path.count);
     struct meta_r_file_2 alias = meta_content_without_blocks(meta, id, &(struct dfs_w_attributes){0});
 
     DFS_ASSERT(meta_request_changes(request, to_path) && !meta_version_is_reserved(inode));
-    DFS_ASSERT(meta_namespace_current(meta->ns, to_path.at, to_path.count) == NULL);
+    DFS_ASSERT(old != inode);
     const struct meta_spot spot = meta_spot_make_for_new(meta, to_path);
 
+    if (old != NULL)
+        meta_name_remove(meta, old, to_path, META_ENDS_REPLACED);
     alias.folder = spot.folder;
     alias.name = spot.name;
     alias.current = 1;

@@ -2,6 +2,7 @@
 
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/state/properties.h"
 
 enum dfs_status meta_note_check(const struct dfs_w_property *wanted, uint32_t count)
 {
@@ -13,6 +14,18 @@ enum dfs_status meta_note_check(const struct dfs_w_property *wanted, uint32_t co
         bytes += wanted[i].name.count + wanted[i].value.count;
     }
     return count <= DFS_PROPERTIES_MAX && bytes <= DFS_PROPERTIES_BYTES_MAX ? DFS_OK : DFS_TOO_LARGE;
+}
+
+void meta_note_origin(struct dfs_meta *meta, const struct meta_version *version, const struct dfs_w_origin *origin)
+{
+    struct dfs_w_property all[DFS_PROPERTIES_MAX];
+
+    if (meta_origin_is_set(origin))
+        meta_append(meta, META_RECORD_PROPERTIES,
+                    &(struct meta_r_properties){.file = version->file.id,
+                                                .properties = all,
+                                                .properties_count = meta_version_properties(meta, version, all),
+                                                .origin = *origin});
 }
 
 static bool is_named(const struct dfs_w_property *wanted, uint32_t count, struct dfs_text name)
@@ -29,7 +42,9 @@ enum dfs_status meta_note(struct dfs_meta *meta, const struct meta_version *vers
 {
     struct dfs_w_property before[DFS_PROPERTIES_MAX];
     struct dfs_w_property all[2 * DFS_PROPERTIES_MAX];
-    struct meta_r_properties record = {.file = version->file.id, .properties = all};
+    struct meta_r_properties record = {.file = version->file.id,
+                                       .properties = all,
+                                       .origin = meta_properties_origin(meta->properties, version->number)};
     const uint32_t before_count = meta_version_properties(meta, version, before);
     enum dfs_status status = meta_note_check(wanted, count);
 

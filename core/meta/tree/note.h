@@ -11,6 +11,8 @@
  * changed then. Part of the caller's group. */
 enum dfs_status meta_note(struct dfs_meta *meta, const struct meta_version *version,
                           const struct dfs_w_property *wanted, uint32_t count);
+/* Sets the origin of a version; zeros change nothing. Part of the caller's group. */
+void meta_note_origin(struct dfs_meta *meta, const struct meta_version *version, const struct dfs_w_origin *origin);
 /* Would that be refused for a new version? */
 enum dfs_status meta_note_check(const struct dfs_w_property *wanted, uint32_t count);
 
