@@ -52,6 +52,7 @@ ARROWS = {
     **{f"core/s3/{folder}": ("core/base", "core/env", "core/wire", "core/client",
                              *(f"core/s3/{lower}" for lower in S3[:level]))
        for level, folder in enumerate(S3)},
+    "core/sync": ("core/base", "core/env", "core/wire", "core/client"),  # the tree engine, on top of clients
     "core/setup": ("core",),  # settings to configurations: the one place that knows both; apps and sim use it
     "apps/options": ("core/base", "core/conf"),  # of the command line; dfs-sim reads its own in the same way
     "net_real": ("core/base", "core/env"),

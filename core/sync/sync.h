@@ -28,7 +28,7 @@ enum dfs_sync_mode {
     DFS_SYNC_COPY,
     DFS_SYNC_DRY_RUN, /* reports what COPY would do */
     DFS_SYNC_VERIFY,  /* the same, but compares every byte */
-    DFS_SYNC_LIST,    /* reports each entry of the source as added, in one pass */
+    DFS_SYNC_LIST,    /* reports each entry of the source as added, in one pass; `only` is a plain prefix */
 };
 
 /* A conflict is an entry of the target that equals neither the source nor the target's base. It refuses the run. FILES:
@@ -66,7 +66,9 @@ struct dfs_sync_policy {
     enum dfs_sync_guard guard;
     enum dfs_sync_spares spares;
     unsigned drops_xattrs; /* classes that are neither copied nor compared */
-    bool drops_owners;     /* likewise, with the set-ID bits of files */
+    uint32_t umask;        /* for a plain download of an entry whose mode nobody chose */
+    bool is_file;          /* the source and the target are no directories, but one file each */
+    bool drops_owners;     /* neither are owners, nor the set-ID bits of files */
     bool inherits;         /* an entry without an ACL may inherit or keep one of the target's own */
     bool tolerates;        /* what the target cannot store, or the account cannot see, is only a warning */
     bool removes;          /* what the source lacks */
@@ -74,7 +76,7 @@ struct dfs_sync_policy {
     bool by_time;          /* files with equal sizes and times are equal, except those that the target's base has */
     bool reads_all;        /* does not skip what the bases prove to be unchanged */
     bool repairs;          /* only replaces files with lost blocks */
-    bool revives;          /* the source is a snapshot of the target; also renames moved directories back */
+    bool revives;          /* the source is a snapshot of the target; with `undo`, moved directories are renamed back */
     bool shares_all;       /* as in dfs_client_clone */
     bool freezes;          /* reads a live source from a temporary snapshot, if it may take one */
 };
@@ -118,7 +120,8 @@ struct dfs_sync_data {
     size_t count;
     const char *root; /* PUT: a local file, whose size, holes and time the host also fills in */
     const char *path;
-    uint64_t stage; /* GET: gets the bytes at their offsets in the file */
+    const struct dfs_tree_entry *entry; /* PUT: that file, as it was listed */
+    uint64_t stage;                     /* GET: gets the bytes at their offsets in the file */
 };
 
 /* The host answers each call once, possibly before it returns. `argument` is valid only during the call. */

@@ -24,10 +24,10 @@ struct dfs_tree_entry {
     uint32_t foreign_xattrs;      /* local ones of no class, which `details` lacks */
     bool has_excess_xattrs;       /* local ones beyond the limits, likewise */
     bool has_holes;
-    bool has_xattrs;    /* in a cluster, also with lacks_details */
-    bool lacks_details; /* an older server has listed it */
-    bool is_implied;    /* a directory that exists only while it is not empty */
-    const char *error;  /* a local name that cannot be examined, and why; otherwise NULL */
+    struct dfs_w_state state; /* in a cluster */
+    bool lacks_details;       /* an older server has listed it */
+    bool is_implied;          /* a directory that exists only while it is not empty */
+    const char *error;        /* a local name that cannot be examined, and why; otherwise NULL */
 };
 
 /* Ascending ranges that do not touch. */
@@ -100,6 +100,10 @@ static inline bool dfs_tree_contains(const char *directory, const char *path)
     return bytes == 0 || (strncmp(path, directory, bytes) == 0 && (path[bytes] == '\0' || path[bytes] == '/'));
 }
 
+/* A local mirror lists longer names in a shortened form, which contains this mark. Other operations accept both. */
+#define DFS_TREE_NAME_BYTES 200
+#define DFS_TREE_SHORTENED ".dfs-long-"
+
 /* Joins both, without a slash at the end. A result that is too long is left for the request to refuse. */
 #define DFS_TREE_PATH_BYTES (3 * DFS_PATH_BYTES_MAX + 4)
 const char *dfs_tree_path(const char *directory, const char *path, char ret_path[DFS_TREE_PATH_BYTES]);
@@ -107,7 +111,14 @@ const char *dfs_tree_path(const char *directory, const char *path, char ret_path
 /* Copies an entry with its texts, which get a terminator, into one allocation for dfs_free. */
 struct dfs_tree_entry *dfs_tree_entry_copy(const struct dfs_tree_entry *entry);
 
-/* `from` must not precede the last range. The caller frees `at`. */
+/* The caller frees `at` of each list. `from` must not precede the last range. */
 void dfs_spans_add(struct dfs_spans_list *spans, uint64_t from, uint64_t to);
+uint64_t dfs_spans_bytes(const struct dfs_spans_list *spans);
+/* These change the first list: to what both have, and to its gaps. */
+void dfs_spans_intersect(struct dfs_spans_list *spans, const struct dfs_spans_list *other);
+void dfs_spans_invert(struct dfs_spans_list *spans, uint64_t size_bytes);
+/* The ranges from `offset` on, as far as both limits allow. */
+struct dfs_spans_list dfs_spans_part(const struct dfs_spans_list *spans, uint64_t offset, uint64_t bytes_max,
+                                     size_t count_max);
 
 #endif
