@@ -89,7 +89,7 @@ static void emit_snapshots(const struct meta_namespace *ns,
 {
     const struct meta_snapshot *newest = meta_snapshots_newest(&ns->snapshots);
 
-    emit(ctx, "dfs_meta_snapshots", "Snapshots of directories.", ns->snapshots.by_tick.count);
+    emit(ctx, "dfs_meta_snapshots", "Snapshots of directories.", ns->snapshots.listed);
     emit(ctx, "dfs_meta_snapshot_schedules", "Schedules of snapshots.", ns->snapshots.schedules.count);
     emit(ctx, "dfs_meta_snapshot_newest_seconds", "Time of the newest snapshot, in Unix seconds; 0 if there is none.",
          newest != NULL ? newest->created_ms / 1000 : 0);

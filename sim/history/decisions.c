@@ -107,7 +107,8 @@ static bool change_of(const struct sim_history *history, uint32_t type, const vo
         const struct meta_r_folder *record = any;
         /* Leases and quotas keep their directory, and so does a change that takes several steps. */
         const bool may_keep = verb == SIM_TREE_OTHER || verb == SIM_TREE_RENAME || verb == SIM_TREE_EXCHANGE ||
-                              verb == SIM_TREE_SNAPSHOT || (history->tree.has_links && verb != SIM_TREE_MAKE);
+                              (verb == SIM_TREE_SNAPSHOT && !cause->is_unnamed) ||
+                              (history->tree.has_links && verb != SIM_TREE_MAKE);
 
         *ret =
             (struct sim_tree_request){.verb = SIM_TREE_KEEP, .at = record->entry != 0 ? record->entry : record->number};
@@ -121,6 +122,7 @@ static bool change_of(const struct sim_history *history, uint32_t type, const vo
                                          .number = record->tick,
                                          .discards = record->is_gone,
                                          .to_path = cause->to_path,
+                                         .is_unnamed = cause->is_unnamed,
                                          .keep_ms = cause->keep_ms};
         return true;
     }

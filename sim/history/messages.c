@@ -73,7 +73,13 @@ bool sim_history_request_of(const struct meta_observed *message, struct sim_tree
         TRANSLATE(REMOVE, remove, true, BY_PATH(REMOVE), .kind = DFS_KIND_FILE, .number = m->if_version)
         TRANSLATE(RESTORE, restore, true, BY_PATH(RESTORE), .number = m->version)
         TRANSLATE(PURGE, purge, true, BY_PATH(PURGE), .number = m->version)
-        TRANSLATE(SET_SNAPSHOT, set_snapshot, !m->deletes, BY_PATH(SNAPSHOT), .to_path = m->name, .keep_ms = m->keep_ms)
+        TRANSLATE(SET_SNAPSHOT, set_snapshot, !m->deletes, BY_PATH(SNAPSHOT), .to_path = m->name, .keep_ms = m->keep_ms,
+                  .is_unnamed = m->use == DFS_SNAPSHOT_TEMPORARY)
+        TRANSLATE(HOLD_SNAPSHOT, hold_snapshot, true, .verb = SIM_TREE_HOLD, .operation = m->operation,
+                  .number = m->within.tick, .expected = m->holder,
+                  .to_path = dfs_text_of(message->peer->claims.subject), .keep_ms = m->keep_ms)
+        TRANSLATE(KEEP_SNAPSHOT, keep_snapshot, true, BY_PATH(EXTEND), .keep_ms = m->keep_ms, .discards = m->ends_holds)
+        TRANSLATE(RESTORE_FOLDER, restore_folder, true, BY_PATH(REVIVE))
         TRANSLATE(SET_SCHEDULE, set_schedule, m->every_ms != 0, BY_PATH(SNAPSHOT), .to_path = m->name,
                   .keep_ms = m->keep_ms)
         TRANSLATE(LOOK, look, m->within_count == 0, QUESTION(LOOK), KIND, .is_object = m->is_object)

@@ -100,13 +100,16 @@ enum sim_tree_verb {
     SIM_TREE_CREATE,   /* a mount reserves a name, or opens what is there */
     SIM_TREE_EDIT,     /* an upload, or a truncation, becomes the newest version of `at` */
     SIM_TREE_SNAPSHOT, /* a directory gets a snapshot or a schedule with the name `to_path` */
+    SIM_TREE_REVIVE,   /* a directory comes back from the trash */
     SIM_TREE_OTHER,    /* it changes nothing that the model has */
+    SIM_TREE_HOLD,     /* likewise: holder `expected` of account `to_path` keeps snapshot `number` for `keep_ms` */
+    SIM_TREE_EXTEND,   /* likewise: the snapshot in the reply stays for `keep_ms`; `discards`: its holds end */
     /* changes whose time the server chooses */
     SIM_TREE_LEAVE, /* `session` gives up its reservation of `at`, or ends if that is 0 */
     SIM_TREE_DROP,  /* the reservation `at` goes, unless it has holders */
     SIM_TREE_KEEP,  /* the directory `at` becomes explicit */
     SIM_TREE_TRASH, /* the version `operation` is created in the trash of `path` */
-    SIM_TREE_TICK,  /* the snapshot `number` is taken, or `discards` it; `to_path`: the name that was requested */
+    SIM_TREE_TICK,  /* the snapshot `number` is taken or changed, or `discards` it; `to_path`: the requested name */
     /* questions */
     SIM_TREE_OPEN, /* an upload begins */
     SIM_TREE_LOOK,
@@ -147,7 +150,7 @@ struct sim_tree_request {
     uint8_t separates_links;
     bool is_composed; /* it reuses older content */
     bool is_old;      /* in a protocol without hard links and special files */
-    bool is_unnamed;  /* TRASH: the version is hidden */
+    bool is_unnamed;  /* TRASH: the version is hidden; SNAPSHOT, TICK: it is temporary */
     bool is_object;
     bool in_folder;
     bool publishes;

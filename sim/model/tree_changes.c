@@ -500,8 +500,30 @@ static void keep(struct sim_tree_step *step)
 {
     struct sim_tree_node *directory = at_path(step, DFS_KIND_FOLDER);
 
+    if (step->request.is_unnamed)
+        return;
     directory->made = true;
     directory->may_have_snapshots |= step->request.verb == SIM_TREE_SNAPSHOT;
+}
+
+/* It has the attributes that it had when it was removed. The operator judges what is in the trash. */
+static void revive(struct sim_tree_step *step)
+{
+    struct sim_tree_node *node = at_path(step, DFS_KIND_FOLDER);
+
+    if (node == NULL) {
+        const struct sim_tree_choice choice = sim_tree_choose(step, step->request.path, true);
+        const struct sim_tree_inode *removed = dfs_map_find(&step->tree->by_number, &choice.version);
+
+        node = sim_tree_add(step, step->request.path, choice);
+        if (removed == NULL) {
+            step->wrong_choice = "this directory has never existed";
+            return;
+        }
+        sim_tree_set(node->inode, removed->known & SIM_TREE_SETS_OWNER, &removed->attributes);
+        node->inode->xattrs = removed->xattrs;
+    }
+    node->made = true;
 }
 
 static void leave(struct sim_tree_step *step)
@@ -555,6 +577,7 @@ static const struct {
     [SIM_TREE_CREATE] = {create_status, create},
     [SIM_TREE_EDIT] = {edit_status, commit},
     [SIM_TREE_SNAPSHOT] = {directory_status, keep},
+    [SIM_TREE_REVIVE] = {NULL, revive},
     [SIM_TREE_LEAVE] = {NULL, leave},
     [SIM_TREE_DROP] = {NULL, drop},
     [SIM_TREE_KEEP] = {directory_status, keep},

@@ -27,6 +27,9 @@ void sim_registry_check(struct sim_console *console);
 /* catalog.c: so many random changes and listings of snapshots and schedules. */
 void sim_catalog_check(struct sim_console *console, uint32_t count);
 
+/* trash.c: so many random removals, restores and purges of directories and hard links. */
+void sim_trash_check(struct sim_console *console, uint32_t count);
+
 /* shutdown.c: takes a backup, retires a data server and stops the cluster. */
 void sim_shutdown_check(struct sim_console *console);
 

@@ -48,7 +48,7 @@ static bool is_half_upgraded(struct sim_cluster *cluster)
     for (uint32_t i = 0; i < sim_cluster_metas(cluster); i++) {
         const uint16_t protocol = sim_cluster_meta_node(cluster, i)->protocol;
 
-        old += protocol != 0 && protocol < DFS_PROTOCOL_7;
+        old += protocol != 0 && protocol < DFS_PROTOCOL_8;
     }
     return old > 0 && old < sim_cluster_metas(cluster);
 }
@@ -204,6 +204,8 @@ bool sim_operator_finish(struct sim_operator *admin)
         sim_lifecycle_run(admin->lifecycle, console, (uint32_t)words->lifecycle, (uint32_t)words->lifecycle_acls);
     if (words->commands > 0 && words->snapshots_ns > 0 && run->scenario->cluster.features)
         sim_catalog_check(console, (uint32_t)words->commands / 2);
+    if (words->commands > 0 && run->scenario->cluster.features)
+        sim_trash_check(console, (uint32_t)words->commands);
     if (admin->accounts != NULL) {
         sim_access_check(console, &admin->joiner);
         (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);

@@ -35,6 +35,8 @@ struct known {
 struct sim_snapshotter {
     struct sim_console console;
     uint64_t draws;
+    uint64_t retention_draws;
+    bool has_retention; /* every metadata server knows holds, and the uses of snapshots */
     uint32_t names;
     bool has_seen_any;
     dfs_time_ns cleans_since; /* 0: not yet */
@@ -59,6 +61,12 @@ static uint32_t draw(struct sim_snapshotter *self, uint64_t count)
     return (uint32_t)sim_below(sim_world_draw(self->console.run->world, "operator-snapshots", self->draws++), count);
 }
 
+static uint32_t draw_retention(struct sim_snapshotter *self, uint64_t count)
+{
+    return (uint32_t)sim_below(sim_world_draw(self->console.run->world, "operator-holds", self->retention_draws++),
+                               count);
+}
+
 #define SEND(self, NAME, name, ...) \
     sim_console_send(&(self)->console, DFS_CLIENT_##NAME, &(struct dfs_m_##name){__VA_ARGS__}, \
                      sizeof(struct dfs_m_##name))
@@ -81,21 +89,21 @@ static struct dfs_text path_of(struct sim_snapshotter *self, const struct meta_n
     return dfs_text_of(self->path);
 }
 
-/* Changes whenever the directory or one above it is moved. */
+/* Changes whenever the directory or one above it is moved or removed. */
 static uint64_t place_of(const struct meta_namespace *ns, uint64_t number)
 {
     uint64_t place = 0;
 
     for (const struct meta_folder *at = meta_folders_find(&ns->folders, number); at != NULL;
          at = meta_folder_parent(ns, at))
-        place = sim_mix(sim_mix(place, at->birth), at->path);
+        place = sim_mix(sim_mix(place + meta_folder_is_shown(at), at->birth), at->path);
     return place;
 }
 
 /* Changes ---------------------------------------------------------------------------------------------------------- */
 
-/* Programs expect to remove the directories inside their own, so those get snapshots only through an ancestor. */
-static struct dfs_text any_folder(struct sim_snapshotter *self, const struct meta_namespace *ns)
+/* Programs expect to remove the directories inside their own, so only a temporary snapshot may be of those. */
+static struct dfs_text any_folder(struct sim_snapshotter *self, const struct meta_namespace *ns, bool is_temporary)
 {
     const struct meta_folder *folder;
     uint64_t chosen = META_ROOT;
@@ -108,7 +116,8 @@ static struct dfs_text any_folder(struct sim_snapshotter *self, const struct met
             continue;
         const struct dfs_text path = path_of(self, ns, folder->number);
 
-        if ((strchr(path.at, '/') == NULL || strstr(path.at, MOVABLE) == path.at) && draw(self, ++count) == 0)
+        if ((is_temporary || strchr(path.at, '/') == NULL || strstr(path.at, MOVABLE) == path.at) &&
+            draw(self, ++count) == 0)
             chosen = folder->number;
     }
     return path_of(self, ns, chosen);
@@ -116,17 +125,18 @@ static struct dfs_text any_folder(struct sim_snapshotter *self, const struct met
 
 static void create(struct sim_snapshotter *self, const struct meta_namespace *ns)
 {
-    const struct dfs_text path = any_folder(self, ns);
-    const uint64_t keep_ms = draw(self, 3) == 0 ? 1000 + draw(self, 4000) : 0;
+    const uint8_t use = draw_retention(self, 2) == 0 && self->has_retention ? (uint8_t)draw_retention(self, 3) : 0;
+    const struct dfs_text path = any_folder(self, ns, use == DFS_SNAPSHOT_TEMPORARY);
+    const uint64_t keep_ms = draw(self, 3) == 0 || use != 0 ? 1000 + draw(self, 4000) : 0;
     const bool is_protected = draw(self, 3) == 0;
 
     (void)snprintf(self->name, sizeof self->name, "s%u", ++self->names);
-    if (keep_ms != 0 && ns->snapshots.schedules.count == 0 && draw(self, 4) == 0)
+    if (use == 0 && keep_ms != 0 && ns->snapshots.schedules.count == 0 && draw(self, 4) == 0)
         SEND(self, SET_SCHEDULE, set_schedule, .path = path, .name = dfs_text_of(self->name),
              .every_ms = 1000 + keep_ms % 1000, .keep_ms = keep_ms);
     else
         SEND(self, SET_SNAPSHOT, set_snapshot, .path = path, .name = dfs_text_of(self->name), .keep_ms = keep_ms,
-             .is_protected = is_protected);
+             .is_protected = is_protected, .use = use, .created_ms = draw_retention(self, 2));
 }
 
 static void delete_one(struct sim_snapshotter *self, const struct meta_namespace *ns)
@@ -145,6 +155,22 @@ static void delete_one(struct sim_snapshotter *self, const struct meta_namespace
         SEND(self, SET_SNAPSHOT, set_snapshot, .path = path_of(self, ns, snapshot->folder),
              .name = dfs_text_of(self->name), .deletes = 1);
     }
+}
+
+/* Holds, releases or extends the snapshot that is due next. */
+static void retain(struct sim_snapshotter *self, const struct meta_namespace *ns)
+{
+    const struct meta_snapshot *snapshot = ns->snapshots.due;
+    const uint64_t keep_ms = draw_retention(self, 3) == 0 ? 0 : 1 + draw_retention(self, 6000);
+    const uint8_t way = (uint8_t)draw_retention(self, 4);
+
+    (void)snprintf(self->name, sizeof self->name, "%.*s", snapshot->key_bytes - 1, snapshot->key);
+    if (way == 0)
+        SEND(self, KEEP_SNAPSHOT, keep_snapshot, .path = path_of(self, ns, snapshot->folder),
+             .name = dfs_text_of(self->name), .keep_ms = keep_ms, .ends_holds = keep_ms == 0);
+    else
+        SEND(self, HOLD_SNAPSHOT, hold_snapshot, .within = {.tick = snapshot->tick, .folder = snapshot->folder},
+             .holder = {{way}}, .keep_ms = keep_ms);
 }
 
 /* Reads ------------------------------------------------------------------------------------------------------------ */
@@ -259,11 +285,16 @@ static void read_one(struct sim_snapshotter *self, const struct meta_namespace *
     if (self->read == READ_GET &&
         (self->item->facts.kind != DFS_KIND_FILE || self->item->facts.size_bytes > READ_BYTES_MAX))
         self->read = READ_LOOK;
+    const struct meta_folder *top = meta_folders_find(&ns->folders, snapshot->taken.folder);
+    const bool has_path = !snapshot->taken.is_temporary && top != NULL && meta_folder_is_shown(top);
+
+    if (!has_path && (self->read == READ_LIST || self->read == READ_CHANGE))
+        self->read = READ_FOLDER;
     const bool lists = self->read == READ_FOLDER || self->read == READ_LIST;
 
     if (lists && self->item->facts.kind != DFS_KIND_FOLDER)
         self->item = parent_of(snapshot, self->item);
-    self->is_by_path = self->read == READ_LIST || self->read == READ_CHANGE || draw(self, 2) == 0;
+    self->is_by_path = self->read == READ_LIST || self->read == READ_CHANGE || (has_path && draw(self, 2) == 0);
     self->changes = snapshot->changes;
     self->place = place_of(ns, snapshot->taken.folder);
     const struct dfs_text path = address(self, ns);
@@ -399,11 +430,16 @@ static void act(struct sim_snapshotter *self, const struct meta_namespace *ns)
         judge(self, ns);
     sim_console_report(&self->console, "snapshots");
     self->snapshot = NULL;
+    self->has_retention = true;
+    for (uint32_t i = 0; i < sim_cluster_metas(self->console.run->cluster); i++)
+        self->has_retention &= sim_cluster_meta_node(self->console.run->cluster, i)->protocol == 0;
     self->has_seen_any |= ns->snapshots.by_tick.count > 0;
     if (self->console.run->over || (choice < 3 && draw(self, SNAPSHOTS_MAX) < ns->snapshots.by_tick.count))
         delete_one(self, ns);
     else if (choice < 3)
         create(self, ns);
+    else if (choice < 5 && self->has_retention && ns->snapshots.due != NULL)
+        retain(self, ns);
     else
         read_one(self, ns);
 }

@@ -164,7 +164,9 @@ bool sim_snapshot_is(const struct sim_snapshot *snapshot, const struct meta_snap
     const struct meta_snapshot *taken = &snapshot->taken;
 
     return found != NULL && found->tick == taken->tick && found->folder == taken->folder &&
-           found->created_ms == taken->created_ms && found->due_ms == taken->due_ms &&
+           found->created_ms == taken->created_ms && found->shown_ms == taken->shown_ms &&
+           (snapshot->was_extended ? found->due_ms >= taken->due_ms : found->due_ms == taken->due_ms) &&
+           found->is_undo == taken->is_undo && found->is_temporary == taken->is_temporary &&
            found->is_protected == taken->is_protected && found->key_bytes == taken->key_bytes &&
            memcmp(found->key, taken->key, taken->key_bytes) == 0;
 }

@@ -47,9 +47,10 @@ struct sim_snapshot {
     struct meta_snapshot taken; /* without its pointers */
     struct sim_copied *items;   /* ordered by path */
     size_t count;
-    bool is_present;  /* on the leader */
-    bool pins;        /* the replicas of its files must stay */
-    uint64_t changes; /* of is_present */
+    bool is_present;   /* on the leader */
+    bool pins;         /* the replicas of its files must stay */
+    bool was_extended; /* on any leader */
+    uint64_t changes;  /* of is_present */
     const struct sim_change *taken_by;
     uint64_t keep_ms; /* as requested; 0: without a limit */
 };

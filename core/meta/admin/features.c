@@ -11,6 +11,8 @@
 
 static uint32_t format_of(uint32_t features)
 {
+    if ((features & DFS_FEATURE_FORMAT_7) != 0)
+        return META_FORMAT_7;
     if ((features & DFS_FEATURE_SNAPSHOTS) != 0)
         return META_FORMAT_SNAPSHOTS;
     return (features & DFS_FEATURE_ACLS) != 0 ? META_FORMAT_ACLS : META_FORMAT_SESSIONS;
@@ -34,6 +36,8 @@ static void enable(struct dfs_meta *meta, const struct meta_request *request, ui
         meta_audit(meta, request->peer, "feature enabled", "acls", strlen("acls"));
     if ((features & DFS_FEATURE_SNAPSHOTS) != 0)
         meta_audit(meta, request->peer, "feature enabled", "snapshots", strlen("snapshots"));
+    if ((features & DFS_FEATURE_FORMAT_7) != 0)
+        meta_audit(meta, request->peer, "feature enabled", "format7", strlen("format7"));
 }
 
 static void list(const struct meta_old_clients *clients, struct dfs_w_old_client ret_listed[DFS_OLD_CLIENTS_MAX])

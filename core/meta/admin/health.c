@@ -401,7 +401,7 @@ static void add_snapshots(const struct meta_namespace *ns, struct dfs_m_health_d
 {
     const struct meta_snapshot *newest = meta_snapshots_newest(&ns->snapshots);
 
-    done->snapshots = (uint32_t)ns->snapshots.by_tick.count;
+    done->snapshots = ns->snapshots.listed;
     done->schedules = (uint32_t)ns->snapshots.schedules.count;
     done->snapshot_ms = newest != NULL ? newest->created_ms : 0;
     done->retained_bytes = meta_total_saturated(ns->retained_bytes);

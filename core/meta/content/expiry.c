@@ -12,6 +12,7 @@
 #include "core/meta/persist/trash.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/session.h"
+#include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
 
 /* What a session keeps is examined again after this time. */
@@ -235,11 +236,28 @@ static dfs_time_ns expire_trash(struct dfs_meta *meta)
     return meta->now;
 }
 
+static dfs_time_ns expire_folders(struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->config.bounds.uploads_ended; i++) {
+        const struct meta_folder *oldest = meta_folders_oldest_trashed(&meta->ns->folders);
+        const dfs_time_ns due = oldest != NULL ? meta_trash_folder_due(meta, oldest) : DFS_NEVER;
+
+        if (due > meta->now && meta->ns->folders.trash.count <= META_TRASHED_FOLDERS_MAX)
+            return due;
+        meta_append_group(meta);
+        meta_folder_purge(meta, oldest);
+    }
+    return meta->now;
+}
+
 dfs_time_ns meta_expiry_step(struct dfs_meta *meta)
 {
-    dfs_time_ns next;
+    dfs_time_ns next = DFS_NEVER;
 
     expire_uploads(meta);
-    next = meta_no_changes_now(meta) != NULL || meta_journal_is_full(meta->journal) ? DFS_NEVER : expire_trash(meta);
+    if (meta_no_changes_now(meta) == NULL && !meta_journal_is_full(meta->journal)) {
+        next = expire_trash(meta);
+        next = dfs_time_min(next, expire_folders(meta));
+    }
     return dfs_time_min(next, meta_mono(meta, meta_uploads_next(meta->uploads)));
 }

@@ -39,7 +39,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_r
     if (status != DFS_OK)
         return status;
     if (source->folder != NULL && (!meta_folder_fits(meta->ns, source->folder, body->to_path.count) ||
-                                   (there != NULL && there->names > 0 &&
+                                   (there != NULL && meta_folder_is_in_use(meta->ns, there) &&
                                     !meta_folder_fits(meta->ns, there, body->to_path.count + META_ASIDE_BYTES)))) {
         *ret_words =
             "cannot move the directory: the path of a file in it, possibly one in the trash, would exceed 1024 bytes";

@@ -1,11 +1,13 @@
 /*
  * RESTORE: a version comes back out of the trash of its path, under a new number; what was current goes there
- * instead.
+ * instead. RESTORE_FOLDER: a removed directory comes back with its attributes.
  */
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/quota.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/persist/append.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/read.h"
 
@@ -74,4 +76,27 @@ struct meta_result meta_on_restore(struct dfs_meta *meta, struct meta_request *r
                                 .is_applied = true,
                                 .audit = "file restored",
                                 .version = meta_inode_revive(meta, request, version, body->path)};
+}
+
+struct meta_intent meta_intent_restore_folder(struct dfs_m_restore_folder *body)
+{
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .target = {.path = &body->path, .modes = "w", .changes = true}};
+}
+
+struct meta_result meta_on_restore_folder(struct dfs_meta *meta, struct meta_request *request,
+                                          const struct dfs_m_restore_folder *body)
+{
+    const struct meta_folder *folder = meta_namespace_folder(meta->ns, body->path.at, body->path.count);
+
+    (void)request;
+    if (folder == NULL || folder->trash == NULL)
+        return meta_status(DFS_NOT_FOUND, "the trash has no such directory");
+    if (meta_folder_would_hide(meta->ns, folder))
+        return meta_status(DFS_EXISTS,
+                           "a file now has the name of this directory, or of one above it; rename it first");
+    meta_append_group(meta);
+    meta_folder_revive(meta, folder);
+    return (struct meta_result){.is_applied = true, .audit = "folder restored"};
 }

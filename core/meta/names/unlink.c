@@ -72,7 +72,7 @@ struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *re
     if (body->bucket_bytes > 0)
         meta_folder_keep(meta, meta_namespace_folder(meta->ns, body->path.at, body->bucket_bytes));
     if (found.folder != NULL)
-        meta_folder_unmake(meta, found.folder);
+        meta_folder_unmake(meta, found.folder, body->discards != 0);
     else
         meta_name_drop(meta, request, body->path);
     if (body->discards != 0 && found.version != NULL)

@@ -62,7 +62,7 @@ static struct meta_result send_path(struct dfs_meta *meta, const struct meta_req
                                               .bytes_max = DFS_UNLIMITED}};
     char text[DFS_PATH_BYTES_MAX];
 
-    if (file.files == 0 && folder == NULL)
+    if (file.files == 0 && (folder == NULL || (!folder->made && folder->names == 0)))
         return meta_status(DFS_NOT_FOUND, NULL);
     if (file.files == 0)
         done.usage = meta_quota_of_folder(meta, folder, text);

@@ -423,7 +423,11 @@ static void apply_trashed(struct dfs_meta *meta, const struct meta_r_trashed *re
 
     if (meta->phase == META_BOOTING || meta->phase == META_FOLLOWING)
         meta_trash_replay(meta, version, record->served_ms);
-    if (version == NULL || version->trash == 0 || record->is_hidden == 0)
+    if (version == NULL || version->trash == 0)
+        return;
+    meta_trash_at(meta->ns, version->trash)->parent_modified_ns = record->parent_modified_ns;
+    meta_trash_at(meta->ns, version->trash)->original = record->original;
+    if (record->is_hidden == 0)
         return;
     meta_namespace_hide(meta->ns, version);
     if (meta->phase != META_BOOTING)
@@ -479,6 +483,9 @@ static enum dfs_status apply_folder(struct dfs_meta *meta, const struct meta_r_f
     struct meta_folders *folders = &meta->ns->folders;
     struct meta_folder *folder = meta_folders_find(folders, record->number);
     struct meta_folder *parent = NULL;
+    const struct meta_folder_trash trash = {.removed_ms = record->removed_ms,
+                                            .served_ms = record->served_ms,
+                                            .parent_modified_ns = record->parent_modified_ns};
 
     if (record->number != META_ROOT) {
         if (record->number < META_FOLDERS_FIRST || record->number == record->parent || !name_is_valid(record->name))
@@ -490,6 +497,7 @@ static enum dfs_status apply_folder(struct dfs_meta *meta, const struct meta_r_f
             folder = meta_folders_add(folders, record->number);
         folder_touch(parent, record->touched_ns);
         folder_touch(meta_folders_find(folders, record->from), record->touched_ns);
+        meta_folders_set_trash(folders, folder, record->made == 0 && record->removed_ms != 0 ? &trash : NULL);
     }
     meta_folders_set_attributes(folders, folder,
                                 &(struct meta_attributes){.modified_ns = record->modified_ns,

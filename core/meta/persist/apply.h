@@ -57,4 +57,10 @@ void meta_state_init(struct dfs_meta *meta);
 void meta_state_clear(struct dfs_meta *meta);
 void meta_state_close(struct dfs_meta *meta);
 
+static inline bool meta_has_format_7(const struct dfs_meta *meta)
+{
+    return (meta->records->features & DFS_FEATURE_FORMAT_7) != 0;
+}
+#define META_NEEDS_FORMAT_7 "this needs journal format 7; an administrator can run: dfs features enable format7"
+
 #endif

@@ -322,6 +322,18 @@ static void version_begin(struct meta_checkpoint *checkpoint)
     checkpoint->run = 0;
 }
 
+static void put_trashed(struct dfs_meta *meta, const struct meta_version *version)
+{
+    const struct meta_trash *trash = meta_trash_at(meta->ns, version->trash);
+
+    piece_put(meta, META_RECORD_TRASHED,
+              &(struct meta_r_trashed){.file = version->file.id,
+                                       .served_ms = meta_trash_since_ms(meta, version),
+                                       .is_hidden = meta_version_is_hidden(version),
+                                       .parent_modified_ns = trash->parent_modified_ns,
+                                       .original = trash->original});
+}
+
 static void write_version(struct dfs_meta *meta)
 {
     struct meta_checkpoint *checkpoint = meta->checkpoint;
@@ -365,10 +377,7 @@ static void write_version(struct dfs_meta *meta)
         piece_put(meta, META_RECORD_FILE_2, &record);
         put_properties(meta, version);
         if (version->trash != 0)
-            piece_put(meta, META_RECORD_TRASHED,
-                      &(struct meta_r_trashed){.file = version->file.id,
-                                               .served_ms = meta_trash_since_ms(meta, version),
-                                               .is_hidden = meta_version_is_hidden(version)});
+            put_trashed(meta, version);
     }
     checkpoint->version++;
     version_begin(checkpoint);
@@ -382,7 +391,8 @@ static void write_snapshot(struct dfs_meta *meta)
         meta->checkpoint->stage = STAGE_SCHEDULES;
         return;
     }
-    const struct meta_r_snapshot record = meta_snapshot_record(snapshot);
+    struct dfs_w_snapshot_hold holds[META_HOLDS_PER_SNAPSHOT_MAX];
+    const struct meta_r_snapshot record = meta_snapshot_record(snapshot, holds);
 
     piece_put(meta, META_RECORD_SNAPSHOT, &record);
     meta->checkpoint->tick = snapshot->tick;

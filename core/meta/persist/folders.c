@@ -25,6 +25,11 @@ void meta_folder_record(const struct meta_namespace *ns, const struct meta_folde
                                          .files_max = meta_folder_limits(folder).files,
                                          .bytes_max = meta_folder_limits(folder).bytes,
                                          .entry = folder->entry != folder->number ? folder->entry : 0};
+    if (folder->trash != NULL) {
+        ret_record->removed_ms = folder->trash->removed_ms;
+        ret_record->served_ms = folder->trash->served_ms;
+        ret_record->parent_modified_ns = folder->trash->parent_modified_ns;
+    }
     if (folder->path != 0) {
         const struct meta_spot spot = meta_spot_of(ns, meta_path_at(&ns->paths, folder->path));
 

@@ -146,6 +146,8 @@ void meta_epoch_begin(struct dfs_meta *meta)
     if (is_new_cluster && meta->config.initial_features != 0) {
         meta_append_format(meta, (meta->config.initial_features & DFS_FEATURE_ACLS) != 0 ? META_FORMAT_ACLS
                                                                                          : META_FORMAT_SESSIONS);
+        if ((meta->config.initial_features & DFS_FEATURE_FORMAT_7) != 0)
+            meta_append_format(meta, META_FORMAT_7);
         meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->config.initial_features});
     }
     if (is_new_cluster)

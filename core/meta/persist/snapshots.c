@@ -17,33 +17,38 @@ static bool take_number(struct meta_namespace *ns, uint64_t number)
 
 /* Snapshots and schedules -------------------------------------------------------------------------------- */
 
-struct meta_r_snapshot meta_snapshot_record(const struct meta_snapshot *snapshot)
+struct meta_r_snapshot meta_snapshot_record(const struct meta_snapshot *snapshot,
+                                            struct dfs_w_snapshot_hold holds[META_HOLDS_PER_SNAPSHOT_MAX])
 {
+    for (uint32_t i = 0; i < snapshot->holds_count; i++) {
+        const struct meta_snapshot_hold *hold = &snapshot->holds[i];
+
+        holds[i] = (struct dfs_w_snapshot_hold){dfs_text_of(hold->account->name), hold->holder, hold->until_ms};
+    }
     return (struct meta_r_snapshot){.tick = snapshot->tick,
                                     .folder = snapshot->folder,
                                     .name = {snapshot->key, snapshot->key_bytes - 1u},
                                     .account = dfs_text_of(snapshot->account->name),
                                     .created_ms = snapshot->created_ms,
                                     .due_ms = snapshot->due_ms,
-                                    .is_protected = snapshot->is_protected};
+                                    .is_protected = snapshot->is_protected,
+                                    .shown_ms = snapshot->shown_ms,
+                                    .use = snapshot->is_temporary ? DFS_SNAPSHOT_TEMPORARY
+                                           : snapshot->is_undo    ? DFS_SNAPSHOT_UNDO
+                                                                  : DFS_SNAPSHOT_ORDINARY,
+                                    .is_expired = snapshot->is_expired,
+                                    .holds = holds,
+                                    .holds_count = snapshot->holds_count};
 }
 
-enum dfs_status meta_snapshot_apply(struct dfs_meta *meta, const struct meta_r_snapshot *record)
+static struct meta_snapshot *add_snapshot(struct meta_namespace *ns, const struct meta_r_snapshot *record)
 {
-    struct meta_namespace *ns = meta->ns;
-    struct meta_snapshot *before = meta_snapshots_find(&ns->snapshots, record->tick);
-
-    if (!take_number(ns, record->tick) ||
-        (record->is_gone == 0 && (dfs_snapshot_name_fault(record->name) != NULL || record->account.count == 0)))
-        return DFS_BAD_REQUEST;
-    if (before != NULL && record->is_gone != 0)
-        meta_snapshots_remove(&ns->snapshots, before);
-    if (before != NULL || record->is_gone != 0)
-        return DFS_OK;
     struct meta_snapshot snapshot = {.tick = record->tick,
                                      .folder = record->folder,
                                      .created_ms = record->created_ms,
-                                     .due_ms = record->due_ms,
+                                     .shown_ms = record->shown_ms,
+                                     .is_undo = record->use == DFS_SNAPSHOT_UNDO,
+                                     .is_temporary = record->use == DFS_SNAPSHOT_TEMPORARY,
                                      .account =
                                          meta_accounts_take(&ns->accounts, record->account.at, record->account.count),
                                      .is_protected = record->is_protected != 0,
@@ -51,7 +56,32 @@ enum dfs_status meta_snapshot_apply(struct dfs_meta *meta, const struct meta_r_s
 
     memcpy(snapshot.key, record->name.at, record->name.count);
     snapshot.key[record->name.count] = '/';
-    meta_snapshots_add(&ns->snapshots, &snapshot);
+    return meta_snapshots_add(&ns->snapshots, &snapshot);
+}
+
+enum dfs_status meta_snapshot_apply(struct dfs_meta *meta, const struct meta_r_snapshot *record)
+{
+    struct meta_namespace *ns = meta->ns;
+    struct meta_snapshot *before = meta_snapshots_find(&ns->snapshots, record->tick);
+    struct meta_snapshot_hold holds[META_HOLDS_PER_SNAPSHOT_MAX];
+
+    if (!take_number(ns, record->tick) ||
+        (record->is_gone == 0 && (dfs_snapshot_name_fault(record->name) != NULL || record->account.count == 0)))
+        return DFS_BAD_REQUEST;
+    if (before != NULL && record->is_gone != 0)
+        meta_namespace_snapshot_drop(ns, before);
+    if (record->is_gone != 0)
+        return DFS_OK;
+    for (uint32_t i = 0; i < record->holds_count; i++) {
+        const struct dfs_w_snapshot_hold *hold = &record->holds[i];
+
+        if (hold->account.count == 0)
+            return DFS_BAD_REQUEST;
+        holds[i] = (struct meta_snapshot_hold){meta_accounts_take(&ns->accounts, hold->account.at, hold->account.count),
+                                               hold->holder, hold->until_ms};
+    }
+    meta_snapshots_retain(&ns->snapshots, before != NULL ? before : add_snapshot(ns, record), record->due_ms,
+                          record->is_expired != 0, holds, record->holds_count);
     return DFS_OK;
 }
 

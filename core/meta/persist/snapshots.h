@@ -9,7 +9,8 @@
 #include "core/meta/state/past.h"
 
 /* The texts of the records point into the state. */
-struct meta_r_snapshot meta_snapshot_record(const struct meta_snapshot *snapshot);
+struct meta_r_snapshot meta_snapshot_record(const struct meta_snapshot *snapshot,
+                                            struct dfs_w_snapshot_hold holds[META_HOLDS_PER_SNAPSHOT_MAX]);
 struct meta_r_schedule meta_schedule_record(const struct meta_schedule *schedule);
 struct meta_r_row meta_row_record(const struct dfs_meta *meta, const struct meta_past *past,
                                   struct dfs_w_property properties[DFS_PROPERTIES_MAX]);

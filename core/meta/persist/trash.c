@@ -42,6 +42,8 @@ void meta_trash_replayed(struct dfs_meta *meta)
     const struct meta_version *version;
     meta_version_no number = 1;
 
+    meta->ns->folders.kept_until =
+        dfs_time_add(meta->now, meta->config.trash_keep_ns / (meta->restored ? 1 : TRASH_LEFT_PART));
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL)
         if (version->trash != 0)
             set_due(meta, version, trash_passed(meta, meta_trash_at(meta->ns, version->trash)));
@@ -52,6 +54,7 @@ void meta_trash_keep_changed(struct dfs_meta *meta, dfs_duration_ns before_ns)
     const struct meta_version *version;
     meta_version_no number = 1;
 
+    meta->ns->folders.kept_until = dfs_time_add(meta->now, meta->config.trash_keep_ns / TRASH_LEFT_PART);
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL) {
         const dfs_time_ns due = version->trash != 0 ? meta_trash_at(meta->ns, version->trash)->due : 0;
 
@@ -83,4 +86,13 @@ uint64_t meta_trash_since_ms(const struct dfs_meta *meta, const struct meta_vers
     const uint64_t served_ms = meta_served_ms(meta);
 
     return served_ms > passed_ms ? served_ms - passed_ms : 0;
+}
+
+dfs_time_ns meta_trash_folder_due(const struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    const uint64_t served_ms = meta_served_ms(meta);
+    const dfs_duration_ns passed = (served_ms - dfs_time_min(folder->trash->served_ms, served_ms)) * DFS_MILLISECONDS;
+    const dfs_duration_ns keep = meta->config.trash_keep_ns;
+
+    return dfs_time_max(dfs_time_add(meta->now, keep - dfs_time_min(passed, keep)), meta->ns->folders.kept_until);
 }

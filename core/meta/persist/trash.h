@@ -18,6 +18,8 @@ void meta_trash_replay(struct dfs_meta *meta, const struct meta_version *version
 void meta_trash_replayed(struct dfs_meta *meta);
 /* The same when trash_keep changes while the server runs. */
 void meta_trash_keep_changed(struct dfs_meta *meta, dfs_duration_ns before_ns);
+/* When a directory in the trash may expire (mono). */
+dfs_time_ns meta_trash_folder_due(const struct dfs_meta *meta, const struct meta_folder *folder);
 /* For TRASHED, while serving. */
 uint64_t meta_trash_since_ms(const struct dfs_meta *meta, const struct meta_version *version);
 

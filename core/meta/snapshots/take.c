@@ -42,15 +42,26 @@ static void trace(const struct dfs_meta *meta, enum state from, enum state to, c
 
 /* Limits ------------------------------------------------------------------------------------------------- */
 
-static const char *limit_of_kind(const struct meta_snapshots *snapshots, bool is_protected)
+#define CLUSTER_HAS(what) "the cluster has 65,536 " what " snapshots, which is the limit; delete some"
+#define ACCOUNT_HAS(what) "your account has created " what " snapshots, which is the limit; delete some"
+
+static const struct {
+    const char *cluster_words;
+    const char *account_words;
+    uint32_t account_max;
+} limits[] = {
+    [META_CLASS_UNPROTECTED] = {CLUSTER_HAS("unprotected"), ACCOUNT_HAS("256 unprotected"),
+                                META_UNPROTECTED_PER_ACCOUNT_MAX},
+    [META_CLASS_PROTECTED] = {CLUSTER_HAS("protected"), NULL, UINT32_MAX},
+    [META_CLASS_UNDO] = {CLUSTER_HAS("undo"), ACCOUNT_HAS("16,384 undo"), META_UNDO_PER_ACCOUNT_MAX},
+    [META_CLASS_TEMPORARY] = {"the cluster has 65,536 temporary snapshots; try again later",
+                              "your account has 1,024 temporary snapshots; try again later",
+                              META_TEMPORARY_PER_ACCOUNT_MAX},
+};
+
+static const char *limit_of_kind(const struct meta_snapshots *snapshots, enum meta_snapshot_class kind)
 {
-    if (is_protected)
-        return snapshots->protected_count >= META_SNAPSHOTS_MAX
-                   ? "the cluster has 65,536 protected snapshots, which is the limit; delete some"
-                   : NULL;
-    return snapshots->by_tick.count - snapshots->protected_count >= META_SNAPSHOTS_MAX
-               ? "the cluster has 65,536 unprotected snapshots, which is the limit; delete some"
-               : NULL;
+    return snapshots->counts[kind] >= META_SNAPSHOTS_MAX ? limits[kind].cluster_words : NULL;
 }
 
 static const char *limit_of_rows(const struct meta_namespace *ns)
@@ -65,23 +76,28 @@ const char *meta_snapshot_limit(const struct dfs_meta *meta, const struct meta_s
 {
     const struct meta_namespace *ns = meta->ns;
     const struct meta_account *account = meta_accounts_find(&ns->accounts, order->account, strlen(order->account));
-    const char *words = limit_of_kind(&ns->snapshots, order->is_protected);
+    const enum meta_snapshot_class kind =
+        meta_snapshot_class_of(&(struct meta_snapshot){.is_undo = order->use == DFS_SNAPSHOT_UNDO,
+                                                       .is_temporary = order->use == DFS_SNAPSHOT_TEMPORARY,
+                                                       .is_protected = order->is_protected});
+    const char *words = limit_of_kind(&ns->snapshots, kind);
 
     if (words != NULL)
         return words;
-    if (order->is_protected &&
-        meta_snapshots_count_protected(&ns->snapshots, order->folder->number) >= META_PROTECTED_PER_FOLDER_MAX)
+    if (kind == META_CLASS_PROTECTED &&
+        meta_snapshots_count(&ns->snapshots, order->folder->number, kind) >= META_PROTECTED_PER_FOLDER_MAX)
         return "the directory has 1,024 protected snapshots, which is the limit; delete some, or shorten --keep";
-    if (!order->is_protected && account != NULL && account->snapshots >= META_UNPROTECTED_PER_ACCOUNT_MAX)
-        return "your account has created 256 unprotected snapshots, which is the limit; delete some";
+    if (account != NULL && account->snapshots[kind] >= limits[kind].account_max)
+        return limits[kind].account_words;
     return order->is_privileged ? NULL : limit_of_rows(ns);
 }
 
 const char *meta_snapshots_full(const struct dfs_meta *meta)
 {
-    const char *words = limit_of_kind(&meta->ns->snapshots, true);
+    const char *words = limit_of_kind(&meta->ns->snapshots, META_CLASS_PROTECTED);
 
-    words = words != NULL ? words : limit_of_kind(&meta->ns->snapshots, false);
+    words = words != NULL ? words : limit_of_kind(&meta->ns->snapshots, META_CLASS_UNPROTECTED);
+    words = words != NULL ? words : limit_of_kind(&meta->ns->snapshots, META_CLASS_UNDO);
     return words != NULL ? words : limit_of_rows(meta->ns);
 }
 
@@ -120,7 +136,10 @@ void meta_snapshot_postpone(struct dfs_meta *meta)
 
 uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_order *order)
 {
-    meta_save_implied(meta, order->folder);
+    const bool keeps_folder = order->use != DFS_SNAPSHOT_TEMPORARY;
+
+    if (keeps_folder)
+        meta_save_implied(meta, order->folder);
     const struct meta_r_snapshot record = {.tick = meta->ns->sequence + 1,
                                            .folder = order->folder->number,
                                            .name = order->name,
@@ -128,11 +147,14 @@ uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_or
                                            .created_ms = meta->wall / DFS_MILLISECONDS,
                                            .due_ms = order->keep_ms != 0 ? meta_served_ms(meta) + order->keep_ms
                                                                          : META_FOREVER,
-                                           .is_protected = order->is_protected};
+                                           .is_protected = order->is_protected,
+                                           .shown_ms = order->shown_ms,
+                                           .use = (uint8_t)order->use};
 
     meta_append_group(meta);
     meta_append_format(meta, META_FORMAT_SNAPSHOTS);
-    meta_folder_keep(meta, order->folder);
+    if (keeps_folder)
+        meta_folder_keep(meta, order->folder);
     meta_append(meta, META_RECORD_SNAPSHOT, &record);
     if (order->operation != NULL ? wait_of(meta->taking, order->operation) != NULL : order->has_waited)
         trace(meta, WAITING, TAKEN, order->has_given_up ? "timeout" : "ready");
@@ -143,18 +165,23 @@ uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_or
 
 void meta_snapshot_delete(struct dfs_meta *meta, uint64_t tick, const char *why)
 {
+    const struct meta_snapshot *snapshot = meta_snapshots_find(&meta->ns->snapshots, tick);
+    /* Most copies are of quiet directories, and must not each cause a pass over all rows. */
+    const bool sweeps = !snapshot->is_temporary || meta_rows_of_folder(&meta->ns->rows, snapshot->folder, tick) != NULL;
+
     trace(meta, TAKEN, DELETED, why);
     meta_append_group(meta);
     meta_append(meta, META_RECORD_SNAPSHOT, &(struct meta_r_snapshot){.tick = tick, .is_gone = 1});
     /* A running pass is not restarted, or frequent deletions could keep it from ever reaching the last rows. */
-    meta->taking->passes = meta->taking->passes > 0 ? 2 : 1;
+    if (sweeps)
+        meta->taking->passes = meta->taking->passes > 0 ? 2 : 1;
 }
 
 const char *meta_snapshots_keep_folder(const struct dfs_meta *meta, const struct meta_folder *folder)
 {
     const struct meta_schedule *schedule = meta_schedules_after(&meta->ns->snapshots, folder->number, "");
 
-    if (meta_snapshots_of_folder(&meta->ns->snapshots, folder->number, 0) != NULL)
+    if (meta_snapshots_has_ordinary(&meta->ns->snapshots, folder->number))
         return "the directory has snapshots; see dfs snapshot list, and delete them first";
     if (schedule != NULL && schedule->folder == folder->number)
         return "the directory has a schedule of snapshots; see dfs snapshot list, and turn it off first";
@@ -171,6 +198,26 @@ void meta_snapshots_start(struct dfs_meta *meta)
         trace(meta, NONE, SWEEPING, "start");
 }
 
+/* Drops the holds that have lapsed, and an expired snapshot that has no others. */
+static void age(struct dfs_meta *meta, const struct meta_snapshot *snapshot, uint64_t served_ms)
+{
+    struct dfs_w_snapshot_hold holds[META_HOLDS_PER_SNAPSHOT_MAX];
+    struct meta_r_snapshot record = meta_snapshot_record(snapshot, holds);
+
+    record.is_expired |= snapshot->due_ms <= served_ms;
+    record.holds_count = 0;
+    for (uint32_t i = 0; i < snapshot->holds_count; i++) {
+        if (holds[i].until_ms > served_ms)
+            holds[record.holds_count++] = holds[i];
+    }
+    if (record.is_expired != 0 && record.holds_count == 0) {
+        meta_snapshot_delete(meta, snapshot->tick, "timeout");
+        return;
+    }
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_SNAPSHOT, &record);
+}
+
 static dfs_time_ns expire(struct dfs_meta *meta)
 {
     for (uint32_t i = 0; i < meta->config.bounds.uploads_ended; i++) {
@@ -179,9 +226,9 @@ static dfs_time_ns expire(struct dfs_meta *meta)
 
         if (snapshot == NULL)
             return DFS_NEVER;
-        if (snapshot->due_ms > served_ms)
-            return dfs_time_add(meta->now, dfs_min(snapshot->due_ms - served_ms, DFS_KEEP_MS_MAX) * DFS_MILLISECONDS);
-        meta_snapshot_delete(meta, snapshot->tick, "timeout");
+        if (snapshot->next_ms > served_ms)
+            return dfs_time_add(meta->now, dfs_min(snapshot->next_ms - served_ms, DFS_KEEP_MS_MAX) * DFS_MILLISECONDS);
+        age(meta, snapshot, served_ms);
     }
     return meta->now;
 }

@@ -38,6 +38,8 @@ struct meta_snapshot_order {
     struct dfs_text name; /* valid, and not taken */
     const char *account;
     uint64_t keep_ms; /* 0: it does not expire */
+    uint64_t shown_ms;
+    enum dfs_snapshot_use use;
     bool is_protected;
     bool is_privileged;             /* of an administrator or a schedule */
     const struct dfs_id *operation; /* NULL: a schedule takes it */

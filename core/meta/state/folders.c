@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-_Static_assert(sizeof(struct meta_folder) == 152,
+_Static_assert(sizeof(struct meta_folder) == 160,
                "the size of struct meta_folder has changed; update the documented memory use");
 
 static uint64_t hash_of(const void *owner, uint32_t no)
@@ -39,6 +39,16 @@ static int compare_quotas(const struct dfs_avl_node *a, const struct dfs_avl_nod
     return (number_of_quota(a) > number_of_quota(b)) - (number_of_quota(a) < number_of_quota(b));
 }
 
+static int compare_trashed(const struct dfs_avl_node *a, const struct dfs_avl_node *b)
+{
+    const struct meta_folder_trash *left = dfs_container_of_const(a, struct meta_folder_trash, node);
+    const struct meta_folder_trash *right = dfs_container_of_const(b, struct meta_folder_trash, node);
+
+    if (left->served_ms != right->served_ms)
+        return left->served_ms < right->served_ms ? -1 : 1;
+    return (left->number > right->number) - (left->number < right->number);
+}
+
 void meta_folders_init(struct meta_folders *folders)
 {
     *folders = (struct meta_folders){.newest = META_FOLDERS_FIRST};
@@ -46,6 +56,7 @@ void meta_folders_init(struct meta_folders *folders)
     meta_index_init(&folders->index, folders, hash_of, chain_of);
     meta_index_init(&folders->by_entry, folders, entry_hash_of, entry_chain_of);
     dfs_avl_init(&folders->quotas, compare_quotas);
+    dfs_avl_init(&folders->trash, compare_trashed);
     struct meta_folder *root = meta_folders_add(folders, META_ROOT);
 
     DFS_ASSERT(root->no == META_ROOT);
@@ -140,12 +151,36 @@ struct meta_folder *meta_folders_limited_from(const struct meta_folders *folders
     return node == NULL ? NULL : meta_folders_find(folders, number_of_quota(node));
 }
 
+void meta_folders_set_trash(struct meta_folders *folders, struct meta_folder *folder,
+                            const struct meta_folder_trash *trash)
+{
+    if (folder->trash != NULL)
+        dfs_avl_remove(&folders->trash, &folder->trash->node);
+    dfs_free(folder->trash);
+    folder->trash = NULL;
+    if (trash == NULL)
+        return;
+    folder->trash = memcpy(dfs_alloc(sizeof *trash), trash, sizeof *trash);
+    folder->trash->number = folder->number;
+    (void)dfs_avl_insert(&folders->trash, &folder->trash->node);
+}
+
+struct meta_folder *meta_folders_oldest_trashed(const struct meta_folders *folders)
+{
+    const struct dfs_avl_node *first = dfs_avl_first(&folders->trash);
+
+    if (first == NULL)
+        return NULL;
+    return meta_folders_find(folders, dfs_container_of_const(first, struct meta_folder_trash, node)->number);
+}
+
 void meta_folders_remove(struct meta_folders *folders, struct meta_folder *folder)
 {
     DFS_ASSERT(folder->names == 0 && folder->first == 0);
     meta_folders_set_attributes(folders, folder, &(struct meta_attributes){.xattrs = NULL});
     meta_folders_set_entry(folders, folder, folder->number);
     meta_folders_set_limits(folders, folder, META_NO_LIMITS);
+    meta_folders_set_trash(folders, folder, NULL);
     meta_index_remove(&folders->index, meta_index_hash(folder->number), folder->no);
     meta_pool_give(&folders->pool, folder->no);
 }
@@ -165,5 +200,6 @@ uint64_t meta_folders_bytes(const struct meta_folders *folders)
 {
     return meta_pool_bytes(&folders->pool) + folders->xattrs_bytes +
            folders->quotas.count * sizeof(struct meta_folder_quota) +
+           folders->trash.count * sizeof(struct meta_folder_trash) +
            ((uint64_t)folders->index.room + folders->by_entry.room) * sizeof folders->index.heads[0];
 }

@@ -4,10 +4,12 @@
  *
  * A folder is *made* when a client asked for it. Otherwise it is implied by a file that was stored below it, and goes with the last one. A folder is shown
  * when it is made, or has something that is shown. One that has only removed versions is not shown, but keeps their paths.
+ * A removed directory also stays, without being shown, while it is in the trash itself or has snapshots.
  */
 #ifndef DFS_CORE_META_STATE_FOLDERS_H
 #define DFS_CORE_META_STATE_FOLDERS_H
 
+#include "core/base/time.h"
 #include "core/meta/state/owners.h"
 #include "core/meta/state/paths.h"
 
@@ -21,6 +23,18 @@ struct meta_folder_quota {
     struct meta_limits limits;
 };
 
+/* Beyond this many directories in the trash, the oldest expire early. */
+#define META_TRASHED_FOLDERS_MAX 1000000
+
+/* Of a directory in the trash. Names below it may show it again, as an implied one. */
+struct meta_folder_trash {
+    struct dfs_avl_node node;
+    uint64_t number;             /* of its folder */
+    uint64_t removed_ms;         /* wall; never 0 */
+    uint64_t served_ms;          /* the service time at its removal */
+    uint64_t parent_modified_ns; /* before its removal */
+};
+
 struct meta_folder {
     uint64_t number;                 /* what the journal calls it; 0: this slot of the pool is free */
     uint64_t entry;                  /* its inode number: `number`, until it is removed while its trash keeps it */
@@ -28,6 +42,7 @@ struct meta_folder {
     uint64_t birth;                  /* no snapshot before this tick has it in its present place */
     struct meta_usage usage;         /* of everything below it (tally.h) */
     struct meta_folder_quota *quota; /* NULL: none */
+    struct meta_folder_trash *trash; /* NULL: it is not in the trash */
     struct meta_attributes attributes;
     char *xattrs;         /* the memory of attributes.xattrs */
     meta_folder_no no;    /* its own */
@@ -45,6 +60,8 @@ struct meta_folders {
     struct meta_index index;
     struct meta_index by_entry; /* only those whose entry is not their number */
     struct dfs_avl quotas;
+    struct dfs_avl trash;   /* the oldest first */
+    dfs_time_ns kept_until; /* mono: none of those is due earlier (persist/trash.h) */
     uint64_t xattrs_bytes;
     uint64_t newest; /* number that was given; the next one is higher */
 };
@@ -66,6 +83,11 @@ void meta_folders_set_attributes(struct meta_folders *folders, struct meta_folde
 void meta_folders_remove(struct meta_folders *folders, struct meta_folder *folder);
 
 void meta_folders_set_limits(struct meta_folders *folders, struct meta_folder *folder, struct meta_limits limits);
+
+/* `trash` is copied; NULL: the folder is not in the trash. */
+void meta_folders_set_trash(struct meta_folders *folders, struct meta_folder *folder,
+                            const struct meta_folder_trash *trash);
+struct meta_folder *meta_folders_oldest_trashed(const struct meta_folders *folders); /* or NULL */
 
 /* The first folder with a quota whose number is at least this; or NULL. */
 struct meta_folder *meta_folders_limited_from(const struct meta_folders *folders, uint64_t number);

@@ -43,7 +43,7 @@ bool meta_path_is_valid(const char *path, size_t path_bytes)
 
 _Static_assert(sizeof(struct meta_version) == 120,
                "the size of struct meta_version has changed; update the documented memory use");
-_Static_assert(sizeof(struct meta_trash) == 32,
+_Static_assert(sizeof(struct meta_trash) == 56,
                "the size of struct meta_trash has changed; update the documented memory use");
 
 static uint64_t hash_of(const struct dfs_id *file)
@@ -414,6 +414,11 @@ static void folder_leave(struct meta_namespace *ns, struct meta_folder *folder)
     folder->path = 0;
 }
 
+static bool folder_stays(const struct meta_namespace *ns, const struct meta_folder *folder)
+{
+    return folder->made || folder->trash != NULL || meta_folder_is_in_use(ns, folder);
+}
+
 /* Removes an empty folder. The caller settles its name afterwards. */
 static void folder_drop(struct meta_namespace *ns, struct meta_folder *folder)
 {
@@ -438,7 +443,7 @@ static void path_settle(struct meta_namespace *ns, meta_path_no number)
             return;
         }
         number = folder->path;
-        if (!folder->made && folder->names == 0)
+        if (!folder_stays(ns, folder))
             folder_drop(ns, folder);
     }
 }
@@ -724,11 +729,24 @@ void meta_namespace_folder_place(struct meta_namespace *ns, struct meta_folder *
     meta_tally_folder(ns, folder, 1);
     if (from != 0 && from != path)
         path_settle(ns, from);
-    if (from != 0 && !made && folder->names == 0 && !ns->replaying)
+    if (from != 0 && !folder_stays(ns, folder) && !ns->replaying)
         folder_drop(ns, folder);
     path_settle(ns, path);
     if (!ns->replaying && there->text_bytes != 0)
         folders_stretch(ns, to.folder, there->text_bytes + 1u + folder->longest);
+}
+
+void meta_namespace_snapshot_drop(struct meta_namespace *ns, struct meta_snapshot *snapshot)
+{
+    struct meta_folder *folder = meta_folders_find(&ns->folders, snapshot->folder);
+
+    meta_snapshots_remove(&ns->snapshots, snapshot);
+    if (ns->replaying || folder == NULL || folder_stays(ns, folder))
+        return;
+    const meta_path_no path = folder->path;
+
+    folder_drop(ns, folder);
+    path_settle(ns, path);
 }
 
 /* The same at each replay, because newer records name the folder by this number. */
@@ -857,8 +875,12 @@ static void leftovers_drop(struct meta_namespace *ns)
     meta_folder_no no = 0;
     meta_path_no number = 0;
 
-    while ((folder = meta_folders_each(&ns->folders, &no)) != NULL)
-        folder->made = folder->made && (folder->no == META_ROOT || is_at_its_path(ns, folder));
+    while ((folder = meta_folders_each(&ns->folders, &no)) != NULL) {
+        if (folder->no == META_ROOT || is_at_its_path(ns, folder))
+            continue;
+        folder->made = false;
+        meta_folders_set_trash(&ns->folders, folder, NULL);
+    }
     while (meta_paths_each(&ns->paths, &number) != 0) {
         if (meta_path_at(&ns->paths, number)->versions == 0)
             path_settle(ns, number);
@@ -867,7 +889,7 @@ static void leftovers_drop(struct meta_namespace *ns)
     while ((folder = meta_folders_each(&ns->folders, &no)) != NULL) {
         const meta_path_no path = folder->path;
 
-        if (folder->made || folder->names > 0)
+        if (folder_stays(ns, folder))
             continue;
         folder_drop(ns, folder);
         path_settle(ns, path);
@@ -1039,8 +1061,7 @@ static bool folders_are_sound(const struct meta_namespace *ns)
         const uint32_t count = meta_order_count(&ns->paths, folder->first);
 
         if (count > shown || folder->names > names || (path == NULL) != (folder->no == META_ROOT) ||
-            (path != NULL &&
-             (path->current != folder->no || path->versions != 1 || (!folder->made && folder->names == 0))))
+            (path != NULL && (path->current != folder->no || path->versions != 1 || !folder_stays(ns, folder))))
             return false;
         shown -= count;
         names -= folder->names;

@@ -149,6 +149,8 @@ struct meta_trash {
     dfs_time_ns due;             /* mono: when it may expire */
     uint64_t removed_ms : 62;    /* wall, for people */
     uint64_t purge : 2;          /* enum meta_purge; not journaled */
+    uint64_t parent_modified_ns; /* of its directory before the removal; 0: unknown */
+    struct dfs_id original;      /* of a removed hard link: the version that it is a clone of; otherwise zeros */
 };
 
 /* Versions by the replication of their weakest block. At 0: those without blocks, or lowered on purpose. */
@@ -259,6 +261,12 @@ static inline struct meta_folder *meta_folder_parent(const struct meta_namespace
     return folder->path == 0 ? NULL : meta_folder_at(&ns->folders, meta_path_at(&ns->paths, folder->path)->folder);
 }
 
+/* Whether names, removed versions or snapshots depend on the folder, so that no other one may simply replace it. */
+static inline bool meta_folder_is_in_use(const struct meta_namespace *ns, const struct meta_folder *folder)
+{
+    return folder->names > 0 || meta_snapshots_of_folder(&ns->snapshots, folder->number, 0) != NULL;
+}
+
 /* When a version was removed; 0: it is current. */
 static inline uint64_t meta_version_removed_ms(const struct meta_namespace *ns, const struct meta_version *version)
 {
@@ -342,6 +350,9 @@ void meta_namespace_trash(struct meta_namespace *ns, struct meta_version *versio
 /* The folder lies at `to`; an empty one that lay there is gone. One that is not made goes with the last name in it; a new one stays until it had one. */
 void meta_namespace_folder_place(struct meta_namespace *ns, struct meta_folder *folder, struct meta_place to,
                                  bool made);
+
+/* The snapshot is gone, and so is a removed directory that only it has kept. */
+void meta_namespace_snapshot_drop(struct meta_namespace *ns, struct meta_snapshot *snapshot);
 
 /* The place that a path names. Folders that are missing are added, with numbers that follow from their paths: for records that name whole paths. */
 struct meta_place meta_namespace_make(struct meta_namespace *ns, const char *path, size_t path_bytes);

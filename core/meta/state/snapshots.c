@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/list.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -42,7 +43,7 @@ static int compare_dues(const struct dfs_avl_node *a, const struct dfs_avl_node 
     const struct meta_snapshot *left = dfs_container_of_const(a, struct meta_snapshot, by_due);
     const struct meta_snapshot *right = dfs_container_of_const(b, struct meta_snapshot, by_due);
 
-    return compare_pairs(left->due_ms, right->due_ms, left->tick, right->tick);
+    return compare_pairs(left->next_ms, right->next_ms, left->tick, right->tick);
 }
 
 static int compare_to_schedule(const struct dfs_avl_node *node, uint64_t folder, const char *name)
@@ -61,7 +62,7 @@ static int compare_schedules(const struct dfs_avl_node *a, const struct dfs_avl_
 
 void meta_snapshots_init(struct meta_snapshots *snapshots)
 {
-    *snapshots = (struct meta_snapshots){.protected_count = 0};
+    *snapshots = (struct meta_snapshots){.due = NULL};
     dfs_avl_init(&snapshots->by_tick, compare_ticks);
     dfs_avl_init(&snapshots->by_folder, compare_folders);
     dfs_avl_init(&snapshots->by_name, compare_names);
@@ -80,14 +81,31 @@ void meta_snapshots_close(struct meta_snapshots *snapshots)
 uint64_t meta_snapshots_bytes(const struct meta_snapshots *snapshots)
 {
     return snapshots->by_tick.count * sizeof(struct meta_snapshot) +
+           snapshots->holds * sizeof(struct meta_snapshot_hold) +
            snapshots->schedules.count * sizeof(struct meta_schedule);
 }
 
 /* Snapshots ---------------------------------------------------------------------------------------------- */
 
-static uint32_t *counter_of(struct meta_snapshots *snapshots, const struct meta_snapshot *snapshot)
+enum meta_snapshot_class meta_snapshot_class_of(const struct meta_snapshot *snapshot)
 {
-    return snapshot->is_protected ? &snapshots->protected_count : &snapshot->account->snapshots;
+    if (snapshot->is_expired)
+        return META_CLASS_EXPIRED;
+    if (snapshot->is_temporary)
+        return META_CLASS_TEMPORARY;
+    if (snapshot->is_undo)
+        return META_CLASS_UNDO;
+    return snapshot->is_protected ? META_CLASS_PROTECTED : META_CLASS_UNPROTECTED;
+}
+
+static void tally(struct meta_snapshots *snapshots, const struct meta_snapshot *snapshot, int sign)
+{
+    snapshots->counts[meta_snapshot_class_of(snapshot)] += (uint32_t)sign;
+    snapshot->account->snapshots[meta_snapshot_class_of(snapshot)] += (uint32_t)sign;
+    snapshots->listed += snapshot->is_temporary ? 0 : (uint32_t)sign;
+    snapshots->holds += (uint32_t)sign * snapshot->holds_count;
+    for (uint32_t i = 0; i < snapshot->holds_count; i++)
+        snapshot->holds[i].account->snapshot_holds += (uint32_t)sign;
 }
 
 static void note_due(struct meta_snapshots *snapshots)
@@ -95,22 +113,52 @@ static void note_due(struct meta_snapshots *snapshots)
     struct dfs_avl_node *node = dfs_avl_first(&snapshots->by_due);
     struct meta_snapshot *first = SNAPSHOT_OF(node, by_due);
 
-    snapshots->due = first != NULL && first->due_ms != META_FOREVER ? first : NULL;
+    snapshots->due = first != NULL && first->next_ms != META_FOREVER ? first : NULL;
 }
 
-void meta_snapshots_add(struct meta_snapshots *snapshots, const struct meta_snapshot *snapshot)
+static void enter(struct meta_snapshots *snapshots, struct meta_snapshot *snapshot)
+{
+    snapshot->next_ms = snapshot->is_expired && snapshot->holds_count > 0 ? META_FOREVER : snapshot->due_ms;
+    for (uint32_t i = 0; i < snapshot->holds_count; i++)
+        snapshot->next_ms = dfs_min(snapshot->next_ms, snapshot->holds[i].until_ms);
+    (void)dfs_avl_insert(&snapshots->by_due, &snapshot->by_due);
+    tally(snapshots, snapshot, 1);
+    note_due(snapshots);
+}
+
+static void leave(struct meta_snapshots *snapshots, struct meta_snapshot *snapshot)
+{
+    dfs_avl_remove(&snapshots->by_due, &snapshot->by_due);
+    tally(snapshots, snapshot, -1);
+    dfs_free(snapshot->holds);
+    note_due(snapshots);
+}
+
+struct meta_snapshot *meta_snapshots_add(struct meta_snapshots *snapshots, const struct meta_snapshot *snapshot)
 {
     struct meta_snapshot *copy = dfs_alloc(sizeof *copy);
 
     *copy = *snapshot;
     const struct dfs_avl_node *other = dfs_avl_insert(&snapshots->by_tick, &copy->by_tick);
 
-    DFS_ASSERT(other == NULL);
+    DFS_ASSERT(other == NULL && snapshot->holds == NULL);
     (void)dfs_avl_insert(&snapshots->by_folder, &copy->by_folder);
     (void)dfs_avl_insert(&snapshots->by_name, &copy->by_name);
-    (void)dfs_avl_insert(&snapshots->by_due, &copy->by_due);
-    ++*counter_of(snapshots, copy);
-    note_due(snapshots);
+    enter(snapshots, copy);
+    return copy;
+}
+
+void meta_snapshots_retain(struct meta_snapshots *snapshots, struct meta_snapshot *snapshot, uint64_t due_ms,
+                           bool is_expired, const struct meta_snapshot_hold *holds, uint32_t holds_count)
+{
+    const size_t bytes = holds_count * sizeof *holds;
+
+    leave(snapshots, snapshot);
+    snapshot->due_ms = due_ms;
+    snapshot->is_expired = is_expired;
+    snapshot->holds = bytes == 0 ? NULL : memcpy(dfs_alloc(bytes), holds, bytes);
+    snapshot->holds_count = holds_count;
+    enter(snapshots, snapshot);
 }
 
 void meta_snapshots_remove(struct meta_snapshots *snapshots, struct meta_snapshot *snapshot)
@@ -118,10 +166,8 @@ void meta_snapshots_remove(struct meta_snapshots *snapshots, struct meta_snapsho
     dfs_avl_remove(&snapshots->by_tick, &snapshot->by_tick);
     dfs_avl_remove(&snapshots->by_folder, &snapshot->by_folder);
     dfs_avl_remove(&snapshots->by_name, &snapshot->by_name);
-    dfs_avl_remove(&snapshots->by_due, &snapshot->by_due);
-    --*counter_of(snapshots, snapshot);
+    leave(snapshots, snapshot);
     dfs_free(snapshot);
-    note_due(snapshots);
 }
 
 struct meta_snapshot *meta_snapshots_from(const struct meta_snapshots *snapshots, uint64_t tick)
@@ -182,16 +228,25 @@ struct meta_snapshot *meta_snapshots_named(const struct meta_snapshots *snapshot
     return snapshot != NULL && meta_slot_compare(meta_snapshot_slot(snapshot), slot) == 0 ? snapshot : NULL;
 }
 
-struct meta_snapshot *meta_snapshots_newest(const struct meta_snapshots *snapshots)
+/* Recursion is bounded by the height of the tree. */
+static struct meta_snapshot *newest_below(struct dfs_avl_node *node)
 {
-    struct dfs_avl_node *node = snapshots->by_tick.root;
+    for (; node != NULL; node = node->left) {
+        struct meta_snapshot *newer = newest_below(node->right);
+        struct meta_snapshot *own = dfs_container_of(node, struct meta_snapshot, by_tick);
 
-    while (node != NULL && node->right != NULL)
-        node = node->right;
-    return SNAPSHOT_OF(node, by_tick);
+        if (newer != NULL || !own->is_temporary)
+            return newer != NULL ? newer : own;
+    }
+    return NULL;
 }
 
-uint32_t meta_snapshots_count_protected(const struct meta_snapshots *snapshots, uint64_t folder)
+struct meta_snapshot *meta_snapshots_newest(const struct meta_snapshots *snapshots)
+{
+    return newest_below(snapshots->by_tick.root);
+}
+
+uint32_t meta_snapshots_count(const struct meta_snapshots *snapshots, uint64_t folder, enum meta_snapshot_class wanted)
 {
     uint32_t count = 0;
 
@@ -199,10 +254,16 @@ uint32_t meta_snapshots_count_protected(const struct meta_snapshots *snapshots, 
          at != NULL && at->folder == folder;) {
         struct dfs_avl_node *next = dfs_avl_next(&at->by_folder);
 
-        count += at->is_protected;
+        count += meta_snapshot_class_of(at) == wanted;
         at = SNAPSHOT_OF(next, by_folder);
     }
     return count;
+}
+
+bool meta_snapshots_has_ordinary(const struct meta_snapshots *snapshots, uint64_t folder)
+{
+    return meta_snapshots_count(snapshots, folder, META_CLASS_PROTECTED) > 0 ||
+           meta_snapshots_count(snapshots, folder, META_CLASS_UNPROTECTED) > 0;
 }
 
 /* Schedules ---------------------------------------------------------------------------------------------- */

@@ -46,16 +46,27 @@ static inline void meta_usage_add(struct meta_usage *sum, struct meta_usage more
     sum->files += sign * more.files;
 }
 
+/* Each class of snapshots has its own limits. EXPIRED ones, which only holds keep, have none. */
+enum meta_snapshot_class {
+    META_CLASS_UNPROTECTED,
+    META_CLASS_PROTECTED,
+    META_CLASS_UNDO,
+    META_CLASS_TEMPORARY,
+    META_CLASS_EXPIRED,
+    META_CLASSES
+};
+
 /* An account that has uploaded something or has a quota. It stays until the namespace is closed. */
 struct meta_account {
     struct dfs_avl_node node;
     uint64_t key;            /* from the name, so the same on all servers; never the number of a directory */
     struct meta_usage usage; /* bytes: of its blocks, before encryption and replication */
     struct meta_limits limits;
-    uint64_t links;      /* the aliases that it has made */
-    uint64_t links_max;  /* or META_UNLIMITED */
-    uint64_t refused_at; /* mono: when its quota last refused a change on this server; 0: never */
-    uint32_t snapshots;  /* the unprotected ones that it has created */
+    uint64_t links;                   /* the aliases that it has made */
+    uint64_t links_max;               /* or META_UNLIMITED */
+    uint64_t refused_at;              /* mono: when its quota last refused a change on this server; 0: never */
+    uint32_t snapshots[META_CLASSES]; /* that it has created */
+    uint32_t snapshot_holds;
     char name[DFS_USER_BYTES_MAX + 1];
 };
 

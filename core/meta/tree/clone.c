@@ -106,11 +106,16 @@ static bool clone_append(struct dfs_meta *meta, const struct meta_version *versi
     record.removed_ms = meta->wall / DFS_MILLISECONDS;
     record.touched_ns = alias == NULL ? meta->wall : 0;
     record.account = dfs_text_of(""); /* removing a name must not raise any usage */
+    const struct meta_r_trashed trashed = {
+        .file = *ret_clone,
+        .served_ms = meta_served_ms(meta),
+        .is_hidden = alias != NULL,
+        .parent_modified_ns = meta_folders_find(&meta->ns->folders, record.folder)->attributes.modified_ns,
+        .original = version->file.id};
+
     meta_append_group(meta);
     meta_append(meta, META_RECORD_FILE_2, &record);
-    meta_append(
-        meta, META_RECORD_TRASHED,
-        &(struct meta_r_trashed){.file = *ret_clone, .served_ms = meta_served_ms(meta), .is_hidden = alias != NULL});
+    meta_append(meta, META_RECORD_TRASHED, &trashed);
     noted.file = *ret_clone;
     noted.properties_count = meta_version_properties(meta, version, properties);
     noted.origin = meta_properties_origin(meta->properties, version->number);

@@ -1,6 +1,8 @@
 #include "core/meta/tree/directory.h"
 
+#include "core/base/minmax.h"
 #include "core/meta/persist/append.h"
+#include "core/meta/persist/apply.h"
 #include "core/meta/tree/object.h"
 
 #include <stdio.h>
@@ -9,7 +11,7 @@
 #define ASIDE_NAME_BYTES 200
 
 /* Appends: the folder is there only for what lies in it. `name`: a new one, or NULL. */
-static void unmake(struct dfs_meta *meta, const struct meta_folder *folder, const struct dfs_text *name)
+static void unmake(struct dfs_meta *meta, const struct meta_folder *folder, const struct dfs_text *name, bool to_trash)
 {
     struct meta_r_folder record;
 
@@ -17,18 +19,57 @@ static void unmake(struct dfs_meta *meta, const struct meta_folder *folder, cons
     record.made = 0;
     record.has_quota = 0;
     /* Its trash may keep it, and a new directory of that name then takes it over, but not its inode number. */
-    if (folder->first == 0 && folder->names > 0)
+    if (folder->first == 0 && (to_trash || meta_folder_is_in_use(meta->ns, folder)))
         record.entry = ++record.newest;
     if (folder->first == 0) /* otherwise its parent keeps the entry */
         record.touched_ns = meta->wall;
     if (name != NULL)
         record.name = *name;
+    if (to_trash) {
+        record.removed_ms = dfs_max(meta->wall / DFS_MILLISECONDS, 1);
+        record.served_ms = meta_served_ms(meta);
+        record.parent_modified_ns = meta_folder_parent(meta->ns, folder)->attributes.modified_ns;
+    }
     meta_append(meta, META_RECORD_FOLDER, &record);
 }
 
-void meta_folder_unmake(struct dfs_meta *meta, const struct meta_folder *folder)
+void meta_folder_unmake(struct dfs_meta *meta, const struct meta_folder *folder, bool skips_trash)
 {
-    unmake(meta, folder, NULL);
+    unmake(meta, folder, NULL, !skips_trash && meta_has_format_7(meta));
+}
+
+void meta_folder_revive(struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    struct meta_r_folder record;
+
+    meta_folder_record(meta->ns, folder, &record);
+    record.made = 1;
+    if (!meta_folder_is_shown(folder)) {
+        record.birth = meta_birth(meta->ns);
+        record.changed_ns = record.touched_ns = meta->wall;
+    }
+    meta_append(meta, META_RECORD_FOLDER, &record);
+}
+
+void meta_folder_purge(struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    struct meta_r_folder record;
+
+    meta_folder_record(meta->ns, folder, &record);
+    record.removed_ms = 0;
+    meta_append(meta, META_RECORD_FOLDER, &record);
+}
+
+bool meta_folder_would_hide(const struct meta_namespace *ns, const struct meta_folder *folder)
+{
+    for (; !meta_folder_is_shown(folder); folder = meta_folder_parent(ns, folder)) {
+        const struct meta_path *name = meta_path_at(&ns->paths, folder->path);
+        const meta_path_no file = meta_paths_find(&ns->paths, name->folder, false, name->text, name->text_bytes);
+
+        if (file != 0 && meta_path_at(&ns->paths, file)->current != 0)
+            return true;
+    }
+    return false;
 }
 
 /* Its removed versions keep their names, in a directory "NAME (removed NUMBER)". */
@@ -46,7 +87,7 @@ static void set_aside(struct dfs_meta *meta, const struct meta_folder *folder)
         name.count =
             (uint32_t)snprintf(text, sizeof text, "%.*s (removed %llu)", cut, path->text, (unsigned long long)number++);
     } while (meta_paths_find(&meta->ns->paths, path->folder, true, text, name.count) != 0);
-    unmake(meta, folder, &name);
+    unmake(meta, folder, &name, false);
 }
 
 void meta_folder_place(struct dfs_meta *meta, const struct meta_folder *folder, struct meta_spot spot,
@@ -55,7 +96,7 @@ void meta_folder_place(struct dfs_meta *meta, const struct meta_folder *folder, 
     const struct meta_folder *there = meta_namespace_folder(meta->ns, to_path.at, to_path.count);
     struct meta_r_folder record;
 
-    if (there != NULL && there->names > 0)
+    if (there != NULL && meta_folder_is_in_use(meta->ns, there))
         set_aside(meta, there);
     meta_folder_record(meta->ns, folder, &record);
     record.from = record.parent;

@@ -7,8 +7,16 @@
 #include "core/meta/persist/folders.h"
 #include "core/meta/tree/item.h"
 
-/* The directory becomes implied. An empty one is not shown any more, but keeps the paths of its removed versions. */
-void meta_folder_unmake(struct dfs_meta *meta, const struct meta_folder *folder);
+/* The directory becomes implied. An empty one is not shown any more, but keeps the paths of its removed versions.
+ * With journal format 7, it goes to the trash itself. */
+void meta_folder_unmake(struct dfs_meta *meta, const struct meta_folder *folder, bool skips_trash);
+
+/* A directory leaves the trash: it becomes explicit again, or can no longer be restored. The latter may free it. */
+void meta_folder_revive(struct dfs_meta *meta, const struct meta_folder *folder);
+void meta_folder_purge(struct dfs_meta *meta, const struct meta_folder *folder);
+
+/* Whether a file has taken the name of this removed directory, or of one above it. Appends nothing. */
+bool meta_folder_would_hide(const struct meta_namespace *ns, const struct meta_folder *folder);
 
 /* Moves a directory to `spot`, whose path is `to_path`. If a directory there has only removed versions, it is renamed,
  * and its name grows by at most META_ASIDE_BYTES. */

@@ -66,7 +66,8 @@ void meta_version_discard(struct dfs_meta *meta, struct meta_version *version, e
     const bool is_reserved = meta_version_is_reserved(version);
     const struct meta_r_trashed trashed = {.file = version->file.id,
                                            .served_ms = meta_served_ms(meta),
-                                           .is_hidden = is_reserved || ends == META_ENDS_EDITED};
+                                           .is_hidden = is_reserved || ends == META_ENDS_EDITED,
+                                           .parent_modified_ns = folder_of(meta->ns, version)->attributes.modified_ns};
 
     DFS_ASSERT(version->trash == 0);
     meta_append(meta, META_RECORD_PLACE_2, &record);

@@ -59,7 +59,7 @@ static bool is_as_searchable(const struct meta_attributes *then, const struct me
            dfs_text_equal(xattrs, (struct dfs_text){now->xattrs, now->xattrs_bytes});
 }
 
-/* What the snapshot has at `path`, which leads from its directory to a live one. */
+/* What the snapshot has at `path`, which leads from its directory, and with `checks_modes` to a live one. */
 static bool descend(const struct meta_namespace *ns, const struct meta_snapshot *snapshot, struct dfs_text path,
                     bool checks_modes, struct meta_past *ret_past)
 {
@@ -74,7 +74,8 @@ static bool descend(const struct meta_namespace *ns, const struct meta_snapshot 
         exists =
             (!checks_modes || is_as_searchable(&then, &live->attributes)) &&
             meta_past_find(ns, snapshot->tick, ret_past->meaning.subject.number, true, name.at, name.count, ret_past);
-        live = meta_folder_at(&ns->folders, meta_path_at(&ns->paths, next)->current);
+        if (checks_modes)
+            live = meta_folder_at(&ns->folders, meta_path_at(&ns->paths, next)->current);
     }
     return exists;
 }
@@ -96,8 +97,9 @@ static bool index_find(const struct meta_namespace *ns, struct meta_view index, 
         const struct meta_snapshot *snapshot =
             meta_snapshots_named(&ns->snapshots, folder->number, name.at, name.count);
 
-        if (snapshot != NULL && descend(ns, snapshot, (struct dfs_text){text + bytes - below, (uint32_t)below},
-                                        index.checks_modes, &ret_seen->past)) {
+        if (snapshot != NULL && !snapshot->is_temporary &&
+            descend(ns, snapshot, (struct dfs_text){text + bytes - below, (uint32_t)below}, index.checks_modes,
+                    &ret_seen->past)) {
             ret_seen->view = (struct meta_view){.tick = snapshot->tick,
                                                 .folder = ret_seen->past.meaning.subject.number,
                                                 .inode = inode_of(index.inode, snapshot->tick)};
@@ -134,7 +136,7 @@ static bool index_next(const struct meta_namespace *ns, struct meta_view index, 
 }
 
 const struct meta_snapshot *meta_view_snapshot_after(const struct dfs_meta *meta, const struct meta_folder *folder,
-                                                     uint64_t tick, struct meta_past *ret_past)
+                                                     struct dfs_text whole, uint64_t tick, struct meta_past *ret_past)
 {
     const struct meta_namespace *ns = meta->ns;
     char text[DFS_PATH_BYTES_MAX + 1];
@@ -143,14 +145,15 @@ const struct meta_snapshot *meta_view_snapshot_after(const struct dfs_meta *meta
     while (tick < UINT64_MAX) {
         const struct meta_snapshot *first = NULL;
         struct dfs_text path = {text, 0};
-        size_t below = 0;
+        size_t below = whole.count - bytes - (bytes > 0 && bytes < whole.count);
 
         for (const struct meta_folder *at = folder; at != NULL; at = meta_folder_parent(ns, at)) {
             const struct meta_snapshot *next = meta_snapshots_of_folder(&ns->snapshots, at->number, tick + 1);
 
             if (next != NULL && (first == NULL || next->tick < first->tick)) {
                 first = next;
-                path = (struct dfs_text){text + bytes - below, (uint32_t)below};
+                path =
+                    below == 0 ? dfs_text_of("") : (struct dfs_text){whole.at + whole.count - below, (uint32_t)below};
             }
             below = with_name(ns, at, below);
         }

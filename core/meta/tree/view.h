@@ -2,7 +2,7 @@
  * view.h - snapshots as clients see them: directories below the index, `.snapshots`.
  *
  * The index of a directory lists its snapshots, and those of its ancestors that contain its path. Of equal names, the
- * nearest wins. The index exists only if it has entries, and no real entry has its name.
+ * nearest wins. The index exists only if it has entries, and no real entry has its name. It omits temporary snapshots.
  */
 #ifndef DFS_CORE_META_TREE_VIEW_H
 #define DFS_CORE_META_TREE_VIEW_H
@@ -28,10 +28,10 @@ bool meta_view_split(const struct dfs_meta *meta, struct dfs_text path, struct m
 /* The index of a directory, even if it is empty or a real entry hides it. */
 struct meta_view meta_view_of_index(const struct meta_folder *folder);
 
-/* The oldest snapshot after the tick that contains the directory, even if another's name hides it; or NULL. *ret_past
- * is the directory in it. */
+/* The oldest snapshot after the tick that contains a directory at the path, even if another's name hides it; or NULL.
+ * `folder` is the deepest one that the path still has. *ret_past is the directory in the snapshot. */
 const struct meta_snapshot *meta_view_snapshot_after(const struct dfs_meta *meta, const struct meta_folder *folder,
-                                                     uint64_t tick, struct meta_past *ret_past);
+                                                     struct dfs_text whole, uint64_t tick, struct meta_past *ret_past);
 
 /* These return false if there is no such thing. */
 

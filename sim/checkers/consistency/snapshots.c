@@ -1,7 +1,8 @@
 /*
  * snapshots: what the leader reads for a snapshot equals the copy that was made when it was taken
  * (sim/replicas/snapshots.h). A snapshot goes only by deletion or expiry, and then stays away. What a diff would skip
- * has not changed. Once the sweep is idle, every row and every retained version belongs to a snapshot.
+ * has not changed. Holds and extensions postpone the expiry, and a released hold is gone.
+ * Once the sweep is idle, every row and every retained version belongs to a snapshot.
  *
  * A comparison reads all snapshots, so large ones are compared after fewer changes. A new leader is compared at once.
  */
@@ -138,9 +139,10 @@ static void check_snapshot(const struct look *look)
 {
     const struct sim_snapshot *snapshot = look->snapshot;
     const struct meta_folder *live = meta_folders_find(&look->meta->ns->folders, snapshot->taken.folder);
+    const struct meta_snapshot *found = meta_snapshots_find(&look->meta->ns->snapshots, snapshot->taken.tick);
     struct meta_past past;
 
-    if (live == NULL || !live->made)
+    if (live == NULL || (!live->made && !found->is_undo && !found->is_temporary && !found->is_expired))
         fail(look, "", "belongs to a directory that is gone or only implied", "");
     for (const struct sim_copied *item = snapshot->items; item < snapshot->items + snapshot->count; item++) {
         if (item->facts.kind != DFS_KIND_FOLDER || look->state->has_failed)
@@ -242,13 +244,61 @@ static bool has_requested_keep(const struct sim_snapshot *snapshot)
 }
 
 /* The clock of the metadata server may be a little fast. */
-static bool may_go(const struct sim_snapshot *snapshot, const struct sim_change *removal)
+static bool has_passed(uint64_t keep_ms, const struct sim_change *since, const struct sim_change *now)
 {
-    const uint64_t age_ms = (removal->at - snapshot->taken_by->at) / DFS_MILLISECONDS;
+    const uint64_t age_ms = (now->at - since->at) / DFS_MILLISECONDS;
 
+    return age_ms + age_ms / 100 + 1 >= keep_ms;
+}
+
+static bool is_about(const struct sim_change *change, enum sim_tree_verb verb, uint64_t tick)
+{
+    return change->request.verb == verb && (verb == SIM_TREE_HOLD ? change->request.number : change->version) == tick;
+}
+
+/* Whether the hold was renewed, released or ended by `now`. */
+static bool is_superseded(const struct sim_change *hold, const struct sim_change *now)
+{
+    const uint64_t tick = hold->request.number;
+
+    for (const struct sim_change *at = now; at != hold; at = at->previous) {
+        if ((is_about(at, SIM_TREE_HOLD, tick) && dfs_id_equal(&at->request.expected, &hold->request.expected) &&
+             dfs_text_equal(at->request.to_path, hold->request.to_path)) ||
+            (is_about(at, SIM_TREE_EXTEND, tick) && at->request.discards))
+            return true;
+    }
+    return false;
+}
+
+/* Why the snapshot must not go, or NULL. */
+static const char *reason_to_stay(const struct sim_snapshot *snapshot, const struct sim_change *removal)
+{
     if (removal->request.to_path.count > 0)
-        return has_prefix(snapshot, removal->request.to_path);
-    return snapshot->keep_ms != 0 && age_ms + age_ms / 100 + 1 >= snapshot->keep_ms;
+        return has_prefix(snapshot, removal->request.to_path) ? NULL : "without a deletion or expiry";
+    if (snapshot->keep_ms == 0 || !has_passed(snapshot->keep_ms, snapshot->taken_by, removal))
+        return "without a deletion or expiry";
+    for (const struct sim_change *at = removal; at != snapshot->taken_by; at = at->previous) {
+        if (has_passed(at->request.keep_ms, at, removal))
+            continue;
+        if (is_about(at, SIM_TREE_EXTEND, snapshot->taken.tick))
+            return "although its expiry was postponed";
+        if (is_about(at, SIM_TREE_HOLD, snapshot->taken.tick) && !is_superseded(at, removal))
+            return "although it was held";
+    }
+    return NULL;
+}
+
+/* The leader has no hold that nobody wants any more. */
+static void check_holds(const struct look *look, const struct sim_change *now)
+{
+    const uint64_t tick = look->snapshot->taken.tick;
+    const struct meta_snapshot *found = meta_snapshots_find(&look->meta->ns->snapshots, tick);
+    uint32_t wanted = 0;
+
+    for (const struct sim_change *at = now; at != look->snapshot->taken_by; at = at->previous)
+        wanted += is_about(at, SIM_TREE_HOLD, tick) && at->request.keep_ms != 0 && !is_superseded(at, now);
+    if (found != NULL && found->holds_count > wanted)
+        fail(look, "", "has a hold that was released", "");
 }
 
 static bool removes(const struct sim_change *change, const struct sim_snapshot *snapshot)
@@ -260,20 +310,28 @@ static bool removes(const struct sim_change *change, const struct sim_snapshot *
 static void on_changed(struct sim_run *run, void *arg, const struct sim_change *change)
 {
     const struct dfs_meta *meta = sim_host_machine(sim_cluster_meta_host(run->cluster));
+    const enum sim_tree_verb verb = change->request.verb;
+    const uint64_t tick = verb == SIM_TREE_EXTEND ? change->version : change->request.number;
     struct state *state = arg;
 
-    if (change->request.verb != SIM_TREE_TICK)
+    if (verb != SIM_TREE_TICK && verb != SIM_TREE_HOLD && verb != SIM_TREE_EXTEND)
         return;
     for (size_t i = 0; i < state->snapshots.count; i++) {
         struct sim_snapshot *snapshot = state->snapshots.all[i];
+        const struct look look = {run, state, meta, snapshot, NULL};
 
-        if (!snapshot->is_present || !removes(change, snapshot))
+        if (!snapshot->is_present || snapshot->taken.tick != tick)
             continue;
-        if (!may_go(snapshot, change))
-            fail(&(struct look){run, state, meta, snapshot, NULL}, "", "has vanished without a deletion or expiry", "");
+        snapshot->was_extended |= verb == SIM_TREE_EXTEND;
+        if (verb != SIM_TREE_TICK)
+            check_holds(&look, change);
+        if (!removes(change, snapshot))
+            return;
+        if (reason_to_stay(snapshot, change) != NULL)
+            fail(&look, "", "has vanished ", reason_to_stay(snapshot, change));
         set_present(run, snapshot, false, false);
     }
-    if (change->request.discards)
+    if (verb != SIM_TREE_TICK || change->request.discards)
         return;
     const struct meta_snapshot *taken = meta_snapshots_find(&meta->ns->snapshots, change->request.number);
     struct sim_snapshot *added = sim_snapshots_add(&state->snapshots, meta, taken);
@@ -281,7 +339,7 @@ static void on_changed(struct sim_run *run, void *arg, const struct sim_change *
     added->taken_by = change;
     added->keep_ms = taken->due_ms == META_FOREVER ? 0 : taken->due_ms - meta_served_ms(meta);
     set_present(run, added, true, true);
-    if (!has_requested_keep(added))
+    if (!has_requested_keep(added) || taken->is_temporary != change->request.is_unnamed)
         fail(&(struct look){run, state, meta, added, NULL}, "", "is not kept for the requested time", "");
 }
 

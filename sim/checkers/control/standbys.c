@@ -80,6 +80,9 @@ static uint64_t directories_digest(const struct dfs_meta *meta)
                                    r.changed_ns,
                                    r.newest,
                                    r.birth,
+                                   r.removed_ms,
+                                   r.served_ms,
+                                   r.parent_modified_ns,
                                    hash_text(r.xattrs),
                                    meta_folder_limits(folder).files,
                                    meta_folder_limits(folder).bytes};
@@ -169,9 +172,12 @@ static uint64_t snapshots_digest(const struct dfs_meta *meta)
 
     for (const struct meta_snapshot *at = meta_snapshots_from(all, 0); at != NULL;
          at = meta_snapshots_from(all, at->tick + 1)) {
-        const uint64_t fields[] = {at->tick,   at->folder,       at->created_ms,
-                                   at->due_ms, at->account->key, at->is_protected};
+        const uint64_t fields[] = {at->tick,         at->folder,       at->created_ms, at->due_ms,
+                                   at->account->key, at->is_protected, at->shown_ms,   meta_snapshot_class_of(at)};
 
+        for (const struct meta_snapshot_hold *hold = at->holds; hold != NULL && hold < at->holds + at->holds_count;
+             hold++)
+            digest = dfs_hash64(digest + hold->account->key + hold->until_ms, &hold->holder, sizeof hold->holder);
         digest = dfs_hash64(dfs_hash64(digest, at->key, at->key_bytes), fields, sizeof fields);
     }
     for (const struct meta_schedule *at = meta_schedules_after(all, 0, ""); at != NULL;

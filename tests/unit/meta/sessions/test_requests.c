@@ -137,6 +137,29 @@ static uint64_t leave_foreign_block(void)
     return mark;
 }
 
+static struct dfs_w_past take_snapshot(void)
+{
+    const struct dfs_text name = dfs_text_of("other");
+    const struct dfs_m_set_snapshot set = {
+        .operation = crig_operation(&r), .path = name, .name = name, .keep_ms = 3600000};
+
+    (void)crig_ask(&r, two.conn, DFS_MSG_SET_SNAPSHOT, &set);
+    assert_ok(r.status);
+    const struct meta_snapshot *taken = meta_snapshots_newest(&r.n.meta->ns->snapshots);
+
+    return (struct dfs_w_past){.tick = taken->tick, .folder = taken->folder};
+}
+
+static struct dfs_text trash_folder(struct dfs_text path)
+{
+    (void)crig_ask(&r, two.conn, DFS_MSG_MAKE,
+                   &(struct dfs_m_make){.operation = crig_operation(&r), .path = path, .kind = DFS_KIND_FOLDER});
+    (void)crig_ask(&r, two.conn, DFS_MSG_UNLINK,
+                   &(struct dfs_m_unlink){.operation = crig_operation(&r), .path = path, .kind = DFS_KIND_FOLDER});
+    assert_ok(r.status);
+    return path;
+}
+
 /* Adds what a request needs to change something. */
 static void complete(uint32_t number, union dfs_any_message *body)
 {
@@ -176,6 +199,20 @@ static void complete(uint32_t number, union dfs_any_message *body)
         break;
     case DFS_MSG_SET_SNAPSHOT:
         body->set_snapshot.path = body->set_snapshot.name = dfs_text_of("other");
+        break;
+    case DFS_MSG_HOLD_SNAPSHOT:
+        body->hold_snapshot.within = take_snapshot();
+        body->hold_snapshot.keep_ms = 3600000;
+        break;
+    case DFS_MSG_KEEP_SNAPSHOT:
+        (void)take_snapshot();
+        body->keep_snapshot.path = body->keep_snapshot.name = dfs_text_of("other");
+        break;
+    case DFS_MSG_RESTORE_FOLDER:
+        body->restore_folder.path = trash_folder(absent);
+        break;
+    case DFS_MSG_PURGE_FOLDER:
+        body->purge_folder.path = trash_folder(absent);
         break;
     case DFS_MSG_SET_SCHEDULE:
         body->set_schedule.path = body->set_schedule.name = dfs_text_of("other");
