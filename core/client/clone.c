@@ -19,6 +19,11 @@
 /* The commit is refused if a setting or a quota has changed since the plan. */
 #define REFUSALS_MAX 3
 
+/* Each range costs round trips. If a frame has more than so many, they are fetched in parallel lanes, and before the
+ * write begins, because a data server does not wait long for a frame. */
+#define RANGES_IN_TURN_MAX 4
+#define LANES 16
+
 struct client_clones {
     struct dfs_env env;
     struct dfs_map tasks; /* by the ID of their running command */
@@ -80,11 +85,12 @@ struct clone {
     bool skips_plan; /* it tries to share everything first; the commit checks whether it may */
 
     struct dfs_list fetches;
+    uint32_t lanes;          /* fetches for each pull */
     enum dfs_status failure; /* of a fetch, or a cancellation; it replaces that of the PUT */
     char words[CLIENT_WORDS_BYTES];
 };
 
-/* Fills one pull of the PUT. */
+/* Fills one pull of the PUT, or with N lanes every Nth range of it. */
 struct fetch {
     struct task task;
     struct dfs_list link;
@@ -94,6 +100,7 @@ struct fetch {
     uint64_t count;
     uint64_t done;
     uint64_t asked; /* of the running GET */
+    uint32_t skips; /* the next ranges, which belong to other lanes */
 };
 
 static void enter(struct clone *clone, enum clone_phase phase, const char *why)
@@ -177,6 +184,18 @@ static void fetch_free(struct fetch *fetch)
     dfs_free(fetch);
 }
 
+/* The last lane answers the pull. */
+static void fetch_end(struct fetch *fetch, enum dfs_status status)
+{
+    struct clone *clone = fetch->task.clone;
+    uint32_t lanes = 0;
+
+    dfs_list_each(at, &clone->fetches) lanes += dfs_container_of(at, struct fetch, link)->token == fetch->token;
+    if (lanes == 1)
+        post(clone->client->clones, fetch->token, status == DFS_OK ? fetch->count : 0, status);
+    fetch_free(fetch);
+}
+
 static void fetches_cancel(struct clone *clone)
 {
     dfs_list_each(at, &clone->fetches)
@@ -184,8 +203,7 @@ static void fetches_cancel(struct clone *clone)
         struct fetch *fetch = dfs_container_of(at, struct fetch, link);
         const uint64_t id = fetch->task.id;
 
-        post(clone->client->clones, fetch->token, 0, DFS_ABORTED);
-        fetch_free(fetch);
+        fetch_end(fetch, DFS_ABORTED);
         cancel(clone->client, id, DFS_ABORTED, "the copy has ended");
     }
 }
@@ -313,7 +331,11 @@ static void start_put(struct clone *clone, const struct client_clone_patches *pa
         put.revives.tick = 0;
     enter(clone, put.size_bytes > 0 ? CLONE_COPYING : CLONE_SHARING, "ready");
     clone->base.delegate = put.source;
+    clone->lanes =
+        dfs_client_plan_is_scattered(&clone->plan, RANGES_IN_TURN_MAX, clone->client->budget.frame_bytes) ? LANES : 1;
     dfs_client_put_start(clone->client, put.source, &put);
+    if (clone->lanes > 1)
+        dfs_client_put_fill_first(clone->client, put.source);
 }
 
 static void store(struct clone *clone)
@@ -350,9 +372,11 @@ static void fetch_advance(struct fetch *fetch)
 
     if ((clone->phase != CLONE_SHARING && clone->phase != CLONE_COPYING) || clone->failure != DFS_OK)
         return; /* the clone is due, and cancels it */
+    for (; fetch->skips > 0 && fetch->done < fetch->count; fetch->skips--)
+        fetch->done +=
+            dfs_client_plan_find(&clone->plan, fetch->offset + fetch->done, fetch->count - fetch->done).length;
     if (fetch->done == fetch->count) {
-        post(clone->client->clones, fetch->token, fetch->count, DFS_OK);
-        fetch_free(fetch);
+        fetch_end(fetch, DFS_OK);
         return;
     }
     const struct dfs_w_source source =
@@ -365,6 +389,7 @@ static void fetch_advance(struct fetch *fetch)
                                        .use = DFS_GET_FOR_PUT};
 
     fetch->asked = source.length;
+    fetch->skips = clone->lanes - 1;
     dfs_client_get_start(clone->client, get.sink, &get);
 }
 
@@ -387,16 +412,20 @@ static void on_pull(void *ctx, uint64_t source, uint64_t offset, struct dfs_buf 
 
     DFS_ASSERT(task != NULL);
     struct clone *clone = task->clone;
-    struct fetch *fetch = dfs_alloc(sizeof *fetch);
 
-    *fetch =
-        (struct fetch){.token = token,
-                       .offset = offset,
-                       .bytes = buf->bytes + buf_offset,
-                       .count = dfs_min(length, clone->plan.copied_bytes - dfs_min(offset, clone->plan.copied_bytes))};
-    task_init(&fetch->task, clone);
-    dfs_list_push(&clone->fetches, &fetch->link);
-    task_due(&fetch->task);
+    for (uint32_t lane = 0; lane < clone->lanes; lane++) {
+        struct fetch *fetch = dfs_alloc(sizeof *fetch);
+
+        *fetch = (struct fetch){
+            .token = token,
+            .skips = lane,
+            .offset = offset,
+            .bytes = buf->bytes + buf_offset,
+            .count = dfs_min(length, clone->plan.copied_bytes - dfs_min(offset, clone->plan.copied_bytes))};
+        task_init(&fetch->task, clone);
+        dfs_list_push(&clone->fetches, &fetch->link);
+        task_due(&fetch->task);
+    }
 }
 
 static void on_push(void *ctx, uint64_t sink, uint64_t offset, struct dfs_buf *buf, size_t buf_offset, size_t length,

@@ -88,6 +88,20 @@ struct dfs_w_source dfs_client_plan_find(const struct client_clone_plan *plan, u
     return source_at(plan, plan->copies[index].to - left, dfs_min(left, most));
 }
 
+bool dfs_client_plan_is_scattered(const struct client_clone_plan *plan, uint32_t ranges, uint64_t bytes)
+{
+    uint64_t behind = 0;
+
+    for (uint64_t ahead = 0, count = 0; ahead < plan->copied_bytes; count++) {
+        if (count >= ranges && ahead - behind < bytes)
+            return true;
+        if (count >= ranges)
+            behind += dfs_client_plan_find(plan, behind, UINT64_MAX).length;
+        ahead += dfs_client_plan_find(plan, ahead, UINT64_MAX).length;
+    }
+    return false;
+}
+
 struct client_clone_patches dfs_client_plan_patches(const struct client_clone_plan *plan, uint64_t offset)
 {
     const size_t sources_max = (size_t)plan->sources_count + plan->copies_count + 1;

@@ -42,4 +42,7 @@ struct client_clone_patches {
 /* Describes a commit in which position 0 lies at `offset`. The caller frees both arrays. */
 struct client_clone_patches dfs_client_plan_patches(const struct client_clone_plan *plan, uint64_t offset);
 
+/* Whether more than `ranges` separate ranges lie within some `bytes` of what is copied. */
+bool dfs_client_plan_is_scattered(const struct client_clone_plan *plan, uint32_t ranges, uint64_t bytes);
+
 #endif

@@ -863,7 +863,7 @@ static enum client_start start_block(struct client_command *command)
     if (put->phase != CLIENT_PUT_WRITING || put->waiting > 0)
         return CLIENT_NOTHING_TO_START;
     if (put->lost_count > 0)
-        return start_lost_again(put);
+        return put->filling != NULL ? CLIENT_NOTHING_TO_START : start_lost_again(put);
     if (put->started >= put->blocks || put->filling != NULL || put->started >= DFS_BLOCKS_PER_FILE_MAX)
         return CLIENT_NOTHING_TO_START;
     if ((put->rereadable && put->started >= put->placed) || !has_next(put))
@@ -872,7 +872,7 @@ static enum client_start start_block(struct client_command *command)
     const uint32_t length = put->blocks == BLOCKS_UNKNOWN ? put->block_size : length_of(put, put->started);
     const size_t cost = dfs_client_put_block_cost(put, length);
 
-    if (!put->rereadable) /* the whole block stays in memory until it is stored */
+    if (put->fills_first) /* the whole block stays in memory until it is stored */
         dfs_client_budget_fit(&put->client->budget, cost);
     if (!dfs_client_reserve(&put->client->budget, cost))
         return CLIENT_NO_ROOM;
@@ -953,6 +953,14 @@ bool dfs_client_put_is_sync(const struct dfs_client *client, uint64_t id)
     struct client_command *command = dfs_client_commands_find(&client->commands, id);
 
     return command != NULL && command->kind == &put_kind && put_of(command)->durability == DFS_DURABILITY_SYNC;
+}
+
+void dfs_client_put_fill_first(struct dfs_client *client, uint64_t id)
+{
+    struct client_command *command = dfs_client_commands_find(&client->commands, id);
+
+    if (command != NULL && command->kind == &put_kind)
+        put_of(command)->fills_first = true;
 }
 
 void dfs_client_put_gave(struct dfs_client *client, uint64_t id)
@@ -1048,6 +1056,7 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     put->cut_by_size = wanted->size_bytes == DFS_SIZE_UNKNOWN;
     /* Without a size, the length of a block is known only when all of it was read. So it stays in memory, and need not be read again. */
     put->rereadable = wanted->rereadable && (wanted->grows || wanted->size_bytes != DFS_SIZE_UNKNOWN);
+    put->fills_first = !put->rereadable;
     put->grows = wanted->grows;
     put->can_begin_again = wanted->rereadable;
     put->in_folder = wanted->in_folder;

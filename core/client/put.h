@@ -54,6 +54,7 @@ struct client_put {
     struct client_extras extras;
     uint32_t block_size_wanted;
     bool rereadable;      /* block by block: a failed block is read again */
+    bool fills_first;     /* a block is read completely before it is sent, and then stays in memory */
     bool can_begin_again; /* the source can be read again from its beginning */
     bool grows;           /* until the source is whole, a block is started when all of it is there */
     uint64_t there_bytes; /* of a source that grows */
@@ -136,6 +137,9 @@ struct client_put {
 void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct dfs_client_put *wanted);
 /* false: no such PUT runs. */
 bool dfs_client_put_grew(struct dfs_client *client, const struct dfs_client_put_grew *wanted);
+
+/* The source of a PUT that has just started is too slow to keep a data server waiting for it. */
+void dfs_client_put_fill_first(struct dfs_client *client, uint64_t id);
 
 /* put.c, for the other two. "Ends" means that the command is answered, and put and its blocks are freed: the caller returns at once. */
 void dfs_client_put_enter(struct client_put *put, enum client_put_phase next, const char *why);

@@ -110,7 +110,7 @@ size_t dfs_client_put_block_cost(const struct client_put *put, uint32_t length)
 
     if (put->secret != 0)
         length = dfs_seal_bytes(length);
-    return dfs_client_cost(&client->budget, put->rereadable && length > window ? (uint32_t)window : length);
+    return dfs_client_cost(&client->budget, !put->fills_first && length > window ? (uint32_t)window : length);
 }
 
 static void waiting_end(struct client_put *put)
@@ -391,7 +391,9 @@ static void filled(struct client_put_block *block)
     DFS_ASSERT(block->filled_bytes == block->length && block->length > 0);
     put->filling = NULL;
     block->kept = true;
-    if (dfs_client_put_take_grant(put, block)) {
+    if (block->generation > 1) {
+        place_again(block, "source");
+    } else if (dfs_client_put_take_grant(put, block)) {
         block_send_first(block, "source");
     } else {
         enter(block, CLIENT_PUT_BLOCK_PLACING, "source"); /* the page with its first placement is on its way */
@@ -957,7 +959,7 @@ void dfs_client_put_block_start(struct client_put *put, uint32_t index, uint32_t
     dfs_list_push(&put->running, &block->link);
     dfs_client_slot_take(&client->budget);
     block->has_slot = true;
-    if (put->rereadable) {
+    if (!put->fills_first) {
         block->frames = block->window;
         block->frames_room = client->config.bounds.put_window;
         block->phase = CLIENT_PUT_BLOCK_PAUSING; /* on to the network */
@@ -970,7 +972,7 @@ void dfs_client_put_block_start(struct client_put *put, uint32_t index, uint32_t
         }
         return;
     }
-    DFS_ASSERT(generation == 1 && put->filling == NULL);
+    DFS_ASSERT(put->filling == NULL);
     block->frames_room = (block->length + frame_room(block) - 1) / frame_room(block);
     block->frames = dfs_alloc_zero_array(block->frames_room, sizeof(struct client_frame *));
     block->phase = CLIENT_PUT_BLOCK_FILLING;
