@@ -1,9 +1,7 @@
 #include "core/meta/content/exact.h"
 
-#include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/folders.h"
-#include "core/meta/sessions/features.h"
 #include "core/wire/acl.h"
 
 #include <string.h>
@@ -119,19 +117,9 @@ enum dfs_status meta_draft_finish(const struct dfs_meta *meta, struct meta_draft
     struct dfs_text rest = draft->exact->xattrs;
     enum dfs_status status = DFS_OK;
 
-    if (!meta_format_is_readable(meta, meta_xattrs_format(rest)))
-        return refuse(ret_words, DFS_REFUSED,
-                      "a standby metadata server is too old for these extended attributes; upgrade that standby, or "
-                      "remove it with dfs node forget");
     meta_draft_drop(draft, draft->exact->classes);
     for (uint32_t count = 0; rest.count > 0 && status == DFS_OK; count++)
         status = count < DFS_XATTRS_MAX ? set_next(meta, draft, kind, &rest, ret_words)
                                         : refuse(ret_words, DFS_TOO_LARGE, META_XATTRS_FULL);
     return status;
-}
-
-void meta_draft_append_format(struct dfs_meta *meta, const struct meta_draft *draft)
-{
-    if (draft->exact != NULL)
-        meta_append_format(meta, meta_xattrs_format(draft->exact->xattrs));
 }

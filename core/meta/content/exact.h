@@ -20,6 +20,12 @@ bool meta_xattr_is_stored(const struct dfs_xattr *xattr);
 /* The journal format that these attributes need; 0: any. */
 uint32_t meta_xattrs_format(struct dfs_text xattrs);
 
+/* The same for the intent of a request with the list `exact`. */
+static inline uint32_t meta_exact_format(const struct dfs_w_exact *exact, uint32_t count)
+{
+    return count > 0 ? meta_xattrs_format(exact->xattrs) : 0;
+}
+
 /* The attributes that an inode is about to get. `attributes` may point into `room`, so do not copy this. */
 struct meta_draft {
     struct meta_attributes attributes;
@@ -34,11 +40,8 @@ void meta_draft_inherit(const struct dfs_meta *meta, struct meta_draft *draft, s
 /* Removes the extended attributes of these classes. */
 void meta_draft_drop(struct meta_draft *draft, unsigned classes);
 
-/* Applies `exact`, if there is one. BAD_REQUEST, TOO_LARGE; REFUSED: the cluster cannot store one of its attributes. */
+/* Applies `exact`, if there is one. BAD_REQUEST, TOO_LARGE; REFUSED: ACLs are disabled. */
 enum dfs_status meta_draft_finish(const struct dfs_meta *meta, struct meta_draft *draft, enum dfs_kind kind,
                                   const char **ret_words) DFS_MUST_CHECK;
-
-/* Call this before the record that stores a finished draft. */
-void meta_draft_append_format(struct dfs_meta *meta, const struct meta_draft *draft);
 
 #endif

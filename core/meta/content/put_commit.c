@@ -53,7 +53,8 @@ static bool may_be_lost(const struct dfs_meta *meta, const struct meta_version *
 {
     const struct meta_upload *upload = meta_uploads_find(meta->uploads, &done->file);
 
-    if (upload != NULL && upload->revives.tick != 0) /* its durability is the source's, not the client's wish */
+    /* A revived version has the durability of its source, and a repeated commit may be of one. */
+    if (upload == NULL || upload->revives.tick != 0)
         return false;
     return version != NULL && version->file.durability == DFS_DURABILITY_ASYNC && done->status == DFS_OK &&
            done->replicas_durable == 0 && meta_numbers_may_tell(meta, done->version);
@@ -491,6 +492,7 @@ static bool admit_target(struct dfs_meta *meta, const struct asker *asker, struc
     const bool changes = !is_hidden && (edited == NULL || edited->trash == 0);
     struct meta_intent intent = {.session = &upload->session,
                                  .appends = META_APPENDS_ALWAYS,
+                                 .format = meta_exact_format(wanted->body->exact, wanted->body->exact_count),
                                  .target = {.path = &paths[0],
                                             .at = &upload->entry,
                                             .modes = "w",

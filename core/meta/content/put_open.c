@@ -302,7 +302,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_p
     const uint64_t size_max = (uint64_t)DFS_BLOCKS_PER_FILE_MAX * meta->config.block_max_bytes;
 
     *ret_words = NULL;
-    if (body->is_patch != 0 && body->revives_count == 0 && (meta->records->features & DFS_FEATURE_EXTENTS) == 0) {
+    if (body->is_patch != 0 && (meta->records->features & DFS_FEATURE_EXTENTS) == 0) {
         *ret_words = "sparse files are not enabled in this cluster; see dfs features";
         return DFS_REFUSED;
     }

@@ -1,7 +1,6 @@
 #include "core/meta/content/revive.h"
 
 #include "core/base/minmax.h"
-#include "core/meta/persist/apply.h"
 #include "core/meta/persist/slices.h"
 #include "core/meta/state/past.h"
 #include "core/meta/tree/scope.h"
@@ -79,10 +78,8 @@ enum dfs_status meta_revive(const struct dfs_meta *meta, struct meta_upload *upl
                             const char **ret_words)
 {
     const struct meta_version *source = find_source(meta->ns, commit->peer, upload);
-    const bool may_slice = (meta->records->features & DFS_FEATURE_EXTENTS) != 0;
 
-    if (source == NULL || !meta_version_is_regular(source) || !takes_only(upload, &commit->body->edit, source) ||
-        (!may_slice && meta_version_blocks(meta, source) > META_COMPOSED_BLOCKS_MAX)) {
+    if (source == NULL || !meta_version_is_regular(source) || !takes_only(upload, &commit->body->edit, source)) {
         *ret_words = "the snapshot's version cannot be restored to this path; copy it instead";
         return DFS_REFUSED;
     }

@@ -7,7 +7,7 @@
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/slices.h"
 #include "core/meta/persist/snapshots.h"
-#include "core/meta/state/properties.h"
+#include "core/meta/persist/versions.h"
 #include "core/wire/acl.h"
 
 #include <string.h>
@@ -77,7 +77,7 @@ static void add_content(const struct dfs_meta *meta, const struct meta_version *
     end_round(&hasher);
     memcpy(details->key.bytes, hasher.bytes, sizeof details->key.bytes);
     details->key.bytes[0] |= dfs_id_is_zero(&details->key);
-    details->origin = meta_properties_origin(meta->properties, version->number);
+    details->origin = meta_version_origin(meta, version);
 }
 
 static void *keep(struct dfs_meta *meta, const void *from, size_t bytes)

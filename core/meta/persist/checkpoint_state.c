@@ -309,7 +309,7 @@ static void put_properties(struct dfs_meta *meta, const struct meta_version *ver
     const struct meta_r_properties record = {.file = version->file.id,
                                              .properties = all,
                                              .properties_count = meta_version_properties(meta, version, all),
-                                             .origin = meta_properties_origin(meta->properties, version->number)};
+                                             .origin = meta_version_origin(meta, version)};
 
     if (record.properties_count > 0 || meta_origin_is_set(&record.origin))
         piece_put(meta, META_RECORD_PROPERTIES, &record);

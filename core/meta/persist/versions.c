@@ -1,7 +1,10 @@
 #include "core/meta/persist/versions.h"
 
 #include "core/meta/persist/seal.h"
+#include "core/meta/state/properties.h"
 #include "core/meta/state/trees.h"
+
+#include <string.h>
 
 enum dfs_kind meta_version_kind(const struct meta_version *version)
 {
@@ -17,6 +20,17 @@ struct dfs_text meta_version_account_name(const struct dfs_meta *meta, const str
     const struct meta_account *account = meta_version_account(meta->ns, version);
 
     return dfs_text_of(account != NULL ? account->name : "");
+}
+
+struct dfs_w_origin meta_version_origin(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    const void *stored = meta_properties_origin(meta->properties, version->number);
+    struct dfs_w_origin origin = {0};
+
+    _Static_assert(sizeof origin == META_ORIGIN_BYTES, "the state stores the struct as it is");
+    if (stored != NULL)
+        memcpy(&origin, stored, sizeof origin);
+    return origin;
 }
 
 void meta_version_record(const struct dfs_meta *meta, const struct meta_version *version,

@@ -2,7 +2,6 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/wire/message.h"
 
 #include <string.h>
 
@@ -45,7 +44,7 @@ static uint32_t find(const struct meta_properties *properties, meta_version_no v
 
 static size_t bytes_of(const struct meta_noted *noted)
 {
-    return noted->bytes + (noted->has_origin ? sizeof(struct dfs_w_origin) : 0);
+    return noted->bytes + (noted->has_origin ? META_ORIGIN_BYTES : 0);
 }
 
 static void drop(struct meta_properties *properties, uint32_t number)
@@ -113,13 +112,13 @@ uint32_t meta_properties_unpack(const uint8_t *packed, size_t bytes, struct meta
     return count;
 }
 
-bool meta_origin_is_set(const struct dfs_w_origin *origin)
+bool meta_origin_is_set(const void *origin)
 {
-    return origin != NULL && !(dfs_id_is_zero(&origin->key) && dfs_id_is_zero(&origin->file));
+    return origin != NULL && memcmp(origin, (const uint8_t[META_ORIGIN_BYTES]){0}, META_ORIGIN_BYTES) != 0;
 }
 
 void meta_properties_set(struct meta_properties *properties, meta_version_no version, const struct meta_property *all,
-                         uint32_t count, const struct dfs_w_origin *origin)
+                         uint32_t count, const void *origin)
 {
     const uint32_t before = find(properties, version);
     struct meta_noted noted = {.version = version,
@@ -131,7 +130,7 @@ void meta_properties_set(struct meta_properties *properties, meta_version_no ver
     noted.at = count == 0 && !noted.has_origin ? NULL : dfs_alloc(bytes_of(&noted));
     meta_properties_pack(all, count, noted.at);
     if (noted.has_origin)
-        memcpy(noted.at + noted.bytes, origin, sizeof *origin);
+        memcpy(noted.at + noted.bytes, origin, META_ORIGIN_BYTES);
     if (before != 0) /* only now: the texts may be those of before */
         drop(properties, before);
     if (noted.at == NULL)
@@ -142,15 +141,12 @@ void meta_properties_set(struct meta_properties *properties, meta_version_no ver
     properties->bytes += bytes_of(&noted);
 }
 
-struct dfs_w_origin meta_properties_origin(const struct meta_properties *properties, meta_version_no version)
+const void *meta_properties_origin(const struct meta_properties *properties, meta_version_no version)
 {
     const uint32_t number = find(properties, version);
     const struct meta_noted *noted = number == 0 ? NULL : meta_pool_at(&properties->pool, number);
-    struct dfs_w_origin origin = {0};
 
-    if (noted != NULL && noted->has_origin)
-        memcpy(&origin, noted->at + noted->bytes, sizeof origin);
-    return origin;
+    return noted != NULL && noted->has_origin ? noted->at + noted->bytes : NULL;
 }
 
 uint32_t meta_properties_get(const struct meta_properties *properties, meta_version_no version,

@@ -8,7 +8,8 @@
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/pool.h"
 
-struct dfs_w_origin;
+/* An origin is a struct dfs_w_origin. Zeros or NULL: none. */
+#define META_ORIGIN_BYTES ((size_t)2 * DFS_ID_BYTES)
 
 struct meta_property {
     const char *name;
@@ -35,12 +36,11 @@ void meta_properties_init(struct meta_properties *properties);
 void meta_properties_close(struct meta_properties *properties); /* drops all */
 uint64_t meta_properties_bytes(const struct meta_properties *properties);
 
-/* All of a version, in place of what was noted before; copied. `origin` may be NULL. */
+/* All of a version, in place of what was noted before; copied. */
 void meta_properties_set(struct meta_properties *properties, meta_version_no version, const struct meta_property *all,
-                         uint32_t count, const struct dfs_w_origin *origin);
-/* Zeros: it has none. */
-struct dfs_w_origin meta_properties_origin(const struct meta_properties *properties, meta_version_no version);
-bool meta_origin_is_set(const struct dfs_w_origin *origin);
+                         uint32_t count, const void *origin);
+const void *meta_properties_origin(const struct meta_properties *properties, meta_version_no version);
+bool meta_origin_is_set(const void *origin);
 /* Returns how many there are; the texts point into this module. */
 uint32_t meta_properties_get(const struct meta_properties *properties, meta_version_no version,
                              struct meta_property ret_all[DFS_PROPERTIES_MAX]);

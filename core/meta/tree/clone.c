@@ -118,7 +118,7 @@ static bool clone_append(struct dfs_meta *meta, const struct meta_version *versi
     meta_append(meta, META_RECORD_TRASHED, &trashed);
     noted.file = *ret_clone;
     noted.properties_count = meta_version_properties(meta, version, properties);
-    noted.origin = meta_properties_origin(meta->properties, version->number);
+    noted.origin = meta_version_origin(meta, version);
     if (noted.properties_count > 0 || meta_origin_is_set(&noted.origin))
         meta_append(meta, META_RECORD_PROPERTIES, &noted);
     return true;

@@ -2,6 +2,7 @@
 
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/versions.h"
 #include "core/meta/state/properties.h"
 
 enum dfs_status meta_note_check(const struct dfs_w_property *wanted, uint32_t count)
@@ -42,9 +43,8 @@ enum dfs_status meta_note(struct dfs_meta *meta, const struct meta_version *vers
 {
     struct dfs_w_property before[DFS_PROPERTIES_MAX];
     struct dfs_w_property all[2 * DFS_PROPERTIES_MAX];
-    struct meta_r_properties record = {.file = version->file.id,
-                                       .properties = all,
-                                       .origin = meta_properties_origin(meta->properties, version->number)};
+    struct meta_r_properties record = {
+        .file = version->file.id, .properties = all, .origin = meta_version_origin(meta, version)};
     const uint32_t before_count = meta_version_properties(meta, version, before);
     enum dfs_status status = meta_note_check(wanted, count);
 
