@@ -30,6 +30,8 @@ static bool add_target(struct sim_history *history, struct sim_tree_request *com
     whole.operation = commit->operation;
     whole.sets = commit->sets;
     whole.attributes = commit->attributes;
+    whole.exact = commit->exact;
+    whole.has_exact = commit->has_exact;
     whole.expected = commit->expected;
     whole.size_bytes = commit->size_bytes;
     whole.is_composed |= commit->is_composed;
@@ -108,7 +110,7 @@ static bool change_of(const struct sim_history *history, uint32_t type, const vo
         /* Leases and quotas keep their directory, and so does a change that takes several steps. */
         const bool may_keep = verb == SIM_TREE_OTHER || verb == SIM_TREE_RENAME || verb == SIM_TREE_EXCHANGE ||
                               (verb == SIM_TREE_SNAPSHOT && !cause->is_unnamed) ||
-                              (history->tree.has_links && verb != SIM_TREE_MAKE);
+                              (history->tree.has_links && (verb != SIM_TREE_MAKE || cause->kind != DFS_KIND_FOLDER));
 
         *ret =
             (struct sim_tree_request){.verb = SIM_TREE_KEEP, .at = record->entry != 0 ? record->entry : record->number};

@@ -78,7 +78,7 @@ struct sim_decided *sim_history_decided(struct sim_history *history, const struc
 struct sim_tree_request sim_history_keep(struct sim_history *history, const struct sim_tree_request *request)
 {
     struct sim_tree_request kept = *request;
-    struct dfs_text *const texts[] = {&kept.path, &kept.to_path, &kept.required, &kept.consumed};
+    struct dfs_text *const texts[] = {&kept.path, &kept.to_path, &kept.required, &kept.consumed, &kept.exact.xattrs};
 
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         texts[i]->at = sim_tree_names_keep(&history->names, texts[i]->at, texts[i]->count);

@@ -1,4 +1,5 @@
 /* Reads the identifiers that a leader has chosen, and compares its namespace with the model. */
+#include "core/meta/persist/versions.h"
 #include "core/meta/server/conn.h"
 #include "core/meta/state/order.h"
 #include "core/meta/tree/item.h"
@@ -7,7 +8,7 @@
 static struct meta_found find(const struct dfs_meta *leader, struct dfs_text path, bool is_folder,
                               struct dfs_w_item *ret_item)
 {
-    static const struct meta_peer newest = {.version = DFS_PROTOCOL_7};
+    static const struct meta_peer newest = {.version = DFS_PROTOCOL_MOST};
     const struct meta_found found = meta_find(leader, path, is_folder ? DFS_KIND_FOLDER : DFS_KIND_FILE);
 
     *ret_item = (struct dfs_w_item){.entry = 0};
@@ -62,7 +63,14 @@ static bool has_node(const struct dfs_meta *leader, struct sim_tree *tree, const
     }
     const struct meta_attributes attributes = meta_found_attributes(leader, &found);
     const struct dfs_w_state state = meta_state_of_found(leader, &found);
+    struct dfs_w_details details = {.xattrs = {attributes.xattrs, attributes.xattrs_bytes}};
+
+    if (item.kind == DFS_KIND_FILE) {
+        details.key = item.file; /* keys are not stored */
+        details.origin = meta_version_origin(leader, found.version);
+    }
     const struct sim_tree_answer answer = {.item = &item,
+                                           .details = &details,
                                            .state = &state,
                                            .xattrs = {attributes.xattrs, attributes.xattrs_bytes},
                                            .is_explicit = found.folder != NULL && found.folder->made};

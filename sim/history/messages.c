@@ -15,6 +15,11 @@
 #define CHANGE(VERB) BY_PATH(VERB), .at = m->at, .session = m->session
 #define QUESTION(VERB) .verb = SIM_TREE_##VERB, .path = m->path, .at = m->at, .session = m->session
 #define TO .to_at = m->to_at, .to_path = m->to_path
+#define EXACT \
+    .has_exact = m->exact_count > 0, .exact = m->exact_count > 0 ? *m->exact : (struct dfs_w_exact) \
+    { \
+        0 \
+    }
 #define KIND .kind = (enum dfs_kind)m->kind
 
 static bool upload_of(const struct meta_observed *message, struct sim_tree_request *ret)
@@ -35,6 +40,8 @@ static bool upload_of(const struct meta_observed *message, struct sim_tree_reque
     ret->separates_links = m->separates_links != 0 ? m->separates_links : knows_no_links;
     ret->fills_reservation = m->fills_reservation;
     ret->is_object = m->is_object;
+    ret->replaces = m->replaces;
+    ret->revives = m->revives_count > 0;
     ret->discards = m->discards;
     return true;
 }
@@ -49,22 +56,24 @@ bool sim_history_request_of(const struct meta_observed *message, struct sim_tree
 {
     switch (message->number) {
         TRANSLATE(PUT_COMMIT, put_commit, m->last && is_public(&m->edit), .verb = SIM_TREE_COMMIT, .operation = m->file,
-                  .sets = m->sets, .attributes = m->attributes, .size_bytes = m->size_bytes,
+                  EXACT, .sets = m->sets, .attributes = m->attributes, .size_bytes = m->size_bytes,
                   .is_composed = m->edit.kind > DFS_EDIT_REPLACE,
                   .expected =
                       m->edit.kind == DFS_EDIT_CHANGE || m->edit.merges ? m->edit.expected : (struct dfs_id){{0}})
         TRANSLATE(CREATE, create, true, CHANGE(CREATE), .in_folder = true, .if_absent = m->exclusive,
                   .publishes = m->publishes, .is_unnamed = m->is_unnamed, .attributes = m->attributes)
-        TRANSLATE(MAKE, make, true, CHANGE(MAKE), KIND, .to_path = m->target, .in_folder = m->in_folder,
-                  .is_object = m->is_object, .required = m->required, .attributes = m->attributes)
-        TRANSLATE(MAKE_SPECIAL, make_special, true, CHANGE(MAKE), KIND, .in_folder = m->in_folder,
+        TRANSLATE(MAKE, make, true, CHANGE(MAKE), KIND, EXACT, .replaces = m->replaces, .to_path = m->target,
+                  .in_folder = m->in_folder, .is_object = m->is_object, .required = m->required,
                   .attributes = m->attributes)
-        TRANSLATE(SET_ATTRIBUTES, set_attributes, true, CHANGE(SET), KIND, .number = m->entry, .sets = m->sets,
+        TRANSLATE(MAKE_SPECIAL, make_special, true, CHANGE(MAKE), KIND, EXACT, .replaces = m->replaces,
+                  .in_folder = m->in_folder, .attributes = m->attributes)
+        TRANSLATE(SET_ATTRIBUTES, set_attributes, true, CHANGE(SET), KIND, EXACT, .number = m->entry, .sets = m->sets,
                   .attributes = m->attributes)
         TRANSLATE(SET_XATTR, set_xattr, true, CHANGE(SET_XATTR), KIND, .to_path = m->xattr,
                   .action = (enum dfs_xattr_action)m->action)
         TRANSLATE(RENAME, rename, true, CHANGE(RENAME), TO, KIND, .in_folder = m->in_folder, .if_absent = m->if_absent)
-        TRANSLATE(LINK, link, true, CHANGE(LINK), TO, .in_folder = m->in_folder, .is_unnamed = m->is_unnamed)
+        TRANSLATE(LINK, link, true, CHANGE(LINK), TO, .replaces = m->replaces, .in_folder = m->in_folder,
+                  .is_unnamed = m->is_unnamed)
         TRANSLATE(EXCHANGE, exchange, true, CHANGE(EXCHANGE), TO)
         TRANSLATE(UNLINK, unlink, true, CHANGE(UNLINK), KIND, .in_folder = m->in_folder, .is_object = m->is_object,
                   .bucket_bytes = m->bucket_bytes, .number = m->if_version, .discards = m->discards)
@@ -99,6 +108,7 @@ bool sim_history_request_of(const struct meta_observed *message, struct sim_tree
 
 #define STATUS_OF .status = (enum dfs_status)m->status
 #define VERSION_OF .version = m->version, .file = m->file
+#define DETAILS_OF .details = m->details_count > 0 ? m->details : NULL
 #define PAGE_OF(list) .list = m->list, .count = m->list##_count, .more = m->more
 
 bool sim_history_answer_of(const struct meta_observed *message, struct sim_tree_answer *ret)
@@ -109,7 +119,7 @@ bool sim_history_answer_of(const struct meta_observed *message, struct sim_tree_
         TRANSLATE(PUT_DONE, put_done, true, STATUS_OF, VERSION_OF, .item = &m->item, .state = &m->state)
         TRANSLATE(CHANGED, changed, true, STATUS_OF, .version = m->version)
         TRANSLATE(MADE, made, true, STATUS_OF, .item = &m->item, .state = &m->state)
-        TRANSLATE(LOOKED, looked, true, .item = &m->item, .state = &m->state, .is_explicit = m->is_explicit)
+        TRANSLATE(LOOKED, looked, true, DETAILS_OF, .item = &m->item, .state = &m->state, .is_explicit = m->is_explicit)
         TRANSLATE(XATTRS_DONE, xattrs_done, true, .xattrs = m->xattrs)
         /* The first protocol names the file that the blocks were uploaded for. */
         TRANSLATE(GET_PLAN, get_plan, true, .version = m->version,
@@ -117,7 +127,7 @@ bool sim_history_answer_of(const struct meta_observed *message, struct sim_tree_
                   .item = &m->item)
         TRANSLATE(STAT_DONE, stat_done, true, VERSION_OF, .size_bytes = &m->size_bytes)
         TRANSLATE(LIST_PAGE, list_page, true, PAGE_OF(entries))
-        TRANSLATE(FOLDER_PAGE, folder_page, true, PAGE_OF(items))
+        TRANSLATE(FOLDER_PAGE, folder_page, true, PAGE_OF(items), DETAILS_OF)
         TRANSLATE(OBJECTS_PAGE, objects_page, true, PAGE_OF(objects), .next = m->next)
     default:
         return false;

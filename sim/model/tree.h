@@ -44,8 +44,11 @@ struct sim_tree_inode {
     struct dfs_w_attributes attributes;
     uint64_t modified_least_ns; /* of a directory */
     uint64_t changed_least_ns;
-    const char *xattrs; /* as on the wire, in any order; NULL: not known */
-    const char *target; /* of a symbolic link; NULL: not known */
+    const char *xattrs;       /* as on the wire, in any order; NULL: not known */
+    const char *target;       /* of a symbolic link; NULL: not known */
+    const char *exact_xattrs; /* its last change has set these and the mode, whatever ACLs there are; or NULL */
+    struct dfs_w_origin origin;
+    struct dfs_id origin_of; /* the version whose origin is known */
     struct sim_tree_holder *holders;
     bool is_reserved;
 };
@@ -146,7 +149,11 @@ struct sim_tree_request {
     uint64_t size_bytes; /* COMMIT, EDIT, TRASH: of the content, unless `is_composed` */
     uint64_t keep_ms;
     struct dfs_id expected; /* EDIT: the version that it changes; zeros: it is unconditional */
+    struct dfs_w_exact exact;
     uint16_t bucket_bytes;
+    uint8_t replaces;
+    bool has_exact;
+    bool revives;
     uint8_t separates_links;
     bool is_composed; /* it reuses older content */
     bool is_old;      /* in a protocol without hard links and special files */
@@ -170,6 +177,7 @@ struct sim_tree_answer {
     const struct dfs_w_item *item;
     const struct dfs_w_state *state;
     const struct dfs_w_item *items;
+    const struct dfs_w_details *details; /* of the item, or of each of the items */
     const struct dfs_w_entry *entries;
     const struct dfs_w_object *objects;
     uint32_t count; /* of items, entries or objects */

@@ -26,7 +26,8 @@ static const char *attributes_misfit(const struct sim_tree_step *step, struct si
     const bool has_times = !step->request.is_old || told->modified_ns != 0; /* it cannot show those before 1970 */
     const char *misfit = has_times ? times_misfit(inode, item) : NULL;
 
-    if ((inode->known & DFS_SETS_MODE) != 0 && inode->attributes.mode != told->mode && !step->tree->has_acls)
+    if ((inode->known & DFS_SETS_MODE) != 0 && inode->attributes.mode != told->mode &&
+        (!step->tree->has_acls || inode->exact_xattrs != NULL))
         return "mode";
     if (((inode->known & DFS_SETS_UID) != 0 && inode->attributes.uid != told->uid) ||
         ((inode->known & DFS_SETS_GID) != 0 && inode->attributes.gid != told->gid))
@@ -94,6 +95,8 @@ static const char *answer_misfit(const struct sim_tree_step *step, const struct 
         return "extended attributes";
     if (step->request.is_object && !sim_tree_changes(step->request.verb) && answer->is_explicit != node->made)
         return "kind of directory (explicit or implied)";
+    if (misfit == NULL && answer->details != NULL)
+        misfit = sim_tree_details_misfit(step->tree, node->inode, answer->details);
     if (misfit != NULL || item == NULL || item->kind == DFS_KIND_ANY)
         return misfit;
     if (node->inode->names_count == 1 && !dfs_text_equal(item->name, node->name))
@@ -195,6 +198,9 @@ static bool listed_fits(struct listing *listing, const struct sim_tree_answer *p
                     node == NULL ? "its end" : listing->text);
         return false;
     }
+    if (page->details != NULL &&
+        !fits(node, sim_tree_details_misfit(listing->step->tree, node->inode, &page->details[i]), ret_why))
+        return false;
     return fits(node,
                 entry != NULL ? content_misfit(node->inode, entry->version, &page->file, &entry->size_bytes)
                               : item_misfit(listing->step, node->inode, item),

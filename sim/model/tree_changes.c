@@ -5,8 +5,6 @@
 
 #include <string.h>
 
-#define USER_PREFIX "757365722e" /* "user." in hexadecimal */
-
 static struct sim_tree_node *at_path(const struct sim_tree_step *step, enum dfs_kind kind)
 {
     return sim_tree_find(step->tree, step->request.path, kind);
@@ -75,6 +73,19 @@ static enum dfs_status requirements_status(const struct sim_tree_step *step)
 
 /* New names -------------------------------------------------------------------------------------------------------- */
 
+/* What is in the way of a new name, or NULL. */
+static struct sim_tree_node *obstacle(const struct sim_tree_step *step, struct dfs_text path, bool is_folder)
+{
+    const bool is_beside = step->request.is_object || (step->request.replaces & DFS_REPLACES_BESIDE) != 0;
+    struct sim_tree_node *directory = sim_tree_find(step->tree, path, DFS_KIND_FOLDER);
+
+    if (directory != NULL && (is_folder || !is_beside))
+        return directory;
+    if (is_folder ? is_beside : (step->request.replaces & DFS_REPLACES_FILE) != 0)
+        return NULL;
+    return sim_tree_find(step->tree, path, DFS_KIND_FILE);
+}
+
 static void add_empty(struct sim_tree_step *step, enum dfs_kind kind)
 {
     struct sim_tree_choice choice = sim_tree_choose(step, step->request.path, kind == DFS_KIND_FOLDER);
@@ -90,8 +101,7 @@ static enum dfs_status make_status(struct sim_tree_step *step)
 {
     const struct sim_tree_request *request = &step->request;
     const enum dfs_status status = requirements_status(step);
-    const struct sim_tree_node *there = step->about =
-        at_path(step, request->is_object ? DFS_KIND_FOLDER : DFS_KIND_ANY);
+    const struct sim_tree_node *there = step->about = obstacle(step, request->path, request->kind == DFS_KIND_FOLDER);
 
     if (status != DFS_OK || there == NULL)
         return status != DFS_OK ? status : around_status(step, request->path);
@@ -104,6 +114,8 @@ static void make(struct sim_tree_step *step)
     const struct sim_tree_request *request = &step->request;
     const bool is_new = step->about == NULL;
 
+    if (request->kind != DFS_KIND_FOLDER && at_path(step, DFS_KIND_FILE) != NULL)
+        sim_tree_unlink(step, at_path(step, DFS_KIND_FILE));
     if (is_new)
         add_empty(step, request->kind);
     struct sim_tree_inode *inode = step->about->inode;
@@ -119,6 +131,7 @@ static void make(struct sim_tree_step *step)
     sim_tree_changed(step, inode);
     sim_tree_touch(step->about->parent, request->wall_ns);
     inode->xattrs = "";
+    sim_tree_set_exact(step, inode);
     if (request->kind == DFS_KIND_LINK) {
         inode->attributes.mode = 0777;
         inode->target = sim_tree_names_keep(&step->tree->names, request->to_path.at, request->to_path.count);
@@ -159,7 +172,7 @@ static enum dfs_status link_status(struct sim_tree_step *step)
         return at_path(step, DFS_KIND_FOLDER) != NULL ? DFS_IS_A_FOLDER : DFS_NOT_FOUND;
     if (step->about != NULL && step->about->inode->is_reserved)
         return DFS_PRECONDITION_FAILED;
-    if (sim_tree_find(step->tree, step->request.to_path, DFS_KIND_ANY) != NULL)
+    if (obstacle(step, step->request.to_path, false) != NULL)
         return DFS_EXISTS;
     return around_status(step, step->request.to_path);
 }
@@ -167,11 +180,16 @@ static enum dfs_status link_status(struct sim_tree_step *step)
 static void link_file(struct sim_tree_step *step)
 {
     const struct dfs_text path = step->request.to_path;
+    struct sim_tree_node *there = sim_tree_find(step->tree, path, DFS_KIND_FILE);
 
     if (step->about == NULL) {
         step->about = sim_tree_add(step, path, sim_tree_choose(step, path, false));
         return;
     }
+    if (there != NULL && there->inode == step->about->inode)
+        return;
+    if (there != NULL)
+        sim_tree_unlink(step, there);
     step->tree->has_links = true;
     step->about = sim_tree_node_new(step->tree, step->about->inode);
     sim_tree_renumber(step, step->about->inode, path);
@@ -197,6 +215,7 @@ static void set(struct sim_tree_step *step)
     step->about->made = step->about->is_folder;
     sim_tree_set(step->about->inode, step->request.sets, &step->request.attributes);
     sim_tree_changed(step, step->about->inode);
+    sim_tree_set_exact(step, step->about->inode);
 }
 
 const char *sim_tree_xattr(const char *all, const char *begin, size_t bytes)
@@ -408,7 +427,7 @@ static enum dfs_status commit_status(struct sim_tree_step *step)
 
     if (status != DFS_OK)
         return status;
-    if (request->in_folder && at_path(step, DFS_KIND_FOLDER) != NULL)
+    if (request->in_folder && (request->replaces & DFS_REPLACES_BESIDE) == 0 && at_path(step, DFS_KIND_FOLDER) != NULL)
         return DFS_IS_A_FOLDER;
     if (there != NULL && request->if_absent && !(may_fill && there->inode->is_reserved))
         return DFS_EXISTS;
@@ -467,6 +486,7 @@ static void commit(struct sim_tree_step *step)
     set_modified(step, step->about->inode);
     sim_tree_set(step->about->inode, request->sets, &request->attributes);
     sim_tree_changed(step, step->about->inode);
+    sim_tree_set_exact(step, step->about->inode);
     if (request->verb == SIM_TREE_EDIT) /* a mount sends its own ctime */
         step->about->inode->changed_least_ns = 0;
     if (request->consumed.count > 0)
@@ -591,7 +611,7 @@ enum dfs_status sim_tree_change(struct sim_tree_step *step)
 
     DFS_ASSERT(verb <= SIM_TREE_OPEN);
     if (verb == SIM_TREE_SET_XATTR)
-        step->tree->has_acls |= strncmp(xattr_of(step), USER_PREFIX, strlen(USER_PREFIX)) != 0;
+        step->tree->has_acls |= strncmp(xattr_of(step), SIM_TREE_USER_PREFIX, strlen(SIM_TREE_USER_PREFIX)) != 0;
     if (step->is_unlinked && verb != SIM_TREE_LINK)
         return step->told;
     const enum dfs_status status = verbs[verb].status != NULL ? verbs[verb].status(step) : step->told;

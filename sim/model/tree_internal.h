@@ -21,6 +21,7 @@ struct sim_tree_step {
     bool is_unlinked;            /* it addresses a file without names, of which the model knows nothing */
 };
 
+#define SIM_TREE_USER_PREFIX "757365722e" /* "user." in hexadecimal */
 #define SIM_TREE_SETS_OWNER (DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID)
 
 static inline void *sim_tree_alloc(struct sim_tree *tree, size_t bytes)
@@ -63,6 +64,11 @@ void sim_tree_prune(struct sim_tree_step *step, struct sim_tree_node *directory)
 /* Gives a path a new inode, or the inode there new content. */
 struct sim_tree_node *sim_tree_add(struct sim_tree_step *step, struct dfs_text path, struct sim_tree_choice choice);
 void sim_tree_replace(struct sim_tree_step *step, struct sim_tree_inode *inode, struct sim_tree_choice choice);
+
+/* tree_exact.c. The first applies the request's `exact`, after its other effects. The second returns what is wrong. */
+void sim_tree_set_exact(const struct sim_tree_step *step, struct sim_tree_inode *inode);
+const char *sim_tree_details_misfit(struct sim_tree *tree, const struct sim_tree_inode *inode,
+                                    const struct dfs_w_details *details);
 
 /* tree_changes.c. Returns the right status, and changes the tree only if that and `told` are OK. */
 enum dfs_status sim_tree_change(struct sim_tree_step *step);

@@ -49,6 +49,7 @@ void sim_tree_touch(const struct sim_tree_node *directory, uint64_t wall_ns)
 
 void sim_tree_changed(const struct sim_tree_step *step, struct sim_tree_inode *inode)
 {
+    inode->exact_xattrs = NULL;
     inode->changed_least_ns = rounded(step->request.wall_ns);
 }
 

@@ -80,6 +80,7 @@ static void take_client(struct sim_script *script, struct script_call *call, con
         script_fields_get(script, &dfs_layout_item, result->item, "item.", call->result);
     put_status(call->result, result->status, result->words);
     script_put_number(call->result, "bytes", result->bytes);
+    script_put_number(call->result, "protocol", result->protocol);
     script_put_number(call->result, "retry_after_ns", result->retry_after_ns);
     script_put_number(call->result, "may_be_committed", result->may_be_committed);
 }

@@ -73,6 +73,8 @@ static void set_hosts(struct sim_script *script, const struct dfs_field *field, 
     }
 }
 
+static bool assign_saved(struct sim_script *script, const struct dfs_layout *layout, uint8_t *base, const char *name);
+
 static bool assign(struct sim_script *script, const struct dfs_layout *layout, uint8_t *base, const char *word)
 {
     for (const struct dfs_field *field = layout->fields; field < layout->fields + layout->count; field++) {
@@ -81,11 +83,18 @@ static bool assign(struct sim_script *script, const struct dfs_layout *layout, u
         const char *rest = word + strlen(field->name);
         char *end;
 
+        if (field->kind == DFS_FIELD_PART && strncmp(rest, "=@", 2) == 0)
+            return assign_saved(script, field->part, base + field->offset, rest + 2);
         if (field->kind == DFS_FIELD_PART) {
             /* The fields of a part without a name belong to its parent. */
             if ((rest == word || *rest == '.') &&
                 assign(script, field->part, base + field->offset, rest + (rest != word)))
                 return true;
+        } else if (field->kind == SCRIPT_FIELD_POINTER) {
+            void **part = (void *)(base + field->offset);
+
+            *part = *part != NULL ? *part : script_alloc(script, field->part->bytes);
+            return *rest == '.' && assign(script, field->part, *part, rest + 1);
         } else if (field->kind == DFS_FIELD_LIST && *rest == '.') {
             const unsigned long index = strtoul(rest + 1, &end, 10);
 

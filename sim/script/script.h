@@ -15,7 +15,8 @@
  * A result is a status, which must be OK unless another is expected (IO, or OK|IO), and a set of fields. A list has the
  * fields LIST (the first field of each item), LIST.# (its length), LIST.INDEX.FIELD and LIST.FIRST_FIELD.FIELD.
  *
- *     arguments      FIELD=VALUE; @NAME copies the fields of the same name from a result that "as" has saved
+ *     arguments      FIELD=VALUE; @NAME copies the fields of the same name from a result that "as" has saved,
+ *                    and PART=@NAME.PART those of a part
  *     expectations   FIELD=VALUE, FIELD=LOW..HIGH, FIELD!=VALUE, FIELD~PART_OF_TEXT
  *     values         12, 0644, 5s, 1MB, 'a text', a host or a status, $NAME.FIELD, {x*300} for 300 times x,
  *                    %7f for that byte

@@ -17,7 +17,7 @@
 #define SCRIPT_CLIENT DFS_ROLE_NONE
 
 /* Kinds of field that messages do not have. */
-enum { SCRIPT_FIELD_STRING = DFS_FIELD_LIST + 1, SCRIPT_FIELD_CHARS };
+enum { SCRIPT_FIELD_STRING = DFS_FIELD_LIST + 1, SCRIPT_FIELD_CHARS, SCRIPT_FIELD_POINTER };
 
 struct script_words {
     char *at[SCRIPT_WORDS_MAX];

@@ -30,6 +30,10 @@
         .name = #member, .kind = DFS_FIELD_LIST, .offset = offsetof(TYPE, member), \
         .count_offset = LOW_HALF(member##_count), .max = UINT16_MAX, .part = &(layout) \
     }
+#define POINTER(member, layout) \
+    { \
+        .name = #member, .kind = SCRIPT_FIELD_POINTER, .offset = offsetof(TYPE, member), .part = &(layout) \
+    }
 #define LAYOUT(...) \
     { \
         .fields = (const struct dfs_field[]){__VA_ARGS__}, \
@@ -136,10 +140,12 @@ static const struct dfs_layout client_part =
     LAYOUT(NUM(version), NUM(first), NUM(count), NUM(length_bytes), NUM(crc32c));
 #undef TYPE
 #define TYPE struct dfs_client_put
-static const struct dfs_layout client_put = LAYOUT(
-    STRING(path), NUM(size_bytes), NUM(ack), NUM(durability), NUM(precondition), NUM(if_version), NUM(block_size_bytes),
-    NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from), NUM(grows), NUM(entry), NUM(session),
-    NAMED(edit, dfs_layout_edit), NUM(is_patch), LIST(patches, dfs_layout_patch), NUM(is_object));
+static const struct dfs_layout client_put =
+    LAYOUT(STRING(path), NUM(size_bytes), NUM(ack), NUM(durability), NUM(precondition), NUM(if_version),
+           NUM(block_size_bytes), NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from), NUM(grows),
+           NUM(entry), NUM(session), NAMED(edit, dfs_layout_edit), NUM(is_patch), LIST(patches, dfs_layout_patch),
+           NUM(is_object), NUM(sets), NAMED(attributes, dfs_layout_attributes), POINTER(exact, dfs_layout_exact),
+           NAMED(revives, dfs_layout_past), NUM(replaces));
 #undef TYPE
 #define TYPE struct dfs_client_clone
 static const struct dfs_layout client_clone =
@@ -189,7 +195,7 @@ static const struct dfs_layout meta_config =
            NUM(journal_move), NUM(force), NUM(seals), NUM(has_clear_bulk), NUM(conns_max), NUM(data_secrets_count),
            NUM(data_secrets[0].number), KEY(data_secrets[0].key), NUM(data_secrets[1].number), KEY(data_secrets[1].key),
            NUM(lost_secrets_count), NUM(lost_secrets[0].number), NUM(initial_features), NUM(bounds.page_items),
-           NUM(bounds.fragments));
+           NUM(bounds.fragments), NUM(bounds.fsck_blocks));
 #undef TYPE
 #define TYPE struct dfs_data_secret
 static const struct dfs_layout data_secret = LAYOUT(NUM(number), KEY(key));

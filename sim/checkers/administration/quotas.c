@@ -8,6 +8,7 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/blockmap.h"
 #include "sim/checkers/checkers.h"
+#include "sim/history/history.h"
 #include "sim/world/exemptions.h"
 
 #include <string.h>
@@ -211,6 +212,21 @@ static void on_leader(struct sim_run *run, void *arg, struct sim_host *host, enu
     forget_samples(run, arg);
 }
 
+/* A revived file may exceed the quota of its account, but not that of a directory. */
+static void on_changed(struct sim_run *run, void *arg, const struct sim_change *change)
+{
+    struct state *state = arg;
+
+    if (!change->request.revives)
+        return;
+    const struct dfs_meta *meta = sim_host_machine(sim_cluster_meta_host(run->cluster));
+    const struct meta_account *account =
+        meta_version_account(meta->ns, meta_namespace_file(meta->ns, &change->request.operation));
+
+    for (size_t i = 0; i < state->before.count; i++)
+        state->before.at[i].usage.files += state->before.at[i].key == account->key;
+}
+
 static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault, struct sim_host *host,
                      bool begins)
 {
@@ -244,6 +260,7 @@ const struct sim_checker sim_checker_quotas = {.name = "quotas",
                                                .hooks = {.close = forget_samples,
                                                          .metadata_changed = on_leader,
                                                          .fault = on_fault,
+                                                         .changed = on_changed,
                                                          .steps = 1u << DFS_ROLE_META,
                                                          .after_step = after_step,
                                                          .finish = finish}};

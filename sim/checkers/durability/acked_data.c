@@ -9,6 +9,7 @@
 #include "core/base/mem.h"
 #include "core/data/data.h"
 #include "sim/checkers/checkers.h"
+#include "sim/history/history.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/loss.h"
 #include "sim/world/exemptions.h"
@@ -70,6 +71,7 @@ struct upload {
     bool planned;
     bool is_unsized; /* a mount that streams a file may have dropped its beginning by the commit */
     bool acknowledged;
+    bool revives;          /* its blocks are as durable as they were, whatever the plan says */
     bool compacts;         /* the answer covers all of its own blocks, and no others */
     uint32_t own_blocks;   /* a composed file has the others from older versions */
     bool once;             /* the client cannot send its blocks again */
@@ -153,6 +155,12 @@ static void on_put_plan(struct sim_run *run, void *arg, const struct sim_seen *s
     upload->is_unsized = plan->blocks == 0;
     upload->ack = plan->ack;
     upload->durability = plan->durability;
+}
+
+static void on_changed(struct sim_run *run, void *arg, const struct sim_change *change)
+{
+    if (change->request.revives)
+        upload_of(run, arg, &change->request.operation)->revives = true;
 }
 
 static void note_receipt(struct sim_run *run, struct upload *upload, const struct dfs_w_receipt *receipt)
@@ -444,7 +452,7 @@ static void on_put_done(struct sim_run *run, void *arg, const struct sim_seen *s
     if (upload->planned && !upload->acknowledged)
         check_rule(run, state, upload, done);
     if (!upload->compacts && done->blocks > upload->own_blocks &&
-        (done->replicas_durable > 0 || upload->durability == DFS_DURABILITY_SYNC))
+        (done->replicas_durable > 0 || (upload->durability == DFS_DURABILITY_SYNC && !upload->revives)))
         check_older_blocks(run, done);
     upload->acknowledged = true; /* a repeated answer describes the state at the first one */
     dfs_free(upload->blocks);    /* its receipts are not needed any more */
@@ -619,6 +627,7 @@ const struct sim_checker sim_checker_acked_data = {.name = "acked_data",
                                                              .close = close_state,
                                                              .traces = 1u << DFS_TRACE_EVICTED,
                                                              .trace = on_evicted,
+                                                             .changed = on_changed,
                                                              .messages = messages,
                                                              .messages_count = sizeof messages / sizeof messages[0],
                                                              .disk_done_verbs = 1u << DFS_DISK_SYNC,
