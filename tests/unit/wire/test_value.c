@@ -115,11 +115,44 @@ static void a_request_that_is_applied_once_begins_with_its_operation(void **stat
     }
 }
 
+/* The client sends a page of receipts with either runs, or patches and their sources. */
+static void the_largest_page_of_a_commit_fits_a_frame(void **state)
+{
+    static struct dfs_w_receipt receipts[DFS_RECEIPT_PAGE_MAX];
+    static struct dfs_w_run runs[DFS_RUNS_PAGE_MAX];
+    static struct dfs_w_patch patches[DFS_PATCHES_PAGE_MAX];
+    static struct dfs_w_source sources[DFS_SOURCES_PAGE_MAX];
+    static char text[DFS_XATTRS_TEXT_BYTES];
+    struct dfs_w_property properties[DFS_PROPERTIES_MAX] = {{.value = {text, DFS_PROPERTIES_BYTES_MAX}}};
+    struct dfs_w_exact exact = {.xattrs = {text, sizeof text}};
+    struct dfs_m_put_commit pages[] = {
+        {.from = {text, DFS_PATH_BYTES_MAX}, .runs = runs, .runs_count = DFS_RUNS_PAGE_MAX},
+        {.patches = patches, .patches_count = DFS_PATCHES_PAGE_MAX},
+        {.patches = patches,
+         .patches_count = DFS_SOURCES_PAGE_MAX,
+         .sources = sources,
+         .sources_count = DFS_SOURCES_PAGE_MAX}};
+
+    (void)state;
+    for (struct dfs_m_put_commit *page = pages; page < pages + sizeof pages / sizeof *pages; page++) {
+        page->is_extended = true;
+        page->receipts = receipts;
+        page->receipts_count = DFS_RECEIPT_PAGE_MAX;
+        page->properties = properties;
+        page->properties_count = DFS_PROPERTIES_MAX;
+        page->exact = &exact;
+        page->exact_count = 1;
+        assert_in_range(dfs_encoded_bytes(dfs_message_layout(dfs_message_type(DFS_MSG_PUT_COMMIT, page)), page),
+                        DFS_FRAME_BODY_BYTES_MAX / 2, DFS_FRAME_BODY_BYTES_MAX);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_copy_of_every_message_outlives_its_source),
         cmocka_unit_test(a_copy_of_nothing_has_empty_terminated_texts),
+        cmocka_unit_test(the_largest_page_of_a_commit_fits_a_frame),
         cmocka_unit_test(an_invalid_field_is_named),
         cmocka_unit_test(fields_that_an_encoding_lacks_decode_as_zero),
         cmocka_unit_test(a_request_that_is_applied_once_begins_with_its_operation),
