@@ -138,13 +138,6 @@ bool cli_ask(const char *question)
     return fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y');
 }
 
-const char *cli_path(const char *typed)
-{
-    while (*typed == '/')
-        typed++;
-    return typed;
-}
-
 void cli_nearest_path(const char *path, char ret_near[DFS_PATH_BYTES_MAX + 1])
 {
     size_t length = 0;

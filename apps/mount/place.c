@@ -41,14 +41,19 @@ static bool parse(const char *line, struct mount_entry *entry)
 {
     char *rest;
     char type[64] = "";
+    char root[PATH_MAX];
+    char source[PATH_MAX] = "";
     const char *behind = strstr(line, " - ");
 
     entry->id = strtoull(line, &rest, 10);
     entry->parent = strtoull(rest, &rest, 10);
-    if (behind == NULL || sscanf(rest, "%23s %*s %4095s", entry->device, entry->place) != 2)
+    if (behind == NULL || sscanf(rest, "%23s %4095s %4095s", entry->device, root, entry->place) != 3)
         return false;
     unescape(entry->place);
-    (void)sscanf(behind, " - %63s", type);
+    (void)sscanf(behind, " - %63s %4095s", type, source);
+    (void)snprintf(entry->folder, sizeof entry->folder, "%.2047s%.2047s",
+                   source + (strncmp(source, "dfs:", 4) == 0 ? 4 : 0), root);
+    unescape(entry->folder);
     entry->is_dfs = strcmp(type, "fuse.dfs") == 0;
     entry->writes_behind = strstr(strrchr(behind, ' '), MOUNT_WRITE_BEHIND_MARK) != NULL;
     entry->is_synchronous = strstr(strrchr(behind, ' '), ",sync") != NULL;

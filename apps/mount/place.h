@@ -18,7 +18,8 @@ struct mount_entry {
     uint64_t id;
     uint64_t parent; /* the ID of the mount that has its mount point */
     char place[PATH_MAX];
-    char device[24]; /* "0:52", as in /sys/class/bdi */
+    char folder[PATH_MAX]; /* of dfs: the directory in the cluster that it shows, possibly with extra slashes */
+    char device[24];       /* "0:52", as in /sys/class/bdi */
     bool is_dfs;
     bool writes_behind;
     bool is_synchronous; /* the option "sync", which a remount can change */

@@ -43,6 +43,10 @@ static const struct unit duration_units[] = {
     {NULL, 0, 0},
 };
 
+/* These are read, but never written. */
+static const struct unit week = {"w", UINT64_C(7) * 86400 * 1000000000, 1};
+static const struct unit year = {"y", UINT64_C(365) * 86400 * 1000000000, 1};
+
 static const struct unit size_units[] = {
     {"B", 1, 1},
     {"KB", 1000, 1},
@@ -98,7 +102,9 @@ static const struct unit *unit_find(const struct quantity *quantity, const char 
     for (const struct unit *unit = quantity->units; unit->name != NULL; unit++)
         if (strcmp(unit->name, name) == 0 || (is_short && unit->name[0] == name[0] && strcmp(unit->name + 1, "B") == 0))
             return unit;
-    return NULL;
+    if (quantity == &duration && strcmp(name, week.name) == 0)
+        return &week;
+    return quantity == &duration && strcmp(name, year.name) == 0 ? &year : NULL;
 }
 
 /* Other spellings of units. A rate "MBps" counts bytes and "Mbit/s" bits: by letters alone, each is nearer to the other's unit. */
@@ -108,10 +114,10 @@ struct spelling {
 };
 
 static const struct spelling duration_spellings[] = {
-    {"nsec", "ns"}, {"usec", "us"},  {"µs", "us"},     {"msec", "ms"},   {"millis", "ms"},
-    {"sec", "s"},   {"secs", "s"},   {"second", "s"},  {"seconds", "s"}, {"min", "m"},
-    {"mins", "m"},  {"minute", "m"}, {"minutes", "m"}, {"hr", "h"},      {"hrs", "h"},
-    {"hour", "h"},  {"hours", "h"},  {"day", "d"},     {"days", "d"},    {NULL, NULL},
+    {"nsec", "ns"},   {"usec", "us"},  {"µs", "us"},     {"msec", "ms"}, {"millis", "ms"}, {"sec", "s"},
+    {"secs", "s"},    {"second", "s"}, {"seconds", "s"}, {"min", "m"},   {"mins", "m"},    {"minute", "m"},
+    {"minutes", "m"}, {"hr", "h"},     {"hrs", "h"},     {"hour", "h"},  {"hours", "h"},   {"day", "d"},
+    {"days", "d"},    {"week", "w"},   {"weeks", "w"},   {"year", "y"},  {"years", "y"},   {NULL, NULL},
 };
 static const struct spelling rate_spellings[] = {
     {"Bps", "B/s"}, {"bytes/s", "B/s"}, {"Byte/s", "B/s"}, {"B/sec", "B/s"}, {"bit/s", "bps"}, {"bits/s", "bps"},
@@ -158,6 +164,9 @@ static enum dfs_status refuse_unit(const struct quantity *quantity, const char *
                     quantity->examples);
     } else if (*trimmed == '\0') {
         dfs_why_set(ret_why, "\"%s\" has no unit; use a value such as %s", quoted.text, quantity->examples);
+    } else if (quantity == &duration && (strcmp(trimmed, "M") == 0 || strncmp(trimmed, "mo", 2) == 0)) {
+        dfs_why_set(ret_why, "\"%s\": there is no unit for months; use days, such as \"30d\" (\"m\" means minutes)",
+                    quoted.text);
     } else if (trimmed != name && unit_find(quantity, trimmed) != NULL) {
         dfs_why_set(ret_why, "\"%s\" has a space before the unit; use a value such as %s", quoted.text,
                     quantity->examples);

@@ -191,7 +191,8 @@ def test_trees() -> None:
         cluster.good("meta", "restore", cluster.file("backup.tar"), "--dir", cluster.path("meta"))
         start_metadata(cluster)
         expect_download(cluster, source, Path(cluster.file("restored")))
-        expect(cluster.json("features")["features"] == {"extents": True, "acls": False, "snapshots": True},
+        expect(cluster.json("features")["features"]
+               == {"extents": True, "acls": False, "snapshots": True, "format7": True},
                "the features after a restore")
 
         dots = "\U0010ff2e\U0010ff2e"

@@ -49,13 +49,14 @@ def summary(rows: list[dict[str, Any]]) -> dict[str, str]:
     return {row["name"]: f"{row['value']} {row['source']} {row['state']}" for row in rows}
 
 
-def expect_rows(rows: list[dict[str, Any]], mount_mode: str, acls: str) -> None:
-    expect(summary(rows) == {"mount_mode": mount_mode, "acls": acls}, f"{summary(rows)}")
+def expect_rows(rows: list[dict[str, Any]], mount_mode: str, acls: str,
+                format7: str = "enabled cluster matches") -> None:
+    expect(summary(rows) == {"mount_mode": mount_mode, "acls": acls, "format7": format7}, f"{summary(rows)}")
 
 
 def expect_state(cluster: Cluster, mount_mode: str, has_acls: bool) -> None:
     found = cluster.json("config", "get", "mount_mode")["value"], cluster.json("features")["features"]
-    expect(found == (mount_mode, {"extents": True, "snapshots": True, "acls": has_acls}), f"{found}")
+    expect(found == (mount_mode, {"extents": True, "snapshots": True, "acls": has_acls, "format7": True}), f"{found}")
 
 
 def test_new_local_cluster() -> None:
@@ -96,7 +97,7 @@ def test_existing_cluster() -> None:
         rows = cluster.json("config", "recommend")
         expect_rows(rows, "default default differs", "disabled default differs")
         text = cluster.good("config", "recommend").decode()
-        expect(all(row[key] in text for row in rows for key in ("effect", "prepare", "risk")), text)
+        expect(all(row[key] in text for row in rows[:2] for key in ("effect", "prepare", "risk")), text)
         expect("mount_mode: private; recommended: posix\n" in text and text.endswith("--apply --yes\n"), text)
 
         cluster.bad(2, "--yes requires --apply", "config", "recommend", "--yes")
@@ -139,7 +140,9 @@ def test_cluster_init() -> None:
             expect(site.made["recommended"] == stored, f"{site.made['recommended']}")
             site.start_first_host()
             site.login()
-            expect_rows(json.loads(site.dfs("config", "recommend", "--json")), "posix cluster matches", acls)
+            expect_rows(json.loads(site.dfs("config", "recommend", "--json")), "posix cluster matches", acls, acls)
+            site.dfs("config", "recommend", "--apply", "--yes")
+            expect(json.loads(site.dfs("features", "--json"))["features"]["format7"], "--apply enables format7")
     for options, hint in (((), HINT), (("--recommended",), "")):
         with Site() as site:
             code, out, err = run(program("dfs"), "cluster", "init", "--address", site.address, *options,

@@ -91,12 +91,12 @@ static void take_features(void *ctx, const struct dfs_client_result *result)
         const bool is_enabled = (done->features & feature) != 0;
         json_t *row = json_array_get(ctx, i);
 
-        if (feature == 0)
+        if (feature == 0 || (feature == DFS_FEATURE_FORMAT_7 && result->protocol < DFS_PROTOCOL_8))
             continue;
         (void)json_object_update_new(row, json_pack("{s:s, s:s, s:s}", "value", is_enabled ? ENABLED : "disabled",
                                                     "source", is_enabled ? "cluster" : "default", "state",
                                                     is_enabled ? MATCHES : DIFFERS));
-        if (!is_enabled)
+        if (!is_enabled && feature != DFS_FEATURE_FORMAT_7) /* which no client notices */
             add_clients(row, done->clients, done->clients_count);
         if (!is_enabled && feature == DFS_FEATURE_ACLS)
             add_clients(row, done->mounts, done->mounts_count);
@@ -129,6 +129,12 @@ bool cli_recommend_differs(json_t *rows)
 
 /* New clusters ----------------------------------------------------------------------------------------------------- */
 
+/* A new cluster has it even without --recommended. */
+static bool is_default(size_t index)
+{
+    return (dfs_recommendations[index].feature & DFS_FEATURES_DEFAULT) != 0;
+}
+
 json_t *cli_recommend_stored(json_t *rows)
 {
     json_t *stored = json_object();
@@ -136,7 +142,7 @@ json_t *cli_recommend_stored(json_t *rows)
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
 
-        if (has_state(row, MATCHES) && strcmp(cli_text_of(row, "source"), "cluster") == 0)
+        if (!is_default(i) && has_state(row, MATCHES) && strcmp(cli_text_of(row, "source"), "cluster") == 0)
             (void)json_object_set(stored, cli_text_of(row, "name"), json_object_get(row, "value"));
     }
     return stored;
@@ -147,7 +153,7 @@ json_t *cli_recommend_initial(bool has_features)
     json_t *stored = json_object();
 
     for (size_t i = 0; i < dfs_recommendations_count; i++)
-        if (has_features || dfs_recommendations[i].feature == 0)
+        if (!is_default(i) && (has_features || dfs_recommendations[i].feature == 0))
             (void)json_object_set_new(stored, dfs_recommendations[i].name,
                                       json_string(recommended_text(&dfs_recommendations[i])));
     return stored;

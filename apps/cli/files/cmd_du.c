@@ -1,7 +1,9 @@
-/* dfs du: what directories or accounts use. The metadata server keeps the sums, so each line takes one request. */
+/* dfs du: what directories or accounts use. The metadata server keeps the sums, so each line takes one request.
+ * It has none for snapshots, whose directories are therefore read. */
 #include "apps/cli/files/usage.h"
 
 #include "core/conf/units.h"
+#include "core/wire/snapshot.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -22,6 +24,8 @@ struct du {
     char what[DFS_PATH_BYTES_MAX + 8];
     enum dfs_usage_of of;
     int64_t depth;
+    struct dfs_usage usage;
+    unsigned failures;
     int rc; /* of the last failure */
     bool is_over;
 };
@@ -36,44 +40,78 @@ static bool finish(struct du *du, struct cli_job *job, bool may_be_missing)
     if (status == DFS_OK || (may_be_missing && is_missing))
         return status == DFS_OK;
     du->rc = cli_session_end(&du->session, job, du->what);
+    du->failures++;
     du->is_over = !is_missing && status != DFS_DENIED;
     return false;
+}
+
+typedef void du_visit(struct du *du, const struct dfs_entry *entry, int64_t depth);
+
+/* The recursion through `visit` is bounded by the length of a path. */
+static void read_folder(struct du *du, const char *path, du_visit *visit, int64_t depth, bool may_be_missing)
+{
+    char after[DFS_PATH_BYTES + 1] = "";
+
+    for (bool more = true; more && !du->is_over;) {
+        struct cli_job job = {.is_done = false};
+
+        job.id = dfs_start_read_folder(du->session.dfs, path, after, cli_job_done, &job);
+        if (!finish(du, &job, may_be_missing))
+            return;
+        for (size_t i = 0; i < job.result.page->count && !du->is_over; i++) {
+            (void)snprintf(after, sizeof after, "%s", job.result.page->entries[i].path);
+            visit(du, &job.result.page->entries[i], depth);
+        }
+        more = job.result.page->more;
+        dfs_page_free(job.result.page);
+    }
+}
+
+static void add_entry(struct du *du, const struct dfs_entry *entry, int64_t depth)
+{
+    if (entry->is_folder)
+        read_folder(du, entry->path, add_entry, depth, false);
+    du->usage.files += !entry->is_folder;
+    du->usage.bytes = cli_size_add(du->usage.bytes, entry->kind == DFS_KIND_FILE ? entry->size_bytes : 0);
+}
+
+static bool add_up(struct du *du, const char *path, bool may_be_missing)
+{
+    struct cli_job job = {.is_done = false};
+    const unsigned failures = du->failures;
+
+    du->usage = (struct dfs_usage){
+        .of = DFS_OF_PATH, .max_files = DFS_UNLIMITED, .max_bytes = DFS_UNLIMITED, .max_links = DFS_UNLIMITED};
+    cli_nearest_path(path, du->usage.name);
+    job.id = dfs_start_stat(du->session.dfs, path, 0, cli_job_done, &job);
+    if (!finish(du, &job, may_be_missing))
+        return false;
+    job.result.entry.path = path;
+    add_entry(du, &job.result.entry, 0);
+    return du->failures == failures;
 }
 
 static bool show(struct du *du, const char *name, bool may_be_missing)
 {
     struct cli_job job = {.is_done = false};
-    struct dfs_usage usage;
 
     (void)snprintf(du->what, sizeof du->what, "du %s", name);
-    job.id = dfs_start_get_usage(du->session.dfs, du->of, name, &usage, cli_job_done, &job);
-    if (!finish(du, &job, may_be_missing))
+    job.id = dfs_start_get_usage(du->session.dfs, du->of, name, &du->usage, cli_job_done, &job);
+    cli_session_wait(&du->session, &job);
+    const enum dfs_status status = job.result.fault.status;
+    const bool may_be_past = du->of == DFS_OF_PATH && strstr(name, DFS_SNAPSHOTS_NAME) != NULL &&
+                             (status == DFS_NOT_FOUND || status == DFS_DENIED);
+
+    if (!(may_be_past ? add_up(du, name, may_be_missing) : finish(du, &job, may_be_missing)))
         return false;
-    cli_usage_print(&du->table, &usage);
+    cli_usage_print(&du->table, &du->usage);
     return true;
 }
 
-/* Recursion is bounded by the length of a path. */
-static void show_below(struct du *du, const char *path, int64_t depth)
+static void show_entry(struct du *du, const struct dfs_entry *entry, int64_t depth)
 {
-    char after[DFS_PATH_BYTES + 1] = "";
-
-    for (bool more = depth > 0; more && !du->is_over;) {
-        struct cli_job job = {.is_done = false};
-
-        job.id = dfs_start_read_folder(du->session.dfs, path, after, cli_job_done, &job);
-        if (!finish(du, &job, true))
-            return;
-        for (size_t i = 0; i < job.result.page->count && !du->is_over; i++) {
-            const struct dfs_entry *entry = &job.result.page->entries[i];
-
-            (void)snprintf(after, sizeof after, "%s", entry->path);
-            if (entry->is_folder && show(du, entry->path, true))
-                show_below(du, entry->path, depth - 1);
-        }
-        more = job.result.page->more;
-        dfs_page_free(job.result.page);
-    }
+    if (entry->is_folder && show(du, entry->path, true) && depth > 1)
+        read_folder(du, entry->path, show_entry, depth - 1, true);
 }
 
 /* Returns -1, or the exit code. */
@@ -120,8 +158,8 @@ int cli_du(int argc, char **argv)
 
         if (du.of == DFS_OF_PATH && cli_take_folder(&cli, name, path) < 0)
             name = path;
-        if (show(&du, name, false))
-            show_below(&du, name, du.depth);
+        if (show(&du, name, false) && du.depth > 0)
+            read_folder(&du, name, show_entry, du.depth, true);
     }
     if (du.table.rows > 0)
         cli_usage_end(&du.table);

@@ -7,11 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { RM_RECURSIVE, RM_YES, RM_FORCE };
+enum { RM_RECURSIVE, RM_YES, RM_FORCE, RM_DRY_RUN };
 static const struct dfs_option rm_list[] = {
     [RM_RECURSIVE] = {"recursive", 'r', NULL, "remove directories and their contents, after confirmation"},
     [RM_YES] = {"yes", 0, NULL, "with -r: do not ask for confirmation"},
     [RM_FORCE] = {"force", 'f', NULL, "ignore missing paths, and ask for confirmation only to remove /"},
+    [RM_DRY_RUN] = {"dry-run", 0, NULL, "only list what would be removed"},
     CLI_OPTIONS,
 };
 
@@ -21,28 +22,45 @@ struct rm {
     struct transfer folders; /* the innermost first */
     uint64_t *versions;      /* that were removed, for each file; 0: none */
     bool yes;
+    bool dry_run;
     bool is_interrupted;
 };
 
 /* Files ------------------------------------------------------------------------------------------------------------ */
 
+static void take_version(void *ctx, const struct dfs_client_result *result)
+{
+    if (result->status == DFS_OK && result->number == DFS_MSG_STAT_DONE)
+        *(uint64_t *)ctx = ((const struct dfs_m_stat_done *)result->message)->version;
+}
+
 static int start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
-    (void)ctx;
+    const struct rm *rm = ctx;
+
     (void)snprintf(job->what, sizeof job->what, "REMOVE %s", job->file->path);
-    job->job.id = dfs_start_remove(session->dfs, job->file->path, 0, cli_job_done, &job->job);
+    if (rm->dry_run)
+        cli_session_start(session, &job->job, DFS_CLIENT_STAT,
+                          &(struct dfs_m_stat){.path = dfs_text_of(job->file->path)}, take_version,
+                          &rm->versions[job->file - rm->files.files]);
+    else
+        job->job.id = dfs_start_remove(session->dfs, job->file->path, 0, cli_job_done, &job->job);
     return 0;
 }
 
 static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
 {
     const struct rm *rm = ctx;
+    char shown[CLI_SHOWN_BYTES];
+    uint64_t *version = &rm->versions[job->file - rm->files.files];
 
     (void)ms;
-    rm->versions[job->file - rm->files.files] = job->job.result.entry.version;
+    if (!rm->dry_run)
+        *version = job->job.result.entry.version;
     if (rm->cli.json)
-        cli_print_json_line(json_pack("{s:s, s:o}", "path", job->file->path, "version",
-                                      cli_json_number(job->job.result.entry.version)));
+        cli_print_json_line(json_pack("{s:s, s:o}", "path", job->file->path, "version", cli_json_number(*version)));
+    else if (rm->dry_run)
+        (void)printf("would remove %s\n", cli_shown(job->file->path, shown));
 }
 
 /* Folders ---------------------------------------------------------------------------------------------------------- */
@@ -180,9 +198,11 @@ static int remove_all(struct rm *rm, uint64_t *ret_since_ms)
     rm->versions = dfs_alloc_zero_array(rm->files.count + 1, sizeof *rm->versions);
     if (rm->files.count > 0)
         rc = transfer_run(&session, &rm->files, start_file, file_done, rm, true);
-    if (rc == 0 && rm->folders.count > 0)
+    for (size_t i = 0; rm->dry_run && !rm->cli.json && i < rm->folders.count; i++)
+        (void)printf("would remove %s/\n", cli_shown(rm->folders.files[i].path, (char[CLI_SHOWN_BYTES]){0}));
+    if (rc == 0 && rm->folders.count > 0 && !rm->dry_run)
         rc = transfer_run(&session, &rm->folders, start_folder, NULL, rm, true);
-    if (ret_since_ms != NULL)
+    if (ret_since_ms != NULL && !rm->dry_run)
         *ret_since_ms = begin_of_removal(&session, rm);
     rm->is_interrupted = session.interrupts > 0;
     dfs_free(rm->versions);
@@ -228,7 +248,8 @@ static int remove_tree(struct rm rm, const char *typed, bool *ret_is_interrupted
         rc = take_folder(&rm, typed);
     if (rc < 0) {
         rc = rm.files.count + rm.folders.count > 0 ? remove_all(&rm, &since_ms) : 0;
-        say_removed(&rm, typed, since_ms);
+        if (!rm.dry_run)
+            say_removed(&rm, typed, since_ms);
     }
     *ret_is_interrupted = rm.is_interrupted;
     transfer_close(&rm.files);
@@ -266,7 +287,8 @@ int cli_rm(int argc, char **argv)
     cli_options_init(&rm.cli, "rm", rm_list, sizeof rm_list / sizeof rm_list[0]);
     while ((at = cli_options_next(&rm.cli, argc, argv)) >= 0) {
         recursive = recursive || at == RM_RECURSIVE;
-        rm.yes = rm.yes || at == RM_YES;
+        rm.dry_run = rm.dry_run || at == RM_DRY_RUN;
+        rm.yes = rm.yes || rm.dry_run || at == RM_YES;
         rm.files.skips_missing = rm.files.skips_missing || at == RM_FORCE;
     }
     if (at == DFS_OPTIONS_BAD)

@@ -1,4 +1,4 @@
-/* dfs snapshot: create, list, delete and schedule, and the table of all subcommands. */
+/* dfs snapshot: create, list, delete, keep, release and schedule. */
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/snapshot/commands.h"
 #include "apps/cli/snapshot/listing.h"
@@ -6,6 +6,7 @@
 #include "core/conf/words.h"
 #include "core/wire/snapshot.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* A subcommand with the arguments DIR and NAME. */
@@ -13,19 +14,21 @@ struct order {
     struct cli_options cli;
     char folder[DFS_PATH_BYTES_MAX + 1];
     const char *name;
+    bool has_duration; /* as a third argument */
     uint64_t tick;
     char warning[DFS_WORDS_BYTES_MAX + 1];
 };
 
 int cli_read_duration(const struct cli_options *cli, const char *option, uint64_t *ret_ms)
 {
+    const char *dashes = strcmp(option, "DURATION") == 0 ? "" : "--";
     struct dfs_why why;
     int64_t ns = 0;
 
     if (dfs_duration_parse(cli->options.value, &ns, &why) != DFS_OK)
-        return cli_bad_usage(cli, "--%s: %s", option, why.text);
+        return cli_bad_usage(cli, "%s%s: %s", dashes, option, why.text);
     if (ns < (int64_t)DFS_SECONDS || (uint64_t)ns / DFS_MILLISECONDS > DFS_KEEP_MS_MAX)
-        return cli_bad_usage(cli, "--%s: the duration must be between 1s and 100 years", option);
+        return cli_bad_usage(cli, "%s%s: the duration must be between 1s and 100 years", dashes, option);
     *ret_ms = (uint64_t)ns / DFS_MILLISECONDS;
     return -1;
 }
@@ -33,11 +36,13 @@ int cli_read_duration(const struct cli_options *cli, const char *option, uint64_
 /* `at`: what cli_options_next returned last. Returns -1, or the exit code. */
 static int take_arguments(struct order *order, int at)
 {
+    static const char *const missing[] = {"argument DIR", "argument NAME", "argument DURATION"};
     const struct cli_options *cli = &order->cli;
+    const int count = 2 + order->has_duration;
 
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    const int rc = cli_check_arguments(cli, 2, 2, cli->options.arguments_count == 0 ? "argument DIR" : "argument NAME");
+    const int rc = cli_check_arguments(cli, count, count, missing[cli->options.arguments_count % 3]);
 
     if (rc >= 0)
         return rc;
@@ -114,20 +119,34 @@ int cli_snapshot_create(int argc, char **argv)
     return send_order(&order, DFS_CLIENT_SET_SNAPSHOT, &request, "created snapshot");
 }
 
-int cli_snapshot_delete(int argc, char **argv)
+static int keep_or_release(int argc, char **argv, bool keeps)
 {
     static const struct dfs_option list[] = {CLI_OPTIONS};
-    struct order order = {.tick = 0};
+    struct dfs_m_keep_snapshot request = {.ends_holds = !keeps};
+    struct order order = {.has_duration = keeps};
 
-    cli_options_init(&order.cli, "snapshot delete", list, sizeof list / sizeof list[0]);
-    const int rc = take_arguments(&order, cli_options_next(&order.cli, argc, argv));
+    cli_options_init(&order.cli, keeps ? "snapshot keep" : "snapshot release", list, sizeof list / sizeof list[0]);
+    int rc = take_arguments(&order, cli_options_next(&order.cli, argc, argv));
 
+    if (rc < 0 && keeps) {
+        order.cli.options.value = order.cli.options.arguments[2];
+        rc = cli_read_duration(&order.cli, "DURATION", &request.keep_ms);
+    }
     if (rc >= 0)
         return rc;
-    return send_order(
-        &order, DFS_CLIENT_SET_SNAPSHOT,
-        &(struct dfs_m_set_snapshot){.path = dfs_text_of(order.folder), .name = dfs_text_of(order.name), .deletes = 1},
-        "deleted snapshot");
+    request.path = dfs_text_of(order.folder);
+    request.name = dfs_text_of(order.name);
+    return send_order(&order, DFS_CLIENT_KEEP_SNAPSHOT, &request, keeps ? "keeping snapshot" : "released snapshot");
+}
+
+int cli_snapshot_keep(int argc, char **argv)
+{
+    return keep_or_release(argc, argv, true);
+}
+
+int cli_snapshot_release(int argc, char **argv)
+{
+    return keep_or_release(argc, argv, false);
 }
 
 int cli_snapshot_schedule(int argc, char **argv)
@@ -161,7 +180,7 @@ int cli_snapshot_schedule(int argc, char **argv)
     return send_order(&order, DFS_CLIENT_SET_SCHEDULE, &request, is_off ? "removed schedule" : "set schedule");
 }
 
-/* list ------------------------------------------------------------------------------------------------------------- */
+/* list and delete -------------------------------------------------------------------------------------------------- */
 
 static void print_json(const struct tree_snapshots *snapshots, json_t *schedules)
 {
@@ -170,11 +189,14 @@ static void print_json(const struct tree_snapshots *snapshots, json_t *schedules
     for (size_t i = 0; i < snapshots->count; i++) {
         const struct tree_snapshot *at = &snapshots->at[i];
 
-        (void)json_array_append_new(all, json_pack("{s:s, s:s, s:o, s:s, s:o, s:o?, s:b}", "path", at->path, "name",
-                                                   at->name, "tick", cli_json_number(at->tick), "account", at->account,
-                                                   "created_ms", cli_json_number(at->created_ms), "expires_ms",
-                                                   at->due_ms != 0 ? cli_json_number(at->due_ms) : NULL, "protected",
-                                                   at->is_protected));
+        (void)json_array_append_new(
+            all, json_pack("{s:s, s:s, s:o, s:s, s:o, s:o?, s:b, s:b, s:b, s:i, s:o?, s:s?}", "path", at->path, "name",
+                           at->name, "tick", cli_json_number(at->tick), "account", at->account, "created_ms",
+                           cli_json_number(at->created_ms), "expires_ms",
+                           at->due_ms != 0 ? cli_json_number(at->due_ms) : NULL, "protected", at->is_protected, "undo",
+                           at->use == DFS_SNAPSHOT_UNDO, "expired", at->is_expired, "holds", (int)at->holds,
+                           "held_until_ms", at->holds > 0 ? cli_json_number(at->held_ms) : NULL, "holder",
+                           at->holds > 0 ? at->holder : NULL));
     }
     cli_print_json(json_pack("{s:o, s:O}", "snapshots", all, "schedules", schedules));
 }
@@ -194,10 +216,14 @@ static void print_snapshots(const struct tree_snapshots *snapshots)
                      "ACCOUNT", "DIRECTORY");
     for (size_t i = 0; i < snapshots->count; i++) {
         const struct tree_snapshot *at = &snapshots->at[i];
+        const char *due = at->due_ms != 0 ? cli_time(at->due_ms, times[1]) : "never";
 
         (void)printf("%-*s  %-19s  %-19s  %-9s  %-12s  /%s\n", width, cli_shown(at->name, shown[0]),
-                     cli_time(at->created_ms, times[0]), at->due_ms != 0 ? cli_time(at->due_ms, times[1]) : "never",
+                     cli_time(at->created_ms, times[0]), at->is_expired ? "when released" : due,
                      at->is_protected ? "yes" : "no", cli_shown(at->account, shown[1]), cli_shown(at->path, shown[2]));
+        if (at->holds > 0)
+            (void)printf("  held by %s until %s (%u hold%s)\n", cli_shown(at->holder, shown[0]),
+                         cli_time(at->held_ms, times[0]), at->holds, cli_plural(at->holds));
     }
 }
 
@@ -224,19 +250,50 @@ static void print_schedules(json_t *schedules)
 struct listing {
     struct remote remote;
     const char *folder; /* NULL: all */
+    const char *doomed; /* the name that delete --dry-run asks about; NULL: none */
     bool json;
 };
+
+static int by_creation(const void *a, const void *b)
+{
+    const struct tree_snapshot *left = a;
+    const struct tree_snapshot *right = b;
+
+    return (left->created_ms != right->created_ms ? left->created_ms < right->created_ms : left->tick < right->tick)
+               ? -1
+               : left->tick != right->tick;
+}
+
+static int print_doomed(const struct listing *listing, const struct tree_snapshot *at)
+{
+    char shown[2][CLI_SHOWN_BYTES];
+
+    if (at == NULL || strcmp(at->path, listing->folder) != 0)
+        return cli_fail("SNAPSHOT", DFS_NOT_FOUND, "the directory has no such snapshot; see dfs snapshot list");
+    if (listing->json)
+        cli_print_json(
+            json_pack("{s:s, s:s, s:o}", "path", at->path, "name", at->name, "tick", cli_json_number(at->tick)));
+    else
+        (void)printf("would delete %ssnapshot %s of /%s%s\n", at->is_protected ? "protected " : "",
+                     cli_shown(at->name, shown[0]), cli_shown(at->path, shown[1]),
+                     at->holds > 0 ? ", which is held" : "");
+    return 0;
+}
 
 static int read_and_print(void *ctx)
 {
     const struct listing *listing = ctx;
     struct tree_snapshots snapshots;
     json_t *schedules = json_array();
+    const enum dfs_status status = tree_snapshots_ever(&listing->remote, listing->folder, &snapshots);
     int rc = 0;
 
-    if (tree_snapshots(&listing->remote, listing->folder, &snapshots) != DFS_OK ||
-        tree_schedules(&listing->remote, listing->folder, schedules) != DFS_OK) {
+    if (snapshots.count > 1)
+        qsort(snapshots.at, snapshots.count, sizeof *snapshots.at, by_creation);
+    if (status != DFS_OK || tree_schedules(&listing->remote, listing->folder, schedules) != DFS_OK) {
         rc = fault_report("SNAPSHOTS", listing->folder != NULL && listing->folder[0] != '\0' ? listing->folder : "/");
+    } else if (listing->doomed != NULL) {
+        rc = print_doomed(listing, tree_snapshot_named(&snapshots, listing->doomed));
     } else if (listing->json) {
         print_json(&snapshots, schedules);
     } else {
@@ -248,14 +305,15 @@ static int read_and_print(void *ctx)
     return rc;
 }
 
-static int show(const struct cli_options *cli, const char *folder)
+static int show(const struct cli_options *cli, const char *folder, const char *doomed)
 {
     struct cli_session session;
     int rc = cli_session_open(&session, cli, true, "SNAPSHOTS");
 
     if (rc != 0)
         return rc;
-    rc = remote_run(&session, NULL, read_and_print, &(struct listing){{.session = &session}, folder, cli->json});
+    rc =
+        remote_run(&session, NULL, read_and_print, &(struct listing){{.session = &session}, folder, doomed, cli->json});
     cli_session_close(&session);
     return rc;
 }
@@ -273,7 +331,25 @@ int cli_snapshot_list(int argc, char **argv)
 
     if (rc < 0 && cli.options.arguments_count == 1)
         rc = cli_take_folder(&cli, cli.options.arguments[0], folder);
-    return rc >= 0 ? rc : show(&cli, cli.options.arguments_count == 1 ? folder : NULL);
+    return rc >= 0 ? rc : show(&cli, cli.options.arguments_count == 1 ? folder : NULL, NULL);
 }
 
-/* The table -------------------------------------------------------------------------------------------------------- */
+int cli_snapshot_delete(int argc, char **argv)
+{
+    static const struct dfs_option list[] = {{"dry-run", 0, NULL, "only show what would be deleted"}, CLI_OPTIONS};
+    struct order order = {.tick = 0};
+    bool is_dry = false;
+    int at;
+
+    cli_options_init(&order.cli, "snapshot delete", list, sizeof list / sizeof list[0]);
+    while ((at = cli_options_next(&order.cli, argc, argv)) >= 0)
+        is_dry = true;
+    const int rc = take_arguments(&order, at);
+
+    if (rc >= 0 || is_dry)
+        return rc >= 0 ? rc : show(&order.cli, order.folder, order.name);
+    return send_order(
+        &order, DFS_CLIENT_SET_SNAPSHOT,
+        &(struct dfs_m_set_snapshot){.path = dfs_text_of(order.folder), .name = dfs_text_of(order.name), .deletes = 1},
+        "deleted snapshot");
+}

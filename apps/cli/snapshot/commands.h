@@ -8,6 +8,8 @@
 int cli_snapshot_create(int argc, char **argv);
 int cli_snapshot_list(int argc, char **argv);
 int cli_snapshot_delete(int argc, char **argv);
+int cli_snapshot_keep(int argc, char **argv);
+int cli_snapshot_release(int argc, char **argv);
 int cli_snapshot_schedule(int argc, char **argv);
 int cli_snapshot_diff(int argc, char **argv);
 int cli_snapshot_du(int argc, char **argv);

@@ -9,12 +9,13 @@
 struct pages {
     struct tree_snapshots *list;
     json_t *schedules;
+    bool may_be_removed;
     bool more;
     uint64_t after;
     char after_name[DFS_SNAPSHOT_NAME_BYTES_MAX + 2];
 };
 
-static void add_snapshot(struct tree_snapshots *list, const struct dfs_w_snapshot *listed)
+static void add_snapshot(struct tree_snapshots *list, const struct dfs_w_snapshot *listed, struct dfs_w_retention kept)
 {
     list->at = dfs_grow_array(list->at, list->count, sizeof *list->at);
     struct tree_snapshot *snapshot = &list->at[list->count++];
@@ -24,10 +25,15 @@ static void add_snapshot(struct tree_snapshots *list, const struct dfs_w_snapsho
                                        .folder = listed->folder,
                                        .created_ms = listed->created_ms,
                                        .due_ms = listed->due_ms,
+                                       .held_ms = kept.held_ms,
+                                       .holds = kept.holds,
+                                       .use = (enum dfs_snapshot_use)kept.use,
+                                       .is_expired = kept.is_expired != 0,
                                        .is_protected = listed->is_protected != 0};
     (void)snprintf(snapshot->path, listed->path.count + 1u, "%.*s", (int)listed->path.count, listed->path.at);
     (void)snprintf(snapshot->name, sizeof snapshot->name, "%.*s", (int)listed->name.count, listed->name.at);
     (void)snprintf(snapshot->account, sizeof snapshot->account, "%.*s", (int)listed->account.count, listed->account.at);
+    (void)snprintf(snapshot->holder, sizeof snapshot->holder, "%.*s", (int)kept.holder.count, kept.holder.at);
 }
 
 static json_t *schedule_json(const struct dfs_w_schedule *listed)
@@ -46,7 +52,8 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     if (pages->list != NULL) {
         pages->list->cluster = page->cluster;
         for (uint32_t i = 0; i < page->snapshots_count; i++)
-            add_snapshot(pages->list, &page->snapshots[i]);
+            add_snapshot(pages->list, &page->snapshots[i],
+                         i < page->retentions_count ? page->retentions[i] : (struct dfs_w_retention){.holder.at = ""});
     } else {
         for (uint32_t i = 0; i < page->schedules_count; i++)
             (void)json_array_append_new(pages->schedules, schedule_json(&page->schedules[i]));
@@ -65,6 +72,7 @@ static enum dfs_status read_pages(const struct remote *remote, const char *direc
         const struct dfs_m_snapshots request = {.path = dfs_text_of(directory != NULL ? directory : ""),
                                                 .is_all = directory == NULL,
                                                 .of_schedules = pages->list == NULL,
+                                                .may_be_removed = pages->may_be_removed,
                                                 .after = pages->after,
                                                 .after_name = dfs_text_of(pages->after_name)};
 
@@ -77,6 +85,12 @@ enum dfs_status tree_snapshots(const struct remote *remote, const char *director
 {
     *ret_list = (struct tree_snapshots){.at = NULL};
     return read_pages(remote, directory, &(struct pages){.list = ret_list});
+}
+
+enum dfs_status tree_snapshots_ever(const struct remote *remote, const char *directory, struct tree_snapshots *ret_list)
+{
+    *ret_list = (struct tree_snapshots){.at = NULL};
+    return read_pages(remote, directory, &(struct pages){.list = ret_list, .may_be_removed = true});
 }
 
 struct whole {
@@ -130,5 +144,5 @@ void tree_snapshots_keep_own(struct tree_snapshots *list, const char *directory)
 
 enum dfs_status tree_schedules(const struct remote *remote, const char *directory, json_t *array)
 {
-    return read_pages(remote, directory, &(struct pages){.schedules = array});
+    return read_pages(remote, directory, &(struct pages){.schedules = array, .may_be_removed = true});
 }

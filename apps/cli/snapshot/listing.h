@@ -11,12 +11,17 @@ struct tree_snapshot {
     uint64_t tick;
     uint64_t folder; /* with the tick, addresses the directory that was asked for */
     uint64_t created_ms;
-    uint64_t due_ms; /* 0: it does not expire */
+    uint64_t due_ms;  /* 0: it does not expire */
+    uint64_t held_ms; /* when its last hold lapses, which belongs to `holder` */
+    char holder[DFS_USER_BYTES_MAX + 1];
+    uint32_t holds;
+    enum dfs_snapshot_use use;
+    bool is_expired;
     bool is_protected;
 };
 
 struct tree_snapshots {
-    struct tree_snapshot *at; /* oldest first */
+    struct tree_snapshot *at; /* in the order of their ticks */
     size_t count;
     struct dfs_id cluster;
 };
@@ -24,6 +29,9 @@ struct tree_snapshots {
 /* Lists the snapshots that contain the directory; NULL: all that the account may read. Close the list also after a
  * failure. */
 enum dfs_status tree_snapshots(const struct remote *remote, const char *directory, struct tree_snapshots *ret_list);
+/* The same, but the directory may have been removed since. */
+enum dfs_status tree_snapshots_ever(const struct remote *remote, const char *directory,
+                                    struct tree_snapshots *ret_list);
 /* Lists all, for a caller without threads. Returns 0, or the exit code after printing a failure. */
 int tree_snapshots_of_session(struct cli_session *session, struct tree_snapshots *ret_list);
 void tree_snapshots_close(struct tree_snapshots *list);

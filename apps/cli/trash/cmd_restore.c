@@ -1,5 +1,6 @@
-/* dfs restore: brings back one version from the trash, or the removed files of a directory. */
+/* dfs restore: brings back one version from the trash, or a removed tree. */
 #include "apps/cli/trash/removals.h"
+#include "apps/cli/trash/tree.h"
 #include "core/base/mem.h"
 
 #include <stdio.h>
@@ -8,7 +9,7 @@
 enum { RESTORE_RECURSIVE, RESTORE_SINCE, RESTORE_DRY_RUN, RESTORE_VERSION };
 static const struct dfs_option restore_list[] = {
     [RESTORE_RECURSIVE] = {"recursive", 'r', NULL,
-                           "restore all deleted files under the directory PATH; existing files are kept"},
+                           "restore all that was deleted under the directory PATH; existing files are kept"},
     [RESTORE_SINCE] = {"since", 0, "TIME",
                        "with -r: only files deleted at or after TIME, such as \"2026-03-01 12:00:00.250\""},
     [RESTORE_DRY_RUN] = {"dry-run", 0, NULL, "with -r: only list the files and their deletion times"},
@@ -24,6 +25,7 @@ struct restore {
     uint64_t since_ms;
     bool recursive;
     bool dry_run;
+    size_t empty;    /* directories */
     size_t existing; /* paths that are left out because they have a current version */
 };
 
@@ -68,7 +70,7 @@ static bool was_in(const char *path, const char *removed_path)
  * directories of this name counts only if there is nothing else. */
 static void choose(struct restore *restore, struct trash *trash)
 {
-    bool *keep = dfs_alloc_zero_array(trash->count + 1, sizeof *keep);
+    bool *keep = dfs_alloc_zero_array(trash->count + trash->folders_count + 1, sizeof *keep);
     const char *last = "";
     bool has_own = false;
 
@@ -85,7 +87,16 @@ static void choose(struct restore *restore, struct trash *trash)
     }
     for (size_t i = 0; i < trash->count && has_own && restore->since_ms == 0; i++)
         keep[i] = keep[i] && trash_is_in(restore->path, trash->versions[i].path);
-    trash_keep(trash, keep);
+    trash_keep(trash->versions, &trash->count, keep);
+    for (size_t i = 0; i < trash->folders_count; i++) {
+        const struct removed *folder = &trash->folders[i];
+
+        keep[i] =
+            folder->removed_ms >= restore->since_ms && !folder->replaced && !trash_is_superseded(trash, folder) &&
+            (trash_is_in(restore->path, folder->path) || (trash->count > 0 && !(has_own && restore->since_ms == 0)));
+    }
+    trash_keep(trash->folders, &trash->folders_count, keep);
+    restore->empty = trash_survey(trash);
     dfs_free(keep);
 }
 
@@ -101,7 +112,8 @@ static int find(struct restore *restore, struct trash *ret_trash)
     rc = trash_read(&restore->session, &query, ret_trash);
     choose(restore, ret_trash);
     restore->session.quiet = true;
-    for (bool may_look = rc == 0; may_look && ret_trash->count == 0 && (slash = strrchr(prefix, '/')) != NULL;) {
+    for (bool may_look = rc == 0;
+         may_look && ret_trash->count + restore->empty == 0 && (slash = strrchr(prefix, '/')) != NULL;) {
         struct trash above;
 
         *slash = '\0';
@@ -177,6 +189,24 @@ static void print_files(const struct restore *restore, const struct trash *trash
     }
 }
 
+static void print_folders(const struct restore *restore, const struct trash *trash)
+{
+    for (size_t i = 0; i < trash->folders_count; i++) {
+        const struct removed *folder = &trash->folders[i];
+        char removed[CLI_TIME_BYTES];
+        char path[CLI_SHOWN_BYTES];
+
+        if (folder->is_empty && restore->cli.json)
+            cli_print_json_line(json_pack("{s:s+, s:i, s:o*}", "path", folder->path, "/", "version", 0, "removed_ms",
+                                          restore->dry_run ? cli_json_number(folder->removed_ms) : NULL));
+        else if (folder->is_empty && restore->dry_run)
+            (void)printf("%s  %s/\n", cli_time_exact(folder->removed_ms, removed), cli_shown(folder->path, path));
+    }
+    if (restore->empty > 0 && !restore->cli.json)
+        (void)printf("%zu empty director%s %srestored\n", restore->empty, restore->empty == 1 ? "y" : "ies",
+                     restore->dry_run ? "would be " : "");
+}
+
 /* The command ------------------------------------------------------------------------------------------------------ */
 
 static int restore_chosen(struct restore *restore, const struct trash *trash)
@@ -187,9 +217,9 @@ static int restore_chosen(struct restore *restore, const struct trash *trash)
 
     if (restore->existing > 0)
         existing_words(restore, words);
-    if (trash->count == 0)
+    if (trash->count + restore->empty == 0)
         return cli_fail("RESTORE", DFS_NOT_FOUND, words);
-    if (restore->since_ms == 0 || restore->dry_run)
+    if (trash->count > 0 && (restore->since_ms == 0 || restore->dry_run))
         say_groups(restore, trash);
     if (restore->since_ms != 0 && restore->existing > 0)
         (void)fprintf(stderr, "dfs: restore: %s\n", words);
@@ -197,7 +227,9 @@ static int restore_chosen(struct restore *restore, const struct trash *trash)
     if (restore->dry_run)
         print_files(restore, trash);
     else
-        rc = trash_change(&restore->session, &restore->cli, DFS_CLIENT_RESTORE, trash, &done);
+        rc = trash_restore_tree(&restore->session, &restore->cli, trash, &done);
+    if (rc == 0)
+        print_folders(restore, trash);
     if (done > 0 && !restore->cli.json)
         (void)printf("%zu file%s %srestored\n", done, done == 1 ? "" : "s", restore->dry_run ? "would be " : "");
     return rc;

@@ -1,5 +1,5 @@
 /* dfs trash ls and empty: removed and replaced versions, which metadata keeps for trash_keep. */
-#include "apps/cli/trash/trash.h"
+#include "apps/cli/trash/tree.h"
 #include "core/conf/words.h"
 
 #include <stdio.h>
@@ -36,11 +36,28 @@ static const char *nothing(const struct cli_options *cli)
     return cli->options.arguments_count > 1 ? "the trash has nothing at this path" : "the trash is empty";
 }
 
-static void print_trash(const struct cli_options *cli, const struct trash *trash)
+/* Other directories are evident from the paths below them. */
+static void print_folders(const struct trash *trash)
 {
+    for (size_t i = 0; i < trash->folders_count; i++) {
+        const struct removed *folder = &trash->folders[i];
+        char times[2][CLI_TIME_BYTES];
+        char path[CLI_SHOWN_BYTES];
+
+        if (folder->is_empty)
+            (void)printf("%8s  %10s  %-19s  %-19s  %s/\n", "-", "-", cli_time(folder->removed_ms, times[0]),
+                         cli_time(folder->due_ms, times[1]), cli_shown(folder->path, path));
+    }
+}
+
+static void print_trash(const struct cli_options *cli, struct trash *trash, const char *fate)
+{
+    const size_t rows = trash->count + trash_survey(trash);
     json_t *list = cli->json ? json_array() : NULL;
     char size[CLI_SIZE_BYTES];
 
+    if (list == NULL && rows > 0)
+        (void)printf(" VERSION        SIZE  REMOVED              KEPT UNTIL           PATH\n");
     for (size_t i = 0; i < trash->count; i++) {
         const struct removed *version = &trash->versions[i];
         char removed[CLI_TIME_BYTES];
@@ -54,18 +71,21 @@ static void print_trash(const struct cli_options *cli, const struct trash *trash
                                 "removed_ms", cli_json_number(version->removed_ms), "due_ms",
                                 cli_json_number(version->due_ms), "replaced", (int)version->replaced));
         else
-            (void)printf("%s%8llu  %10s  %-19s  %-19s  %s%s\n",
-                         i == 0 ? " VERSION        SIZE  REMOVED              KEPT UNTIL           PATH\n" : "",
-                         (unsigned long long)version->version, cli_size(version->bytes, size),
-                         cli_time(version->removed_ms, removed), cli_time(version->due_ms, due),
-                         cli_shown(version->path, path), version->replaced ? " (an older version)" : "");
+            (void)printf("%8llu  %10s  %-19s  %-19s  %s%s\n", (unsigned long long)version->version,
+                         cli_size(version->bytes, size), cli_time(version->removed_ms, removed),
+                         cli_time(version->due_ms, due), cli_shown(version->path, path),
+                         version->replaced ? " (an older version)" : "");
     }
-    if (list != NULL)
+    if (list != NULL) {
         cli_print_json(list);
-    else if (trash->count == 0)
+        return;
+    }
+    print_folders(trash);
+    if (rows == 0)
         (void)printf("%s\n", nothing(cli));
     else
-        (void)printf("%zu version%s, %s\n", trash->count, cli_plural(trash->count), cli_size(bytes_of(trash), size));
+        (void)printf("%zu version%s, %s%s\n", trash->count, cli_plural(trash->count), cli_size(bytes_of(trash), size),
+                     fate);
 }
 
 /* dfs trash empty -------------------------------------------------------------------------------------------------- */
@@ -75,8 +95,9 @@ static bool is_agreed(const struct trash *trash)
     char question[CLI_WORDS_BYTES];
     char size[CLI_SIZE_BYTES];
 
-    (void)snprintf(question, sizeof question, "Permanently delete %zu version%s (%s) from the trash?", trash->count,
-                   trash->count == 1 ? "" : "s", cli_size(bytes_of(trash), size));
+    (void)snprintf(question, sizeof question, "Permanently delete %zu version%s (%s)%s from the trash?", trash->count,
+                   trash->count == 1 ? "" : "s", cli_size(bytes_of(trash), size),
+                   trash->count == 0 ? " and the empty directories" : "");
     return cli_ask(question);
 }
 
@@ -88,6 +109,8 @@ static int purge(const struct cli_options *cli, const struct trash *trash, size_
     if (rc != 0)
         return rc;
     rc = trash_change(&session, cli, DFS_CLIENT_PURGE, trash, ret_done);
+    if (rc == 0)
+        rc = trash_purge_folders(&session, trash);
     cli_session_close(&session);
     return rc;
 }
@@ -97,9 +120,9 @@ static int empty(const struct cli_options *cli, const struct trash *trash, bool 
     size_t done = 0;
     int rc = 0;
 
-    if (trash->count > 0 && !yes && !is_agreed(trash))
+    if (trash->count + trash->folders_count > 0 && !yes && !is_agreed(trash))
         rc = cli_bad_usage(cli, "nothing was deleted");
-    else if (trash->count > 0)
+    else if (trash->count + trash->folders_count > 0)
         rc = purge(cli, trash, &done);
     if (rc == 0 && !cli->json && trash->count == 0)
         (void)printf("0 versions deleted; %s\n", nothing(cli));
@@ -110,9 +133,10 @@ static int empty(const struct cli_options *cli, const struct trash *trash, bool 
 
 /* dfs trash -------------------------------------------------------------------------------------------------------- */
 
-enum { TRASH_YES };
+enum { TRASH_YES, TRASH_DRY_RUN };
 static const struct dfs_option trash_list[] = {
     [TRASH_YES] = {"yes", 0, NULL, "do not ask for confirmation"},
+    [TRASH_DRY_RUN] = {"dry-run", 0, NULL, "only list what would be deleted"},
     CLI_OPTIONS,
 };
 
@@ -123,18 +147,19 @@ int cli_trash(int argc, char **argv)
     struct trash trash;
     bool is_empty;
     bool yes = false;
+    bool dry_run = false;
     int at;
     int rc;
 
     cli_options_init(&cli, "trash", trash_list, sizeof trash_list / sizeof trash_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        yes = true;
+        *(at == TRASH_YES ? &yes : &dry_run) = true;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     rc = cli_check_arguments(&cli, 1, 2, "subcommand");
     if (rc >= 0)
         return rc;
-    is_empty = cli_is(&cli, "empty");
+    is_empty = cli_is(&cli, "empty") && !dry_run;
     if (is_empty)
         rc = cli_can_ask(&cli, yes, "emptying the trash deletes files permanently");
     if (rc < 0 && cli.options.arguments_count == 2)
@@ -145,7 +170,7 @@ int cli_trash(int argc, char **argv)
     if (rc == 0 && is_empty)
         rc = empty(&cli, &trash, yes);
     else if (rc == 0)
-        print_trash(&cli, &trash);
+        print_trash(&cli, &trash, dry_run ? " would be deleted" : "");
     trash_close(&trash);
     return rc;
 }

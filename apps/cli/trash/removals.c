@@ -1,6 +1,7 @@
 #include "apps/cli/trash/removals.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -73,7 +74,8 @@ static uint64_t pause_ms(const struct removals *removals, size_t count)
 
 void removals_init(struct removals *removals, const struct trash *trash)
 {
-    *removals = (struct removals){.files = dfs_alloc_zero_array(trash->count, sizeof(const struct removed *))};
+    *removals =
+        (struct removals){.trash = trash, .files = dfs_alloc_zero_array(trash->count, sizeof(const struct removed *))};
     for (size_t i = 0; i < trash->count; i++)
         removals->files[i] = &trash->versions[i];
     qsort(removals->files, trash->count, sizeof(const struct removed *), by_removal);
@@ -90,6 +92,20 @@ void removals_close(struct removals *removals)
     dfs_free(removals->files);
 }
 
+/* An rm -r may have removed empty directories before its first file. `end`: as in `ends`. */
+static uint64_t since_ms(const struct removals *removals, size_t end)
+{
+    const struct trash *trash = removals->trash;
+    const uint64_t first_ms = removals->files[end - 1]->removed_ms;
+    const uint64_t reach_ms = dfs_min(end < trash->count ? gap_ms(removals, end - 1) / 2 : UINT64_MAX, STALL_MS_MAX);
+    uint64_t ms = first_ms;
+
+    for (size_t i = 0; i < trash->folders_count; i++)
+        if (trash->folders[i].is_empty && trash->folders[i].removed_ms + reach_ms >= first_ms)
+            ms = dfs_min(ms, trash->folders[i].removed_ms);
+    return ms;
+}
+
 void removals_print(const struct removals *removals, FILE *to)
 {
     for (size_t group = 0, first = 0; group < removals->groups; first = removals->ends[group++]) {
@@ -97,9 +113,8 @@ void removals_print(const struct removals *removals, FILE *to)
         char since[CLI_TIME_BYTES];
         char path[CLI_SHOWN_BYTES];
 
-        (void)fprintf(
-            to, "  --since \"%s\"  %zu file%s:", cli_time_exact(removals->files[first + count - 1]->removed_ms, since),
-            count, count == 1 ? "" : "s");
+        (void)fprintf(to, "  --since \"%s\"  %zu file%s:", cli_time_exact(since_ms(removals, first + count), since),
+                      count, count == 1 ? "" : "s");
         for (size_t i = 0; i < count && i < PATHS_SHOWN; i++)
             (void)fprintf(to, " %s", cli_shell_word(removals->files[first + count - 1 - i]->path, path));
         (void)fprintf(to, "%s\n", count > PATHS_SHOWN ? " ..." : "");

@@ -14,6 +14,7 @@
 #define REMOVALS_GROUPS_MAX 10
 
 struct removals {
+    const struct trash *trash;
     const struct removed **files;     /* the last removal first */
     size_t ends[REMOVALS_GROUPS_MAX]; /* of each group, the index behind its last file */
     size_t groups;

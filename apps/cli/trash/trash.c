@@ -23,8 +23,16 @@ bool trash_is_in(const char *path, const char *removed_path)
            (strncmp(removed_path, path, bytes) == 0 && (removed_path[bytes] == '\0' || removed_path[bytes] == '/'));
 }
 
+static char *copy_of(struct dfs_text text)
+{
+    char *copy = dfs_alloc_zero(text.count + 1u);
+
+    return text.count > 0 ? memcpy(copy, text.at, text.count) : copy;
+}
+
 static void take_page(void *ctx, const struct dfs_client_result *result)
 {
+    static const struct dfs_w_deletion unknown;
     struct reading *reading = ctx;
     struct trash *trash = reading->trash;
     const struct dfs_m_trash_page *page = result->message;
@@ -34,24 +42,26 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     reading->next = page->next;
     for (uint32_t i = 0; i < page->versions_count; i++) {
         const struct dfs_w_trashed *version = &page->versions[i];
-        char *path = dfs_alloc(version->path.count + 1);
+        const struct dfs_w_deletion *deletion = i < page->deletions_count ? &page->deletions[i] : &unknown;
+        struct removed **all = version->version != 0 ? &trash->versions : &trash->folders;
+        size_t *count = version->version != 0 ? &trash->count : &trash->folders_count;
+        char *path = copy_of(version->path);
 
-        memcpy(path, version->path.at, version->path.count);
-        path[version->path.count] = '\0';
         if (!reading->query->matches(reading->query->path, path)) {
             dfs_free(path);
             continue;
         }
-        if (trash->count == trash->capacity) {
-            trash->capacity = 2 * trash->capacity + 16;
-            trash->versions = dfs_realloc_array(trash->versions, trash->capacity, sizeof *trash->versions);
-        }
-        trash->versions[trash->count++] = (struct removed){.path = path,
-                                                           .version = version->version,
-                                                           .bytes = version->size_bytes,
-                                                           .removed_ms = version->removed_ms,
-                                                           .due_ms = version->due_ms,
-                                                           .replaced = version->replaced != 0};
+        *all = dfs_grow_array(*all, *count, sizeof **all);
+        (*all)[(*count)++] = (struct removed){.path = path,
+                                              .version = version->version,
+                                              .bytes = version->size_bytes,
+                                              .removed_ms = version->removed_ms,
+                                              .due_ms = version->due_ms,
+                                              .replaced = version->replaced != 0,
+                                              .parent_modified_ns = deletion->parent_modified_ns,
+                                              .file = deletion->file,
+                                              .original = deletion->original,
+                                              .linked = deletion->linked.count > 0 ? copy_of(deletion->linked) : NULL};
     }
 }
 
@@ -66,7 +76,7 @@ static int compare(const void *a, const void *b)
 
 int trash_read(struct cli_session *session, const struct trash_query *query, struct trash *ret_trash)
 {
-    struct dfs_m_trash page = {.prefix = dfs_text_of(query->prefix)};
+    struct dfs_m_trash page = {.prefix = dfs_text_of(query->prefix), .wants_trees = 1};
     struct reading reading = {.query = query, .trash = ret_trash};
     char what[TRANSFER_WHAT_BYTES];
     int rc;
@@ -82,27 +92,32 @@ int trash_read(struct cli_session *session, const struct trash_query *query, str
         rc = dfs_status_exit_code(DFS_ABORTED);
     if (ret_trash->count > 1)
         qsort(ret_trash->versions, ret_trash->count, sizeof *ret_trash->versions, compare);
+    if (ret_trash->folders_count > 1)
+        qsort(ret_trash->folders, ret_trash->folders_count, sizeof *ret_trash->folders, compare);
     return rc;
 }
 
 void trash_close(struct trash *trash)
 {
-    for (size_t i = 0; i < trash->count; i++)
-        dfs_free(trash->versions[i].path);
+    trash_keep(trash->versions, &trash->count, NULL);
+    trash_keep(trash->folders, &trash->folders_count, NULL);
     dfs_free(trash->versions);
+    dfs_free(trash->folders);
 }
 
-void trash_keep(struct trash *trash, const bool *keep)
+void trash_keep(struct removed *all, size_t *count, const bool *keep)
 {
-    size_t count = 0;
+    size_t kept = 0;
 
-    for (size_t i = 0; i < trash->count; i++) {
-        if (keep[i])
-            trash->versions[count++] = trash->versions[i];
-        else
-            dfs_free(trash->versions[i].path);
+    for (size_t i = 0; i < *count; i++) {
+        if (keep != NULL && keep[i]) {
+            all[kept++] = all[i];
+            continue;
+        }
+        dfs_free(all[i].path);
+        dfs_free(all[i].linked);
     }
-    trash->count = count;
+    *count = kept;
 }
 
 /* One request for each version ------------------------------------------------------------------------------------- */

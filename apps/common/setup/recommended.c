@@ -20,6 +20,13 @@ const struct dfs_recommendation dfs_recommendations[] = {
         .prepare = "upgrade metadata servers and mounts to 0.4 or later, and remount with --acl",
         .risk = "cannot be undone, and a mount without ACL support grants access that an ACL denies",
     },
+    {
+        .name = "format7",
+        .feature = DFS_FEATURE_FORMAT_7,
+        .effect = "the trash keeps directories and hard links, and snapshots do not expire while they are copied",
+        .prepare = "upgrade metadata servers to 0.5 or later",
+        .risk = "cannot be undone, and metadata servers cannot return to 0.4",
+    },
 };
 
 const size_t dfs_recommendations_count = sizeof dfs_recommendations / sizeof dfs_recommendations[0];
