@@ -167,15 +167,16 @@ static bool take_client(struct lib_call *call, const struct dfs_client_result *f
     struct dfs *dfs = call->dfs;
 
     dfs->has_worked = dfs->has_worked || from->status == DFS_OK;
+    dfs->protocol = from->protocol;
     if (call->next != NULL && call->next(call, &from))
         return true;
     (void)lib_fault(&call->result.fault, from->status, from->words);
     call->result.fault.retry_after_ms = from->retry_after_ns / DFS_MILLISECONDS;
     call->result.count = from->bytes;
     call->result.copied_bytes = from->copied_bytes;
-    if (call->take != NULL)
+    if (call->take != NULL && (from->status == DFS_OK || !call->takes_success))
         call->take(call->take_ctx, from);
-    else if (from->status == DFS_OK)
+    else if (from->status == DFS_OK && !call->takes_success)
         lib_take_message(call, from);
     return false;
 }
@@ -236,10 +237,9 @@ void lib_on_finishing(void *ctx, uint64_t sink)
         item = dfs_client_item(dfs->client, call->id);
         if (item == NULL)
             return;
-        is_told = call->is_private || item->attributes.uid != DFS_NOBODY || item->attributes.mode != LIB_MODE_FILE;
+        is_told = item->attributes.uid != DFS_NOBODY || item->attributes.mode != LIB_MODE_FILE;
         dfs_local_sink_attributes(dfs_real_local(dfs->real), sink,
-                                  is_told ? item->attributes.mode & (call->is_private ? 0700 : 0777)
-                                          : DFS_LOCAL_MODE_USUAL,
+                                  is_told ? item->attributes.mode & 0777 : DFS_LOCAL_MODE_USUAL,
                                   item->attributes.modified_ns);
         return;
     }

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 /* The program's own sources and sinks ---------------------------------------------------------------------------------- */
 
@@ -160,7 +161,8 @@ static bool put_holes_as_zeros(struct lib_call *call, const struct dfs_client_re
 {
     struct dfs_client_put *put = &call->argument.put;
 
-    if (!put->is_patch || (*result)->status != DFS_REFUSED)
+    if (!put->is_patch || (*result)->status != DFS_REFUSED ||
+        (put->exact != NULL && strstr((*result)->words, "sparse") == NULL)) /* or it refuses an ACL */
         return false;
     dfs_local_source_read_holes(dfs_real_local(call->dfs->real), call->local);
     put->size_bytes = put->edit.least_bytes;
@@ -336,24 +338,17 @@ static bool is_special(const char *local)
     return stat(local, &status) == 0 && !S_ISREG(status.st_mode);
 }
 
-uint64_t lib_start_get_file(struct dfs *dfs, const char *path, const char *local, const struct dfs_get_options *how,
-                            bool is_private, dfs_done *done, void *done_ctx)
+uint64_t dfs_start_get_file(struct dfs *dfs, const char *path, const char *local, const struct dfs_get_options *how,
+                            dfs_done *done, void *done_ctx)
 {
     struct lib_call *call = get_new(dfs, path, how, done, done_ctx);
     char words[DFS_WORDS_BYTES_MAX] = "";
 
-    call->is_private = is_private;
     note_local(call, dfs_local_sink_file(dfs_real_local(dfs->real), local, call->is_synced, words, &call->local),
                words);
     call->local_name = lib_copy_text(local);
     call->argument.get.skips_holes = !is_special(local);
     return get_start(call, !call->argument.get.skips_holes);
-}
-
-uint64_t dfs_start_get_file(struct dfs *dfs, const char *path, const char *local, const struct dfs_get_options *how,
-                            dfs_done *done, void *done_ctx)
-{
-    return lib_start_get_file(dfs, path, local, how, false, done, done_ctx);
 }
 
 uint64_t lib_start_get_descriptor(struct dfs *dfs, const char *path, int descriptor, const char *name,
@@ -431,4 +426,64 @@ enum dfs_status dfs_get_stream(struct dfs *dfs, const char *path, dfs_writer *wr
     if (lib_wait_begin(&wait, dfs))
         (void)dfs_start_get_stream(dfs, path, write, ctx, how, lib_wake, &wait);
     return lib_wait_end(&wait, ret_entry, NULL, NULL, ret_fault);
+}
+
+/* For the tree engine ---------------------------------------------------------------------------------------------- */
+
+static enum dfs_status write_range(void *ctx, uint64_t offset, const uint8_t *bytes, size_t length)
+{
+    const struct lib_call *call = ctx;
+    ssize_t count = 0;
+
+    for (size_t done = 0; count >= 0 && done < length; done += (size_t)count)
+        count = pwrite(call->sink_descriptor, bytes + done, length - done,
+                       (off_t)(call->argument.get.first + offset + done));
+    return count >= 0 ? DFS_OK : errno == ENOSPC || errno == EDQUOT ? DFS_NO_SPACE : DFS_IO;
+}
+
+static enum dfs_status sync_range(void *ctx, bool commit)
+{
+    return !commit || fsync(((const struct lib_call *)ctx)->sink_descriptor) == 0 ? DFS_OK : DFS_IO;
+}
+
+uint64_t lib_start_with_data(struct dfs *dfs, enum dfs_client_command code, const void *argument,
+                             const struct lib_data *data,
+                             void (*take)(void *ctx, const struct dfs_client_result *result), void *take_ctx,
+                             dfs_done *done, void *done_ctx)
+{
+    static const struct dfs_local_sink_ops file_sinks[] = {{write_range, NULL, come_back},
+                                                           {write_range, sync_range, come_back}};
+    const struct dfs_client_put *put = code == DFS_CLIENT_PUT ? argument : NULL;
+    struct lib_call *call = lib_call_new(dfs, code, put != NULL ? put->path : "", NULL, done, done_ctx);
+    struct dfs_local_info info = {.seekable = false};
+
+    call->take = take;
+    call->take_ctx = take_ctx;
+    call->takes_success = true;
+    call->source_bytes = call->sink_bytes = data->bytes;
+    call->bytes_count = data->count;
+    if (put != NULL && data->is_upload) {
+        note_local(call, dfs_local_source_descriptor(dfs_real_local(dfs->real), data->descriptor, &call->local, &info),
+                   NULL);
+        call->is_growing = data->grows;
+        call->argument.put = *put;
+        call->argument.put.path = call->texts[0];
+        call->argument.put.attributes.modified_ns = info.modified_ns;
+        return put_local_start(call, "the local file", &info);
+    }
+    if (put != NULL) {
+        lend_source(call, &buffer_source, true);
+        argument = memcpy(&call->argument.put, put, sizeof *put);
+        call->argument.put.source = call->local;
+    } else if (code == DFS_CLIENT_GET) {
+        lend_sink(call, data->bytes != NULL ? &buffer_sink : &file_sinks[data->syncs], true);
+        argument = memcpy(&call->argument.get, argument, sizeof call->argument.get);
+        call->argument.get.sink = call->local;
+        call->sink_descriptor = data->descriptor;
+        call->local_name = lib_copy_text("the local file");
+    }
+    dfs_list_push(is_refused(call) ? &dfs->answered : &dfs->running, &call->link);
+    if (!is_refused(call))
+        dfs_real_command(dfs->real, call->id, (uint32_t)code, argument);
+    return call->id;
 }

@@ -38,9 +38,21 @@ uint64_t lib_start_put_descriptor(struct dfs *dfs, int descriptor, const char *n
 uint64_t lib_start_get_descriptor(struct dfs *dfs, const char *path, int descriptor, const char *name,
                                   const struct dfs_get_options *how, dfs_done *done, void *done_ctx);
 
-/* As dfs_start_get_file. With `is_private`, the local file's mode has rights only for its owner. */
-uint64_t lib_start_get_file(struct dfs *dfs, const char *path, const char *local, const struct dfs_get_options *how,
-                            bool is_private, dfs_done *done, void *done_ctx);
+/* What a PUT reads or a GET writes: memory, or else an open file, which a GET writes at the offsets of its range. */
+struct lib_data {
+    uint8_t *bytes;
+    size_t count;
+    int descriptor;
+    bool is_upload; /* the PUT gets the file's size, holes and time. What it points to must last until `done` */
+    bool grows;
+    bool syncs;
+};
+
+/* As lib_start_command, but `take` gets only a success. The memory or file is in use until then, or until `done`. */
+uint64_t lib_start_with_data(struct dfs *dfs, enum dfs_client_command code, const void *argument,
+                             const struct lib_data *data,
+                             void (*take)(void *ctx, const struct dfs_client_result *result), void *take_ctx,
+                             dfs_done *done, void *done_ctx);
 
 /* With a source or sink that can be read or written at any place (net_real/local_file.h). */
 uint64_t lib_start_put_source(struct dfs *dfs, const struct dfs_local_source_ops *ops, void *ctx, uint64_t bytes,

@@ -56,6 +56,7 @@ struct dfs {
     char token[DFS_TOKEN_BYTES_MAX + 1]; /* as it stands there */
     bool has_worked;                     /* some call has succeeded, so there is a good token */
     bool has_filled_holes;               /* a sparse file was uploaded in full, because the cluster lacks extents */
+    uint16_t protocol;                   /* of the metadata server, as of the last answer */
     struct dfs_list running;             /* calls that the machine has not answered */
     struct dfs_list answered;            /* calls that it has, and those that it never gets */
     struct dfs_list lent;                /* answered ones whose `read` or `write` still runs */
@@ -130,13 +131,14 @@ struct lib_call {
     bool is_synced;
     bool lists_xattrs;
     bool keeps_attributes; /* the local file gets those of the cluster's */
-    bool is_private;       /* except that only its owner has rights */
     dfs_reader *read;
     dfs_writer *write;
     void *stream_ctx;
     const uint8_t *source_bytes;
     uint8_t *sink_bytes;
     size_t bytes_count;
+    int sink_descriptor;
+    bool takes_success; /* `take` gets no failure */
 
     dfs_progress *progress;
     void *progress_ctx;

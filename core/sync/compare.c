@@ -64,20 +64,12 @@ bool sync_has_content(const struct sync_job *job, const struct dfs_tree_entry *e
     return job->policy->by_time && entry == job->at[DFS_TARGET] && sync_is_same_time(source, entry);
 }
 
-bool sync_has_xattr(struct dfs_text all, const struct dfs_xattr *xattr)
-{
-    struct dfs_xattr found;
-
-    return dfs_xattrs_find(all, xattr->name, &found) && found.value_bytes == xattr->value_bytes &&
-           memcmp(found.value, xattr->value, found.value_bytes) == 0;
-}
-
 static bool has_xattrs(struct dfs_text all, struct dfs_text these, unsigned classes)
 {
     struct dfs_xattr xattr;
 
     while (dfs_xattrs_next(&these, &xattr))
-        if ((dfs_xattr_class(xattr.name) & classes) != 0 && !sync_has_xattr(all, &xattr))
+        if ((dfs_xattr_class(xattr.name) & classes) != 0 && !dfs_xattrs_have(all, &xattr))
             return false;
     return true;
 }

@@ -32,7 +32,7 @@ void sync_note_wanted(struct sync_job *job)
 {
     const struct dfs_tree_entry *source = job->at[DFS_SOURCE];
 
-    if (source->item.kind != DFS_KIND_FILE || sync_has_content(job, job->at[DFS_TARGET_BASE]))
+    if (source->item.kind != DFS_KIND_FILE || sync_is_one_site(job) || sync_has_content(job, job->at[DFS_TARGET_BASE]))
         return;
     job->sync->credit_bytes += (int64_t)dfs_min(source->item.size_bytes, UINT32_MAX) + SEND_BYTES;
     for (size_t i = 0; i < CLUES; i++) {

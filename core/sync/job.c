@@ -188,7 +188,7 @@ void sync_call(struct sync_job *job, enum dfs_sync_side side, enum dfs_client_co
     job->site = job->policy->trees[side].site;
     job->take = take;
     DFS_ASSERT(job->site >= DFS_SITE_FIRST);
-    if (begin_call(job, job->sync->is_closing))
+    if (begin_call(job, job->sync->view.is_closing))
         host->command(host->ctx, job->id, job->site, code, argument,
                       code == DFS_CLIENT_PUT || code == DFS_CLIENT_GET ? &job->data : NULL);
 }

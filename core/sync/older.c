@@ -20,7 +20,7 @@ static bool change_xattr(struct sync_job *job, struct dfs_text these, struct dfs
     struct dfs_xattr xattr;
 
     for (const char *at = these.at; dfs_xattrs_next(&these, &xattr); at = these.at) {
-        if ((dfs_xattr_class(xattr.name) & classes) == 0 || sync_has_xattr(others, &xattr))
+        if ((dfs_xattr_class(xattr.name) & classes) == 0 || dfs_xattrs_have(others, &xattr))
             continue;
         request.xattr = (struct dfs_text){at, (uint32_t)(these.at - at)};
         if (dfs_xattr_class(xattr.name) == DFS_XATTRS_ACL && !job->is_restricted) {

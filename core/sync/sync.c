@@ -70,7 +70,7 @@ static void on_held(struct sync_job *job)
     const struct dfs_sync_policy *policy = job->policy;
 
     if ((job->status == DFS_REFUSED || job->status == DFS_QUOTA_EXCEEDED) && job->side == DFS_SOURCE &&
-        policy->removes && policy->mode == DFS_SYNC_COPY && !job->sync->is_closing)
+        policy->removes && policy->mode == DFS_SYNC_COPY && !job->sync->view.is_closing)
         sync_report(
             job, DFS_SYNC_WARNING, DFS_OK,
             "the snapshot is not held, so it may expire during a long run; see dfs features and dfs snapshot list");
@@ -90,7 +90,7 @@ static void hold(struct sync_job *job)
     const enum dfs_sync_side side = (enum dfs_sync_side)__builtin_ctz(sync->holds_due);
     const struct dfs_m_hold_snapshot request = {.within = job->policy->trees[side].past,
                                                 .holder = job->policy->holder,
-                                                .keep_ms = sync->is_closing ? 0 : keep_ms};
+                                                .keep_ms = sync->view.is_closing ? 0 : keep_ms};
 
     sync->holds_due &= ~(1u << side);
     SYNC_DO(job, hold);
@@ -284,7 +284,7 @@ static void close_run(struct sync_job *job)
         (view->status != DFS_OK ? sync->refusals == 0 : view->has_kept_extras && !removes_first(job));
 
     sync_ignore(job);
-    sync->is_closing = true;
+    sync->view.is_closing = true;
     view->has_kept_extras &= sync->has_extras && job->policy->mode == DFS_SYNC_COPY && !removes_first(job);
     if (view->status == DFS_UNREACHABLE || view->status == DFS_TIMEOUT)
         return;
@@ -340,7 +340,7 @@ void dfs_sync_free(struct dfs_sync *sync)
 
 void dfs_sync_cancel(struct dfs_sync *sync)
 {
-    if (!sync->is_closing)
+    if (!sync->view.is_closing)
         sync_stop(sync, DFS_ABORTED, "cancelled");
 }
 

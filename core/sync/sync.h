@@ -134,6 +134,7 @@ struct dfs_sync_host {
 };
 
 struct dfs_sync_view {
+    bool is_closing; /* it only releases its holds and snapshots */
     bool is_over;
     /* Not OK: the run was refused, or has stopped early. Otherwise the target is complete, but for the omissions. */
     enum dfs_status status;

@@ -14,6 +14,14 @@ const char *dfs_tree_path(const char *directory, const char *path, char ret_path
     return ret_path;
 }
 
+bool dfs_xattrs_have(struct dfs_text all, const struct dfs_xattr *xattr)
+{
+    struct dfs_xattr found;
+
+    return dfs_xattrs_find(all, xattr->name, &found) && found.value_bytes == xattr->value_bytes &&
+           memcmp(found.value, xattr->value, found.value_bytes) == 0;
+}
+
 static struct dfs_text copy_text(struct dfs_text text, char **room)
 {
     char *at = *room;

@@ -108,6 +108,9 @@ static inline bool dfs_tree_contains(const char *directory, const char *path)
 #define DFS_TREE_PATH_BYTES (3 * DFS_PATH_BYTES_MAX + 4)
 const char *dfs_tree_path(const char *directory, const char *path, char ret_path[DFS_TREE_PATH_BYTES]);
 
+/* Whether it is among them, with the same value. */
+bool dfs_xattrs_have(struct dfs_text all, const struct dfs_xattr *xattr);
+
 /* Copies an entry with its texts, which get a terminator, into one allocation for dfs_free. */
 struct dfs_tree_entry *dfs_tree_entry_copy(const struct dfs_tree_entry *entry);
 

@@ -47,7 +47,7 @@ static bool lacks_origin(const struct sync_job *job)
 {
     const struct dfs_w_origin origin = sync_origin(job);
 
-    return job->policy->staging != NULL && job->policy->undo == NULL &&
+    return job->policy->staging != NULL && job->policy->undo == NULL && !sync_is_one_site(job) &&
            !sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_8) &&
            !dfs_id_equal(&origin.file, &job->at[DFS_TARGET]->details.origin.file);
 }
@@ -449,7 +449,7 @@ static void end(struct sync_job *job)
     release(job, job->twin);
     if (job->status != DFS_OK && sync->view.status == DFS_OK)
         on_failure(job);
-    if (job->is_counted) {
+    if (job->is_counted && (job->status == DFS_OK || sync->view.status == DFS_OK)) {
         sync->view.entries_done++;
         sync->view.bytes_done += job->planned_bytes - job->counted_bytes;
         sync->outages *= job->status != DFS_OK;

@@ -175,7 +175,9 @@ static int check_snapshot(struct cli_session *session, const struct tree_snapsho
 static int check_snapshots(struct cli_session *session, struct fsck *fsck, struct cli_progress *progress)
 {
     struct tree_snapshots snapshots;
-    int worst = tree_snapshots_of_session(session, &snapshots);
+    int worst = tree_snapshots(&(struct remote){session, NULL}, NULL, &snapshots) == DFS_OK
+                    ? 0
+                    : fault_report("SNAPSHOTS", "/");
 
     for (size_t i = 0; session->interrupts == 0 && (worst == 0 || session->reported_at == 0) && i < snapshots.count;
          i++) {

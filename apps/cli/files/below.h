@@ -8,10 +8,7 @@ struct below {
     struct dfs_entry top; /* the folder itself; kind ANY: there is none, or metadata is older and knows no folders */
     struct dfs_entry *entries; /* in the order of their paths, which are whole ones; those of folders end in '/' */
     size_t count;
-    size_t capacity;
-    struct dfs_page **pages; /* with the texts of the entries */
-    size_t pages_count;
-    size_t pages_capacity;
+    enum dfs_status failure;
 };
 
 /* Reads everything below the folder whose path begins with `prefix`; if there is no such folder, that is nothing. Returns 0, or the exit code after printing a
@@ -21,11 +18,11 @@ struct below {
  * fails if that keeps happening. One that was removed meanwhile is listed without contents. */
 int below_read(struct cli_session *session, const char *folder, const char *prefix, struct below *ret_below);
 
-/* The same of a whole folder, with `top`. */
-int below_read_folder(struct cli_session *session, const char *folder, struct below *ret_below);
+static inline int below_read_folder(struct cli_session *session, const char *folder, struct below *ret_below)
+{
+    return below_read(session, folder, "", ret_below);
+}
 
-/* Whether the account's scope may hide some entries of the folder. Older servers do not tell. */
-bool below_is_filtered(struct cli_session *session, const char *folder);
 void below_close(struct below *below);
 
 #endif

@@ -25,7 +25,7 @@ void beside_warn(const char *source, const char *path)
 
 static bool is_checked(const struct transfer_file *file)
 {
-    return file->state == TRANSFER_DONE && !file->is_in_tree;
+    return file->state == TRANSFER_DONE;
 }
 
 void beside_check(struct cli_session *session, const struct transfer *transfer)

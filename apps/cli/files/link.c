@@ -19,25 +19,11 @@ struct link {
     struct dfs_result result;             /* of creating the replacement */
 };
 
-static enum dfs_kind special_kind(const struct link *link)
-{
-    return link->spec.type == LINK_FIFO ? DFS_KIND_FIFO : DFS_KIND_SOCKET;
-}
-
 static uint64_t make(struct link *link, const char *path, dfs_done *done)
 {
-    switch (link->spec.type) {
-    case LINK_SYMBOLIC:
-        return dfs_start_make_link(link->dfs, path, link->target, &link->spec.attributes, done, link);
-    case LINK_HARD:
+    if (link->spec.type == LINK_HARD)
         return dfs_start_make_hard_link(link->dfs, link->target, path, done, link);
-    case LINK_UPLOAD:
-        return dfs_start_put_file(link->dfs, link->target, path, &link->spec.how, done, link);
-    case LINK_FIFO:
-    case LINK_SOCKET:
-        break;
-    }
-    return dfs_start_make_special(link->dfs, path, special_kind(link), &link->spec.attributes, done, link);
+    return dfs_start_make_link(link->dfs, path, link->target, &link->spec.attributes, done, link);
 }
 
 static void finish(void *take_link, struct dfs_result *result)
@@ -48,19 +34,6 @@ static void finish(void *take_link, struct dfs_result *result)
     dfs_free(link->path);
     dfs_free(link->target);
     dfs_free(link);
-}
-
-/* A new link has the current time, and one that was kept has its old attributes. */
-static void set_attributes(struct link *link, struct dfs_result *result)
-{
-    struct dfs_attributes *attributes = &link->spec.attributes;
-
-    if (link->spec.type == LINK_SYMBOLIC)
-        attributes->sets &= DFS_SETS_MODIFIED;
-    if ((attributes->sets & DFS_SETS_MODIFIED) != 0)
-        link->job->id = dfs_start_set_attributes(link->dfs, link->path, attributes, finish, link);
-    else
-        finish(link, result);
 }
 
 static void cleaned(void *ctx, struct dfs_result *result)
@@ -78,7 +51,7 @@ static void renamed(void *ctx, struct dfs_result *result)
     link->result.fault = result->fault;
     link->result.entry = result->entry;
     if (result->fault.status == DFS_OK)
-        set_attributes(link, &link->result);
+        finish(link, &link->result);
     else
         link->job->id = dfs_start_remove(link->dfs, link->beside, 0, cleaned, link);
 }
@@ -117,15 +90,6 @@ static void target_looked(void *ctx, struct dfs_result *result)
         replace(link);
 }
 
-static bool can_keep(const struct link *link, const struct dfs_entry *entry)
-{
-    if (entry->links > 1)
-        return false;
-    if (link->spec.type == LINK_SYMBOLIC)
-        return entry->target != NULL && strcmp(entry->target, link->target) == 0;
-    return entry->special == special_kind(link);
-}
-
 static void looked(void *ctx, struct dfs_result *result)
 {
     struct link *link = ctx;
@@ -135,13 +99,12 @@ static void looked(void *ctx, struct dfs_result *result)
     if (result->fault.status != DFS_OK) {
         finish(link, result);
     } else if (entry->is_folder) {
-        result->fault =
-            (struct dfs_fault){.status = DFS_EXISTS, .words = "cannot replace a directory with a link, FIFO or socket"};
+        result->fault = (struct dfs_fault){.status = DFS_EXISTS, .words = "cannot replace a directory with a link"};
         finish(link, result);
     } else if (link->spec.type == LINK_HARD) {
         link->job->id = dfs_start_stat(link->dfs, link->target, 0, target_looked, link);
-    } else if (can_keep(link, entry)) {
-        set_attributes(link, result);
+    } else if (entry->links <= 1 && entry->target != NULL && strcmp(entry->target, link->target) == 0) {
+        finish(link, result);
     } else {
         replace(link);
     }
@@ -154,7 +117,7 @@ static void made(void *ctx, struct dfs_result *result)
     if (result->fault.status == DFS_EXISTS && link->spec.replaces)
         link->job->id = dfs_start_stat(link->dfs, link->path, 0, looked, link);
     else if (result->fault.status == DFS_OK)
-        set_attributes(link, result);
+        finish(link, result);
     else
         finish(link, result);
 }
@@ -169,8 +132,6 @@ void link_start(struct dfs *dfs, const char *path, const struct link_spec *spec,
                           .spec = *spec,
                           .path = lib_copy_text(path),
                           .target = lib_copy_text(spec->target)};
-    if (spec->type == LINK_UPLOAD)
-        replace(link);
-    else
-        job->id = make(link, link->path, made);
+
+    job->id = make(link, link->path, made);
 }

@@ -4,13 +4,12 @@
 
 #include "apps/cli/cli.h"
 
-enum link_type { LINK_SYMBOLIC, LINK_HARD, LINK_FIFO, LINK_SOCKET, LINK_UPLOAD };
+enum link_type { LINK_SYMBOLIC, LINK_HARD };
 
 struct link_spec {
     enum link_type type;
-    const char *target;               /* SYMBOLIC: any text. HARD: an existing path. UPLOAD: a local file. Copied */
-    struct dfs_attributes attributes; /* of a symbolic link, FIFO or socket */
-    struct dfs_put_options how;       /* UPLOAD, which always replaces */
+    const char *target;               /* SYMBOLIC: any text. HARD: an existing path. Copied */
+    struct dfs_attributes attributes; /* of a symbolic link */
     bool replaces;
 };
 

@@ -1,110 +1,133 @@
 /* dfs snapshot du: the bytes that each snapshot has and the next one lacks. The live tree follows the newest. */
 #include "apps/cli/snapshot/commands.h"
-#include "apps/cli/snapshot/content.h"
-#include "apps/cli/snapshot/diff.h"
 #include "apps/cli/snapshot/subject.h"
-#include "apps/cli/snapshot/work.h"
+#include "core/base/map.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 
-#include <stdio.h>
-
-struct usage {
-    struct diff diff;
-    struct inodes old;
-    struct inodes new;
-    _Atomic uint64_t bytes;
-    _Atomic uint64_t files;
+struct inode {
+    uint64_t entry;
+    struct inode *next;
+    struct dfs_w_source old, moved, replacement; /* whole versions: it was, it is under any name, and is at its path */
+    int64_t names_left;
+    bool has_holes;
 };
 
-/* What the file has become: the same inode under any name, or else what has replaced it. NULL: nothing. */
-static const struct tree_item *successor(const struct usage *usage, const struct change *change, size_t names)
-{
-    size_t count;
-    const size_t first = inodes_find(&usage->new, change->old.past.entry, &count);
+struct usage {
+    struct dfs_map inodes;
+    struct inode *last;
+    struct dfs_spans_list *spans;
+    uint64_t offset, bytes, files;
+};
 
-    if (count > 0)
-        return &usage->new.at[first]->new;
-    if (names <= change->old.other_names)
-        return &change->old; /* it lives on under a name that has not changed */
-    return change->new.kind == DFS_KIND_FILE ? &change->new : NULL;
+static struct inode *inode_of(struct usage *usage, uint64_t entry)
+{
+    struct inode *inode = dfs_map_find(&usage->inodes, &entry);
+
+    if (inode == NULL) {
+        *(inode = dfs_alloc(sizeof *inode)) = (struct inode){entry, .next = usage->last};
+        dfs_map_insert(&usage->inodes, usage->last = inode);
+    }
+    return inode;
 }
 
-static enum dfs_status count_file(void *ctx, size_t index, const char **ret_path)
+static void note_change(struct tree_run *run, const struct dfs_sync_report *report)
 {
+    const struct dfs_w_item *now = &report->source->item;
+    const struct dfs_w_source version = {now->file, 0, now->kind == DFS_KIND_FILE ? now->size_bytes : 0};
+
+    if (now->kind == DFS_KIND_FILE)
+        inode_of(run->ctx, now->entry)->moved = version;
+    if (report->target->item.kind != DFS_KIND_FILE)
+        return;
+    struct inode *inode = inode_of(run->ctx, report->target->item.entry);
+
+    inode->names_left = dfs_id_is_zero(&inode->old.file) ? report->target->other_names : inode->names_left - 1;
+    inode->old = (struct dfs_w_source){report->target->item.file, 0, report->target->item.size_bytes};
+    inode->replacement = version;
+    inode->has_holes = report->target->has_holes;
+}
+
+static void take_spans(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_extents_page *page = result->message;
     struct usage *usage = ctx;
-    const struct change *change = usage->old.at[index];
-    const struct remote *remote = usage->diff.old->remote;
-    struct spans changed;
-    struct spans data = {.at = NULL};
-    size_t names;
 
-    *ret_path = change->path;
-    if (inodes_find(&usage->old, change->old.past.entry, &names) != index || change->old.kind != DFS_KIND_FILE)
+    for (uint32_t i = 0; i < page->spans_count; i++)
+        dfs_spans_add(usage->spans, page->spans[i].from, page->spans[i].to);
+    usage->offset = page->next;
+}
+
+static enum dfs_status count_inode(const struct remote *remote, struct usage *usage, const struct inode *inode)
+{
+    const struct dfs_w_source *old = &inode->old;
+    const struct dfs_w_source *now = !dfs_id_is_zero(&inode->moved.file) ? &inode->moved
+                                     : inode->names_left > 0             ? old
+                                                                         : &inode->replacement;
+    struct dfs_spans_list lost = {.at = NULL};
+    struct dfs_spans_list data = {.at = NULL};
+    enum dfs_status status = DFS_OK;
+
+    if (dfs_id_equal(&old->file, &now->file))
         return DFS_OK;
-    enum dfs_status status = content_changed(remote, &change->old, successor(usage, change, names), &changed);
-
-    if (status == DFS_OK && changed.count > 0)
-        status = content_data(remote, &change->old, &data);
-    const struct spans lost = spans_common(&changed, &data);
-
-    usage->bytes += spans_bytes(&lost);
+    for (usage->spans = &lost, usage->offset = 0;
+         status == DFS_OK && usage->offset < dfs_min(old->length, now->length);)
+        status = remote_call(remote, DFS_CLIENT_COMPARE, &(struct dfs_m_compare){old->file, now->file, usage->offset},
+                             take_spans, usage);
+    dfs_spans_add(&lost, now->length, old->length);
+    for (usage->spans = &data, usage->offset = 0; status == DFS_OK && inode->has_holes && usage->offset < old->length;)
+        status = remote_call(remote, DFS_CLIENT_EXTENTS,
+                             &(struct dfs_m_extents){old->file, DFS_SPANS_DATA, usage->offset}, take_spans, usage);
+    if (inode->has_holes)
+        dfs_spans_intersect(&lost, &data);
+    usage->bytes += dfs_spans_bytes(&lost);
     usage->files += lost.count > 0;
     dfs_free(lost.at);
     dfs_free(data.at);
-    dfs_free(changed.at);
     return status;
 }
 
-static void print_usage(const struct subject *subject, const char *name, const struct usage *usage)
+static int measure(struct tree_run run, const struct tree_snapshot *snapshot, const struct tree_snapshot *next)
 {
+    struct usage usage = {.last = NULL};
     char size[CLI_SIZE_BYTES];
     char shown[CLI_SHOWN_BYTES];
 
-    if (subject->cli.json)
-        cli_print_json_line(json_pack("{s:s, s:o, s:o}", "name", name, "bytes", cli_json_number(usage->bytes), "files",
-                                      cli_json_number(usage->files)));
-    else
-        (void)printf("%10s  %8llu  %s\n", cli_size(usage->bytes, size), (unsigned long long)usage->files,
-                     cli_shown(name, shown));
+    dfs_map_init(&usage.inodes, offsetof(struct inode, entry), sizeof(uint64_t), 0);
+    run.policy.trees[DFS_SOURCE] = tree_snapshot_tree(DFS_SITE_FIRST, run.shown, next);
+    run.policy.trees[DFS_TARGET] = tree_snapshot_tree(DFS_SITE_FIRST, run.shown, snapshot);
+    run.report = note_change;
+    run.ctx = &usage;
+    int rc = tree_run(&run);
+
+    for (struct inode *inode; (inode = usage.last) != NULL; dfs_free(inode)) {
+        usage.last = inode->next;
+        if (rc == 0 && count_inode(&run.remote, &usage, inode) != DFS_OK)
+            rc = fault_report(run.verb, run.shown);
+    }
+    dfs_map_close(&usage.inodes);
+    if (rc == 0 && run.json)
+        cli_print_json_line(json_pack("{s:s, s:o, s:o}", "name", snapshot->name, "bytes", cli_json_number(usage.bytes),
+                                      "files", cli_json_number(usage.files)));
+    else if (rc == 0)
+        (void)printf("%10s  %8llu  %s\n", cli_size(usage.bytes, size), (unsigned long long)usage.files,
+                     cli_shown(snapshot->name, shown));
+    return rc;
 }
 
-static bool measure(const struct subject *subject, const struct tree_snapshot *snapshot,
-                    const struct tree_snapshot *next)
-{
-    struct tree old;
-    struct tree new;
-    struct usage usage = {.diff = {.old = &old, .new = &new, .is_shown = !subject->cli.json}};
-    bool is_good = subject_open_snapshot(subject, snapshot, &old) && subject_open_snapshot(subject, next, &new) &&
-                   diff_run(&usage.diff);
-
-    usage.old = diff_inodes(&usage.diff, true);
-    usage.new = diff_inodes(&usage.diff, false);
-    is_good =
-        is_good && work_run(&(struct work){.count = usage.old.count, .run = count_file, .ctx = &usage, .verb = "DU"});
-    if (is_good)
-        print_usage(subject, snapshot->name, &usage);
-    dfs_free(usage.old.at);
-    dfs_free(usage.new.at);
-    diff_close(&usage.diff);
-    return is_good;
-}
-
-static int run(struct subject *subject)
+static int measure_all(struct subject *subject, struct tree_run *run)
 {
     const struct tree_snapshots *list = &subject->snapshots;
+    int rc = 0;
 
-    if (!subject->cli.json)
+    if (!run->json)
         (void)printf("%10s  %8s  %s\n", "SIZE", "FILES", "SNAPSHOT");
-    for (size_t i = 0; i < list->count; i++)
-        if (!measure(subject, &list->at[i], i + 1 < list->count ? &list->at[i + 1] : NULL))
-            return dfs_status_exit_code(DFS_IO);
-    return 0;
+    for (size_t i = 0; rc == 0 && i < list->count; i++)
+        rc = measure(*run, &list->at[i], i + 1 < list->count ? &list->at[i + 1] : NULL);
+    return rc;
 }
 
 int cli_snapshot_du(int argc, char **argv)
 {
-    struct subject subject = {
-        .command = "snapshot du", .verb = "DU", .arguments = {"argument DIR"}, .arguments_max = 1, .run = run};
-
-    return subject_run(&subject, argc, argv);
+    return subject_run(&(struct subject){"snapshot du", "DU", {"argument DIR"}, 1, .run = measure_all}, argc, argv);
 }

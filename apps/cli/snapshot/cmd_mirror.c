@@ -6,34 +6,29 @@
 
 #include <stdio.h>
 
-enum {
-    MIRROR_TO_PROFILE,
-    MIRROR_LOCAL,
-    MIRROR_EXISTING,
-    MIRROR_ONLY,
-    MIRROR_KEEP,
-    MIRROR_MAX_AGE,
-    MIRROR_BANDWIDTH,
-    MIRROR_VERIFY
-};
+enum { TO_PROFILE, LOCAL, EXISTING, ONLY, KEEP, MAX_AGE, BANDWIDTH, VERIFY, ADOPT, REPAIR, DISCARD, DRY_RUN };
 
 static const struct dfs_option mirror_list[] = {
-    [MIRROR_TO_PROFILE] = {"to-profile", 0, "FILE", "TARGET is a directory in the cluster of this profile"},
-    [MIRROR_LOCAL] = {"local", 0, NULL, "TARGET is a local directory"},
-    [MIRROR_EXISTING] = {"existing", 0, NULL, "fail if TARGET is no mirror yet, as when its disk is not mounted"},
-    [MIRROR_ONLY] = {"only", 0, "PREFIX", "copy, and with --keep remove, only snapshots whose names begin with PREFIX"},
-    [MIRROR_KEEP] = {"keep", 0, "DURATION", "remove copies made longer ago, except the newest; default: keep all"},
-    [MIRROR_MAX_AGE] = {"max-age", 0, "DURATION", "fail, after copying, if the newest snapshot is older than this"},
-    [MIRROR_BANDWIDTH] = {"bandwidth", 0, "RATE", "read at most this fast from the source, such as 10MB/s"},
-    [MIRROR_VERIFY] = {"verify", 0, NULL, "then compare every byte of the newest copy with its snapshot"},
+    [TO_PROFILE] = {"to-profile", 0, "FILE", "TARGET is a directory in the cluster of this profile"},
+    [LOCAL] = {"local", 0, NULL, "TARGET is a local directory"},
+    [EXISTING] = {"existing", 0, NULL, "fail if TARGET is no mirror yet, as when its disk is not mounted"},
+    [ONLY] = {"only", 0, "PREFIX", "copy, and with --keep remove, only snapshots whose names begin with PREFIX"},
+    [KEEP] = {"keep", 0, "DURATION", "remove copies made longer ago, except the newest; default: keep all"},
+    [MAX_AGE] = {"max-age", 0, "DURATION", "fail, after copying, if the newest snapshot is older than this"},
+    [BANDWIDTH] = {"bandwidth", 0, "RATE", "read at most this fast from the source, such as 10MB/s"},
+    [VERIFY] = {"verify", 0, NULL, "then compare every byte of the newest copy with its snapshot"},
+    [ADOPT] = {"adopt", 0, NULL, "make the ordinary directory TARGET equal to the newest snapshot, as to move back"},
+    [REPAIR] = {"repair", 0, NULL, "replace only the lost files of the ordinary directory TARGET"},
+    [DISCARD] = {"discard", 0, NULL, "overwrite changes that were made on the target"},
+    [DRY_RUN] = {"dry-run", 0, NULL, "list what would be copied and removed, and change nothing"},
     CLI_OPTIONS,
 };
 
 struct command {
     struct cli_options cli;
-    struct mirror_options options;
+    struct mirror mirror;
     const char *to_profile;
-    bool is_local;
+    bool has[DRY_RUN + 1];
     bool is_same_cluster;
     int64_t bytes_per_s;
     uint64_t age_max_ms; /* 0: any */
@@ -48,21 +43,19 @@ static int take_option(struct command *command, int at)
     const char *value = command->cli.options.value;
     struct dfs_why why;
 
-    if (at == MIRROR_KEEP)
-        return cli_read_duration(&command->cli, "keep", &command->options.keep_ms);
-    if (at == MIRROR_MAX_AGE)
+    command->has[at] = true;
+    if (at == KEEP)
+        return cli_read_duration(&command->cli, "keep", &command->mirror.keep_ms);
+    if (at == MAX_AGE)
         return cli_read_duration(&command->cli, "max-age", &command->age_max_ms);
-    if (at == MIRROR_BANDWIDTH && dfs_rate_parse(value, &command->bytes_per_s, &why) != DFS_OK)
+    if (at == BANDWIDTH && dfs_rate_parse(value, &command->bytes_per_s, &why) != DFS_OK)
         return cli_bad_usage(&command->cli, "--bandwidth: %s", why.text);
-    if (at == MIRROR_BANDWIDTH && command->bytes_per_s <= 0)
+    if (at == BANDWIDTH && command->bytes_per_s <= 0)
         return cli_bad_usage(&command->cli, "--bandwidth must be above 0; omit it for no limit");
-    if (at == MIRROR_TO_PROFILE)
+    if (at == TO_PROFILE)
         command->to_profile = value;
-    if (at == MIRROR_ONLY)
-        command->options.only = value;
-    command->is_local |= at == MIRROR_LOCAL;
-    command->options.must_exist |= at == MIRROR_EXISTING;
-    command->options.verifies |= at == MIRROR_VERIFY;
+    if (at == ONLY)
+        command->mirror.only = value;
     return -1;
 }
 
@@ -80,13 +73,18 @@ static int read_command(struct command *command, int argc, char **argv)
     rc = cli_check_arguments(cli, 2, 2, cli->options.arguments_count == 0 ? "argument DIR" : "argument TARGET");
     if (rc >= 0)
         return rc;
-    if (command->is_local == (command->to_profile != NULL))
+    if (command->has[LOCAL] == (command->to_profile != NULL))
         return cli_bad_usage(cli, "say where TARGET is, with either --local or --to-profile FILE");
-    command->options.target = cli->options.arguments[1];
-    if (command->options.target[0] == '\0' || (!command->is_local && command->to_profile[0] == '\0'))
+    if ((command->has[ADOPT] || command->has[REPAIR]) &&
+        (command->has[LOCAL] || command->has[KEEP] || command->has[EXISTING] ||
+         (command->has[REPAIR] && (command->has[ADOPT] || command->has[VERIFY]))))
+        return cli_bad_usage(
+            cli, "--adopt and --repair exclude each other, --local, --keep and --existing, and --repair also --verify");
+    command->mirror.store.path = cli->options.arguments[1];
+    if (command->mirror.store.path[0] == '\0' || (!command->has[LOCAL] && command->to_profile[0] == '\0'))
         return cli_bad_usage(cli, "the target or its profile is empty; name a new or empty directory");
     rc = cli_take_folder(cli, cli->options.arguments[0], command->directory);
-    return rc >= 0 || command->is_local ? rc : cli_take_folder(cli, command->options.target, command->target);
+    return rc >= 0 || command->has[LOCAL] ? rc : cli_take_folder(cli, command->mirror.store.path, command->target);
 }
 
 static void take_cluster(void *ctx, const struct dfs_client_result *result)
@@ -111,8 +109,8 @@ static enum dfs_status check_other(struct command *command, const struct dfs_id 
     if (status != DFS_OK)
         return status;
     command->is_same_cluster = dfs_id_equal(&cluster, source);
-    if (command->is_same_cluster &&
-        (tree_contains(command->directory, command->target) || tree_contains(command->target, command->directory)))
+    if (command->is_same_cluster && (dfs_tree_contains(command->directory, command->target) ||
+                                     dfs_tree_contains(command->target, command->directory)))
         return fault_set(DFS_BAD_USAGE, "the directory and the target overlap; choose a target outside the directory");
     (void)remote_call(&remote, DFS_CLIENT_FEATURES, NULL, take_features, &features);
     if ((features & DFS_FEATURE_SNAPSHOTS) == 0)
@@ -121,60 +119,67 @@ static enum dfs_status check_other(struct command *command, const struct dfs_id 
     return DFS_OK;
 }
 
-/* A timer must not report success while nothing is protected. */
-static enum dfs_status check_any(const struct tree_snapshots *snapshots, const char *only)
+/* A timer must not report success while nothing is protected, or after the snapshots have stopped. */
+static enum dfs_status check_newest(const struct mirror *mirror, uint64_t age_max_ms)
 {
-    for (size_t i = 0; i < snapshots->count; i++)
-        if (strncmp(snapshots->at[i].name, only, strlen(only)) == 0)
-            return DFS_OK;
-    if (snapshots->count > 0)
-        return fault_set(DFS_NOT_FOUND, "no snapshot's name begins with \"%s\"; see dfs snapshot list", only);
-    return fault_set(DFS_NOT_FOUND, "the directory has no snapshots; use dfs snapshot create or dfs snapshot schedule");
+    const struct tree_snapshot *newest = mirror_newest(mirror);
+
+    if (newest == NULL && mirror->snapshots.count > 0)
+        return fault_set(DFS_NOT_FOUND, "no snapshot's name begins with \"%s\"; see dfs snapshot list", mirror->only);
+    if (newest == NULL)
+        return fault_set(DFS_NOT_FOUND,
+                         "the directory has no snapshots; use dfs snapshot create or dfs snapshot schedule");
+    if (age_max_ms > 0 && newest->created_ms + age_max_ms < dfs_real_wall() / DFS_MILLISECONDS)
+        return fault_set(DFS_NOT_FOUND,
+                         "the newest snapshot is older than --max-age; check its schedule with dfs snapshot list");
+    return DFS_OK;
 }
 
-/* A timer must not report success after the snapshots have stopped. */
-static enum dfs_status check_age(const struct tree_snapshots *snapshots, const char *only, uint64_t age_max_ms)
+static int run(struct command *command)
 {
-    const uint64_t now_ms = dfs_real_wall() / DFS_MILLISECONDS;
+    struct mirror *mirror = &command->mirror;
+    struct store *store = &mirror->store;
+    const bool *has = command->has;
 
-    for (size_t i = 0; i < snapshots->count; i++)
-        if (strncmp(snapshots->at[i].name, only, strlen(only)) == 0 &&
-            snapshots->at[i].created_ms + age_max_ms >= now_ms)
-            return DFS_OK;
-    return fault_set(DFS_NOT_FOUND,
-                     "the newest snapshot is older than --max-age; check its schedule with dfs snapshot list");
-}
+    *store = (struct store){has[LOCAL] ? &store_local : &store_cluster,
+                            has[LOCAL] ? store->path : command->target,
+                            {&command->other, &command->source},
+                            .fd = -1};
+    mirror->how = (struct tree_run){{.staging = store->staging,
+                                     .bytes_per_s = (uint64_t)command->bytes_per_s,
+                                     .put.durability = DFS_DURABILITY_SYNC,
+                                     .mode = has[DRY_RUN] ? DFS_SYNC_DRY_RUN : DFS_SYNC_COPY,
+                                     .removes = true,
+                                     .repairs = has[REPAIR]},
+                                    {&command->source, has[LOCAL] ? NULL : &command->other},
+                                    "MIRROR",
+                                    "",
+                                    &store->fd,
+                                    command->cli.json,
+                                    has[DRY_RUN],
+                                    .tend = lease_tend,
+                                    .tend_ctx = &store->lease};
+    mirror->directory = command->directory;
+    mirror->must_exist = has[EXISTING];
+    mirror->verifies = has[VERIFY] && !has[DRY_RUN];
+    mirror->discards = has[DISCARD];
+    mirror->is_dry = has[DRY_RUN];
+    if (mirror_snapshots(mirror) != DFS_OK || check_newest(mirror, 0) != DFS_OK)
+        return fault_report("MIRROR", mirror->directory);
+    if (!has[LOCAL] && check_other(command, &mirror->snapshots.cluster) != DFS_OK)
+        return fault_report("MIRROR", store->path);
+    const int rc = has[ADOPT] || has[REPAIR] ? mirror_adopt(mirror) : mirror_run(mirror);
 
-static int run(void *ctx)
-{
-    struct command *command = ctx;
-    struct mirror_options options = command->options;
-    struct tree_snapshots snapshots;
-    int rc;
-
-    options.source = &(struct remote){.session = &command->source};
-    options.directory = command->directory;
-    options.json = command->cli.json;
-    options.store = command->is_local ? store_local(options.target) : store_cluster(&command->other, command->target);
-    options.store->target->meter.bytes_per_s = (uint64_t)command->bytes_per_s;
-    if (mirror_snapshots(&options, &snapshots) != DFS_OK || check_any(&snapshots, options.only) != DFS_OK)
-        rc = fault_report("MIRROR", options.directory);
-    else if (!command->is_local && check_other(command, &snapshots.cluster) != DFS_OK)
-        rc = fault_report("MIRROR", options.target);
-    else
-        rc = mirror_run(&options, &snapshots);
-    if (rc == 0 && command->age_max_ms > 0 && check_age(&snapshots, options.only, command->age_max_ms) != DFS_OK)
-        rc = fault_report("MIRROR", options.directory);
+    if (rc == 0 && has[MAX_AGE] && check_newest(mirror, command->age_max_ms) != DFS_OK)
+        return fault_report("MIRROR", mirror->directory);
     if (rc == 0 && command->is_same_cluster)
         (void)fputs("dfs: mirror: warning: the target is in the same cluster, and would be lost with it\n", stderr);
-    options.store->ops->close(options.store);
-    tree_snapshots_close(&snapshots);
     return rc;
 }
 
 int cli_mirror(int argc, char **argv)
 {
-    struct command command = {.options.only = ""};
+    struct command command = {.mirror.only = ""};
     int rc = read_command(&command, argc, argv);
 
     if (rc >= 0)
@@ -185,10 +190,11 @@ int cli_mirror(int argc, char **argv)
     rc = cli_session_open(&command.source, &command.cli, true, "MIRROR");
     if (rc != 0)
         return rc;
-    if (!command.is_local)
+    if (!command.has[LOCAL])
         rc = cli_session_open(&command.other, &other, true, "MIRROR (target)");
     if (rc == 0)
-        rc = remote_run(&command.source, command.is_local ? NULL : &command.other, run, &command);
+        rc = run(&command);
+    tree_snapshots_close(&command.mirror.snapshots);
     if (command.other.dfs != NULL)
         cli_session_close(&command.other);
     cli_session_close(&command.source);

@@ -312,8 +312,7 @@ static int show(const struct cli_options *cli, const char *folder, const char *d
 
     if (rc != 0)
         return rc;
-    rc =
-        remote_run(&session, NULL, read_and_print, &(struct listing){{.session = &session}, folder, doomed, cli->json});
+    rc = read_and_print(&(struct listing){{.session = &session}, folder, doomed, cli->json});
     cli_session_close(&session);
     return rc;
 }

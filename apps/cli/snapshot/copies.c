@@ -1,6 +1,5 @@
 #include "apps/cli/snapshot/copies.h"
 
-#include "apps/cli/snapshot/store.h"
 #include "core/base/mem.h"
 #include "core/wire/snapshot.h"
 
@@ -10,8 +9,9 @@
 
 static bool is_newer(const struct copy *copy, const struct copy *other)
 {
-    return dfs_id_equal(&copy->cluster, &other->cluster) && copy->tick > other->tick &&
-           copy->created_ms >= other->created_ms;
+    if (!dfs_id_equal(&copy->cluster, &other->cluster))
+        return other->is_incomplete && copy->copied_ms > other->copied_ms;
+    return copy->tick > other->tick && copy->created_ms >= other->created_ms;
 }
 
 size_t copies_add(struct copies *copies, const struct copy *copy)
@@ -30,55 +30,82 @@ void copies_drop(struct copies *copies, size_t index)
     memmove(&copies->at[index], &copies->at[index + 1], (--copies->count - index) * sizeof *copies->at);
 }
 
-static bool decode_copy(const json_t *object, struct copy *ret_copy)
-{
-    const char *name = json_string_value(json_object_get(object, "name"));
-    const char *cluster = json_string_value(json_object_get(object, "cluster"));
+static const char *const list_keys[] = {"copies", "incomplete"};
 
-    *ret_copy = (struct copy){.tick = (uint64_t)json_integer_value(json_object_get(object, "tick")),
-                              .created_ms = (uint64_t)json_integer_value(json_object_get(object, "created_ms")),
-                              .folder = (uint64_t)json_integer_value(json_object_get(object, "folder")),
-                              .copied_ms = (uint64_t)json_integer_value(json_object_get(object, "copied_ms"))};
-    if (name == NULL || cluster == NULL || dfs_snapshot_name_fault(dfs_text_of(name)) != NULL)
+static bool decode_copy(json_t *object, bool is_incomplete, struct copies *copies)
+{
+    struct copy copy = {.is_incomplete = is_incomplete,
+                        .is_confirmed = json_is_true(json_object_get(object, "confirmed")),
+                        .is_loaded = true};
+    const char *name;
+    const char *cluster;
+
+    if (json_unpack(object, "{s:s, s:s, s:I, s?I, s?I, s:I}", "name", &name, "cluster", &cluster, "tick", &copy.tick,
+                    "created_ms", &copy.created_ms, "folder", &copy.folder, "copied_ms", &copy.copied_ms) != 0 ||
+        dfs_snapshot_name_fault(dfs_text_of(name)) != NULL || !dfs_id_parse(cluster, &copy.cluster))
         return false;
-    (void)snprintf(ret_copy->name, sizeof ret_copy->name, "%s", name);
-    return ret_copy->tick != 0 && ret_copy->copied_ms != 0 && dfs_id_parse(cluster, &ret_copy->cluster);
+    (void)snprintf(copy.name, sizeof copy.name, "%s", name);
+    (void)copies_add(copies, &copy);
+    return copy.tick != 0 && copy.copied_ms != 0;
 }
 
-enum dfs_status copies_decode(const json_t *state, const char *directory, struct copies *ret_copies)
+bool copies_decode(const json_t *state, struct copies *copies)
 {
-    const char *source = json_string_value(json_object_get(state, "directory"));
-    const json_t *list = json_object_get(state, "copies");
-    struct copy copy;
+    const char *tree = json_string_value(json_object_get(state, "tree"));
+    const struct copy *last = NULL;
+    bool is_good = json_integer_value(json_object_get(state, "dfs_mirror")) == FORMAT &&
+                   json_is_string(json_object_get(state, "directory")) &&
+                   json_is_array(json_object_get(state, "copies"));
 
-    *ret_copies = (struct copies){.at = NULL};
-    if (json_integer_value(json_object_get(state, "dfs_mirror")) != FORMAT || source == NULL || !json_is_array(list))
-        return fault_set(DFS_BAD_USAGE, STORE_DAMAGED_WORDS);
-    if (strcmp(source, directory) != 0)
-        return fault_set(DFS_BAD_USAGE, "the target is a mirror of \"/%s\"; give each directory its own target",
-                         source);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        if (!decode_copy(json_array_get(list, i), &copy))
-            return fault_set(DFS_BAD_USAGE, STORE_DAMAGED_WORDS);
-        (void)copies_add(ret_copies, &copy);
-    }
-    return DFS_OK;
+    *copies = (struct copies){copies->at, .working = (uint64_t)json_integer_value(json_object_get(state, "working")),
+                              .is_mixed = json_is_true(json_object_get(state, "mixed")),
+                              .lacks_origins = json_is_true(json_object_get(state, "lacks_origins"))};
+    for (size_t list = 0; list < 2; list++)
+        for (size_t i = 0; is_good && i < json_array_size(json_object_get(state, list_keys[list])); i++)
+            is_good = decode_copy(json_array_get(json_object_get(state, list_keys[list]), i), list == 1, copies);
+    copies->count *= is_good;
+    for (size_t i = 0; i < copies->count; i++)
+        last = last == NULL || copies->at[i].copied_ms >= last->copied_ms ? &copies->at[i] : last;
+    (void)snprintf(copies->tree, sizeof copies->tree, "%s", tree != NULL ? tree : last != NULL ? last->name : "");
+    return is_good;
 }
 
 json_t *copies_encode(const struct copies *copies, const char *directory)
 {
-    json_t *list = json_array();
+    json_t *state =
+        json_pack("{s:i, s:s, s:[], s:[], s:s, s:I, s:b, s:b}", "dfs_mirror", FORMAT, "directory", directory,
+                  list_keys[0], list_keys[1], "tree", copies->tree, "working", (json_int_t)copies->working, "mixed",
+                  copies->is_mixed, "lacks_origins", copies->lacks_origins);
 
     for (size_t i = 0; i < copies->count; i++) {
         const struct copy *copy = &copies->at[i];
 
-        (void)json_array_append_new(list,
-                                    json_pack("{s:s, s:o, s:I, s:I, s:I, s:I}", "name", copy->name, "cluster",
+        (void)json_array_append_new(json_object_get(state, list_keys[copy->is_incomplete]),
+                                    json_pack("{s:s, s:o, s:I, s:I, s:I, s:I, s:b}", "name", copy->name, "cluster",
                                               cli_json_id(&copy->cluster), "tick", (json_int_t)copy->tick, "created_ms",
                                               (json_int_t)copy->created_ms, "folder", (json_int_t)copy->folder,
-                                              "copied_ms", (json_int_t)copy->copied_ms));
+                                              "copied_ms", (json_int_t)copy->copied_ms, "confirmed",
+                                              copy->is_confirmed));
     }
-    return json_pack("{s:i, s:s, s:o}", "dfs_mirror", FORMAT, "directory", directory, "copies", list);
+    return state;
+}
+
+const struct copy *copies_named(const struct copies *copies, const char *name)
+{
+    for (size_t i = 0; i < copies->count; i++)
+        if (strcmp(copies->at[i].name, name) == 0)
+            return &copies->at[i];
+    return NULL;
+}
+
+const struct copy *copies_of(const struct copies *copies, const struct tree_snapshots *snapshots,
+                             const struct tree_snapshot *snapshot)
+{
+    for (size_t i = 0; i < copies->count; i++)
+        if (copies->at[i].tick == snapshot->tick && copies->at[i].created_ms == snapshot->created_ms &&
+            dfs_id_equal(&copies->at[i].cluster, &snapshots->cluster))
+            return &copies->at[i];
+    return NULL;
 }
 
 const struct tree_snapshot *copy_original(const struct copy *copy, const struct tree_snapshots *snapshots)
@@ -99,7 +126,7 @@ const struct copy *copies_nearest(const struct copies *copies, const struct tree
         const struct copy *copy = &copies->at[i];
         const uint64_t distance = copy->tick > tick ? copy->tick - tick : tick - copy->tick;
 
-        if (distance < least && copy_original(copy, snapshots) != NULL) {
+        if (distance < least && !copy->is_incomplete && copy_original(copy, snapshots) != NULL) {
             nearest = copy;
             least = distance;
         }

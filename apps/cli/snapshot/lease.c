@@ -11,7 +11,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define VALID_NS (5 * DFS_SECONDS)
 #define TAKE_OVER_NS (15 * DFS_SECONDS) /* the rest is for the holder's requests in flight */
 #define WATCH_NS (250 * DFS_MILLISECONDS)
 #define FILE_BYTES_MAX (64u << 20)
@@ -19,17 +18,19 @@
 
 enum dfs_status json_file_read(const struct remote *remote, struct json_file *file, json_t **ret_value)
 {
-    struct tree_item item;
-    enum dfs_status status = tree_look(&(struct tree){.remote = remote, .path = ""}, file->path, &item);
+    struct dfs_tree_entry entry;
+    enum dfs_status status = remote_look(remote, (struct dfs_w_past){.tick = 0}, file->path, DFS_KIND_FILE, &entry);
+    const struct dfs_w_item item = entry.item;
+    const struct dfs_client_get get = {file->path, .last = DFS_SIZE_UNKNOWN, .file = item.file};
 
     *ret_value = NULL;
     file->version = item.version;
-    dfs_free(item.target);
     if (status != DFS_OK || item.kind != DFS_KIND_FILE || item.size_bytes > FILE_BYTES_MAX)
         return status == DFS_NOT_FOUND ? DFS_OK : status;
     char *text = dfs_alloc(item.size_bytes);
 
-    status = remote_read(remote, file->path, &item.file, 0, (uint8_t *)text, item.size_bytes);
+    status = remote_transfer(remote, DFS_CLIENT_GET, &get,
+                             &(struct dfs_sync_data){(uint8_t *)text, .count = item.size_bytes}, NULL, NULL);
     if (status == DFS_OK)
         *ret_value = json_loadb(text, item.size_bytes, 0, NULL);
     dfs_free(text);
@@ -51,8 +52,11 @@ enum dfs_status json_file_write(const struct remote *remote, struct json_file *f
                                        .size_bytes = strlen(text),
                                        .durability = DFS_DURABILITY_SYNC,
                                        .precondition = file->version != 0 ? DFS_IF_VERSION : DFS_IF_ABSENT,
-                                       .if_version = file->version};
-    const enum dfs_status status = remote_write(remote, put, text, take_version, file);
+                                       .if_version = file->version,
+                                       .rereadable = true};
+    const enum dfs_status status =
+        remote_transfer(remote, DFS_CLIENT_PUT, &put, &(struct dfs_sync_data){(uint8_t *)text, .count = put.size_bytes},
+                        take_version, file);
 
     free(text);
     return status == DFS_PRECONDITION_FAILED || status == DFS_EXISTS ? fault_set(DFS_LOCKED, STORE_LOCKED_WORDS)
@@ -84,16 +88,31 @@ static bool may_be_held(const json_t *lock)
     return host[0] == '\0' || strcmp(host, this_host(own)) != 0 || kill(pid, 0) == 0 || errno != ESRCH;
 }
 
-enum dfs_status lease_renew(struct lease *lease, json_t *value, bool releases)
+static enum dfs_status renew(struct lease *lease, bool releases)
 {
     const dfs_time_ns began = dfs_real_mono();
     char host[HOST_BYTES];
     json_t *lock =
-        json_pack("{s:s, s:i, s:O?}", "host", this_host(host), "pid", releases ? 0 : getpid(), "value", value);
+        json_pack("{s:s, s:i, s:O?}", "host", this_host(host), "pid", releases ? 0 : getpid(), "value", lease->value);
     const enum dfs_status status = json_file_write(&lease->remote, &lease->file, lock);
 
-    lease->valid_until = status == DFS_OK && !releases ? began + VALID_NS : 0;
+    lease->renewed_at = status == DFS_OK ? began : lease->renewed_at;
     json_decref(lock);
+    return status;
+}
+
+enum dfs_status lease_tend(void *lease)
+{
+    const dfs_time_ns renewed_at = ((const struct lease *)lease)->renewed_at;
+
+    return renewed_at != 0 && dfs_real_mono() > renewed_at + DFS_SECONDS ? renew(lease, false) : DFS_OK;
+}
+
+enum dfs_status lease_release(struct lease *lease)
+{
+    const enum dfs_status status = lease->renewed_at != 0 ? renew(lease, true) : DFS_OK;
+
+    json_decref(lease->value);
     return status;
 }
 
@@ -107,18 +126,18 @@ static enum dfs_status wait_until_free(struct lease *lease, json_t **ret_lock)
     while (status == DFS_OK && may_be_held(*ret_lock)) {
         if (lease->file.version != version)
             return fault_set(DFS_LOCKED, STORE_LOCKED_WORDS);
-        if (remote_is_stopped())
+        if (remote_is_stopped(&lease->remote))
             return fault_set(DFS_ABORTED, "cancelled");
         if (dfs_real_mono() > until)
             break;
-        remote_sleep(WATCH_NS);
+        (void)usleep(WATCH_NS / 1000);
         json_decref(*ret_lock);
         status = json_file_read(&lease->remote, &lease->file, ret_lock);
     }
     return status;
 }
 
-enum dfs_status lease_take(struct lease *lease, json_t **ret_value)
+enum dfs_status lease_take(struct lease *lease)
 {
     enum dfs_status status = DFS_LOCKED;
     bool is_free = true;
@@ -129,9 +148,9 @@ enum dfs_status lease_take(struct lease *lease, json_t **ret_value)
 
         status = wait_until_free(lease, &lock);
         is_free = status == DFS_OK;
-        if (is_free)
-            status = lease_renew(lease, json_object_get(lock, "value"), false);
-        *ret_value = status == DFS_OK ? json_incref(json_object_get(lock, "value")) : NULL;
+        json_decref(lease->value);
+        lease->value = json_incref(json_object_get(lock, "value"));
+        status = is_free ? renew(lease, false) : status;
         json_decref(lock);
     }
     return status;

@@ -8,10 +8,10 @@
 #ifndef DFS_APPS_CLI_LEASE_H
 #define DFS_APPS_CLI_LEASE_H
 
-#include "apps/cli/snapshot/tree.h"
+#include "apps/cli/sync/remote.h"
 
 struct json_file {
-    char path[TREE_PATH_BYTES];
+    char path[DFS_TREE_PATH_BYTES];
     uint64_t version; /* as last read or written; 0: it does not exist */
 };
 
@@ -23,11 +23,13 @@ enum dfs_status json_file_write(const struct remote *remote, struct json_file *f
 struct lease {
     struct remote remote; /* for the file itself */
     struct json_file file;
-    _Atomic dfs_time_ns valid_until; /* for struct remote */
+    dfs_time_ns renewed_at; /* 0: it is not held */
+    json_t *value;          /* the file carries it from each holder to the next; may be NULL */
 };
 
-/* The file carries a value from each holder to the next, which may be NULL. LOCKED: the holder is alive. */
-enum dfs_status lease_take(struct lease *lease, json_t **ret_value);
-enum dfs_status lease_renew(struct lease *lease, json_t *value, bool releases);
+/* LOCKED: the holder is alive, or another run has taken over. The last two do nothing unless the lease is held. */
+enum dfs_status lease_take(struct lease *lease);
+enum dfs_status lease_tend(void *lease); /* before each request */
+enum dfs_status lease_release(struct lease *lease);
 
 #endif

@@ -93,23 +93,6 @@ enum dfs_status tree_snapshots_ever(const struct remote *remote, const char *dir
     return read_pages(remote, directory, &(struct pages){.list = ret_list, .may_be_removed = true});
 }
 
-struct whole {
-    struct remote remote;
-    struct tree_snapshots *list;
-};
-
-static int read_whole(void *ctx)
-{
-    struct whole *whole = ctx;
-
-    return tree_snapshots(&whole->remote, NULL, whole->list) == DFS_OK ? 0 : fault_report("SNAPSHOTS", "/");
-}
-
-int tree_snapshots_of_session(struct cli_session *session, struct tree_snapshots *ret_list)
-{
-    return remote_run(session, NULL, read_whole, &(struct whole){{.session = session}, ret_list});
-}
-
 void tree_snapshots_close(struct tree_snapshots *list)
 {
     for (size_t i = 0; i < list->count; i++)

@@ -2,7 +2,7 @@
 #ifndef DFS_APPS_CLI_SNAPSHOT_LISTING_H
 #define DFS_APPS_CLI_SNAPSHOT_LISTING_H
 
-#include "apps/cli/snapshot/remote.h"
+#include "apps/cli/sync/remote.h"
 
 struct tree_snapshot {
     char name[DFS_SNAPSHOT_NAME_BYTES_MAX + 1];
@@ -32,13 +32,19 @@ enum dfs_status tree_snapshots(const struct remote *remote, const char *director
 /* The same, but the directory may have been removed since. */
 enum dfs_status tree_snapshots_ever(const struct remote *remote, const char *directory,
                                     struct tree_snapshots *ret_list);
-/* Lists all, for a caller without threads. Returns 0, or the exit code after printing a failure. */
-int tree_snapshots_of_session(struct cli_session *session, struct tree_snapshots *ret_list);
 void tree_snapshots_close(struct tree_snapshots *list);
 /* The one that DIRECTORY/.snapshots shows under this name, or NULL. */
 const struct tree_snapshot *tree_snapshot_named(const struct tree_snapshots *list, const char *name);
 /* Drops those of the ancestors. */
 void tree_snapshots_keep_own(struct tree_snapshots *list, const char *directory);
+
+/* The directory in this snapshot, or with NULL the live one. */
+static inline struct dfs_sync_tree tree_snapshot_tree(enum dfs_site site, const char *path,
+                                                      const struct tree_snapshot *snapshot)
+{
+    return (struct dfs_sync_tree){
+        site, path, .past = {snapshot != NULL ? snapshot->tick : 0, .folder = snapshot != NULL ? snapshot->folder : 0}};
+}
 
 /* Appends an object for each schedule to `array`. `directory` is as above. */
 enum dfs_status tree_schedules(const struct remote *remote, const char *directory, json_t *array);

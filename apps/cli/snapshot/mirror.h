@@ -1,25 +1,41 @@
-/* mirror.h - one run of dfs mirror: copies the missing snapshots, verifies, and removes expired copies. */
+/* mirror.h - one run of dfs mirror. */
 #ifndef DFS_APPS_CLI_MIRROR_H
 #define DFS_APPS_CLI_MIRROR_H
 
+#include "apps/cli/snapshot/copies.h"
 #include "apps/cli/snapshot/store.h"
+#include "apps/cli/sync/run.h"
 
-struct mirror_options {
-    const struct remote *source;
+struct mirror {
+    /* From the command. */
+    struct tree_run how; /* what all its runs of the engine have in common */
+    struct store store;
     const char *directory;
-    struct store *store;
-    const char *target; /* for messages */
-    const char *only;   /* the prefix of the snapshots' names */
-    uint64_t keep_ms;   /* 0: forever */
-    bool must_exist;
-    bool verifies;
-    bool json;
+    const char *only; /* the prefix of the snapshots' names */
+    uint64_t keep_ms; /* 0: forever */
+    bool must_exist, verifies, discards, is_dry;
+    struct tree_snapshots snapshots;
+
+    struct copies copies;
+    bool is_of_copies; /* the directory is the work area of another mirror */
 };
 
-/* The snapshots that can be copied. Close the list also after a failure. */
-enum dfs_status mirror_snapshots(const struct mirror_options *options, struct tree_snapshots *ret_snapshots);
+/* Lists the snapshots that can be copied into `snapshots`. The second returns the newest chosen one, or NULL. */
+enum dfs_status mirror_snapshots(struct mirror *mirror);
+const struct tree_snapshot *mirror_newest(const struct mirror *mirror);
 
-/* Keeps `snapshots`, a result of mirror_snapshots, up to date. Returns the exit code. */
-int mirror_run(const struct mirror_options *options, struct tree_snapshots *snapshots);
+/* All these return the exit code. This one copies the missing snapshots, verifies, and removes expired copies. */
+int mirror_run(struct mirror *mirror);
+/* adopt.c: the target is an ordinary directory. */
+int mirror_adopt(struct mirror *mirror);
+
+/* mirror_copy.c */
+int mirror_save(struct mirror *mirror);
+int mirror_drop(struct mirror *mirror, const struct copy *copy);
+int mirror_copy(struct mirror *mirror, const struct tree_snapshot *snapshot); /* an incomplete copy gives 0 too */
+int mirror_reset(struct mirror *mirror, const struct copy *copy); /* makes a cluster's work area equal to it */
+int mirror_verify(struct mirror *mirror, const struct tree_snapshot *snapshot, struct dfs_sync_tree copy,
+                  const char *name);
+void mirror_print(const struct mirror *mirror, const char *event, const char *name);
 
 #endif

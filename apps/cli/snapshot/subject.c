@@ -1,25 +1,24 @@
 #include "apps/cli/snapshot/subject.h"
 
-static int run(void *ctx)
-{
-    struct subject *subject = ctx;
-    const int rc = tree_snapshots(&subject->remote, subject->directory, &subject->snapshots) == DFS_OK
-                       ? subject->run(subject)
-                       : fault_report(subject->verb, subject->directory);
-
-    tree_snapshots_close(&subject->snapshots);
-    return rc;
-}
+#include "core/wire/snapshot.h"
 
 int subject_run(struct subject *subject, int argc, char **argv)
 {
-    static const struct dfs_option list[] = {CLI_OPTIONS};
+    static const struct dfs_option list[] = {
+        {"dry-run", 0, NULL, "list what would be added (+), modified (M), removed (-) or renamed (R)"}, CLI_OPTIONS};
     struct cli_options *cli = &subject->cli;
     struct cli_session session;
+    const struct dfs_sync_tree live = {DFS_SITE_FIRST, .path = subject->directory};
+    struct tree_run run = {
+        {{live, live}, .mode = DFS_SYNC_DRY_RUN, .removes = true}, {&session, NULL}, subject->verb, .shown = live.path};
     int least = 0;
+    int at;
 
-    cli_options_init(cli, subject->command, list, sizeof list / sizeof list[0]);
-    if (cli_options_next(cli, argc, argv) == DFS_OPTIONS_BAD)
+    cli_options_init(cli, subject->command, list + !subject->has_dry_run,
+                     sizeof list / sizeof list[0] - !subject->has_dry_run);
+    while ((at = cli_options_next(cli, argc, argv)) >= 0)
+        run.lists = true;
+    if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     while (least < 3 && subject->arguments[least] != NULL)
         least++;
@@ -33,43 +32,50 @@ int subject_run(struct subject *subject, int argc, char **argv)
     rc = cli_session_open(&session, cli, true, subject->verb);
     if (rc != 0)
         return rc;
-    subject->remote.session = &session;
-    rc = remote_run(&session, NULL, run, subject);
-    subject->remote.session = NULL;
+    run.json = cli->json;
+    rc = tree_snapshots_ever(&run.remote, subject->directory, &subject->snapshots) == DFS_OK
+             ? subject->run(subject, &run)
+             : fault_report(subject->verb, subject->directory);
+    tree_snapshots_close(&subject->snapshots);
     cli_session_close(&session);
     return rc;
 }
 
 /* A stolen account must not be able to pass its own snapshot off as a protected one. */
-static const struct tree_snapshot *hidden_by(const struct tree_snapshots *list, const struct tree_snapshot *snapshot)
+static enum dfs_status check_hidden(const struct tree_snapshots *list, const struct tree_snapshot *snapshot)
 {
     for (size_t i = 0; snapshot != NULL && !snapshot->is_protected && i < list->count; i++)
         if (list->at[i].is_protected && strcmp(list->at[i].name, snapshot->name) == 0)
-            return &list->at[i];
-    return NULL;
+            return fault_set(
+                DFS_EXISTS, "the snapshot \"%s\" by %s hides a protected one of /%s; delete it, or name that directory",
+                snapshot->name, snapshot->account, list->at[i].path);
+    return DFS_OK;
 }
 
-bool subject_open_snapshot(const struct subject *subject, const struct tree_snapshot *snapshot, struct tree *ret_tree)
+bool subject_open(const struct subject *subject, const char *name, struct dfs_sync_tree *ret_tree)
 {
-    if (tree_open(&subject->remote, subject->directory, snapshot, ret_tree) == DFS_OK)
-        return true;
-    (void)fault_report(subject->verb, subject->directory);
-    return false;
-}
+    const struct tree_snapshot *snapshot = tree_snapshot_named(&subject->snapshots, name);
 
-bool subject_open(const struct subject *subject, const char *name, struct tree *ret_tree)
-{
-    const struct tree_snapshot *snapshot = name != NULL ? tree_snapshot_named(&subject->snapshots, name) : NULL;
-    const struct tree_snapshot *hidden = hidden_by(&subject->snapshots, snapshot);
-
-    if (hidden != NULL)
-        (void)fault_set(DFS_EXISTS,
-                        "the snapshot \"%s\" by %s hides a protected one of /%s; delete it, or name that directory",
-                        name, snapshot->account, hidden->path);
-    else if (name != NULL && snapshot == NULL)
+    *ret_tree = tree_snapshot_tree(DFS_SITE_FIRST, subject->directory, snapshot);
+    if (snapshot == NULL)
         (void)fault_set(DFS_NOT_FOUND, "there is no snapshot \"%s\" of this directory; see dfs snapshot list", name);
-    else
-        return subject_open_snapshot(subject, snapshot, ret_tree);
-    (void)fault_report(subject->verb, subject->directory);
-    return false;
+    return (snapshot != NULL && check_hidden(&subject->snapshots, snapshot) == DFS_OK) ||
+           fault_report(subject->verb, subject->directory) == 0;
+}
+
+bool subject_check_path(const struct remote *remote, const char *path)
+{
+    char directory[DFS_TREE_PATH_BYTES];
+    char *name = strstr(dfs_tree_path("", path, directory), "/" DFS_SNAPSHOTS_NAME "/");
+    struct tree_snapshots list;
+
+    if (name == NULL)
+        return true;
+    name[0] = '\0';
+    name += sizeof DFS_SNAPSHOTS_NAME + 1;
+    (void)tree_snapshots(remote, directory, &list);
+    const enum dfs_status status = check_hidden(&list, tree_snapshot_named(&list, strsep(&name, "/")));
+
+    tree_snapshots_close(&list);
+    return status == DFS_OK || fault_report("COPY", path) == 0;
 }

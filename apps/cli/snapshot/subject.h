@@ -2,7 +2,8 @@
 #ifndef DFS_APPS_CLI_SUBJECT_H
 #define DFS_APPS_CLI_SUBJECT_H
 
-#include "apps/cli/snapshot/tree.h"
+#include "apps/cli/snapshot/listing.h"
+#include "apps/cli/sync/run.h"
 
 struct subject {
     /* From the command. */
@@ -10,19 +11,21 @@ struct subject {
     const char *verb;
     const char *arguments[3]; /* what each required one is called, from DIR on */
     int arguments_max;
-    int (*run)(struct subject *subject); /* in a thread of remote.h; returns the exit code */
+    /* Gets a run that compares the live directory with itself, and returns the exit code. */
+    int (*run)(struct subject *subject, struct tree_run *run);
+    bool has_dry_run; /* that option sets run->lists */
 
     struct cli_options cli;
     char directory[DFS_PATH_BYTES_MAX + 1];
-    struct remote remote;
+    char only[DFS_PATH_BYTES_MAX + 1];
     struct tree_snapshots snapshots;
 };
 
 /* Returns the exit code. */
 int subject_run(struct subject *subject, int argc, char **argv);
 
-/* Opens the snapshot of this name, or with NULL the live tree. Prints a failure. */
-bool subject_open(const struct subject *subject, const char *name, struct tree *ret_tree) DFS_MUST_CHECK;
-bool subject_open_snapshot(const struct subject *subject, const struct tree_snapshot *snapshot, struct tree *ret_tree);
+/* Both print why they fail: the snapshot of this name, or the one that the path leads into, hides a protected one. */
+bool subject_open(const struct subject *subject, const char *name, struct dfs_sync_tree *ret_tree) DFS_MUST_CHECK;
+bool subject_check_path(const struct remote *remote, const char *path) DFS_MUST_CHECK;
 
 #endif

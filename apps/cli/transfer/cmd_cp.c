@@ -1,9 +1,7 @@
 /* dfs cp: copies of files and directories within the cluster. */
 #include "apps/cli/files/beside.h"
 #include "apps/cli/files/paths.h"
-#include "apps/cli/files/xattrs.h"
-#include "apps/cli/snapshot/copy_tree.h"
-#include "apps/cli/snapshot/tree.h"
+#include "apps/cli/snapshot/subject.h"
 #include "apps/cli/transfer/transfer.h"
 
 #include <stdio.h>
@@ -99,7 +97,7 @@ static int add_any(struct cp *cp, struct cli_session *session, char *typed, cons
         return rc;
     const struct dfs_fault found = cli_session_find_folder(session, path);
 
-    if (found.status != DFS_OK && (is_out_of_reach(found.status) || tree_is_directory(typed)))
+    if (found.status != DFS_OK && (is_out_of_reach(found.status) || dfs_tree_is_directory(typed)))
         return cli_fail("COPY", found.status,
                         found.status == DFS_NOT_FOUND ? "the source does not exist" : found.words);
     if (found.status != DFS_OK)
@@ -108,23 +106,36 @@ static int add_any(struct cp *cp, struct cli_session *session, char *typed, cons
                                         : paths_target(&cp->cli, target, path, to_path);
     if (rc >= 0)
         return rc;
-    if (tree_contains(path, to_path))
+    if (dfs_tree_contains(path, to_path))
         return cli_bad_usage(&cp->cli, "cannot copy \"/%s\" into itself; choose a target outside it",
                              dfs_quote_text(path).text);
     (void)transfer_add(&cp->directories, path, to_path, 0);
     return -1;
 }
 
+/* Moves the files that have extended attributes to the directories, which the tree engine copies. */
+static void find_xattrs(struct cp *cp, struct cli_session *session)
+{
+    struct transfer files = cp->transfer;
+    struct dfs_tree_entry entry;
+
+    cp->transfer = (struct transfer){0};
+    for (size_t i = 0; i < files.count; i++) {
+        (void)remote_look(&(struct remote){session, NULL}, (struct dfs_w_past){.tick = 0}, files.files[i].local,
+                          DFS_KIND_FILE, &entry);
+        (void)transfer_add(entry.state.has_xattrs != 0 ? &cp->directories : &cp->transfer, files.files[i].local,
+                           files.files[i].path, DFS_SIZE_UNKNOWN);
+    }
+    transfer_close(&files);
+}
+
 static bool is_only_a_file(struct cli_session *session, const char *path)
 {
-    const struct dfs_m_look look = {.path = dfs_text_of(path), .kind = DFS_KIND_FILE};
-    struct cli_job job;
+    struct dfs_tree_entry entry;
 
-    if (path[0] == '\0' || cli_session_find_folder(session, path).status != DFS_NOT_FOUND)
-        return false;
-    cli_session_start(session, &job, DFS_CLIENT_LOOK, &look, NULL, NULL);
-    cli_session_wait(session, &job);
-    return job.result.fault.status == DFS_OK;
+    return remote_look(&(struct remote){session, NULL}, (struct dfs_w_past){.tick = 0}, path, DFS_KIND_ANY, &entry) ==
+               DFS_OK &&
+           entry.item.kind != DFS_KIND_FOLDER;
 }
 
 /* Names the targets as cp does. Returns -1, or the exit code. */
@@ -190,44 +201,69 @@ static int start_file(struct cli_session *session, struct transfer_job *job, voi
     return 0;
 }
 
-static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
+static void print_file(const struct cp *cp, const char *source, const char *target, const struct dfs_result *result,
+                       uint64_t ms)
 {
-    const struct cp *cp = ctx;
-    const struct dfs_result *result = &job->job.result;
     char path[CLI_SHOWN_BYTES];
     char sizes[2][CLI_SIZE_BYTES];
 
     if (cp->cli.json)
-        cli_print_json_line(json_pack("{s:s, s:s, s:o, s:o, s:o, s:o, s:o}", "path", job->file->path, "source",
-                                      job->file->local, "file", cli_json_file(result), "version",
-                                      cli_json_number(result->entry.version), "size", cli_json_number(result->count),
-                                      "transferred", cli_json_number(result->copied_bytes), "ms", cli_json_number(ms)));
+        cli_print_json_line(json_pack("{s:s, s:s, s:o, s:o, s:o, s:o, s:o}", "path", target, "source", source, "file",
+                                      cli_json_file(result), "version", cli_json_number(result->entry.version), "size",
+                                      cli_json_number(result->count), "transferred",
+                                      cli_json_number(result->copied_bytes), "ms", cli_json_number(ms)));
     else
-        (void)printf("%s  version %llu, %s, %s transferred, %llu ms\n", cli_shown(job->file->path, path),
+        (void)printf("%s  version %llu, %s, %s transferred, %llu ms\n", cli_shown(target, path),
                      (unsigned long long)result->entry.version, cli_size(result->count, sizes[0]),
                      cli_size(result->copied_bytes, sizes[1]), (unsigned long long)ms);
 }
 
-/* With -r, a file that is named itself keeps as much as one in a directory. Returns the exit code. */
-static int copy_xattrs(struct cli_session *session, const struct transfer_file *file)
+static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
 {
-    struct dfs_m_set_xattr request = {.path = dfs_text_of(file->path), .kind = DFS_KIND_FILE, .action = DFS_XATTR_SET};
-    struct cli_job job = {.is_done = false};
-    struct dfs_xattrs_text xattrs = {.count = 0};
-    char what[TRANSFER_WHAT_BYTES];
-    struct dfs_xattr xattr;
+    print_file(ctx, job->file->local, job->file->path, &job->job.result, ms);
+}
 
-    (void)snprintf(what, sizeof what, "COPY %s", file->local);
-    job.id = xattrs_start_read(session->dfs, file->local, false, &xattrs, cli_job_done, &job);
-    cli_session_wait(session, &job);
-    /* An older server has none. */
-    int rc = job.result.fault.status == DFS_REFUSED ? 0 : cli_session_end(session, &job, what);
-    struct dfs_text rest = dfs_xattrs_view(&xattrs);
+static void keep_report(struct tree_run *run, const struct dfs_sync_report *report)
+{
+    *(struct dfs_sync_report *)run->ctx = *report;
+}
 
-    for (const char *at = rest.at; rc == 0 && dfs_xattrs_next(&rest, &xattr); at = rest.at) {
-        request.xattr = (struct dfs_text){at, (uint32_t)(rest.at - at)};
-        rc = cli_session_do(session, what, DFS_CLIENT_SET_XATTR, &request, NULL, NULL);
-    }
+/* With -r, a file that is named itself keeps as much as one in a directory. Returns the exit code. */
+static int copy_tree(const struct cp *cp, struct cli_session *session, const struct transfer_file *tree)
+{
+    struct dfs_sync_report last = {.path = NULL};
+    struct tree_run run = {
+        {{{DFS_SITE_FIRST, .path = tree->local}, {DFS_SITE_FIRST, .path = tree->path}},
+         .put = {.durability = cp->how.durability, .precondition = cp->how.if_absent ? DFS_IF_ABSENT : DFS_IF_ANY},
+         .spares = DFS_SPARES_ALL,
+         .is_file = tree->bytes != 0,
+         .overwrites = true,
+         .shares_all = (cp->flags & DFS_COPY_SHARE_ALL) != 0,
+         .freezes = true},
+        {session, NULL},
+        "COPY",
+        tree->path,
+        .json = cp->cli.json,
+        .report = tree->bytes != 0 ? keep_report : NULL,
+        .ctx = &last};
+    const int rc = subject_check_path(&run.remote, tree->local) ? tree_run(&run) : dfs_status_exit_code(DFS_EXISTS);
+    const unsigned long long entries = run.view.seen - 1;
+    struct dfs_result result = tree_result(&last.stored, 0);
+    char shown[CLI_SHOWN_BYTES];
+    char size[CLI_SIZE_BYTES];
+
+    result.copied_bytes = run.view.transferred_bytes;
+    if (rc != 0 && tree_run_changes(&run) > 0)
+        (void)fprintf(stderr, "dfs: cp: the copy is incomplete; to finish it, copy \"%s/.\" to \"%s\"\n",
+                      dfs_quote_text(tree->local).text, dfs_quote_text(tree->path).text);
+    else if (rc == 0 && run.policy.is_file)
+        print_file(cp, tree->local, tree->path, &result, last.took_ns / DFS_MILLISECONDS);
+    else if (rc == 0 && run.json)
+        cli_print_json_line(json_pack("{s:s, s:s, s:o, s:o}", "path", tree->path, "source", tree->local, "entries",
+                                      cli_json_number(entries), "transferred", cli_json_number(result.copied_bytes)));
+    else if (rc == 0)
+        (void)printf("%s/  %llu entr%s, %s transferred\n", cli_shown(tree->path, shown), entries,
+                     entries == 1 ? "y" : "ies", cli_size(result.copied_bytes, size));
     return rc;
 }
 
@@ -235,23 +271,12 @@ static int copy_all(struct cp *cp, struct cli_session *session)
 {
     int worst = transfer_run(session, &cp->transfer, start_file, file_done, cp, !cp->cli.json);
 
-    for (size_t i = 0; cp->is_recursive && i < cp->transfer.count && !session->cancelled; i++) {
-        const struct transfer_file *file = &cp->transfer.files[i];
-        const int rc = file->state == TRANSFER_DONE ? copy_xattrs(session, file) : 0;
-
-        worst = rc > worst ? rc : worst;
-    }
     beside_check(session, &cp->transfer);
     beside_check_parent(session, &cp->transfer);
     transfer_say_missing(&cp->transfer, "cp", "copied", NULL, 0);
     for (size_t i = 0; i < cp->directories.count; i++) {
-        const struct copy_tree copy = {.source = cp->directories.files[i].local,
-                                       .target = cp->directories.files[i].path,
-                                       .durability = cp->how.durability,
-                                       .shares_all = (cp->flags & DFS_COPY_SHARE_ALL) != 0,
-                                       .if_absent = cp->how.if_absent,
-                                       .json = cp->cli.json};
-        const int rc = session->cancelled ? dfs_status_exit_code(DFS_ABORTED) : copy_tree_run(session, &copy);
+        const int rc =
+            session->cancelled ? dfs_status_exit_code(DFS_ABORTED) : copy_tree(cp, session, &cp->directories.files[i]);
 
         worst = rc > worst ? rc : worst;
     }
@@ -281,6 +306,8 @@ int cli_cp(int argc, char **argv)
     if (rc != 0)
         return rc;
     rc = collect(&cp, &session);
+    if (rc < 0 && cp.is_recursive)
+        find_xattrs(&cp, &session);
     if (rc < 0)
         rc = copy_all(&cp, &session);
     cli_session_close(&session);

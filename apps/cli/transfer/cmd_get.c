@@ -1,8 +1,10 @@
 /* dfs get: files and folders of the cluster into local files, folders or standard output. */
-#include "apps/cli/transfer/copy_xattrs.h"
-#include "apps/cli/transfer/get_tree.h"
+#include "apps/cli/files/entry.h"
+#include "apps/cli/snapshot/subject.h"
+#include "apps/cli/transfer/transfer.h"
+#include "apps/cli/transfer/tree_options.h"
 #include "apps/common/os/file.h"
-#include "apps/common/os/tree.h"
+#include "apps/common/os/output.h"
 #include "apps/lib/inside.h"
 #include "core/base/assert.h"
 #include "core/base/escape.h"
@@ -11,7 +13,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { GET_RECURSIVE, GET_RANGE, GET_VERSION, GET_PARALLEL, GET_SYNC };
+enum { GET_RECURSIVE, GET_RANGE, GET_VERSION, GET_PARALLEL, GET_SYNC, GET_TREE };
 
 static const struct dfs_option get_list[] = {
     [GET_RECURSIVE] = {"recursive", 'r', NULL, "download a directory recursively into the directory LOCAL"},
@@ -27,14 +28,15 @@ static const struct dfs_option get_list[] = {
     [GET_VERSION] = {"version", 0, "ID", "download this version of the file; default: the current version"},
     [GET_PARALLEL] = CLI_OPTION_PARALLEL,
     [GET_SYNC] = {"sync", 0, NULL, "sync the local file to disk before renaming it into place"},
+    TREE_OPTIONS,
     CLI_OPTIONS,
 };
 
 struct get {
     struct dfs_get_options how;
     bool recursive;
-    struct get_tree *tree;   /* with --recursive */
-    struct dfs_entry source; /* with --recursive, if that is a single file */
+    unsigned tree_options;
+    struct transfer outcomes; /* of a tree: only the counts */
     bool has_range;
     bool json;
 };
@@ -75,7 +77,8 @@ static int take_option(struct get *get, struct cli_options *cli, int at)
     case GET_PARALLEL:
         return cli_read_parallel(cli);
     default:
-        get->how.sync = true;
+        get->how.sync |= at == GET_SYNC;
+        get->tree_options |= at >= GET_TREE ? 1u << (at - GET_TREE) : 0;
         return -1;
     }
 }
@@ -98,49 +101,26 @@ static int descriptor_of(const char *local)
     return -1;
 }
 
-/* Ends the job of a hard link with the result of the file's first name. */
-static void linked(struct transfer_job *job, bool syncs)
-{
-    const struct transfer_file *file = job->file;
-    struct dfs_result result = {.entry = {.version = file->first->version, .mode = file->first->mode},
-                                .count = file->bytes};
-    char *path = lib_copy_text(file->local);
-    const int directory = syncs ? open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-
-    if (syncs && (directory < 0 || fsync(directory) != 0))
-        (void)lib_fault(&result.fault, DFS_IO, strerror(errno));
-    if (directory >= 0)
-        (void)close(directory);
-    dfs_free(path);
-    memcpy(result.file_id, file->first->file_id, sizeof result.file_id);
-    cli_job_done(&job->job, &result);
-}
-
 static void download(struct transfer_job *job)
 {
     const struct get *get = job->ctx;
     const struct transfer_file *file = job->file;
-    const int descriptor = get->tree == NULL ? descriptor_of(file->local) : -1;
-    const struct dfs_entry *source = get->tree != NULL ? file->entry : &get->source;
+    const int descriptor = descriptor_of(file->local);
     struct cli_job *call = &job->job;
 
     if (descriptor >= 0)
         call->id =
             lib_start_get_descriptor(job->dfs, file->path, descriptor, file->local, &get->how, cli_job_done, call);
     else
-        call->id =
-            lib_start_get_file(job->dfs, file->path, file->local, &get->how, source->has_xattrs, cli_job_done, call);
+        call->id = dfs_start_get_file(job->dfs, file->path, file->local, &get->how, cli_job_done, call);
 }
 
 /* The server presents a FIFO or socket to a download as an empty file. */
 static void source_looked(void *ctx, struct dfs_result *result)
 {
-    struct get *get = transfer_job_of(ctx)->ctx;
     const enum dfs_status status = result->fault.status;
     const bool is_special = status == DFS_OK && result->entry.special != 0;
 
-    if (status == DFS_OK && get->recursive)
-        get->source = result->entry;
     if (is_special)
         (void)lib_fault(&result->fault, DFS_BAD_REQUEST, "is a FIFO or socket; use -r on its directory to recreate it");
     if (is_special || status == DFS_UNREACHABLE || status == DFS_TIMEOUT || status == DFS_ABORTED)
@@ -153,46 +133,44 @@ static int start_file(struct cli_session *session, struct transfer_job *job, voi
 {
     const struct get *get = ctx;
     const struct transfer_file *file = job->file;
-    struct dfs_why why;
 
     (void)snprintf(job->what, sizeof job->what, "GET %s", file->path);
-    if (get->tree != NULL) {
-        const enum dfs_status status =
-            dfs_tree_make_place(get->tree->local, file->local + strlen(get->tree->local) + 1, &why);
-
-        if (status != DFS_OK)
-            return cli_fail(job->what, status, why.text);
-        if (get_tree_link(get->tree, file)) {
-            linked(job, get->how.sync);
-            return 0;
-        }
-    }
     job->ctx = ctx;
     job->dfs = session->dfs;
-    if (get->tree == NULL && get->how.version == 0)
+    if (get->how.version == 0)
         job->job.id = dfs_start_stat(job->dfs, file->path, 0, source_looked, &job->job);
     else
         download(job);
     return 0;
 }
 
+static void print_file(const struct get *get, const char *path, const char *local, const struct dfs_result *result,
+                       uint64_t ms)
+{
+    const struct dfs_entry *entry = &result->entry;
+    const bool is_special = entry->target != NULL || entry->special != 0;
+    char shown[2][CLI_SHOWN_BYTES];
+
+    if (get->json && is_special)
+        cli_print_json_line(json_pack("{s:s, s:o, s:o, s:s*, s:s}", "path", path, "local", cli_json_name(local),
+                                      "version", cli_json_number(entry->version), "target", entry->target, "kind",
+                                      entry_kind_name(entry)));
+    else if (get->json)
+        cli_print_json_line(json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "path", path, "local", cli_json_name(local),
+                                      "file", cli_json_file(result), "version", cli_json_number(entry->version), "size",
+                                      cli_json_number(result->count), "ms", cli_json_number(ms)));
+    else if (is_special)
+        (void)printf("%s  %s%s\n", cli_shown(local, shown[0]), entry->target != NULL ? "link to " : "",
+                     entry->target != NULL ? cli_shown(entry->target, shown[1]) : entry_kind_name(entry));
+    else
+        (void)printf("%s  version %llu, %s, %llu ms\n", cli_shown(local, shown[0]), (unsigned long long)entry->version,
+                     cli_size(result->count, shown[1]), (unsigned long long)ms);
+}
+
 static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
 {
-    const struct get *get = ctx;
-    const struct dfs_result *result = &job->job.result;
-    char local[CLI_SHOWN_BYTES];
-    char size[CLI_SIZE_BYTES];
-
-    if (descriptor_of(job->file->local) == STDOUT_FILENO)
-        return; /* standard output carries the file */
-    if (get->json)
-        cli_print_json_line(json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "path", job->file->path, "local",
-                                      cli_json_name(job->file->local), "file", cli_json_file(result), "version",
-                                      cli_json_number(result->entry.version), "size", cli_json_number(result->count),
-                                      "ms", cli_json_number(ms)));
-    else
-        (void)printf("%s  version %llu, %s, %llu ms\n", cli_shown(job->file->local, local),
-                     (unsigned long long)result->entry.version, cli_size(result->count, size), (unsigned long long)ms);
+    if (descriptor_of(job->file->local) != STDOUT_FILENO) /* or standard output carries the file */
+        print_file(ctx, job->file->path, job->file->local, &job->job.result, ms);
 }
 
 /* -1, or the exit code. */
@@ -236,18 +214,6 @@ static int sync_descriptor(const char *what, const char *local)
 
 /* dfs get ---------------------------------------------------------------------------------------------------------- */
 
-/* A download writes through a symbolic link, and into a pipe or device. */
-static int copy_xattrs_of_file(struct cli_session *session, const struct get *get, const struct transfer_file *file)
-{
-    char local[PATH_MAX];
-    struct transfer list = {0};
-    struct stat facts;
-
-    if (realpath(file->local, local) != NULL && stat(local, &facts) == 0 && S_ISREG(facts.st_mode))
-        copy_xattrs_add_local(&list, local, file->path, &get->source, file->mode & 0777);
-    return copy_xattrs_get(session, &list);
-}
-
 static int get_files(struct get *get, const struct cli_options *cli)
 {
     static const struct transfer_words words[] = {{DFS_IS_A_FOLDER, "is a directory; use -r to download it"},
@@ -263,8 +229,6 @@ static int get_files(struct get *get, const struct cli_options *cli)
         rc = cli_session_open(&session, cli, true, what);
         if (rc == 0) {
             rc = transfer_run(&session, &transfer, start_file, file_done, get, !cli->json);
-            if (rc == 0 && get->source.has_xattrs)
-                rc = copy_xattrs_of_file(&session, get, &transfer.files[0]);
             if (rc == 0 && get->how.sync)
                 rc = sync_descriptor(what, transfer.files[0].local);
             cli_session_close(&session);
@@ -276,29 +240,45 @@ static int get_files(struct get *get, const struct cli_options *cli)
 
 /* dfs get -r ------------------------------------------------------------------------------------------------------- */
 
-static int write_tree(struct get *get, struct cli_session *session, struct get_tree *tree)
+static void entry_done(struct tree_run *run, const struct dfs_sync_report *report)
 {
-    struct transfer transfer = {0};
-    struct transfer_left_out left_out[] = {{.why = "with the same name as a directory"},
-                                           {.why = "directories or links"}};
-    int rc = 0;
+    struct get *get = run->ctx;
+    const struct dfs_w_item *item = &report->source->item;
+    struct dfs_result result = tree_result(item, 0);
+    char paths[2][DFS_TREE_PATH_BYTES];
 
-    get->tree = tree;
-    left_out[0].count = get_tree_files(&transfer, tree);
-    const int begin_rc = get_tree_begin(tree, session);
+    get->outcomes.failed += report->news == DFS_SYNC_OMITTED;
+    if (report->news > DFS_SYNC_MODIFIED || item->kind == DFS_KIND_FOLDER || !dfs_output_is_open())
+        return;
+    get->outcomes.done++;
+    result.entry.target = item->kind == DFS_KIND_LINK ? item->target.at : NULL;
+    (void)dfs_tree_path("", report->path, paths[0]);
+    (void)dfs_tree_path(run->policy.trees[DFS_TARGET].path, dfs_path_unescape(paths[0]), paths[1]);
+    print_file(get, dfs_tree_path(run->shown, report->path, paths[0]), paths[1], &result,
+               report->took_ns / DFS_MILLISECONDS);
+}
 
-    if (transfer.count > 0)
-        rc = transfer_run(session, &transfer, start_file, file_done, get, !get->json);
-    if (session->interrupts == 0)
-        left_out[1].count = get_tree_end(tree, &transfer);
-    const int xattrs_rc = copy_xattrs_get(session, &tree->xattrs);
+static int write_tree(struct get *get, struct cli_session *session, const char *path, const char *local, bool is_file)
+{
+    struct tree_run run = {{{{DFS_SITE_FIRST, .path = path}, {DFS_SITE_LOCAL, .path = local}}, .is_file = is_file},
+                           {session, NULL},
+                           "GET",
+                           path,
+                           .json = get->json,
+                           .syncs = get->how.sync,
+                           .report = entry_done,
+                           .ctx = get};
+    int rc = subject_check_path(&run.remote, path) ? tree_options_run(&run, get->tree_options)
+                                                   : dfs_status_exit_code(DFS_EXISTS);
+    const int fd = run.syncs && run.view.has_changed ? open(local, O_RDONLY | O_CLOEXEC) : -1;
 
-    rc = xattrs_rc > rc ? xattrs_rc : rc;
-    rc = begin_rc > rc ? begin_rc : rc;
-    get->tree = NULL;
-    transfer_say_missing(&transfer, "get", "written", left_out, 2);
-    transfer_close(&transfer);
-    return left_out[0].count + left_out[1].count > 0 ? dfs_status_exit_code(DFS_IO) : rc;
+    if (run.syncs && run.view.has_changed && syncfs(fd) != 0) /* for the names */
+        rc = cli_fail("GET", DFS_IO, strerror(errno));
+    if (fd >= 0)
+        (void)close(fd);
+    get->outcomes.count = get->outcomes.done + get->outcomes.failed;
+    transfer_say_missing(&get->outcomes, "get", "written", NULL, 0);
+    return rc;
 }
 
 static int check_folder(const struct get *get, const struct cli_options *cli)
@@ -315,10 +295,10 @@ static int check_folder(const struct get *get, const struct cli_options *cli)
 /* Writes everything below a folder of the cluster. A path without a folder may be a file. */
 static int get_folder(struct get *get, const struct cli_options *cli)
 {
-    struct get_tree tree = {.local = cli->options.arguments[1], .json = cli->json};
     char folder[DFS_PATH_BYTES_MAX + 1];
+    struct transfer single = {0};
+    struct dfs_tree_entry entry;
     struct cli_session session;
-    bool is_there;
     int rc = cli_take_folder(cli, cli->options.arguments[0], folder);
 
     if (rc < 0)
@@ -328,19 +308,23 @@ static int get_folder(struct get *get, const struct cli_options *cli)
     rc = cli_session_open(&session, cli, true, "GET");
     if (rc != 0)
         return rc;
-    rc = below_read_folder(&session, folder, &tree.below);
-    tree.below.top.path = folder;
-    tree.above = folder[0] != '\0' ? strlen(folder) + 1 : 0;
-    is_there = tree.below.top.kind == DFS_KIND_FOLDER || tree.below.count > 0;
-    if (rc == 0 && is_there && below_is_filtered(&session, folder))
-        (void)fprintf(stderr,
-                      "dfs: get: warning: your account may read only part of \"%s\"; the copy may lack the rest\n",
-                      folder[0] != '\0' ? dfs_quote_text(folder).text : "/");
-    if (rc == 0 && is_there)
-        rc = write_tree(get, &session, &tree);
-    below_close(&tree.below);
+    const struct remote remote = {&session, NULL};
+    enum dfs_status status = remote_look(&remote, (struct dfs_w_past){.tick = 0}, folder, DFS_KIND_ANY, &entry);
+    /* Protocol 1 knows only files. */
+    const bool is_flat =
+        status == DFS_REFUSED &&
+        remote_call(&remote, DFS_CLIENT_STAT, &(struct dfs_m_stat){.path = dfs_text_of(folder)}, NULL, NULL) != DFS_OK;
+
+    if (entry.item.kind == DFS_KIND_FOLDER || is_flat)
+        rc = write_tree(get, &session, folder, cli->options.arguments[1], false);
+    else if (status != DFS_OK && status != DFS_REFUSED)
+        rc = fault_report("GET", folder);
+    else if ((rc = collect(cli, &single)) < 0 && single.count > 0 &&
+             (entry.state.has_xattrs != 0 || get->tree_options != 0))
+        rc = write_tree(get, &session, folder, single.files[0].local, true);
+    transfer_close(&single);
     cli_session_close(&session);
-    return rc == 0 && !is_there && folder[0] != '\0' ? get_files(get, cli) : rc;
+    return rc < 0 ? get_files(get, cli) : rc;
 }
 
 int cli_get(int argc, char **argv)
@@ -361,7 +345,7 @@ int cli_get(int argc, char **argv)
     get.json = cli.json;
     rc = cli_check_arguments(&cli, 2, get.recursive ? 2 : INT32_MAX,
                              cli.options.arguments_count == 0 ? "argument PATH" : "argument LOCAL");
-    if (rc >= 0)
+    if (rc >= 0 || (rc = tree_options_check(&cli, get.tree_options, get.recursive)) >= 0)
         return rc;
     if (get.recursive)
         return get_folder(&get, &cli);

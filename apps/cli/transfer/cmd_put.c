@@ -1,11 +1,10 @@
 /* dfs put: local files, directories or standard input into the cluster. */
 #include "apps/cli/files/beside.h"
 #include "apps/cli/files/entry.h"
-#include "apps/cli/files/link.h"
-#include "apps/cli/transfer/put_tree.h"
+#include "apps/cli/transfer/tree_options.h"
 #include "apps/cli/transfer/transfer.h"
 #include "apps/common/os/file.h"
-#include "apps/common/os/tree.h"
+#include "apps/common/os/output.h"
 #include "apps/lib/inside.h"
 #include "core/base/escape.h"
 #include "core/base/mem.h"
@@ -15,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 enum {
@@ -26,6 +26,7 @@ enum {
     PUT_BLOCK_SIZE,
     PUT_GROWING,
     PUT_PARALLEL,
+    PUT_TREE,
 };
 
 static const struct dfs_option put_list[] = {
@@ -40,11 +41,17 @@ static const struct dfs_option put_list[] = {
     [PUT_GROWING] = {"growing", 0, NULL,
                      "allow files, such as logs, to grow during the upload; the added data is not stored"},
     [PUT_PARALLEL] = CLI_OPTION_PARALLEL,
+    TREE_OPTIONS,
+    {"repair", 0, NULL, "with -r: replace only the stored files that have lost blocks"},
     CLI_OPTIONS,
 };
 
 struct put {
-    struct put_tree tree; /* first, because a job's `ctx` serves as both */
+    struct transfer files; /* its counts come to include the files in the trees */
+    struct transfer trees; /* directories, and files that need the tree engine */
+    struct transfer names; /* all files that are known before the upload */
+    struct transfer_left_out left_out[2];
+    unsigned tree_options;
     struct dfs_put_options how;
     bool recursive;
     bool json;
@@ -73,11 +80,11 @@ static int take_option(struct put *put, struct cli_options *cli, int at)
         put->how.durability = word == 1 ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC;
         return rc;
     case PUT_IF_ABSENT:
-        put->how.if_absent = put->tree.if_absent = true;
+        put->how.if_absent = true;
         put->how.if_version = 0;
         return -1;
     case PUT_IF_VERSION:
-        put->how.if_absent = put->tree.if_absent = false;
+        put->how.if_absent = false;
         return cli_read_version(cli, "if-version", &put->how.if_version);
     case PUT_BLOCK_SIZE:
         if (dfs_size_parse(value, &number, &why) != DFS_OK)
@@ -93,6 +100,7 @@ static int take_option(struct put *put, struct cli_options *cli, int at)
     case PUT_PARALLEL:
         return cli_read_parallel(cli);
     default:
+        put->tree_options |= 1u << (at - PUT_TREE);
         return -1;
     }
 }
@@ -107,99 +115,38 @@ static uint64_t size_of(const char *path)
     return stat(path, &stat_of) == 0 && S_ISREG(stat_of.st_mode) ? (uint64_t)stat_of.st_size : DFS_SIZE_UNKNOWN;
 }
 
-static char *under(const char *directory, const char *name)
+static void note_file(struct tree_run *run, const struct dfs_sync_report *report)
 {
-    struct dfs_conf_text text = {0};
-    const size_t bytes = strlen(directory);
+    char paths[2][DFS_TREE_PATH_BYTES];
 
-    dfs_conf_text_add(&text, "%s%s%s", directory, bytes > 0 && directory[bytes - 1] != '/' ? "/" : "", name);
-    return dfs_conf_text_take(&text);
+    if (report->news == DFS_SYNC_ADDED && !dfs_tree_is_directory(report->path))
+        (void)transfer_add(run->ctx, dfs_tree_path(run->policy.trees[DFS_SOURCE].path, report->path, paths[0]),
+                           dfs_tree_path(run->shown, report->path, paths[1]), 0);
 }
 
-/* The same for a local name. One that is too long stays as it is, and fails when it is stored. */
-static char *escaped_under(const char *directory, const char *local_name)
+/* Directories with overlapping targets are merged, unless two of their files collide. Returns -1, or the exit code. */
+static int check_overlap(struct put *put, const struct cli_options *cli, struct cli_session *session)
 {
-    char name[DFS_PATH_BYTES_MAX + 1];
+    struct transfer *names = &put->names;
+    bool overlaps = false;
 
-    return under(directory, dfs_path_escape(local_name, name) ? name : local_name);
-}
-
-struct addition {
-    struct put_tree *tree;
-    struct transfer *transfer;
-    const char *path; /* of the folder in the cluster */
-};
-
-static void add_name(const struct addition *addition, struct transfer *list, const char *local, const char *below,
-                     uint64_t bytes)
-{
-    char *name = escaped_under(addition->path, below);
-    struct transfer_file *file = transfer_add(list, local, name, bytes);
-    struct stat stat;
-
-    file->is_in_tree = true;
-    if (lstat(local, &stat) == 0 && stat.st_nlink > 1) {
-        file->inode[0] = stat.st_ino;
-        file->inode[1] = stat.st_dev;
-    }
-    dfs_free(name);
-}
-
-static void add_file(void *ctx, const char *local, const char *below, uint64_t bytes)
-{
-    const struct addition *addition = ctx;
-
-    add_name(addition, addition->transfer, local, below, bytes);
-}
-
-static void add_folder(void *ctx, const char *local, const char *below)
-{
-    const struct addition *addition = ctx;
-    char *name = below[0] != '\0' ? escaped_under(addition->path, below) : under("", addition->path);
-
-    if (name[0] != '\0') /* the topmost folder of the cluster is always there */
-        transfer_add(below[0] != '\0' ? &addition->tree->folders : &addition->tree->given, local, name, 0);
-    else
-        addition->tree->is_new = false;
-    dfs_free(name);
-}
-
-static void add_link(void *ctx, const char *local, const char *below)
-{
-    const struct addition *addition = ctx;
-
-    add_name(addition, &addition->tree->links, local, below, 0);
-}
-
-static void say(const char *local, const char *words)
-{
-    char name[CLI_WORDS_BYTES];
-
-    dfs_quote_into(name, sizeof name, local, strlen(local));
-    (void)fprintf(stderr, "dfs: put: %s: %s\n", name, words);
-}
-
-static void say_left_out(void *ctx, const char *local, const char *why)
-{
-    char words[CLI_WORDS_BYTES];
-
-    (void)ctx;
-    (void)snprintf(words, sizeof words, "%s: not stored", why);
-    say(local, words);
-}
-
-static void add_directory(struct put *put, struct transfer *transfer, const char *local, const char *path,
-                          struct dfs_tree_count *count)
-{
-    struct addition addition = {.tree = &put->tree, .transfer = transfer, .path = path};
-    const struct dfs_tree_visitor visitor = {.file = add_file,
-                                             .folder = add_folder,
-                                             .link = add_link,
-                                             .special = add_link,
-                                             .left_out = say_left_out,
-                                             .ctx = &addition};
-
-    dfs_tree_walk(local, &visitor, count);
+    for (size_t i = 0; i < put->trees.count; i++)
+        for (size_t k = 0; put->trees.files[i].bytes == 0 && k < put->trees.count + put->files.count; k++)
+            overlaps |= k != i &&
+                        dfs_tree_contains(
+                            put->trees.files[i].path,
+                            (k < put->trees.count ? put->trees.files[k] : put->files.files[k - put->trees.count]).path);
+    if (overlaps && (put->tree_options & 1u << TREE_DELETE) != 0)
+        return cli_bad_usage(cli, "with --delete, each directory needs a target of its own");
+    for (size_t i = 0; overlaps && i < put->trees.count; i++)
+        (void)tree_run(
+            &(struct tree_run){{{{DFS_SITE_LOCAL, .path = put->trees.files[i].local}}, .mode = DFS_SYNC_LIST},
+                               {session, NULL},
+                               .shown = put->trees.files[i].path,
+                               .is_quiet = true,
+                               .report = note_file,
+                               .ctx = names});
+    return transfer_check_names(cli, names, false);
 }
 
 /* "." and ".." are no names to store under: the files in them go right below the path. */
@@ -210,8 +157,7 @@ static bool has_name(const char *base)
 
 /* Names the targets as cp does: several files, or a path that ends in "/", go below the path under their own names.
  * Returns -1, or the exit code. */
-static int collect(struct put *put, const struct cli_options *cli, struct transfer *transfer,
-                   struct dfs_tree_count *count)
+static int collect(struct put *put, const struct cli_options *cli)
 {
     const int locals = cli->options.arguments_count - 1;
     const char *path = cli_path(cli->options.arguments[locals]);
@@ -227,64 +173,45 @@ static int collect(struct put *put, const struct cli_options *cli, struct transf
         const char *local = cli->options.arguments[i];
         const bool is_input = strcmp(local, "-") == 0;
         char *base = dfs_path_base(local);
-        char *target = is_below && has_name(base) ? escaped_under(path, base) : under("", path);
+        const bool is_directory = !is_input && dfs_directory_exists(local);
+        char name[PATH_MAX];
+        char target[DFS_TREE_PATH_BYTES];
 
+        /* A name that is too long stays as it is, and fails when it is stored. */
+        (void)dfs_tree_path(path,
+                            !is_below || !has_name(base)  ? ""
+                            : dfs_path_escape(base, name) ? name
+                                                          : base,
+                            target);
         if (is_input && is_below)
             rc = cli_bad_usage(cli, "to upload standard input, the target must be the path of a file, not \"%s\"",
                                dfs_quote_text(path).text);
-        else if (!is_input && dfs_directory_exists(local) && !put->recursive)
+        else if (is_directory && !put->recursive)
             rc = cli_bad_usage(cli, "%s is a directory; use -r to upload it", dfs_quote_text(local).text);
-        else if (!is_input && dfs_directory_exists(local))
-            add_directory(put, transfer, local, target, count);
+        else if (is_directory || put->tree_options != 0 ||
+                 (put->recursive && !is_input && size_of(local) != DFS_SIZE_UNKNOWN && listxattr(local, NULL, 0) > 0))
+            transfer_add(&put->trees, !is_directory && realpath(local, name) != NULL ? name : local, target,
+                         !is_directory);
         else
-            transfer_add(transfer, local, target, size_of(local));
+            transfer_add(&put->files, local, target, size_of(local));
+        if (!is_directory)
+            transfer_add(&put->names, local, target, 0);
         dfs_free(base);
-        dfs_free(target);
     }
-    return rc < 0 ? transfer_check_names(cli, transfer, false) : rc;
+    return rc < 0 ? transfer_check_names(cli, &put->names, false) : rc;
 }
 
-/* One file --------------------------------------------------------------------------------------------------------- */
+/* Uploading -------------------------------------------------------------------------------------------------------- */
 
-/* The files of a tree already travel in parallel. Splitting a small one would only cost inodes and syncs. */
-#define UNSPLIT_BYTES_MAX (UINT64_C(1) << 20)
-
-/* With -r, a file that has an ACL is private until that is stored too. Returns what must follow the upload. */
-static dfs_done *protect(const struct transfer_job *job, struct dfs_put_options *how, struct dfs_attributes *room)
-{
-    const struct put *put = job->ctx;
-
-    if (!put->recursive || !put_tree_private_attributes(job->file->local, room))
-        return cli_job_done;
-    how->attributes = room;
-    return put_tree_store_acl;
-}
-
-static void store(struct transfer_job *job, const struct dfs_put_options *wanted)
+static void store(struct transfer_job *job, const struct dfs_put_options *how)
 {
     const struct transfer_file *file = job->file;
     struct cli_job *call = &job->job;
-    struct dfs_put_options how = *wanted;
-    struct dfs_attributes attributes;
 
-    if (file->is_in_tree && file->bytes <= UNSPLIT_BYTES_MAX && how.block_bytes == 0)
-        how.block_bytes = DFS_BLOCK_BYTES_MAX;
-    if (strcmp(file->local, "-") == 0) {
-        call->id = lib_start_put_descriptor(job->dfs, STDIN_FILENO, "-", file->path, &how, cli_job_done, call);
-        return;
-    }
-    dfs_done *done = protect(job, &how, &attributes);
-
-    call->id = dfs_start_put_file(job->dfs, file->local, file->path, &how, done, call);
-}
-
-static void store_as_new_file(struct transfer_job *job, const struct dfs_put_options *wanted)
-{
-    struct link_spec link = {.type = LINK_UPLOAD, .target = job->file->local, .how = *wanted};
-    struct dfs_attributes attributes;
-    dfs_done *done = protect(job, &link.how, &attributes);
-
-    link_start(job->dfs, job->file->path, &link, done, &job->job);
+    if (strcmp(file->local, "-") == 0)
+        call->id = lib_start_put_descriptor(job->dfs, STDIN_FILENO, "-", file->path, how, cli_job_done, call);
+    else
+        call->id = dfs_start_put_file(job->dfs, file->local, file->path, how, cli_job_done, call);
 }
 
 /* A new file that comes from a pipe has the mode and owner that the shell would give one. */
@@ -303,50 +230,6 @@ static void looked(void *ctx, struct dfs_result *result)
         store(job, &how);
 }
 
-/* An upload changes a file under all its names, but the tree may have other contents for those. */
-static void target_looked(void *ctx, struct dfs_result *result)
-{
-    struct transfer_job *job = transfer_job_of(ctx);
-    const struct put *put = job->ctx;
-    const enum dfs_status status = result->fault.status;
-
-    if (status == DFS_OK && result->entry.is_folder)
-        beside_warn(job->file->local, job->file->path);
-    if (status == DFS_OK && result->entry.links > 1)
-        store_as_new_file(job, &put->how);
-    else if (status == DFS_UNREACHABLE || status == DFS_TIMEOUT || status == DFS_ABORTED)
-        cli_job_done(ctx, result);
-    else
-        store(job, &put->how);
-}
-
-static void start_upload(struct transfer_job *job)
-{
-    const struct put *put = job->ctx;
-
-    if (job->file->bytes == DFS_SIZE_UNKNOWN)
-        job->job.id = dfs_start_stat(job->dfs, job->file->path, 0, looked, &job->job);
-    else if (job->file->is_in_tree && !put->tree.is_new && !put->how.if_absent && put->how.if_version == 0)
-        job->job.id = dfs_start_stat(job->dfs, job->file->path, 0, target_looked, &job->job);
-    else
-        store(job, &put->how);
-}
-
-static void hard_linked(void *ctx, struct dfs_result *result)
-{
-    struct transfer_job *job = transfer_job_of(ctx);
-    struct put *put = job->ctx;
-
-    if (put_tree_must_copy(&put->tree, &result->fault)) {
-        start_upload(job);
-        return;
-    }
-    memcpy(result->file_id, job->file->first->file_id, sizeof result->file_id);
-    result->copies = job->file->first->copies;
-    result->count = result->entry.size_bytes;
-    cli_job_done(ctx, result);
-}
-
 static int start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct put *put = ctx;
@@ -354,65 +237,113 @@ static int start_file(struct cli_session *session, struct transfer_job *job, voi
     (void)snprintf(job->what, sizeof job->what, "PUT %s", job->file->path);
     job->dfs = session->dfs;
     job->ctx = ctx;
-    if (transfer_can_link(job->file) && put->how.if_version == 0)
-        put_tree_link(&put->tree, job, hard_linked);
+    if (job->file->bytes == DFS_SIZE_UNKNOWN)
+        job->job.id = dfs_start_stat(job->dfs, job->file->path, 0, looked, &job->job);
     else
-        start_upload(job);
+        store(job, &put->how);
     return 0;
+}
+
+static void print_file(const struct put *put, const char *path, const struct dfs_result *result, uint64_t ms)
+{
+    const struct dfs_entry *entry = &result->entry;
+    const bool is_file = entry->kind != DFS_KIND_LINK && entry->special == 0;
+    char shown[CLI_SHOWN_BYTES];
+    char size[CLI_SIZE_BYTES];
+
+    if (put->json)
+        cli_print_json_line(json_pack(
+            "{s:s, s:o*, s:o, s:o, s:o, s:o*, s:s*, s:o}", "path", path, "file", is_file ? cli_json_file(result) : NULL,
+            "version", cli_json_number(entry->version), "size", cli_json_number(result->count), "blocks",
+            cli_json_number(entry->blocks), "replicas_durable", is_file ? cli_json_number(result->copies) : NULL,
+            "kind", is_file ? NULL : entry_kind_name(entry), "ms", cli_json_number(ms)));
+    else if (is_file)
+        (void)printf("%s  version %llu, %s in %u block%s, %u durable replica%s, %llu ms\n", cli_shown(path, shown),
+                     (unsigned long long)entry->version, cli_size(result->count, size), entry->blocks,
+                     entry->blocks == 1 ? "" : "s", result->copies, result->copies == 1 ? "" : "s",
+                     (unsigned long long)ms);
+    else
+        (void)printf("%s  %s, %llu ms\n", cli_shown(path, shown), entry_kind_name(entry), (unsigned long long)ms);
 }
 
 static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
 {
-    const struct put *put = ctx;
-    const struct dfs_result *result = &job->job.result;
-    char path[CLI_SHOWN_BYTES];
-    char size[CLI_SIZE_BYTES];
-
-    if (put->json)
-        cli_print_json_line(json_pack("{s:s, s:o, s:o, s:o, s:o, s:i, s:o}", "path", job->file->path, "file",
-                                      cli_json_file(result), "version", cli_json_number(result->entry.version), "size",
-                                      cli_json_number(result->count), "blocks", cli_json_number(result->entry.blocks),
-                                      "replicas_durable", (int)result->copies, "ms", cli_json_number(ms)));
-    else
-        (void)printf("%s  version %llu, %s in %u block%s, %u durable replica%s, %llu ms\n",
-                     cli_shown(job->file->path, path), (unsigned long long)result->entry.version,
-                     cli_size(result->count, size), result->entry.blocks, result->entry.blocks == 1 ? "" : "s",
-                     result->copies, result->copies == 1 ? "" : "s", (unsigned long long)ms);
+    print_file(ctx, job->file->path, &job->job.result, ms);
 }
 
-static int run(struct put *put, const struct cli_options *cli, struct transfer *transfer)
+static void entry_done(struct tree_run *run, const struct dfs_sync_report *report)
 {
-    struct put_tree *tree = &put->tree;
-    struct cli_session session;
-    char what[TRANSFER_WHAT_BYTES];
-    int others;
-    int rc;
+    struct put *put = run->ctx;
+    const uint8_t kind = report->source->item.kind;
+    const struct dfs_result result = tree_result(&report->stored, report->replicas);
+    char path[DFS_TREE_PATH_BYTES];
 
-    if (transfer->count + tree->given.count + tree->folders.count + tree->links.count == 0)
-        return 0;
-    (void)snprintf(what, sizeof what, "PUT %s", transfer->count > 0 ? transfer->files[0].path : "");
-    rc = cli_session_open(&session, cli, true, what);
-    if (rc != 0)
-        return rc;
-    transfer_find_hard_links(transfer);
-    rc = put_tree_begin(tree, &session);
-    if (rc < 0) {
-        rc = transfer->count > 0 ? transfer_run(&session, transfer, start_file, file_done, put, !cli->json) : 0;
-        others = put_tree_end(tree, &session, transfer);
-        rc = others > rc ? others : rc;
+    if (report->news == DFS_SYNC_OMITTED && report->status == DFS_REFUSED && kind > DFS_KIND_FOLDER) {
+        put->left_out[kind != DFS_KIND_DEVICE].count++;
+    } else if (report->news == DFS_SYNC_OMITTED) {
+        put->files.failed++;
+        put->files.changed += strcmp(report->words, TREE_CHANGED_WORDS) == 0;
+    } else if (report->news <= DFS_SYNC_MODIFIED && kind != DFS_KIND_FOLDER && dfs_output_is_open()) {
+        put->files.done++;
+        print_file(put, dfs_tree_path(run->shown, report->path, path), &result, report->took_ns / DFS_MILLISECONDS);
     }
-    beside_check(&session, transfer);
+}
+
+/* Returns the exit code, which is 1 if only devices and the like were left out. */
+static int put_tree(struct put *put, struct cli_session *session, const struct transfer_file *tree, size_t *skipped)
+{
+    const struct dfs_put_options *how = &put->how;
+    struct tree_run run = {{{{DFS_SITE_LOCAL, .path = tree->local}, {DFS_SITE_FIRST, .path = tree->path}},
+                            .put = {.ack = how->ack,
+                                    .durability = how->durability,
+                                    .precondition = how->if_absent         ? DFS_IF_ABSENT
+                                                    : how->if_version != 0 ? DFS_IF_VERSION
+                                                                           : DFS_IF_ANY,
+                                    .if_version = how->if_version,
+                                    .block_size_bytes = how->block_bytes},
+                            .is_file = tree->bytes != 0},
+                           {session, NULL},
+                           "PUT",
+                           tree->path,
+                           .json = put->json,
+                           .grows = how->growing,
+                           .report = entry_done,
+                           .ctx = put};
+    const int rc = tree_options_run(&run, put->tree_options);
+
+    if (run.view.status != DFS_OK && run.view.entries_planned > run.view.entries_done)
+        *skipped += run.view.entries_planned - run.view.entries_done;
+    return run.view.status == DFS_OK && run.view.counts[DFS_SYNC_OMITTED] > 0 && put->files.failed == 0 && !run.lists
+               ? 1
+               : rc;
+}
+
+static int put_all(struct put *put, struct cli_session *session)
+{
+    int worst = transfer_run(session, &put->files, start_file, file_done, put, !put->json);
+    size_t skipped = put->files.count - put->files.done - put->files.failed;
+
+    beside_check(session, &put->files);
     if (isatty(STDERR_FILENO) == 1) /* for a job that may only write, each lookup would be audited as denied */
-        beside_check_parent(&session, transfer);
-    cli_session_close(&session);
-    return rc;
+        beside_check_parent(session, &put->files);
+    for (size_t i = 0; i < put->trees.count; i++) {
+        const int rc = session->cancelled ? dfs_status_exit_code(DFS_ABORTED)
+                                          : put_tree(put, session, &put->trees.files[i], &skipped);
+
+        worst = rc > worst ? rc : worst;
+    }
+    struct transfer outcomes = put->files;
+
+    outcomes.count = outcomes.done + outcomes.failed + skipped;
+    transfer_say_missing(&outcomes, "put", "stored", put->left_out, 2);
+    return worst;
 }
 
 int cli_put(int argc, char **argv)
 {
-    struct put put = {.tree = {.is_new = true}, .how = {.size = sizeof put.how}};
-    struct transfer transfer = {0};
-    struct dfs_tree_count count = {0};
+    struct put put = {.left_out = {{0, "devices"}, {0, "links, FIFOs or sockets"}}, .how = {.size = sizeof put.how}};
+    struct cli_session session;
+    char what[TRANSFER_WHAT_BYTES];
     struct cli_options cli;
     int at;
     int rc;
@@ -425,24 +356,19 @@ int cli_put(int argc, char **argv)
     }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    put.json = put.tree.json = cli.json;
+    put.json = cli.json;
     rc = cli_check_arguments(&cli, 2, INT32_MAX, cli.options.arguments_count == 0 ? "argument LOCAL" : "argument PATH");
-    if (rc >= 0)
+    if (rc >= 0 || (rc = tree_options_check(&cli, put.tree_options, put.recursive)) >= 0)
         return rc;
-    rc = collect(&put, &cli, &transfer, &count);
-    if (rc < 0) {
-        rc = run(&put, &cli, &transfer);
-        const struct transfer_left_out left_out[] = {{count.passed_over, "devices"},
-                                                     {put.tree.older, "links, FIFOs or sockets"},
-                                                     {count.unreadable, "unreadable"}};
-
-        transfer_say_missing(&transfer, "put", "stored", left_out, sizeof left_out / sizeof left_out[0]);
-        if (count.unreadable > 0)
-            rc = dfs_status_exit_code(DFS_IO);
-        else if (count.passed_over + put.tree.older > 0 && rc == 0)
-            rc = 1; /* the command worked, but some files were left out */
+    rc = collect(&put, &cli);
+    (void)snprintf(what, sizeof what, "PUT %s", put.files.count > 0 ? put.files.files[0].path : "");
+    if (rc < 0 && (rc = cli_session_open(&session, &cli, true, what)) == 0) {
+        rc = check_overlap(&put, &cli, &session);
+        rc = rc < 0 ? put_all(&put, &session) : rc;
+        cli_session_close(&session);
     }
-    put_tree_close(&put.tree);
-    transfer_close(&transfer);
+    transfer_close(&put.files);
+    transfer_close(&put.trees);
+    transfer_close(&put.names);
     return rc;
 }

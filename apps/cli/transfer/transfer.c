@@ -1,25 +1,17 @@
 #include "apps/cli/transfer/transfer.h"
 
 #include "apps/common/os/output.h"
-#include "apps/common/os/tree.h"
 #include "apps/lib/inside.h"
-#include "core/base/map.h"
 #include "core/base/mem.h"
 #include "core/conf/text.h"
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Pause between two updates of the progress bar. */
 #define POLL_MS 100
-
-static char *copy(const char *text)
-{
-    const size_t bytes = strlen(text) + 1;
-
-    return memcpy(dfs_alloc(bytes), text, bytes);
-}
 
 struct transfer_file *transfer_add(struct transfer *transfer, const char *local, const char *path, uint64_t bytes)
 {
@@ -28,7 +20,7 @@ struct transfer_file *transfer_add(struct transfer *transfer, const char *local,
         transfer->files = dfs_realloc_array(transfer->files, transfer->capacity, sizeof *transfer->files);
     }
     transfer->files[transfer->count++] =
-        (struct transfer_file){.local = copy(local), .path = copy(path), .bytes = bytes};
+        (struct transfer_file){.local = lib_copy_text(local), .path = lib_copy_text(path), .bytes = bytes};
     return &transfer->files[transfer->count - 1];
 }
 
@@ -42,32 +34,6 @@ void transfer_close(struct transfer *transfer)
     *transfer = (struct transfer){0};
 }
 
-void transfer_find_hard_links(struct transfer *transfer)
-{
-    struct dfs_map firsts;
-
-    dfs_map_init(&firsts, offsetof(struct transfer_file, inode), sizeof transfer->files->inode, 0);
-    for (size_t i = 0; i < transfer->count; i++) {
-        struct transfer_file *file = &transfer->files[i];
-
-        if (file->inode[0] == 0)
-            continue;
-        file->first = dfs_map_find(&firsts, file->inode);
-        if (file->first == NULL)
-            dfs_map_insert(&firsts, file);
-    }
-    dfs_map_close(&firsts);
-}
-
-void transfer_warn_once(bool *was_said, const char *what, const char *why)
-{
-    char shown[CLI_SHOWN_BYTES];
-
-    if (!*was_said)
-        (void)fprintf(stderr, "dfs: warning: %s: %s\n", what, cli_shown(why, shown));
-    *was_said = true;
-}
-
 /* Names that exclude each other -------------------------------------------------------------------------------------- */
 
 static const char *target_of(const struct transfer_file *file, bool is_local)
@@ -75,28 +41,29 @@ static const char *target_of(const struct transfer_file *file, bool is_local)
     return is_local ? file->local : file->path;
 }
 
+static int by_target(const void *a, const void *b, void *is_local)
+{
+    const struct transfer_file *const files[] = {*(const void *const *)a, *(const void *const *)b};
+    const int order = strcmp(target_of(files[0], *(bool *)is_local), target_of(files[1], *(bool *)is_local));
+
+    return order != 0 ? order : (files[0] > files[1]) - (files[0] < files[1]);
+}
+
 int transfer_check_names(const struct cli_options *cli, const struct transfer *transfer, bool is_local)
 {
-    const char **names = dfs_alloc((transfer->count + 1) * sizeof *names);
-    const struct transfer_file *first = NULL;
-    const char *twice;
+    const void **files = dfs_alloc_zero_array(transfer->count, sizeof *files);
     int rc = -1;
 
     for (size_t i = 0; i < transfer->count; i++)
-        names[i] = target_of(&transfer->files[i], is_local);
-    twice = dfs_tree_twice(names, transfer->count);
-    for (size_t i = 0; i < transfer->count && twice != NULL && rc < 0; i++) {
-        const struct transfer_file *file = &transfer->files[i];
-
-        if (strcmp(names[i], twice) != 0)
-            continue;
-        if (first != NULL)
+        files[i] = &transfer->files[i];
+    qsort_r(files, transfer->count, sizeof *files, by_target, &is_local);
+    for (size_t i = 1; i < transfer->count && rc < 0; i++)
+        if (strcmp(target_of(files[i - 1], is_local), target_of(files[i], is_local)) == 0)
             rc = cli_bad_usage(cli, "\"%s\" and \"%s\" have the same target \"%s\"; nothing was transferred",
-                               dfs_quote_text(target_of(first, !is_local)).text,
-                               dfs_quote_text(target_of(file, !is_local)).text, dfs_quote_text(twice).text);
-        first = file;
-    }
-    dfs_free(names);
+                               dfs_quote_text(target_of(files[i - 1], !is_local)).text,
+                               dfs_quote_text(target_of(files[i], !is_local)).text,
+                               dfs_quote_text(target_of(files[i], is_local)).text);
+    dfs_free(files);
     return rc;
 }
 
@@ -178,16 +145,6 @@ static void show(struct cli_session *session, const struct running *running, con
         cli_progress_show(progress, what, done, all);
 }
 
-static void keep_result(struct transfer_file *file, const struct dfs_result *result)
-{
-    file->state = result->fault.status == DFS_OK ? TRANSFER_DONE : TRANSFER_FAILED;
-    memcpy(file->file_id, result->file_id, sizeof file->file_id);
-    file->version = result->entry.version;
-    file->copies = result->copies;
-    file->mode = result->entry.mode;
-    file->has_xattrs = result->entry.has_xattrs;
-}
-
 /* A file may remain at the path of a directory. */
 static bool is_gone(const struct transfer *transfer, enum dfs_status status)
 {
@@ -208,7 +165,7 @@ static int reap(struct cli_session *session, struct transfer *transfer, struct r
             continue;
         job->is_used = false;
         running->finished++;
-        keep_result(job->file, &job->job.result);
+        job->file->state = *status == DFS_OK ? TRANSFER_DONE : TRANSFER_FAILED;
         running->finished_bytes += job->file->bytes != DFS_SIZE_UNKNOWN ? job->file->bytes : job->job.result.count;
         cli_progress_end(progress);
         if (*status == DFS_OK || (is_gone(transfer, *status) && transfer->gone_is_done)) {
@@ -224,14 +181,6 @@ static int reap(struct cli_session *session, struct transfer *transfer, struct r
         }
     }
     return worst;
-}
-
-static bool may_begin(const struct cli_session *session, const struct transfer *transfer, size_t next)
-{
-    const struct transfer_file *first = transfer->files[next].first;
-
-    return session->interrupts == 0 && transfer->out_of_reach < TRANSFER_OUT_OF_REACH_MAX &&
-           (first == NULL || first->state != TRANSFER_PENDING);
 }
 
 /* The server may answer requests out of order, for example while it recalls a mount's lease. */
@@ -269,7 +218,8 @@ int transfer_run(struct cli_session *session, struct transfer *transfer, transfe
         for (size_t i = 0; i < TRANSFER_AT_ONCE; i++) {
             struct transfer_job *job = &running->jobs[i];
 
-            while (!job->is_used && next < transfer->count && may_begin(session, transfer, next) &&
+            while (!job->is_used && next < transfer->count && session->interrupts == 0 &&
+                   transfer->out_of_reach < TRANSFER_OUT_OF_REACH_MAX &&
                    !(transfer->is_bottom_up && has_job_below(running, transfer->files[next].path))) {
                 int rc;
 

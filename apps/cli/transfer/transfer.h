@@ -19,20 +19,7 @@ struct transfer_file {
     char *local; /* "-": standard input or output */
     char *path;
     uint64_t bytes; /* DFS_SIZE_UNKNOWN: not known before it is transferred */
-
-    /* For recursive copies. */
-    bool is_in_tree;                   /* put: it was found in a directory */
-    const struct dfs_entry *entry;     /* get */
-    uint64_t inode[2];                 /* identifies a file with several names; otherwise zeros */
-    const struct transfer_file *first; /* an earlier name of the same file, which this one waits for */
-
     enum { TRANSFER_PENDING, TRANSFER_DONE, TRANSFER_FAILED } state;
-    /* From the result, once it is done. */
-    uint8_t file_id[16];
-    uint64_t version;
-    uint32_t copies;
-    uint32_t mode; /* in the lists of copy_xattrs.h, it is set beforehand */
-    bool has_xattrs;
 };
 
 /* The command says these words when a file fails with this status, in place of the status's own. With words for IS_A_FOLDER, it also says them when the file is
@@ -60,18 +47,6 @@ struct transfer {
 /* Copies both names. The result is valid until the next call. */
 struct transfer_file *transfer_add(struct transfer *transfer, const char *local, const char *path, uint64_t bytes);
 void transfer_close(struct transfer *transfer);
-
-/* Sets `first` from `inode`, after all files were added. */
-void transfer_find_hard_links(struct transfer *transfer);
-
-/* After a failure, the first name may still refer to an older file. */
-static inline bool transfer_can_link(const struct transfer_file *file)
-{
-    return file->first != NULL && file->first->state == TRANSFER_DONE;
-}
-
-/* Prints "dfs: warning: WHAT: WHY", unless *was_said. */
-void transfer_warn_once(bool *was_said, const char *what, const char *why);
 
 /* Returns -1 when no two files have the same target (a path of the cluster, or with `is_local` a local one). Otherwise
  * prints both and returns the exit code. */
