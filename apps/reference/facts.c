@@ -4,8 +4,10 @@
 #include "core/auth/accounts.h"
 #include "core/base/limits.h"
 #include "core/files/bounds.h"
+#include "core/meta/journal/record.h"
 #include "core/meta/meta.h"
 #include "core/meta/sessions/session.h"
+#include "core/meta/state/folders.h"
 #include "core/meta/state/paths.h"
 #include "core/meta/state/snapshots.h"
 #include "core/meta/tree/exposure.h"
@@ -63,6 +65,11 @@ static json_t *limits(void)
         {"snapshots", META_SNAPSHOTS_MAX},
         {"directory_snapshots", META_PROTECTED_PER_FOLDER_MAX},
         {"account_snapshots", META_UNPROTECTED_PER_ACCOUNT_MAX},
+        {"account_undos", META_UNDO_PER_ACCOUNT_MAX},
+        {"account_temporaries", META_TEMPORARY_PER_ACCOUNT_MAX},
+        {"snapshot_holds", META_HOLDS_PER_SNAPSHOT_MAX},
+        {"account_holds", META_HOLDS_PER_ACCOUNT_MAX},
+        {"trashed_directories", META_TRASHED_FOLDERS_MAX},
         {"schedules", META_SCHEDULES_MAX},
         {"rows", META_ROWS_MANY},
         {"sessions", META_SESSIONS_MAX},

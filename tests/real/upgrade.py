@@ -288,6 +288,36 @@ def test_from_0_4() -> None:
     upgrade("fourth release", RETURNING_ORDER, FOURTH, CONFIG, metadata_servers())
 
 
+def test_format_7() -> None:
+    """Only the feature converts the journal, and only once no standby runs 0.4."""
+    old = released(FOURTH)
+    if not etcd_rig.is_installed():
+        raise Skipped("a standby needs etcd")
+    with Cluster(data=4, config=(NEVER_EVICTS,), folder=old, metadata=2) as cluster:
+        first, second = server_of(cluster, "standby"), server_of(cluster, "leader")
+        replace(cluster, first, BIN)
+        cluster.stop(second)
+        cluster.good("mkdir", "-p", "d/empty")
+        cluster.good("put", "-", "d/f", stdin=b"x")
+        cluster.good("rm", "-r", "--yes", "d")
+        cluster.up_without_waiting(second, folder=old)
+        cluster.bad(3, "standby", "features", "enable", "format7")
+        cluster.bad(3, "dfs features enable format7", "snapshot", "keep", "d", "s", "1d")
+        replace(cluster, first, old)
+        expect(cluster.good("restore", "-r", "d") == b"1 file restored\n", "0.4 reads what 0.5 has written")
+        for name in (first, second):
+            replace(cluster, name, BIN)
+        wait_until(lambda: cluster.dfs("features", "enable", "format7")[0] == 0, 10, "the feature is enabled")
+        cluster.good("mkdir", "d/empty", folder=old)
+        cluster.good("rm", "-r", "--yes", "d", folder=old)
+        leader = server_of(cluster, "leader")
+        cluster.stop(leader)
+        expect(cluster.good("restore", "-r", "d", folder=old) == b"1 file restored\n", "a client of 0.4")
+        expect(cluster.good("restore", "-r", "d") == b"1 empty directory restored\n", "the trash after a failover")
+        code = cluster.up_without_waiting(leader, folder=old).wait(timeout=harness.COMMAND_S)
+        expect(code != 0 and "format 7" in cluster.log(leader), f"0.4 refuses the journal: exit {code}")
+
+
 def test_from_0_3() -> None:
     upgrade("third release", RETURNING_ORDER, THIRD, CONFIG, metadata_servers())
 

@@ -136,5 +136,5 @@ bool meta_target_is_read_only(const struct dfs_meta *meta, const struct meta_tar
         return false;
     /* That is how a real entry is restored. Moving its directory into place would have the same effect. */
     return !target->may_hide_index || above + strlen(DFS_SNAPSHOTS_NAME) != target->path->count ||
-           meta_snapshots_of_folder(&meta->ns->snapshots, index.folder, 0) != NULL;
+           meta_snapshots_has_ordinary(&meta->ns->snapshots, index.folder);
 }

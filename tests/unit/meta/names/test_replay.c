@@ -19,6 +19,7 @@ static char before[TEXT_BYTES];
 static char after[TEXT_BYTES];
 static uint32_t random_state;
 static uint32_t old_files;
+static bool retains; /* the changes include those of change_of_format_7 */
 
 static uint32_t draw(uint32_t below)
 {
@@ -102,6 +103,11 @@ static void dump(char *text)
             meta_folder_is_shown(folder) ? "" : " hidden");
         at = say_path(text, at, folder->path == 0 ? NULL : meta_path_at(&ns->paths, folder->path));
         at = say_attributes(text, at, &folder->attributes);
+        if (folder->trash != NULL)
+            SAY(text, at, " trashed %llu", (unsigned long long)folder->trash->removed_ms);
+        for (const struct meta_snapshot *own = meta_snapshots_of_folder(&ns->snapshots, folder->number, 0); own != NULL;
+             own = meta_snapshots_of_folder(&ns->snapshots, folder->number, own->tick + 1))
+            SAY(text, at, " snapshot %llu holds %u", (unsigned long long)own->tick, own->holds_count);
         SAY(text, at, " %llu\n", (unsigned long long)folder->changed_ns);
     }
     for (uint64_t serial = 0; (version = crig_version_after(&r, serial)) != NULL; serial = version->serial) {
@@ -269,6 +275,40 @@ static void change_of_version_6(void)
         punch(path, other);
 }
 
+/* Its directories stay nearly empty, so that they can be removed and replaced. */
+static void change_of_format_7(void)
+{
+    static const char *const paths[] = {"x", "y", "x/x", "y/x"};
+    const struct dfs_text path = dfs_text_of(paths[draw(4)]);
+    const struct dfs_text other = dfs_text_of(paths[draw(4)]);
+    const struct meta_snapshot *newest = meta_snapshots_newest(&r.n.meta->ns->snapshots);
+    const struct dfs_id id = crig_operation(&r);
+    const uint8_t coin = (uint8_t)draw(2);
+    const struct {
+        uint32_t number;
+        const void *body;
+    } all[] = {
+        {DFS_MSG_MAKE, &(struct dfs_m_make){.operation = id, .path = path, .kind = DFS_KIND_FOLDER}},
+        {DFS_MSG_UNLINK, &(struct dfs_m_unlink){.operation = id, .path = path, .kind = DFS_KIND_FOLDER}},
+        {DFS_MSG_RENAME, &(struct dfs_m_rename){.operation = id, .path = path, .to_path = other}},
+        {DFS_MSG_RESTORE_FOLDER, &(struct dfs_m_restore_folder){id, path}},
+        {DFS_MSG_PURGE_FOLDER, &(struct dfs_m_purge_folder){id, path}},
+        {DFS_MSG_SET_SNAPSHOT, &(struct dfs_m_set_snapshot){.operation = id,
+                                                            .path = path,
+                                                            .name = {"s", 1},
+                                                            .deletes = coin,
+                                                            .keep_ms = DFS_KEEP_MS_MAX,
+                                                            .use = DFS_SNAPSHOT_UNDO}},
+        {DFS_MSG_HOLD_SNAPSHOT, &(struct dfs_m_hold_snapshot){.operation = id,
+                                                              .within.tick = newest != NULL ? newest->tick : 1,
+                                                              .within.folder = newest != NULL ? newest->folder : 0,
+                                                              .keep_ms = coin * UINT64_C(86400000)}},
+    };
+    const uint32_t choice = draw(sizeof all / sizeof all[0]);
+
+    crig_send(&r, ann, all[choice].number, all[choice].body);
+}
+
 static void change(void)
 {
     char texts[2][8];
@@ -358,6 +398,8 @@ static void changes_run(unsigned rounds)
         for (unsigned i = draw(60); i > 0; i--) {
             change();
             change_of_version_6();
+            if (retains)
+                change_of_format_7();
             for (unsigned k = draw(4); k > 0; k--)
                 (void)fake_disk_one(&r.n.f);
             while (crig_answer(&r, ann).number != 0)
@@ -378,6 +420,7 @@ static void begin(uint32_t seed)
     ann = crig_client(&r, 1, "rw:/");
     random_state = seed;
     old_files = 0;
+    retains = seed > 10;
 }
 
 static int begin_any(void **state)
@@ -389,7 +432,7 @@ static int begin_any(void **state)
 
 static void a_restart_at_any_time_loses_and_doubles_nothing(void **state)
 {
-    for (uint32_t seed = 1; seed <= 10; seed++) {
+    for (uint32_t seed = 1; seed <= 16; seed++) {
         if (seed > 1) {
             (void)tear_down(state);
             begin(seed);
