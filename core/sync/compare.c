@@ -64,7 +64,7 @@ bool sync_has_content(const struct sync_job *job, const struct dfs_tree_entry *e
     return job->policy->by_time && entry == job->at[DFS_TARGET] && sync_is_same_time(source, entry);
 }
 
-static bool has_xattrs(struct dfs_text all, struct dfs_text these, unsigned classes)
+bool sync_has_xattrs(struct dfs_text all, struct dfs_text these, unsigned classes)
 {
     struct dfs_xattr xattr;
 
@@ -104,8 +104,8 @@ unsigned sync_compare_attributes(const struct sync_job *job, const struct dfs_tr
     const bool is_equal = (a->mode == b->mode || wanted->item.kind == DFS_KIND_LINK) &&
                           is_same_owner(job, a->uid, b->uid) && is_same_owner(job, a->gid, b->gid) &&
                           (a->modified_ns == b->modified_ns || job->is_directory) &&
-                          has_xattrs(entry->details.xattrs, wanted->details.xattrs, DFS_XATTRS_ALL) &&
-                          has_xattrs(wanted->details.xattrs, entry->details.xattrs, sync_classes(job));
+                          sync_has_xattrs(entry->details.xattrs, wanted->details.xattrs, DFS_XATTRS_ALL) &&
+                          sync_has_xattrs(wanted->details.xattrs, entry->details.xattrs, sync_classes(job));
     const bool has_properties = sync_is_local(job, DFS_SOURCE) || sync_is_local(job, DFS_TARGET) ||
                                 has_same_properties(&wanted->details, &entry->details);
 

@@ -75,13 +75,20 @@ void sync_note_donors(struct sync_job *job)
 
 /* Finding one ------------------------------------------------------------------------------------------------------ */
 
+/* This run has written the candidate, so the undo snapshot lacks it, and a local one may not show its origin yet. */
+static bool is_twin(const struct sync_job *job)
+{
+    return job->twin != NULL && job->content.donor_path == job->twin->path;
+}
+
 /* The base of the job becomes job->found, if that has the content. */
 static void on_candidate(struct sync_job *job)
 {
     const struct dfs_sync_tree *tree = job->content.donor_tree;
 
     sync_ignore(job);
-    if (!is_regular(job->found) || !sync_has_content(job, job->found))
+    if (!is_regular(job->found) ||
+        !(sync_has_content(job, job->found) || (is_twin(job) && sync_is_local(job, DFS_TARGET))))
         return;
     sync_keep(job, &job->at[DFS_TARGET_BASE], job->found);
     sync_keep(job, &job->at[DFS_SOURCE_BASE], NULL);
@@ -95,7 +102,8 @@ static void try_candidate(struct sync_job *job, const struct dfs_sync_tree *tree
     job->content.donor_tree = tree;
     job->content.donor_path = path;
     sync_catch(job, on_candidate);
-    sync_look(job, DFS_TARGET, tree, path, &job->found);
+    sync_look(job, DFS_TARGET, is_twin(job) ? &(struct dfs_sync_tree){tree->site, .path = tree->path} : tree, path,
+              &job->found);
 }
 
 static const struct sync_note *noted_donor(const struct sync_job *job)
@@ -265,7 +273,8 @@ static void share_or_create(struct sync_job *job)
         content->donor_tree == &job->policy->trees[DFS_TARGET] ||
         !dfs_id_equal(has_base(job) ? &model->item.file : &model->details.origin.file, &source->item.file) ||
         (has_base(job) && model->item.entry != source->item.entry) ||
-        sync_compare_attributes(job, source, model) != 0) {
+        sync_compare_attributes(job, source, model) != 0 ||
+        !sync_has_xattrs(source->details.xattrs, content->donor->details.xattrs, sync_classes(job))) {
         create(job);
         return;
     }

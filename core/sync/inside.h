@@ -213,6 +213,7 @@ bool sync_is_proved(const struct sync_job *job);
 bool sync_is_same_time(const struct dfs_tree_entry *a, const struct dfs_tree_entry *b); /* and kind and size */
 bool sync_is_copy_of(const struct dfs_tree_entry *copy, const struct dfs_tree_entry *original);
 bool sync_has_content(const struct sync_job *job, const struct dfs_tree_entry *entry); /* one at the target's site */
+bool sync_has_xattrs(struct dfs_text all, struct dfs_text these, unsigned classes);
 unsigned sync_classes(const struct sync_job *job); /* in which the target must have nothing but the source's */
 unsigned sync_compare_attributes(const struct sync_job *job, const struct dfs_tree_entry *wanted,
                                  const struct dfs_tree_entry *entry);

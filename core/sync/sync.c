@@ -152,6 +152,8 @@ static void prepare(struct sync_job *job)
     if (policy->tolerates && sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_7))
         job->sync->lacks_xattrs =
             DFS_XATTRS_ALL & ~(sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_6) ? 0 : DFS_XATTRS_USER);
+    if (sync_is_local(job, DFS_TARGET) && !sync_exists(job->at[DFS_TARGET]))
+        job->sync->policy.spares = DFS_SPARES_NONE; /* not even what an earlier pass makes */
     if (policy->undo != NULL)
         sync_read_pins(job);
     if (policy->repairs && sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_8))

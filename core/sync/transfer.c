@@ -217,6 +217,7 @@ static void put_part(struct sync_job *job)
     char name[PART_NAME_BYTES];
     char path[DFS_TREE_PATH_BYTES];
 
+    job->sync->view.has_changed = true;
     sync_put_part(job, (struct dfs_client_put){.path = dfs_tree_path(job->policy->staging, part_name(job, name), path),
                                                .durability = job->policy->put.durability,
                                                .sets = DFS_SETS_MODE,
@@ -297,7 +298,7 @@ static void remove_part(struct sync_job *job)
 
     if (!sync_exists(job->found))
         return;
-    job->is_touched = true;
+    job->sync->view.has_changed = job->is_touched = true;
     SYNC_DO(job, sync_sweep_parts);
     sync_call(
         job, DFS_TARGET, DFS_CLIENT_UNLINK,

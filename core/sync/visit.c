@@ -93,7 +93,8 @@ static void write_file(struct sync_job *job)
     }
     if (group != NULL && group->number != 0 && strcmp(group->path, job->path) != 0) {
         sync_catch(job, on_linked);
-        sync_write(job, SYNC_WRITE_LINK);
+        if (group->number != job->at[DFS_TARGET]->item.entry) /* a rename onto the same inode would do nothing */
+            sync_write(job, SYNC_WRITE_LINK);
         return;
     }
     if (group != NULL)
@@ -368,7 +369,7 @@ static bool is_concerned(const struct sync_job *job)
     if (pass == SYNC_FREE && !job->is_directory)
         return job->sync->is_tight && source->item.size_bytes < target->item.size_bytes;
     return pass < SYNC_DIRECTORIES || pass == SYNC_COPY ||
-           (job->is_directory && (pass == SYNC_DIRECTORIES || sync_exists(target)));
+           (job->is_directory && (pass == SYNC_DIRECTORIES || sync_exists(target) || job->sync->has_moves));
 }
 
 static void examine(struct sync_job *job)
@@ -376,6 +377,9 @@ static void examine(struct sync_job *job)
     struct dfs_sync *sync = job->sync;
     const struct dfs_w_item *item = &job->at[DFS_SOURCE]->item;
 
+    /* If a live source has renamed this since the copy, the pass removes the only name that the target has for it. */
+    sync->directories += sync->pass == SYNC_REMOVE && sync->view.source_tick == 0 && item->kind == DFS_KIND_FOLDER &&
+                         !sync_exists(job->at[DFS_TARGET]);
     if (!sync_follow_move(job) || !is_concerned(job))
         return;
     /* A live directory that the copy does not meet again may have moved into a part that it had finished. */
