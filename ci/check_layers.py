@@ -25,8 +25,8 @@ META = ("journal", "state", "server", "nodes", "persist", "copies", "members", "
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
 FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls")  # of core/files: each uses those before it
 S3 = ("format", "server", "operations")  # of core/s3: each uses those before it
-SIM = ("posix", "scenario", "model", "world", "history", "replicas", "nemesis", "workload", "s3", "operator", "script",
-       "checkers", "run", "report", "swarm", "job",
+SIM = ("posix", "scenario", "model", "world", "history", "replicas", "nemesis", "workload", "s3", "sync", "operator",
+       "script", "checkers", "run", "report", "swarm", "job",
        "search", "risk", "drill", "real", "bench", "commands")  # directories of sim: each uses those before it
 APPS = {"common": (), "lib": ("common",), "mount": ("common", "lib"), "cli": ("common", "lib"), "control": ("common",),
         "reference": ("common", "lib"), "s3": ("common", "lib")}  # directories of apps, and those that each uses

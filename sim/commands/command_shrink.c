@@ -16,6 +16,7 @@ struct shrink_options {
     bool sealed;
     bool write_behind;
     bool s3;
+    bool trees;
 };
 
 #define AT(member) offsetof(struct shrink_options, shrink.member)
@@ -27,6 +28,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_SEALED(offsetof(struct shrink_options, sealed)),
     SIM_OPTION_WRITE_BEHIND(offsetof(struct shrink_options, write_behind)),
     SIM_OPTION_S3(offsetof(struct shrink_options, s3)),
+    SIM_OPTION_TREES(offsetof(struct shrink_options, trees)),
     {.name = "output",
      .letter = 'o',
      .argument = "FILE",
@@ -63,6 +65,7 @@ static int command_shrink(const struct sim_command *command, const char *program
     source.sealed = wanted.sealed;
     source.write_behind = wanted.write_behind;
     source.s3 = wanted.s3;
+    source.trees = wanted.trees;
     if (!wanted.seed_given)
         (void)sim_own_seed(&source, &shrink->seed);
     const enum dfs_status status = sim_shrink_run(shrink, &why);
@@ -82,7 +85,7 @@ static int command_shrink(const struct sim_command *command, const char *program
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
     .line =
-        "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--features] [--sealed] [--write-behind] [--s3] [-j N] [--time 50s]",
+        "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--features] [--sealed] [--write-behind] [--s3] [--trees] [-j N] [--time 50s]",
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"

@@ -17,6 +17,7 @@ struct sweep_options {
     bool sealed;
     bool write_behind;
     bool s3;
+    bool trees;
     uint64_t timeout_ns;
 };
 
@@ -77,6 +78,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_SEALED(offsetof(struct sweep_options, sealed)),
     SIM_OPTION_WRITE_BEHIND(offsetof(struct sweep_options, write_behind)),
     SIM_OPTION_S3(offsetof(struct sweep_options, s3)),
+    SIM_OPTION_TREES(offsetof(struct sweep_options, trees)),
     SIM_OPTION_JOBS(AT(workers), SIM_WORKERS_MAX),
     SIM_OPTION_TIME(AT(time_ns), 0, "60s", "start no more seeds"),
     SIM_OPTION_TIMEOUT(offsetof(struct sweep_options, timeout_ns)),
@@ -170,7 +172,8 @@ static int command_sweep(const struct sim_command *command, const char *program,
                                          .features = wanted.features,
                                          .sealed = wanted.sealed,
                                          .write_behind = wanted.write_behind,
-                                         .s3 = wanted.s3};
+                                         .s3 = wanted.s3,
+                                         .trees = wanted.trees};
     wanted.sweep.seconds_max = sim_command_seconds(wanted.timeout_ns);
     wanted.sweep.sources = sources;
     wanted.sweep.sources_count = given > 0 ? given : 1;
@@ -185,7 +188,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
 
 const struct sim_command sim_command_sweep = {
     .name = "sweep",
-    .line = "sweep [SCENARIO...] --seeds A..B [--metadata N] [--features] [--sealed] [--write-behind] [--s3] "
+    .line = "sweep [SCENARIO...] --seeds A..B [--metadata N] [--features] [--sealed] [--write-behind] [--s3] [--trees] "
             "[-j N] [--time 60s] [--first] [--shard I/N] "
             "[--json] [--junit FILE]",
     .run = command_sweep,
@@ -200,5 +203,5 @@ const struct sim_command sim_command_sweep = {
     .after = "The exit code is that of the worst run. From worst to best: 6 aborted, 5 nondeterministic, 1 failed,\n"
              "4 no progress, 3 vacuous, 0 passed (see dfs-sim run --help). A sweep without a scenario also exits\n"
              "with 3 if it tested too little: fewer than 15% of its runs had a data server failure and a\n"
-             "completed repair (5% with --write-behind or --s3).\n",
+             "completed repair (5% with --write-behind, --s3 or --trees).\n",
 };

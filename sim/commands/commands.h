@@ -66,6 +66,12 @@
         .help = "the swarm generates only clusters with S3 gateways, and mounts that use the same paths" \
     }
 
+#define SIM_OPTION_TREES(at) \
+    { \
+        .name = "trees", .type = SIM_OPTION_FLAG, .offset = (at), \
+        .help = "the swarm generates only scenarios with restores, copies, imports and mirrors of trees" \
+    }
+
 #define SIM_OPTION_WRITE_BEHIND(at) \
     { \
         .name = "write-behind", .type = SIM_OPTION_FLAG, .offset = (at), \

@@ -45,6 +45,8 @@ void sim_drill_scenario_copy(const struct sim_scenario *scenario, struct sim_sce
     ret_copy->works_count = ret_copy->faults_count = ret_copy->expects_count = 0;
     ret_copy->admin = (struct sim_operator_words){.shutdown = false};
     ret_copy->s3.gateways = 0;
+    ret_copy->trees.runs = 0;
+    ret_copy->mirror.interval_ns = 0;
     ret_copy->script[0] = '\0';
     ret_copy->cluster.mounts = 0;
     ret_copy->cluster.libdfs = false;

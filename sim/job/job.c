@@ -48,9 +48,9 @@ void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WOR
 
     if (source->metadata > 0)
         (void)snprintf(metadata, sizeof metadata, " --metadata %u", (uint8_t)source->metadata);
-    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s%s", metadata, source->features ? " --features" : "",
+    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s%s%s", metadata, source->features ? " --features" : "",
                    source->sealed ? " --sealed" : "", source->write_behind ? " --write-behind" : "",
-                   source->s3 ? " --s3" : "");
+                   source->s3 ? " --s3" : "", source->trees ? " --trees" : "");
 }
 
 /* Names a scenario after its file: "sim/scenarios/crash-one-node.json" gives "crash-one-node". */
@@ -64,22 +64,35 @@ static void name_after(const char *file, char name[SIM_NAME_BYTES])
     (void)snprintf(name, SIM_NAME_BYTES, "%.*s", (int)(count < SIM_NAME_BYTES ? count : SIM_NAME_BYTES - 1), stem);
 }
 
-static bool is_wanted(const struct sim_source *source, const struct sim_scenario *scenario)
+static bool has_wanted(const struct sim_source *source, const struct sim_scenario *scenario)
 {
     return (!source->features || scenario->cluster.features) && (!source->s3 || scenario->s3.gateways > 0) &&
+           (!source->trees || scenario->trees.runs > 0) &&
            (!(source->write_behind || source->s3) || sim_scenario_mounts(scenario) > 0);
+}
+
+static bool is_wanted(const struct sim_source *source, uint64_t seed)
+{
+    struct sim_scenario words;
+
+    sim_swarm_words(seed, source->metadata, &words);
+    const bool has = has_wanted(source, &words);
+
+    sim_scenario_close(&words);
+    return has;
 }
 
 static enum dfs_status source_read(const struct sim_source *source, uint64_t seed, struct sim_scenario *ret_scenario,
                                    struct dfs_conf_error *ret_error)
 {
     if (source->bytes == NULL) {
-        sim_swarm_draw(seed, source->metadata, ret_scenario);
-        for (uint64_t i = 1; !is_wanted(source, ret_scenario); i++) {
-            sim_scenario_close(ret_scenario);
-            sim_swarm_draw(seed + (i << 40), source->metadata, ret_scenario);
+        uint64_t drawn = seed;
+
+        while (!is_wanted(source, drawn))
+            drawn += UINT64_C(1) << 40;
+        sim_swarm_draw(drawn, source->metadata, ret_scenario);
+        if (drawn != seed)
             sim_swarm_name(seed, ret_scenario);
-        }
         return DFS_OK;
     }
     const struct sim_overrides overrides = {.metadata = source->metadata, .features = source->features};

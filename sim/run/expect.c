@@ -11,6 +11,7 @@
 #include "sim/world/listen.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/nemesis/serving.h"
+#include "sim/sync/mirror.h"
 #include "sim/workload/workload.h"
 
 #include <stdio.h>
@@ -939,6 +940,19 @@ static void decide_verified(struct state *state)
         (void)snprintf(state->message, sizeof state->message, "%s", run->unchecked[0].text);
 }
 
+static void decide_mirror_lag(struct state *state)
+{
+    const struct sim_expect *expect = state->expect;
+    const struct sim_mirror_lag worst =
+        sim_mirror_lag(state->expects->run->mirror, (dfs_time_ns)expect->from_ns, (dfs_time_ns)expect->to_ns);
+
+    state->ok = worst.lag_ns <= (dfs_duration_ns)expect->lag_ns;
+    state->count = worst.bytes;
+    (void)snprintf(state->message, sizeof state->message, "the mirror's lag reached %.3f s at %.3f s%s",
+                   (double)worst.lag_ns / 1e9, (double)worst.at / 1e9,
+                   worst.has_copy ? "" : ", before its first complete copy");
+}
+
 static void decide(struct state *state)
 {
     const struct sim_run *run = state->expects->run;
@@ -984,6 +998,8 @@ static void decide(struct state *state)
             (void)snprintf(state->message, sizeof state->message, "the run ended before the drain did");
         return;
     case SIM_EXPECT_MIRROR_LAG:
+        decide_mirror_lag(state);
+        return;
     case SIM_EXPECT_VERIFIED:
         decide_verified(state);
         return;
@@ -1154,6 +1170,13 @@ static void why_vacuous(struct state *state, char *text, size_t room)
             (void)snprintf(text, room, "the server had stored no block");
         return;
     case SIM_EXPECT_MIRROR_LAG:
+        if (expect->from_ns > run->scenario->duration_ns)
+            (void)snprintf(text, room, "\"from\" is after the end of the workload");
+        else if (expect->lag_ns >= run->scenario->duration_ns || expect->lag_ns >= expect->to_ns)
+            (void)snprintf(text, room, "the lag cannot exceed the time since the start; use a longer \"duration\"");
+        else if (state->count == 0)
+            (void)snprintf(text, room, "the mirror had no data to copy; check its \"directory\"");
+        return;
     case SIM_EXPECT_VERIFIED:
     case SIM_EXPECT_EVICTED:
     case SIM_EXPECT_JOINED:

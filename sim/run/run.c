@@ -17,6 +17,8 @@
 #include "sim/operator/operator.h"
 #include "sim/s3/s3.h"
 #include "sim/script/script.h"
+#include "sim/sync/mirror.h"
+#include "sim/sync/trees.h"
 #include "sim/world/random.h"
 #include "sim/workload/exercise.h"
 #include "sim/workload/workload.h"
@@ -423,6 +425,8 @@ struct sim_run *sim_run_new_at(const struct sim_scenario *scenario, const struct
     run->expects = sim_expects_new(run);
     run->admin = sim_operator_new(run);
     run->s3 = sim_s3_new(run);
+    run->trees = sim_trees_new(run);
+    run->mirror = sim_mirror_new(run);
     sim_run_listen(run, "events", &event_hooks, NULL);
     (void)sim_listeners_add_owned(run, "rejoining", &rejoining_hooks, sizeof(struct rejoining));
     sim_run_listen(run, "progress", &copies_hooks, NULL);
@@ -456,6 +460,8 @@ void sim_run_free(struct sim_run *run)
     sim_audit_free(run);
     sim_operator_free(run->admin);
     sim_s3_free(run->s3);
+    sim_trees_free(run->trees);
+    sim_mirror_free(run->mirror);
     sim_expects_free(run->expects);
     sim_nemesis_free(run->nemesis);
     sim_copies_free(run->copies);

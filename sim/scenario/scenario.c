@@ -631,6 +631,13 @@ static const struct dfs_conf_key rows[] = {
     {.name = "disk", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(disk), .table = &disk_table},
     {.name = "operator", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(admin), .table = &operator_table},
     {.name = "s3", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(s3), .table = &sim_s3_table},
+    {.name = "trees", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(trees), .table = &sim_trees_table},
+    {.name = "mirror",
+     .type = DFS_KEY_OBJECT,
+     .flags = DFS_KEY_FIXED,
+     .offset = AT(mirror),
+     .table = &sim_mirror_table,
+     SIM_NOT_DRAWN("the swarm runs mirrors through \"trees\"")},
     {.name = "workload",
      .type = DFS_KEY_LIST,
      .flags = DFS_KEY_FIXED,
@@ -850,7 +857,7 @@ static bool decides_features(const struct dfs_json_doc *doc, const struct dfs_js
     const struct dfs_json_node *cluster = dfs_json_get(doc, object, "cluster");
 
     for (size_t i = 0; i < scenario->cluster.owns_count; i++)
-        if (scenario->cluster.owns[i].protocol != 0 && scenario->cluster.owns[i].protocol < DFS_PROTOCOL_MOST)
+        if (scenario->cluster.owns[i].protocol != 0 && scenario->cluster.owns[i].protocol < DFS_PROTOCOL_7)
             return true;
     return scenario->admin.features_ns > 0 || (cluster != NULL && dfs_json_get(doc, cluster, "features") != NULL);
 }
@@ -878,7 +885,8 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
     if ((reading->cluster_is_read || !has_cluster) &&
-        (sim_s3_check(reader, object, scenario) != DFS_OK || check_snapshots(reader, object, scenario) != DFS_OK) &&
+        (sim_s3_check(reader, object, scenario) != DFS_OK || sim_sync_check(reader, object, scenario) != DFS_OK ||
+         check_snapshots(reader, object, scenario) != DFS_OK) &&
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
     if (sim_own_settle(reader, dfs_json_get(reader->doc, object, "cluster"), scenario) != DFS_OK &&
@@ -1029,7 +1037,7 @@ bool sim_scenario_has_folders(const struct sim_scenario *scenario)
         if (sim_snapshot_in(scenario->works[i].path, &(unsigned){0}) != NULL)
             return true;
     }
-    return asks_from(scenario, SIM_OP_FOLDERS) || scenario->s3.gateways > 0;
+    return asks_from(scenario, SIM_OP_FOLDERS) || scenario->s3.gateways > 0 || scenario->trees.runs > 0;
 }
 
 uint32_t sim_scenario_mounts(const struct sim_scenario *scenario)

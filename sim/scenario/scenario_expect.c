@@ -177,6 +177,11 @@ static const struct dfs_conf_key rows[] = {
          SIM_NOT_DRAWN("random faults may prevent the final steps"),
          .help = "Expects that the result lists nothing as unchecked: no file that could not be reached, and no "
                  "skipped call or final step. All preloaded files are then read back, instead of a sample."),
+    KIND(MIRROR_LAG, "mirror_lag", DFS_KEY_DURATION, .offset = AT(lag_ns), .min = 1,
+         SIM_NOT_DRAWN("random scenarios set no deadlines for mirrors"),
+         .help =
+             "Expects that the snapshot in the newest complete copy of `mirror` is never older than this, between "
+             "`from` and `to` and within the scenario's duration. Until the first copy, the lag counts from time 0."),
     {.name = "succeed",
      .type = DFS_KEY_SHARE,
      .offset = AT(succeed_ppb),
@@ -253,8 +258,8 @@ static const struct {
     const char *key;
     uint32_t kinds;
 } goes_with[] = {
-    {"from", OF(EVICTED) | OF(JOINED) | OF(EVENT) | OF(OPERATIONS)},
-    {"to", OF(EVICTED) | OF(JOINED) | OF(EVENT) | OF(OPERATIONS)},
+    {"from", OF(EVICTED) | OF(JOINED) | OF(EVENT) | OF(OPERATIONS) | OF(MIRROR_LAG)},
+    {"to", OF(EVICTED) | OF(JOINED) | OF(EVENT) | OF(OPERATIONS) | OF(MIRROR_LAG)},
     {"succeed", OF(OPERATIONS)},
     {"within", OF(OPERATIONS) | OF(READABLE)},
     {"longest_gap", OF(OPERATIONS)},
@@ -387,6 +392,8 @@ static const struct dfs_key_synonym synonyms[] = {
     {"rebalanced", "balanced"},
     {"drain", "drained"},
     {"checked", "verified"},
+    {"lag", "mirror_lag"},
+    {"rpo", "mirror_lag"},
     {NULL, NULL},
 };
 const struct dfs_keytable sim_expect_table = {.name = "expectation",

@@ -82,6 +82,12 @@ extern const struct dfs_keytable sim_holds_table;
 extern const struct dfs_keytable sim_holds_group_table;
 extern const struct dfs_keytable sim_without_table;
 extern const struct dfs_keytable sim_s3_table;
+extern const struct dfs_keytable sim_trees_table;
+extern const struct dfs_keytable sim_mirror_table;
+
+/* When all was read: refuses "trees", "mirror" and "mirror_lag" without what they require. */
+enum dfs_status sim_sync_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
+                               const struct sim_scenario *scenario);
 
 /* When all was read: refuses gateways in a cluster that cannot have them. */
 enum dfs_status sim_s3_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
@@ -211,7 +217,7 @@ json_t *sim_script_lines_json(const char *script);
 
 #define SIM_MIRROR_SYNONYM \
     { \
-        "mirror", "dfs mirror is not simulated; the closest steps are \"snapshot\" and \"copy\"" \
+        "mirror", "a mirror belongs at the top level: \"mirror\": {\"interval\": \"10s\"}" \
     }
 
 #endif

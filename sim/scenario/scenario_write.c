@@ -443,6 +443,10 @@ json_t *sim_scenario_json(const struct sim_scenario *scenario)
     put_some(object, "operator", table_json(sim_scenario_part("operator"), &scenario->admin, &defaults.admin));
     if (scenario->s3.gateways > 0)
         put(object, "s3", table_json(&sim_s3_table, &scenario->s3, &defaults.s3));
+    if (scenario->trees.runs > 0)
+        put(object, "trees", table_json(&sim_trees_table, &scenario->trees, &defaults.trees));
+    if (scenario->mirror.interval_ns > 0)
+        put(object, "mirror", table_json(&sim_mirror_table, &scenario->mirror, &defaults.mirror));
     put_some(object, "without", sim_scenario_without_json(scenario));
     for (size_t i = 0; i < scenario->works_count; i++)
         (void)json_array_append_new(works, work_json(&scenario->works[i]));

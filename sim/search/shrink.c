@@ -435,7 +435,7 @@ static enum dfs_status record(struct shrinking *s, struct dfs_why *why)
     return status;
 }
 
-enum section { FAULTS, WORKLOAD, OPERATOR, GATEWAYS, EXERCISES, SCRIPT, SECTIONS };
+enum section { FAULTS, WORKLOAD, OPERATOR, GATEWAYS, TREES, EXERCISES, SCRIPT, SECTIONS };
 
 static bool make_without_section(struct sim_scenario *scenario, size_t section, size_t unused)
 {
@@ -450,6 +450,8 @@ static bool make_without_section(struct sim_scenario *scenario, size_t section, 
         scenario->admin = (struct sim_operator_words){0};
     else if (section == GATEWAYS)
         scenario->s3.gateways = 0;
+    else if (section == TREES)
+        scenario->trees.runs = 0;
     else if (section == EXERCISES)
         scenario->cluster.mount.exercise = scenario->cluster.mount.bursts = 0;
     else

@@ -604,7 +604,8 @@ int sim_sweep_run(const struct sim_sweep *sweep)
         return code;
     code = exit_code(&state.totals);
     /* Few aimed seeds have both, and most clusters with mounts or gateways are those of aimed seeds. */
-    const unsigned percent = is_swarm(sweep) && (sweep->sources[0].write_behind || sweep->sources[0].s3) ? 5 : 15;
+    const unsigned percent =
+        is_swarm(sweep) && (sweep->sources[0].write_behind || sweep->sources[0].s3 || sweep->sources[0].trees) ? 5 : 15;
 
     if (code == 0 && is_swarm(sweep) && state.totals.seeds_repaired * 100 < state.totals.seeds * percent) {
         (void)fprintf(stderr,

@@ -359,6 +359,7 @@ static void broad(struct swarm *swarm)
     sim_swarm_features(swarm);
     sim_swarm_control(swarm);
     sim_swarm_s3(swarm);
+    sim_swarm_trees(swarm);
     sim_swarm_pages(swarm);
     sim_swarm_metadata(swarm);
 }

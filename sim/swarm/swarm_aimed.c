@@ -121,6 +121,16 @@ static void snapshots(struct storm *storm)
     scenario_of(storm)->cluster.settings.trash_keep_ns = S(roll(storm, 0, 4));
 }
 
+static void trees(struct storm *storm)
+{
+    (void)add_mix(storm, 1, OP(PUT), OP(GET));
+    scenario_of(storm)->duration_ns = S(10);
+    scenario_of(storm)->cluster.features = true;
+    scenario_of(storm)->trees.runs = roll(storm, 12, 28);
+    if (one_in(storm, 2))
+        scenario_of(storm)->cluster.settings.trash_keep_ns = S(roll(storm, 0, 4));
+}
+
 static void repair(struct storm *storm)
 {
     struct sim_scenario *scenario = scenario_of(storm);
@@ -308,6 +318,10 @@ static const struct topic {
     {"the lifecycle", lifecycle, 7, NULL, {0}},
     {"mounts", mounts, 9, NULL, {0}},
     {"backups", backups, 2, NULL, {0}},
+    {"tree commands", trees, 14, "snapshot clone put get checkpoint lead",
+     {M(HOLD_SNAPSHOT), M(SET_SNAPSHOT), M(CHANGED), M(LOOKED), M(FOLDER_PAGE), M(MAKE), M(MADE), M(LINK), M(UNLINK),
+      M(RENAME), M(SET_ATTRIBUTES), M(COMPARE), M(PLAN_CLONE), M(PUT_COMMIT), M(PUT_DONE), M(GET_PLAN),
+      M(BLOCK_READ)}},
 };
 /* clang-format on */
 
@@ -412,6 +426,7 @@ static void add_storm(struct storm *storm, const struct topic *topic)
     /* The storm may fail every other upload, and a run without a file would be vacuous. */
     (void)sim_swarm_step(storm->swarm, SIM_OP_PUT, 0, "first");
     (void)sim_swarm_step(storm->swarm, SIM_OP_PUT, scenario->duration_ns - MS(1), "last");
+    sim_swarm_trees(storm->swarm);
 }
 
 void sim_swarm_aimed(struct swarm *swarm)

@@ -5,6 +5,7 @@
 #define NEW_CLUSTER_PERCENT 70
 #define ENABLED_LATER_PERCENT 60 /* of the others */
 #define SNAPSHOTS_PERCENT 25     /* of the seeds with features */
+#define TREES_PERCENT 15         /* of the seeds that begin with them */
 #define SPARSE_PERCENT 35
 #define LINKS_PERCENT 70 /* of the seeds with directories or mounts */
 
@@ -43,6 +44,18 @@ void sim_swarm_snapshots(struct swarm *swarm)
 {
     if (chance(swarm, DRAW_SNAPSHOTS, 0, SNAPSHOTS_PERCENT))
         swarm->scenario->admin.snapshots_ns = MS(10) * between(swarm, DRAW_SNAPSHOTS, 1, 3, 20);
+}
+
+void sim_swarm_trees(struct swarm *swarm)
+{
+    struct sim_scenario *scenario = swarm->scenario;
+
+    for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
+        if (scenario->cluster.owns[i].protocol != 0)
+            return;
+    }
+    if (scenario->cluster.features && scenario->trees.runs == 0 && chance(swarm, DRAW_TREES, 0, TREES_PERCENT))
+        scenario->trees.runs = between(swarm, DRAW_TREES, 1, 5, 12);
 }
 
 void sim_swarm_features(struct swarm *swarm)

@@ -10,4 +10,7 @@ void sim_swarm_features(struct swarm *swarm);
 /* For a cluster that has or gets the features. */
 void sim_swarm_snapshots(struct swarm *swarm);
 
+/* May add tree commands. Call it when the features and releases are drawn. */
+void sim_swarm_trees(struct swarm *swarm);
+
 #endif

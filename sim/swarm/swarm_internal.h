@@ -53,7 +53,8 @@ enum draw {
     DRAW_SNAPSHOTS,
     DRAW_S3,
     DRAW_PAGES,
-    DRAW_TOPIC
+    DRAW_TOPIC,
+    DRAW_TREES
 };
 
 /* Faults beside the main crash. */

@@ -86,7 +86,7 @@ void sim_swarm_releases(struct swarm *swarm)
         return;
     /* Mounts have sessions since version 6. */
     const bool is_recent = sim_scenario_mounts(scenario) > 0 || chance(swarm, DRAW_RELEASES, 999, 30);
-    const int64_t protocol = is_recent                                           ? DFS_PROTOCOL_6
+    const int64_t protocol = is_recent ? between(swarm, DRAW_RELEASES, 998, DFS_PROTOCOL_6, DFS_PROTOCOL_7)
                              : needs_protocol_5(scenario) || swarm->metadata > 1 ? DFS_PROTOCOL_5
                                                                                  : DFS_PROTOCOL_1;
 

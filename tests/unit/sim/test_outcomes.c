@@ -92,6 +92,21 @@ static void missing_and_damaged_replicas_are_stated(void **state)
     REPORTS(ONE_FILE "'operator':{'shutdown':true}", PASS, "fully repaired", "!unrepaired");
 }
 
+static void the_lag_of_a_mirror_is_measured(void **state)
+{
+#define MIRROR(keys) \
+    "'workload':[{'at':'1s','put':'d/a','size':'1MB'}],'mirror':{'directory':'d','interval':'5s'" keys "},"
+#define LAG "'expect':[{'mirror_lag':'6s'"
+    (void)state;
+    REPORTS(MIRROR("") LAG "}]", PASS, "lag reached 5.0");
+    REPORTS(MIRROR(",'bandwidth':'100KB/s'") LAG "}]", FAIL, "lag reached 14.", "before its first complete copy");
+    REPORTS(MIRROR(",'bandwidth':'100KB/s'") LAG ",'from':'20s'}]", PASS);
+    REPORTS(MIRROR("") "'faults':[{'at':'12s','crash':'meta','for':'12s'}]," LAG "}]", FAIL, "lag reached 1");
+    REPORTS(MIRROR("") "'faults':[{'at':'12s','crash':'meta','for':'12s'}]," LAG ",'to':'15s'}]", PASS);
+    REPORTS(MIRROR("") "'expect':[{'mirror_lag':'40s'}]", "vacuous", "use a longer");
+    REPORTS(ONE_FILE "'mirror':{'interval':'5s'}," LAG "}]", FAIL, "it took no snapshot");
+}
+
 static void s3_requests_are_operations(void **state)
 {
 #define S3 "'s3':{'requests':40,'flaws':0,'size':'3KB'},"
@@ -142,6 +157,7 @@ int main(void)
         cmocka_unit_test(a_fault_without_attempts_is_unchecked),
         cmocka_unit_test(a_stopped_checker_is_unchecked),
         cmocka_unit_test(missing_and_damaged_replicas_are_stated),
+        cmocka_unit_test(the_lag_of_a_mirror_is_measured),
         cmocka_unit_test(s3_requests_are_operations),
         cmocka_unit_test(a_fault_explains_a_loss_in_a_snapshot),
         cmocka_unit_test(a_version_that_only_a_snapshot_keeps_is_audited),

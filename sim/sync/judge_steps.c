@@ -1,0 +1,109 @@
+/* sync_steps: what must hold after every change of the target, and thus after a kill at any moment. */
+#include "sim/sync/attempt.h"
+
+#define CHECKER "sync_steps"
+
+/* A restore may have renamed a directory above it. */
+static bool is_old(const struct trees_attempt *attempt, const struct trees_entry *entry)
+{
+    TREES_EACH (old, &attempt->before) {
+        if ((old->path == entry->path || (attempt->policy.revives && old->is.number == entry->is.number)) &&
+            trees_difference(&old->is, &entry->is) == NULL)
+            return true;
+    }
+    return false;
+}
+
+/* Its owner may write to a local directory until it is finished. */
+static const char *deviation(const struct trees_attempt *attempt, const struct trees_entry *entry)
+{
+    const char *what = trees_deviation(attempt, entry->path, &entry->is);
+    struct trees_inode closed = entry->is;
+
+    closed.attributes.mode &= ~0200u;
+    if (what != NULL && closed.kind == DFS_KIND_FOLDER && trees_is_local(attempt, DFS_TARGET))
+        return trees_deviation(attempt, entry->path, &closed) != NULL ? what : NULL;
+    return what;
+}
+
+static void judge_written(struct trees_attempt *attempt, const struct trees_entry *entry)
+{
+    const struct trees_inode *source = trees_image_find(&attempt->source, entry->path);
+    const char *what = deviation(attempt, entry);
+
+    if (what == NULL && source != NULL && entry->is.content != NULL && attempt->policy.staging != NULL)
+        entry->is.content->original = source->content;
+    /* Protocol 7 needs several requests, and a repair reaches all names of a file. */
+    if ((attempt->is_old && !trees_is_local(attempt, DFS_TARGET)) || attempt->policy.repairs)
+        return;
+    if (what != NULL && !is_old(attempt, entry) && !trees_is_unsteady(attempt, entry->path))
+        trees_violation(attempt, CHECKER, entry->path, "is neither old nor new: it differs from the source in its %s",
+                        what);
+    if (attempt->policy.revives && attempt->removed != NULL && entry->is.kind != DFS_KIND_FOLDER &&
+        !attempt->is_cramped)
+        trees_violation(attempt, CHECKER, entry->path, "was restored only after the removal of \"%s\"",
+                        attempt->removed);
+}
+
+static void judge_removed(struct trees_attempt *attempt, const struct trees_entry *entry)
+{
+    const struct trees_inode *source = trees_image_find(&attempt->source, entry->path);
+
+    if (entry->is.is_implied || (source != NULL && source->is_implied) || attempt->is_old ||
+        trees_is_unsteady(attempt, entry->path))
+        return;
+    if (source != NULL && !attempt->is_cramped)
+        trees_violation(attempt, CHECKER, entry->path, "was removed, although the source has it");
+    attempt->removed = attempt->removed != NULL ? attempt->removed : entry->path;
+}
+
+/* Whether somebody's work there exists nowhere else. */
+static bool is_conflict(const struct trees_attempt *attempt, const char *path)
+{
+    const struct trees_snapshot *base = attempt->snapshots[DFS_TARGET_BASE];
+    const struct trees_inode *copied = base != NULL ? trees_image_find(&base->image, path) : NULL;
+    const struct trees_inode *old = trees_image_find(&attempt->before, path);
+
+    if (attempt->policy.guard == DFS_GUARD_FILES &&
+        (old == NULL || old->content == NULL || old->content->original != NULL))
+        return false;
+    /* Protocol 7 has no keys, so an edit shows only in the time. */
+    if (attempt->is_old && old != NULL && copied != NULL && old->content != copied->content &&
+        old->attributes.modified_ns == copied->attributes.modified_ns)
+        return false;
+    return (base != NULL || path[0] != '\0') && trees_deviation(attempt, path, old) != NULL &&
+           trees_difference(old, copied) != NULL;
+}
+
+static void judge_guard(struct trees_attempt *attempt, const struct trees_image *paths)
+{
+    TREES_EACH (entry, paths) {
+        if (is_conflict(attempt, entry->path))
+            trees_violation(attempt, CHECKER, entry->path, "has foreign work, but the run changes the target");
+    }
+}
+
+void trees_judge_step(struct trees_attempt *attempt, struct trees_image next)
+{
+    if (attempt->policy.guard != DFS_GUARD_NONE && attempt->has_foreign_work &&
+        trees_image_change(&attempt->now, &next) != NULL) {
+        judge_guard(attempt, &attempt->before);
+        judge_guard(attempt, &attempt->source);
+    }
+    TREES_EACH (entry, &next) {
+        if (!trees_inode_same(&entry->is, trees_image_find(&attempt->now, entry->path)))
+            judge_written(attempt, entry);
+    }
+    TREES_EACH (entry, &attempt->now) {
+        if (trees_image_find(&next, entry->path) != NULL)
+            continue;
+        bool is_moved = false;
+
+        TREES_EACH (other, &next)
+            is_moved |= other->is.number == entry->is.number && trees_image_find(&attempt->now, other->path) == NULL;
+        if (!is_moved)
+            judge_removed(attempt, entry);
+    }
+    trees_image_clear(&attempt->now);
+    attempt->now = next;
+}
