@@ -118,7 +118,9 @@ static void note_due(struct meta_snapshots *snapshots)
 
 static void enter(struct meta_snapshots *snapshots, struct meta_snapshot *snapshot)
 {
-    snapshot->next_ms = snapshot->is_expired && snapshot->holds_count > 0 ? META_FOREVER : snapshot->due_ms;
+    snapshot->next_ms = snapshot->due_ms;
+    if (snapshot->is_expired) /* even if a crash has set the service time back */
+        snapshot->next_ms = snapshot->holds_count > 0 ? META_FOREVER : 0;
     for (uint32_t i = 0; i < snapshot->holds_count; i++)
         snapshot->next_ms = dfs_min(snapshot->next_ms, snapshot->holds[i].until_ms);
     (void)dfs_avl_insert(&snapshots->by_due, &snapshot->by_due);
