@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import signal
 import struct
 import subprocess
 import sys
@@ -145,13 +146,29 @@ def test_snapshot_commands() -> None:
             cluster.good("snapshot", "keep", "v", "s", keep)
             row, = cluster.json("snapshot", "list", "v/data")["snapshots"]
             expect(round((row["expires_ms"] - row["created_ms"]) / DAY_MS) == days, f"after keep {keep}: {row}")
-        cluster.good("snapshot", "release", "v", "s")
         cluster.bad(2, "months", "snapshot", "keep", "v", "s", "1M")
         cluster.bad(2, "DURATION", "snapshot", "keep", "v", "s")
         cluster.bad(3, "NOT_FOUND", "snapshot", "list", "v/never")
         code, _, err = cluster.dfs("snapshot", "schedule", "v", "hourly", "--every", "1h", "--keep", "30d")
         expect(code == 0 and b"warning" not in err, f"one schedule: {err!r}")
         cluster.bad(0, "1,024", "snapshot", "schedule", "v", "daily", "--every", "1d", "--keep", "1y")
+
+
+def test_hold_of_a_killed_mirror() -> None:
+    with small_cluster() as cluster:
+        put(cluster, "d/f")
+        cluster.good("snapshot", "create", "d", "s", "--keep", "1d")
+        cluster.kill("d1", signal.SIGSTOP)
+        with subprocess.Popen([harness.program("dfs"), "mirror", "d", cluster.file("copy"), "--local",
+                               "--profile", cluster.path("profile.json")], stderr=subprocess.DEVNULL) as mirror:
+            try:
+                harness.wait_until(lambda: b"held by admin" in cluster.good("snapshot", "list"), 5, "the hold appears")
+            finally:
+                mirror.kill()
+                cluster.kill("d1", signal.SIGCONT)
+        expect(b"which is held" in cluster.good("snapshot", "delete", "d", "s", "--dry-run"), "the hold stays")
+        cluster.good("snapshot", "release", "d", "s")
+        expect(cluster.json("snapshot", "list")["snapshots"][0]["holds"] == 0, "the hold has ended")
 
 
 def test_operands_in_mounts() -> None:
