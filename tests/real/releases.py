@@ -34,21 +34,22 @@ def cmake(*words: str) -> None:
     expect(done.returncode == 0, f"cmake {' '.join(words)}:\n{done.stdout[-4000:]}")
 
 
-def old_programs(commit: str, *more_targets: str) -> str | None:
-    """The directory with the servers and the command line of a release, or None if this clone lacks the commit."""
+def old_programs(commit: str, *more_targets: str, optimized: bool = False) -> str | None:
+    """The directory with the servers and the command line of a release, or None if this clone lacks the commit.
+    Benchmarks need an `optimized` build, which takes longer."""
     if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{commit}^{{commit}}"], stderr=subprocess.DEVNULL,
                       check=False).returncode != 0:
         return None
     source = old_source(commit)
-    build = os.path.join(os.path.dirname(source), "build")
+    build = os.path.join(os.path.dirname(source), "optimized" if optimized else "build")
     os.makedirs(source, exist_ok=True)
-    with open(f"{build}.lock", "wb") as lock:
+    with open(os.path.join(os.path.dirname(source), "build.lock"), "wb") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # several tests may want this release at once
         if not os.path.exists(os.path.join(build, "build.ninja")):
             with subprocess.Popen(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE) as archive:
                 subprocess.run(["tar", "-x", "-C", source], stdin=archive.stdout, check=True)
-            cmake("-S", source, "-B", build, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG=-O0",
-                  "-DDFS_WERROR=OFF", "-DDFS_BUILD_TESTS=OFF", "-DDFS_BUILD_SIM=OFF",
+            cmake("-S", source, "-B", build, "-G", "Ninja", f"-DCMAKE_BUILD_TYPE={'Release' if optimized else 'Debug'}",
+                  "-DCMAKE_C_FLAGS_DEBUG=-O0", "-DDFS_WERROR=OFF", "-DDFS_BUILD_TESTS=OFF", "-DDFS_BUILD_SIM=OFF",
                   f"-DCMAKE_C_COMPILER_LAUNCHER={shutil.which('ccache') or ''}")
         cmake("--build", build, "--target", "dfs", "dfs-auth", "dfs-data", "dfs-meta", *more_targets)
     return os.path.join(build, "bin")
