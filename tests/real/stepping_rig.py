@@ -11,7 +11,7 @@ import tempfile
 import time
 from collections.abc import Callable
 
-from harness import COMMAND_S, Cluster, expect, program
+from harness import BIN, COMMAND_S, Cluster, expect, program
 
 ONE_STEP_BYTES = 1 << 16
 
@@ -27,7 +27,8 @@ def write_profile(cluster: Cluster, port: int) -> str:
     return str(file.name)
 
 
-def run_in_steps(cluster: Cluster, words: tuple[str, ...], on_step: Callable[[], None]) -> tuple[int, str, str]:
+def run_in_steps(cluster: Cluster, words: tuple[str, ...], on_step: Callable[[], None],
+                 folder: str = BIN) -> tuple[int, str, str]:
     """Relays the command's connections to the metadata server, and calls `on_step` before it passes on each batch of
     requests. Returns the exit code, standard output and standard error."""
     deadline = time.monotonic() + COMMAND_S
@@ -35,7 +36,7 @@ def run_in_steps(cluster: Cluster, words: tuple[str, ...], on_step: Callable[[],
         listener = stack.enter_context(socket.create_server(("127.0.0.1", 0)))
         out, err = (stack.enter_context(tempfile.TemporaryFile("w+")) for _ in range(2))
         profile = write_profile(cluster, listener.getsockname()[1])
-        command = stack.enter_context(subprocess.Popen([program("dfs"), *words, "--profile", profile],
+        command = stack.enter_context(subprocess.Popen([program("dfs", folder), *words, "--profile", profile],
                                                        stdin=subprocess.DEVNULL, stdout=out, stderr=err))
         stack.callback(command.kill)
         peers: dict[socket.socket, socket.socket] = {}
