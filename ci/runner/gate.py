@@ -32,7 +32,9 @@ OVERLAPPING = (
     "real/mount_failures", "real/mount_names", "real/mount_scenarios/failover",
     "real/prometheus/joins_failover_and_removals", "real/prometheus/prometheus", "real/recovery/under_load",
     "real/control/crashes_and_removal_of_the_leader", "real/discovery/handover_and_a_clone", "real/etcd_cluster/full",
-    "real-asan/move_journal/there_and_back", "real-asan/move_journal/backup", "real-asan/mount/programs")
+    "real-asan/move_journal/there_and_back", "real-asan/move_journal/backup", "real-asan/mount/programs",
+    "real/trees_mirror/adopt", "real/trees_mirror/link_limit", "real/trees_released/interrupted_mirrors",
+    "real/trees_released/servers", "real/trees_restore/more_restores_*", "real/trees_restore/replication_is_kept")
 
 # More seeds of what the gate runs anyway.
 MORE_SEEDS = ("sim/scenarios/plain", "sim/scenarios/regressions", "sim/scenarios/scripts", "sim/swarm/plain",

@@ -113,6 +113,9 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "coverage": ("the thresholds of line and branch coverage", one("coverage", "coverage/report", (), ("gcovr",))),
         "everyday": ("ordinary work with the recommended settings at its real size, and the cost of each step",
                      real("everyday", "everyday_work.py --full")),
+        "failback": ("50,000 files are imported, mirrored, changed on the second site, and moved back",
+                     [dataclasses.replace(test, command=f"DFS_FAILBACK_FILES=50000 {test.command}")
+                      for test in suite.real("trees_failback", prefix="soak/")]),
         "troubles": ("every fault that dfs status must name", real("troubles", "troubles.py --all")),
         "upgrade": ("upgrades in every order",
                     [dataclasses.replace(test, command=f"DFS_ALL_ORDERS=1 {test.command}")

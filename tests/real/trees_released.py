@@ -1,0 +1,180 @@
+#!/usr/bin/env python3
+"""The tree commands and release 0.4: each continues the other's mirrors, and the commands work with its servers."""
+
+from __future__ import annotations
+
+import functools
+import glob
+import os
+import sys
+
+import harness
+from harness import Cluster, Skipped, expect, tree, wait_until
+from mirror import to
+from mount_rig import Mount, read, skip_without_fuse
+from releases import FOURTH, old_programs
+from trees_rig import (DOOMED, LARGE, Mirror, both_mirrors, changes, counts, download, ends, expect_copy, kill_when,
+                       lose_doomed_blocks, make, make_share, run_cases, same, site, store)
+
+COVERS = ["core/sync/*", "apps/cli/sync/*", "apps/cli/snapshot/*"]
+
+FILES = 80  # more than release 0.4 transfers at once
+FILE_BYTES = 1000
+
+
+@functools.cache
+def released() -> str:
+    folder = old_programs(FOURTH)
+    if folder is None:
+        raise Skipped("this checkout lacks release 0.4")
+    return str(folder)
+
+
+def publish(cluster: Cluster, name: str, snapshot: str) -> str:
+    """Creates the tree, or adds one byte to it, and takes a snapshot. Returns its local original."""
+    source = str(cluster.file(name))
+    make(source if os.path.exists(source) else make_share(source), {snapshot: b"1"})
+    cluster.good("put", "-r", "--archive", "--update", source, name)
+    cluster.good("snapshot", "create", name, snapshot)
+    return source
+
+
+def expect_one_byte(mirrors: tuple[Mirror, ...], snapshot: str, folder: str = harness.BIN) -> None:
+    source = publish(mirrors[0].source, mirrors[0].directory, snapshot)
+    for mirror in mirrors:
+        same(mirror.sent(folder=folder), 1, f"bytes sent to {mirror.path} for {snapshot}")
+        expect_copy(mirror.copy(snapshot), source)
+
+
+def taking_turns(first: Cluster, second: Cluster, name: str) -> None:
+    """The first run of 0.4 copies backward, and leaves the oldest state in the tree."""
+    mirrors = both_mirrors(first, second, name)
+    for snapshot in ("s0", "s1"):
+        publish(first, name, snapshot)
+    for mirror in mirrors:
+        mirror.run(folder=released())
+    expect_one_byte(mirrors, "new")
+    for snapshot in ("s0", "s1", "new"):
+        first.good("snapshot", "delete", name, snapshot)
+    expect_one_byte(mirrors, "after-expiry")
+    expect_one_byte(mirrors, "old-again", released())
+    expect_one_byte(mirrors, "new-again")
+
+
+def finished_files(mirror: Mirror, directory: str) -> int:
+    if mirror.other:
+        return int(mirror.other.dfs("ls", "-r", f"{mirror.tree}/{directory}/")[1].count(b"/file-"))
+    return len(glob.glob(f"{mirror.path}/.partial/{directory}/file-*"))
+
+
+def has_cursor(mirror: Mirror) -> bool:
+    """Release 0.4 saves its progress every second."""
+    return b'"done":[[' in (mirror.other.good("get", f"{mirror.path}/lock", "-") if mirror.other
+                            else b"".join(map(read, glob.glob(f"{mirror.path}/.cursor"))))
+
+
+def check_killed(mirrors: tuple[Mirror, ...], killed: str, continuing: str, saves_cursor: bool = False) -> None:
+    """Kills a first and a later run. No more is sent than is new, and with a cursor, nothing that was finished."""
+    cluster, name = mirrors[0].source, mirrors[0].directory
+    source = make_share(cluster.file(name))
+    for snapshot, other_bytes in (("s1", LARGE + 100), ("s2", 1)):
+        directory = f"new-in-{snapshot}"
+        make(source, {f"{directory}/file-{number}": os.urandom(FILE_BYTES) for number in range(FILES)})
+        publish(cluster, name, snapshot)
+        for mirror in mirrors:
+            kill_when(cluster, mirror.words(), lambda: finished_files(mirror, directory) and (
+                not saves_cursor or wait_until(lambda: has_cursor(mirror), 5, "the cursor is saved")), killed)
+            missing = FILES - (finished_files(mirror, directory) if saves_cursor else 0)
+            sent = mirror.sent(folder=continuing)
+            expect(sent <= missing * FILE_BYTES + other_bytes, f"{mirror.path}: {sent} bytes for {missing} files")
+            expect_copy(mirror.copy(snapshot), source)
+
+
+def old_run_killed(first: Cluster, second: Cluster, name: str) -> None:
+    check_killed(both_mirrors(first, second, name), released(), harness.BIN, saves_cursor=True)
+
+
+def old_run_killed_at_once(first: Cluster, second: Cluster, name: str) -> None:
+    check_killed(both_mirrors(first, second, name), released(), harness.BIN)
+
+
+def new_run_killed(first: Cluster, second: Cluster, name: str) -> None:
+    check_killed(both_mirrors(first, second, name), harness.BIN, released())
+
+
+def work_on_an_old_mirror(first: Cluster, second: Cluster, name: str) -> None:
+    mirror = Mirror(first, name, second)
+    store(first, name, {"report": b"old"}, "s1")
+    mirror.run(folder=released())
+    store(second, mirror.tree, {"report": b"new"})
+    first.good("snapshot", "create", name, "s2")
+    mirror.run(code=3, says=("report", "--discard"))
+    mirror.run("--discard")
+    same(tree(mirror.copy("s2")), {"report": b"old"}, "the copy")
+
+
+def incomplete_copy(first: Cluster, second: Cluster, name: str) -> None:
+    mirrors = both_mirrors(first, second, name)
+    store(first, name, {"report": b"1"}, "s1")
+    for mirror in mirrors:
+        mirror.run()
+    store(first, name, {"report": b"2", "scratch": DOOMED}, "s2")
+    lose_doomed_blocks(first, f"{name}/scratch")
+    first.good("snapshot", "create", name, "t1")
+    store(first, name, {"scratch": b"3"}, "u1")
+    for mirror in mirrors:
+        mirror.run("--only", "s", code=3)
+        # With the incomplete copy as its base, 0.4 would see no change, and publish a copy without the file.
+        mirror.run("--only", "t", code=3, says=("scratch",), folder=released())
+        same(mirror.copies(), {"s1", "s2.incomplete"}, "the copies")
+        mirror.run("--only", "u", "--verify", folder=released())
+        same(tree(mirror.copy("u1")), {"report": b"2", "scratch": b"3"}, "the next copy of 0.4")
+
+
+def test_mirrors() -> None:
+    run_cases(taking_turns, work_on_an_old_mirror, incomplete_copy, sites=2)
+
+
+def test_interrupted_mirrors() -> None:
+    run_cases(old_run_killed, old_run_killed_at_once, new_run_killed, sites=2)
+
+
+def check_commands(old: Cluster) -> None:
+    source = publish(old, "data", "s")
+    old.good("put", "-r", source, "plain")
+    old.good("get", "-r", "plain", old.file("plain"))
+    expect_copy(old.file("plain"), source)
+    old.good("cp", "-r", "data", "copy")
+    same(counts(ends(old, 0, "put", "-r", "--archive", "--update", source, "data")[-1]), (0, 0, 0, 0), "--update")
+    old.bad(3, "too old", "put", "-r", "--repair", source, "data")
+    for repair in (("snapshot", "restore", "data", "s"), ("put", "-r", "--archive", "--delete", source, "data")):
+        old.good("rm", "-r", "--yes", "data/team")
+        store(old, "data", {"z": b"edited", "extra": b"1"})
+        found = changes(ends(old, 1, "put", "-r", "--delete", "--verify", source, "data"))
+        expect({"- extra", "+ team/large", "M z"} <= set(found), f"--verify lists {found}")
+        old.good(*repair)
+        expect_copy(download(old, "data"), source)
+    with Mount(old, "--xattrs") as mount:
+        for directory in ("plain", "copy", "data"):
+            expect_copy(mount.file(directory), source)
+
+
+def test_servers() -> None:
+    skip_without_fuse()
+    with site(folder=released()) as old, site() as new:
+        check_commands(old)
+        for mirrors in (both_mirrors(old, new, "from-old"), (Mirror(new, "to-old", old),)):
+            first, second, name = mirrors[-1].source, mirrors[-1].other, mirrors[-1].directory
+            publish(first, name, "s1")
+            for mirror in mirrors:
+                mirror.run("--verify")
+            expect_one_byte(mirrors, "s2")
+            second.good("cp", "-r", "--share-all", f"{mirrors[-1].tree}/.snapshots/s2/.", name)
+            store(second, name, {"note": b"note"}, "s3")
+            second.good("mirror", name, *to(first, name), "--adopt")
+            expect_copy(download(first, name), download(second, name))
+        ends(old, 0, "mirror", "from-old", old.file("unheld"), "--local", "--only", "s1", says=("not held",))
+
+
+if __name__ == "__main__":
+    sys.exit(harness.main(sys.modules[__name__]))
