@@ -68,7 +68,8 @@ static void take_bytes(struct sync_job *job, const struct dfs_client_result *res
 
 static void count_piece(struct sync_job *job)
 {
-    const uint64_t bytes = job->content.side == DFS_SOURCE ? job->data.count : 0;
+    const uint64_t holes = job->data.count == size_of(job) ? job->at[DFS_SOURCE]->state.hole_bytes : 0;
+    const uint64_t bytes = job->content.side == DFS_SOURCE ? job->data.count - holes : 0;
 
     job->content.at += job->data.count;
     job->content.filled += job->data.count;

@@ -47,13 +47,13 @@ enum dfs_tree_verb {
      * with the same origin that an earlier run has left, and answers with the `offset` of its last MARK. */
     DFS_TREE_STAGE,
     DFS_TREE_MARK, /* the stage is complete up to `offset`; makes that durable */
-    DFS_TREE_DROP,
+    DFS_TREE_DROP, /* a mirror keeps a stage that has a mark */
     /* Makes `entry` appear with all attributes: a regular file from its `stage`, anything else from nothing. It
      * replaces anything but a directory (IS_A_FOLDER), and a directory replaces nothing (EXISTS). A mirror reports the
      * origin of a file only once that is durable, and only until the file is modified. */
     DFS_TREE_MAKE,
     /* Likewise, for another name of `from`. TOO_MANY_LINKS: its inode cannot have `count` more. With `entry`, the inode
-     * also gets that owner, mode and origin if it lacks them. */
+     * also gets those attributes and that origin if it lacks them. */
     DFS_TREE_LINK,
     DFS_TREE_SET,    /* gives `path` the attributes of `entry`, and its origin unless that is zeros */
     DFS_TREE_REMOVE, /* a file, or an empty directory */

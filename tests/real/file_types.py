@@ -17,7 +17,7 @@ from accounts import auth, login
 from backup import start_metadata
 from harness import NEVER_EVICTS, Cluster, expect
 
-COVERS = ["apps/cli/transfer/*", "apps/cli/files/*", "apps/common/os/tree.*", "apps/common/os/xattrs.*",
+COVERS = ["apps/cli/transfer/*", "apps/cli/files/*", "apps/cli/sync/*", "core/sync/*",
           "apps/lib/files.c", "net_real/sparse.*", "core/meta/tree/links.*", "core/meta/names/*"]
 
 MIB = 1 << 20
@@ -202,7 +202,8 @@ def test_trees() -> None:
 
         for number in range(33):
             os.setxattr(source / ODD, f"user.{number}", b"")
-        cluster.bad(3, "the limit is 32", "put", "-r", source / ODD, "full")
+        code, _, err = cluster.dfs("put", "-r", source / ODD, "full")
+        expect(code == 3 and b"the limit is 32" in err, f"exit {code}: {err!r}")
         expect(len(cluster.json("stat", "full")["xattrs"]) == 32, "the attributes that fit are stored")
 
 
@@ -263,7 +264,8 @@ def test_scopes() -> None:
         expect(pages(Path(cluster.file("back/ann/given"))) == pages(source / "sparse"), "a link gives access")
         cluster.bad(3, "DENIED", "get", "t/sparse", "-", profile=ann)
 
-        cluster.bad(0, "hard links are stored as separate files", "put", "-r", source, "drop/t", profile=ann)
+        code, _, err = cluster.dfs("put", "-r", source, "drop/t", profile=ann)
+        expect(code == 0 and err.count(b"hard links are stored as separate files") == 1, f"exit {code}: {err!r}")
         info = cluster.json("stat", "drop/t/b")
         expect(info["size"] == 100 and "user.a" in info["xattrs"], f"the upload of a write-only account: {info}")
 

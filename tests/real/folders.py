@@ -90,12 +90,13 @@ def places_that_are_taken(cluster):
     os.symlink(outside, os.path.join(out, "sub"))
     os.symlink(os.path.join(outside, "3"), os.path.join(out, "sub-3"))
     code, _, err = cluster.dfs("get", "-r", "a", out)
-    expect(code == 3 and b"3 written, 2 not written (2 failed)" in err and err.count(b"but found a link") == 2, f"taken places: {code}: {err.decode()}")
+    expect(code == 3 and b"3 written, 1 not written (1 failed)" in err and err.count(b"but found a link") == 1,
+           f"taken places: {code}: {err.decode()}")
     expect(os.listdir(outside) == [] and tree(out) == {name: FILES[name] for name in ("1", "sub-3", "\u00fcber/4")}, f"{tree(out).keys()}")
 
     cluster.good("put", cluster.file("tree/1"), "a/sub")
     code, _, err = cluster.dfs("get", "-r", "a", cluster.file("both"))
-    expect(code == 3 and b'skipping "a/sub"' in err and b'"a/sub/2"' in err,
+    expect(code == 3 and b"a/sub: IS_A_FOLDER: a directory has the same name" in err,
            f"a file and a folder: {code}: {err.decode()}")
     expect(tree(cluster.file("both")) == FILES, "the others are written")
     cluster.good("rm", "a/sub")

@@ -135,13 +135,13 @@ def trees(cluster):
     os.symlink("sub/a", os.path.join(tree, "shortcut"))
     os.mknod(os.path.join(tree, "device"), stat.S_IFCHR | 0o600, 0)  # this number needs no privileges
     code, _, err = cluster.dfs("put", "-r", tree, "partly")
-    expect(code == 1 and b"1 stored, 1 not stored (1 devices" in err, f"what is passed over: {code}: {err.decode()}")
-    expect(b"/device: a device" in err, f"not named: {err.decode()}")
+    expect(code == 1 and b"2 stored, 1 not stored (1 devices" in err, f"what is passed over: {code}: {err.decode()}")
+    expect(b"/device: REFUSED: a device" in err, f"not named: {err.decode()}")
     expect(cluster.json("stat", "partly/shortcut")["target"] == "sub/a", "a link is stored as a link")
 
     write(os.path.join(tree, "\n" * 255), b"x")
     code, _, err = cluster.dfs("put", "-r", tree, "names")
-    expect(code == 3 and b"1 stored, 2 not stored (1 failed" in err, f"too long once escaped: {code}: {err.decode()}")
+    expect(code == 3 and b"2 stored, 2 not stored (1 failed" in err, f"too long once escaped: {code}: {err.decode()}")
 
     os.mkdir(cluster.file("hollow"))
     cluster.good("put", "-r", cluster.file("hollow"), "hollow")

@@ -25,7 +25,7 @@ from accounts import auth, login
 from harness import Cluster, Skipped, expect, program, run, wait_until
 from mount_rig import Mount, expect_content, read, skip_without_fuse, write
 
-COVERS = ["apps/cli/snapshot/*", "apps/cli/transfer/cmd_cp.c"]
+COVERS = ["apps/cli/snapshot/*", "apps/cli/sync/*", "apps/cli/transfer/cmd_cp.c", "core/sync/*"]
 
 MB = 1000 * 1000
 DOCS = "/usr/share/doc"
@@ -208,19 +208,17 @@ def test_killed_mirrors_survive_the_source() -> None:
 
         # The procedures of docs/mirror.md.
         last = names[-1]
-        second.good("mirror", "backup/tree", *to(third, "recovered"), "--only", last, "--verify")
-        third.good("cp", "-r", "--share-all", f"recovered/tree/.snapshots/{last}/.", "data")
+        second.good("mirror", "backup/tree", *to(third, "data"), "--adopt", "--verify")
+        third.good("put", "-r", "--archive", "--update", f"{local}/{last}", "from-disk")
         with Mount(third) as mount:
             expect_equal(f"{expected}/{last}", mount.file("data"))
-            rsync("-S", "--numeric-ids", f"{local}/{last}/", mount.file("from-disk/"))
             expect_equal(f"{expected}/{last}", mount.file("from-disk"))
 
 
-def test_the_manuals_rsync_restores_lost_files() -> None:
+def test_the_manuals_repair_restores_lost_files() -> None:
     """A lost file keeps its size and time."""
     with open(os.path.abspath(f"{__file__}/../../../docs/mirror.md"), encoding="utf-8") as page:
-        command, = (line.split() for line in page if line.startswith("rsync "))
-    rsync("--version")
+        command, = (line.split() for line in page if line.startswith("dfs put -r --repair"))
     with new_cluster() as cluster:
         source, content = cluster.file("source"), b"precious" * 600
         os.mkdir(source)
@@ -235,10 +233,7 @@ def test_the_manuals_rsync_restores_lost_files() -> None:
                 os.remove(cluster.path(f"d1/{name}"))
         cluster.up()
         wait_until(lambda: b"thesis" in cluster.dfs("fsck")[1], 10, "dfs fsck lists the lost file")
-        with Mount(cluster, "--xattrs") as mount:
-            code, _, err = run(*(word.replace("/srv/mirror", cluster.file("mirror")).replace("/mnt/dfs", mount.path)
-                                 for word in command))
-            expect(code == 0, f"{command}: exit {code}: {err.decode()}")
+        cluster.good(*(word.replace("/srv/mirror", cluster.file("mirror")) for word in command[1:]))
         expect(cluster.good("get", "projects/thesis", "-") == content, "the lost file has other content")
         expect(cluster.good("get", "projects/other", "-") == b"intact", "the intact file has other content")
 
@@ -330,9 +325,10 @@ def test_names_retention_and_damage() -> None:
         time.sleep(1.1)
         source.good("snapshot", "create", "data", "daily")
         for target in targets:
-            code, out, err = source.dfs("mirror", "data", *target, "--only", "d", "--keep", "1s", "--json")
+            code, out, err = source.dfs("mirror", "data", *target, "--only", "d", "--keep", "1s", "--discard", "--json")
             made, removed = map(json.loads, out.splitlines())
-            expect(code == 0 and b"everything is transferred" in err and removed == {"removed": "daily"}, f"{out!r}")
+            expect((code, err, removed) == (0, b"", {"removed": "daily"}), f"{out!r} {err!r}")
+            expect((made["added"], made["modified"], made["transferred"]) == (0, 2, 3), f"{made}")
             expect(made["copied"] == f"daily-{made['tick']}", f"a reused name: {made}")
         second.bad(3, "NOT_FOUND", "stat", "backup/tree/stray")
         expect(not os.path.exists(f"{local}/daily"), "the expired copy is still there")
@@ -342,7 +338,7 @@ def test_names_retention_and_damage() -> None:
         write(f"{base}/a", b"bad")
         write(f"{base}/y/extra", b"extra")
         code, _, err = source.dfs("mirror", "data", local, "--local", "--only", "d", "--verify")
-        expect(code == 1 and b"a: the copy differs" in err and b"y/: the copy has extra" in err, f"{code}: {err!r}")
+        expect(code == 1 and b"a: the copy differs" in err and b"y/extra: only the copy" in err, f"{code}: {err!r}")
         os.remove(f"{base}/a")
         os.rename(f"{base}/y", source.file("outside"))
         os.symlink(source.file("outside"), f"{base}/y")
@@ -400,7 +396,7 @@ def test_least_rights_and_takeover() -> None:
         source.good("put", source.random_file("large", 20 * MB), "data/a")
         source.good("snapshot", "create", "/", "t")
         process = start_mirror(source, *target, "--bandwidth", "1KB/s")
-        wait_until(lambda: b'"done":[[' in second.good("get", "mirrors/data/lock", "-"), 10, "the run has begun")
+        wait_until(lambda: json.loads(second.good("get", "mirrors/data/state", "-"))["working"], 10, "the run has begun")
         process.send_signal(signal.SIGSTOP)
         wait_until(lambda: source.dfs("mirror", "data", *target)[0] == 0, 20, "another run takes over")
         process.send_signal(signal.SIGCONT)
@@ -538,7 +534,7 @@ def test_unreadable_file() -> None:
         code, _, err = source.dfs("mirror", "data", local, "--local")
         expect(code == 3 and b"mirror lost" in err and b"incomplete" in err, f"exit {code}: {err!r}")
         expect(not os.path.exists(f"{local}/s"), "an incomplete copy was published")
-        expect_content(f"{local}/.partial/good", b"good")
+        expect_content(f"{local}/s.incomplete/good", b"good")
         source.good("rm", "data/lost")
         wait_until(lambda: b"  data/.snapshots/s/lost" in source.dfs("fsck", "--snapshots")[1], 30, "fsck names it")
 

@@ -21,7 +21,7 @@ from mount_released import released
 from mount_rig import Mount, expect_content, expect_error, skip_without_fuse, write
 from releases import THIRD
 
-COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/transfer/copy_xattrs.*", "apps/common/os/xattrs.*",
+COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/sync/attributes.c", "core/sync/write.c",
           "apps/mount/*", "core/files/behind/*", "core/files/cache/*", "core/files/calls/*", "core/meta/names/*",
           "core/wire/acl.*"]
 

@@ -19,8 +19,7 @@ from mount_acls import ACCESS, DEFAULT, acls_of, encode
 from mount_rig import write
 from stepping_rig import run_in_steps
 
-COVERS = ["apps/cli/files/below.*", "apps/cli/transfer/*", "apps/common/os/xattrs.*", "apps/common/os/tree.*",
-          "core/wire/acl.*"]
+COVERS = ["apps/cli/files/below.*", "apps/cli/transfer/*", "apps/cli/sync/*", "core/sync/*", "core/wire/acl.*"]
 
 # A request that the test holds back must not time out on a busy machine.
 PATIENT = [harness.NEVER_EVICTS, "request_timeout=5m", "connect_timeout=5m"]
@@ -161,7 +160,6 @@ def test_download_is_never_more_open() -> None:
             copy_in_steps(cluster, ("get", "-r", "t", copy),
                           lambda: expect_no_more_open(local_permissions(copy), source, without_acls))
             expect(local_permissions(copy) == source, f"{local_permissions(copy)}")
-            os.removexattr(f"{copy}/shared", DEFAULT)  # or the replaced files would inherit it
         cluster.good("get", "-r", "t/shared/masked", f"{copy}/single")
         expect(local_permissions(copy)["single"] == source["shared/masked"], "one file")
 
@@ -230,10 +228,14 @@ def test_directory_that_keeps_moving() -> None:
     with Cluster(data=1, config=PATIENT) as cluster:
         cluster.good("put", "-", "t/0/file", stdin=b"content")
         names = itertools.pairwise(itertools.count())
-        code, _, err = run_in_steps(cluster, ("get", "-r", "t", cluster.file("copy")),
-                                    lambda: cluster.good("mv", *(f"t/{name}" for name in next(names))))
-        expect(code == 3 and "was renamed while the tree was being listed" in err, f"exit {code}: {err}")
-        expect(not os.path.exists(cluster.file("copy")), "nothing is written")
+
+        def move() -> None:
+            cluster.good("mv", *(f"t/{name}" for name in next(names)))
+
+        code, out, err = run_in_steps(cluster, ("ls", "-lR", "t/"), move)
+        expect(code == 3 and "was renamed while the tree was being listed" in err, f"exit {code}: {out}{err}")
+        code, _, err = run_in_steps(cluster, ("get", "-r", "t", cluster.file("copy")), move)
+        expect(code == 0 and list(harness.tree(cluster.file("copy")).values()) == [b"content"], f"exit {code}: {err}")
 
         cluster.good("snapshot", "create", "t", "monday")
         for number, path in enumerate(("t/.snapshots/monday", "t/.snapshots")):

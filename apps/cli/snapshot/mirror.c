@@ -213,8 +213,7 @@ static int copy_missing(struct mirror *mirror)
             .cluster = mirror->snapshots.cluster, .tick = next->tick, .created_ms = next->created_ms};
         const int rc = mirror_copy(mirror, next);
 
-        if (rc != 0 &&
-            (remote_is_stopped(&mirror->how.remote) || mirror->copies.working != tried.tick || failed_tick != 0))
+        if (rc != 0 && (!mirror->may_skip || failed_tick != 0))
             return rc;
         if (mirror_snapshots(mirror) != DFS_OK)
             return fault_report("MIRROR", mirror->directory);

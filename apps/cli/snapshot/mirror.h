@@ -17,6 +17,7 @@ struct mirror {
     struct tree_snapshots snapshots;
 
     struct copies copies;
+    bool may_skip;     /* the last copy has failed in a way that another snapshot may not */
     bool is_of_copies; /* the directory is the work area of another mirror */
 };
 

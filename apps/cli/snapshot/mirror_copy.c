@@ -220,6 +220,20 @@ static const struct copy *choose_base(struct mirror *mirror, const struct tree_s
     return shared != NULL || copies->count == 0 ? shared : &copies->at[copies->count - 1];
 }
 
+/* What is printed of a copy is how it differs from its base, whatever the work area had. */
+static void count_changes(struct tree_run *run)
+{
+    struct tree_run diff = *run;
+    struct dfs_sync_tree *trees = diff.policy.trees;
+
+    trees[DFS_TARGET] = trees[trees[DFS_SOURCE_BASE].site != DFS_SITE_NONE ? DFS_SOURCE_BASE : DFS_TARGET_BASE];
+    diff.policy =
+        (struct dfs_sync_policy){{trees[DFS_SOURCE], trees[DFS_TARGET]}, .mode = DFS_SYNC_DRY_RUN, .removes = true};
+    diff.is_quiet = true;
+    if (trees[DFS_TARGET].site != DFS_SITE_NONE && tree_run(&diff) == 0)
+        memcpy(run->view.counts, diff.view.counts, DFS_SYNC_MOVED * sizeof *run->view.counts);
+}
+
 int mirror_copy(struct mirror *mirror, const struct tree_snapshot *snapshot)
 {
     static char rooms[DONORS_MAX + 1][DFS_TREE_PATH_BYTES];
@@ -244,6 +258,9 @@ int mirror_copy(struct mirror *mirror, const struct tree_snapshot *snapshot)
         donors[policy->copies_count] = tree_of(mirror, &mirror->copies.at[i], rooms[policy->copies_count]);
     if (rc == 0 && (!mirror->is_dry || (!is_local(mirror) && snapshot == mirror_newest(mirror))))
         rc = run_in_work_area(mirror, &run, snapshot->tick);
+    mirror->may_skip = run.view.status == DFS_NO_SPACE || run.view.status == DFS_NOT_FOUND;
+    if (rc == 0 && !mirror->is_dry)
+        count_changes(&run);
     if (rc == 0)
         rc = publish(mirror, snapshot, &run);
     if ((rc != 0 && run.view.status != DFS_REFUSED) || run.view.counts[DFS_SYNC_OMITTED] > 0)
