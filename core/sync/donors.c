@@ -2,6 +2,7 @@
  * Before a mirror sends a file, it looks for a donor: a file at the target's site that has the same content, or an
  * earlier version of it. The survey puts what is wanted into the filter, so the search remembers only likely donors.
  */
+#include "core/base/hash.h"
 #include "core/sync/inside.h"
 
 /* About what they cost on the network. */
@@ -18,14 +19,22 @@ static bool has_base(const struct sync_job *job)
     return sync_is_same_time(job->at[DFS_SOURCE_BASE], job->at[DFS_TARGET_BASE]);
 }
 
-/* What a donor may be known by, the best first. Zeros stand for nothing. */
-#define CLUES 3
-static struct dfs_id clue_of(const struct dfs_tree_entry *entry, size_t index)
-{
-    struct dfs_id inode = {{0}};
+/* What a donor may be known by, the best first. After a failover, a large file that was both edited and moved has only
+ * its size or its name in common with its donor. */
+enum clue { KEY, ORIGIN, INODE, SIZE, NAME, CLUES };
 
-    dfs_store_be64(inode.bytes, entry->item.entry);
-    return index == 0 ? entry->details.key : index == 1 ? entry->details.origin.key : inode;
+/* Zeros stand for nothing. */
+static struct dfs_id clue_of(const struct sync_job *job, const struct dfs_tree_entry *entry, size_t clue)
+{
+    const struct dfs_w_item *item = &entry->item;
+    const bool may_have_moved = !sync_exists(job->at[entry == job->at[DFS_SOURCE] ? DFS_TARGET : DFS_SOURCE]);
+    struct dfs_id id = {{0}};
+
+    if (clue == INODE)
+        dfs_store_be64(id.bytes, item->entry);
+    else if (may_have_moved && item->size_bytes >= job->policy->limits.shared_bytes)
+        dfs_store_be64(id.bytes + 8, clue == SIZE ? item->size_bytes : dfs_hash64(0, item->name.at, item->name.count));
+    return clue == KEY ? entry->details.key : clue == ORIGIN ? entry->details.origin.key : id;
 }
 
 void sync_note_wanted(struct sync_job *job)
@@ -36,9 +45,9 @@ void sync_note_wanted(struct sync_job *job)
         return;
     job->sync->credit_bytes += (int64_t)dfs_min(source->item.size_bytes, UINT32_MAX) + SEND_BYTES;
     for (size_t i = 0; i < CLUES; i++) {
-        const struct dfs_id clue = clue_of(source, i);
+        const struct dfs_id clue = clue_of(job, source, i);
 
-        if (!dfs_id_is_zero(&clue) && sync_filter(job->sync, &clue, sizeof clue, true) && i == 0 &&
+        if (!dfs_id_is_zero(&clue) && sync_filter(job->sync, &clue, sizeof clue, true) && i == KEY &&
             source->item.size_bytes >= job->policy->limits.shared_bytes)
             (void)sync_note(job->sync, SYNC_TWIN, &clue, sizeof clue, true);
     }
@@ -50,7 +59,7 @@ static bool offer(struct sync_job *job, enum dfs_sync_side side, const struct df
     bool is_wanted = false;
 
     for (size_t i = 0; i < clues && is_regular(job->at[side]); i++) {
-        const struct dfs_id clue = clue_of(known, i);
+        const struct dfs_id clue = clue_of(job, known, i);
         const bool has_clue = !dfs_id_is_zero(&clue) && sync_filter(job->sync, &clue, sizeof clue, false);
         struct sync_note *note = has_clue ? sync_note(job->sync, SYNC_DONOR, &clue, sizeof clue, true) : NULL;
 
@@ -68,9 +77,9 @@ void sync_note_donors(struct sync_job *job)
 {
     job->sync->credit_bytes -= job->is_proved ? LOOK_BYTES : 0;
     if (!has_base(job) || !offer(job, DFS_TARGET_BASE, job->at[DFS_SOURCE_BASE], CLUES))
-        (void)offer(job, DFS_TARGET_BASE, job->at[DFS_TARGET_BASE], CLUES - 1);
+        (void)offer(job, DFS_TARGET_BASE, job->at[DFS_TARGET_BASE], INODE);
     if (!sync_is_local(job, DFS_TARGET))
-        (void)offer(job, DFS_TARGET, job->at[DFS_TARGET], CLUES - 1);
+        (void)offer(job, DFS_TARGET, job->at[DFS_TARGET], INODE);
 }
 
 /* Finding one ------------------------------------------------------------------------------------------------------ */
@@ -111,7 +120,7 @@ static const struct sync_note *noted_donor(const struct sync_job *job)
     const struct sync_note *note = NULL;
 
     for (size_t i = 0; i < CLUES && note == NULL; i++) {
-        const struct dfs_id clue = clue_of(job->at[DFS_SOURCE], i);
+        const struct dfs_id clue = clue_of(job, job->at[DFS_SOURCE], i);
 
         note = sync_note(job->sync, SYNC_DONOR, &clue, sizeof clue, false);
     }

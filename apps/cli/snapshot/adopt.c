@@ -92,7 +92,6 @@ int mirror_adopt(struct mirror *mirror)
     struct common common = {.newest_ms = snapshot->created_ms};
     struct tree_run run = mirror->how;
     struct dfs_sync_policy *policy = &run.policy;
-    struct dfs_tree_entry root;
     int rc = policy->repairs || find_common(mirror, &common) == DFS_OK ? 0 : fault_report("MIRROR", mirror->store.path);
 
     (void)dfs_tree_path(mirror->store.path, ".dfs-staging", mirror->store.staging);
@@ -107,9 +106,7 @@ int mirror_adopt(struct mirror *mirror)
     policy->undo = policy->repairs ? NULL : UNDO_NAME;
     policy->guard = policy->repairs || mirror->discards ? DFS_GUARD_NONE : DFS_GUARD_ALL;
     run.lists |= policy->repairs;
-    if (!mirror->is_of_copies && !policy->repairs &&
-        remote_look(&run.remote, policy->trees[DFS_SOURCE].past, "", DFS_KIND_FOLDER, &root) == DFS_OK &&
-        root.past.until != UINT64_MAX)
+    if (!mirror->is_of_copies && !policy->repairs && tree_snapshot_is_outdated(&run.remote, snapshot))
         (void)fprintf(stderr,
                       "dfs: mirror: warning: the source has changed since the snapshot \"%s\"; for the rest, take "
                       "another and repeat the command\n",

@@ -112,6 +112,15 @@ const struct tree_snapshot *tree_snapshot_named(const struct tree_snapshots *lis
     return nearest;
 }
 
+bool tree_snapshot_is_outdated(const struct remote *remote, const struct tree_snapshot *snapshot)
+{
+    struct dfs_tree_entry root;
+
+    return remote_look(remote, tree_snapshot_tree(DFS_SITE_FIRST, "", snapshot).past, "", DFS_KIND_FOLDER, &root) ==
+               DFS_OK &&
+           root.past.until != UINT64_MAX;
+}
+
 void tree_snapshots_keep_own(struct tree_snapshots *list, const char *directory)
 {
     size_t count = 0;

@@ -35,6 +35,8 @@ enum dfs_status tree_snapshots_ever(const struct remote *remote, const char *dir
 void tree_snapshots_close(struct tree_snapshots *list);
 /* The one that DIRECTORY/.snapshots shows under this name, or NULL. */
 const struct tree_snapshot *tree_snapshot_named(const struct tree_snapshots *list, const char *name);
+/* Whether its directory has changed since. */
+bool tree_snapshot_is_outdated(const struct remote *remote, const struct tree_snapshot *snapshot);
 /* Drops those of the ancestors. */
 void tree_snapshots_keep_own(struct tree_snapshots *list, const char *directory);
 

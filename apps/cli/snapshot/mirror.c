@@ -228,6 +228,14 @@ static int copy_missing(struct mirror *mirror)
     return mirror_reset(mirror, &mirror->copies.at[mirror->copies.count - 1]);
 }
 
+/* Whether anything has changed in a cluster's work area since the last run finished. */
+static bool may_be_refused(struct mirror *mirror)
+{
+    const struct tree_snapshot *last = tree_snapshot_named(&mirror->store.copies, mirror->copies.tree);
+
+    return last != NULL && mirror->copies.working == 0 && tree_snapshot_is_outdated(&mirror->store.remote, last);
+}
+
 /* Copies also expire first, so that a shorter --keep helps a target that is full. */
 int mirror_run(struct mirror *mirror)
 {
@@ -239,7 +247,7 @@ int mirror_run(struct mirror *mirror)
     int rc = is_locked ? 0 : fault_report("MIRROR", store->path);
 
     take_over_work(mirror);
-    rc = rc == 0 ? expire(mirror) : rc;
+    rc = rc == 0 && !may_be_refused(mirror) ? expire(mirror) : rc;
     rc = rc == 0 ? copy_missing(mirror) : rc;
     for (size_t i = 0; rc == 0 && i < mirror->copies.count; i++)
         rc = mirror->copies.at[i].is_incomplete && !mirror->copies.at[i].is_loaded ? dfs_status_exit_code(DFS_IO) : 0;

@@ -129,7 +129,7 @@ int mirror_reset(struct mirror *mirror, const struct copy *copy)
 /* The oldest gets the plain name, so that no account can take that of a protected snapshot. */
 static enum dfs_status choose_name(struct mirror *mirror, const struct tree_snapshot *snapshot, struct copy *copy)
 {
-    const char *ending = copy->is_incomplete ? TREE_INCOMPLETE : "";
+    const char *ending = copy->is_incomplete && !tree_is_incomplete(snapshot->name) ? TREE_INCOMPLETE : "";
     enum dfs_status status = DFS_OK;
     bool has_tick = false;
     struct dfs_sync_tree tree;
@@ -178,7 +178,8 @@ static int publish(struct mirror *mirror, const struct tree_snapshot *snapshot, 
                         .created_ms = snapshot->created_ms,
                         .folder = snapshot->folder,
                         .copied_ms = dfs_real_wall() / DFS_MILLISECONDS,
-                        .is_incomplete = run->view.counts[DFS_SYNC_OMITTED] > 0};
+                        .is_incomplete = run->view.counts[DFS_SYNC_OMITTED] > 0 ||
+                                         (mirror->is_of_copies && tree_is_incomplete(snapshot->name))};
     const struct copy *replaced = copies_of(&mirror->copies, &mirror->snapshots, snapshot);
     const char *event = copy.is_incomplete ? "incomplete" : "copied";
 
@@ -229,6 +230,7 @@ static void count_changes(struct tree_run *run)
     trees[DFS_TARGET] = trees[trees[DFS_SOURCE_BASE].site != DFS_SITE_NONE ? DFS_SOURCE_BASE : DFS_TARGET_BASE];
     diff.policy =
         (struct dfs_sync_policy){{trees[DFS_SOURCE], trees[DFS_TARGET]}, .mode = DFS_SYNC_DRY_RUN, .removes = true};
+    diff.policy.staging = trees[DFS_TARGET].site == DFS_SITE_LOCAL ? run->policy.staging : NULL;
     diff.is_quiet = true;
     if (trees[DFS_TARGET].site != DFS_SITE_NONE && tree_run(&diff) == 0)
         memcpy(run->view.counts, diff.view.counts, DFS_SYNC_MOVED * sizeof *run->view.counts);

@@ -8,6 +8,7 @@
 #include "apps/lib/inside.h"
 #include "core/base/escape.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/conf/units.h"
 
 #include <stdio.h>
@@ -47,9 +48,9 @@ static const struct dfs_option put_list[] = {
 };
 
 struct put {
-    struct transfer files; /* its counts come to include the files in the trees */
-    struct transfer trees; /* directories, and files that need the tree engine */
-    struct transfer names; /* all files that are known before the upload */
+    struct transfer files, outcomes; /* the latter has only counts, of the files in the trees too */
+    struct transfer trees;           /* directories, and files that need the tree engine */
+    struct transfer names;           /* all files that are known before the upload */
     struct transfer_left_out left_out[2];
     unsigned tree_options;
     struct dfs_put_options how;
@@ -281,16 +282,16 @@ static void entry_done(struct tree_run *run, const struct dfs_sync_report *repor
     if (report->news == DFS_SYNC_OMITTED && report->status == DFS_REFUSED && kind > DFS_KIND_FOLDER) {
         put->left_out[kind != DFS_KIND_DEVICE].count++;
     } else if (report->news == DFS_SYNC_OMITTED) {
-        put->files.failed++;
-        put->files.changed += strcmp(report->words, TREE_CHANGED_WORDS) == 0;
+        put->outcomes.failed++;
+        put->outcomes.changed += strcmp(report->words, TREE_CHANGED_WORDS) == 0;
     } else if (report->news <= DFS_SYNC_MODIFIED && kind != DFS_KIND_FOLDER && dfs_output_is_open()) {
-        put->files.done++;
+        put->outcomes.done++;
         print_file(put, dfs_tree_path(run->shown, report->path, path), &result, report->took_ns / DFS_MILLISECONDS);
     }
 }
 
 /* Returns the exit code, which is 1 if only devices and the like were left out. */
-static int put_tree(struct put *put, struct cli_session *session, const struct transfer_file *tree, size_t *skipped)
+static int put_tree(struct put *put, struct cli_session *session, const struct transfer_file *tree)
 {
     const struct dfs_put_options *how = &put->how;
     struct tree_run run = {{{{DFS_SITE_LOCAL, .path = tree->local}, {DFS_SITE_FIRST, .path = tree->path}},
@@ -312,31 +313,30 @@ static int put_tree(struct put *put, struct cli_session *session, const struct t
     const int rc = tree_options_run(&run, put->tree_options);
 
     if (run.view.status != DFS_OK && run.view.entries_planned > run.view.entries_done)
-        *skipped += run.view.entries_planned - run.view.entries_done;
-    return run.view.status == DFS_OK && run.view.counts[DFS_SYNC_OMITTED] > 0 && put->files.failed == 0 && !run.lists
+        put->outcomes.count += run.view.entries_planned - run.view.entries_done;
+    return run.view.status == DFS_OK && run.view.counts[DFS_SYNC_OMITTED] > 0 && put->outcomes.failed == 0 && !run.lists
                ? 1
                : rc;
 }
 
 static int put_all(struct put *put, struct cli_session *session)
 {
-    int worst = transfer_run(session, &put->files, start_file, file_done, put, !put->json);
-    size_t skipped = put->files.count - put->files.done - put->files.failed;
+    struct transfer *outcomes = &put->outcomes;
+    uint64_t worst = 0;
 
+    for (size_t i = 0; i < put->trees.count; i++)
+        worst = dfs_max(worst, (uint64_t)(session->cancelled ? dfs_status_exit_code(DFS_ABORTED)
+                                                             : put_tree(put, session, &put->trees.files[i])));
+    worst = dfs_max(worst, (uint64_t)transfer_run(session, &put->files, start_file, file_done, put, !put->json));
     beside_check(session, &put->files);
     if (isatty(STDERR_FILENO) == 1) /* for a job that may only write, each lookup would be audited as denied */
         beside_check_parent(session, &put->files);
-    for (size_t i = 0; i < put->trees.count; i++) {
-        const int rc = session->cancelled ? dfs_status_exit_code(DFS_ABORTED)
-                                          : put_tree(put, session, &put->trees.files[i], &skipped);
-
-        worst = rc > worst ? rc : worst;
-    }
-    struct transfer outcomes = put->files;
-
-    outcomes.count = outcomes.done + outcomes.failed + skipped;
-    transfer_say_missing(&outcomes, "put", "stored", put->left_out, 2);
-    return worst;
+    outcomes->count += outcomes->done + outcomes->failed + put->files.count;
+    outcomes->done += put->files.done;
+    outcomes->failed += put->files.failed;
+    outcomes->changed += put->files.changed;
+    transfer_say_missing(outcomes, "put", "stored", put->left_out, 2);
+    return (int)worst;
 }
 
 int cli_put(int argc, char **argv)
