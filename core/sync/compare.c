@@ -101,11 +101,15 @@ unsigned sync_compare_attributes(const struct sync_job *job, const struct dfs_tr
 {
     const struct dfs_w_attributes *a = &wanted->item.attributes;
     const struct dfs_w_attributes *b = &entry->item.attributes;
-    const bool is_equal = (a->mode == b->mode || wanted->item.kind == DFS_KIND_LINK) &&
-                          is_same_owner(job, a->uid, b->uid) && is_same_owner(job, a->gid, b->gid) &&
-                          (a->modified_ns == b->modified_ns || job->is_directory) &&
-                          sync_has_xattrs(entry->details.xattrs, wanted->details.xattrs, DFS_XATTRS_ALL) &&
-                          sync_has_xattrs(wanted->details.xattrs, entry->details.xattrs, sync_classes(job));
+    /* An inherited ACL has narrowed the mode, which an update must not undo. */
+    const bool is_narrowed =
+        job->inherits && !sync_has_xattrs(wanted->details.xattrs, entry->details.xattrs, DFS_XATTRS_ACL);
+    const bool is_equal =
+        ((a->mode & (is_narrowed ? b->mode | 07000 : 07777)) == b->mode || wanted->item.kind == DFS_KIND_LINK) &&
+        is_same_owner(job, a->uid, b->uid) && is_same_owner(job, a->gid, b->gid) &&
+        (a->modified_ns == b->modified_ns || job->is_directory) &&
+        sync_has_xattrs(entry->details.xattrs, wanted->details.xattrs, DFS_XATTRS_ALL) &&
+        sync_has_xattrs(wanted->details.xattrs, entry->details.xattrs, sync_classes(job));
     const bool has_properties = sync_is_local(job, DFS_SOURCE) || sync_is_local(job, DFS_TARGET) ||
                                 has_same_properties(&wanted->details, &entry->details);
 
@@ -120,6 +124,7 @@ bool sync_is_conflict(const struct sync_job *job)
 
     if (job->policy->guard == DFS_GUARD_NONE || (job->differs & ~(DFS_DIFFERS_SPLIT | DFS_DIFFERS_JOINED)) == 0 ||
         (job->path[0] == '\0' && !sync_exists(base)) || (is_copied && target->details.is_lost) ||
+        (job->at[DFS_SOURCE]->is_implied && !sync_exists(target)) ||
         (job->policy->guard == DFS_GUARD_FILES && (target->item.kind != DFS_KIND_FILE || is_copied)))
         return false;
     /* An older server has no keys by which to recognize a clone. */

@@ -157,16 +157,17 @@ static void on_made(struct sync_job *job)
         sync_write(job, SYNC_WRITE_ATTRIBUTES);
 }
 
-/* It gets its permissions before anything is put into it. */
+/* It gets its permissions before anything is put into it. A move may have taken an implied one's last entry. */
 static void open_directory(struct sync_job *job)
 {
     const bool is_closed = sync_is_local(job, DFS_TARGET) && (job->at[DFS_TARGET]->item.attributes.mode & 0700) != 0700;
+    const bool may_be_gone = job->sync->has_moves && job->at[DFS_TARGET]->is_implied && !job->is_proved;
 
-    if (!changes_target(job) || job->is_spared || (job->differs == 0 && !is_closed))
+    if (!changes_target(job) || job->is_spared || (job->differs == 0 && !is_closed && !may_be_gone))
         return;
     job->is_touched = true;
     sync_catch(job, on_made);
-    sync_write(job, sync_exists(job->at[DFS_TARGET]) ? SYNC_WRITE_ATTRIBUTES : SYNC_WRITE_NEW);
+    sync_write(job, sync_exists(job->at[DFS_TARGET]) && !may_be_gone ? SYNC_WRITE_ATTRIBUTES : SYNC_WRITE_NEW);
 }
 
 static void on_moved(struct sync_job *job)
