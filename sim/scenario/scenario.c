@@ -923,7 +923,6 @@ static const struct dfs_key_synonym synonyms[] = {
     {"checkers", "without"},
     {"ignore", "without"},
     {"disable", "without"},
-    SIM_MIRROR_SYNONYM,
     {NULL, NULL},
 };
 const struct dfs_keytable sim_scenario_table = {.name = "scenario",

@@ -215,9 +215,4 @@ enum dfs_status sim_script_lines_read(struct dfs_key_reader *reader, const struc
                                       const struct dfs_json_node *node, void *field);
 json_t *sim_script_lines_json(const char *script);
 
-#define SIM_MIRROR_SYNONYM \
-    { \
-        "mirror", "a mirror belongs at the top level: \"mirror\": {\"interval\": \"10s\"}" \
-    }
-
 #endif

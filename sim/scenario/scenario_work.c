@@ -133,7 +133,7 @@ static const struct dfs_key_synonym synonyms[] = {
     {"ls", "list"},
     {"undelete", "restore"},
     {"files", "use \"file_count\" for the files of an untar or rsync, or \"paths\" for those of a mix"},
-    SIM_MIRROR_SYNONYM,
+    {"mirror", "a mirror belongs at the top level: \"mirror\": {\"interval\": \"10s\"}"},
     {"keys", "paths"},
     {"qps", "rate"},
     {"ops", "rate"},

@@ -54,6 +54,12 @@ void sim_swarm_trees(struct swarm *swarm)
         if (scenario->cluster.owns[i].protocol != 0)
             return;
     }
+    /* That incident is survivable only because it delays every commit, and faults cannot name the copier. */
+    for (size_t i = 0; i < scenario->faults_count; i++) {
+        if (scenario->faults[i].kind == SIM_FAULT_BIT_ROT &&
+            scenario->faults[i].hosts.refs[0].kind == SIM_HOST_ALL_DATA)
+            return;
+    }
     if (scenario->cluster.features && scenario->trees.runs == 0 && chance(swarm, DRAW_TREES, 0, TREES_PERCENT))
         scenario->trees.runs = between(swarm, DRAW_TREES, 1, 5, 12);
 }

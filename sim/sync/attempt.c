@@ -70,7 +70,16 @@ bool trees_is_wanted(const struct trees_attempt *attempt, const char *path)
 
 bool trees_is_unsteady(const struct trees_attempt *attempt, const char *path)
 {
-    return !trees_inode_same(trees_image_find(&attempt->source, path), trees_image_find(&attempt->later, path));
+    if (!attempt->is_source_changing)
+        return false;
+    const struct trees_inode *source = trees_image_find(&attempt->source, path);
+
+    TREES_EACH (name, &attempt->source) {
+        if (source != NULL && name->is.number == source->number &&
+            !trees_inode_same(source, trees_image_find(&attempt->later, name->path)))
+            return true;
+    }
+    return source == NULL && trees_image_find(&attempt->later, path) != NULL;
 }
 
 bool trees_is_omitted(const struct trees_attempt *attempt, const char *path)
@@ -124,12 +133,12 @@ static void inherit(struct trees_store *store, struct trees_inode *wanted, const
     struct dfs_xattrs_text all;
     struct dfs_xattr xattr;
 
-    if (!has_xattr(wanted, DFS_XATTR_ACCESS_ACL) && has_xattr(found, DFS_XATTR_ACCESS_ACL))
-        wanted->attributes.mode &= found->attributes.mode;
     dfs_xattrs_select(dfs_text_of(wanted->xattrs), DFS_XATTRS_ALL, wanted->attributes.mode, &all);
     for (struct dfs_text rest = dfs_text_of(found->xattrs); dfs_xattrs_next(&rest, &xattr);) {
-        if (dfs_xattr_class(xattr.name) == DFS_XATTRS_ACL && !has_xattr(wanted, xattr.name))
+        if (dfs_xattr_class(xattr.name) == DFS_XATTRS_ACL && !has_xattr(wanted, xattr.name)) {
             dfs_xattrs_append(&all, &xattr);
+            wanted->attributes.mode &= found->attributes.mode | 07000;
+        }
     }
     wanted->xattrs = sim_tree_names_keep(&store->texts, all.at, all.count);
 }
@@ -154,22 +163,7 @@ static void localize(const struct dfs_sync_policy *policy, struct trees_inode *w
     }
 }
 
-/* Whether the target had this content, with the source's size and time, under any name of the source's inode. */
-static bool passes_by_time(const struct trees_attempt *attempt, const struct trees_inode *source,
-                           const struct trees_inode *found)
-{
-    TREES_EACH (name, &attempt->source) {
-        const struct trees_inode *old =
-            name->is.number == source->number ? trees_image_find(&attempt->before, name->path) : NULL;
-
-        if (old != NULL && trees_is_known_copy(attempt, source, old) &&
-            trees_content_equal(old->content, found->content))
-            return true;
-    }
-    return false;
-}
-
-const char *trees_deviation(const struct trees_attempt *attempt, const char *path, const struct trees_inode *found)
+static const char *deviation_at(const struct trees_attempt *attempt, const char *path, const struct trees_inode *found)
 {
     const struct dfs_sync_policy *policy = &attempt->policy;
     const struct trees_inode *source = trees_image_find(&attempt->source, path);
@@ -187,7 +181,8 @@ const char *trees_deviation(const struct trees_attempt *attempt, const char *pat
         wanted.xattrs = old->xattrs;
         wanted.properties = found->properties == old->properties ? old->properties : source->properties;
     }
-    if (policy->by_time && passes_by_time(attempt, source, found))
+    if (policy->by_time && old != NULL && trees_is_known_copy(attempt, source, old) &&
+        trees_content_equal(old->content, found->content))
         wanted.content = found->content;
     if (trees_is_local(attempt, DFS_TARGET))
         localize(policy, &wanted, old, found);
@@ -198,6 +193,21 @@ const char *trees_deviation(const struct trees_attempt *attempt, const char *pat
     wanted.xattrs = trees_xattrs(attempt->store, dfs_text_of(wanted.xattrs), classes, wanted.attributes.mode);
     got.xattrs = trees_xattrs(attempt->store, dfs_text_of(got.xattrs), classes, got.attributes.mode);
     return trees_difference(&wanted, &got);
+}
+
+/* What the target may keep under one name of an inode, it may show under all. */
+const char *trees_deviation(const struct trees_attempt *attempt, const char *path, const struct trees_inode *found)
+{
+    const struct trees_inode *source = trees_image_find(&attempt->source, path);
+    const char *what = deviation_at(attempt, path, found);
+
+    if (what == NULL || source == NULL || !(attempt->policy.inherits || attempt->policy.by_time))
+        return what;
+    TREES_EACH (name, &attempt->source) {
+        if (name->is.number == source->number && deviation_at(attempt, name->path, found) == NULL)
+            return NULL;
+    }
+    return what;
 }
 
 static bool descends_from(const struct trees_content *copy, const struct trees_content *original)

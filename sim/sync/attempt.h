@@ -38,6 +38,7 @@ struct trees_attempt {
     bool is_over_quota;    /* the result may not fit */
     bool shows_losses;     /* listings report lost files */
     bool is_old;           /* protocol 7 */
+    bool is_source_changing;
     bool is_interrupted;
     bool has_trouble; /* a fault has made a request fail, or has taken a snapshot or a block */
 
@@ -77,7 +78,7 @@ void trees_violation(struct trees_attempt *attempt, const char *checker, const c
 
 /* Whether the policy tells the run to bring this path up to date. */
 bool trees_is_wanted(const struct trees_attempt *attempt, const char *path);
-/* Whether the source has changed there during the run. */
+/* Whether the source has changed there, or under another name of that inode, during the run. */
 bool trees_is_unsteady(const struct trees_attempt *attempt, const char *path);
 /* Whether the run has reported the path, or a directory above it, as omitted. */
 bool trees_is_omitted(const struct trees_attempt *attempt, const char *path);

@@ -60,6 +60,11 @@ static const char *free_path(const struct change *change, bool is_directory)
     if (vacated != NULL && draw(change, 2) == 0 &&
         trees_image_find(change->image, trees_parent(change->store, vacated)) != NULL)
         path = vacated;
+    const size_t bytes = strlen(change->root) + 1 + strlen(path);
+
+    if (change->editor->makes_long_paths && !dfs_tree_is_directory(path) && bytes < DFS_PATH_BYTES_MAX &&
+        draw(change, 12) == 0)
+        path = trees_text(change->store, "%s%0*d", path, (int)(DFS_PATH_BYTES_MAX - bytes), 0);
     if (dfs_tree_is_directory(path) != is_directory)
         path = trees_twin(change->store, path);
     if ((!change->editor->makes_twins || change->disk != NULL) &&
@@ -351,8 +356,7 @@ static bool set_xattr(const struct change *change)
 
     if (entry == NULL || (dfs_xattr_class(name) == DFS_XATTRS_ACL && !change->editor->makes_acls))
         return false;
-    const bool removes = !change->editor->keeps_xattrs && dfs_xattrs_find(dfs_text_of(entry->is.xattrs), name, &old) &&
-                         draw(change, 3) != 0;
+    const bool removes = dfs_xattrs_find(dfs_text_of(entry->is.xattrs), name, &old) && draw(change, 3) != 0;
     const enum dfs_xattr_action action = removes ? DFS_XATTR_REMOVE : DFS_XATTR_SET;
     const enum dfs_status status = dfs_xattr_encode(name, value, removes ? 0 : sizeof value, &one);
 

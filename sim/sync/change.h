@@ -9,7 +9,7 @@ struct trees_editor {
     uint64_t size_bytes; /* of the largest files */
     uint32_t shunned;    /* bits for the kinds of change that it leaves out, so that the others meet more often */
     bool makes_acls;
-    bool keeps_xattrs;      /* a mirror cannot tell their removal from a file system without them */
+    bool makes_long_paths;  /* which do not fit below a longer root */
     bool makes_twins;       /* a file and a directory with the same name */
     const char *vacated;    /* the last path that it has removed or renamed; NULL: none */
     enum dfs_status status; /* of the last request */

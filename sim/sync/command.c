@@ -75,12 +75,13 @@ static void set_quota(struct sim_trees *self, uint64_t files, uint64_t bytes)
 static void limit_space(struct sim_trees *self)
 {
     struct trees_attempt *next = &self->story.next;
+    const bool may_have_parts = self->story.second.site == DFS_SITE_SECOND;
     const bool counts_files = draw(self, 3) == 0;
     const uint64_t needed = usage_of(image_of(self, DFS_SOURCE), counts_files);
     const uint64_t limit = needed - (draw(self, 2) == 0 ? 0 : draw(self, needed / 2 + 1));
 
     next->is_cramped = true;
-    next->is_over_quota = limit < needed || next->policy.only != NULL || next->policy.staging != NULL;
+    next->is_over_quota = limit < needed || next->policy.only != NULL || may_have_parts;
     if (trees_is_local(next, DFS_TARGET)) {
         self->host.disk.free_bytes = draw(self, limit + 1);
     } else if (image_of(self, DFS_TARGET)->count > 0) {
@@ -116,7 +117,7 @@ static void change_source(void *arg)
     struct sim_trees *self = arg;
     const struct trees_attempt *attempt = &self->host.attempt;
 
-    self->host.is_source_changing = true;
+    self->host.attempt.is_source_changing = true;
     trees_change(&self->editor, &attempt->policy.trees[DFS_SOURCE], &attempt->source, TREES_MOVING);
 }
 
@@ -193,12 +194,12 @@ static void conclude(struct sim_trees *self)
     story->has_changed |= last->view.has_changed;
     if (story->attempts >= ATTEMPTS_MAX || last->is_second || command->policy.mode != DFS_SYNC_COPY)
         return;
-    command->resumes = !last->view.is_over && !last->has_trouble && !last->is_cramped;
+    command->resumes = last->is_interrupted && !last->has_trouble && !last->is_cramped;
     command->is_second = story->is_complete;
     if (is_guarded || lacks_origins)
         command->policy.guard = DFS_GUARD_NONE; /* --discard */
     if (story->is_complete &&
-        (lacks_origins || command->policy.overwrites || command->policy.repairs || self->host.is_source_changing))
+        (lacks_origins || command->policy.overwrites || command->policy.repairs || last->is_source_changing))
         return;
     if (draw(self, 10) < (story->is_complete ? 3 : story->has_succeeded ? 5 : 8))
         TREES_THEN(self, attempt);

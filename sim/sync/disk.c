@@ -325,6 +325,14 @@ static void mark(struct trees_stage *stage, uint64_t offset)
     stage->mark = offset;
 }
 
+/* A marked stage stays for the next run. */
+static void drop(struct trees_stage *stage)
+{
+    stage->is_open = false;
+    if (stage->durable == NULL)
+        stage_end(stage);
+}
+
 size_t trees_disk_abandon_stages(struct trees_disk *disk)
 {
     size_t count = 0;
@@ -372,14 +380,12 @@ static void set_owner(struct trees_disk *disk, struct trees_file *file, const st
         file->origin = entry->details.origin;
 }
 
-static enum dfs_status set(struct trees_disk *disk, struct trees_file *file, const struct dfs_tree_op *op)
+static void set_attributes(struct trees_disk *disk, struct trees_file *file, const struct dfs_tree_op *op)
 {
     struct dfs_xattrs_text all;
     struct dfs_xattr kept;
     struct dfs_xattr given;
 
-    if (file == NULL)
-        return DFS_NOT_FOUND;
     dfs_xattrs_select(op->entry->details.xattrs, DFS_XATTRS_ALL, op->entry->item.attributes.mode, &all);
     for (struct dfs_text rest = dfs_text_of(file->is.xattrs); dfs_xattrs_next(&rest, &kept);) {
         if ((dfs_xattr_class(kept.name) & op->classes) == 0 &&
@@ -387,8 +393,15 @@ static enum dfs_status set(struct trees_disk *disk, struct trees_file *file, con
             dfs_xattrs_append(&all, &kept);
     }
     file->is.xattrs = sim_tree_names_keep(&disk->store->texts, all.at, all.count);
-    file->is.attributes.modified_ns = op->entry->item.attributes.modified_ns;
     set_owner(disk, file, op->entry);
+}
+
+static enum dfs_status set(struct trees_disk *disk, struct trees_file *file, const struct dfs_tree_op *op)
+{
+    if (file == NULL)
+        return DFS_NOT_FOUND;
+    set_attributes(disk, file, op);
+    file->is.attributes.modified_ns = op->entry->item.attributes.modified_ns;
     return DFS_OK;
 }
 
@@ -426,7 +439,7 @@ static enum dfs_status add_link(struct trees_disk *disk, const struct dfs_tree_o
     if (file->links + op->count > disk->links_max)
         return DFS_TOO_MANY_LINKS;
     if (op->entry != NULL)
-        set_owner(disk, file, op->entry);
+        set_attributes(disk, file, op);
     return trees_disk_link(disk, op->root, op->path, file);
 }
 
@@ -459,7 +472,7 @@ static enum dfs_status run(struct trees_disk *disk, const struct dfs_tree_op *op
         mark(stage_of(disk, op->stage), op->offset);
         return DFS_OK;
     case DFS_TREE_DROP:
-        stage_end(stage_of(disk, op->stage));
+        drop(stage_of(disk, op->stage));
         return DFS_OK;
     case DFS_TREE_MAKE:
         return make(disk, op);

@@ -149,7 +149,7 @@ static void look_at_source(struct trees_host *host)
         trees_image_assign(&attempt->later, &at->image);
         attempt->needed_bytes = trees_needed_bytes(attempt);
     }
-    if (attempt->snapshots[DFS_SOURCE] == NULL && host->is_source_changing &&
+    if (attempt->snapshots[DFS_SOURCE] == NULL && host->attempt.is_source_changing &&
         (trees_is_local(attempt, DFS_SOURCE) || trees_leader(host->store.run) != NULL))
         trees_host_read(host, &attempt->policy.trees[DFS_SOURCE], &attempt->later);
 }
@@ -182,7 +182,7 @@ static void on_changed(struct sim_run *run, void *arg, const struct sim_change *
     else if (change->request.verb == SIM_TREE_TICK && host->is_open && !host->is_undone)
         on_snapshot_gone(host, change);
     else if (host->is_open && change->request.session == 0 &&
-             (host->is_source_changing || !trees_is_local(&host->attempt, DFS_TARGET)))
+             (host->attempt.is_source_changing || !trees_is_local(&host->attempt, DFS_TARGET)))
         look(host);
 }
 
@@ -214,7 +214,7 @@ static void judge_leftovers(struct trees_host *host, size_t stages)
         trees_host_read(host, &copy->tree, &image);
         const char *path = trees_image_change(&copy->image, &image);
 
-        /* Before it shares an inode, a run undoes a foreign change of its owner or mode. */
+        /* Before it shares an inode, a run undoes a foreign change of its attributes. */
         if (path != NULL && attempt->has_foreign_work)
             trees_image_assign(&copy->image, &image);
         else if (path != NULL)
@@ -614,7 +614,7 @@ void trees_host_start(struct trees_host *host, const struct trees_attempt *wante
     host->disk.is_mirror = policy->staging != NULL;
     host->is_open = true;
     host->held_until = 0;
-    host->has_listed = host->was_slow = host->is_closing = host->is_rolled_back = host->is_source_changing = false;
+    host->has_listed = host->was_slow = host->is_closing = host->is_rolled_back = false;
     host->steps_at = DFS_NEVER;
     trees_client_note(&host->client, DFS_OK, "%s%s begins, from %s to %s/%s", attempt->name,
                       policy->mode == DFS_SYNC_DRY_RUN ? " (dry run)" : "",

@@ -29,7 +29,6 @@ struct trees_host {
     struct trees_attempt attempt; /* the present or last one */
     struct trees_incident incident;
     dfs_time_ns dawdles_until; /* the engine's steps are delayed until then */
-    bool is_source_changing;   /* set by the incident that changes it */
     struct dfs_sync *engine;   /* NULL: it has ended */
     dfs_time_ns ended_at;
 

@@ -61,10 +61,12 @@ static bool shares(const struct trees_attempt *attempt, const struct trees_inode
 {
     const struct dfs_sync_policy *policy = &attempt->policy;
 
-    if (policy->staging != NULL && policy->mode == DFS_SYNC_COPY && !attempt->is_old && b->content != NULL &&
-        a->content->key == b->content->key && a->content->size >= policy->limits.shared_bytes)
+    if (policy->mode != DFS_SYNC_COPY || policy->repairs)
+        return false;
+    if (policy->staging != NULL && !attempt->is_old && b->content != NULL && a->content->key == b->content->key &&
+        a->content->size >= policy->limits.shared_bytes)
         return true;
-    return a->number == b->number && policy->mode == DFS_SYNC_COPY && !policy->repairs;
+    return a->number == b->number;
 }
 
 /* A name that is blocked by one of the other kind may be refused only after the transfer. */

@@ -100,7 +100,8 @@ void trees_judge_reports(struct trees_attempt *attempt)
     TREES_EACH (entry, &attempt->before)
         judge_path(attempt, follow(attempt, entry->path, true));
     for (size_t i = 0; i < attempt->reports_count; i++) {
-        if (attempt->reports[i].news <= DFS_SYNC_REMOVED)
+        if (attempt->reports[i].news <= DFS_SYNC_REMOVED &&
+            !trees_is_within(attempt->reports[i].path, TREES_STAGING "/"))
             judge_path(attempt, attempt->reports[i].path);
     }
 }

@@ -153,6 +153,13 @@ static bool lacks_space(const struct trees_attempt *attempt, enum dfs_status sta
            (status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED);
 }
 
+static bool is_too_long(const struct trees_attempt *attempt, const char *path)
+{
+    return !trees_is_local(attempt, DFS_TARGET) &&
+           strlen(attempt->policy.trees[DFS_TARGET].path) + strlen(path) + !dfs_tree_is_directory(path) >
+               DFS_PATH_BYTES_MAX;
+}
+
 static bool may_omit(const struct trees_attempt *attempt, const struct trees_report *report)
 {
     const struct trees_inode *source = trees_image_find(&attempt->source, report->path);
@@ -162,7 +169,7 @@ static bool may_omit(const struct trees_attempt *attempt, const struct trees_rep
         return true;
     if (trees_is_local(attempt, DFS_TARGET) && trees_image_find(&attempt->source, twin) != NULL)
         return true;
-    return lacks_space(attempt, report->status) ||
+    return lacks_space(attempt, report->status) || is_too_long(attempt, report->path) ||
            (!attempt->policy.removes && trees_image_find(&attempt->before, twin) != NULL);
 }
 

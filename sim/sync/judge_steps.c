@@ -61,9 +61,12 @@ static void judge_removed(struct trees_attempt *attempt, const struct trees_entr
 static bool is_conflict(const struct trees_attempt *attempt, const char *path)
 {
     const struct trees_snapshot *base = attempt->snapshots[DFS_TARGET_BASE];
+    const struct trees_inode *source = trees_image_find(&attempt->source, path);
     const struct trees_inode *copied = base != NULL ? trees_image_find(&base->image, path) : NULL;
     const struct trees_inode *old = trees_image_find(&attempt->before, path);
 
+    if (old == NULL && source != NULL && source->is_implied)
+        return false; /* it is nothing but its entries */
     if (attempt->policy.guard == DFS_GUARD_FILES &&
         (old == NULL || old->content == NULL || old->content->original != NULL))
         return false;

@@ -17,7 +17,7 @@ static bool is_obstructed(struct sim_trees *self, int64_t one_in)
 
 static struct dfs_sync_tree new_tree(struct sim_trees *self, enum dfs_site site)
 {
-    const char *prefix = site == DFS_SITE_LOCAL ? "local-" : "trees/";
+    const char *prefix = site == DFS_SITE_LOCAL ? "local-" : site == DFS_SITE_SECOND ? "trees/second-" : "trees/";
 
     return (struct dfs_sync_tree){site, .path = trees_text(&self->host.store, "%s%u", prefix, ++self->names)};
 }
@@ -278,7 +278,6 @@ static void create_target(struct sim_trees *self)
 /* Local copies share inodes, so a change of one may show in all. */
 static void accept_damage(struct sim_trees *self)
 {
-    self->editor.keeps_xattrs = false;
     for (struct trees_snapshot *copy = self->host.snapshots; copy != NULL; copy = copy->older) {
         if (copy->taken_by == NULL)
             trees_host_read(&self->host, &copy->tree, &copy->image);
@@ -292,7 +291,6 @@ static void disturb_target(struct sim_trees *self)
     if (!is_obstructed(self, 2) || story->copies[0] == NULL)
         return;
     story->has_foreign_work = true;
-    self->editor.keeps_xattrs = story->second.site == DFS_SITE_LOCAL;
     edit(self, story->second.site == DFS_SITE_LOCAL ? &story->copies[0]->tree : &story->second, 2);
     TREES_THEN(self, accept_damage);
 }
@@ -390,6 +388,7 @@ void trees_story_begin(struct sim_trees *self)
     self->host.watched[0] = self->story.first = new_tree(self, kinds[chosen].first);
     self->host.watched[1] = self->story.second = new_tree(self, kinds[chosen].second);
     self->editor.shunned = one_in(self, 2) ? (uint32_t)trees_draw(store, UINT32_MAX) : 0;
+    self->editor.makes_long_paths = kinds[chosen].first != DFS_SITE_LOCAL && one_in(self, 8);
     self->editor.makes_twins = one_in(self, 5);
     for (uint64_t rounds = 2 + trees_draw(store, ROUNDS_MAX - 1); rounds > 0; rounds--)
         TREES_THEN(self, kinds[chosen].round);
