@@ -273,6 +273,16 @@ static const struct sim_snapshot *any_snapshot(struct sim_snapshotter *self)
     return chosen;
 }
 
+/* Whether a path through the index might exceed the limit. Such a snapshot is read by numbers. */
+static bool has_long_path(const struct sim_snapshot *snapshot)
+{
+    for (size_t i = 0; i < snapshot->count; i++) {
+        if (strlen(snapshot->items[i].path) > DFS_PATH_BYTES_MAX / 2)
+            return true;
+    }
+    return false;
+}
+
 static void read_one(struct sim_snapshotter *self, const struct meta_namespace *ns)
 {
     const struct sim_snapshot *snapshot = self->snapshot = any_snapshot(self);
@@ -281,7 +291,7 @@ static void read_one(struct sim_snapshotter *self, const struct meta_namespace *
         return;
     self->item = &snapshot->items[draw(self, snapshot->count)];
     self->after = NULL;
-    self->read = draw(self, READ_COUNT);
+    self->read = draw(self, has_long_path(snapshot) ? READ_LIST : READ_COUNT);
     if (self->read == READ_GET &&
         (self->item->facts.kind != DFS_KIND_FILE || self->item->facts.size_bytes > READ_BYTES_MAX))
         self->read = READ_LOOK;
