@@ -202,7 +202,8 @@ def check(store: str) -> None:
 def continue_mirror(cluster: Cluster, *target: str) -> None:
     """Only the newest snapshot is missing, and only a few bytes of it differ from the last copy."""
     code, out, err = cluster.dfs("mirror", "projects", *target, "--existing", "--verify")
-    expect(code == 0 and not err, f"dfs mirror: exit {code}: {err.decode()}")
+    unexpected = [line for line in err.splitlines() if b"is not held" not in line]  # holds need format7
+    expect(code == 0 and not unexpected, f"dfs mirror: exit {code}: {err.decode()}")
     expect(re.fullmatch(rf"copied {UNMIRRORED}: 1 added, 1 modified, 0 removed, [\d.]+ K?B transferred\n"
                         rf"verified {UNMIRRORED}\b.*\n", out.decode()) is not None, f"dfs mirror: {out.decode()}")
 

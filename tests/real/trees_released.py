@@ -6,6 +6,7 @@ from __future__ import annotations
 import functools
 import glob
 import os
+import re
 import sys
 
 import harness
@@ -67,14 +68,15 @@ def finished_files(mirror: Mirror, directory: str) -> int:
     return len(glob.glob(f"{mirror.path}/.partial/{directory}/file-*"))
 
 
-def has_cursor(mirror: Mirror) -> bool:
+def cursor(mirror: Mirror) -> bytes:
     """Release 0.4 saves its progress every second."""
-    return b'"done":[[' in (mirror.other.good("get", f"{mirror.path}/lock", "-") if mirror.other
-                            else b"".join(map(read, glob.glob(f"{mirror.path}/.cursor"))))
+    return (mirror.other.good("get", f"{mirror.path}/lock", "-") if mirror.other
+            else b"".join(map(read, glob.glob(f"{mirror.path}/.cursor"))))
 
 
 def check_killed(mirrors: tuple[Mirror, ...], killed: str, continuing: str, saves_cursor: bool = False) -> None:
-    """Kills a first and a later run. No more is sent than is new, and with a cursor, nothing that was finished."""
+    """Kills a first and a later run. No more is sent than is new. A cursor of 0.4 in a cluster saves what was
+    finished. Without one, nothing tells its files there from a user's work, so the run is refused."""
     cluster, name = mirrors[0].source, mirrors[0].directory
     source = make_share(cluster.file(name))
     for snapshot, other_bytes in (("s1", LARGE + 100), ("s2", 1)):
@@ -83,9 +85,13 @@ def check_killed(mirrors: tuple[Mirror, ...], killed: str, continuing: str, save
         publish(cluster, name, snapshot)
         for mirror in mirrors:
             kill_when(cluster, mirror.words(), lambda: finished_files(mirror, directory) and (
-                not saves_cursor or wait_until(lambda: has_cursor(mirror), 5, "the cursor is saved")), killed)
-            missing = FILES - (finished_files(mirror, directory) if saves_cursor else 0)
-            sent = mirror.sent(folder=continuing)
+                not saves_cursor or wait_until(lambda: b'"done":[[' in cursor(mirror), 5, "it is saved")), killed)
+            missing = FILES - (finished_files(mirror, directory) if saves_cursor and mirror.other else 0)
+            options = []
+            if killed == released() and mirror.other and not re.search(rb'"copy":"\w', cursor(mirror)):
+                mirror.run(code=3, says=(directory, "--discard"))
+                options = ["--discard"]
+            sent = mirror.sent(*options, folder=continuing)
             expect(sent <= missing * FILE_BYTES + other_bytes, f"{mirror.path}: {sent} bytes for {missing} files")
             expect_copy(mirror.copy(snapshot), source)
 

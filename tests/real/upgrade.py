@@ -179,7 +179,7 @@ def versions_meet(old: str) -> None:
                      "--ca", cluster.path("ca.pem"), "--profile", cluster.file("login.json"))
         cluster.good("ls", profile=cluster.file("login.json"))
         code, _, err = cluster.dfs("put", "-r", local, "tree")
-        expect(code == 1 and b"link: not stored" in err and b"2 stored, 1 not stored (1 links" in err,
+        expect(code == 1 and b"tree/link: REFUSED" in err and b"2 stored, 1 not stored (1 links" in err,
                f"put -r: {err.decode()}")
         cluster.good("get", "-r", "tree", cluster.file("back"))
         expect(tree(cluster.file("back")) == tree(local), "a tree comes back")

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-void beside_warn(const char *source, const char *path)
+static void beside_warn(const char *source, const char *path)
 {
     char *name = dfs_path_base(strcmp(source, "-") == 0 ? path : source);
     char inside[2 * DFS_PATH_BYTES_MAX + 2];

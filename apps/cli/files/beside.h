@@ -4,10 +4,7 @@
 
 #include "apps/cli/transfer/transfer.h"
 
-/* Warns that a file was stored at `path`, which is also a directory. `source` is where it came from. */
-void beside_warn(const char *source, const char *path);
-
-/* Does so for each transferred file that has a directory's path, except those found in a tree. */
+/* Warns of each transferred file that has a directory's path. */
 void beside_check(struct cli_session *session, const struct transfer *transfer);
 
 /* Warns if a file or link has the path of the directory `path`. */

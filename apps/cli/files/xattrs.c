@@ -18,8 +18,8 @@ static void take(void *ctx, const struct dfs_client_result *result)
     xattrs->count = done->xattrs.count;
 }
 
-uint64_t xattrs_start_read(struct dfs *dfs, const char *path, bool is_directory, struct dfs_xattrs_text *ret_xattrs,
-                           dfs_done *done, void *done_ctx)
+static uint64_t xattrs_start_read(struct dfs *dfs, const char *path, bool is_directory,
+                                  struct dfs_xattrs_text *ret_xattrs, dfs_done *done, void *done_ctx)
 {
     struct dfs_m_xattrs request = {.path = dfs_text_of(path), .kind = is_directory ? DFS_KIND_FOLDER : DFS_KIND_FILE};
 

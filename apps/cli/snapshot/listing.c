@@ -126,7 +126,7 @@ void tree_snapshots_keep_own(struct tree_snapshots *list, const char *directory)
     size_t count = 0;
 
     for (size_t i = 0; i < list->count; i++) {
-        if (strcmp(list->at[i].path, directory) == 0)
+        if (strcmp(list->at[i].path, directory) == 0 && list->at[i].use != DFS_SNAPSHOT_UNDO)
             list->at[count++] = list->at[i];
         else
             dfs_free(list->at[i].path);

@@ -37,7 +37,7 @@ void tree_snapshots_close(struct tree_snapshots *list);
 const struct tree_snapshot *tree_snapshot_named(const struct tree_snapshots *list, const char *name);
 /* Whether its directory has changed since. */
 bool tree_snapshot_is_outdated(const struct remote *remote, const struct tree_snapshot *snapshot);
-/* Drops those of the ancestors. */
+/* Drops those of the ancestors and undo snapshots, which leaves a mirror's copies. */
 void tree_snapshots_keep_own(struct tree_snapshots *list, const char *directory);
 
 /* The directory in this snapshot, or with NULL the live one. */
