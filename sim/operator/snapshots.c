@@ -305,6 +305,7 @@ static void read_one(struct sim_snapshotter *self, const struct meta_namespace *
     if (lists && self->item->facts.kind != DFS_KIND_FOLDER)
         self->item = parent_of(snapshot, self->item);
     self->is_by_path = self->read == READ_LIST || self->read == READ_CHANGE || (has_path && draw(self, 2) == 0);
+    self->is_by_path &= !has_long_path(snapshot);
     self->changes = snapshot->changes;
     self->place = place_of(ns, snapshot->taken.folder);
     const struct dfs_text path = address(self, ns);

@@ -121,12 +121,26 @@ static void snapshots(struct storm *storm)
     scenario_of(storm)->cluster.settings.trash_keep_ns = S(roll(storm, 0, 4));
 }
 
+/* Ordinary clones copy the blocks of an older secret, but a restore must share them. */
+static void rotate_secrets(struct storm *storm)
+{
+    scenario_of(storm)->cluster.settings.data_transport = DFS_SETTING_DATA_TRANSPORT_SEALED;
+    for (int64_t i = 0; i < 3; i++) {
+        struct sim_fault *fault =
+            sim_swarm_fault(storm->swarm, SIM_FAULT_ADD_SECRET, S(3) * i + MS(roll(storm, 500, 2500)), 0);
+
+        sim_host_refs_add(&fault->hosts, SIM_HOST_ALL_META, 0);
+    }
+}
+
 static void trees(struct storm *storm)
 {
     (void)add_mix(storm, 1, OP(PUT), OP(GET));
     scenario_of(storm)->duration_ns = S(10);
     scenario_of(storm)->cluster.features = true;
     scenario_of(storm)->trees.runs = roll(storm, 12, 28);
+    if (one_in(storm, 4))
+        rotate_secrets(storm);
     if (one_in(storm, 2))
         scenario_of(storm)->cluster.settings.trash_keep_ns = S(roll(storm, 0, 4));
 }

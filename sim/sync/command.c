@@ -125,7 +125,10 @@ static void plan_incident(struct sim_trees *self, void (*strike)(void *arg), voi
 {
     const uint64_t calls = draw(self, UINT64_C(4) << draw(self, 5));
 
-    self->host.incident = (struct trees_incident){strike, arg, calls, .awaits_changes = draw(self, 5) != 0};
+    self->host.incident =
+        (struct trees_incident){strike, arg, calls, draw(self, 5) == 0 ? TREES_ALL_CALLS : TREES_CALLS_AFTER_PLAN};
+    if (self->story.next.policy.staging != NULL && draw(self, 3) == 0)
+        self->host.incident = (struct trees_incident){strike, arg, draw(self, 2), TREES_LATER_PARTS};
 }
 
 static void add_obstacle(struct sim_trees *self)

@@ -307,13 +307,15 @@ static void on_incident(void *arg, struct sim_world *world)
         incident.strike(incident.arg);
 }
 
-static void count_call(struct trees_host *host)
+static void count_call(struct trees_host *host, bool is_later_part)
 {
     struct trees_incident *incident = &host->incident;
+    const bool counts[] = {[TREES_ALL_CALLS] = true,
+                           [TREES_CALLS_AFTER_PLAN] = host->attempt.view.is_planned,
+                           [TREES_LATER_PARTS] = is_later_part};
 
     host->active_at = now_of(host);
-    if (incident->strike != NULL && (!incident->awaits_changes || host->attempt.view.is_planned) &&
-        incident->calls-- == 0)
+    if (incident->strike != NULL && counts[incident->counts] && incident->calls-- == 0)
         sim_world_call(host->store.run->world, now_of(host) + trees_draw(&host->store, DFS_MILLISECONDS), on_incident,
                        host);
 }
@@ -398,7 +400,8 @@ static void on_command(void *arg, uint64_t id, enum dfs_site site, enum dfs_clie
     if (code == DFS_CLIENT_HOLD_SNAPSHOT)
         note_hold(host, argument);
     else
-        count_call(host);
+        count_call(host, code == DFS_CLIENT_GET &&
+                             ((const struct dfs_client_get *)argument)->first > host->attempt.policy.limits.part_bytes);
     if (error != DFS_OK)
         dfs_sync_answer(host->engine, id, &(struct dfs_client_result){.status = error, .words = "it is unreadable"});
     else
@@ -514,7 +517,7 @@ static void on_local(void *arg, uint64_t id, const struct dfs_tree_op *op)
 {
     struct trees_host *host = arg;
 
-    count_call(host);
+    count_call(host, false);
     if (trees_one_in(&host->store, 4)) {
         run_local(host, (struct trees_pending){id, op});
         return;

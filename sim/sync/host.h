@@ -13,8 +13,8 @@
 struct trees_incident {
     void (*strike)(void *arg); /* NULL: none */
     void *arg;
-    uint64_t calls;      /* of the engine before it */
-    bool awaits_changes; /* calls count only once the plan is complete */
+    uint64_t calls;                                                             /* of the engine before it */
+    enum { TREES_ALL_CALLS, TREES_CALLS_AFTER_PLAN, TREES_LATER_PARTS } counts; /* the last: reads within a file */
 };
 
 struct trees_host {

@@ -35,7 +35,9 @@ static uint64_t needed_by_mirror(const struct trees_attempt *attempt, const stru
         return 0;
     if (previous != NULL && previous->number == file->is.number && trees_is_known_copy(attempt, previous, copy))
         return dfs_min(all, trees_content_beyond(content, previous->content) + limits->shared_bytes);
-    if (attempt->resumes && content->read_bytes > limits->part_bytes && content->read_bytes < all)
+    /* A local file that was read completely may have been lost, because it was not synced. */
+    if (attempt->resumes && content->read_bytes > limits->part_bytes &&
+        (content->read_bytes < all || (content->read_bytes == all && !trees_is_local(attempt, DFS_TARGET))))
         return all - content->read_bytes + limits->part_bytes;
     return all;
 }
