@@ -250,8 +250,9 @@ static int command_run(const struct sim_command *command, const char *program, i
 
 const struct sim_command sim_command_run = {
     .name = "run",
-    .line =
-        "run SCENARIO [--seed N] [--metadata N] [--features] [--sealed] [--write-behind] [--s3] [--trees] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] [--history FILE] [--record FILE] [--twice] [--real] [--why]",
+    .line = "run SCENARIO [--seed N] [--metadata N] [--features] [--sealed] [--write-behind] [--s3] "
+            "[--trees] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] "
+            "[--history FILE] [--record FILE] [--twice] [--real] [--why]",
     .run = command_run,
     SIM_OPTIONS(options),
     .before = "dfs-sim run SCENARIO [options]         run a scenario file "

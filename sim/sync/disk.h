@@ -29,7 +29,7 @@ void trees_disk_close(struct trees_disk *disk);
 
 /* The answer's entries are valid until the store is closed. The caller frees its spans. */
 struct dfs_tree_done trees_disk_run(struct trees_disk *disk, const struct dfs_tree_op *op);
-enum dfs_status trees_disk_write(struct trees_disk *disk, uint64_t stage, uint64_t offset, const uint8_t *bytes,
+enum dfs_status trees_disk_write(struct trees_disk *disk, uint64_t number, uint64_t offset, const uint8_t *bytes,
                                  size_t count);
 void trees_disk_sync(struct trees_disk *disk);
 /* Unsynced files keep their sizes and times, but lose their origins and perhaps their content. */

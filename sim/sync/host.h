@@ -65,8 +65,8 @@ bool trees_host_has(struct trees_host *host, const struct trees_snapshot *snapsh
 struct trees_snapshot *trees_host_named(struct trees_host *host, const char *name);  /* NULL: it does not exist */
 void trees_host_delete(struct trees_host *host, const struct trees_snapshot *snapshot);
 
-/* `attempt` has the name, the policy, the snapshots and the circumstances. */
-void trees_host_start(struct trees_host *host, const struct trees_attempt *attempt);
+/* `wanted` has the name, the policy, the snapshots and the circumstances. */
+void trees_host_start(struct trees_host *host, const struct trees_attempt *wanted);
 
 /* Whether the workload ended so long ago that the owner should give up; a lasting fault may block all requests. */
 bool trees_host_is_overdue(const struct trees_host *host);
