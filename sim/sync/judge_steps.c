@@ -14,15 +14,17 @@ static bool is_old(const struct trees_attempt *attempt, const struct trees_entry
     return false;
 }
 
-/* Its owner may write to a local directory until it is finished. */
+/* Its owner has all rights to a local directory until it is finished. */
 static const char *deviation(const struct trees_attempt *attempt, const struct trees_entry *entry)
 {
     const char *what = trees_deviation(attempt, entry->path, &entry->is);
+    const bool is_open = entry->is.kind == DFS_KIND_FOLDER && trees_is_local(attempt, DFS_TARGET);
     struct trees_inode closed = entry->is;
 
-    closed.attributes.mode &= ~0200u;
-    if (what != NULL && closed.kind == DFS_KIND_FOLDER && trees_is_local(attempt, DFS_TARGET))
-        return trees_deviation(attempt, entry->path, &closed) != NULL ? what : NULL;
+    for (uint32_t added = 0100; added <= 0700 && what != NULL && is_open; added += 0100) {
+        closed.attributes.mode = entry->is.attributes.mode & ~added;
+        what = trees_deviation(attempt, entry->path, &closed) != NULL ? what : NULL;
+    }
     return what;
 }
 
