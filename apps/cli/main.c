@@ -2,6 +2,7 @@
 #include "apps/cli/cli.h"
 #include "apps/common/os/output.h"
 #include "apps/common/os/program.h"
+#include "core/base/assert.h"
 
 #include <commit.h>
 #include <stdio.h>
@@ -47,8 +48,14 @@ static int run(int argc, char **argv)
     return dispatch(argc - 1, argv + 1);
 }
 
+static void print_panic(const char *line)
+{
+    (void)fprintf(stderr, "dfs: %s\n", line);
+}
+
 int main(int argc, char **argv)
 {
+    dfs_panic_hook = print_panic;
     dfs_output_begin();
     dfs_program_hide_memory();
     return dfs_output_end("dfs", run(argc, argv));

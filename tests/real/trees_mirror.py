@@ -7,17 +7,18 @@ import errno
 import glob
 import os
 import shutil
+import subprocess
 import sys
 import time
 from typing import Any
 
 import harness
 from file_types import make_sparse
-from harness import Cluster, Skipped, expect, program, run, tree
+from harness import Cluster, Skipped, expect, program, run, tree, wait_until
 from mirror import to
 from mount_rig import write
-from trees_rig import (DOOMED, LARGE, Mirror, both_mirrors, changes, counts, download, ends, exists, expect_copy,
-                       expect_files, kill_when, locally_unchanged, lose_doomed_blocks, make, make_share,
+from trees_rig import (DOOMED, LARGE, Mirror, block_files, both_mirrors, changes, counts, download, ends, exists,
+                       expect_copy, expect_files, kill_when, locally_unchanged, lose_doomed_blocks, make, make_share,
                        outlast_snapshot, run_cases, same, site, snapshots, store, unchanged)
 
 COVERS = ["core/sync/*", "apps/cli/sync/*", "apps/cli/snapshot/*", "apps/cli/transfer/tree_options.*"]
@@ -307,8 +308,37 @@ def repairs(first: Cluster, second: Cluster, name: str) -> None:
     expect_copy(download(first, f"{name}-3"), source)
 
 
+def completed_copy(first: Cluster, second: Cluster, name: str) -> None:
+    mirror = Mirror(first, name, second)
+    files = {f"file-{number}": b"1" for number in range(20)}
+    store(first, name, files, "s")
+    second.good("mkdir", "-p", mirror.path)
+    second.good("quota", "set", mirror.path, "--files", "15")
+    same(named(mirror.run(code=3, says=("QUOTA_EXCEEDED",)), "incomplete"), ["s.incomplete"], "within the quota")
+    second.good("quota", "unset", mirror.path)
+    mirror.run()
+    same((mirror.copies(), tree(mirror.copy("s"))), ({"s"}, files), "without the quota")
+
+
+def test_repair_after_read_errors() -> None:
+    """The data server keeps running, and still lists the replica."""
+    with site() as cluster:
+        source = make(cluster.file("data"), {"thesis": DOOMED})
+        cluster.good("put", "-r", source, "data")
+        for block in block_files(cluster):
+            os.remove(block)
+        with subprocess.Popen([program("dfs"), "get", "data/thesis", "-", "--profile", cluster.path("profile.json")],
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as reader:
+            try:
+                wait_until(lambda: b"BLOCK_CORRUPT" in cluster.dfs("fsck")[1], 120, "dfs fsck lists the file")
+            finally:
+                reader.kill()
+        same(counts(ends(cluster, 0, "put", "-r", "--repair", source, "data")[-1])[:3], (0, 1, 0), "the repair")
+        same(cluster.good("get", "data/thesis", "-"), DOOMED, "the file")
+
+
 def test_bad_entries() -> None:
-    run_cases(long_path, incomplete_copies, repairs, sites=2)
+    run_cases(completed_copy, long_path, incomplete_copies, repairs, sites=2)
 
 
 # Moving back ----------------------------------------------------------------------------------------------------------
@@ -385,8 +415,24 @@ def new_cluster(first: Cluster, second: Cluster, name: str) -> None:
     expect_copy(download(first, name), source)
 
 
+def work_area_moved_back(first: Cluster, second: Cluster, name: str) -> None:
+    mirror = Mirror(first, name, second)
+    adopt = ("mirror", mirror.tree, *to(first, name), "--adopt")
+    store(first, name, {"report": b"1"}, "s1")
+    mirror.run()
+    store(second, mirror.tree, {"work": b"1"})
+    first.good("snapshot", "create", name, "while-cut-off")
+    ends(second, 0, *adopt, says=("the source has changed since",))
+    second.good("snapshot", "create", mirror.tree, "back")
+    second.good(*adopt)
+    store(first, name, {"work": b"2"}, "s2")
+    mirror.run()
+    expect_files(second, mirror.tree, {"report": b"1", "work": b"2"})
+    same([copy for copy in mirror.copies() if copy.startswith("before")], [], "copies of the replaced state")
+
+
 def test_adopt() -> None:
-    run_cases(new_cluster, adopt_twice, both_sides_changed, no_common_snapshot, sites=2)
+    run_cases(work_area_moved_back, new_cluster, adopt_twice, both_sides_changed, no_common_snapshot, sites=2)
 
 
 if __name__ == "__main__":

@@ -3,8 +3,6 @@
 #include "core/base/mem.h"
 #include "core/wire/snapshot.h"
 
-#define UNDO_NAME "before-adopt"
-#define COMMON_NAME "adopted" /* has the creation time of the snapshot that it equals */
 #define COMMON_KEEP_MS (UINT64_C(30) * 24 * 3600 * 1000)
 
 /* The newest snapshot that both sites have had. Either may be NULL, because it has expired. */
@@ -54,7 +52,7 @@ static enum dfs_status find_common(const struct mirror *mirror, struct common *c
          at++)
         for (size_t i = 0; i < common->theirs.count; i++)
             if (common->theirs.at[i].created_ms == at->created_ms &&
-                strncmp(common->theirs.at[i].name, COMMON_NAME, strlen(COMMON_NAME)) == 0 &&
+                strncmp(common->theirs.at[i].name, ADOPT_COMMON_NAME, strlen(ADOPT_COMMON_NAME)) == 0 &&
                 strcmp(common->theirs.at[i].path, mirror->store.path) == 0)
                 consider(common, at, &common->theirs.at[i], at->created_ms);
     json_decref(state);
@@ -67,7 +65,7 @@ static void print_result(const struct mirror *mirror, const struct tree_run *run
     const char *event = run->policy.repairs ? "repaired" : "adopted";
     char undo[DFS_SNAPSHOT_NAME_BYTES_MAX + 1];
 
-    (void)dfs_snapshot_name_with_tick(dfs_text_of(UNDO_NAME), run->view.undo_tick, undo);
+    (void)dfs_snapshot_name_with_tick(dfs_text_of(ADOPT_UNDO_NAME), run->view.undo_tick, undo);
     if (run->view.status == DFS_OK && !mirror->is_dry)
         tree_run_print(run, run->policy.repairs ? "repaired from" : event, snapshot->name,
                        json_pack("{s:s, s:s?}", event, snapshot->name, "undo", run->view.undo_tick != 0 ? undo : NULL));
@@ -80,12 +78,24 @@ static void print_result(const struct mirror *mirror, const struct tree_run *run
                           : "the sites have no snapshot in common, so every difference counts as a change");
 }
 
+/* Compares, because a mirror may have changed its work area and then changed it back. */
+static bool has_later_work(struct tree_run run)
+{
+    const struct dfs_sync_tree snapshot = run.policy.trees[DFS_SOURCE];
+
+    run.policy = (struct dfs_sync_policy){
+        {{DFS_SITE_FIRST, .path = snapshot.path}, snapshot}, .mode = DFS_SYNC_DRY_RUN, .removes = true};
+    run.lists = false;
+    run.is_quiet = true;
+    return tree_run(&run) == 0 && tree_run_changes(&run) > 0;
+}
+
 int mirror_adopt(struct mirror *mirror)
 {
     const struct tree_snapshot *named = tree_snapshot_named(&mirror->snapshots, mirror->only);
     const struct tree_snapshot *snapshot = named != NULL ? named : mirror_newest(mirror);
     const struct dfs_m_set_snapshot mark = {.path = dfs_text_of(mirror->store.path),
-                                            .name = dfs_text_of(COMMON_NAME),
+                                            .name = dfs_text_of(ADOPT_COMMON_NAME),
                                             .keep_ms = COMMON_KEEP_MS,
                                             .adds_tick = 1,
                                             .created_ms = snapshot->created_ms};
@@ -103,10 +113,10 @@ int mirror_adopt(struct mirror *mirror)
         policy->trees[DFS_TARGET_BASE] = tree_snapshot_tree(DFS_SITE_SECOND, mirror->store.path, common.target);
     policy->reads_all = true;
     policy->removes = !policy->repairs && !tree_is_incomplete(snapshot->name);
-    policy->undo = policy->repairs ? NULL : UNDO_NAME;
+    policy->undo = policy->repairs ? NULL : ADOPT_UNDO_NAME;
     policy->guard = policy->repairs || mirror->discards ? DFS_GUARD_NONE : DFS_GUARD_ALL;
     run.lists |= policy->repairs;
-    if (!mirror->is_of_copies && !policy->repairs && tree_snapshot_is_outdated(&run.remote, snapshot))
+    if (!policy->repairs && has_later_work(run))
         (void)fprintf(stderr,
                       "dfs: mirror: warning: the source has changed since the snapshot \"%s\"; for the rest, take "
                       "another and repeat the command\n",

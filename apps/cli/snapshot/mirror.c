@@ -80,10 +80,18 @@ enum dfs_status mirror_snapshots(struct mirror *mirror)
     return status;
 }
 
+static bool begins_with(const char *name, const char *prefix)
+{
+    return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+/* What --adopt has replaced has a later time than what it has brought, and would pass for the newest copy. */
 static bool is_chosen(const struct mirror *mirror, const char *name)
 {
+    if (begins_with(name, ADOPT_UNDO_NAME "-") && !begins_with(mirror->only, ADOPT_UNDO_NAME))
+        return false;
     return mirror->is_of_copies && tree_is_incomplete(name) ? strcmp(name, mirror->only) == 0
-                                                            : strncmp(name, mirror->only, strlen(mirror->only)) == 0;
+                                                            : begins_with(name, mirror->only);
 }
 
 /* Copies are not made in the order of their snapshots. */
@@ -181,12 +189,12 @@ static int expire(struct mirror *mirror)
     size_t end = copies->count;
     int rc = 0;
 
-    while (end > 0 && strncmp(copies->at[end - 1].name, mirror->only, strlen(mirror->only)) != 0)
+    while (end > 0 && !begins_with(copies->at[end - 1].name, mirror->only))
         end--;
     for (size_t i = 0; mirror->keep_ms > 0 && rc == 0 && i + 1 < end && !remote_is_stopped(&mirror->how.remote);) {
         const struct copy copy = copies->at[i];
 
-        if (strncmp(copy.name, mirror->only, strlen(mirror->only)) != 0 || !has_expired(mirror, &copy) ||
+        if (!begins_with(copy.name, mirror->only) || !has_expired(mirror, &copy) ||
             (copies->at[end - 1].is_incomplete && !copy.is_incomplete) ||
             copies_nearest(copies, &mirror->snapshots, UINT64_MAX) == &copies->at[i]) {
             i++;
@@ -198,12 +206,30 @@ static int expire(struct mirror *mirror)
     return rc;
 }
 
+/* Whether anything has changed in a cluster's work area since the last run finished. */
+static bool may_be_refused(struct mirror *mirror)
+{
+    const struct tree_snapshot *last = tree_snapshot_named(&mirror->store.copies, mirror->copies.tree);
+
+    return last != NULL && mirror->copies.working == 0 && tree_snapshot_is_outdated(&mirror->store.remote, last);
+}
+
+/* If work in the work area was moved back, only the snapshot that equals it overwrites none of it. */
+static const struct tree_snapshot *first_missing(struct mirror *mirror, uint64_t last_tick)
+{
+    for (size_t i = mirror->snapshots.count; i-- > 0;)
+        if (begins_with(mirror->snapshots.at[i].name, ADOPT_COMMON_NAME "-") &&
+            is_missing(mirror, &mirror->snapshots.at[i]) && may_be_refused(mirror))
+            return &mirror->snapshots.at[i];
+    return next_missing(mirror, last_tick, 0);
+}
+
 /* Snapshots expire during a long run, so they are listed again after each copy. One bad snapshot must not block all
  * later ones, so the run continues until a second failure. */
 static int copy_missing(struct mirror *mirror)
 {
     const uint64_t last_tick = mirror->snapshots.at[mirror->snapshots.count - 1].tick;
-    const struct tree_snapshot *next = next_missing(mirror, last_tick, 0);
+    const struct tree_snapshot *next = first_missing(mirror, last_tick);
     uint64_t failed_tick = 0;
 
     if (next == NULL && !mirror->how.json)
@@ -226,14 +252,6 @@ static int copy_missing(struct mirror *mirror)
     if (failed_tick != 0 || mirror->copies.count == 0)
         return dfs_status_exit_code(DFS_IO);
     return mirror_reset(mirror, &mirror->copies.at[mirror->copies.count - 1]);
-}
-
-/* Whether anything has changed in a cluster's work area since the last run finished. */
-static bool may_be_refused(struct mirror *mirror)
-{
-    const struct tree_snapshot *last = tree_snapshot_named(&mirror->store.copies, mirror->copies.tree);
-
-    return last != NULL && mirror->copies.working == 0 && tree_snapshot_is_outdated(&mirror->store.remote, last);
 }
 
 /* Copies also expire first, so that a shorter --keep helps a target that is full. */

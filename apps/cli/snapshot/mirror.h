@@ -6,6 +6,10 @@
 #include "apps/cli/snapshot/store.h"
 #include "apps/cli/sync/run.h"
 
+/* The snapshots that --adopt leaves on its target. The second has the creation time of the one that it equals. */
+#define ADOPT_UNDO_NAME "before-adopt"
+#define ADOPT_COMMON_NAME "adopted"
+
 struct mirror {
     /* From the command. */
     struct tree_run how; /* what all its runs of the engine have in common */

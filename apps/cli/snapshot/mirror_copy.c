@@ -86,7 +86,7 @@ static int run_in_work_area(struct mirror *mirror, struct tree_run *run, uint64_
     (void)tree_run(run);
     if (run->view.counts[DFS_SYNC_REFUSED] > 0)
         (void)fprintf(stderr,
-                      "dfs: mirror: to keep the work in \"%s\", move it back with --adopt (see docs/mirror.md); "
+                      "dfs: mirror: to keep the work in \"%s\", snapshot it and move it back with --adopt; "
                       "to overwrite it, add --discard\n",
                       dfs_quote_text(mirror->store.work).text);
     if (run->view.status == DFS_REFUSED && !run->view.has_changed) {
@@ -184,7 +184,7 @@ static int publish(struct mirror *mirror, const struct tree_snapshot *snapshot, 
     const char *event = copy.is_incomplete ? "incomplete" : "copied";
 
     if (replaced != NULL)
-        run->policy.trees[DFS_TARGET_BASE].site = DFS_SITE_NONE;
+        run->policy.trees[DFS_TARGET_BASE] = (struct dfs_sync_tree){.site = DFS_SITE_NONE};
     if ((replaced != NULL && mirror_drop(mirror, replaced) != 0) ||
         check(mirror, choose_name(mirror, snapshot, &copy)) != 0)
         return dfs_status_exit_code(DFS_IO);

@@ -3,11 +3,13 @@
 #include "core/base/cursor.h"
 #include "core/base/mac.h"
 #include "core/meta/content/cloning.h"
+#include "core/meta/nodes/table.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/slices.h"
 #include "core/meta/persist/snapshots.h"
 #include "core/meta/persist/versions.h"
+#include "core/meta/tree/read.h"
 #include "core/wire/acl.h"
 
 #include <string.h>
@@ -54,6 +56,19 @@ static bool continues(struct meta_slice slice, struct meta_slice next)
     return next.block == slice.block && next.offset == meta_slice_end(&slice) && next.skip == slice.skip + slice.length;
 }
 
+/* Every replica gives read errors. Readers keep trying, but a repair must not wait for the disk. */
+static bool is_unreadable(const struct dfs_meta *meta, meta_block_no block)
+{
+    uint16_t nodes[DFS_REPLICAS_MAX];
+
+    if (meta_blockmap_block(meta->map, block)->copies_bad == 0)
+        return false;
+    for (uint32_t i = meta_block_readable(meta, block, nodes); i-- > 0;)
+        if ((meta_blockmap_copy(meta->map, meta_blockmap_find(meta->map, block, nodes[i]))->flags & META_COPY_BAD) == 0)
+            return false;
+    return meta_nodes_have_reported(meta);
+}
+
 static void add_content(const struct dfs_meta *meta, const struct meta_version *version, struct dfs_w_details *details)
 {
     const uint32_t current_secret = meta_seal_shared(meta);
@@ -71,7 +86,7 @@ static void add_content(const struct dfs_meta *meta, const struct meta_version *
         while ((has_next = meta_slices_next(&slices, &next)) && continues(slice, next))
             slice.length += next.length;
         hash_slice(&hasher, block, slice);
-        details->is_lost |= meta_block_is_lost(meta, slice.block);
+        details->is_lost |= meta_block_is_lost(meta, slice.block) || is_unreadable(meta, slice.block);
         details->has_old_secret |= secret != 0 && meta_seal_name(meta, secret) != current_secret;
     }
     end_round(&hasher);
