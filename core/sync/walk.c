@@ -13,6 +13,12 @@ static bool needs_extras(const struct sync_job *job)
     return job->policy->removes || job->policy->repairs;
 }
 
+/* Whether one listing serves for the target and its base. A live target may change after this has been decided. */
+static bool is_target_at_base(const struct sync_job *job)
+{
+    return job->sync->view.undo_tick != 0 && sync_is_known(job->at[DFS_TARGET], job->at[DFS_TARGET_BASE]);
+}
+
 static void spawn(struct sync_job *job, const char *name)
 {
     struct sync_job *child = sync_job_new(job->sync, job, name);
@@ -24,6 +30,8 @@ static void spawn(struct sync_job *job, const char *name)
             child->at[side] = job->pages[side].at[job->pages[side].next++];
     if (sync_is_known(source, job->at[DFS_SOURCE_BASE]))
         sync_keep(child, &child->at[DFS_SOURCE_BASE], child->at[DFS_SOURCE]);
+    if (is_target_at_base(job))
+        sync_keep(child, &child->at[DFS_TARGET_BASE], child->at[DFS_TARGET]);
     if (job->place != NULL)
         sync_set_text(&child->place, job->place, name);
     if (job->sync->pass == SYNC_SURVEY && sync_exists(child->at[DFS_SOURCE]))
@@ -109,6 +117,7 @@ void sync_walk(struct sync_job *job)
         job->pages[side].more = job->at[side]->item.kind == DFS_KIND_FOLDER;
     }
     job->pages[DFS_SOURCE_BASE].more &= !sync_is_known(job->at[DFS_SOURCE], job->at[DFS_SOURCE_BASE]);
+    job->pages[DFS_TARGET_BASE].more &= !is_target_at_base(job);
     sync_catch(job, await_children);
     SYNC_DO(job, advance);
 }

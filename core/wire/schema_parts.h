@@ -509,7 +509,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
  * given, unless a default ACL is inherited as the access ACL. origin: of a regular file; zeros change nothing. */
 #define DFS_FIELDS_EXACT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U8(NUM, S, classes) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) PART(S, origin, origin)
-/* key: of a regular file, a hash of its size and slices. Files with equal keys have equal bytes, and a clone that shares
+/* key: of a regular file, a hash of its size and slices. Files with equal keys have equal bytes. A clone that shares
  * every block has the key of its source. is_lost: a block has no replica that can be read. has_old_secret: a block
  * is sealed, but not with the current secret. xattrs, properties: as XATTRS and PROPERTIES return them. */
 #define DFS_FIELDS_DETAILS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -908,22 +908,10 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
 }
 
 static const struct dfs_key_synonym synonyms[] = {
-    {"version", "dfs_scenario"},
-    {"title", "name"},
-    {"time", "duration"},
-    {"length", "duration"},
-    {"operations", "workload"},
-    {"steps", "workload"},
-    {"clients", "cluster"},
-    {"failures", "faults"},
-    {"events", "faults"},
-    {"asserts", "expect"},
-    {"expectations", "expect"},
-    {"expected", "expect"},
-    {"checkers", "without"},
-    {"ignore", "without"},
-    {"disable", "without"},
-    {NULL, NULL},
+    {"version", "dfs_scenario"}, {"title", "name"},     {"time", "duration"},       {"length", "duration"},
+    {"operations", "workload"},  {"steps", "workload"}, {"clients", "cluster"},     {"failures", "faults"},
+    {"events", "faults"},        {"asserts", "expect"}, {"expectations", "expect"}, {"expected", "expect"},
+    {"checkers", "without"},     {"ignore", "without"}, {"disable", "without"},     {NULL, NULL},
 };
 const struct dfs_keytable sim_scenario_table = {.name = "scenario",
                                                 SIM_ROWS(rows),

@@ -311,7 +311,7 @@ static void adopt(struct sim_trees *self)
     struct trees_attempt command = mirror_to(self, "mirror --adopt", &self->story.first);
 
     command.policy.undo = "adopt";
-    command.policy.reads_all = true;
+    command.policy.reads_all = original == NULL || original->tree.past.tick % 2 == 0;
     if (original != NULL) {
         command.snapshots[DFS_SOURCE_BASE] = common;
         command.snapshots[DFS_TARGET_BASE] = original;

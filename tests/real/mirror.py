@@ -396,7 +396,7 @@ def test_least_rights_and_takeover() -> None:
         source.good("put", source.random_file("large", 20 * MB), "data/a")
         source.good("snapshot", "create", "/", "t")
         process = start_mirror(source, *target, "--bandwidth", "1KB/s")
-        wait_until(lambda: json.loads(second.good("get", "mirrors/data/state", "-"))["working"], 10, "the run has begun")
+        wait_until(lambda: json.loads(second.good("get", "mirrors/data/state", "-"))["working"], 10, "the run begins")
         process.send_signal(signal.SIGSTOP)
         wait_until(lambda: source.dfs("mirror", "data", *target)[0] == 0, 20, "another run takes over")
         process.send_signal(signal.SIGCONT)

@@ -108,6 +108,18 @@ def move_back(first: Cluster, second: Cluster, written: int) -> None:
     expect(0 < done["transferred"] <= data <= 2 * written, f"more than twice the change was sent: {done}")
 
 
+def move_back_again(first: Cluster, second: Cluster) -> None:
+    """Does not list the unchanged directories. The bound leaves room for heartbeats."""
+    os.utime(make(first.file("reference/archived"), {"late": b"1"}), ns=(0, TIME_NS))
+    second.good("put", "-r", "--archive", "--update", first.file("reference/archived"), "projects/archived")
+    second.good("snapshot", "create", "projects", "rest")
+    before = traffic(first, "meta", "sent")
+    second.good("mirror", "projects", *to(first, "projects"), "--adopt")
+    sent = traffic(first, "meta", "sent") - before
+    print(f"    For one more file, the first site sent {sent:,} bytes of metadata.")
+    expect(sent < 100_000 + 2000 * PER_DIRECTORY, "the whole tree was listed")
+
+
 def test_move_back() -> None:
     skip_without_fuse()
     rsync("--version")
@@ -126,6 +138,7 @@ def test_move_back() -> None:
         first.up()
         second.good("snapshot", "create", "projects", "failback")
         move_back(first, second, written)
+        move_back_again(first, second)
         for cluster in (first, second):
             with Mount(cluster, "--xattrs") as mount:
                 expect_equal(reference, mount.file("projects"))

@@ -330,7 +330,8 @@ def test_repair_after_read_errors() -> None:
         with subprocess.Popen([program("dfs"), "get", "data/thesis", "-", "--profile", cluster.path("profile.json")],
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as reader:
             try:
-                wait_until(lambda: b"BLOCK_CORRUPT" in cluster.dfs("fsck")[1], 120, "dfs fsck lists the file")
+                wait_until(lambda: b"M thesis" in cluster.good("put", "-r", "--repair", "--dry-run", source, "data"),
+                           60, "the data server gives up on the replica")
             finally:
                 reader.kill()
         same(counts(ends(cluster, 0, "put", "-r", "--repair", source, "data")[-1])[:3], (0, 1, 0), "the repair")

@@ -24,6 +24,12 @@ static void consider(struct common *common, const struct tree_snapshot *source, 
     common->created_ms = created_ms;
 }
 
+static bool is_mark(const struct tree_snapshot *snapshot, const struct mirror *mirror)
+{
+    return strncmp(snapshot->name, ADOPT_COMMON_NAME, strlen(ADOPT_COMMON_NAME)) == 0 &&
+           strcmp(snapshot->path, mirror->store.path) == 0;
+}
+
 /* A mirror in the source's cluster has copies of the target's snapshots, and an earlier --adopt has left one there. */
 static enum dfs_status find_common(const struct mirror *mirror, struct common *common)
 {
@@ -51,9 +57,7 @@ static enum dfs_status find_common(const struct mirror *mirror, struct common *c
     for (const struct tree_snapshot *at = mirror->snapshots.at; at < mirror->snapshots.at + mirror->snapshots.count;
          at++)
         for (size_t i = 0; i < common->theirs.count; i++)
-            if (common->theirs.at[i].created_ms == at->created_ms &&
-                strncmp(common->theirs.at[i].name, ADOPT_COMMON_NAME, strlen(ADOPT_COMMON_NAME)) == 0 &&
-                strcmp(common->theirs.at[i].path, mirror->store.path) == 0)
+            if (common->theirs.at[i].created_ms == at->created_ms && is_mark(&common->theirs.at[i], mirror))
                 consider(common, at, &common->theirs.at[i], at->created_ms);
     json_decref(state);
     dfs_free(copies.at);
@@ -70,7 +74,7 @@ static void print_result(const struct mirror *mirror, const struct tree_run *run
         tree_run_print(run, run->policy.repairs ? "repaired from" : event, snapshot->name,
                        json_pack("{s:s, s:s?}", event, snapshot->name, "undo", run->view.undo_tick != 0 ? undo : NULL));
     if (run->view.undo_tick != 0 && !run->json)
-        (void)printf("the target's snapshot %s keeps its previous state until you delete it\n", undo);
+        (void)printf("the target's snapshot %s keeps its state before this run, until you delete it\n", undo);
     if (run->view.counts[DFS_SYNC_REFUSED] > 0 && !mirror->discards)
         (void)fprintf(stderr, "dfs: mirror: %s; save what you need of the target's changes, and add --discard\n",
                       run->policy.trees[DFS_TARGET_BASE].site != DFS_SITE_NONE
@@ -90,15 +94,50 @@ static bool has_later_work(struct tree_run run)
     return tree_run(&run) == 0 && tree_run_changes(&run) > 0;
 }
 
+/* The next run trusts the mark, so what has changed since the undo snapshot is compared once more. */
+static int mark_common(const struct mirror *mirror, struct tree_run run, uint64_t created_ms)
+{
+    const struct remote *remote = &mirror->store.remote;
+    struct dfs_m_set_snapshot mark = {.path = dfs_text_of(mirror->store.path),
+                                      .name = dfs_text_of(ADOPT_COMMON_NAME),
+                                      .keep_ms = COMMON_KEEP_MS,
+                                      .adds_tick = 1,
+                                      .created_ms = created_ms};
+    struct dfs_sync_tree *trees = run.policy.trees;
+    struct tree_snapshots list;
+
+    if (remote_call(remote, DFS_CLIENT_SET_SNAPSHOT, &mark, NULL, NULL) != DFS_OK || mirror_is_older(mirror))
+        return 0;
+    int rc =
+        tree_snapshots(remote, mirror->store.path, &list) == DFS_OK ? 0 : fault_report("MIRROR", mirror->store.path);
+
+    for (size_t i = 0; i < list.count; i++) {
+        const struct dfs_sync_tree tree = tree_snapshot_tree(DFS_SITE_SECOND, mirror->store.path, &list.at[i]);
+
+        if (list.at[i].tick == run.view.undo_tick) {
+            trees[DFS_SOURCE_BASE] = trees[DFS_SOURCE];
+            trees[DFS_TARGET_BASE] = tree;
+        } else if (is_mark(&list.at[i], mirror)) {
+            trees[DFS_TARGET] = tree;
+            mark = (struct dfs_m_set_snapshot){.path = mark.path, .name = dfs_text_of(list.at[i].name), .deletes = 1};
+        }
+    }
+    run.policy.mode = DFS_SYNC_DRY_RUN;
+    run.policy.guard = DFS_GUARD_NONE;
+    run.policy.reads_all = false;
+    run.policy.undo = NULL;
+    if (rc == 0 && (rc = tree_run(&run)) == 0 && tree_run_changes(&run) > 0)
+        rc = cli_fail("MIRROR", DFS_PRECONDITION_FAILED, "another program wrote to the target during the run");
+    if (rc != 0 && mark.deletes != 0)
+        (void)remote_call(remote, DFS_CLIENT_SET_SNAPSHOT, &mark, NULL, NULL);
+    tree_snapshots_close(&list);
+    return rc;
+}
+
 int mirror_adopt(struct mirror *mirror)
 {
     const struct tree_snapshot *named = tree_snapshot_named(&mirror->snapshots, mirror->only);
     const struct tree_snapshot *snapshot = named != NULL ? named : mirror_newest(mirror);
-    const struct dfs_m_set_snapshot mark = {.path = dfs_text_of(mirror->store.path),
-                                            .name = dfs_text_of(ADOPT_COMMON_NAME),
-                                            .keep_ms = COMMON_KEEP_MS,
-                                            .adds_tick = 1,
-                                            .created_ms = snapshot->created_ms};
     struct common common = {.newest_ms = snapshot->created_ms};
     struct tree_run run = mirror->how;
     struct dfs_sync_policy *policy = &run.policy;
@@ -111,7 +150,9 @@ int mirror_adopt(struct mirror *mirror)
         policy->trees[DFS_SOURCE_BASE] = tree_snapshot_tree(DFS_SITE_FIRST, common.source->path, common.source);
     if (common.target != NULL)
         policy->trees[DFS_TARGET_BASE] = tree_snapshot_tree(DFS_SITE_SECOND, mirror->store.path, common.target);
-    policy->reads_all = true;
+    /* The first run also looks for what the target has lost in its outage. */
+    policy->reads_all =
+        common.source == NULL || common.target == NULL || !is_mark(common.target, mirror) || mirror_is_older(mirror);
     policy->removes = !policy->repairs && !tree_is_incomplete(snapshot->name);
     policy->undo = policy->repairs ? NULL : ADOPT_UNDO_NAME;
     policy->guard = policy->repairs || mirror->discards ? DFS_GUARD_NONE : DFS_GUARD_ALL;
@@ -126,7 +167,7 @@ int mirror_adopt(struct mirror *mirror)
         print_result(mirror, &run, snapshot);
     }
     if (rc == 0 && policy->removes && !mirror->is_dry && (run.view.has_changed || common.source != snapshot))
-        (void)remote_call(&mirror->store.remote, DFS_CLIENT_SET_SNAPSHOT, &mark, NULL, NULL);
+        rc = mark_common(mirror, run, snapshot->created_ms);
     if (rc == 0 && mirror->verifies)
         rc = mirror_verify(mirror, snapshot, policy->trees[DFS_TARGET], snapshot->name);
     tree_snapshots_close(&common.all);

@@ -78,6 +78,7 @@ static enum dfs_status count_inode(const struct remote *remote, struct usage *us
     for (usage->spans = &data, usage->offset = 0; status == DFS_OK && inode->has_holes && usage->offset < old->length;)
         status = remote_call(remote, DFS_CLIENT_EXTENTS,
                              &(struct dfs_m_extents){old->file, DFS_SPANS_DATA, usage->offset}, take_spans, usage);
+    usage->spans = NULL;
     if (inode->has_holes)
         dfs_spans_intersect(&lost, &data);
     usage->bytes += dfs_spans_bytes(&lost);

@@ -193,8 +193,11 @@ void local_read(struct local *local, struct dfs_sync *sync, uint64_t id, const s
         done.count = (found[0] = describe(local, &place, op->path)) != NULL;
         done.status = done.count > 0 ? DFS_OK : DFS_NOT_FOUND;
     } else if (done.status == DFS_OK) {
+        enum dfs_status status;
+
         place_close(&place);
-        place.parent = place_open_file(local, op->root, op->path, &done.status);
+        place.parent = place_open_file(local, op->root, op->path, &status);
+        done.status = status;
         if (done.status == DFS_OK && op->verb == DFS_TREE_LIST)
             list(local, &place, op->after, found, &done);
         else if (done.status == DFS_OK)

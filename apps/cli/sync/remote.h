@@ -29,7 +29,7 @@ enum dfs_status remote_call(const struct remote *remote, enum dfs_client_command
 enum dfs_status remote_transfer(const struct remote *remote, enum dfs_client_command code, const void *argument,
                                 const struct dfs_sync_data *data, remote_take *take, void *ctx);
 
-/* Sets only the item, without its texts, `state` and `past`. `path` is relative to a snapshot unless `within` has tick 0. */
+/* Sets only the item, without its texts, `state` and `past`. `path` is relative to `within`, unless its tick is 0. */
 enum dfs_status remote_look(const struct remote *remote, struct dfs_w_past within, const char *path, enum dfs_kind kind,
                             struct dfs_tree_entry *ret_entry);
 

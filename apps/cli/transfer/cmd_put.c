@@ -258,6 +258,9 @@ static void print_file(const struct put *put, const char *path, const struct dfs
             "version", cli_json_number(entry->version), "size", cli_json_number(result->count), "blocks",
             cli_json_number(entry->blocks), "replicas_durable", is_file ? cli_json_number(result->copies) : NULL,
             "kind", is_file ? NULL : entry_kind_name(entry), "ms", cli_json_number(ms)));
+    else if (is_file && result->copies == 0 && put->tree_options != 0)
+        (void)printf("%s  version %llu, %s, %llu ms\n", cli_shown(path, shown), (unsigned long long)entry->version,
+                     cli_size(result->count, size), (unsigned long long)ms);
     else if (is_file)
         (void)printf("%s  version %llu, %s in %u block%s, %u durable replica%s, %llu ms\n", cli_shown(path, shown),
                      (unsigned long long)entry->version, cli_size(result->count, size), entry->blocks,

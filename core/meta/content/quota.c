@@ -128,7 +128,7 @@ static const char *explain(const struct change *change, const struct dfs_w_quota
         return "quota exceeded in a directory that has another hard link to this file";
     if (of_files) {
         (void)snprintf(words, DFS_WORDS_BYTES_MAX, "quota exceeded: %.140s%s", meta_quota_words(quota, true, state),
-                       quota->is_account != 0 ? " (including versions in the trash)" : "");
+                       quota->is_account != 0 ? " (including versions in the trash and in snapshots)" : "");
         return words;
     }
     if (quota->is_account != 0 && change->pending_bytes > 0)
