@@ -94,7 +94,8 @@ def refusals(cluster: Cluster, name: str) -> None:
         cluster.bad(2, "--repair needs -r", "put", "--repair", f"{local}/local", f"{name}/")
         for option in ("--update", "--delete", "--verify"):
             cluster.bad(2, option, "put", "-r", "--repair", option, local, name)
-        cluster.bad(2, "final slash", "get", "-r", "--delete", name, f"{local}/")
+        for parent in (f"{local}/", f"{local}/."):
+            cluster.bad(2, "final slash", "get", "-r", "--delete", name, parent)
         # A missing source is not an empty one.
         ends(cluster, 3, "put", "-r", "--delete", absent, name)
         ends(cluster, 3, "get", "-r", "--delete", "absent", local, says=("NOT_FOUND",))

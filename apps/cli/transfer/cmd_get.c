@@ -287,10 +287,11 @@ static int check_folder(const struct get *get, const struct cli_options *cli)
 
     if (get->has_range || get->how.version != 0)
         return cli_bad_usage(cli, "--range and --version cannot be used with -r");
-    /* To dfs put, a final slash means "into", so the user may not mean this directory itself. */
-    if ((get->tree_options & 1u << TREE_DELETE) != 0 && dfs_tree_is_directory(local))
+    /* To cp and rsync, "DIR/" and "." mean "into", so the user may not mean this directory itself. */
+    if ((get->tree_options & 1u << TREE_DELETE) != 0 &&
+        (dfs_tree_is_directory(local) || local[strlen(local) - 1] == '.'))
         return cli_bad_usage(
-            cli, "--delete would remove everything else in \"%s\"; name the copy itself, without a final slash",
+            cli, "--delete would remove everything else in \"%s\"; name the copy itself, without a final slash or dot",
             dfs_quote_text(local).text);
     if (descriptor_of(local) >= 0 || (dfs_file_exists(local) && !dfs_directory_exists(local)))
         return cli_bad_usage(cli, "target \"%s\" must be a directory when -r is used", dfs_quote_text(local).text);
