@@ -35,9 +35,11 @@ static uint64_t needed_by_mirror(const struct trees_attempt *attempt, const stru
         return 0;
     if (previous != NULL && previous->number == file->is.number && trees_is_known_copy(attempt, previous, copy))
         return dfs_min(all, trees_content_beyond(content, previous->content) + limits->shared_bytes);
-    /* A local file that was read completely may have been lost, because it was not synced. */
+    /* A local file that was read completely may have been lost, because it was not synced. With protocol 7, a
+     * finished file has no origin by which to recognize it. */
     if (attempt->resumes && content->read_bytes > limits->part_bytes &&
-        (content->read_bytes < all || (content->read_bytes == all && !trees_is_local(attempt, DFS_TARGET))))
+        (content->read_bytes < all ||
+         (content->read_bytes == all && !trees_is_local(attempt, DFS_TARGET) && !attempt->is_old)))
         return all - content->read_bytes + limits->part_bytes;
     return all;
 }

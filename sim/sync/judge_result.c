@@ -198,6 +198,19 @@ static void judge_reasons(struct trees_attempt *attempt)
                         dfs_status_name(view->status), view->words);
 }
 
+/* Protocol 7 recognizes a restored file only by shared blocks, and cannot share those with an old secret. */
+static bool has_unshared_file(const struct trees_attempt *attempt)
+{
+    TREES_EACH (file, &attempt->source) {
+        const struct trees_inode *copy = trees_image_find(&attempt->before, file->path);
+
+        if (attempt->policy.revives && file->is.content != NULL && copy != NULL && copy->content != NULL &&
+            trees_is_wanted(attempt, file->path) && copy->content->key != file->is.content->key)
+            return true;
+    }
+    return false;
+}
+
 void trees_judge_result(struct trees_attempt *attempt)
 {
     const struct dfs_sync_view *view = &attempt->view;
@@ -207,7 +220,7 @@ void trees_judge_result(struct trees_attempt *attempt)
 
     if (!copies || !view->has_changed || view->counts[DFS_SYNC_REFUSED] > 0)
         judge_unchanged(attempt, "a run that was refused, or claims to have changed nothing");
-    if (attempt->is_second && is_calm)
+    if (attempt->is_second && is_calm && !(attempt->is_old && has_unshared_file(attempt)))
         judge_unchanged(attempt, "a second run");
     judge_unwanted(attempt);
     if (is_calm)
