@@ -22,6 +22,22 @@ static void print_result(const struct tree_run *run, const char *name, bool is_c
         (void)printf("the snapshot %s keeps the previous state for a day\n", undo);
 }
 
+/* A directory above PATH would hide a file that has taken its name, which the restore must not remove. */
+static enum dfs_status check_parents(const struct subject *subject, const struct remote *remote)
+{
+    char path[DFS_TREE_PATH_BYTES];
+    struct dfs_tree_entry entry;
+
+    (void)dfs_tree_path(subject->directory, subject->only, path);
+    for (char *slash; (slash = strrchr(path, '/')) != NULL && slash > path + strlen(subject->directory);) {
+        *slash = '\0';
+        if (remote_look(remote, (struct dfs_w_past){.tick = 0}, path, DFS_KIND_ANY, &entry) == DFS_OK &&
+            entry.item.kind != DFS_KIND_FOLDER)
+            return fault_set(DFS_EXISTS, "%s: a file or link has the name of this directory; remove it", path);
+    }
+    return DFS_OK;
+}
+
 static int restore(struct subject *subject, struct tree_run *run)
 {
     const struct dfs_options *options = &subject->cli.options;
@@ -41,7 +57,7 @@ static int restore(struct subject *subject, struct tree_run *run)
 
     if (status == DFS_NOT_FOUND)
         (void)fault_set(status, "the snapshot has no \"%s\"; PATH is relative to the directory", subject->only);
-    if (status != DFS_OK)
+    if (status != DFS_OK || check_parents(subject, &run->remote) != DFS_OK)
         return fault_report(subject->verb, subject->directory);
     policy->mode = run->lists ? DFS_SYNC_DRY_RUN : DFS_SYNC_COPY;
     policy->removes = !tree_is_incomplete(options->arguments[1]);
