@@ -23,7 +23,7 @@ ACCEPTED = {
     "brake_share 12.5 %": "0.125", "checkpoint_every 32mib": "32MiB", "ack QUORUM": "quorum",
 }
 REFUSED = {
-    "set trash_keep 7": "no unit", "set trash_keep 1M": "unknown unit", "set trash_keep 1,5d": "1.5d",
+    "set trash_keep 7": "no unit", "set trash_keep 1M": "for months", "set trash_keep 1,5d": "1.5d",
     "set trash_keep 400d": "365d", "set repair_bandwidth 50mb/s": "unknown unit", "set repair_total 1 2": "whole",
     "set replication 0": "replication", "set brake_share 140%": "brake_share", "set ack 0": "quorum",
     "set data_transport seald": '"sealed"', "set trash_kep 1d": 'did you mean "trash_keep"', "set": "NAME",
