@@ -297,10 +297,6 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
             return DFS_BAD_CONFIG;
         }
     }
-    if (scenario->trees.runs > 0 || scenario->mirror.interval_ns > 0) {
-        dfs_why_set(ret_why, "--real does not support \"%s\"", scenario->trees.runs > 0 ? "trees" : "mirror");
-        return DFS_BAD_CONFIG;
-    }
     if (scenario->script[0] != '\0' || scenario->s3.gateways > 0) {
         dfs_why_set(ret_why, "--real does not support \"%s\"", scenario->s3.gateways > 0 ? "s3" : "script");
         return DFS_BAD_CONFIG;
@@ -313,6 +309,10 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
                         what);
             return DFS_BAD_CONFIG;
         }
+    }
+    if (scenario->trees.runs > 0 || scenario->mirror.interval_ns > 0) {
+        dfs_why_set(ret_why, "--real does not support \"%s\"", scenario->trees.runs > 0 ? "trees" : "mirror");
+        return DFS_BAD_CONFIG;
     }
     for (size_t i = 0; i < scenario->works_count; i++) {
         if (work_is_real(&scenario->works[i]))

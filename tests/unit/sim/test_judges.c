@@ -100,6 +100,7 @@ struct row {
 #define MIX "{'from':'1s','to':'19s','rate':5,'paths':3,'size':'1KB','mix':{'put':1,'get':1}}"
 #define HELD ",'holds':{'files':20,'file':'10KB'}"
 #define ALLOW_LOSS ",{'lost':{'at_most':100}}"
+#define MIRROR ",'mirror':{'directory':'d','interval':'2s'}"
 
 static const struct row rows[] = {
     {.expect = "{'lost':{'at_most':0}}", "expected at most 0", FILES | TRASH, LIST(DESTROY), NULL},
@@ -272,6 +273,14 @@ static const struct row rows[] = {
      "\"drained\"",
      HELD,
      .setting = DRAIN},
+    {.expect = "{'mirror_lag':'5s'}",
+     "lag reached",
+     PUT,
+     LIST(BLINK("'crash':'meta'"), BLINK("'pause':'meta'")),
+     "\"mirror_lag\"",
+     FEATURES,
+     .workload = STEP("1s", "'put':'d/a'"),
+     .rest = MIRROR},
     {.expect = "{'verified':'all'}",
      "were not read back",
      FILES | TRASH,
@@ -379,11 +388,12 @@ static unsigned is_wrong(const struct row *row, const struct writer *writer, con
 
 static void read_row(const struct row *row, struct sim_scenario *scenario)
 {
+    const bool has_mirror = strcmp(or_empty(row->rest), MIRROR) == 0;
     char text[TEXT_BYTES];
 
     (void)snprintf(text, sizeof text,
-                   "{'dfs_scenario':1,'cluster':{'data':4,'clients':2},'workload':[%s],\n'expect':[%s]}",
-                   STEP("1s", "'put':'f','id':'x'"), row->expect);
+                   "{'dfs_scenario':1,'cluster':{'data':4,'clients':2%s},'workload':[%s],\n'expect':[%s]%s}",
+                   has_mirror ? FEATURES : "", STEP("1s", "'put':'f','id':'x'"), row->expect, has_mirror ? MIRROR : "");
     read_text(text, "f", scenario);
 }
 
