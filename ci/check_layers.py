@@ -20,8 +20,9 @@ PURE = ("copies/repair", "copies/repair_choice", "copies/repair_copyings", "copi
         "journal/epochs", "nodes/keyring", "nodes/lateness", "nodes/placement", "nodes/room", "state/blockmap", "state/folders", "state/index", "state/layouts", "state/namespace",
         "state/order", "state/outcomes", "state/owners", "state/paths", "state/pool", "state/properties", "state/tally",
         "state/usage", "state/walk", "state/past", "state/rows", "state/snapshots")  # decision files of core/meta
-META = ("journal", "state", "server", "nodes", "persist", "copies", "members", "access", "tree", "sessions",
-        "snapshots", "admit", "content", "names", "sharing", "admin")  # folders of core/meta: each uses those before it
+META = ("journal", "state", "server", "nodes", "persist", "failover", "copies", "members", "access", "tree",
+        "sessions", "snapshots", "admit", "content", "names", "sharing",
+        "admin")  # folders of core/meta: each uses those before it
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
 FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls")  # of core/files: each uses those before it
 S3 = ("format", "server", "operations")  # of core/s3: each uses those before it
@@ -238,6 +239,9 @@ def check(root):
 
         if path.startswith("core/"):
             check_conditionals(found, complain)
+        if path.startswith(("core/", "apps/")) and layer != "core/wire":
+            for match in re.finditer(r"\bDFS_PROTOCOL_\d+", text):
+                complain(match.start(), f"{match.group()}: name a capability of core/wire/capability.h instead")
         if path.startswith(HANDLERS):
             check_handler(path, text, complain)
         for offset, name, rest in found:
@@ -350,6 +354,7 @@ PLANTED = {  # file, text, and the words that have to be in the complaint (None:
     "conditional outside": ("net_real/a.c", "#ifdef __linux__\n#endif\n", None),
     "include in a comment": ("core/base/a.c", '/*\n#include "apps/app.h"\n*/\n// #include <jwt.h>\n', None),
     "comment in a string": ("core/base/a.c", 'const char *a = "/*";\n#include <jwt.h>\nconst char *b = "*/";\n', "only"),
+    "protocol number": ("core/meta/a.c", "int x = DFS_PROTOCOL_7;\n", "name a capability"),
     "no layer": ("tools/a.c", "int x;\n", "in no layer"),
 }
 

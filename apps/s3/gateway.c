@@ -21,8 +21,6 @@
 /* Hashing is most of an upload's work, so threads are used even on two CPUs. */
 #define IO_THREADS_MIN 2u
 
-#define PROTOCOL_MIN 7
-
 /* Beside the connections of S3 clients: those to the cluster and for monitoring. */
 #define DESCRIPTORS_WANTED (UINT64_C(4) * SERVER_CONNECTIONS_MAX)
 
@@ -232,7 +230,7 @@ static void set_client_defaults(const char *profile, struct dfs_client_config *c
         client->request_timeout_ns = dfs_time_min(client->request_timeout_ns, GIVE_UP_DEFAULT_NS / 2);
     }
     client->is_long_lived = true;
-    client->least_version = PROTOCOL_MIN;
+    client->least_version = DFS_SINCE_OBJECTS;
     json_decref(keys);
 }
 

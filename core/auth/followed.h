@@ -1,7 +1,7 @@
 /*
  * followed.h - the first auth server gives the others a copy of its accounts and keys, and tells them of each change at once.
  *
- * They take it as a backup is taken (core/wire/schema.h):
+ * They take it as a backup is taken (core/wire/schema/control.h):
  *
  *     BACKUP -> BACKUP_FILES       the names and sizes of both texts, and their edition. Another BACKUP_FILES follows each change
  *     BACKUP_READ -> BACKUP_DATA   a part of a text

@@ -36,15 +36,6 @@
  * more reply; a client has its window of requests. */
 #define DFS_SEND_QUEUE_BYTES_MAX (8 * DFS_FRAME_BODY_BYTES_MAX)
 
-/* The versions of the protocol (core/wire/schema.h), and the range that HELLO_2 and JOIN_2 offer. */
-#define DFS_PROTOCOL_1 1
-#define DFS_PROTOCOL_5 5
-#define DFS_PROTOCOL_6 6
-#define DFS_PROTOCOL_7 7
-#define DFS_PROTOCOL_8 8
-#define DFS_PROTOCOL_LEAST DFS_PROTOCOL_1
-#define DFS_PROTOCOL_MOST DFS_PROTOCOL_8
-
 /* Sessions of mounts and open files ------------------------------------------------------------------------------- */
 
 /* A directory lease lasts this long from the moment that the client sent the request which obtained it. */

@@ -370,7 +370,7 @@ static void report_bad(struct client_get_block *block, const struct dfs_w_replic
                        bool stays_closed)
 {
     struct client_session *session = &client_of(block)->session;
-    const struct dfs_m_block_bad m = {.is_extended = stays_closed && session->version >= DFS_PROTOCOL_5,
+    const struct dfs_m_block_bad m = {.is_extended = stays_closed && session->version >= DFS_SINCE_SEALING,
                                       .block = block->granted.grant.block,
                                       .node = replica->node,
                                       .status = (uint8_t)status,

@@ -162,7 +162,7 @@ static void connect_node(struct client_node *node, const struct dfs_addr *addr)
 {
     struct client_nodes *nodes = node->nodes;
     const struct client_identity *identity = nodes->identity;
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1,
+    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_LEAST,
                                       .token = {.at = identity->token, .count = identity->token_count}};
 
     enter(node, CLIENT_NODE_CONNECTING, "command");

@@ -319,8 +319,8 @@ static void resume_answered(struct client_request *request, const struct dfs_inc
 static bool resume(struct client_put *put, struct client_request *request, const struct client_status *answer)
 {
     DFS_ASSERT(request != &put->open && request != &put->resume);
-    if (answer->status != DFS_UPLOAD_LOST || put->parts != NULL || put->client->session.version < DFS_PROTOCOL_5 ||
-        !may_begin_again(put))
+    if (answer->status != DFS_UPLOAD_LOST || put->parts != NULL ||
+        put->client->session.version < DFS_SINCE_RESUMPTION || !may_begin_again(put))
         return false;
     DFS_GATE_STAY(&put->client->env, &dfs_client_put_gate, put->phase, "UPLOAD_LOST");
     dfs_client_command_error(&put->base, answer->status, answer->words);
@@ -586,7 +586,7 @@ static bool has_tree_fields(const struct client_put *put)
 
 bool dfs_client_put_is_new(const struct client_put *put)
 {
-    return put->client->session.version >= DFS_PROTOCOL_5 &&
+    return put->client->session.version >= DFS_SINCE_DIRECTORIES &&
            (put->in_folder || put->entry != 0 || put->sets != 0 || put->parts != NULL || put->is_patch ||
             has_object_fields(put) || has_tree_fields(put) || put->extras.noted != NULL);
 }
@@ -1004,14 +1004,14 @@ bool dfs_client_put_grew(struct dfs_client *client, const struct dfs_client_put_
 static uint16_t least_version(const struct client_put *put)
 {
     if (has_tree_fields(put))
-        return DFS_PROTOCOL_8;
+        return DFS_SINCE_EXACT_COPIES;
     if (has_object_fields(put))
-        return DFS_PROTOCOL_7;
+        return DFS_SINCE_OBJECTS;
     if (put->entry != 0 || put->is_patch)
-        return put->edit.kind == DFS_EDIT_REBASE || put->sources != NULL ? DFS_PROTOCOL_7 : DFS_PROTOCOL_6;
+        return put->edit.kind == DFS_EDIT_REBASE || put->sources != NULL ? DFS_SINCE_CLONES : DFS_SINCE_SESSIONS;
     if (put->in_folder || put->parts != NULL || put->extras.noted != NULL)
-        return DFS_PROTOCOL_5;
-    return put->sets != 0 ? DFS_PROTOCOL_1 : 0;
+        return DFS_SINCE_DIRECTORIES;
+    return put->sets != 0 ? DFS_PROTOCOL_LEAST : 0;
 }
 
 void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct dfs_client_put *wanted)
@@ -1083,12 +1083,12 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     dfs_client_request_init(&put->place, &client->session, &put->base, place_send, place_answered);
     dfs_client_request_init(&put->keepalive, &client->session, &put->base, keepalive_send, keepalive_answered);
     dfs_client_request_init(&put->resume, &client->session, &put->base, resume_send, resume_answered);
-    put->resume.least = DFS_PROTOCOL_5;
+    put->resume.least = DFS_SINCE_RESUMPTION;
     dfs_client_put_commit_init(put);
     put->open.least = least_version(put);
     put->commit.least = put->open.least;
     put->wants_spare = wanted->is_awaited && put->parts == NULL && put->size_wanted <= CLIENT_SPARE_BYTES &&
-                       (put->size_wanted > 0 || client->session.version >= DFS_PROTOCOL_7);
+                       (put->size_wanted > 0 || client->session.version >= DFS_SINCE_EMPTY_SPARES);
     begin(put);
     open_start(put);
 }

@@ -71,9 +71,9 @@ static void commit_send(struct client_request *request)
     const uint32_t first_patch = (uint32_t)dfs_min(put->committed * patches_per_page(put), put->patches_count);
     const uint32_t patches = (uint32_t)dfs_min(put->patches_count - first_patch, patches_per_page(put));
     const uint32_t first_source = sources_of(put, first_patch);
-    const bool is_once = !put->rereadable && put->client->session.version >= DFS_PROTOCOL_5;
+    const bool is_once = !put->rereadable && put->client->session.version >= DFS_SINCE_RESUMPTION;
     /* Older servers reject DFS_SETS_NO_SET_ID. */
-    const uint32_t sets = put->client->session.version >= DFS_PROTOCOL_7 ? put->sets : put->sets & DFS_SETS_ALL;
+    const uint32_t sets = put->client->session.version >= DFS_SINCE_ACLS ? put->sets : put->sets & DFS_SETS_ALL;
     struct dfs_m_put_commit m = {.is_extended = dfs_client_put_is_new(put) || is_once,
                                  .file = put->file,
                                  .epoch = put->epoch,
@@ -112,11 +112,11 @@ void dfs_client_put_commit_start(struct client_put *put)
     dfs_client_request_stop(&put->keepalive);
     put->digest = digest_of(put);
     put->committed = 0;
-    if (put->extras.noted != NULL && put->commit.least < DFS_PROTOCOL_5)
-        put->commit.least = DFS_PROTOCOL_5;
+    if (put->extras.noted != NULL && put->commit.least < DFS_SINCE_DIRECTORIES)
+        put->commit.least = DFS_SINCE_DIRECTORIES;
     if (put->commit.least == 0)
         put->commit.least =
-            DFS_PROTOCOL_1; /* its form depends on the version, which a new connection does not know at first */
+            DFS_PROTOCOL_LEAST; /* its form depends on the version, which a new connection does not know at first */
     /* While `resume` runs, its answer starts the commit. It is not stopped, because the session aborts an upload whose plan comes unasked. */
     if (!dfs_client_request_is_running(&put->resume))
         dfs_client_request_start(&put->commit);

@@ -148,14 +148,14 @@ static void wait_with(struct client_session *session, struct client_request *req
 static void send_hello(struct client_session *session, struct dfs_text token)
 {
     const uint16_t most = dfs_version_capped(DFS_PROTOCOL_MOST, session->config->protocol_cap);
-    const struct dfs_m_hello hello = {.is_extended = !session->hello_old && most > DFS_PROTOCOL_1,
-                                      .version = DFS_PROTOCOL_1,
+    const struct dfs_m_hello hello = {.is_extended = !session->hello_old && most > DFS_PROTOCOL_LEAST,
+                                      .version = DFS_PROTOCOL_LEAST,
                                       .least = DFS_PROTOCOL_LEAST,
                                       .most = most,
                                       .token = token};
 
     DFS_ASSERT(session->hello != 0);
-    session->version = DFS_PROTOCOL_1;
+    session->version = DFS_PROTOCOL_LEAST;
     dfs_link_send(&session->link, session->hello, DFS_MSG_HELLO, &hello);
 }
 
@@ -674,7 +674,7 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
         session->hello_closed = 0;
         session->version = ((const struct dfs_m_welcome *)in->body)->version;
         session->last_version = session->version;
-        if (session->version >= DFS_PROTOCOL_6)
+        if (session->version >= DFS_SINCE_DISCOVERY)
             dfs_discovery_on_admitted(&session->discovery);
         send_or_refuse(session);
         return;

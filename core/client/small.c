@@ -11,17 +11,9 @@ struct request_kind {
     bool is_once;
 };
 
-/* A message of version 1 is sent before the server's version is known, unless its encoding depends on that. */
-#define LEAST_V1 0
-#define LEAST_BOTH DFS_PROTOCOL_1
-#define LEAST_V5 DFS_PROTOCOL_5
-#define LEAST_V6 DFS_PROTOCOL_6
-#define LEAST_V7 DFS_PROTOCOL_7
-#define LEAST_V8 DFS_PROTOCOL_8
-
 static const struct request_kind kinds[DFS_MSG_NUMBER_MAX + 1] = {
 #define X(number, NAME, name, versions, description, REPLY, admission, flags, verb) \
-    [number] = {verb, DFS_MSG_##REPLY, LEAST_##versions, (DFS_ONCE & (flags)) != 0},
+    [number] = {verb, DFS_MSG_##REPLY, DFS_LEAST_##versions, (DFS_ONCE & (flags)) != 0},
     DFS_REQUEST_MAP(X)
 #undef X
 };
@@ -112,7 +104,7 @@ static void small_send(struct client_request *request)
     const struct small *small = dfs_container_of(request, struct small, request);
 
     if (dfs_message_layout(small->number)->encoding != DFS_ENCODING_ONLY)
-        *(bool *)small->message = small->client->session.version >= DFS_PROTOCOL_5; /* is_extended */
+        *(bool *)small->message = small->client->session.version >= DFS_SINCE_NEGOTIATION; /* is_extended */
     dfs_client_request_send(request, small->number, small->message);
 }
 
@@ -200,9 +192,9 @@ void dfs_client_small_start(struct dfs_client *client, uint64_t id, uint32_t num
     small->number = number;
     small->message = dfs_message_copy(number, message);
     dfs_client_request_init(&small->request, &client->session, &small->base, small_send, small_answered);
-    small->request.least = has_object_fields(number, small->message) ? DFS_PROTOCOL_7 : small->kind->least;
+    small->request.least = has_object_fields(number, small->message) ? DFS_SINCE_OBJECTS : small->kind->least;
     if (has_tree_fields(number, small->message))
-        small->request.least = DFS_PROTOCOL_8;
+        small->request.least = DFS_SINCE_EXACT_COPIES;
     if (small->kind->is_once)
         draw_operation(small);
     if (dfs_message_is_valid(number, small->message, reason))

@@ -73,7 +73,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
         files->config.bounds = DFS_FILES_BOUNDS;
     env->rng->random(env->ctx, DFS_RNG_ID, &files->seed, sizeof files->seed);
     client.kept_bytes = config->memory_bytes + KEPT_SLACK_BYTES;
-    client.least_version = config->runs_always ? DFS_PROTOCOL_6 : 0;
+    client.least_version = config->runs_always ? DFS_SINCE_SESSIONS : 0;
     client.plan_blocks = files->config.bounds.plans;
     client.is_long_lived = config->runs_always;
     dfs_client_clock_init(&files->clock);

@@ -6,12 +6,12 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/persist/discovery.h"
-#include "core/meta/persist/fetch.h"
+#include "core/meta/failover/discovery.h"
+#include "core/meta/failover/fetch.h"
 #include "core/meta/persist/hosts.h"
-#include "core/meta/persist/recovery.h"
-#include "core/meta/persist/servers.h"
-#include "core/meta/persist/standby.h"
+#include "core/meta/failover/recovery.h"
+#include "core/meta/failover/servers.h"
+#include "core/meta/failover/standby.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
@@ -291,7 +291,7 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
     }
     if (in->number == DFS_MSG_HELLO)
         peer->reads_status_2 =
-            dfs_version_capped(dfs_version_of_hello(in->body), meta->config.protocol_cap) >= DFS_PROTOCOL_7;
+            dfs_version_capped(dfs_version_of_hello(in->body), meta->config.protocol_cap) >= DFS_SINCE_OUTAGES;
     if (!meta_is_serving(meta) && !meta_lead_is_alone(meta->lead) && peer->kind != META_PEER_AUTH) {
         point_to_leader(meta, peer, in);
         return;
@@ -335,7 +335,7 @@ static void on_message_watched(struct dfs_meta *meta, struct meta_peer *peer, co
 /* A server of version 1 cannot decode the messages that offer a range of versions. */
 static bool exceeds_cap(const struct dfs_meta *meta, const struct dfs_incoming *in)
 {
-    return meta->config.protocol_cap == DFS_PROTOCOL_1 &&
+    return meta->config.protocol_cap == DFS_PROTOCOL_LEAST &&
            ((in->number == DFS_MSG_HELLO && ((const struct dfs_m_hello *)in->body)->is_extended) ||
             (in->number == DFS_MSG_JOIN && ((const struct dfs_m_join *)in->body)->is_extended));
 }

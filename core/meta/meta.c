@@ -28,19 +28,19 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/boot.h"
 #include "core/meta/persist/checkpoint.h"
-#include "core/meta/persist/discovery.h"
-#include "core/meta/persist/export.h"
-#include "core/meta/persist/fetch.h"
-#include "core/meta/persist/own_disk.h"
+#include "core/meta/failover/discovery.h"
+#include "core/meta/failover/export.h"
+#include "core/meta/failover/fetch.h"
+#include "core/meta/failover/own_disk.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/persist/presence.h"
-#include "core/meta/persist/recovery.h"
+#include "core/meta/failover/recovery.h"
 #include "core/meta/persist/restored.h"
 #include "core/meta/persist/seal.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/persist/space.h"
-#include "core/meta/persist/standby.h"
+#include "core/meta/failover/standby.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/recall.h"
@@ -74,6 +74,8 @@ static const struct meta_reports reports = {
     .node_added = meta_member_added,
     .node_removed = meta_member_removed,
     .settings_changed = meta_transfers_configure,
+    .mirror_read = meta_standby_begin,
+    .shared_secret = meta_servers_secret,
 };
 
 /* Init and close ----------------------------------------------------------------------------------------- */

@@ -18,7 +18,7 @@ enum dfs_meta_move {
     DFS_META_MOVE_NONE,
     DFS_META_MOVE_TO_SHARED, /* the local journal begins the shared one, which must be empty */
     DFS_META_MOVE_TO_LOCAL, /* the shared journal is copied to the directory. No server can write the shared one any more */
-    DFS_META_RECOVER        /* the directory replaces a shared journal that has lost batches (persist/recovery.h) */
+    DFS_META_RECOVER        /* the directory replaces a shared journal that has lost batches (failover/recovery.h) */
 };
 
 /* One is made when an old one may be known to others, so few are needed. */

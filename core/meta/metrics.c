@@ -8,7 +8,7 @@
 #include "core/meta/copies/transfers.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/space.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/admin/checks.h"
 #include "core/meta/members/fitness.h"
 #include "core/meta/tree/usage.h"

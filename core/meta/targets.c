@@ -4,7 +4,7 @@
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/hosts.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 
 #include <string.h>
 

@@ -199,12 +199,12 @@ static inline bool sync_is_one_site(const struct sync_job *job)
     return job->policy->trees[DFS_SOURCE].site == job->policy->trees[DFS_TARGET].site;
 }
 
-/* Whether that side is a cluster with a protocol before this one. */
-static inline bool sync_is_before(const struct sync_job *job, enum dfs_sync_side side, uint16_t protocol)
+/* Whether that side is a cluster whose protocol lacks the capability. */
+static inline bool sync_lacks(const struct sync_job *job, enum dfs_sync_side side, enum dfs_capability capability)
 {
     const enum dfs_site site = job->policy->trees[side].site;
 
-    return site >= DFS_SITE_FIRST && job->sync->protocols[site] < protocol;
+    return site >= DFS_SITE_FIRST && job->sync->protocols[site] < capability;
 }
 
 /* compare.c: pure functions of the entries of a job and its policy. */

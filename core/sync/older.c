@@ -128,7 +128,7 @@ void sync_request_older(struct sync_job *job)
     const struct dfs_tree_entry *target = job->at[DFS_TARGET];
     const bool may_lose_acl = !job->inherits && (job->is_below_xattrs || target->state.has_xattrs != 0);
 
-    if (sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_5)) { /* it has nothing but the content of files */
+    if (sync_lacks(job, DFS_TARGET, DFS_SINCE_DIRECTORIES)) { /* it has nothing but the content of files */
         if (!job->is_directory)
             sync_request(job);
         return;
@@ -139,7 +139,7 @@ void sync_request_older(struct sync_job *job)
     sync_catch(job, on_created);
     if (job->write == SYNC_WRITE_ATTRIBUTES)
         sync_set_attributes(job, DFS_SETS_ALL, job->is_restricted ? 07700 : 07777);
-    else if (target->other_names > 0 && sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_7) &&
+    else if (target->other_names > 0 && sync_lacks(job, DFS_TARGET, DFS_SINCE_REWRITES) &&
              job->policy->put.if_version == 0)
         sync_fail(job, DFS_EXISTS, NULL); /* an upload would change the file under all its names */
     else

@@ -170,7 +170,7 @@ void sync_list(struct sync_job *job, enum dfs_sync_side side)
     sync_catch(job, on_listed);
     if (sync_is_local(job, side))
         sync_call_local(job, (struct dfs_tree_op){DFS_TREE_LIST, job->policy->trees[side].path, .after = page->after});
-    else if (sync_is_before(job, side, DFS_PROTOCOL_5))
+    else if (sync_lacks(job, side, DFS_SINCE_DIRECTORIES))
         list_flat(job, side, at.path);
     else
         sync_call(job, side, DFS_CLIENT_READ_FOLDER,

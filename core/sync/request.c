@@ -63,7 +63,7 @@ void sync_put_part(struct sync_job *job, struct dfs_client_put put)
 static uint8_t separation(const struct sync_job *job)
 {
     if (job->policy->repairs || job->policy->put.precondition == DFS_IF_VERSION ||
-        sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_7))
+        sync_lacks(job, DFS_TARGET, DFS_SINCE_REWRITES))
         return 0;
     return job->policy->revives || job->policy->staging != NULL ? DFS_SEPARATES_ALL : 1;
 }
@@ -79,7 +79,7 @@ static void store_file(struct sync_job *job, const struct dfs_m_make *how)
     struct dfs_client_put *put = &clone.put;
 
     put->path = how->path.at;
-    put->in_folder = how->in_folder != 0 && !sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_5);
+    put->in_folder = how->in_folder != 0 && !sync_lacks(job, DFS_TARGET, DFS_SINCE_DIRECTORIES);
     put->sets = DFS_SETS_ALL;
     put->attributes = how->attributes;
     put->exact = how->exact_count > 0 ? how->exact : NULL;
@@ -123,7 +123,7 @@ void sync_set_attributes(struct sync_job *job, uint32_t sets, uint32_t mode_mask
 void sync_request(struct sync_job *job)
 {
     const struct dfs_tree_entry *source = job->at[DFS_SOURCE];
-    const bool is_exact = !sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_8);
+    const bool is_exact = !sync_lacks(job, DFS_TARGET, DFS_SINCE_EXACT_COPIES);
     const bool replaces = job->policy->put.precondition != DFS_IF_ABSENT && !job->is_directory;
     struct dfs_w_exact exact = {(uint8_t)sync_classes(job), source->details.xattrs, sync_origin(job)};
     char paths[2][DFS_TREE_PATH_BYTES];

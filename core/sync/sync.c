@@ -113,7 +113,7 @@ static void on_opened(struct sync_job *job)
     const struct dfs_w_item flat = {.kind = DFS_KIND_FOLDER, .attributes = {0755, DFS_NOBODY, DFS_NOBODY, 0}};
     struct dfs_sync_tree *tree = &job->sync->policy.trees[side];
 
-    if (sync_is_before(job, side, DFS_PROTOCOL_5) && sync_caught(job, DFS_REFUSED) && job->is_directory)
+    if (sync_lacks(job, side, DFS_SINCE_DIRECTORIES) && sync_caught(job, DFS_REFUSED) && job->is_directory)
         sync_keep(job, &job->at[side], &(struct dfs_tree_entry){.item = flat});
     if (side == DFS_TARGET && job->policy->overwrites && !job->policy->removes && sync_caught(job, DFS_DENIED))
         job->is_blind = true;
@@ -149,14 +149,14 @@ static void prepare(struct sync_job *job)
 {
     const struct dfs_sync_policy *policy = job->policy;
 
-    if (policy->tolerates && sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_7))
+    if (policy->tolerates && sync_lacks(job, DFS_TARGET, DFS_SINCE_ACLS))
         job->sync->lacks_xattrs =
-            DFS_XATTRS_ALL & ~(sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_6) ? 0 : DFS_XATTRS_USER);
+            DFS_XATTRS_ALL & ~(sync_lacks(job, DFS_TARGET, DFS_SINCE_XATTRS) ? 0 : DFS_XATTRS_USER);
     if (sync_is_local(job, DFS_TARGET) && !sync_exists(job->at[DFS_TARGET]))
         job->sync->policy.spares = DFS_SPARES_NONE; /* not even what an earlier pass makes */
     if (policy->undo != NULL)
         sync_read_pins(job);
-    if (policy->repairs && sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_8))
+    if (policy->repairs && sync_lacks(job, DFS_TARGET, DFS_SINCE_EXACT_COPIES))
         sync_fail(job, DFS_REFUSED, "the metadata server is too old to tell which files are lost; upgrade it");
     else if (policy->repairs && !sync_exists(job->at[DFS_TARGET]))
         sync_fail(job, DFS_NOT_FOUND, "the target does not exist");
@@ -166,7 +166,7 @@ static void prepare(struct sync_job *job)
         take_snapshot(job, DFS_TARGET, policy->undo, policy->undo_keep_ms,
                       policy->undo_keep_ms != 0 ? DFS_SNAPSHOT_UNDO : DFS_SNAPSHOT_ORDINARY);
     } else if (policy->freezes && job->sync->view.source_tick == 0 && job->is_directory &&
-               !sync_is_before(job, DFS_SOURCE, DFS_PROTOCOL_8)) {
+               !sync_lacks(job, DFS_SOURCE, DFS_SINCE_FORMAT_7)) {
         sync_catch(job, sync_ignore);
         take_snapshot(job, DFS_SOURCE, TEMPORARY_NAME, dfs_min(TEMPORARY_MS, policy->limits.hold_ms),
                       DFS_SNAPSHOT_TEMPORARY);

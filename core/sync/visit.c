@@ -48,7 +48,7 @@ static bool lacks_origin(const struct sync_job *job)
     const struct dfs_w_origin origin = sync_origin(job);
 
     return job->policy->staging != NULL && job->policy->undo == NULL && !sync_is_one_site(job) &&
-           !sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_8) &&
+           !sync_lacks(job, DFS_TARGET, DFS_SINCE_EXACT_COPIES) &&
            !dfs_id_equal(&origin.file, &job->at[DFS_TARGET]->details.origin.file);
 }
 
@@ -313,7 +313,7 @@ static void compare(struct sync_job *job)
         job->differs = 0;
     if (!overwrites && sync_is_one_site(job) && job->differs == DFS_DIFFERS_CONTENT &&
         source->item.kind == DFS_KIND_FILE && sync_is_same_time(source, target) &&
-        sync_is_before(job, DFS_SOURCE, DFS_PROTOCOL_8)) {
+        sync_lacks(job, DFS_SOURCE, DFS_SINCE_EXACT_COPIES)) {
         SYNC_DO(job, on_compared);
         sync_read_changes(job, &target->item.file);
     }

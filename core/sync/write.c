@@ -142,7 +142,7 @@ void sync_write(struct sync_job *job, enum sync_write write)
     job->goes_beside |= sync_has_namesake(job) || (is_index ? !policy->tolerates : policy->removes && name[0] != '\0');
     if (!sync_is_local(job, DFS_TARGET)) {
         sync_catch(job, on_written);
-        SYNC_DO(job, sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_8) ? sync_request_older : sync_request);
+        SYNC_DO(job, sync_lacks(job, DFS_TARGET, DFS_SINCE_EXACT_COPIES) ? sync_request_older : sync_request);
     } else if (write == SYNC_WRITE_LINK) {
         sync_call_local(job, (struct dfs_tree_op){DFS_TREE_LINK, .from_root = policy->trees[DFS_TARGET].path,
                                                   .from = job->group->path, .count = 1});
@@ -205,6 +205,6 @@ void sync_finish_directory(struct sync_job *job)
         SYNC_DO(job, set_time, convert);
     else if (job->at[DFS_TARGET]->is_implied)
         SYNC_DO(job, convert, set_time);
-    else if (!sync_is_before(job, DFS_TARGET, DFS_PROTOCOL_5))
+    else if (!sync_lacks(job, DFS_TARGET, DFS_SINCE_DIRECTORIES))
         set_time(job);
 }

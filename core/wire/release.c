@@ -1,6 +1,6 @@
 #include "core/wire/release.h"
 
-#include "core/base/limits.h"
+#include "core/wire/capability.h"
 
 #include <stdio.h>
 

@@ -29,7 +29,7 @@ static bool upload_of(const struct meta_observed *message, struct sim_tree_reque
     *ret = (struct sim_tree_request){.verb = SIM_TREE_OPEN, .at = m->at, .is_composed = m->composed || m->is_patch};
     if (m->at != 0)
         return m->spare != DFS_SPARE_ASK; /* that names no file yet */
-    const bool knows_no_links = message->peer->version < DFS_PROTOCOL_6 && !m->in_folder && !ret->is_composed;
+    const bool knows_no_links = message->peer->version < DFS_SINCE_HARD_LINKS && !m->in_folder && !ret->is_composed;
 
     ret->path = m->path;
     ret->required = m->required;

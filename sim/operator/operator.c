@@ -48,7 +48,7 @@ static bool is_half_upgraded(struct sim_cluster *cluster)
     for (uint32_t i = 0; i < sim_cluster_metas(cluster); i++) {
         const uint16_t protocol = sim_cluster_meta_node(cluster, i)->protocol;
 
-        old += protocol != 0 && protocol < DFS_PROTOCOL_8;
+        old += protocol != 0 && protocol < DFS_SINCE_FORMAT_7;
     }
     return old > 0 && old < sim_cluster_metas(cluster);
 }

@@ -245,7 +245,7 @@ static const struct machine_words machines[] = {
       {"PROMOTING", "The secondary records on its disk that it is the primary."},
       {"REPLACED", "An operator has promoted another server, so this former primary exits."}}},
     {"recovery",
-     "core/meta/persist/recovery.c",
+     "core/meta/failover/recovery.c",
      "operators",
      {{"IDLE", "The metadata server has not begun a recovery of the journal."},
       {"COMPARING", "The server compares its journal with those of etcd and the other metadata servers."},

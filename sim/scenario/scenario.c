@@ -857,7 +857,7 @@ static bool decides_features(const struct dfs_json_doc *doc, const struct dfs_js
     const struct dfs_json_node *cluster = dfs_json_get(doc, object, "cluster");
 
     for (size_t i = 0; i < scenario->cluster.owns_count; i++)
-        if (scenario->cluster.owns[i].protocol != 0 && scenario->cluster.owns[i].protocol < DFS_PROTOCOL_7)
+        if (scenario->cluster.owns[i].protocol != 0 && scenario->cluster.owns[i].protocol < DFS_SINCE_SNAPSHOTS)
             return true;
     return scenario->admin.features_ns > 0 || (cluster != NULL && dfs_json_get(doc, cluster, "features") != NULL);
 }

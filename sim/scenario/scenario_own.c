@@ -1,4 +1,5 @@
 /* "cluster": {"hosts": [...]}: zone, bandwidth, capacity, disk and time of arrival of single hosts. */
+#include "core/wire/capability.h"
 #include "sim/scenario/scenario_internal.h"
 
 #include "core/base/mem.h"
@@ -94,7 +95,7 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
     static const char *const of_data[] = {"capacity", "stored", "other", "filesystem"};
     struct sim_own *own = base;
 
-    if (own->protocol > DFS_PROTOCOL_1 && own->protocol < DFS_PROTOCOL_5)
+    if (own->protocol > DFS_PROTOCOL_1 && own->protocol < DFS_SINCE_NEGOTIATION)
         return dfs_key_refuse(reader, dfs_json_get(reader->doc, object, "protocol"),
                               "expected 1, 5, 6, 7 or 8; the other versions were never released");
     if (own->upgraded_ns != 0 && own->protocol == 0)

@@ -1,4 +1,5 @@
 /* The keys "trees" and "mirror", which run the tree engine. */
+#include "core/wire/capability.h"
 #include "sim/scenario/scenario_internal.h"
 
 #include "core/meta/state/namespace.h"

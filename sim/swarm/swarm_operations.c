@@ -1,6 +1,7 @@
 #include "sim/swarm/swarm_operations.h"
 
 #include "core/base/mem.h"
+#include "core/wire/capability.h"
 
 #define SECONDARY_PERCENT 50 /* of the seeds that change accounts */
 #define PROMOTE_PERCENT 40   /* of those */

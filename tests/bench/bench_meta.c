@@ -19,7 +19,7 @@
 #include "core/base/minmax.h"
 #include "core/conf/settings.h"
 #include "core/meta/persist/checkpoint_inside.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/tree/usage.h"
 #include "core/meta/state/blockmap.h"
 #include "core/meta/state/namespace.h"

@@ -15,8 +15,8 @@ import harness
 from etcd_rig import KEY, PROGRAM, encoded, is_installed, openssl
 from harness import Cluster, expect, wait_until
 
-COVERS = ["net_real/etcd/*", "core/meta/journal/lead.*", "core/meta/persist/servers.*", "core/meta/persist/history.*",
-          "core/meta/persist/agreement.*"]
+COVERS = ["net_real/etcd/*", "core/meta/journal/lead.*", "core/meta/failover/servers.*", "core/meta/failover/history.*",
+          "core/meta/failover/agreement.*"]
 
 MB = 1000 * 1000
 SERVERS = ("meta", "meta2")

@@ -11,7 +11,7 @@ import harness
 import ports
 from harness import NEVER_EVICTS, Cluster, expect, program, run, wait_until
 
-COVERS = ["core/base/limits.h", "core/auth/store.h", "core/meta/persist/servers.c", "apps/common/auth/*"]
+COVERS = ["core/base/limits.h", "core/auth/store.h", "core/meta/failover/servers.c", "apps/common/auth/*"]
 
 ACCOUNTS = 10_000
 SECRETS = 64

@@ -18,7 +18,7 @@ from harness import Cluster, expect, program, run, wait_until
 from move_journal import use_none
 from two_metadata import SERVERS, leader
 
-COVERS = ["core/meta/journal/mirror.*", "core/meta/persist/recovery.*", "apps/common/backup/mirror_copy.*",
+COVERS = ["core/meta/journal/mirror.*", "core/meta/failover/recovery.*", "apps/common/backup/mirror_copy.*",
           "apps/common/backup/restore.*"]
 
 MEMBERS = ("etcd1", "etcd2", "etcd3")

@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/meta/persist/checkpoint_inside.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 
 #include <string.h>
 

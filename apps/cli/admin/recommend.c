@@ -91,7 +91,7 @@ static void take_features(void *ctx, const struct dfs_client_result *result)
         const bool is_enabled = (done->features & feature) != 0;
         json_t *row = json_array_get(ctx, i);
 
-        if (feature == 0 || (feature == DFS_FEATURE_FORMAT_7 && result->protocol < DFS_PROTOCOL_8))
+        if (feature == 0 || (feature == DFS_FEATURE_FORMAT_7 && result->protocol < DFS_SINCE_FORMAT_7))
             continue;
         (void)json_object_update_new(row, json_pack("{s:s, s:s, s:s}", "value", is_enabled ? ENABLED : "disabled",
                                                     "source", is_enabled ? "cluster" : "default", "state",

@@ -4,7 +4,7 @@
 #include "apps/common/address.h"
 #include "core/conf/keytable.h"
 #include "core/conf/words.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 
 #include <stdio.h>
 #include <string.h>

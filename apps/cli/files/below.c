@@ -13,7 +13,7 @@ static void take_entry(struct tree_run *run, const struct dfs_sync_report *repor
 {
     const struct dfs_w_item *item = &report->source->item;
     struct dfs_entry entry =
-        lib_entry(item, run->remote.session->dfs->protocol >= DFS_PROTOCOL_6 ? &report->source->state : NULL);
+        lib_entry(item, run->remote.session->dfs->protocol >= DFS_SINCE_FILE_STATES ? &report->source->state : NULL);
     struct below *below = run->ctx;
     char path[DFS_TREE_PATH_BYTES];
 

@@ -13,7 +13,7 @@ static bool is_local(const struct mirror *mirror)
 
 bool mirror_is_older(const struct mirror *mirror)
 {
-    return !is_local(mirror) && mirror->store.remote.session->dfs->protocol < DFS_PROTOCOL_8;
+    return !is_local(mirror) && mirror->store.remote.session->dfs->protocol < DFS_SINCE_EXACT_COPIES;
 }
 
 static int check(const struct mirror *mirror, enum dfs_status status)

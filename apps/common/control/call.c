@@ -52,7 +52,7 @@ static void start(struct call *call, dfs_time_ns now)
 {
     const bool is_agent = call->number == DFS_MSG_CONTROL;
     const struct dfs_m_hello hello = {
-        .is_extended = true, .least = DFS_PROTOCOL_6, .most = DFS_PROTOCOL_6, .token = dfs_text_of("")};
+        .is_extended = true, .least = DFS_SINCE_DISCOVERY, .most = DFS_SINCE_DISCOVERY, .token = dfs_text_of("")};
     struct dfs_id operation;
     struct dfs_m_set_hosts change;
     const void *body = call->body;

@@ -10,7 +10,7 @@
 #include "apps/common/control/etcd_program.h"
 #include "apps/common/control/hosts.h"
 
-/* Four times the largest journal (core/meta/persist/allowance.h). Only what is stored takes memory and disk space. */
+/* Four times the largest journal (core/meta/failover/allowance.h). Only what is stored takes memory and disk space. */
 #define CONTROL_ETCD_QUOTA_BYTES (UINT64_C(16) << 30)
 
 struct control_member {

@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/conf/settings.h"
-#include "core/wire/schema_parts.h"
+#include "core/wire/schema/parts.h"
 
 /* Each text is printed as one line, after a label. */
 const struct dfs_recommendation dfs_recommendations[] = {

@@ -4,7 +4,7 @@
 #include "core/conf/text.h"
 #include "core/conf/words.h"
 #include "core/env/trouble.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 
 #include <string.h>
 

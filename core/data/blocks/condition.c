@@ -40,7 +40,7 @@ void data_condition_step(struct data_condition *condition)
         condition->readers_until = 0;
     if (condition->scrub->hurries) /* it finds the errors itself */
         condition->doubts->has_news = false;
-    if (!data_control_serves(control) || control->version < DFS_PROTOCOL_7)
+    if (!data_control_serves(control) || control->version < DFS_SINCE_PROBES)
         return;
     const bool is_unreadable = store->marker.found && store->watch.errors >= UNREADABLE_CHECKS;
     const struct dfs_m_condition now = {.inodes = (uint8_t)store->room.inodes,

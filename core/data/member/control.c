@@ -113,11 +113,11 @@ static bool may_accept(const struct data_control *control)
 static void send_join(struct data_control *control, bool is_meta_old)
 {
     const uint16_t most = dfs_version_capped(DFS_PROTOCOL_MOST, control->server->config.protocol_cap);
-    const bool is_old = is_meta_old || most == DFS_PROTOCOL_1;
+    const bool is_old = is_meta_old || most == DFS_PROTOCOL_LEAST;
     const bool has_quota = control->store->room.capacity_bytes == control->server->config.capacity_bytes;
     const struct dfs_m_join message = {
         .is_extended = !is_old,
-        .version = DFS_PROTOCOL_1,
+        .version = DFS_PROTOCOL_LEAST,
         .least = DFS_PROTOCOL_LEAST,
         .most = most,
         .cluster = control->server->config.cluster,
@@ -150,7 +150,7 @@ static void send_join(struct data_control *control, bool is_meta_old)
  * them apart, and JOIN follows on the same connection, so the version is that of the process that answered. */
 static void ask_version(struct data_control *control)
 {
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1, .token = dfs_text_of("")};
+    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_LEAST, .token = dfs_text_of("")};
 
     control->request = 0;
     control->hello_request = dfs_link_request(&control->peer->link);
@@ -618,7 +618,7 @@ static void join_done(struct data_control *control, const struct dfs_m_joined *j
     control->accepted = true;
     control->resume = false;
     control->joined_at = *dfs_finder_addr(&control->finder);
-    if (joined->version >= DFS_PROTOCOL_6)
+    if (joined->version >= DFS_SINCE_DISCOVERY)
         dfs_discovery_on_admitted(&control->discovery);
     dfs_finder_found(&control->finder);
     control->server->incarnation = joined->incarnation;

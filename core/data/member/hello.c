@@ -22,7 +22,7 @@ static void answer(struct data_peer *peer, uint32_t request, enum dfs_status sta
     } else {
         data_timeout_set(server, &peer->timer, server->config.request_timeout_ns);
     }
-    if (status == DFS_OK && peer->version >= DFS_PROTOCOL_5)
+    if (status == DFS_OK && peer->version >= DFS_SINCE_NEGOTIATION)
         dfs_link_send(&peer->link, request, DFS_MSG_WELCOME, &(struct dfs_m_welcome){.version = peer->version});
     else
         dfs_link_send_status(&peer->link, request, status, NULL);

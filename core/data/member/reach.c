@@ -65,5 +65,5 @@ void data_on_probe(struct data_control *control, struct data_peer *peer, const s
         return;
     memset(padding, '.', sizeof padding);
     dfs_link_send(&target->link, dfs_link_request(&target->link), DFS_MSG_HELLO,
-                  &(struct dfs_m_hello){.version = DFS_PROTOCOL_1, .token = {padding, sizeof padding}});
+                  &(struct dfs_m_hello){.version = DFS_PROTOCOL_LEAST, .token = {padding, sizeof padding}});
 }

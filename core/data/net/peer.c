@@ -149,7 +149,7 @@ static void close_idle_out(struct data_peers *peers)
 struct data_peer *data_peer_out(struct data_peers *peers, const struct dfs_id *node, const struct dfs_addr *addr,
                                 bool *ret_pooled)
 {
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1, .token = dfs_text_of("")};
+    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_LEAST, .token = dfs_text_of("")};
     const struct data_peer_key to = {.node = *node, .addr = *addr};
     struct data_server *server = peers->server;
     struct data_peer *peer = dfs_map_find(&peers->out, &to);

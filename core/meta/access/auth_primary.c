@@ -1,13 +1,14 @@
 #include "core/meta/access/auth_primary.h"
 
 #include "core/base/minmax.h"
+#include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/persist/discovery.h"
+#include "core/meta/failover/discovery.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/server/reply.h"
 #include "core/wire/version.h"
@@ -456,7 +457,8 @@ dfs_time_ns meta_auth_primary_step(struct dfs_meta *meta, struct meta_auth_prima
     dfs_time_ns next = DFS_NEVER;
 
     follow_hosts(meta, primary);
-    if (primary->count == 0 || dfs_version_capped(DFS_PROTOCOL_7, meta->config.protocol_cap) < DFS_PROTOCOL_7)
+    if (primary->count == 0 ||
+        dfs_version_capped(DFS_SINCE_AUTH_ORDERS, meta->config.protocol_cap) < DFS_SINCE_AUTH_ORDERS)
         return DFS_NEVER;
     /* A journal that may be outdated must not direct the auth servers, nor judge them. And a server that is told
      * that it is behind withholds the keys. */

@@ -1,7 +1,7 @@
 #include "core/meta/access/auth_probe.h"
 
 #include "core/base/assert.h"
-#include "core/meta/persist/discovery.h"
+#include "core/meta/failover/discovery.h"
 #include "core/meta/access/releases.h"
 #include "core/wire/finder.h"
 

@@ -6,7 +6,7 @@
 #include "core/meta/access/releases.h"
 #include "core/meta/nodes/node_keys.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/persist/discovery.h"
+#include "core/meta/failover/discovery.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/server/handlers.h"
@@ -251,9 +251,9 @@ static void welcome(const struct dfs_meta *meta, struct meta_peer *peer, uint32_
 {
     const struct dfs_m_welcome message = {.version = peer->version};
 
-    if (peer->version >= DFS_PROTOCOL_5)
+    if (peer->version >= DFS_SINCE_NEGOTIATION)
         dfs_link_send(&peer->link, request, DFS_MSG_WELCOME, &message);
-    else if (meta->config.protocol_cap == DFS_PROTOCOL_1)
+    else if (meta->config.protocol_cap == DFS_PROTOCOL_LEAST)
         dfs_link_send_status(&peer->link, request, DFS_OK, NULL);
     else
         dfs_link_send_status(&peer->link, request, DFS_OK, DFS_WORDS_KNOWS_HELLO_2);

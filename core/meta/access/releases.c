@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/access/hello.h"
 #include "core/wire/release.h"
 

@@ -4,7 +4,7 @@
 #ifndef DFS_CORE_META_ADMIN_CHECKS_H
 #define DFS_CORE_META_ADMIN_CHECKS_H
 
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/server/server.h"
 
 /* X(NAME, remedy) */
@@ -109,9 +109,6 @@ const char *meta_check_name(enum meta_check_name check);
 const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name check);
 /* The check's text without paths and account names. A check that names either needs a case here. */
 const char *meta_check_public_words(enum meta_check_name check, const char *words);
-
-/* A list of hosts that lacks this server comes from a backup, and does not count. */
-bool meta_has_control_hosts(const struct dfs_meta *meta);
 
 /* The limit of HEALTH_2_DONE. The words of later problems do not name their data server. */
 #define META_CHECKS_SHOWN_MAX 48

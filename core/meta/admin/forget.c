@@ -10,7 +10,7 @@
 #include "core/meta/copies/safety.h"
 #include "core/meta/members/members.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/server/reply.h"
 
 #include <stdio.h>

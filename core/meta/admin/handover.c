@@ -5,10 +5,10 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/persist/own_disk.h"
+#include "core/meta/failover/own_disk.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/position.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/server/reply.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /*
  * handover.h - the leader passes its term to a standby: on request, because few data servers reach it, because its
- * clock is wrong, or because it cannot write to its disk (persist/own_disk.h).
+ * clock is wrong, or because it cannot write to its disk (failover/own_disk.h).
  *
  * It stops as for a shutdown, but without a checkpoint, and then fails with SUPERSEDED, so that its host restarts it
  * as a standby. If the successor does not claim the term within lead_timeout, any server may.

@@ -10,14 +10,15 @@
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
 #include "core/meta/copies/transfers.h"
+#include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/members/fitness.h"
 #include "core/meta/persist/apply.h"
-#include "core/meta/persist/own_disk.h"
+#include "core/meta/failover/own_disk.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/server/reply.h"
 
@@ -317,7 +318,7 @@ static bool note_old_servers(const struct dfs_meta *meta, char ret_words[DFS_WOR
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
 
-        count += node->member.present && node->version != 0 && node->version < DFS_PROTOCOL_6;
+        count += node->member.present && node->version != 0 && node->version < DFS_SINCE_DISCOVERY;
     }
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
                    "failover is at risk: %u data server%s too old to learn the addresses of new control hosts; upgrade "

@@ -6,9 +6,9 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/persist/discovery.h"
+#include "core/meta/failover/discovery.h"
 #include "core/meta/persist/hosts.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,9 +6,9 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
-#include "core/meta/persist/discovery.h"
+#include "core/meta/failover/discovery.h"
 #include "core/meta/persist/seal.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/persist/settings.h"
 
 #include <stdio.h>

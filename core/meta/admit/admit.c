@@ -2,6 +2,7 @@
 
 #include "core/meta/access/hello.h"
 #include "core/meta/admit/resolve.h"
+#include "core/meta/failover/writable.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
@@ -85,7 +86,7 @@ static bool refuse_read_only(struct dfs_meta *meta, const struct meta_request *r
 {
     return finish(
         meta, request,
-        meta_status(request->peer->version >= DFS_PROTOCOL_7 ? DFS_READ_ONLY : DFS_DENIED, DFS_READ_ONLY_WORDS));
+        meta_status(request->peer->version >= DFS_SINCE_SNAPSHOTS ? DFS_READ_ONLY : DFS_DENIED, DFS_READ_ONLY_WORDS));
 }
 
 /* Finds the session and the targets. A change that was made before they went is still answered as it was then. */

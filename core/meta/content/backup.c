@@ -7,7 +7,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
-#include "core/meta/persist/export.h"
+#include "core/meta/failover/export.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/state/namespace.h"

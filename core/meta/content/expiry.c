@@ -5,6 +5,7 @@
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/unfinished.h"
+#include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/sharing.h"

@@ -138,7 +138,7 @@ static bool grants_make(struct dfs_meta *meta, struct meta_peer *peer, uint32_t 
     }
     if (!has_seals(meta, blocks, plan->plan_count))
         return true;
-    if (peer->version < DFS_PROTOCOL_5) {
+    if (peer->version < DFS_SINCE_SEALING) {
         meta_reply_status(
             meta, peer, request, DFS_BAD_REQUEST,
             "the file is client-side encrypted, which this client does not support; upgrade dfs (protocol "
@@ -179,7 +179,7 @@ static const char *page_of(const struct dfs_meta *meta, const struct meta_peer *
                            const struct meta_version *version, const struct dfs_m_get_open *body,
                            struct dfs_m_get_plan *plan, meta_block_no *ret_blocks)
 {
-    if (meta_version_is_sliced(version) && peer->version >= DFS_PROTOCOL_6) {
+    if (meta_version_is_sliced(version) && peer->version >= DFS_SINCE_EXTENTS) {
         page_of_slices(meta, version, body, plan, ret_blocks);
         return NULL;
     }
@@ -211,7 +211,7 @@ struct meta_result meta_on_get_open(struct dfs_meta *meta, struct meta_request *
     if ((version->file.flags & META_FILE_LINK) != 0)
         return meta_status(DFS_BAD_REQUEST, "this is a symbolic link; request its target instead");
     /* A client sends the first encoding also before it knows the server's version. */
-    struct dfs_m_get_plan plan = {.is_extended = body->is_extended || request->peer->version >= DFS_PROTOCOL_5,
+    struct dfs_m_get_plan plan = {.is_extended = body->is_extended || request->peer->version >= DFS_SINCE_NEGOTIATION,
                                   .file = version->file.id,
                                   .size_bytes = version->size_bytes,
                                   .blocks = meta_version_blocks(meta, version),

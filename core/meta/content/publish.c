@@ -331,7 +331,7 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
         (void)meta_replication_choose(meta, version, version->file.choice);
     if (upload->entry == 0 && version != NULL)
         version->marks |= META_VERSION_SEEN; /* by its writer */
-    if (upload->folder != 0 && commit->peer->version < DFS_PROTOCOL_6) {
+    if (upload->folder != 0 && commit->peer->version < DFS_SINCE_SESSIONS) {
         meta->clients->old_mount_at = meta->now;
         memcpy(meta->clients->old_mount_user, commit->peer->claims.subject, sizeof meta->clients->old_mount_user);
     }

@@ -17,7 +17,7 @@ const struct meta_excluded meta_excluded_none = {.count = 0};
 /* The flags of a grant that a program of this version would refuse. */
 static uint32_t flags_unknown(uint32_t version)
 {
-    return version < DFS_PROTOCOL_5 ? DFS_GRANT_SEALED | DFS_GRANT_CHECKED : 0;
+    return version < DFS_SINCE_SEALING ? DFS_GRANT_SEALED | DFS_GRANT_CHECKED : 0;
 }
 
 uint32_t meta_grant_seal_flags(const struct meta_peer *client, bool is_sealed)
@@ -152,7 +152,7 @@ static void upload_grant(struct dfs_meta *meta, const struct meta_peer *client, 
     DFS_ASSERT(index < upload->placed_count && placed->generation != 0);
     for (uint32_t i = 0; i < placed->copies_count; i++) {
         nodes[i] = copies[i].node;
-        answers_early = answers_early && meta_node_at(meta, nodes[i])->version >= DFS_PROTOCOL_5;
+        answers_early = answers_early && meta_node_at(meta, nodes[i])->version >= DFS_SINCE_EARLY_RECEIPTS;
     }
     (void)meta_grant_make(meta, ret_grant, &id, meta_upload_length(upload, index),
                           (answers_early ? DFS_GRANT_WRITE_QUORUM : DFS_GRANT_WRITE) |

@@ -12,6 +12,7 @@
 #include "core/meta/content/quota.h"
 #include "core/meta/content/rewrite.h"
 #include "core/meta/copies/unfinished.h"
+#include "core/meta/failover/writable.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/numbers.h"
@@ -157,7 +158,7 @@ static uint32_t secret_for(const struct dfs_meta *meta, const struct meta_peer *
 {
     if (goes_on(body))
         return body->secret;
-    return protection.is_sealed && peer->version >= DFS_PROTOCOL_5 ? meta_seal_shared(meta) : 0;
+    return protection.is_sealed && peer->version >= DFS_SINCE_SEALING ? meta_seal_shared(meta) : 0;
 }
 
 /* OK or INTERNAL. */
@@ -249,7 +250,7 @@ static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const 
 /* A plain upload of an older client, which cannot mean to change other names. */
 static bool knows_no_links(const struct meta_peer *peer, const struct dfs_m_put_open *body)
 {
-    return peer->version < DFS_PROTOCOL_6 && body->in_folder == 0 && body->composed == 0 && body->is_patch == 0;
+    return peer->version < DFS_SINCE_HARD_LINKS && body->in_folder == 0 && body->composed == 0 && body->is_patch == 0;
 }
 
 static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_peer *peer,
@@ -265,7 +266,7 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     upload->durability = durability_for(meta, body);
     upload->copies_wanted = protection.copies;
     upload->file_copies = protection.copies_wanted;
-    upload->answers_early = upload->ack == DFS_ACK_QUORUM && peer->version >= DFS_PROTOCOL_5;
+    upload->answers_early = upload->ack == DFS_ACK_QUORUM && peer->version >= DFS_SINCE_EARLY_RECEIPTS;
     upload->is_new_inode = body->at == 0 && (body->separates_links == DFS_SEPARATES_ALL || body->is_object != 0);
     upload->separates_links =
         body->at == 0 && (body->separates_links != 0 || body->is_object != 0 || knows_no_links(peer, body));

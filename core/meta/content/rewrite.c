@@ -22,7 +22,7 @@ static const struct meta_version *rewritten(const struct dfs_meta *meta, const s
         (meta_claims_cover(meta, peer, 'r', named) || meta_claims_cover(meta, peer, 'w', named)))
         return named;
     /* Any commit of an older client's open file may be a rewrite. Without a session, the version may have expired. */
-    if (peer->version >= DFS_PROTOCOL_7 && dfs_id_is_zero(&body->rewrites) && !meta_is_compaction(body) &&
+    if (peer->version >= DFS_SINCE_REWRITES && dfs_id_is_zero(&body->rewrites) && !meta_is_compaction(body) &&
         body->composed == 0 && body->precondition != DFS_IF_VERSION)
         return NULL;
     if (body->at != 0)

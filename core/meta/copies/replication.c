@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/copies/copymap.h"
+#include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/sharing.h"

@@ -317,7 +317,7 @@
 
 /* What a metadata server tells the others. applied: its newest batch. checkpoint: replay over its newest checkpoint begins with this batch; 0: it has none.
  * count: grows each time. nodes: data servers that it hears. certificate_s: when its certificate for etcd expires (wall time); 0: not known. settings:
- * fingerprints of those that all servers should share (persist/agreement.h); zeros: not known. ahead: it has batches that the journal has lost.
+ * fingerprints of those that all servers should share (failover/agreement.h); zeros: not known. ahead: it has batches that the journal has lost.
  * format: the newest that it reads; 0: it is older than 5. boot: identifies the process. twin: the address of another
  * process with this identity; port 0: none. secret: the name of its newest data secret. is_called: data servers have asked
  * this standby for the leader since its last report. release: see core/wire/release.h.

@@ -2,7 +2,7 @@
 
 #include "core/meta/copies/repair.h"
 #include "core/meta/members/fitness.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 
@@ -51,7 +51,7 @@ static bool is_settled(const struct meta_node *node)
 
 static bool can_probe(const struct meta_node *from, const struct meta_node *to)
 {
-    return from != to && is_settled(from) && is_settled(to) && from->control.version >= DFS_PROTOCOL_7;
+    return from != to && is_settled(from) && is_settled(to) && from->control.version >= DFS_SINCE_PROBES;
 }
 
 /* A heartbeat of `from` starts it. false: it cannot be done. */

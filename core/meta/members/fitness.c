@@ -3,7 +3,7 @@
 #include "core/meta/copies/repair.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/lead.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 
 /* A slow server needs META_SLOW_NS, and so many times as long as the standard. */
 #define SLOW_TIMES 8

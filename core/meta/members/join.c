@@ -14,7 +14,7 @@
 #include "core/meta/members/inventory.h"
 #include "core/meta/members/members.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/persist/discovery.h"
+#include "core/meta/failover/discovery.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/persist/space.h"
@@ -133,7 +133,7 @@ static void send_joined(struct dfs_meta *meta, const struct meta_after *after)
     peer->heard_at = meta->fair; /* its silence counts from here on: until now it waited for metadata */
     joined.version = peer->version;
     joined.is_early = node->is_early;
-    joined.is_extended = peer->version >= DFS_PROTOCOL_5;
+    joined.is_extended = peer->version >= DFS_SINCE_NEGOTIATION;
     if (!joined.is_extended) /* that data server compares the position with the one that it has seen */
         joined.journal = meta_journal_position(meta->journal);
     meta_discovery_send(meta, peer);

@@ -4,7 +4,7 @@
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/verify.h"
 #include "core/meta/members/members.h"
-#include "core/meta/persist/discovery.h"
+#include "core/meta/failover/discovery.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"

@@ -60,7 +60,7 @@ struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *re
     struct meta_folder *around;
 
     /* An older `dfs rm -r` sends a directory's removal right after those of its subdirectories. */
-    if (status == DFS_NOT_EMPTY && request->peer->version < DFS_PROTOCOL_6 &&
+    if (status == DFS_NOT_EMPTY && request->peer->version < DFS_SINCE_ORDERED_REMOVAL &&
         meta_parked_is_overtaken(meta, request->peer) &&
         meta_park(meta, request->peer, request->id, DFS_NEVER, meta->now))
         return META_ANSWERED;

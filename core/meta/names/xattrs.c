@@ -52,7 +52,7 @@ struct meta_result meta_on_xattrs(struct dfs_meta *meta, struct meta_request *re
     bool is_folder = false;
     const bool exists = find_attributes(meta, request, body, &attributes, &is_folder);
     const bool only_passes = !meta_scope_allows(request->peer, "r", body->path);
-    const unsigned known = request->peer->version >= DFS_PROTOCOL_7 ? DFS_XATTRS_ALL : DFS_XATTRS_USER;
+    const unsigned known = request->peer->version >= DFS_SINCE_ACLS ? DFS_XATTRS_ALL : DFS_XATTRS_USER;
     struct dfs_xattrs_text shown;
 
     if (only_passes && !is_folder)

@@ -96,7 +96,7 @@ static uint64_t guilt_of(const struct meta_node *node, const struct tally *tally
 
 static bool can_probe(const struct meta_node *node)
 {
-    return node->member.present && node->version >= DFS_PROTOCOL_7;
+    return node->member.present && node->version >= DFS_SINCE_PROBES;
 }
 
 /* false: no link between the others is broken. */

@@ -10,7 +10,6 @@
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/replay.h"
 #include "core/meta/persist/seal.h"
-#include "core/meta/persist/standby.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -339,7 +338,7 @@ static void mirror_next(struct dfs_meta *meta)
         read_mirror(meta);
         return;
     }
-    meta_standby_begin(meta, boot->scan.expected, boot->needed, boot->bytes);
+    meta->reports->mirror_read(meta, boot->scan.expected, boot->needed, boot->bytes);
     meta_boot_close(meta);
 }
 

@@ -14,6 +14,9 @@
 
 #include "core/meta/server/server.h"
 
+/* The first batch of a shared journal that has records. The one before it is empty (core/env/log.h). */
+#define META_SHARED_FIRST 2
+
 void meta_boot_start(struct dfs_meta *meta);
 void meta_boot_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done);
 /* The journal has synced something. When that was the last of OPENING, metadata is SERVING from now on. */

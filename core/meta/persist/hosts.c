@@ -55,3 +55,8 @@ uint32_t meta_hosts_serving(const struct dfs_meta *meta, const struct dfs_w_host
     }
     return count;
 }
+
+bool meta_has_control_hosts(const struct dfs_meta *meta)
+{
+    return meta_hosts_find(&meta->hosts->record, &meta->config.node) != NULL;
+}

@@ -24,4 +24,7 @@ bool meta_hosts_revokes(const struct meta_hosts *hosts, const struct dfs_id *nod
  * list is then from a backup. Their names are terminated. */
 uint32_t meta_hosts_serving(const struct dfs_meta *meta, const struct dfs_w_host *ret_hosts[DFS_METADATA_MAX]);
 
+/* A list of hosts that lacks this server comes from a backup, and does not count. */
+bool meta_has_control_hosts(const struct dfs_meta *meta);
+
 #endif

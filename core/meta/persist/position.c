@@ -46,7 +46,7 @@ static void position_send(struct dfs_meta *meta, struct meta_peer *peer, struct 
                                            .rejected = rejected,
                                            .rejected_count = rejected != NULL};
 
-    if (peer->version >= DFS_PROTOCOL_5)
+    if (peer->version >= DFS_SINCE_POSITIONS)
         meta_send(meta, peer, 0, DFS_MSG_POSITION, &message);
 }
 

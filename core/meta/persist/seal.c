@@ -4,7 +4,6 @@
 #include "core/base/cursor.h"
 #include "core/meta/journal/record.h"
 #include "core/meta/persist/apply.h"
-#include "core/meta/persist/servers.h"
 #include "core/meta/persist/settings.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/slices.h"
@@ -114,30 +113,6 @@ uint32_t meta_seal_highest(const struct dfs_meta *meta)
     return newest_up_to(meta, DFS_DATA_SECRET_MAX);
 }
 
-/* The number of a secret that all servers have, or 0. They report only their newest one, which says nothing about
- * the others. Those of older releases report none. */
-static uint32_t number_shared(const struct dfs_meta *meta)
-{
-    uint32_t name = 0;
-    uint32_t own = DFS_DATA_SECRET_MAX;
-
-    if (meta->env.log != NULL && meta->servers->count == 0)
-        return 0;
-    for (uint32_t i = 0; i < meta->servers->count; i++) {
-        const struct meta_server *server = &meta->servers->at[i];
-        const bool is_own = dfs_id_equal(&server->id, &meta->config.node);
-
-        own = is_own ? server->told.secret : own;
-        if (server->told.format == 0 || is_own)
-            continue;
-        if (!meta_seal_has(meta, server->told.secret) || (name != 0 && name != server->told.secret))
-            return 0;
-        name = server->told.secret;
-    }
-    /* If it seems to be alone, the list must be newer than its secret: an older one may lack a running server. */
-    return (name != 0 ? name : own) & DFS_DATA_SECRET_MAX;
-}
-
 uint32_t meta_seal_newest(const struct dfs_meta *meta)
 {
     return meta->config.seals ? meta_seal_shared(meta) : 0;
@@ -145,7 +120,7 @@ uint32_t meta_seal_newest(const struct dfs_meta *meta)
 
 uint32_t meta_seal_shared(const struct dfs_meta *meta)
 {
-    const uint32_t shared = number_shared(meta);
+    const uint32_t shared = meta->reports->shared_secret(meta);
 
     /* Never go back: the previous secret may have been replaced because it leaked. */
     return newest_up_to(meta, shared > meta->records->secret_used ? shared : meta->records->secret_used);

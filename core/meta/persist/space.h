@@ -33,12 +33,6 @@ bool meta_space_is_low(const struct dfs_meta *meta);
 /* A write of metadata has found no room on the disk. */
 void meta_space_ran_out(struct dfs_meta *meta);
 
-/* Why metadata changes nothing for now: its disk is full, its files are gone, or data servers have seen a newer journal. NULL: it takes changes. */
-const char *meta_no_changes_now(const struct dfs_meta *meta);
-/* true: metadata takes no change now, for one of these reasons or because too many records wait for the disk. The request was answered: UNAVAILABLE, ask again
- * later. */
-bool meta_change_must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request);
-
 #define META_WORDS_FILES_REMOVED \
     "files were deleted from the metadata directory, or truncated: changes are blocked until they are rewritten"
 #define META_WORDS_JOURNAL_FULL \

@@ -53,6 +53,9 @@ struct meta_reports {
     void (*node_added)(struct meta_node *node);                          /* a data server is new in the table */
     void (*node_removed)(struct dfs_meta *meta, struct meta_node *node); /* it is freed right after */
     void (*settings_changed)(struct dfs_meta *meta);                     /* meta->config has other values */
+    /* A server with a shared journal has read its own disk, and becomes a standby (meta_standby_begin). */
+    void (*mirror_read)(struct dfs_meta *meta, uint64_t next, uint64_t needed, uint64_t bytes);
+    uint32_t (*shared_secret)(const struct dfs_meta *meta); /* meta_servers_secret */
 };
 
 struct dfs_meta {

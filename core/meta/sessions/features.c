@@ -2,7 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/persist/apply.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/sessions/session.h"
 
 #include <string.h>
@@ -51,7 +51,7 @@ static void note(const struct dfs_meta *meta, struct meta_old_clients *clients, 
 
 void meta_features_note_client(struct dfs_meta *meta, const struct meta_peer *peer)
 {
-    if (peer->kind == META_PEER_CLIENT && peer->version < DFS_PROTOCOL_6)
+    if (peer->kind == META_PEER_CLIENT && peer->version < DFS_SINCE_EXTENTS)
         note(meta, &meta->clients->without_extents, peer);
 }
 

@@ -1,5 +1,6 @@
 #include "core/meta/sessions/recall.h"
 
+#include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/space.h"

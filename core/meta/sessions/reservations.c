@@ -1,5 +1,6 @@
 #include "core/meta/sessions/reservations.h"
 
+#include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/holds.h"

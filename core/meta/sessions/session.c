@@ -1,6 +1,7 @@
 #include "core/meta/sessions/session.h"
 
 #include "core/base/mem.h"
+#include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"

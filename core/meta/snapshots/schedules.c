@@ -1,6 +1,7 @@
 #include "core/meta/snapshots/schedules.h"
 
 #include "core/base/minmax.h"
+#include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/space.h"

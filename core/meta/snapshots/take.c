@@ -2,6 +2,7 @@
 
 #include "core/base/minmax.h"
 #include "core/env/derived.h"
+#include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"

@@ -111,7 +111,7 @@ _Static_assert(META_NOBODY == DFS_NOBODY,
 
 static struct dfs_w_attributes on_wire(const struct meta_peer *peer, struct meta_attributes attributes)
 {
-    if (peer->version < DFS_PROTOCOL_6 && (int64_t)attributes.modified_ns < 0)
+    if (peer->version < DFS_SINCE_FILE_STATES && (int64_t)attributes.modified_ns < 0)
         attributes.modified_ns = 0;
     return (struct dfs_w_attributes){
         .mode = attributes.mode, .uid = attributes.uid, .gid = attributes.gid, .modified_ns = attributes.modified_ns};
@@ -147,7 +147,7 @@ void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *p
 
     *ret_item = (struct dfs_w_item){
         .name = has_name ? (struct dfs_text){name->text, name->text_bytes} : dfs_text_of(""),
-        .kind = is_link || peer->version >= DFS_PROTOCOL_6 ? (uint8_t)meta_version_kind(version) : DFS_KIND_FILE,
+        .kind = is_link || peer->version >= DFS_SINCE_FILE_STATES ? (uint8_t)meta_version_kind(version) : DFS_KIND_FILE,
         .entry = version->entry,
         .attributes = on_wire(peer, meta_version_attributes(meta->ns, version)),
         .changed_ns = meta_version_changed_ns(version),
@@ -157,7 +157,7 @@ void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *p
         .blocks = meta_version_blocks(meta, version)};
     if (is_link)
         ret_item->target = (struct dfs_text){.at = version->file.blocks.target, .count = (uint32_t)version->size_bytes};
-    if (peer->version < DFS_PROTOCOL_6 && name != NULL && has_aliases)
+    if (peer->version < DFS_SINCE_HARD_LINKS && name != NULL && has_aliases)
         ret_item->entry = derived_entry(meta->ns, version->entry, name);
 }
 

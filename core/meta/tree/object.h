@@ -1,5 +1,5 @@
 /*
- * object.h - the rules for requests of the S3 gateway (core/wire/schema.h), which has no user IDs and no umask.
+ * object.h - the rules for requests of the S3 gateway (core/wire/schema/names.h), which has no user IDs and no umask.
  */
 #ifndef DFS_CORE_META_TREE_OBJECT_H
 #define DFS_CORE_META_TREE_OBJECT_H

@@ -8,7 +8,7 @@
 #include "core/auth/auth_internal.h"
 #include "core/base/mem.h"
 #include "core/data/data_internal.h"
-#include "core/meta/persist/history.h"
+#include "core/meta/failover/history.h"
 #include "core/meta/server/server.h"
 #include "net_sim/explore.h"
 #include "sim/checkers/checkers.h"

@@ -5,6 +5,7 @@
  * invisible to clients, so this reads the leader's private state.
  */
 #include "core/files/files_internal.h"
+#include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/space.h"

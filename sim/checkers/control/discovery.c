@@ -153,7 +153,7 @@ static const char *flaw_of(const struct sim_run *run, const struct dfs_cluster_m
 
 static bool has_maps(const struct sim_node *node)
 {
-    return node->protocol == 0 || node->protocol >= DFS_PROTOCOL_6;
+    return node->protocol == 0 || node->protocol >= DFS_SINCE_DISCOVERY;
 }
 
 static bool are_maps_right(struct sim_run *run, char *why, size_t room)

@@ -10,7 +10,7 @@
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "sim/checkers/checkers.h"
 #include "sim/world/settings.h"
 #include "sim/world/exemptions.h"

@@ -83,7 +83,7 @@ static bool can_probe(const struct sim_run *run, uint32_t data)
 {
     const uint16_t protocol = run->cluster->data[data].protocol;
 
-    return is_member(run, data) && (protocol == 0 || protocol >= DFS_PROTOCOL_7);
+    return is_member(run, data) && (protocol == 0 || protocol >= DFS_SINCE_PROBES);
 }
 
 static bool is_unreachable(const struct sim_run *run, uint32_t data)
@@ -119,7 +119,7 @@ static const char *failure_of(const struct sim_run *run, uint32_t data)
         return "its peers cannot reach it";
     if (sim_disk_is_full(node->disk))
         return "its disk is full";
-    if (node->protocol != 0 && node->protocol < DFS_PROTOCOL_7)
+    if (node->protocol != 0 && node->protocol < DFS_SINCE_PROBES)
         return NULL;
     if (sim_disk_is_unreadable(node->disk))
         return "its disk is unreadable";
@@ -239,7 +239,7 @@ static void check_losses(struct sim_run *run, const struct dfs_m_health_done *he
     (void)sim_copies_active(run, &active);
     for (uint32_t i = 0; i < run->cluster->options.data; i++) {
         const struct sim_node *node = &run->cluster->data[i];
-        const bool is_old = node->protocol != 0 && node->protocol < DFS_PROTOCOL_7;
+        const bool is_old = node->protocol != 0 && node->protocol < DFS_SINCE_PROBES;
 
         if (is_unreachable(run, i))
             sim_host_set_add(&survey.unusable, i);
@@ -264,7 +264,7 @@ static struct dfs_meta_status *status_of(const struct sim_run *run)
         SIM_EXEMPT(run, HEALTH_METADATA_FAULT, sim_nemesis_touches_metadata(run->nemesis, NOTICE_NS)))
         return NULL;
     const uint16_t cap = dfs_meta_config_of(meta)->protocol_cap;
-    struct dfs_meta_status *status = cap == 0 || cap >= DFS_PROTOCOL_7 ? dfs_meta_status_new(meta, true) : NULL;
+    struct dfs_meta_status *status = cap == 0 || cap >= DFS_SINCE_PROBES ? dfs_meta_status_new(meta, true) : NULL;
 
     if (status == NULL ||
         (status->is_leader && !SIM_EXEMPT(run, HEALTH_MANY_FINDINGS, status->health.checks_count >= FINDINGS_MAX)))

@@ -1,4 +1,5 @@
 /* Release numbers: what is inferred for servers that report none, and how any number is displayed. */
+#include "core/wire/capability.h"
 #include "tests/unit/base/check.h"
 
 #include "core/base/limits.h"

@@ -1,6 +1,7 @@
 /* Each reason for which a copy may be removed, and checks that there are no others. */
 #include "core/meta/copies/rejected.h"
 #include "core/meta/copies/deletion.h"
+#include "core/meta/failover/writable.h"
 #include "core/meta/persist/following.h"
 #include "tests/support/nodes_test.h"
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "core/meta/persist/agreement.h"
+#include "core/meta/failover/agreement.h"
 
 static void only_settings_that_both_know_and_should_share_are_named(void **state)
 {

@@ -9,7 +9,7 @@
 
 #include "apps/common/control/plan.h"
 #include "core/meta/persist/checkpoint_inside.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 #include "tests/support/shared_rig.h"
 
 #define MIB (UINT64_C(1) << 20)

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "core/meta/persist/history.h"
+#include "core/meta/failover/history.h"
 #include "tests/support/fake_env.h"
 
 #define MINUTES (60 * DFS_SECONDS)

@@ -2,7 +2,7 @@
 #include "tests/support/sessions_test.h"
 
 #include "core/meta/persist/seal.h"
-#include "core/meta/persist/servers.h"
+#include "core/meta/failover/servers.h"
 
 static void purge(const char *path)
 {

@@ -1,7 +1,7 @@
 /* A leader and a standby that share a journal: operator mistakes, recovery, backups and health checks. */
 #include "tests/support/files_test.h"
 
-#include "core/meta/persist/export.h"
+#include "core/meta/failover/export.h"
 #include "core/meta/admin/checks.h"
 #include "net_sim/faults.h"
 

@@ -1,0 +1,332 @@
+/* checks_control.c - the checks of metadata servers, auth servers and etcd. */
+#include "core/meta/admin/checks_inside.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/copies/safety.h"
+#include "core/meta/failover/agreement.h"
+#include "core/meta/failover/own_disk.h"
+#include "core/meta/journal/journal.h"
+#include "core/meta/persist/following.h"
+#include "core/meta/persist/hosts.h"
+#include "core/meta/persist/presence.h"
+#include "core/meta/persist/settings.h"
+#include "core/meta/persist/space.h"
+
+#include <stdio.h>
+
+/* Of its quota. The journal alone stays below this. */
+#define ETCD_NEARLY_FULL_PERCENT 75
+
+static void check_metadata_disk(const struct meta_saying *saying, const char *label, struct dfs_w_disk disk, bool leads)
+{
+    if (disk.state == DFS_DISK_STATE_FULL && leads)
+        meta_say(saying, META_CHECK_METADATA_DISK_FULL, NULL, "the metadata server %s: " META_WORDS_DISK_FULL, label);
+    else if (meta_disk_is_unfit(disk.state))
+        meta_say(saying,
+                 disk.state == DFS_DISK_STATE_FULL ? META_CHECK_STANDBY_DISK_FULL : META_CHECK_METADATA_DISK_FAILING,
+                 NULL, "the metadata server %s: its disk %s", label, meta_disk_trouble(disk.state));
+    else if (disk.state == DFS_DISK_STATE_NEARLY_FULL)
+        meta_say(saying, META_CHECK_METADATA_DISK_NEARLY_FULL, NULL,
+                 "the metadata server %s: its disk is nearly full, with %llu MB free", label,
+                 (unsigned long long)(disk.free_bytes / 1000000));
+}
+
+static void check_host(const struct meta_saying *saying, const char *label, const struct dfs_meta_host *host)
+{
+    const struct meta_servers *servers = saying->meta->servers;
+    char addr[DFS_HOST_TEXT_BYTES];
+
+    if (host->missing_key != DFS_MISSING_NO_KEY)
+        meta_say(saying, META_CHECK_KEY_MISSING, NULL, "on the host of the metadata server %s, %s", label,
+                 host->missing_key == DFS_MISSING_CA_KEY
+                     ? "the CA's key is missing, so joins, renewals and backups fail"
+                 : host->missing_key == DFS_MISSING_AUTH_KEY
+                     ? "the key or certificate of dfs-auth is missing, so it cannot start again"
+                     : "the key or certificate of dfs-meta is missing, so it cannot start again");
+    if (host->unreached_member.port != 0 && servers->members_present == servers->members &&
+        saying->meta->now >= servers->members_settle_at)
+        meta_say(saying, META_CHECK_ETCD_PEER_UNREACHABLE, NULL,
+                 "the host of the metadata server %s cannot reach the etcd member at %s, although that is running",
+                 label, dfs_addr_text(&host->unreached_member, addr));
+}
+
+static void check_own_host(const struct meta_saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct meta_server *reported = meta_servers_find(meta->servers, &meta->config.node);
+    const struct dfs_w_host *host = meta_hosts_find(&meta->hosts->record, &meta->config.node);
+    const struct dfs_text name = host != NULL ? host->name : dfs_text_of(meta->config.name);
+    const struct meta_server unnamed = {.told.addr = meta->config.addr};
+    char label[META_SERVER_LABEL_BYTES];
+
+    /* A single server may listen on all addresses, so its name says more. */
+    if (reported == NULL && name.count > 0)
+        (void)snprintf(label, sizeof label, "%.*s", (int)name.count, name.at);
+    else
+        (void)meta_server_label(reported != NULL ? reported : &unnamed, label);
+    check_metadata_disk(saying, label, meta_own_disk_report(meta), true);
+    check_host(saying, label, &meta->config.host);
+}
+
+static void report_unconfirmed(const struct meta_saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    char names[DFS_WORDS_BYTES_MAX / 2] = "";
+    char more[24] = "";
+    uint32_t unnamed = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count && dfs_list_empty(&meta->following->refusals); i++) {
+        const size_t at = strlen(names);
+        char label[META_LABEL_BYTES];
+
+        if (!meta_following_awaits(meta, meta->nodes->by_index[i]))
+            continue;
+        if (at + strlen(meta_node_label(meta, meta->nodes->by_index[i], label)) + sizeof "; missing: " > sizeof names)
+            (void)snprintf(more, sizeof more, " and %u more", ++unnamed);
+        else
+            (void)snprintf(names + at, sizeof names - at, "%s%s", at == 0 ? "; missing: " : ", ", label);
+    }
+    meta_say(saying, META_CHECK_OTHER_JOURNAL, NULL, "%s%s%s", meta_following_trouble(meta), names, more);
+}
+
+void meta_check_metadata(const struct meta_saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const uint32_t refusals = meta_following_refusals(meta);
+
+    if (meta->presence->lost)
+        meta_say(saying, META_CHECK_METADATA_FILES_GONE, NULL, "%s", META_WORDS_FILES_REMOVED);
+    check_own_host(saying);
+    if (meta->unconfirmed)
+        report_unconfirmed(saying);
+    else if (refusals > 0)
+        meta_say(saying, META_CHECK_OTHER_JOURNAL, NULL,
+                 "%u data servers cannot join: they have seen newer metadata than the metadata server has%s", refusals,
+                 meta_following_trouble(meta) != NULL ? "; changes and deletions are blocked" : "");
+    if (!meta->nodes->warm)
+        meta_say(saying, META_CHECK_STARTING, NULL,
+                 "the metadata server has just started and is waiting for %u data servers to rejoin",
+                 meta->nodes->expected);
+    if (meta->safety->safe_mode)
+        meta_say(saying, META_CHECK_SAFE_MODE, NULL,
+                 "many data servers %s: only blocks with a single replica are repaired, and nothing is deleted",
+                 meta->safety->awaits_late ? "have not joined since the metadata server started" : "failed at once");
+}
+
+static void check_etcd_certificate(const struct meta_saying *saying, const struct meta_server *server, uint64_t end_s)
+{
+    const uint64_t wall_s = saying->meta->wall / DFS_SECONDS;
+    char text[META_SERVER_LABEL_BYTES];
+
+    if (end_s == 0 || end_s > wall_s + META_CERTIFICATE_LEFT_S)
+        return;
+    if (end_s <= wall_s)
+        meta_say(saying, META_CHECK_ETCD_CERTIFICATE, NULL,
+                 "the metadata server %s cannot reconnect to etcd because its etcd client certificate has expired",
+                 meta_server_label(server, text));
+    else
+        meta_say(saying, META_CHECK_ETCD_CERTIFICATE, NULL,
+                 "the metadata server %s: its etcd client certificate expires in %llu days",
+                 meta_server_label(server, text), (unsigned long long)((end_s - wall_s) / (24 * 3600)));
+}
+
+static void check_clock(const struct meta_saying *saying, const char *whose, long long skew_s)
+{
+    if (skew_s != 0)
+        meta_say(saying, META_CHECK_CLOCKS_DIFFER, NULL, "%sits clock is %lld s %s that of the metadata leader", whose,
+                 skew_s > 0 ? skew_s : -skew_s, skew_s > 0 ? "ahead of" : "behind");
+}
+
+static void check_running_standby(const struct meta_saying *saying, const struct meta_server *server, const char *label)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct dfs_w_host *host = meta_hosts_find(&meta->hosts->record, &server->id);
+    const struct meta_node *stranded = meta_standby_strands(meta, server);
+    char whose[META_SERVER_LABEL_BYTES + 32];
+    char name[META_LABEL_BYTES];
+
+    (void)snprintf(whose, sizeof whose, "the metadata server %s: ", label);
+    if (meta_standby_misses_datagrams(&meta->servers->probes, server))
+        meta_say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL,
+                 "%sit is running, but its UDP port does not respond, so it could not receive heartbeats", whose);
+    else if (meta_standby_is_unreachable(&meta->servers->probes, server))
+        meta_say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL, "%sit is running, but the leader cannot connect to it",
+                 whose);
+    else if (stranded != NULL)
+        meta_say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL,
+                 "%sit is running, but data server %s cannot connect to it", whose,
+                 meta_node_label(meta, stranded, name));
+    check_host(saying, label, &(struct dfs_meta_host){server->told.missing_key, server->told.unreached_member});
+    if (host == NULL || meta_auth_primary_skew_s(&meta->hello->primary, &host->auth) == 0) /* once for each host */
+        check_clock(saying, whose, meta_server_skew_s(server));
+}
+
+static void check_standby(const struct meta_saying *saying, const struct meta_server *server)
+{
+    const struct dfs_meta *meta = saying->meta;
+    char text[META_SERVER_LABEL_BYTES];
+    char names[META_AGREEMENT_NAMES_BYTES];
+    /* Its report may be older than a recent change. */
+    const bool is_settled =
+        meta->settings->changed_at == 0 || (server->heard_at > meta->settings->changed_at + META_SERVER_SILENCE_NS);
+
+    (void)meta_server_label(server, text);
+    if (!meta_server_is_heard(meta, server) && !meta->servers->is_engine_full) /* nobody can write to a full one */
+        meta_say(saying, META_CHECK_STANDBY_GONE, NULL, "the metadata server %s is not responding", text);
+    if (meta_server_is_heard(meta, server))
+        check_running_standby(saying, server, text);
+    /* A server may be down because of what it reported last. */
+    if (meta_server_is_heard(meta, server) || meta_disk_is_unfit(server->told.disk.state))
+        check_metadata_disk(saying, text, server->told.disk, false);
+    if (is_settled && meta_agreement_differs(&meta->config, server->told.settings, names))
+        meta_say(saying, META_CHECK_SETTINGS_DIFFER, NULL,
+                 "the metadata server %s has different settings than the leader: %s", text, names);
+    check_etcd_certificate(saying, server, server->told.certificate_s);
+}
+
+static void report_absent_members(const struct meta_saying *saying)
+{
+    const struct meta_servers *servers = saying->meta->servers;
+    char names[DFS_WORDS_BYTES_MAX / 3] = "";
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < servers->engine_count && count < sizeof names; i++)
+        if (servers->engine[i].failure[0] != '\0')
+            count += (size_t)snprintf(names + count, sizeof names - count, "%s%.64s",
+                                      count == 0 ? ", but not " : " or ", servers->engine[i].name);
+    meta_say(saying, META_CHECK_JOURNAL_MEMBERS, NULL, "%u of %u etcd members are responding%s; %s",
+             servers->members_present, servers->members, names, servers->absent_words);
+}
+
+static void check_etcd(const struct meta_saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct meta_servers *servers = meta->servers;
+    const struct meta_server *own = meta_servers_find(servers, &meta->config.node);
+    const struct meta_server unreported = {.told.addr = meta->config.addr};
+    const dfs_duration_ns refused_ns = meta_history_refused_for(&servers->history, meta->now);
+
+    if (meta_lead_is_cut_off(meta->lead))
+        meta_say(saying, META_CHECK_JOURNAL_AWAY, NULL,
+                 "the shared journal is unavailable: changes are blocked, and this status may be out of date");
+    else if (servers->members_present < servers->members)
+        report_absent_members(saying);
+    if (servers->is_engine_full || meta->journal->shared.is_full)
+        meta_say(saying, META_CHECK_ETCD_FULL, NULL, META_WORDS_ETCD_FULL ": changes are blocked, and reads may stall");
+    else if (servers->quota_bytes != 0 &&
+             servers->engine_bytes >= servers->quota_bytes / 100 * ETCD_NEARLY_FULL_PERCENT)
+        meta_say(saying, META_CHECK_ETCD_NEARLY_FULL, NULL, "the etcd database uses %.1f MB of its %.1f MB quota",
+                 (double)servers->engine_bytes / 1e6, (double)servers->quota_bytes / 1e6);
+    if (refused_ns >= META_HISTORY_OVERDUE_NS)
+        meta_say(
+            saying, META_CHECK_ETCD_NOT_COMPACTED, NULL,
+            "etcd has not compacted its history for %llu hours, and dfs is not permitted to do so; the etcd database "
+            "will fill up",
+            (unsigned long long)(refused_ns / (3600 * DFS_SECONDS)));
+    check_etcd_certificate(saying, own != NULL ? own : &unreported, servers->certificate_s);
+}
+
+/* A report from before a recovery is far behind this leader's first batch. */
+static void check_lost_data(const struct meta_saying *saying, const struct meta_server *server)
+{
+    char label[META_SERVER_LABEL_BYTES];
+
+    if (server->told.ahead != 0 && server->told.applied >= saying->meta->journal->own &&
+        meta_server_is_heard(saying->meta, server))
+        meta_say(saying, META_CHECK_ETCD_LOST_DATA, NULL, "etcd has lost changes that the metadata server %s has",
+                 meta_server_label(server, label));
+}
+
+static void check_twin(const struct meta_saying *saying, const struct meta_server *server)
+{
+    char label[META_SERVER_LABEL_BYTES];
+    char twin[DFS_HOST_TEXT_BYTES];
+
+    if (server->told.twin.port != 0 && meta_server_is_heard(saying->meta, server))
+        meta_say(saying, META_CHECK_DUPLICATE_SERVER, NULL,
+                 "the metadata server %s has the same identity as the one at %s", meta_server_label(server, label),
+                 dfs_addr_text(&server->told.twin, twin));
+}
+
+/* The metadata servers, and the journal that they share. */
+void meta_check_shared(const struct meta_saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct meta_servers *servers = meta->servers;
+    const uint64_t used = meta_servers_room_used(meta);
+
+    if (meta_lead_is_alone(meta->lead))
+        return;
+    for (uint32_t i = 0; i < servers->count; i++) {
+        if (!dfs_id_equal(&servers->at[i].id, &meta->config.node))
+            check_standby(saying, &servers->at[i]);
+        check_lost_data(saying, &servers->at[i]);
+        check_twin(saying, &servers->at[i]);
+    }
+    check_etcd(saying);
+    if (used >= meta_servers_room(meta) / 2)
+        meta_say(saying, META_CHECK_JOURNAL_FULL, NULL, "the shared journal uses %llu of %llu MB",
+                 (unsigned long long)(used / 1000000), (unsigned long long)(meta_servers_room(meta) / 1000000));
+}
+
+static void check_other_auth(const struct meta_saying *saying, uint32_t index, bool is_probed)
+{
+    const struct meta_hello *hello = saying->meta->hello;
+    const struct meta_auth_other *other = &hello->probe.others[index];
+    const char *defect =
+        meta_auth_primary_defect(saying->meta, &hello->primary, &saying->meta->config.auth_others.at[index].addr);
+    char whose[DFS_HOST_TEXT_BYTES + 16];
+
+    (void)snprintf(whose, sizeof whose, "auth server %s: ", hello->others_trouble[index].host);
+    if (defect != NULL)
+        meta_say(saying, META_CHECK_SECOND_AUTH_AWAY, NULL,
+                 "%s%s; this secondary cannot take over if the primary fails", whose, defect);
+    else if (is_probed && other->failure[0] != '\0')
+        meta_say(saying, META_CHECK_SECOND_AUTH_AWAY, NULL,
+                 "%s%s; this secondary cannot serve logins if the primary fails", whose, other->failure);
+    meta_check_certificate(saying, NULL, whose, other->certificate_s);
+    check_clock(saying, whose,
+                meta_auth_primary_skew_s(&hello->primary, &saying->meta->config.auth_others.at[index].addr));
+}
+
+/* `reason`: why the primary does not work. */
+static void check_primary_auth(const struct meta_saying *saying, const char *reason)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const char *outlook = meta_auth_primary_outlook(meta, &meta->hello->primary);
+    const dfs_time_ns until = meta->hello->logins_until;
+    const unsigned long long minutes = until > meta->now ? (until - meta->now) / (60 * DFS_SECONDS) : 0;
+    char deadline[80] = "";
+
+    if (until != 0)
+        (void)snprintf(deadline, sizeof deadline, "; logins stop in %llu h %llu min (follow_limit)", minutes / 60,
+                       minutes % 60);
+    meta_say(saying, META_CHECK_FIRST_AUTH_AWAY, NULL, "primary auth server %s: %s%s%s%s", meta->hello->trouble.host,
+             reason, deadline, outlook != NULL ? "; " : "", outlook != NULL ? outlook : "");
+}
+
+void meta_check_auth(const struct meta_saying *saying)
+{
+    const char *host = saying->meta->hello->trouble.host;
+    const char *why = meta_hello_auth_away(saying->meta);
+    const char *first = meta_hello_first_auth_away(saying->meta);
+    const char *defect =
+        meta_auth_primary_defect(saying->meta, &saying->meta->hello->primary, &saying->meta->config.auth);
+    const bool is_unreachable = meta_auth_primary_is_unreachable(saying->meta, &saying->meta->hello->primary);
+    char whose[DFS_HOST_TEXT_BYTES + 16] = "auth server: ";
+
+    if (saying->meta->config.auth_others.count > 0 || meta_has_control_hosts(saying->meta))
+        (void)snprintf(whose, sizeof whose, "auth server %s: ", host);
+    if (why != NULL)
+        meta_say(saying, META_CHECK_AUTH_AWAY, NULL, "logins are unavailable: auth server %s: %s", host, why);
+    else if (first != NULL || defect != NULL)
+        check_primary_auth(saying, defect != NULL ? defect : first);
+    else if (meta_auth_primary_is_overdue(saying->meta, &saying->meta->hello->primary))
+        check_primary_auth(saying, "it cannot accept changes");
+    else if (is_unreachable)
+        meta_say(saying, META_CHECK_FIRST_AUTH_UNREACHABLE, NULL,
+                 "%sthe primary is running, but no secondary can reach it", whose);
+    meta_check_certificate(saying, NULL, whose, saying->meta->hello->certificate_s);
+    check_clock(saying, whose, meta_auth_primary_skew_s(&saying->meta->hello->primary, &saying->meta->config.auth));
+    for (uint32_t i = 0; i < saying->meta->config.auth_others.count && !is_unreachable; i++)
+        check_other_auth(saying, i, why == NULL && first == NULL);
+}

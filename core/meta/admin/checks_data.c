@@ -1,0 +1,255 @@
+/* checks_data.c - the checks of blocks and data servers. */
+#include "core/meta/admin/checks_inside.h"
+#include "core/meta/content/put.h"
+#include "core/meta/copies/repair.h"
+#include "core/meta/members/fitness.h"
+#include "core/meta/persist/replication.h"
+#include "core/meta/state/layouts.h"
+
+#include <stdio.h>
+
+/* Lost blocks that one answer looks at, to leave out those of removed files. Further ones count. */
+#define LOST_LOOKS_MAX 16384
+
+#define AFFECTED_BYTES 112
+
+/* A disk is nearly full when less than this part of it can still be used. */
+#define NEARLY_FULL_PART 10
+
+/* Blocks --------------------------------------------------------------------------------------------------- */
+
+uint64_t meta_lost_blocks(const struct dfs_meta *meta)
+{
+    const struct meta_repair *repair = meta->repair;
+    meta_block_no number = repair->queues[META_QUEUE_LOST].first;
+    uint64_t removed = 0;
+
+    for (uint32_t left = LOST_LOOKS_MAX; number != 0 && left > 0; left--) {
+        const struct meta_block *block = meta_blockmap_block(meta->map, number);
+        const struct meta_version *version = dfs_container_of_const(block->file, struct meta_version, file);
+
+        /* A newer version of the file may share the block. */
+        removed += (version->trash != 0 || (version->file.flags & META_FILE_EXPIRING) != 0) &&
+                   meta_layouts_holders(meta->layouts, number) == 0 &&
+                   !meta_rows_pin(&meta->ns->rows, &version->file.id);
+        number = ((const struct meta_queued *)meta_pool_at(&repair->queued, block->queued))->next;
+    }
+    return repair->lost > removed ? repair->lost - removed : 0;
+}
+
+void meta_check_blocks(const struct meta_saying *saying)
+{
+    const struct meta_repair *repair = saying->meta->repair;
+    const uint64_t lost = meta_lost_blocks(saying->meta);
+    const uint32_t unplaced = repair->queues[META_QUEUE_UNPLACED].count;
+
+    if (!saying->meta->nodes->warm)
+        return;
+    if (lost > 0)
+        meta_say(saying, META_CHECK_LOST_BLOCKS, NULL, "%llu blocks have no replica on any available data server",
+                 (unsigned long long)lost);
+    if (saying->meta->map->closed_count > 0)
+        meta_say(saying, META_CHECK_REJECTED_REPLICAS, NULL,
+                 "clients could not decrypt %llu replicas, which were corrupted or tampered with",
+                 (unsigned long long)saying->meta->map->closed_count);
+    if (repair->one_copy > 0)
+        meta_say(saying, META_CHECK_ONE_COPY, NULL, "%llu blocks have only one replica left",
+                 (unsigned long long)repair->one_copy);
+    if (unplaced > 0)
+        meta_say(saying, META_CHECK_FEW_COPIES, NULL,
+                 "%u blocks are under-replicated, and no other data server can accept a replica", unplaced);
+}
+
+/* Writes the subject of a sentence, and its "is" or "are". false: nothing is affected. */
+static bool describe(struct meta_affected affected, char ret_words[AFFECTED_BYTES])
+{
+    const unsigned long long files = affected.files;
+    const unsigned long long old = affected.old_versions;
+    int count = 0;
+
+    if (files > 0)
+        count =
+            snprintf(ret_words, AFFECTED_BYTES, "%llu file%s %s", files, files == 1 ? "" : "s", old > 0 ? "and " : "");
+    if (old > 0)
+        count += snprintf(ret_words + count, AFFECTED_BYTES - (size_t)count,
+                          "%llu version%s in snapshots or the trash ", old, old == 1 ? "" : "s");
+    (void)snprintf(ret_words + count, AFFECTED_BYTES - (size_t)count, "%s", files + old == 1 ? "is" : "are");
+    return files + old > 0;
+}
+
+void meta_check_files(const struct meta_saying *saying)
+{
+    char affected[AFFECTED_BYTES];
+
+    if (describe(meta_unreadable_files(saying->meta), affected))
+        meta_say(saying, META_CHECK_LOST_SECRET, NULL, "%s encrypted with a data secret that was declared lost",
+                 affected);
+    if (describe(meta_low_files(saying->meta), affected))
+        meta_say(saying, META_CHECK_LOW_REPLICATION, NULL, "%s stored with fewer than the cluster's %u replicas",
+                 affected, saying->meta->config.replication);
+}
+
+/* Data servers --------------------------------------------------------------------------------------------- */
+
+static void check_disk(const struct meta_saying *saying, const struct meta_node *node)
+{
+    const struct meta_room *room = &saying->meta->nodes->rooms.at[node->index];
+
+    if (node->store_away)
+        meta_say(saying, META_CHECK_SERVER_DISK, node,
+                 "the data server is running, but its disk is missing or unreadable");
+    else if (node->free_bytes == DFS_ROOM_NONE)
+        meta_say(saying, META_CHECK_SERVER_DISK, node, "the data server's disk rejects writes, and may be failing");
+    else if (node->evidence.disk.inodes == DFS_INODES_NONE)
+        meta_say(saying, META_CHECK_SERVER_FULL, node, "the server's disk has no free inodes; each replica needs one");
+    else if (node->free_bytes == DFS_ROOM_FULL || room->free_bytes == 0)
+        meta_say(saying, META_CHECK_SERVER_FULL, node, "the server's disk is full");
+    else if (room->free_bytes < node->capacity_bytes / NEARLY_FULL_PART)
+        meta_say(saying, META_CHECK_SERVER_NEARLY_FULL, node, "the server's disk is nearly full");
+    else if (node->evidence.disk.inodes == DFS_INODES_FEW)
+        meta_say(saying, META_CHECK_SERVER_NEARLY_FULL, node,
+                 "the server's disk has few free inodes; each replica needs one");
+}
+
+/* The peers at the other end of a server's broken links in one direction. */
+struct broken {
+    uint32_t count;
+    const struct meta_node *first;
+    const char *cause;
+};
+
+static struct broken broken_links(const struct dfs_meta *meta, const struct meta_node *node, bool is_inbound)
+{
+    struct broken broken = {.cause = ""};
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *peer = meta->nodes->by_index[i];
+        const struct meta_link *link = meta_link_broken(meta->nodes, is_inbound ? peer->index : node->index,
+                                                        is_inbound ? node->index : peer->index);
+
+        if (link == NULL || !peer->member.present || broken.count++ > 0)
+            continue;
+        broken.first = peer;
+        broken.cause = link->cause == DFS_TIMEOUT ? "no response" : "the connection fails";
+    }
+    return broken;
+}
+
+static void check_links(const struct meta_saying *saying, const struct meta_node *node)
+{
+    const struct broken in = broken_links(saying->meta, node, true);
+    const struct broken out = broken_links(saying->meta, node, false);
+    const bool is_inbound = in.count >= out.count;
+    const struct broken *broken = is_inbound ? &in : &out;
+    char label[META_LABEL_BYTES];
+    char addr[DFS_HOST_TEXT_BYTES];
+    char more[32] = "";
+
+    if (broken->count == 0) /* the blame ends with the next heartbeat */
+        return;
+    if (broken->count > 1)
+        (void)snprintf(more, sizeof more, " and %u more", broken->count - 1);
+    (void)meta_node_label(saying->meta, broken->first, label);
+    if (is_inbound)
+        meta_say(saying, META_CHECK_SERVER_UNREACHABLE, node,
+                 "the server sends heartbeats, but data server %s%s cannot reach it at %s (%s)", label, more,
+                 dfs_addr_text(&node->addr, addr), broken->cause);
+    else
+        meta_say(saying, META_CHECK_SERVER_UNREACHABLE, node,
+                 "the server sends heartbeats, but cannot reach data server %s at %s%s (%s)", label,
+                 dfs_addr_text(&broken->first->addr, addr), more, broken->cause);
+}
+
+static void check_fitness(const struct meta_saying *saying, const struct meta_node *node)
+{
+    const enum meta_slowness slowness = meta_node_slowness(saying->meta, node);
+
+    if (meta_node_is_unreachable(node))
+        check_links(saying, node);
+    if (meta_node_fails_reads(node))
+        meta_say(saying, META_CHECK_SERVER_READ_ERRORS, node, "the server's disk fails to read many replicas");
+    if (meta_node_hangs(node))
+        meta_say(saying, META_CHECK_SERVER_HUNG, node, "the server's disk takes over %u s for an operation",
+                 node->evidence.disk.sync_ms / 1000);
+    else if (slowness == META_SLOW_DISK)
+        meta_say(saying, META_CHECK_SERVER_SLOW, node,
+                 "the server's disk takes over %u ms to sync, much longer than the others",
+                 node->evidence.disk.sync_ms);
+    else if (slowness == META_SLOW_WRITES && (node->lateness.stores.lasts || node->lateness.sends.lasts))
+        meta_say(saying, META_CHECK_SERVER_SLOW, node,
+                 "this server stores or acknowledges new blocks much more slowly than the others");
+    else if (slowness == META_SLOW_ANSWERS)
+        meta_say(saying, META_CHECK_SERVER_SLOW, node,
+                 "this server takes %llu ms to respond, much longer than the others",
+                 (unsigned long long)(meta_node_answer(saying->meta, node) / DFS_MILLISECONDS));
+}
+
+void meta_check_server(const struct meta_saying *saying, const struct meta_node *node)
+{
+    const struct dfs_meta *meta = saying->meta;
+
+    /* It joins again and again, so its state changes all the time. A host that died after a lost heartbeat looks the
+     * same at first, but then stays silent. */
+    if (node->udp_blocked && !node->forgotten && node->control.peer != NULL &&
+        meta->fair - node->control.peer->heard_at < 2 * meta->config.heartbeat_interval_ns * DFS_REJOIN_INTERVALS_MAX) {
+        meta_say(saying, META_CHECK_UDP_BLOCKED, node, "the server is connected, but its UDP heartbeats do not arrive");
+        return;
+    }
+    if (node->state == DFS_NODE_EVICTED) {
+        /* One that was drained is not missed, and one that has not come since the start is still waited for. */
+        if (!node->forgotten && !node->member.draining && node->gone_ms != 0 && !node->expected)
+            meta_say(saying, META_CHECK_SERVER_GONE, node, "%s", node->gone);
+        return;
+    }
+    if (node->state == DFS_NODE_MAINTENANCE || node->member.leaving)
+        return;
+    if (node->state == DFS_NODE_SUSPECT)
+        meta_say(saying, META_CHECK_SERVER_SILENT, node,
+                 node->control.peer == NULL ? "the server's connection was lost"
+                                            : "the server missed its last heartbeat");
+    check_fitness(saying, node);
+    check_disk(saying, node);
+    meta_check_certificate(saying, node, "", node->control.certificate_s);
+}
+
+/* The cluster ---------------------------------------------------------------------------------------------- */
+
+void meta_check_room(const struct meta_saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct meta_nodes *nodes = meta->nodes;
+    const uint32_t needed = meta_copies_needed((uint8_t)meta->config.ack, meta->config.replication);
+    uint64_t capacity_bytes = 0;
+    uint64_t room_bytes = 0;
+    uint32_t with_room = 0;
+    uint32_t writable = 0;
+    uint32_t reachable = 0;
+
+    for (uint16_t i = 0; i < nodes->count; i++) {
+        if ((meta_room_rights(&nodes->rooms, i) & META_RIGHT_TARGET) == 0)
+            continue;
+        writable += nodes->by_index[i]->free_bytes != DFS_ROOM_NONE;
+        capacity_bytes += nodes->by_index[i]->capacity_bytes;
+        room_bytes += nodes->rooms.at[i].free_bytes;
+        with_room += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes);
+        reachable += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes) && !meta_links_exclude(nodes, i);
+    }
+    if (meta_nodes_present(nodes) == 0)
+        meta_say(saying, META_CHECK_NO_SERVERS, NULL, "no data servers are connected: nothing can be read or stored");
+    else if (meta_nodes_placeable(meta) < needed && nodes->warm)
+        meta_say(saying, META_CHECK_FEW_SERVERS, NULL,
+                 "files cannot be stored: %u data servers accept blocks, but %u are required",
+                 meta_nodes_placeable(meta), needed);
+    else if (writable < needed && nodes->warm)
+        meta_say(saying, META_CHECK_FEW_SERVERS, NULL,
+                 "files cannot be stored: %u data servers have a writable disk, but %u are required", writable, needed);
+    else if (with_room < needed && nodes->warm)
+        meta_say(saying, META_CHECK_CLUSTER_FULL, NULL,
+                 "files cannot be stored: %u data servers have free space, but %u are required", with_room, needed);
+    else if (reachable < needed && needed > 1 && nodes->warm) /* a single replica is not forwarded */
+        meta_say(saying, META_CHECK_FEW_SERVERS, NULL,
+                 "files cannot be stored: %u data servers have free space and are reachable, but %u are required",
+                 reachable, needed);
+    else if (room_bytes < capacity_bytes / NEARLY_FULL_PART)
+        meta_say(saying, META_CHECK_CLUSTER_NEARLY_FULL, NULL, "the cluster's disks are nearly full");
+}

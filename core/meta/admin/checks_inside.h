@@ -1,0 +1,47 @@
+/* checks_inside.h - what the files of checks.h share. */
+#ifndef DFS_CORE_META_ADMIN_CHECKS_INSIDE_H
+#define DFS_CORE_META_ADMIN_CHECKS_INSIDE_H
+
+#include "core/meta/admin/checks.h"
+#include "core/meta/nodes/table.h"
+
+/* A certificate's end is announced so long before. */
+#define META_CERTIFICATE_LEFT_S (UINT64_C(30) * 24 * 3600)
+
+struct meta_saying {
+    const struct dfs_meta *meta;
+    meta_check_say say;
+    void *ctx;
+    uint32_t *labels; /* of data servers so far */
+};
+
+static inline uint32_t meta_nodes_present(const struct meta_nodes *nodes)
+{
+    return nodes->count - nodes->states[DFS_NODE_EVICTED] - nodes->states[DFS_NODE_MAINTENANCE];
+}
+
+/* Reports a failed check. The text begins with the label of `node`, unless that is NULL. */
+__attribute__((format(printf, 4, 5))) void meta_say(const struct meta_saying *saying, enum meta_check_name check,
+                                                    const struct meta_node *node, const char *format, ...);
+/* Of `node`, or of the server that `whose` names. */
+void meta_check_certificate(const struct meta_saying *saying, const struct meta_node *node, const char *whose,
+                            uint64_t end_s);
+
+/* checks_data.c */
+void meta_check_blocks(const struct meta_saying *saying);
+void meta_check_files(const struct meta_saying *saying);
+void meta_check_server(const struct meta_saying *saying, const struct meta_node *node);
+void meta_check_room(const struct meta_saying *saying);
+
+/* checks_control.c */
+void meta_check_metadata(const struct meta_saying *saying);
+void meta_check_shared(const struct meta_saying *saying);
+void meta_check_auth(const struct meta_saying *saying);
+
+/* checks_usage.c */
+void meta_check_backup(const struct meta_saying *saying);
+void meta_check_clients(const struct meta_saying *saying);
+void meta_check_quotas(const struct meta_saying *saying);
+void meta_check_snapshots(const struct meta_saying *saying);
+
+#endif

@@ -1,0 +1,37 @@
+/*
+ * discovery.h - tells clients and data servers where the metadata and auth servers are (CLUSTER_MAP).
+ */
+#ifndef DFS_CORE_META_FAILOVER_DISCOVERY_H
+#define DFS_CORE_META_FAILOVER_DISCOVERY_H
+
+#include "core/env/cluster_map.h"
+#include "core/meta/server/conn.h"
+#include "core/meta/server/server.h"
+
+struct meta_discovery {
+    struct dfs_cluster_map map;
+    bool is_authoritative; /* it was built by a leader that knows the other servers */
+    bool has_changed;      /* in this process, so peers may have an earlier one */
+    uint32_t unsynced;     /* changes of the hosts or settings */
+    dfs_time_ns check_at;  /* the first step from then on builds the map again */
+    /* Where the configured auth servers have responded, in their order; port 0: not yet. */
+    struct dfs_addr auth[DFS_METADATA_MAX];
+    dfs_time_ns invite_at;
+    uint32_t invite_next; /* index of a data server */
+};
+
+/* dfs_free releases meta->discovery. */
+void meta_discovery_init(struct dfs_meta *meta);
+
+/* Sends changes of the map to all peers, and invites absent data servers. It needs no deadline: heartbeats and the
+ * requests to the auth server cause enough steps. */
+void meta_discovery_step(struct dfs_meta *meta);
+
+/* Call after appending a record that may change the map. It is published once that is durable: peers that had revoked
+ * a server because of a lost record would reject it as the next leader. */
+void meta_discovery_on_append(struct dfs_meta *meta);
+
+/* Sends the map at once, unless it is empty or the peer's version lacks the message. */
+void meta_discovery_send(const struct dfs_meta *meta, struct meta_peer *peer);
+
+#endif

@@ -1,0 +1,87 @@
+/* control.h - control hosts, settings, features and backups. See core/wire/schema.h. */
+#ifndef DFS_CORE_WIRE_SCHEMA_CONTROL_H
+#define DFS_CORE_WIRE_SCHEMA_CONTROL_H
+
+#include "core/wire/schema/parts.h"
+
+/* clang-format off */
+
+/* revision: counts the changes. flags: stored for the control agents. is_shared: the journal is in etcd.
+ * ready: a bit for each host whose metadata server responds and has the metadata. auth_edition: as in the journal. */
+#define DFS_FIELDS_M_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U8(NUM, S, reserved)
+#define DFS_FIELDS_M_HOSTS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, revision) DFS_U32(NUM, S, flags) LIST(S, hosts, host, DFS_METADATA_MAX) \
+    LIST(S, revoked, member, DFS_REVOKED_MAX) ID(S, leader) DFS_BOOL(NUM, S, is_shared) DFS_U32(NUM, S, ready) \
+    DFS_U64(NUM, S, auth_edition)
+
+/* Replaces the list if it still has this revision; otherwise PRECONDITION_FAILED. Identities that leave it are
+ * revoked. */
+#define DFS_FIELDS_M_SET_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) DFS_U64(NUM, S, revision) DFS_U32(NUM, S, flags) LIST(S, hosts, host, DFS_METADATA_MAX)
+
+/* OK: `node` is the leader, or the leader is now handing over to it. */
+#define DFS_FIELDS_M_HAND_OVER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, node)
+
+/* The standby `node` returns it with `is_reply`. It has no tag: the nonce ties a reply to its probe. */
+#define DFS_FIELDS_M_STANDBY_PROBE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, node) DFS_U64(NUM, S, nonce) DFS_BOOL(NUM, S, is_reply)
+
+/* user and secret: of a join token, or empty if the sender's certificate authorizes it. A refusal is a STATUS. */
+#define DFS_FIELDS_M_CONTROL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, user, DFS_USER_BYTES_MAX) SECRET(S, secret, DFS_PASSWORD_BYTES_MAX) SECRET(S, json, DFS_CONTROL_BYTES_MAX)
+#define DFS_FIELDS_M_CONTROL_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    SECRET(S, json, DFS_CONTROL_BYTES_MAX)
+#define DFS_FIELDS_M_SETTINGS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U8(NUM, S, reserved)
+
+/* in_file: bit N is set if the leader's configuration file names settings[N], even with the default value. */
+#define DFS_FIELDS_M_SETTINGS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    LIST(S, settings, setting, DFS_SETTINGS_PAGE_MAX) DFS_U64(NUM, S, in_file)
+
+/* is_set 0: the configuration files apply again. */
+#define DFS_FIELDS_M_SET_SETTING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, name, DFS_SETTING_NAME_BYTES_MAX) DFS_BOOL(NUM, S, is_set) DFS_U64(NUM, S, value)
+
+/* enable: DFS_FEATURE_..., which cannot be disabled again; 0 changes nothing. REFUSED: a standby is too old. */
+#define DFS_FIELDS_M_FEATURES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, enable)
+
+/* since_ms: the wall time at which this server became the leader. more: it has forgotten the least recent clients.
+ * clients: those that cannot read extents. mounts, more_mounts: likewise, the newer mounts that do not enforce ACLs. */
+#define DFS_FIELDS_M_FEATURES_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, features) DFS_U64(NUM, S, since_ms) DFS_BOOL(NUM, S, more) \
+    LIST(S, clients, old_client, DFS_OLD_CLIENTS_MAX) \
+    DFS_BOOL(NUM, S, more_mounts) LIST(S, mounts, old_client, DFS_OLD_CLIENTS_MAX)
+
+/*
+ * A backup is the newest checkpoint and the journal after it, read while metadata serves. BACKUP makes a checkpoint and
+ * is answered by BACKUP_FILES when the files are complete. BACKUP_READ reads one of them. Metadata keeps the files
+ * until BACKUP_END, or until it has not heard of `operation` for long.
+ * After a lost connection the client may repeat all three, and gets the same answers. They need mode 'a' on the whole
+ * cluster.
+ */
+/* mark and batch: what a standby that fetches a checkpoint has. Refused (OLDER_JOURNAL) if the journal lacks that. */
+#define DFS_FIELDS_M_BACKUP(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) DFS_U64(NUM, S, mark) DFS_U64(NUM, S, batch)
+
+/* The files contain all that was committed up to `position`, at wall time `taken_ms`. */
+#define DFS_FIELDS_M_BACKUP_FILES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) DFS_U64(NUM, S, position) DFS_U64(NUM, S, taken_ms) LIST(S, files, backup_file, 64)
+#define DFS_FIELDS_M_BACKUP_READ(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, name, DFS_FILE_NAME_BYTES_MAX) DFS_U64(NUM, S, offset)
+
+/* count: bytes of the file from `offset` on. Each item has eight of them, and zeros fill the last item. Fewer than
+ * DFS_BACKUP_PAGE_BYTES mean the end of the file. */
+#define DFS_FIELDS_M_BACKUP_DATA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, offset) NUM(S, count, uint32_t, 4, 0, DFS_BACKUP_PAGE_BYTES) \
+    LIST(S, bytes, bytes_8, DFS_BACKUP_PAGE_BYTES / 8)
+
+/* done: the client has the whole backup on stable storage; it repeats position and time. Answered by STATUS. */
+#define DFS_FIELDS_M_BACKUP_END(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) DFS_BOOL(NUM, S, done) DFS_U64(NUM, S, position) DFS_U64(NUM, S, taken_ms)
+
+/* clang-format on */
+
+#endif
