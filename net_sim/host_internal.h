@@ -170,7 +170,8 @@ struct sim_partition {
     sim_partition_id id;
     bool one_way;
     bool is_firewall;
-    uint64_t hits; /* how often something was stopped by it */
+    size_t mtu_bytes; /* it stops only larger frames; 0: all */
+    uint64_t hits;    /* how often something was stopped by it */
     size_t host_count;
     uint16_t group_of[]; /* by host index: the number of its group from 1; 0: none */
 };

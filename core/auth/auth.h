@@ -94,6 +94,8 @@ enum dfs_auth_command {
     DFS_AUTH_ACCESS_REMOVE, /* key */
     DFS_AUTH_ACCESS_LIST    /* no argument; the answer has user, key and gateway for each key */
 };
+/* A command that bypasses the registry. struct dfs_obstacle: what the daemon has found, for the metadata servers. */
+#define DFS_AUTH_SET_OBSTACLE 100
 struct dfs_auth_user {
     const char *user;
     const char *password;

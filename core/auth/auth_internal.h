@@ -32,6 +32,7 @@ struct dfs_auth {
     struct dfs_auth_follow follow;
     struct dfs_auth_followed followed;
     struct dfs_auth_report report;
+    struct dfs_auth_rehearsal *rehearsal;
     struct dfs_links links;
     struct dfs_list conns; /* the longest silent first */
     size_t conns_count;

@@ -57,7 +57,9 @@ enum dfs_data_command {
     /* clean stop: says LEAVE to metadata, finishes writes, syncs; answered (struct dfs_data_answer) when done */
     DFS_DATA_LEAVE = 1,
     /* the certificate was reloaded: connects to metadata anew, which learns its expiry that way; answered at once */
-    DFS_DATA_RECONNECT
+    DFS_DATA_RECONNECT,
+    /* struct dfs_obstacle: what the daemon has found, for the leader; answered at once */
+    DFS_DATA_SET_OBSTACLE
 };
 struct dfs_data_answer {
     enum dfs_status status;

@@ -38,6 +38,7 @@ struct dfs_data {
     struct data_scrub scrub;
     struct data_unsynced unsynced;
     struct data_condition condition;
+    struct data_rehearsal *rehearsal;
 };
 
 #endif

@@ -361,7 +361,10 @@
     REQUEST(248, RESTORE_FOLDER, restore_folder, V8, "A client restores a directory from the trash.", \
             CHANGED, INTENT, DFS_ONCE, "restore") \
     REQUEST(249, PURGE_FOLDER, purge_folder, V8, "A client permanently deletes a directory in the trash.", \
-            CHANGED, INTENT, DFS_ONCE, "purge")
+            CHANGED, INTENT, DFS_ONCE, "purge") \
+    /* Version 8: rehearsals of a restart */ \
+    MESSAGE(250, ECHO, echo, V8, "A server tests a new connection with a large message, which the peer returns.") \
+    MESSAGE(251, REHEARSED, rehearsed, V8, "A data server reports whether it could restart.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

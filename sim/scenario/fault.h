@@ -239,6 +239,7 @@ struct sim_fault {
     uint32_t groups_count;
     bool one_way;
     bool firewall;     /* PARTITION */
+    int64_t mtu_bytes; /* PARTITION: it stops only larger frames; 0: all */
     int unsynced;      /* enum sim_unsynced */
     int streams;       /* CRASH: 0 depends on the number of hosts, 1 silent, 2 reset */
     uint32_t message;  /* DROP, DUPLICATE, DELAY, FORGE, REPLAY; 0: any (DROP, DUPLICATE, DELAY) */
@@ -256,6 +257,7 @@ struct sim_fault {
     int64_t blocks;    /* BIT_ROT */
     bool checksums;    /* BIT_ROT: they change, too */
     bool undetectable; /* BIT_ROT: they stay right */
+    bool startup;      /* BIT_ROT: it hits what the next start must read */
     int operation;     /* DISK_ERROR: 0 any, else 1 + enum dfs_disk_verb */
     int journal;       /* JOURNAL: enum sim_journal_trouble */
     int log_operation; /* JOURNAL: 0 any, else 1 + enum dfs_log_verb */

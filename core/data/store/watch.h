@@ -23,6 +23,7 @@ struct data_watch {
     bool looking;              /* the marker or a block is being read, or the store that is back is being listed */
     uint32_t failures;         /* consecutive checks that could read nothing */
     uint32_t errors;           /* those of them that ended with an I/O error, and did not just hang */
+    uint32_t bad_markers;      /* consecutive checks that found the marker invalid or unreadable */
     dfs_time_ns failing_since; /* the first of them */
     struct dfs_mark sampled;   /* after the block that a check read last */
     struct data_timer

@@ -155,7 +155,8 @@ static void check_running_standby(const struct meta_saying *saying, const struct
         meta_say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL,
                  "%sit is running, but data server %s cannot connect to it", whose,
                  meta_node_label(meta, stranded, name));
-    check_host(saying, label, &(struct dfs_meta_host){server->told.missing_key, server->told.unreached_member});
+    check_host(saying, label,
+               &(struct dfs_meta_host){server->told.missing_key, server->told.unreached_member, server->obstacle});
     if (host == NULL || meta_auth_primary_skew_s(&meta->hello->primary, &host->auth) == 0) /* once for each host */
         check_clock(saying, whose, meta_server_skew_s(server));
 }

@@ -29,8 +29,9 @@
 
 struct meta_server {
     struct dfs_id id;
-    struct meta_r_told told; /* without its name */
+    struct meta_r_told told; /* without its texts */
     char name[DFS_SERVER_NAME_BYTES_MAX + 1];
+    struct dfs_obstacle obstacle;
     dfs_time_ns heard_at;       /* when `told` was new last; mono */
     uint64_t checkpoint_before; /* the one that it reported before told.checkpoint */
     int64_t skews_s[2];         /* of its clock against this server's, at its last two reports; 0: within the limit */

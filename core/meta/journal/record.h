@@ -321,7 +321,8 @@
  * format: the newest that it reads; 0: it is older than 5. boot: identifies the process. twin: the address of another
  * process with this identity; port 0: none. secret: the name of its newest data secret. is_called: data servers have asked
  * this standby for the leader since its last report. release: see core/wire/release.h.
- * http, auth_http: as in struct dfs_meta_config. wall_s: its clock; 0: not known. The last two: struct dfs_meta_host. */
+ * http, auth_http: as in struct dfs_meta_config. wall_s: its clock; 0: not known.
+ * missing_key, unreached_member: struct dfs_meta_host. echoes: it answers ECHO. The last two: struct dfs_obstacle. */
 #define META_TOLD_SETTINGS_BYTES 80
 #define META_FIELDS_R_TOLD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ADDR(S, addr) DFS_U64(NUM, S, applied) DFS_U64(NUM, S, checkpoint) DFS_U64(NUM, S, count) DFS_U32(NUM, S, nodes) DFS_BOOL(NUM, S, leads) \
@@ -329,7 +330,8 @@
     DFS_U32(NUM, S, format) \
     DFS_U64(NUM, S, boot) ADDR(S, twin) DFS_U32(NUM, S, secret) DFS_BOOL(NUM, S, is_called) \
     TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_U32(NUM, S, release) PART(S, disk, disk) \
-    ADDR(S, http) ADDR(S, auth_http) DFS_U64(NUM, S, wall_s) DFS_U8(NUM, S, missing_key) ADDR(S, unreached_member)
+    ADDR(S, http) ADDR(S, auth_http) DFS_U64(NUM, S, wall_s) DFS_U8(NUM, S, missing_key) ADDR(S, unreached_member) \
+    DFS_BOOL(NUM, S, echoes) DFS_U8(NUM, S, obstacle) TEXT(S, obstacle_words, DFS_OBSTACLE_BYTES_MAX)
 
 /* clang-format on */
 

@@ -121,6 +121,7 @@ struct dfs_meta {
     struct meta_following *following;
     struct meta_space *space;
     struct meta_presence *presence;
+    struct meta_rehearsal *rehearsal;
     struct meta_checkpoint *checkpoint;
     struct meta_boot *boot; /* NULL while serving */
     struct meta_standby *standby;

@@ -30,6 +30,8 @@
 #define DFS_WANTS_KEYS_2 1
 /* The metadata leader asks for AUTH_REPORT instead. Older servers reply with KEYS. */
 #define DFS_WANTS_AUTH_REPORT 2
+/* A server that understands ECHO replies with an empty one. */
+#define DFS_WANTS_ECHO 3
 #define DFS_FIELDS_M_KEYS_GET(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_KEYS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, keys, token_key, DFS_TOKEN_KEYS_MAX)

@@ -111,12 +111,20 @@
     DFS_U64(NUM, S, first) LIST(S, changes, change, DFS_EVENTS_PAGE_MAX)
 
 /* These four have the request id 0. PROBED repeats `node` and `serial`; UNAVAILABLE: the prober could not try.
- * is_standby: `node` is a metadata server, to which the prober only connects. */
+ * is_standby: `node` is a metadata server, to which the prober only connects, unless `echoes` asks for an ECHO.
+ * Port 0 then means the address at which it has joined. TOO_LARGE: the connection opened, but no ECHO returned. */
 #define DFS_FIELDS_M_PROBE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    ID(S, node) ADDR(S, addr) DFS_U64(NUM, S, serial) DFS_BOOL(NUM, S, is_standby)
+    ID(S, node) ADDR(S, addr) DFS_U64(NUM, S, serial) DFS_BOOL(NUM, S, is_standby) DFS_BOOL(NUM, S, echoes)
 #define DFS_FIELDS_M_PROBED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, node) DFS_U64(NUM, S, serial) DFS_STATUS_FIELD(NUM, S, status)
 
+/* The reply has the same padding. That of an auth server also has its struct dfs_obstacle. */
+#define DFS_ECHO_BYTES 16384
+#define DFS_FIELDS_M_ECHO(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    SECRET(S, padding, DFS_ECHO_BYTES) DFS_U8(NUM, S, obstacle) TEXT(S, words, DFS_OBSTACLE_BYTES_MAX)
+/* A struct dfs_obstacle. It has the request id 0, and holds until the next one or the end of the process. */
+#define DFS_FIELDS_M_REHEARSED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U8(NUM, S, obstacle) TEXT(S, words, DFS_OBSTACLE_BYTES_MAX)
 /* Holds until the next one or the next JOIN; at first all fields are 0. inodes: enum dfs_inodes. sync_ms: what even the
  * fastest recent sync took, or how long the disk has hung; 0: it is fast. has_read_errors: in many blocks.
  * has_many_readers: at some time in the last few seconds. */

@@ -3,6 +3,7 @@
 #define DFS_CORE_WIRE_SCHEMA_PARTS_H
 
 #include "core/base/limits.h"
+#include "core/base/obstacle.h"
 #include "core/wire/capability.h"
 
 #include <stdint.h>
