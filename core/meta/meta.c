@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/meta/access/hello.h"
 #include "core/meta/admin/handover.h"
+#include "core/meta/admin/services.h"
 #include "core/meta/content/backup.h"
 #include "core/meta/content/expiry.h"
 #include "core/meta/copies/doubts.h"
@@ -593,6 +594,7 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
         next = dfs_time_min(next, meta_snapshots_step(meta));
         next = dfs_time_min(next, meta_expiry_step(meta));
         next = dfs_time_min(next, meta_backup_step(meta));
+        next = dfs_time_min(next, meta_services_step(meta));
         next = dfs_time_min(next, meta_replication_step(meta));
         next = dfs_time_min(next, meta_members_step(meta));
         next = dfs_time_min(next, meta_standby_probes_step(meta, &meta->servers->probes));

@@ -55,7 +55,8 @@ struct dfs_data_secret {
     X(checkpoint_every, checkpoint_every_bytes, 0) \
     X(checkpoint_copies, checkpoint_copies, 0) \
     X(mount_mode, mount_mode, 0) \
-    X(metrics_access, shares_metrics, 0)
+    X(metrics_access, shares_metrics, 0) \
+    X(trash_when_full, trash_yields, 0)
 
 enum dfs_meta_setting {
     DFS_META_SETTING_data_transport,
@@ -104,6 +105,7 @@ struct dfs_meta_config {
     uint32_t blocks_spread;
     dfs_duration_ns upload_lease_ns;
     dfs_duration_ns trash_keep_ns;
+    bool trash_yields;            /* trash_when_full is "expire" */
     dfs_duration_ns lost_keep_ns; /* in time served: see core/meta/copies/deletion.h */
     dfs_duration_ns repair_grace_ns;
     uint32_t repair_per_source;

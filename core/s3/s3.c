@@ -83,6 +83,9 @@ static void on_command(struct dfs_s3 *s3, uint64_t id, enum dfs_s3_command code,
         s3_janitor_start(s3->janitor);
         s3_probe_start(s3->probe);
         return;
+    case DFS_S3_REPORT:
+        s3_probe_report(s3->probe, argument);
+        return;
     case DFS_S3_REQUEST:
         s3_route(s3_exchange_new(s3, id), argument);
         return;
@@ -160,6 +163,11 @@ const char *dfs_s3_trouble(const struct dfs_s3 *s3, bool *ret_is_final)
     if (s3->keys.own->is_known)
         return s3_probe_is_cut_off(s3->probe) ? "no metadata server responds; see dfs status" : NULL;
     return trouble != NULL && !s3->keys.is_refused ? trouble : s3->keys.trouble;
+}
+
+struct dfs_s3_reporting dfs_s3_reporting(const struct dfs_s3 *s3)
+{
+    return s3_probe_reporting(s3->probe);
 }
 
 void dfs_s3_usage(const struct dfs_s3 *s3, struct dfs_s3_usage *ret_usage)

@@ -70,6 +70,7 @@ enum dfs_s3_command {
     DFS_S3_BODY_END, /* none: the whole body was passed. Every request needs it, and it needs no room */
     DFS_S3_SENT,     /* dfs_s3_bytes, of which only `count` is used: the host has taken so many of the view's bytes */
     DFS_S3_CLOSE,    /* none: the exchange is over, for whatever reason. The host must send it */
+    DFS_S3_REPORT, /* dfs_m_report_service: sends it to the leader, instead of an unanswered one; the ID is not used */
 };
 
 struct dfs_s3_bytes {
@@ -103,6 +104,13 @@ void dfs_s3_view(const struct dfs_s3 *s3, uint64_t id, struct dfs_s3_view *ret_v
 /* NULL: the gateway can serve. Otherwise a sentence that says why not, valid until the next step. *ret_is_final: it
  * will not change by itself, as after a refused login. */
 const char *dfs_s3_trouble(const struct dfs_s3 *s3, bool *ret_is_final);
+
+struct dfs_s3_reporting {
+    bool is_pending;     /* the last DFS_S3_REPORT has no answer yet */
+    bool shares_metrics; /* by the last answer */
+};
+
+struct dfs_s3_reporting dfs_s3_reporting(const struct dfs_s3 *s3);
 
 struct dfs_s3_usage {
     uint32_t exchanges;

@@ -85,6 +85,7 @@ void dfs_setup_meta(const struct dfs_settings *settings, struct dfs_meta_config 
     config->token_cache = (uint32_t)settings->token_cache;
     config->checkpoint_every_bytes = (uint64_t)settings->checkpoint_every_bytes;
     config->mount_mode = (enum dfs_mount_mode)settings->mount_mode;
+    config->trash_yields = settings->trash_when_full != 0;
     config->shares_metrics = settings->metrics_access != 0;
     config->lead_timeout_ns = (dfs_duration_ns)settings->lead_timeout_ns;
     config->checkpoint_copies = (uint32_t)settings->checkpoint_copies;

@@ -364,7 +364,14 @@
             CHANGED, INTENT, DFS_ONCE, "purge") \
     /* Version 8: rehearsals of a restart */ \
     MESSAGE(250, ECHO, echo, V8, "A server tests a new connection with a large message, which the peer returns.") \
-    MESSAGE(251, REHEARSED, rehearsed, V8, "A data server reports whether it could restart.")
+    MESSAGE(251, REHEARSED, rehearsed, V8, "A data server reports whether it could restart.") \
+    /* Version 8: backups, mirrors and gateways in the status */ \
+    REQUEST(259, REPORT_SERVICE, report_service, V8, "A backup, mirror or gateway reports its state.", \
+            SERVICE_NOTED, INTENT, DFS_QUIET | DFS_FROM_STANDBY, "report") \
+    REPLY(260, SERVICE_NOTED, service_noted, V8, "The metadata server has recorded the state of a service.") \
+    REQUEST(261, SERVICES, services, V8, "An operator lists the backups, mirrors and gateways.", \
+            SERVICES_PAGE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "services") \
+    REPLY(262, SERVICES_PAGE, services_page, V8, "A paginated list of backups, mirrors and gateways.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

@@ -56,6 +56,7 @@ extern const struct sim_checker sim_checker_metrics;
 extern const struct sim_checker sim_checker_accounts;
 extern const struct sim_checker sim_checker_commands;
 extern const struct sim_checker sim_checker_quotas;
+extern const struct sim_checker sim_checker_trash;
 extern const struct sim_checker sim_checker_lifecycle;
 extern const struct sim_checker sim_checker_replies;
 extern const struct sim_checker sim_checker_retries;

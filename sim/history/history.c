@@ -296,6 +296,14 @@ static const struct sim_message_hook replies[] = {
     SENT(GET_PLAN), SENT(STAT_DONE), SENT(LIST_PAGE), SENT(FOLDER_PAGE), SENT(OBJECTS_PAGE),
 };
 
+static void on_expiring(void *arg, const struct dfs_meta *meta, const struct meta_early_expiry *expiry)
+{
+    struct sim_history *history = arg;
+
+    if (sim_history_is_leader(history, meta))
+        sim_tell_expiring(history->run, expiry);
+}
+
 struct sim_history *sim_history_new(struct sim_run *run)
 {
     static const struct sim_hooks hooks = {.close = close_history,
@@ -308,8 +316,8 @@ struct sim_history *sim_history_new(struct sim_run *run)
     struct sim_history *history = sim_listeners_add_owned(run, "history", &hooks, sizeof *history);
 
     history->run = run;
-    history->observer = (struct meta_observer){history, on_began, sim_history_on_deciding, sim_history_on_appended,
-                                               sim_history_on_replied};
+    history->observer = (struct meta_observer){
+        history, on_began, sim_history_on_deciding, sim_history_on_appended, sim_history_on_replied, on_expiring};
     history->is_journal_replaced = run->scenario->script[0] != '\0'; /* it changes disks without a fault */
     sim_tree_names_init(&history->names);
     dfs_map_init(&history->decided, 0, sizeof(struct dfs_id), 0);

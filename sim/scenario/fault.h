@@ -208,7 +208,8 @@ struct sim_quota {
     char account[SIM_QUOTA_NAME_BYTES];
     int64_t bytes;
     int64_t files;
-    bool bytes_seen, files_seen;
+    int64_t trash_bytes;
+    bool bytes_seen, files_seen, trash_seen;
 };
 
 /* Of a step or fault that happens again. The reader makes single ones of it. */

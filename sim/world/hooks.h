@@ -15,6 +15,7 @@
 #include "sim/scenario/fault.h"
 
 struct sim_run;
+struct meta_early_expiry;
 struct sim_change;
 struct sim_rollback;
 
@@ -84,6 +85,8 @@ struct sim_hooks {
     /* The history has a new change, or has been rolled back (sim/history/history.h). Both come inside the leader's step. */
     void (*changed)(struct sim_run *run, void *state, const struct sim_change *change);
     void (*rolled_back)(struct sim_run *run, void *state, const struct sim_rollback *rollback);
+    /* The leader is about to expire a version before trash_keep has passed. */
+    void (*expiring)(struct sim_run *run, void *state, const struct meta_early_expiry *expiry);
 
     /* The workload asked an operation; it was answered. Then its status, version, bytes and times are filled. If its
      * client went down, answered_at stays DFS_NEVER and `result`, the client's answer, is NULL. */

@@ -48,7 +48,7 @@ struct sim_listeners {
     struct trace_hearers traces[DFS_TRACE_COUNT];
     struct hearers before_step, after_step, disk_submitted, disk_done, datagram_lost, connection_opened,
         connection_closed, host_changed, metadata_changed, log_happened, asked, answered, called, fault, not_rejoined,
-        changed, rolled_back;
+        changed, rolled_back, expiring;
     struct sim_host *leader; /* of several metadata servers: whose claim is the newest one; NULL: nobody's */
     bool leads;              /* its machine has not ended since */
     bool any_trace;
@@ -91,6 +91,7 @@ void sim_listeners_free(struct sim_listeners *listeners)
         &listeners->not_rejoined,
         &listeners->changed,
         &listeners->rolled_back,
+        &listeners->expiring,
     };
 
     for (size_t i = 0; i < listeners->count; i++) {
@@ -191,6 +192,7 @@ static void add(struct sim_run *run, const struct listener *listener)
     HEAR(not_rejoined);
     HEAR(changed);
     HEAR(rolled_back);
+    HEAR(expiring);
 #undef HEAR
 }
 
@@ -500,6 +502,11 @@ void sim_tell_called(struct sim_run *run, struct sim_host *host, const char *tex
 void sim_tell_changed(struct sim_run *run, const struct sim_change *change)
 {
     TELL(run->listeners, changed, changed, change);
+}
+
+void sim_tell_expiring(struct sim_run *run, const struct meta_early_expiry *expiry)
+{
+    TELL(run->listeners, expiring, expiring, expiry);
 }
 
 void sim_tell_rolled_back(struct sim_run *run, const struct sim_rollback *rollback)

@@ -21,6 +21,7 @@ void sim_listeners_begin(struct sim_run *run);
 void sim_tell_begun(struct sim_run *run);
 void sim_tell_called(struct sim_run *run, struct sim_host *host, const char *text);
 void sim_tell_changed(struct sim_run *run, const struct sim_change *change);
+void sim_tell_expiring(struct sim_run *run, const struct meta_early_expiry *expiry);
 void sim_tell_rolled_back(struct sim_run *run, const struct sim_rollback *rollback);
 void sim_tell_not_rejoined(struct sim_run *run, struct sim_host *host);
 void sim_tell_asked(struct sim_run *run, const struct sim_operation *operation);

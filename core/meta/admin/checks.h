@@ -93,6 +93,11 @@
     X(CLOCKS_DIFFER, "correct the clock that is wrong, and run NTP on all control hosts; logins depend on them") \
     X(OLD_CLIENT, "upgrade the mounts and libdfs programs of that account") \
     X(QUOTA_NEARLY_FULL, "delete files and empty the trash, or raise the limit with dfs quota set") \
+    X(TRASH_EXPIRED_EARLY, "add a disk or raise the account's quota, limit the trash of busy directories with dfs " \
+                           "quota set --trash, or shorten trash_keep") \
+    X(BACKUP_INCOMPLETE, "take a new backup with dfs cluster backup") \
+    X(SERVICE_FAILED, "check its log on that host, and run or start it again; if it is no longer used, run dfs " \
+                      "node forget NAME") \
     X(SCHEDULE_FAILED, "delete snapshots with dfs snapshot delete, or shorten --keep of the directory's schedules") \
     X(SNAPSHOT_LIMIT, "find old snapshots with dfs snapshot list, and delete them") \
     X(NO_BACKUP, "back up the cluster nightly with dfs cluster backup") \

@@ -4,6 +4,7 @@
  * the shared journal is not kept for it any more.
  */
 #include "core/meta/access/audit.h"
+#include "core/meta/admin/services.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/copies/deletion.h"
 #include "core/meta/copies/repair.h"
@@ -106,6 +107,8 @@ struct meta_result meta_on_forget(struct dfs_meta *meta, struct meta_request *re
     intent.appends = META_APPENDS_ALWAYS;
     if (!meta_admit_again(meta, request, &intent))
         return META_ANSWERED;
+    if (body->service.count > 0)
+        return meta_services_forget(meta, request->peer, body->service);
     if (node == NULL || (node->forgotten && (body->revoke == 0 || node->revoked)))
         return meta_status(DFS_NOT_FOUND, "no such data server; see dfs node list");
     why = body->revoke != 0 ? NULL : objection(meta, node, body->force != 0, words);

@@ -42,7 +42,8 @@
     X(checkpoint_copies, config->checkpoint_copies) \
     X(journal_room, meta_allowance_make(config->journal_room_bytes).least_bytes) /* 512MiB was the default */ \
     X(mount_mode, config->mount_mode) \
-    X(metrics_access, config->shares_metrics)
+    X(metrics_access, config->shares_metrics) \
+    X(trash_when_full, config->trash_yields)
 
 static const char *const names[] = {
 #define X(name, value) #name,

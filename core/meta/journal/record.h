@@ -67,8 +67,8 @@
  *   5  sessions, slices, hard links, special files, "user." attributes, stored settings, control hosts and quotas
  *   6  ACLs, other extended attributes, the settings mount_mode and metrics_access, changes of replication, and
  *      snapshots
- *   7  holds, undo and temporary snapshots, postponed expiry, and directories in the trash; only
- *      DFS_FEATURE_FORMAT_7 converts a journal to it
+ *   7  holds, undo and temporary snapshots, postponed expiry, directories in the trash, limits on the trash and
+ *      trash_when_full; only DFS_FEATURE_FORMAT_7 converts a journal to it
  */
 #define META_FORMAT 7
 #define META_FORMAT_7 7
@@ -144,9 +144,16 @@
     DFS_U64(NUM, S, served_ms) DFS_U64(NUM, S, numbers_reserved)
 
 /* The newest backup that a client has finished: when, by the wall clock, and up to which position.
- * host: the metadata server of the control host that took it; zeros: another client. */
+ * host: the metadata server of the control host that took it; zeros: another client.
+ *
+ * The other fields serve the status. They are here, where older readers ignore them, so that every format keeps them.
+ * sequence: no newer version is in the backup; 0: unknown. is_incomplete, reach_ms: as in the part TRASH_STATE.
+ * yielded_ms: the service time of that expiry. service: assigns, or with `forgets` removes, an entry of
+ * state/services.h. */
 #define META_FIELDS_R_BACKUP(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, position) ID(S, host)
+    DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, position) ID(S, host) \
+    DFS_U64(NUM, S, sequence) DFS_BOOL(NUM, S, is_incomplete) DFS_U64(NUM, S, reach_ms) DFS_U64(NUM, S, yielded_ms) \
+    LIST(S, service, service_entry, 1) DFS_BOOL(NUM, S, forgets)
 
 /* Behind the FILE or PLACE that says that a version is in the trash: what metadata had served in all (SERVED) when it went there. Without this record, in
  * journals of format 1, removed_ms decides. is_hidden: it is kept only for the sessions that pin it.
@@ -172,7 +179,7 @@
  * it is there because of what lies in it, and goes with that. number 1, parent 0: the root, of which only the attributes mean something. touched_ns: when
  * a name came or went in the folder `parent`, and in `from` if that is not 0; 0: none did. newest: the highest number that any folder was
  * given. entry: its inode number; 0: the same as `number`. xattrs: see core/wire/xattrs.h.
- * birth: see state/folders.h. The last three: as in struct meta_folder_trash, unless removed_ms is 0 or it is made. */
+ * birth: see state/folders.h. The next three: as in struct meta_folder_trash, unless removed_ms is 0 or it is made. */
 #define META_FIELDS_R_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, number) DFS_U64(NUM, S, parent) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, made) \
     NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns) \
@@ -180,7 +187,8 @@
     DFS_U64(NUM, S, entry) \
     TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) \
     DFS_BOOL(NUM, S, has_quota) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max) DFS_U64(NUM, S, birth) \
-    DFS_U64(NUM, S, removed_ms) DFS_U64(NUM, S, served_ms) DFS_U64(NUM, S, parent_modified_ns)
+    DFS_U64(NUM, S, removed_ms) DFS_U64(NUM, S, served_ms) DFS_U64(NUM, S, parent_modified_ns) \
+    PART(S, trash_limit, trash_limit)
 
 /* The milliseconds to add to changed_s. Older readers ignore them, which only makes a ctime less precise. */
 #define META_CHANGED_MS(NUM, S) NUM(S, changed_ms, uint16_t, 2, 0, 999)

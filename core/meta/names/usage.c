@@ -3,6 +3,7 @@
  */
 #include "core/meta/access/audit.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/persist/apply.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/usage.h"
@@ -43,7 +44,7 @@ static struct meta_result send_account(struct dfs_meta *meta, const struct meta_
         return meta_status(DFS_BAD_REQUEST, INVALID_ACCOUNT);
     const struct dfs_w_quota usage =
         usage_of_account(meta, wanted.count > 0 ? wanted : dfs_text_of(peer->claims.subject));
-    const struct dfs_m_usage_done done = {usage, meta_quota_links(meta, &usage)};
+    const struct dfs_m_usage_done done = {.usage = usage, .links = meta_quota_links(meta, &usage)};
 
     if (!meta_quota_is_visible(peer, &done.usage) && !meta_scope_allows(peer, "a", dfs_text_of("")))
         return meta_denied(meta);
@@ -64,8 +65,10 @@ static struct meta_result send_path(struct dfs_meta *meta, const struct meta_req
 
     if (file.files == 0 && (folder == NULL || (!folder->made && folder->names == 0)))
         return meta_status(DFS_NOT_FOUND, NULL);
-    if (file.files == 0)
+    if (file.files == 0) {
         done.usage = meta_quota_of_folder(meta, folder, text);
+        done.trash_limit = meta_trash_limit(meta_folder_limits(folder));
+    }
     return meta_answer(meta, request, &done);
 }
 
@@ -85,12 +88,20 @@ static bool is_limit(uint8_t is_set, uint64_t limit)
     return is_set == 0 || limit <= INT64_MAX || limit == DFS_UNLIMITED;
 }
 
+static bool limits_trash(const struct dfs_m_set_quota *body)
+{
+    return body->sets_trash != 0 && body->trash_max != DFS_UNLIMITED;
+}
+
 static enum dfs_status refusal(const struct dfs_m_set_quota *body, const struct meta_found *found,
                                const char **ret_words)
 {
     *ret_words = "a limit must be less than 2^63";
     if (!is_limit(body->sets_files, body->files_max) || !is_limit(body->sets_bytes, body->bytes_max) ||
-        !is_limit(body->sets_links, body->links_max))
+        !is_limit(body->sets_links, body->links_max) || !is_limit(body->sets_trash, body->trash_max))
+        return DFS_BAD_REQUEST;
+    *ret_words = "only a directory can have a limit on its trash; an account's size includes its trash";
+    if (body->is_account != 0 && limits_trash(body))
         return DFS_BAD_REQUEST;
     *ret_words = INVALID_ACCOUNT;
     if (body->is_account != 0)
@@ -108,25 +119,29 @@ static enum dfs_status refusal(const struct dfs_m_set_quota *body, const struct 
 static struct meta_limits limits_after(struct meta_limits limits, const struct dfs_m_set_quota *body)
 {
     return (struct meta_limits){.files = body->sets_files != 0 ? body->files_max : limits.files,
-                                .bytes = body->sets_bytes != 0 ? body->bytes_max : limits.bytes};
+                                .bytes = body->sets_bytes != 0 ? body->bytes_max : limits.bytes,
+                                .trash_bytes = body->sets_trash != 0 ? body->trash_max : limits.trash_bytes};
 }
 
 static void audit(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_set_quota *body,
                   struct meta_limits limits, uint64_t links_max)
 {
-    char text[DFS_PATH_BYTES_MAX + 136];
+    char text[DFS_PATH_BYTES_MAX + 176];
     char bytes[32] = "";
     char files[32] = "";
     char links[40] = "";
+    char trash[40] = "";
 
     if (limits.bytes != META_UNLIMITED)
         (void)snprintf(bytes, sizeof bytes, ", %" PRIu64 " bytes", limits.bytes);
     if (limits.files != META_UNLIMITED)
         (void)snprintf(files, sizeof files, ", %" PRIu64 " files", limits.files);
+    if (limits.trash_bytes != META_UNLIMITED)
+        (void)snprintf(trash, sizeof trash, ", %" PRIu64 " bytes of trash", limits.trash_bytes);
     if (links_max != META_UNLIMITED)
         (void)snprintf(links, sizeof links, ", %" PRIu64 " hard links", links_max);
-    (void)snprintf(text, sizeof text, "%s%.*s%s%s%s", body->is_account != 0 ? "account " : "/", (int)body->path.count,
-                   body->path.at, bytes, files, links);
+    (void)snprintf(text, sizeof text, "%s%.*s%s%s%s%s", body->is_account != 0 ? "account " : "/", (int)body->path.count,
+                   body->path.at, bytes, files, links, trash);
     meta_audit(meta, peer, meta_is_limited(limits) || links_max != META_UNLIMITED ? "quota set" : "quota removed", text,
                strlen(text));
 }
@@ -152,6 +167,7 @@ static void limit_directory(struct dfs_meta *meta, const struct meta_peer *peer,
     record.has_quota = meta_is_limited(limits);
     record.files_max = limits.files;
     record.bytes_max = limits.bytes;
+    record.trash_limit = meta_trash_limit(limits);
     record.made |= record.has_quota;
     meta_append(meta, META_RECORD_FOLDER, &record);
     audit(meta, peer, body, limits, META_UNLIMITED);
@@ -178,6 +194,8 @@ struct meta_result meta_on_set_quota(struct dfs_meta *meta, struct meta_request 
 
     if (status != DFS_OK)
         return meta_status(status, words);
+    if (limits_trash(body) && !meta_has_format_7(meta))
+        return meta_status(DFS_REFUSED, META_NEEDS_FORMAT_7);
     meta_append_group(meta);
     meta_append_format(meta, META_FORMAT_SESSIONS);
     if (body->is_account != 0)
@@ -191,7 +209,9 @@ struct meta_result meta_on_quotas(struct dfs_meta *meta, struct meta_request *re
 {
     struct dfs_w_quota quotas[DFS_QUOTAS_PAGE_MAX];
     struct dfs_w_links links[DFS_QUOTAS_PAGE_MAX];
-    struct dfs_m_quotas_page page = {.next = body->after, .quotas = quotas, .links = links};
+    struct dfs_w_trash_limit trash_limits[DFS_QUOTAS_PAGE_MAX];
+    struct dfs_m_quotas_page page = {
+        .next = body->after, .quotas = quotas, .links = links, .trash_limits = trash_limits};
     char *paths = dfs_arena_take(&meta->scratch, DFS_QUOTAS_PAGE_MAX, DFS_PATH_BYTES_MAX);
 
     DFS_ASSERT(paths != NULL);
@@ -208,6 +228,9 @@ struct meta_result meta_on_quotas(struct dfs_meta *meta, struct meta_request *re
         if (quota->is_account != 0)
             *quota = usage_of_account(meta, quota->name);
         links[page.links_count++] = meta_quota_links(meta, quota);
+        trash_limits[page.trash_limits_count++] = meta_trash_limit(
+            quota->is_account != 0 ? META_NO_LIMITS
+                                   : meta_folder_limits(meta_folders_find(&meta->ns->folders, page.next)));
         page.quotas_count++;
     }
     return meta_answer(meta, request, &page);

@@ -14,6 +14,7 @@
 #include "core/meta/persist/trash.h"
 #include "core/meta/state/outcomes.h"
 #include "core/meta/state/properties.h"
+#include "core/meta/state/services.h"
 #include "core/meta/state/trees.h"
 
 #include <string.h>
@@ -48,6 +49,7 @@ static void state_begin(struct dfs_meta *meta)
     meta_outcomes_init(meta->outcomes);
     meta_epochs_init(meta->epochs);
     meta_sessions_init(meta->sessions, meta->ns->paths.seed);
+    meta->services = meta_services_new(meta->ns->paths.seed);
 }
 
 static void state_end(struct dfs_meta *meta)
@@ -65,6 +67,7 @@ static void state_end(struct dfs_meta *meta)
     meta_outcomes_close(meta->outcomes);
     meta_epochs_close(meta->epochs);
     meta_sessions_close(meta->sessions);
+    meta_services_free(meta->services);
     dfs_free(meta->records->staged.extents);
     dfs_free(meta->records->staged_runs.runs);
     *meta->records = (struct meta_records){.format = meta->records->format};
@@ -434,6 +437,28 @@ static void apply_trashed(struct dfs_meta *meta, const struct meta_r_trashed *re
         meta_namespace_due_set(meta->ns, version, meta->now);
 }
 
+static void apply_backup(struct dfs_meta *meta, const struct meta_r_backup *record)
+{
+    struct meta_r_backup *kept = &meta->records->backup;
+
+    if (record->service_count > 0 && record->forgets != 0)
+        meta_services_remove(meta->services, record->service);
+    else if (record->service_count > 0)
+        meta_services_assign(meta->services, record->service);
+    *kept = *record;
+    kept->service = NULL;
+    kept->service_count = 0;
+    kept->forgets = 0;
+}
+
+static struct meta_limits limits_of(const struct meta_r_folder *record)
+{
+    if (record->has_quota == 0)
+        return META_NO_LIMITS;
+    return (struct meta_limits){record->files_max, record->bytes_max,
+                                record->trash_limit.is_limited != 0 ? record->trash_limit.bytes : META_UNLIMITED};
+}
+
 static enum dfs_status apply_attributes(struct dfs_meta *meta, const struct meta_r_attributes *record)
 {
     const struct meta_attributes attributes = {.modified_ns = record->modified_ns,
@@ -508,9 +533,7 @@ static enum dfs_status apply_folder(struct dfs_meta *meta, const struct meta_r_f
                                                           .xattrs_bytes = record->xattrs.count});
     folder->changed_ns = record->changed_ns;
     folder->birth = record->birth;
-    meta_folders_set_limits(folders, folder,
-                            record->has_quota != 0 ? (struct meta_limits){record->files_max, record->bytes_max}
-                                                   : META_NO_LIMITS);
+    meta_folders_set_limits(folders, folder, limits_of(record));
     meta_folders_set_entry(folders, folder, record->entry != 0 ? record->entry : record->number);
     if (record->newest > folders->newest)
         folders->newest = record->newest;
@@ -528,7 +551,7 @@ static enum dfs_status apply_quota(struct dfs_meta *meta, const struct meta_r_qu
         return DFS_BAD_REQUEST;
     struct meta_account *account = meta_accounts_take(&meta->ns->accounts, record->account.at, record->account.count);
 
-    account->limits = (struct meta_limits){record->files_max, record->bytes_max};
+    account->limits = (struct meta_limits){record->files_max, record->bytes_max, META_UNLIMITED};
     account->links_max = record->limits_links != 0 ? record->links_max : META_UNLIMITED;
     return DFS_OK;
 }
@@ -695,7 +718,7 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
         meta->records->rebalance = record->rebalance;
         return DFS_OK;
     case META_RECORD_BACKUP:
-        meta->records->backup = record->backup;
+        apply_backup(meta, &record->backup);
         return DFS_OK;
     case META_RECORD_CHECKPOINT:
     case META_RECORD_CHECKPOINT_END:

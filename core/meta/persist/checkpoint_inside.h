@@ -32,6 +32,7 @@ enum checkpoint_stage {
     STAGE_NODES,
     STAGE_KEY,
     STAGE_QUOTAS,
+    STAGE_SERVICES,
     STAGE_FOLDERS,
     STAGE_PAGES,
     STAGE_VERSIONS,
@@ -73,6 +74,7 @@ struct meta_checkpoint {
     uint64_t epoch; /* as it was at the beginning; another server may take over while the state is written */
     uint64_t mark;  /* the same: it is in the tag of the first batch behind the checkpoint */
     const struct meta_account *account; /* the next one to write */
+    uint64_t service;                   /* the key of the last one that was written */
     size_t epoch_cursor;
     uint32_t node_cursor;
     meta_folder_no folder;        /* the last one that was written */

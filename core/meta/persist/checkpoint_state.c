@@ -19,6 +19,7 @@
 #include "core/meta/state/layouts.h"
 #include "core/meta/state/outcomes.h"
 #include "core/meta/state/properties.h"
+#include "core/meta/state/services.h"
 #include "core/meta/state/trees.h"
 
 #include <stdio.h>
@@ -192,7 +193,7 @@ static void write_quota(struct dfs_meta *meta)
     const struct meta_account *account = meta->checkpoint->account;
 
     if (account == NULL) {
-        meta->checkpoint->stage = STAGE_FOLDERS;
+        meta->checkpoint->stage = STAGE_SERVICES;
         return;
     }
     if (meta_account_is_limited(account))
@@ -200,6 +201,21 @@ static void write_quota(struct dfs_meta *meta)
                   &(struct meta_r_quota){dfs_text_of(account->name), account->limits.files, account->limits.bytes,
                                          account->links_max != META_UNLIMITED, account->links_max});
     meta->checkpoint->account = meta_account_next(account);
+}
+
+static void write_service(struct dfs_meta *meta)
+{
+    struct meta_service *service = meta_services_after(meta->services, meta->checkpoint->service);
+    struct meta_r_backup record = meta->records->backup;
+
+    if (service == NULL) {
+        meta->checkpoint->stage = STAGE_FOLDERS;
+        return;
+    }
+    record.service = &service->entry;
+    record.service_count = 1;
+    piece_put(meta, META_RECORD_BACKUP, &record);
+    meta->checkpoint->service = service->key;
 }
 
 /* A folder that is made after this one was passed is in the journal. */
@@ -502,6 +518,9 @@ void meta_checkpoint_write_piece(struct dfs_meta *meta)
         case STAGE_QUOTAS:
             write_quota(meta);
             break;
+        case STAGE_SERVICES:
+            write_service(meta);
+            break;
         case STAGE_FOLDERS:
             write_folder(meta);
             break;
@@ -548,6 +567,7 @@ void meta_checkpoint_state_begin(struct dfs_meta *meta)
     checkpoint->mark = meta_shared_mark_for(meta->journal, checkpoint->batch, meta->mark);
     checkpoint->epoch_cursor = 0;
     checkpoint->node_cursor = 0;
+    checkpoint->service = 0;
     checkpoint->folder = 0;
     checkpoint->page = 0;
     checkpoint->page_last = meta->trees->newest;

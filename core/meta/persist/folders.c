@@ -24,6 +24,7 @@ void meta_folder_record(const struct meta_namespace *ns, const struct meta_folde
                                          .has_quota = folder->quota != NULL,
                                          .files_max = meta_folder_limits(folder).files,
                                          .bytes_max = meta_folder_limits(folder).bytes,
+                                         .trash_limit = meta_trash_limit(meta_folder_limits(folder)),
                                          .entry = folder->entry != folder->number ? folder->entry : 0};
     if (folder->trash != NULL) {
         ret_record->removed_ms = folder->trash->removed_ms;

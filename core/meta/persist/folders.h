@@ -45,4 +45,11 @@ bool meta_path_inherit(const struct meta_namespace *ns, struct dfs_text path, en
 /* Appends: the folder stays when the last name in it goes. */
 void meta_folder_keep(struct dfs_meta *meta, const struct meta_folder *folder);
 
+static inline struct dfs_w_trash_limit meta_trash_limit(struct meta_limits limits)
+{
+    const bool is_limited = limits.trash_bytes != META_UNLIMITED;
+
+    return (struct dfs_w_trash_limit){is_limited, is_limited ? limits.trash_bytes : 0};
+}
+
 #endif

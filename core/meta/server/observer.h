@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 struct dfs_meta;
+struct meta_early_expiry;
 struct meta_peer;
 
 struct meta_observed {
@@ -30,6 +31,8 @@ struct meta_observer {
     void (*appended)(void *arg, const struct dfs_meta *meta, uint32_t type, const void *record);
     /* A reply is decided. */
     void (*replied)(void *arg, const struct dfs_meta *meta, const struct meta_observed *reply);
+    /* A version is about to leave the trash early (reclaim/reclaim.h). */
+    void (*expiring)(void *arg, const struct dfs_meta *meta, const struct meta_early_expiry *expiry);
 };
 
 #define META_OBSERVE(meta, call, ...) \

@@ -149,6 +149,8 @@ struct dfs_meta {
     struct meta_wake *wake;
     struct meta_hello *hello;
     struct meta_backup *backup;
+    struct meta_reclaim *reclaim;
+    struct meta_services *services;
     struct meta_taking *taking;
     struct meta_commands *commands;
 };

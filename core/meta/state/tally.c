@@ -47,6 +47,8 @@ void meta_tally_version(struct meta_namespace *ns, const struct meta_version *ve
     count_replicas(&ns->by_replicas, version, sign);
     if (account != NULL)
         account->usage.trash_bytes += sign * usage.trash_bytes;
+    if (account != NULL && version->trash != 0 && meta_version_is_public(version))
+        account->trash_files += sign;
 }
 
 void meta_tally_folder(struct meta_namespace *ns, const struct meta_folder *folder, int sign)
@@ -83,8 +85,10 @@ void meta_tally_reset(struct meta_namespace *ns)
     memset(&ns->by_replicas, 0, sizeof ns->by_replicas);
     while ((folder = meta_folders_each(&ns->folders, &no)) != NULL)
         folder->usage = (struct meta_usage){.files = 0};
-    for (struct meta_account *at = meta_accounts_from(&ns->accounts, 0); at != NULL; at = meta_account_next(at))
+    for (struct meta_account *at = meta_accounts_from(&ns->accounts, 0); at != NULL; at = meta_account_next(at)) {
         at->usage.trash_bytes = 0;
+        at->trash_files = 0;
+    }
 }
 
 bool meta_tally_is_sound(const struct meta_namespace *ns)

@@ -118,6 +118,7 @@ struct meta_upload {
     struct meta_vain_copy *vain;
     uint32_t vain_count;
     uint32_t vain_room;
+    dfs_time_ns full_at; /* mono: when its client last reported a full data server */
 
     /* For content/quota.h. */
     const struct meta_account *account;

@@ -30,13 +30,14 @@ struct meta_usage {
 struct meta_limits {
     uint64_t files;
     uint64_t bytes;
+    uint64_t trash_bytes; /* only of a directory */
 };
 
-#define META_NO_LIMITS ((struct meta_limits){META_UNLIMITED, META_UNLIMITED})
+#define META_NO_LIMITS ((struct meta_limits){META_UNLIMITED, META_UNLIMITED, META_UNLIMITED})
 
 static inline bool meta_is_limited(struct meta_limits limits)
 {
-    return limits.files != META_UNLIMITED || limits.bytes != META_UNLIMITED;
+    return limits.files != META_UNLIMITED || limits.bytes != META_UNLIMITED || limits.trash_bytes != META_UNLIMITED;
 }
 
 static inline void meta_usage_add(struct meta_usage *sum, struct meta_usage more, int sign)
@@ -62,6 +63,7 @@ struct meta_account {
     uint64_t key;            /* from the name, so the same on all servers; never the number of a directory */
     struct meta_usage usage; /* bytes: of its blocks, before encryption and replication */
     struct meta_limits limits;
+    int64_t trash_files;              /* its versions that can be restored */
     uint64_t links;                   /* the aliases that it has made */
     uint64_t links_max;               /* or META_UNLIMITED */
     uint64_t refused_at;              /* mono: when its quota last refused a change on this server; 0: never */

@@ -10,6 +10,8 @@ struct s3_probe {
     struct client_timer timer;
     struct s3_call call;
     uint32_t missed; /* intervals since the last answer */
+    struct s3_call report;
+    bool shares_metrics;
 };
 
 static void on_answer(struct s3_call *call, const struct dfs_client_result *result)
@@ -41,6 +43,7 @@ struct s3_probe *s3_probe_new(struct dfs_s3 *s3)
 void s3_probe_free(struct s3_probe *probe)
 {
     s3_call_cancel(&probe->call);
+    s3_call_cancel(&probe->report);
     dfs_client_timer_stop(&probe->timer);
     dfs_free(probe);
 }
@@ -54,4 +57,23 @@ void s3_probe_start(struct s3_probe *probe)
 bool s3_probe_is_cut_off(const struct s3_probe *probe)
 {
     return probe->missed > MISSED_MAX;
+}
+
+static void on_noted(struct s3_call *call, const struct dfs_client_result *result)
+{
+    const struct dfs_m_service_noted *noted = result->message;
+
+    if (result->status == DFS_OK)
+        dfs_container_of(call, struct s3_probe, report)->shares_metrics = noted->shares_metrics != 0;
+}
+
+void s3_probe_report(struct s3_probe *probe, const struct dfs_m_report_service *report)
+{
+    s3_call_cancel(&probe->report);
+    s3_call_start(probe->s3->accounts.own.client, &probe->report, DFS_CLIENT_REPORT_SERVICE, report, on_noted);
+}
+
+struct dfs_s3_reporting s3_probe_reporting(const struct s3_probe *probe)
+{
+    return (struct dfs_s3_reporting){.is_pending = probe->report.id != 0, .shares_metrics = probe->shares_metrics};
 }

@@ -15,4 +15,8 @@ void s3_probe_start(struct s3_probe *probe);
 /* No probe has been answered for longer than a failover takes. */
 bool s3_probe_is_cut_off(const struct s3_probe *probe);
 
+/* DFS_S3_REPORT, and its result. */
+void s3_probe_report(struct s3_probe *probe, const struct dfs_m_report_service *report);
+struct dfs_s3_reporting s3_probe_reporting(const struct s3_probe *probe);
+
 #endif

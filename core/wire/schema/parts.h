@@ -54,6 +54,19 @@ enum dfs_disk_state {
     DFS_DISK_STATE_COUNT
 };
 
+/* A service is a program that works for the cluster as one of its clients. */
+enum dfs_service_kind { DFS_SERVICE_BACKUP, DFS_SERVICE_MIRROR, DFS_SERVICE_GATEWAY, DFS_SERVICE_KINDS };
+/* Only the leader assigns OVERDUE. */
+enum dfs_service_state {
+    DFS_SERVICE_OK,
+    DFS_SERVICE_FAILED,
+    DFS_SERVICE_STOPPED,
+    DFS_SERVICE_OVERDUE,
+    DFS_SERVICE_STATES
+};
+#define DFS_SERVICE_NAME_BYTES_MAX 128
+#define DFS_SERVICES_PAGE_MAX 64
+
 enum dfs_change { DFS_CHANGE_ADDED = 1, DFS_CHANGE_REMOVED, DFS_CHANGE_BAD, DFS_CHANGE_LAST = DFS_CHANGE_BAD };
 /* Why metadata orders the removal of a copy. core/meta/copies/deletion.h has the rules. */
 enum dfs_remove_reason {
@@ -214,6 +227,8 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client) \
     X(DISK, disk) X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
     X(RELEASE_COUNT, release_count) X(LINKS, links) X(FILE_CLASS, file_class) X(DOMAIN, domain) X(INODE, inode) \
+    X(SERVICE_REPORT, service_report) X(SERVICE_ENTRY, service_entry) X(TRASH_LIMIT, trash_limit) \
+    X(TRASH_STATE, trash_state) \
     X(SOURCE, source) X(PAST, past) X(SNAPSHOT, snapshot) X(SCHEDULE, schedule) X(OBJECT, object) \
     X(ORIGIN, origin) X(EXACT, exact) X(DETAILS, details) X(RETENTION, retention) X(DELETION, deletion)
 
@@ -478,6 +493,29 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 #define DFS_FIELDS_QUOTA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, is_account) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, files) DFS_U64(NUM, S, bytes) \
     DFS_U64(NUM, S, trash_bytes) DFS_U64(NUM, S, pending_bytes) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max)
+
+/* The limit on a directory's trash. Zeros: none. */
+#define DFS_FIELDS_TRASH_LIMIT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_BOOL(NUM, S, is_limited) DFS_U64(NUM, S, bytes)
+
+/* bytes: the sizes of the listed versions. yields: trash_when_full is "expire". reach_ms: versions that were removed
+ * up to this time have expired for a write; 0: none within trash_keep. backup_is_incomplete: the newest backup lists
+ * such a version. */
+#define DFS_FIELDS_TRASH_STATE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, bytes) DFS_U64(NUM, S, keep_ms) DFS_BOOL(NUM, S, yields) DFS_U64(NUM, S, reach_ms) \
+    DFS_BOOL(NUM, S, backup_is_incomplete)
+
+/* period_ms: the time between two reports; 0: as before, at first none. restart_error: why a gateway could not
+ * restart. http: as in core/meta/targets.h. */
+#define DFS_FIELDS_SERVICE_REPORT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, kind, uint8_t, 1, 0, DFS_SERVICE_KINDS - 1) TEXT(S, name, DFS_SERVICE_NAME_BYTES_MAX) \
+    NUM(S, state, uint8_t, 1, 0, DFS_SERVICE_STATES - 1) TEXT(S, error, DFS_WORDS_BYTES_MAX) DFS_U32(NUM, S, release) \
+    NUM(S, period_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX) TEXT(S, restart_error, DFS_WORDS_BYTES_MAX) ADDR(S, http)
+
+/* account: empty for a control host. The times are wall times; succeeded_ms 0: never. */
+#define DFS_FIELDS_SERVICE_ENTRY(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    PART(S, report, service_report) TEXT(S, account, DFS_USER_BYTES_MAX) DFS_U64(NUM, S, reported_ms) \
+    DFS_U64(NUM, S, succeeded_ms)
 
 /* The hard links that an account has made, and their limit. Zeros for a directory, and from an older server. */
 #define DFS_FIELDS_LINKS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -27,7 +27,8 @@
 /* A data server that is gone for good leaves the list. force: also if the last copies of blocks may be there.
  * revoke: it may be a member still; it is none from now on, and never again. Answered by CHANGED. */
 #define DFS_FIELDS_M_FORGET(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    ID(S, operation) ID(S, node) DFS_BOOL(NUM, S, force) DFS_BOOL(NUM, S, revoke)
+    ID(S, operation) ID(S, node) DFS_BOOL(NUM, S, force) DFS_BOOL(NUM, S, revoke) \
+    TEXT(S, service, DFS_SERVICE_NAME_BYTES_MAX) /* if not empty, forget this instead of `node` */
 
 /* Begins or ends moving blocks to emptier data servers, or asks how far it is. */
 enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, DFS_REBALANCE_LAST = DFS_REBALANCE_END };

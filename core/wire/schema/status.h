@@ -52,7 +52,8 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
     LIST(S, data_releases, release_count, DFS_RELEASES_MAX) PART(S, disk, disk) \
     LIST(S, metadata_disks, disk, DFS_METADATA_MAX) DFS_U64(NUM, S, unwritable_bytes) DFS_U32(NUM, S, snapshots) \
     DFS_U32(NUM, S, schedules) DFS_U64(NUM, S, snapshot_ms) DFS_U64(NUM, S, retained_bytes) \
-    DFS_U8(NUM, S, backup_kind)
+    DFS_U8(NUM, S, backup_kind) \
+    PART(S, trash, trash_state) DFS_U32(NUM, S, services)
 #define DFS_FIELDS_M_NODES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, after)
 #define DFS_FIELDS_M_NODES_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, nodes, node, 256)
@@ -97,6 +98,19 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
 #define DFS_FIELDS_M_DOMAINS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U32(NUM, S, next)
 #define DFS_FIELDS_M_DOMAINS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, next) LIST(S, servers, domain, DFS_SERVERS_PAGE_MAX)
+
+/* Replaces the sender's entry of this name, which begins with its kind and '@'. shares_metrics: metrics_access is
+ * "network". */
+#define DFS_FIELDS_M_REPORT_SERVICE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    PART(S, report, service_report)
+#define DFS_FIELDS_M_SERVICE_NOTED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_BOOL(NUM, S, shares_metrics)
+
+/* `next` is `after` of the next page; 0: this is the last one. */
+#define DFS_FIELDS_M_SERVICES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, after)
+#define DFS_FIELDS_M_SERVICES_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, next) LIST(S, services, service_entry, DFS_SERVICES_PAGE_MAX)
 
 /* clang-format on */
 

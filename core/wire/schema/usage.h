@@ -15,26 +15,30 @@
 #define DFS_FIELDS_M_SPACE_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, usable_bytes) DFS_U64(NUM, S, files) DFS_BOOL(NUM, S, seals) \
     DFS_BOOL(NUM, S, has_trash) DFS_U64(NUM, S, trash_versions) DFS_U64(NUM, S, trash_bytes) \
-    LIST(S, quotas, quota, 4)
+    LIST(S, quotas, quota, 4) \
+    PART(S, trash, trash_state)
 
 /* is_account: `path` is the name of an account; empty: the sender's. */
 #define DFS_FIELDS_M_USAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_account)
 #define DFS_FIELDS_M_USAGE_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    PART(S, usage, quota) PART(S, links, links)
+    PART(S, usage, quota) PART(S, links, links) \
+    PART(S, trash_limit, trash_limit)
 
 /* Changes the limits that are selected. A quota whose limits are all DFS_UNLIMITED is removed. Only an account
- * can have links_max, which an older server ignores. */
+ * can have links_max, and only a directory trash_max. An older server ignores them. */
 #define DFS_FIELDS_M_SET_QUOTA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_account) \
     DFS_BOOL(NUM, S, sets_files) DFS_U64(NUM, S, files_max) DFS_BOOL(NUM, S, sets_bytes) DFS_U64(NUM, S, bytes_max) \
-    DFS_BOOL(NUM, S, sets_links) DFS_U64(NUM, S, links_max)
+    DFS_BOOL(NUM, S, sets_links) DFS_U64(NUM, S, links_max) \
+    DFS_BOOL(NUM, S, sets_trash) DFS_U64(NUM, S, trash_max)
 
 /* `next` is `after` of the next page; 0: this is the last one. links: one for each quota; none from an older server. */
 #define DFS_FIELDS_M_QUOTAS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, after)
 #define DFS_FIELDS_M_QUOTAS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, next) LIST(S, quotas, quota, DFS_QUOTAS_PAGE_MAX) LIST(S, links, links, DFS_QUOTAS_PAGE_MAX)
+    DFS_U64(NUM, S, next) LIST(S, quotas, quota, DFS_QUOTAS_PAGE_MAX) LIST(S, links, links, DFS_QUOTAS_PAGE_MAX) \
+    LIST(S, trash_limits, trash_limit, DFS_QUOTAS_PAGE_MAX)
 
 /* clang-format on */
 

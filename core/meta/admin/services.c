@@ -1,0 +1,217 @@
+#include "core/meta/admin/services.h"
+
+#include "core/base/escape.h"
+#include "core/meta/access/audit.h"
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/sessions/session.h"
+#include "core/wire/service.h"
+
+#define EXAMINE_NS (2 * DFS_SECONDS)
+
+/* A gateway is overdue after this many periods. A job reports when it ends, and its run may take one period. */
+#define GATEWAY_PERIODS 3
+#define JOB_PERIODS 2
+
+/* Every gateway's account may write here. */
+#define GATEWAY_DIRECTORY ".s3"
+
+static void append(struct dfs_meta *meta, struct dfs_w_service_entry entry, bool forgets)
+{
+    struct meta_r_backup record = meta->records->backup;
+
+    record.service = &entry;
+    record.service_count = 1;
+    record.forgets = forgets;
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_BACKUP, &record);
+}
+
+bool meta_service_fails(const struct dfs_meta *meta, const struct dfs_w_service_entry *entry)
+{
+    const struct dfs_w_service_report *report = &entry->report;
+
+    if (report->state != DFS_SERVICE_FAILED)
+        return report->state == DFS_SERVICE_OVERDUE;
+    /* A backup from any host makes up for one that has no schedule. */
+    return report->period_ms != 0 ||
+           (report->kind == DFS_SERVICE_BACKUP && entry->reported_ms >= meta->records->backup.wall_ms);
+}
+
+/* Overdue services ------------------------------------------------------------------------------------------------- */
+
+static bool is_overdue(const struct dfs_meta *meta, const struct meta_service *service)
+{
+    const struct dfs_w_service_report *report = &service->entry.report;
+    const dfs_duration_ns silent_ns = meta->fair - dfs_time_max(service->heard_at, meta->clients->begun_at);
+
+    if (dfs_service_due_ms(&service->entry) == 0)
+        return false;
+    if (report->kind == DFS_SERVICE_GATEWAY)
+        return silent_ns / DFS_MILLISECONDS > GATEWAY_PERIODS * report->period_ms;
+    return meta->wall / DFS_MILLISECONDS > service->entry.reported_ms + JOB_PERIODS * report->period_ms;
+}
+
+dfs_time_ns meta_services_step(struct dfs_meta *meta)
+{
+    struct meta_services *services = meta->services;
+    const struct meta_service *service;
+
+    if (services->all.count == 0)
+        return DFS_NEVER;
+    if (meta->now < services->examine_at)
+        return services->examine_at;
+    for (uint64_t key = 0; (service = meta_services_after(services, key)) != NULL;) {
+        struct dfs_w_service_entry entry = service->entry;
+
+        key = service->key;
+        if (entry.report.state == DFS_SERVICE_OVERDUE || !is_overdue(meta, service) || !meta_may_append(meta))
+            continue;
+        entry.report.state = DFS_SERVICE_OVERDUE;
+        append(meta, entry, false);
+    }
+    services->examine_at = meta->now + EXAMINE_NS;
+    return services->examine_at;
+}
+
+/* REPORT_SERVICE --------------------------------------------------------------------------------------------------- */
+
+static bool is_printable(struct dfs_text text)
+{
+    for (size_t i = 0, length; i < text.count; i += length) {
+        length = dfs_path_character((const uint8_t *)text.at + i, text.count - i);
+        if (length == 0)
+            return false;
+    }
+    return true;
+}
+
+static bool is_valid(const struct dfs_w_service_report *report)
+{
+    if (report->kind != DFS_SERVICE_GATEWAY && (report->http.port != 0 || report->restart_error.count > 0))
+        return false;
+    return dfs_service_kind_of(report->name) == report->kind && report->state != DFS_SERVICE_OVERDUE &&
+           is_printable(report->name) && is_printable(report->error) && is_printable(report->restart_error);
+}
+
+static bool may_report(const struct meta_peer *peer, enum dfs_service_kind kind)
+{
+    if (peer->kind == META_PEER_STANDBY)
+        return kind == DFS_SERVICE_BACKUP;
+    if (kind == DFS_SERVICE_GATEWAY)
+        return dfs_scope_allows(peer->claims.scope, 'w', GATEWAY_DIRECTORY, strlen(GATEWAY_DIRECTORY));
+    return kind == DFS_SERVICE_MIRROR || dfs_scope_allows(peer->claims.scope, 'a', "", 0);
+}
+
+/* At its limit, an account loses its oldest entry that is neither failing nor expected again. false: it has none. */
+static bool make_room(struct dfs_meta *meta, struct dfs_text account)
+{
+    const struct dfs_w_service_entry *oldest = NULL;
+    const struct meta_service *service;
+    uint32_t count = 0;
+
+    for (uint64_t key = 0; (service = meta_services_after(meta->services, key)) != NULL; key = service->key) {
+        const struct dfs_w_service_entry *entry = &service->entry;
+
+        if (!dfs_text_equal(entry->account, account))
+            continue;
+        count++;
+        if (dfs_service_due_ms(entry) == 0 && !meta_service_fails(meta, entry) &&
+            (oldest == NULL || entry->reported_ms < oldest->reported_ms))
+            oldest = entry;
+    }
+    if (count >= META_SERVICES_PER_ACCOUNT_MAX && oldest != NULL)
+        append(meta, *oldest, true);
+    return count < META_SERVICES_PER_ACCOUNT_MAX || oldest != NULL;
+}
+
+static bool is_heartbeat(const struct dfs_w_service_report *now, const struct dfs_w_service_report *before)
+{
+    return now->kind == DFS_SERVICE_GATEWAY && now->state == before->state && now->release == before->release &&
+           now->period_ms == before->period_ms && dfs_addr_equal(&now->http, &before->http) &&
+           dfs_text_equal(now->error, before->error) && dfs_text_equal(now->restart_error, before->restart_error);
+}
+
+static struct dfs_w_service_entry entry_of(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                           const struct dfs_w_service_report *report)
+{
+    struct dfs_w_service_entry entry = {
+        .report = *report, .account = dfs_text_of(peer->claims.subject), .reported_ms = meta->wall / DFS_MILLISECONDS};
+    const struct meta_service *known = meta_services_find(meta->services, &entry);
+
+    if (report->http.port != 0 && dfs_addr_equal(&report->http, &(struct dfs_addr){.port = report->http.port}))
+        memcpy(entry.report.http.ip, peer->from.ip, sizeof peer->from.ip);
+    if (report->state == DFS_SERVICE_OK)
+        entry.succeeded_ms = entry.reported_ms;
+    else if (known != NULL)
+        entry.succeeded_ms = known->entry.succeeded_ms;
+    if (report->period_ms == 0 && known != NULL) /* a run by hand does not end the schedule */
+        entry.report.period_ms = known->entry.report.period_ms;
+    return entry;
+}
+
+struct meta_intent meta_intent_report_service(struct dfs_m_report_service *body)
+{
+    (void)body;
+    return (struct meta_intent){.appends = META_APPENDS_IF_ABLE};
+}
+
+struct meta_result meta_on_report_service(struct dfs_meta *meta, struct meta_request *request,
+                                          const struct dfs_m_report_service *body)
+{
+    if (!is_valid(&body->report))
+        return meta_status(DFS_BAD_REQUEST, "invalid report: it needs a name such as mirror@HOST, printable texts, and "
+                                            "only the fields of its kind");
+    if (!may_report(request->peer, body->report.kind))
+        return meta_denied(meta);
+    const struct dfs_w_service_entry entry = entry_of(meta, request->peer, &body->report);
+    struct meta_service *service = meta_services_find(meta->services, &entry);
+
+    if (service != NULL && is_heartbeat(&entry.report, &service->entry.report))
+        meta_services_assign(meta->services, &entry);
+    else if (!meta_may_append(meta))
+        return meta_status(DFS_UNAVAILABLE, "the metadata server accepts no changes at present; see dfs status");
+    else if (service != NULL || make_room(meta, entry.account))
+        append(meta, entry, false);
+    else
+        return meta_status(DFS_QUOTA_EXCEEDED, "this account has 256 services, which is the limit; ask an "
+                                               "administrator to remove some with dfs node forget");
+    service = meta_services_find(meta->services, &entry);
+    if (service != NULL) /* unless the journal has failed */
+        service->heard_at = meta->fair;
+    return meta_answer(meta, request, &(struct dfs_m_service_noted){meta->config.shares_metrics});
+}
+
+/* SERVICES and FORGET ---------------------------------------------------------------------------------------------- */
+
+struct meta_result meta_on_services(struct dfs_meta *meta, struct meta_request *request,
+                                    const struct dfs_m_services *body)
+{
+    struct dfs_w_service_entry entries[DFS_SERVICES_PAGE_MAX];
+    struct dfs_m_services_page page = {.next = body->after, .services = entries};
+    const struct meta_service *service;
+
+    while ((service = meta_services_after(meta->services, page.next)) != NULL &&
+           page.services_count < DFS_SERVICES_PAGE_MAX) {
+        entries[page.services_count++] = service->entry;
+        page.next = service->key;
+    }
+    page.next = service != NULL ? page.next : 0;
+    return meta_answer(meta, request, &page);
+}
+
+struct meta_result meta_services_forget(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text name)
+{
+    const size_t count = meta->services->all.count;
+    const struct meta_service *service;
+
+    for (uint64_t key = 0; (service = meta_services_after(meta->services, key)) != NULL;) {
+        key = service->key;
+        if (dfs_text_equal(service->entry.report.name, name))
+            append(meta, service->entry, true);
+    }
+    if (meta->services->all.count == count)
+        return meta_status(DFS_NOT_FOUND, "no such backup, mirror or gateway; see dfs status");
+    meta_audit(meta, peer, "service forgotten", name.at, name.count);
+    return (struct meta_result){.is_applied = true};
+}
