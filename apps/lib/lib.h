@@ -37,6 +37,7 @@ struct dfs {
     const struct dfs_client *client; /* that machine, or the one in it */
     char *stage;                     /* folder */
     uint64_t stage_bytes;
+    struct dfs_id prefer; /* for each download (struct dfs_client_get) */
     bool own_loop;
     pthread_t thread; /* unless own_loop */
     void (*log)(void *ctx, int level, const char *text);

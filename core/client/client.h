@@ -196,6 +196,7 @@ struct dfs_client_get {
     /* This one, wherever it is now, also in the trash; zeros: what is at the path. Older metadata: REFUSED. */
     struct dfs_id file;
     enum dfs_get_use use;
+    struct dfs_id prefer; /* a block that this data server has is read only from there; zeros: none */
 };
 /*
  * Pushes a backup of the metadata (core/wire/backup.h) in ascending order, and always finishes the sink. The sink has

@@ -36,6 +36,7 @@ struct client_get {
     bool ordered;
     bool skips_holes;
     enum dfs_get_use use;
+    struct dfs_id prefer;
     uint64_t version_wanted;   /* 0: the newest */
     struct dfs_id file_wanted; /* zeros: what is at the path */
     uint64_t first;            /* byte of the range */

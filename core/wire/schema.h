@@ -132,8 +132,8 @@
     MESSAGE(70, REMOVE_DONE, remove_done, V1, "A data server reports the outcome of each deletion.") \
     MESSAGE(71, KEYS_UPDATE, keys_update, V1, "The metadata server sends the current keys to a data server.") \
     MESSAGE(72, LEAVE, leave, V1, "A data server announces a clean shutdown.") \
-    MESSAGE(73, VERIFY, verify, V1, "The metadata server orders a replica to be read and verified.") \
-    MESSAGE(74, VERIFY_DONE, verify_done, V1, "A data server reports whether the replica matches its checksum.") \
+    MESSAGE(73, VERIFY, verify, BOTH, "The metadata server orders a replica to be read and verified.") \
+    MESSAGE(74, VERIFY_DONE, verify_done, BOTH, "A data server reports whether the replica matches its checksum.") \
     /* Datagrams */ \
     MESSAGE(80, HEARTBEAT, heartbeat, V1, "A data server reports that it is alive (UDP).") \
     MESSAGE(81, HEARTBEAT_ACK, heartbeat_ack, V1, "Acknowledges a heartbeat (UDP), so that the data server may keep accepting writes.") \
@@ -365,6 +365,15 @@
     /* Version 8: rehearsals of a restart */ \
     MESSAGE(250, ECHO, echo, V8, "A server tests a new connection with a large message, which the peer returns.") \
     MESSAGE(251, REHEARSED, rehearsed, V8, "A data server reports whether it could restart.") \
+    /* Version 8: comparison of replicas */ \
+    EXTENDED(253, VERIFY_2, VERIFY, verify, SUBSET, "The metadata server orders a replica to be verified and hashed.") \
+    EXTENDED(254, VERIFY_DONE_2, VERIFY_DONE, verify_done, SUBSET, "A data server reports the digest of a replica.") \
+    REQUEST(255, DEEP_CHECK, deep_check, V8, "An operator has replicas read from the disks and compared.", \
+            DEEP_CHECKED, INTENT, 0, "deep check of") \
+    REPLY(256, DEEP_CHECKED, deep_checked, V8, "The progress of a deep check.") \
+    REQUEST(257, FINDINGS, findings, V8, "A client lists differing or damaged replicas, or chooses which to keep.", \
+            FINDINGS_PAGE, INTENT, 0, "fsck") \
+    REPLY(258, FINDINGS_PAGE, findings_page, V8, "A paginated list of blocks with differing or damaged replicas.") \
     /* Version 8: backups, mirrors and gateways in the status */ \
     REQUEST(259, REPORT_SERVICE, report_service, V8, "A backup, mirror or gateway reports its state.", \
             SERVICE_NOTED, INTENT, DFS_QUIET | DFS_FROM_STANDBY, "report") \

@@ -252,20 +252,21 @@ struct sim_fault {
     int64_t factor;    /* SLOW, DISK_SLOW, SYNC_SLOW */
     int64_t offset_ns; /* CLOCK */
     int64_t drift_ppm;
-    bool now;          /* ROTATE_KEYS: the old keys end at once */
-    bool inodes;       /* DISK_FULL */
-    int64_t replicas;  /* REPLICATION */
-    int64_t blocks;    /* BIT_ROT */
-    bool checksums;    /* BIT_ROT: they change, too */
-    bool undetectable; /* BIT_ROT: they stay right */
-    bool startup;      /* BIT_ROT: it hits what the next start must read */
-    int operation;     /* DISK_ERROR: 0 any, else 1 + enum dfs_disk_verb */
-    int journal;       /* JOURNAL: enum sim_journal_trouble */
-    int log_operation; /* JOURNAL: 0 any, else 1 + enum dfs_log_verb */
-    int disk;          /* START_ON: enum sim_start_disk */
-    int64_t taken_ns;  /* START_ON, JOURNAL: when the older copy was made, in the scenario's time */
-    bool restored;     /* START_ON: the copy is restored as `dfs meta restore` does */
-    int64_t starts;    /* START_ON: how often the host is started on that disk; 0: once */
+    bool now;                          /* ROTATE_KEYS: the old keys end at once */
+    bool inodes;                       /* DISK_FULL */
+    int64_t replicas;                  /* REPLICATION */
+    int64_t blocks;                    /* BIT_ROT */
+    bool checksums;                    /* BIT_ROT: they change, too */
+    bool undetectable;                 /* BIT_ROT: they stay right */
+    char prefix[SIM_QUOTA_NAME_BYTES]; /* BIT_ROT: only files whose paths begin with it */
+    bool startup;                      /* BIT_ROT: it hits what the next start must read */
+    int operation;                     /* DISK_ERROR: 0 any, else 1 + enum dfs_disk_verb */
+    int journal;                       /* JOURNAL: enum sim_journal_trouble */
+    int log_operation;                 /* JOURNAL: 0 any, else 1 + enum dfs_log_verb */
+    int disk;                          /* START_ON: enum sim_start_disk */
+    int64_t taken_ns;                  /* START_ON, JOURNAL: when the older copy was made, in the scenario's time */
+    bool restored;                     /* START_ON: the copy is restored as `dfs meta restore` does */
+    int64_t starts;                    /* START_ON: how often the host is started on that disk; 0: once */
     /* START_ON: the server whose disk it is; WRONG_ADDRESS: the server whose address is wrong */
     struct sim_host_refs other;
     int found;                  /* WRONG_ADDRESS: enum sim_found */

@@ -320,6 +320,7 @@ struct sim_operator_words {
     int64_t lifecycle;
     int64_t lifecycle_acls;
     int64_t lost_replies_ppb;
+    bool resolve;
     bool shutdown;
 };
 

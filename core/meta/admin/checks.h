@@ -22,6 +22,8 @@
       "dfs replication set N PATH") \
     X(REJECTED_REPLICAS, "wait until dfs replaces the damaged replicas with intact ones; if dfs fsck reports a file " \
                          "as BLOCK_LOST, store it again") \
+    X(REPLICAS_DIFFER, "keep these data servers and their disks; dfs fsck lists the files, and dfs fsck --resolve " \
+                       "PATH helps to find the right replicas") \
     X(NO_SERVERS, "start the data servers; if they cannot join, check their logs") \
     X(FEW_SERVERS, "start the data servers that are down, or add one") \
     X(CLUSTER_FULL, "add a data server or disk, or delete files and empty the trash") \
@@ -60,7 +62,7 @@
                     "forget") \
     X(STANDBY_UNREACHABLE, "open that server's port for TCP and UDP in every firewall, or correct \"advertise\" " \
                            "in its configuration; until then a failover to it interrupts the service") \
-    X(DUPLICATE_SERVER, "stop one of the two processes; every metadata server needs its own certificate") \
+    X(DUPLICATE_SERVER, "stop one of the two processes; every server needs its own certificate") \
     X(ETCD_LOST_DATA, "stop dfs-meta on that host, and run dfs-meta --recover-journal there") \
     X(JOURNAL_AWAY, "start the etcd members that are down; check their logs and the network between them and the " \
                     "metadata servers") \

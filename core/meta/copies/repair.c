@@ -60,6 +60,7 @@ struct view {
     uint32_t wanted;
     uint32_t goal; /* wanted, and one more while the block is moved and its target has no copy */
     uint32_t running;
+    bool is_disputed;
 };
 
 static struct view view_of(const struct meta_repair *repair, meta_block_no number)
@@ -72,6 +73,7 @@ static struct view view_of(const struct meta_repair *repair, meta_block_no numbe
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
         const uint8_t rights = meta_repair_rights_on(repair, copy);
 
+        view.is_disputed |= copy->is_disputed;
         if ((copy->flags & META_COPY_EXCESS) != 0)
             continue;
         if ((copy->flags & META_COPY_BAD) != 0) {
@@ -227,6 +229,7 @@ static void evaluate_missing(struct meta_repair *repair, meta_block_no number, c
     case META_QUEUE_CLEAR:
     case META_QUEUE_EXCESS:
     case META_QUEUE_MOVED:
+    case META_QUEUE_DISPUTED:
     case META_QUEUE_TRIMMING:
         if (urgent || cause == META_REPAIR_NEWS)
             meta_queue_move(repair, number, ready, 0);
@@ -271,6 +274,8 @@ void meta_repair_evaluate(struct meta_repair *repair, meta_block_no number, enum
         trouble_end(repair, number);
         if (view.bad > (may_clear_unread(&view) ? 0 : view.unread))
             meta_queue_move(repair, number, META_QUEUE_CLEAR, 0);
+        else if (view.is_disputed)
+            meta_queue_move(repair, number, META_QUEUE_DISPUTED, 0);
         else if (view.staying - view.doubted <= view.wanted)
             meta_queue_move(repair, number, META_QUEUE_NONE, 0);
         else if (block->queue == META_QUEUE_RUNNING && meta_repair_move_of(repair, number) != NULL)

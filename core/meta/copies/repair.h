@@ -65,6 +65,7 @@
     X(CLEAR, "fully replicated: a corrupt replica will be removed") \
     X(EXCESS, "over-replicated") \
     X(MOVED, "moved to another data server: the old replica will be removed next") \
+    X(DISPUTED, "its replicas differ, so all are kept: see dfs fsck") \
     X(TRIMMING, "over-replicated: verifying replicas before one is removed")
 
 enum meta_queue_name {

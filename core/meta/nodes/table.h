@@ -95,6 +95,7 @@ struct meta_node {
     struct meta_node_removals *removals;
     struct meta_node_verifies *verifies;
     struct meta_node_lost *lost;
+    struct meta_node_duplicate *duplicate; /* NULL until a second process claims its identity */
 };
 
 struct meta_nodes {

@@ -141,6 +141,10 @@ struct dfs_meta {
     struct meta_safety *safety;
     struct meta_removals *removals;
     struct meta_verifies *verifies;
+    struct meta_disputes *disputes;
+    struct meta_comparisons *comparisons;
+    struct meta_drains *drains;
+    struct meta_deep_checks *deep_checks;
     struct meta_doubts *doubts;
     struct meta_unfinished *unfinished;
     struct meta_trims *trims;

@@ -52,6 +52,8 @@ struct meta_copy {
     bool is_confirmed : 1; /* beside stays_closed: its data server has stored the report */
     bool is_set_aside : 1; /* beside stays_closed: it is BAD and UNREAD for that reason alone */
     bool in_review : 1;    /* beside stays_closed: a review of its block is scheduled */
+    bool is_disputed : 1;  /* the replicas of its block differ (copies/disputes.h) */
+    uint8_t drained : 2;   /* enum meta_drained (copies/drains.h) */
 };
 
 /* As many as most blocks have. */

@@ -66,11 +66,13 @@
 
 /* is_primary: the receiver is at `primary`. turn, recorded: as auth_turn and auth_edition in the journal's HOSTS.
  * enforced: at most `recorded`; no managed server serves logins from an older edition.
- * has_wrong_clock: the receiver's tokens and revocations would be misdated, so it must make none. */
+ * has_wrong_clock: the receiver's tokens and revocations would be misdated, so it must make none.
+ * quorum: so many auth servers, including the primary, must store an edition before it is recorded. */
 #define DFS_FIELDS_M_AUTH_ORDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, is_primary) DFS_BOOL(NUM, S, is_managed) DFS_U64(NUM, S, turn) DFS_U64(NUM, S, recorded) \
     DFS_U64(NUM, S, enforced) DFS_BOOL(NUM, S, has_wrong_clock) ADDR(S, primary) \
-    TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX)
+    TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) \
+    DFS_U8(NUM, S, quorum)
 
 /* token: the gateway's own. An empty key asks only for the root. Answered by ACCESS_KEY_DONE. DENIED: the account is no
  * gateway. NOT_FOUND: there is no such key for this gateway. */

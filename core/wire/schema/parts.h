@@ -230,6 +230,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(SERVICE_REPORT, service_report) X(SERVICE_ENTRY, service_entry) X(TRASH_LIMIT, trash_limit) \
     X(TRASH_STATE, trash_state) \
     X(SOURCE, source) X(PAST, past) X(SNAPSHOT, snapshot) X(SCHEDULE, schedule) X(OBJECT, object) \
+    X(HOLDER, holder) X(FINDING, finding) \
     X(ORIGIN, origin) X(EXACT, exact) X(DETAILS, details) X(RETENTION, retention) X(DELETION, deletion)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -566,6 +567,19 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 #define DFS_FIELDS_DELETION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, parent_modified_ns) ID(S, file) ID(S, original) \
     TEXT(S, linked, DFS_PATH_BYTES_MAX)
+
+/* A replica in a FINDING. status: the outcome of reading it. Replicas with the same content have the same group, which
+ * counts from 1; 0: the content is not known. */
+#define DFS_HOLDERS_MAX 32
+#define DFS_FIELDS_HOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, node) DFS_STATUS_FIELD(NUM, S, status) DFS_U8(NUM, S, group)
+/* A block of the version `file`, in which it supplies the bytes from `offset` on. is_old: that version is not current.
+ * kept: the outcome of `keep`. NOT_FOUND: that server has no verified replica. UNAVAILABLE: some replicas are still
+ * being compared. */
+#define DFS_FIELDS_FINDING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, path, DFS_PATH_BYTES_MAX) ID(S, file) DFS_U64(NUM, S, version) DFS_BOOL(NUM, S, is_old) \
+    DFS_U64(NUM, S, offset) DFS_U32(NUM, S, length_bytes) DFS_BOOL(NUM, S, is_sealed) DFS_BOOL(NUM, S, is_disputed) \
+    DFS_STATUS_FIELD(NUM, S, kept) LIST(S, holders, holder, DFS_HOLDERS_MAX)
 
 /* clang-format on */
 

@@ -11,7 +11,8 @@
     TEXT(S, prefix, DFS_PATH_BYTES_MAX) TEXT(S, after, DFS_PATH_BYTES_MAX)
 
 /* paths: the damaged files, and with status OK those that are whole but have misplaced replicas. With `more`, a last
- * entry with status OK only says where the next page begins. */
+ * entry with status OK only says where the next page begins. EXISTS: replicas differ; older clients get
+ * BLOCK_CORRUPT. */
 #define DFS_FIELDS_M_FSCK_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) \
     DFS_U64(NUM, S, files) \
@@ -68,6 +69,47 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
 /* Removes the blocks of one group at once. Answered by CHANGED. */
 #define DFS_FIELDS_M_LOST_REMOVE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) DFS_U64(NUM, S, mark)
+
+/* is_uncached: the replica is read from the disk, even if it is in memory. digest: its SHA-256, with the status OK. */
+#define DFS_DIGEST_BYTES 32
+#define DFS_FIELDS_M_VERIFY_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_FIELDS_M_VERIFY(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_BOOL(NUM, S, is_uncached)
+#define DFS_FIELDS_M_VERIFY_DONE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_FIELDS_M_VERIFY_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) FIXED(S, digest, DFS_DIGEST_BYTES)
+
+/*
+ * Needs mode 'a' on the whole cluster. check: any ID. Each action may be repeated.
+ *
+ *   SELECT  adds the blocks of one page of files, as in FSCK. An empty prefix adds all blocks, including those of old
+ *           versions. The first page creates the check. REFUSED: too many are running.
+ *   RUN     verifies the selected blocks. The reply comes when that is complete, or after a second.
+ *   END     forgets the check, as does a long silence.
+ *
+ * UPLOAD_LOST: the leader does not know the check, so the client must start again.
+ */
+enum dfs_deep_action { DFS_DEEP_SELECT, DFS_DEEP_RUN, DFS_DEEP_END };
+#define DFS_FIELDS_M_DEEP_CHECK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, check) NUM(S, action, uint8_t, 1, 0, DFS_DEEP_END) TEXT(S, prefix, DFS_PATH_BYTES_MAX) \
+    TEXT(S, after, DFS_PATH_BYTES_MAX)
+/* more: the action must be repeated, SELECT with this `after`. bytes: of all replicas of the selected blocks.
+ * verified, corrupt, unverified: count replicas; a block without any counts as one unverified. uncompared: those of the
+ * verified whose servers are too old to report a digest. differing: counts blocks. unlisted: blocks with corrupt or
+ * unverified replicas that FINDINGS omits, because there are too many. */
+#define DFS_FIELDS_M_DEEP_CHECKED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_BOOL(NUM, S, more) TEXT(S, after, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, blocks) DFS_U64(NUM, S, bytes) \
+    DFS_U64(NUM, S, done_bytes) DFS_U64(NUM, S, verified) DFS_U64(NUM, S, corrupt) DFS_U64(NUM, S, unverified) \
+    DFS_U64(NUM, S, uncompared) DFS_U64(NUM, S, differing) DFS_U64(NUM, S, unlisted)
+
+/* Lists the disputed blocks of all versions at `prefix`, in no order. With `check`, it lists what that deep check has
+ * found instead. keep: a data server, or zeros; the replicas that differ from its own are rejected. Both need mode 'a'
+ * on the whole cluster. epoch, next: as in the previous page; zeros at first. A new leader starts from the
+ * beginning. */
+#define DFS_FINDINGS_PAGE_MAX 32
+#define DFS_FIELDS_M_FINDINGS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, prefix, DFS_PATH_BYTES_MAX) ID(S, check) ID(S, keep) DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, next)
+/* next 0: this is the last page. A page may be empty. */
+#define DFS_FIELDS_M_FINDINGS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, next) LIST(S, findings, finding, DFS_FINDINGS_PAGE_MAX)
 
 /* clang-format on */
 

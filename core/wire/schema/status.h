@@ -31,7 +31,9 @@
  * `metadata`.
  * unwritable_bytes: the part of capacity_bytes, beside own_bytes, on disks that accept no writes and so report no
  * free space.
- * snapshot_ms: wall time of the newest snapshot. retained_bytes: the sizes of the versions that only snapshots keep. */
+ * snapshot_ms: wall time of the newest snapshot. retained_bytes: the sizes of the versions that only snapshots keep.
+ * scrubbed, unscrubbed: count the members that have reported a complete scrub, and the others. scrub_oldest_ms: the age
+ * of the oldest such scrub. */
 #define DFS_RELEASES_MAX 16
 enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUSTER }; /* of the newest backup */
 #define DFS_FIELDS_M_HEALTH_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
@@ -53,7 +55,8 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
     LIST(S, metadata_disks, disk, DFS_METADATA_MAX) DFS_U64(NUM, S, unwritable_bytes) DFS_U32(NUM, S, snapshots) \
     DFS_U32(NUM, S, schedules) DFS_U64(NUM, S, snapshot_ms) DFS_U64(NUM, S, retained_bytes) \
     DFS_U8(NUM, S, backup_kind) \
-    PART(S, trash, trash_state) DFS_U32(NUM, S, services)
+    PART(S, trash, trash_state) DFS_U32(NUM, S, services) \
+    DFS_U32(NUM, S, scrubbed) DFS_U32(NUM, S, unscrubbed)
 #define DFS_FIELDS_M_NODES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, after)
 #define DFS_FIELDS_M_NODES_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, nodes, node, 256)
@@ -80,12 +83,15 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
  * that one of them needs.
  * keepers: other servers that keep copies. room_bytes: what those have room for. refusal: why files could not be
  * stored without these servers; empty: they could. nowhere_else: no other server, running or not, has a good copy.
- * orphans: blocks on these servers that only newer metadata knows; the same in each page. */
+ * orphans: blocks on these servers that only newer metadata knows; the same in each page.
+ * Replicas on those of these servers that are drained are `uncompared` until they have been compared with those that
+ * stay, or `incomparable` if that is impossible. disputed: blocks on these servers whose replicas differ. */
 #define DFS_FIELDS_M_WITHOUT_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, next) DFS_U64(NUM, S, blocks) DFS_U64(NUM, S, unreadable) DFS_U64(NUM, S, thin) \
     DFS_U64(NUM, S, thin_bytes) DFS_U32(NUM, S, wanted) DFS_U32(NUM, S, keepers) DFS_U64(NUM, S, room_bytes) \
     DFS_U64(NUM, S, repair_bytes_per_s) TEXT(S, refusal, DFS_WORDS_BYTES_MAX) LIST(S, paths, fsck_path, 16) \
-    DFS_U64(NUM, S, nowhere_else) DFS_U64(NUM, S, orphans)
+    DFS_U64(NUM, S, nowhere_else) DFS_U64(NUM, S, orphans) \
+    DFS_U64(NUM, S, uncompared) DFS_U64(NUM, S, incomparable) DFS_U64(NUM, S, disputed)
 
 /* In all four, `next` is 0 for the first page, and in the reply of the last one. */
 #define DFS_FIELDS_M_CENSUS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U32(NUM, S, next)

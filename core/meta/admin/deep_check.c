@@ -1,0 +1,14 @@
+#include "core/meta/admit/admit.h"
+
+struct meta_intent meta_intent_deep_check(struct dfs_m_deep_check *body)
+{
+    (void)body;
+    return (struct meta_intent){.is_admin = true};
+}
+
+struct meta_result meta_on_deep_check(struct dfs_meta *meta, struct meta_request *request,
+                                      const struct dfs_m_deep_check *body)
+{
+    (void)meta, (void)request, (void)body;
+    return meta_status(DFS_REFUSED, NULL);
+}
