@@ -21,7 +21,7 @@ PURE = ("copies/repair", "copies/repair_choice", "copies/repair_copyings", "copi
         "state/order", "state/outcomes", "state/owners", "state/paths", "state/pool", "state/properties", "state/tally",
         "state/usage", "state/walk", "state/past", "state/rows", "state/snapshots")  # decision files of core/meta
 META = ("journal", "state", "server", "nodes", "persist", "failover", "copies", "members", "access", "tree",
-        "sessions", "snapshots", "admit", "content", "names", "sharing",
+        "sessions", "snapshots", "admit", "content", "reclaim", "names", "sharing",
         "admin")  # folders of core/meta: each uses those before it
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
 FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls")  # of core/files: each uses those before it

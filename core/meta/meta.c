@@ -9,6 +9,7 @@
 #include "core/meta/admin/services.h"
 #include "core/meta/content/backup.h"
 #include "core/meta/content/expiry.h"
+#include "core/meta/content/shortage.h"
 #include "core/meta/copies/doubts.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/removals.h"
@@ -42,6 +43,7 @@
 #include "core/meta/failover/servers.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/failover/standby.h"
+#include "core/meta/reclaim/reclaim.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/recall.h"
@@ -151,6 +153,7 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_members_init(meta);
     meta_hello_init(meta);
     meta_backup_init(meta);
+    meta_shortages_init(meta);
     meta->taking = dfs_alloc_zero(sizeof *meta->taking);
     return meta;
 }
@@ -165,6 +168,7 @@ void dfs_meta_free(struct dfs_meta *meta)
     meta_parked_close(meta);
     meta_boot_close(meta);
     meta_backup_close(meta);
+    meta_reclaim_close(meta);
     meta_hello_close(meta);
     meta_members_close(meta);
     meta_nodes_close(meta); /* before the modules that have parts of its records */
@@ -592,6 +596,7 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
         meta_leases_step(meta);
         next = dfs_time_min(next, meta_schedules_step(meta));
         next = dfs_time_min(next, meta_snapshots_step(meta));
+        next = dfs_time_min(next, meta_reclaim_step(meta));
         next = dfs_time_min(next, meta_expiry_step(meta));
         next = dfs_time_min(next, meta_backup_step(meta));
         next = dfs_time_min(next, meta_services_step(meta));

@@ -1,5 +1,7 @@
 #include "core/wire/service.h"
 
+#include "core/base/escape.h"
+
 #include <string.h>
 
 const char *dfs_service_kind_name(enum dfs_service_kind kind)
@@ -33,4 +35,13 @@ uint64_t dfs_service_due_ms(const struct dfs_w_service_entry *entry)
     const struct dfs_w_service_report *report = &entry->report;
 
     return report->period_ms == 0 || report->state == DFS_SERVICE_STOPPED ? 0 : entry->reported_ms + report->period_ms;
+}
+
+uint32_t dfs_printable_bytes(struct dfs_text text)
+{
+    uint32_t count = 0;
+
+    for (size_t length = 1; count < text.count && length > 0; count += (uint32_t)length)
+        length = dfs_path_character((const uint8_t *)text.at + count, text.count - count);
+    return count;
 }

@@ -13,4 +13,7 @@ enum dfs_service_kind dfs_service_kind_of(struct dfs_text name);
 /* The wall time at which the next report is expected; 0: none is. */
 uint64_t dfs_service_due_ms(const struct dfs_w_service_entry *entry);
 
+/* The length of the text up to its first control character or invalid UTF-8. */
+uint32_t dfs_printable_bytes(struct dfs_text text);
+
 #endif

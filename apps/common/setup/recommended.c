@@ -27,6 +27,13 @@ const struct dfs_recommendation dfs_recommendations[] = {
         .prepare = "upgrade metadata servers to 0.5 or later",
         .risk = "cannot be undone, and metadata servers cannot return to 0.4",
     },
+    {
+        .name = "trash_when_full",
+        .value = "expire",
+        .effect = "the trash makes room when disks or an account's quota fill up, and thins out overwritten versions",
+        .prepare = "enable format7",
+        .risk = "deleted files, and files of the last backup, can expire before trash_keep has passed",
+    },
 };
 
 const size_t dfs_recommendations_count = sizeof dfs_recommendations / sizeof dfs_recommendations[0];

@@ -70,6 +70,8 @@ const char *meta_check_public_words(enum meta_check_name check, const char *word
 {
     if (check == META_CHECK_OLD_CLIENT)
         return "mounts are using file locks, but an account writes files with an older client that ignores locks";
+    if (check == META_CHECK_SERVICE_FAILED)
+        return "a backup, mirror or gateway has failed or is overdue; dfs status has the reason";
     if (check == META_CHECK_QUOTA_NEARLY_FULL)
         return "a directory or an account has used most or all of its quota";
     return words;
@@ -89,6 +91,8 @@ void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
     meta_check_auth(&saying);
     meta_check_clients(&saying);
     meta_check_quotas(&saying);
+    meta_check_trash(&saying);
+    meta_check_services(&saying);
     meta_check_snapshots(&saying);
     meta_check_files(&saying);
     /* After those: an answer has room for a limited number of checks. */

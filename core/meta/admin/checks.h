@@ -27,7 +27,7 @@
     X(NO_SERVERS, "start the data servers; if they cannot join, check their logs") \
     X(FEW_SERVERS, "start the data servers that are down, or add one") \
     X(CLUSTER_FULL, "add a data server or disk, or delete files and empty the trash") \
-    X(CLUSTER_NEARLY_FULL, "add a data server or disk, or delete files") \
+    X(CLUSTER_NEARLY_FULL, "add a data server or disk, or delete files and empty the trash; dfs df shows its size") \
     X(SERVER_FULL, "free some space on the server's disk, or run dfs rebalance to move blocks to emptier data " \
                    "servers") \
     X(SERVER_NEARLY_FULL, "free some space on the server's disk, or run dfs rebalance to move blocks to emptier " \

@@ -39,6 +39,8 @@ void meta_check_shared(const struct meta_saying *saying);
 void meta_check_auth(const struct meta_saying *saying);
 
 /* checks_usage.c */
+void meta_check_trash(const struct meta_saying *saying);
+void meta_check_services(const struct meta_saying *saying);
 void meta_check_backup(const struct meta_saying *saying);
 void meta_check_clients(const struct meta_saying *saying);
 void meta_check_quotas(const struct meta_saying *saying);

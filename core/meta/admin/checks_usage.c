@@ -1,10 +1,15 @@
-/* checks_usage.c - the checks of backups, clients, quotas and snapshots. */
+/* checks_usage.c - the checks of the trash, services, backups, clients, quotas and snapshots. */
 #include "core/meta/admin/checks_inside.h"
+#include "core/meta/admin/services.h"
+#include "core/meta/content/shortage.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/snapshots/take.h"
 #include "core/meta/tree/usage.h"
+#include "core/wire/service.h"
+
+#include <stdio.h>
 
 /* A cluster has time for its first backup, and for the next ones. */
 #define FIRST_BACKUP_MS (UINT64_C(24) * 3600 * 1000)
@@ -14,6 +19,63 @@
 
 /* A write by an old client, or a lock request, counts as recent for this long. */
 #define OLD_CLIENT_NS (600 * DFS_SECONDS)
+
+/* A cluster that stays too small keeps raising TRASH_EXPIRED_EARLY; a single incident does for this long. */
+#define YIELDED_MS (UINT64_C(3600) * 1000)
+
+void meta_check_trash(const struct meta_saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct dfs_w_trash_state trash = meta_trash_state(meta);
+
+    if (trash.reach_ms != 0 && meta_served_ms(meta) < meta->records->backup.yielded_ms + YIELDED_MS)
+        meta_say(saying, META_CHECK_TRASH_EXPIRED_EARLY, NULL,
+                 "within the last hour, deleted or replaced files left the trash early, because the disks or an "
+                 "account's quota had no space for a write");
+    if (trash.backup_is_incomplete != 0)
+        meta_say(saying, META_CHECK_BACKUP_INCOMPLETE, NULL,
+                 "the last backup lists files that have since left the trash early, and could not be read after a "
+                 "restore");
+}
+
+/* One line for each kind, so that no account can fill the list of checks. */
+static void check_services_of(const struct meta_saying *saying, enum dfs_service_kind kind, enum meta_check_name check)
+{
+    const struct dfs_w_service_report *first = NULL;
+    const struct meta_service *at;
+    uint32_t count = 0;
+    char more[32] = "";
+
+    for (uint64_t key = 0; (at = meta_services_after(saying->meta->services, key)) != NULL; key = at->key) {
+        const struct dfs_w_service_report *report = &at->entry.report;
+        const bool fails = check == META_CHECK_SERVICE_FAILED
+                               ? meta_service_fails(saying->meta, &at->entry)
+                               : report->restart_error.count > 0 && report->state == DFS_SERVICE_OK;
+
+        if (report->kind == kind && fails && count++ == 0)
+            first = report;
+    }
+    if (first == NULL)
+        return;
+    const struct dfs_text why = check == META_CHECK_SERVICE_FAILED ? first->error : first->restart_error;
+    const char *verb = check != META_CHECK_SERVICE_FAILED    ? "could not restart"
+                       : first->state != DFS_SERVICE_OVERDUE ? "has failed"
+                       : kind == DFS_SERVICE_GATEWAY         ? "is not responding"
+                                                             : "is overdue";
+    char words[DFS_WORDS_BYTES_MAX];
+
+    if (count > 1)
+        (void)snprintf(more, sizeof more, " (and %u more)", count - 1);
+    (void)snprintf(words, sizeof words, "%s%s %s%s%s", first->name.at, more, verb, why.count > 0 ? ": " : "", why.at);
+    meta_say(saying, check, NULL, "%.*s", (int)dfs_printable_bytes(dfs_text_of(words)), words);
+}
+
+void meta_check_services(const struct meta_saying *saying)
+{
+    for (enum dfs_service_kind kind = 0; kind < DFS_SERVICE_KINDS; kind++)
+        check_services_of(saying, kind, META_CHECK_SERVICE_FAILED);
+    check_services_of(saying, DFS_SERVICE_GATEWAY, META_CHECK_CANNOT_RESTART);
+}
 
 void meta_check_backup(const struct meta_saying *saying)
 {

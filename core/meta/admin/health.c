@@ -6,6 +6,7 @@
 #include "core/meta/access/releases.h"
 #include "core/meta/admin/checks.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/shortage.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
@@ -21,6 +22,7 @@
 #include "core/meta/failover/servers.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/state/services.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -513,6 +515,8 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
         .backup_ms = meta->records->backup.wall_ms,
         .backup_kind = (uint8_t)backup_kind(&meta->records->backup),
         .notes = said,
+        .trash = meta_trash_state(meta),
+        .services = (uint32_t)meta->services->all.count,
         .checked = true,
         .checks = found.at,
     };

@@ -1,6 +1,5 @@
 #include "core/meta/admin/services.h"
 
-#include "core/base/escape.h"
 #include "core/meta/access/audit.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
@@ -78,12 +77,7 @@ dfs_time_ns meta_services_step(struct dfs_meta *meta)
 
 static bool is_printable(struct dfs_text text)
 {
-    for (size_t i = 0, length; i < text.count; i += length) {
-        length = dfs_path_character((const uint8_t *)text.at + i, text.count - i);
-        if (length == 0)
-            return false;
-    }
-    return true;
+    return dfs_printable_bytes(text) == text.count;
 }
 
 static bool is_valid(const struct dfs_w_service_report *report)

@@ -23,12 +23,13 @@ struct question {
 };
 
 struct meta_backup {
-    struct dfs_id operation; /* zero: no client takes a backup */
-    dfs_time_ns heard_at;    /* fair */
-    bool pinned;             /* the checkpoint stands, and is kept */
-    bool whole;              /* and so does the journal after it */
-    bool is_kept;            /* an operator takes it, not a standby */
-    uint64_t serial_last;    /* versions up to this one may be in such a backup */
+    struct dfs_id operation;    /* zero: no client takes a backup */
+    dfs_time_ns heard_at;       /* fair */
+    bool pinned;                /* the checkpoint stands, and is kept */
+    bool whole;                 /* and so does the journal after it */
+    bool is_kept;               /* an operator takes it, not a standby */
+    uint64_t serial_last;       /* versions up to this one may be in such a backup */
+    struct meta_r_backup begun; /* the last such backup, until its client ends it; wall_ms 0: none */
     struct meta_checkpoint_pin files;
     uint64_t first;     /* with a shared journal: the batch that follows the checkpoint */
     uint64_t exporting; /* the first batch of the export that runs, perhaps for a backup before this one */
@@ -124,7 +125,7 @@ static void complete(struct dfs_meta *meta)
 {
     meta->backup->whole = true;
     if (meta->backup->is_kept)
-        meta->backup->serial_last = meta->ns->sequence;
+        meta->backup->serial_last = meta->backup->begun.sequence = meta->ns->sequence;
     answer_files(meta);
 }
 
@@ -134,6 +135,31 @@ bool meta_backup_may_have(const struct dfs_meta *meta, uint64_t serial)
 
     return (backup->is_kept && !backup->whole) || serial <= backup->serial_last ||
            serial <= meta->clients->serial_before;
+}
+
+static bool lists(const struct dfs_meta *meta, const struct meta_r_backup *backup, const struct meta_version *version)
+{
+    const bool existed =
+        backup->sequence != 0 ? version->serial <= backup->sequence : version->created_ms <= backup->wall_ms;
+
+    return backup->wall_ms != 0 && existed && meta_version_removed_ms(meta->ns, version) >= backup->wall_ms;
+}
+
+bool meta_backup_needs(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    return lists(meta, &meta->records->backup, version) || lists(meta, &meta->backup->begun, version);
+}
+
+void meta_backup_note_expiry(struct dfs_meta *meta, const struct meta_version *version)
+{
+    struct meta_r_backup record = meta->records->backup;
+
+    meta->backup->begun.is_incomplete |= lists(meta, &meta->backup->begun, version);
+    record.is_incomplete |= lists(meta, &record, version);
+    record.reach_ms = dfs_time_max(record.reach_ms, meta_version_removed_ms(meta->ns, version));
+    record.yielded_ms = meta_served_ms(meta);
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_BACKUP, &record);
 }
 
 /* When an export still runs for an earlier backup, this one begins at its end. */
@@ -161,6 +187,8 @@ void meta_backup_on_checkpoint(struct dfs_meta *meta, enum dfs_status status)
     backup->pinned = true;
     backup->position = meta_journal_position(meta->journal);
     backup->taken_ms = meta->wall / DFS_MILLISECONDS;
+    if (backup->is_kept)
+        backup->begun = (struct meta_r_backup){.wall_ms = backup->taken_ms, .sequence = UINT64_MAX};
     backup->heard_at = meta->fair;
     if (!meta_journal_is_shared(meta->journal)) {
         complete(meta);
@@ -327,8 +355,18 @@ struct meta_intent meta_intent_backup_end(struct dfs_m_backup_end *body)
 struct meta_result meta_on_backup_end(struct dfs_meta *meta, struct meta_request *request,
                                       const struct dfs_m_backup_end *end)
 {
-    struct meta_r_backup record = {.wall_ms = end->taken_ms, .position = end->position};
+    struct meta_r_backup *begun = &meta->backup->begun;
+    const struct meta_r_backup *last = &meta->records->backup;
+    const bool is_known = begun->wall_ms == end->taken_ms; /* otherwise it may come from an earlier leader */
+    struct meta_r_backup record = {.wall_ms = end->taken_ms,
+                                   .position = end->position,
+                                   .sequence = is_known ? begun->sequence : meta->ns->sequence,
+                                   .is_incomplete = is_known ? begun->is_incomplete : last->reach_ms >= end->taken_ms,
+                                   .reach_ms = last->reach_ms,
+                                   .yielded_ms = last->yielded_ms};
 
+    if (is_known)
+        begun->wall_ms = 0;
     if (request->peer->kind == META_PEER_STANDBY)
         record.host = request->peer->link.peer.node;
     if (dfs_id_equal(&meta->backup->operation, &end->operation))

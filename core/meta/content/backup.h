@@ -8,6 +8,7 @@
 #define DFS_CORE_META_CONTENT_BACKUP_H
 
 #include "core/meta/server/server.h"
+#include "core/meta/state/namespace.h"
 
 /* The files of a client that says nothing for so many request timeouts are no longer kept. */
 #define META_BACKUP_TIMEOUTS 10
@@ -27,5 +28,11 @@ dfs_time_ns meta_backup_step(struct dfs_meta *meta);
 /* Whether a backup, also one from an earlier leader, may list this version as current. Its blocks must then stay for
  * trash_keep after it is edited, or the file would be unreadable after a restore. */
 bool meta_backup_may_have(const struct dfs_meta *meta, uint64_t serial);
+
+/* Whether the newest backup, or one that is being taken, lists this version of the trash as current. */
+bool meta_backup_needs(const struct dfs_meta *meta, const struct meta_version *version);
+
+/* The version, which is not an intermediate one, is about to expire for a write. Journals what the status reports. */
+void meta_backup_note_expiry(struct dfs_meta *meta, const struct meta_version *version);
 
 #endif

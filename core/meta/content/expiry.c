@@ -181,7 +181,7 @@ void meta_version_expire(struct dfs_meta *meta, struct meta_version *version)
     meta_after_sync(meta, expire_synced, &after);
 }
 
-static bool is_pinned(const struct dfs_meta *meta, const struct meta_version *version)
+bool meta_version_is_open(const struct dfs_meta *meta, const struct meta_version *version)
 {
     const struct meta_trash *trash = meta_trash_at(meta->ns, version->trash);
     const bool is_wanted = trash->purge == META_PURGE_REQUESTED ||
@@ -221,9 +221,10 @@ static dfs_time_ns expire_trash(struct dfs_meta *meta)
         if (due >= meta->clients->reported_at)
             return DFS_NEVER; /* a session may have opened it unreported; meta_sessions_step wakes the server */
         struct meta_version *version = meta_version_at(meta->ns, meta_namespace_due(meta->ns)->version);
-        const bool is_open = is_pinned(meta, version);
+        const bool is_open = meta_version_is_open(meta, version);
         const bool is_needed = is_open || meta_rows_pin(&meta->ns->rows, &version->file.id);
-        const dfs_duration_ns hold_ns = is_needed ? 0 : meta_trash_hold_ns(meta, version);
+        const dfs_duration_ns hold_ns =
+            is_needed || !meta_version_is_hidden(version) ? 0 : meta_trash_hold_ns(meta, version);
 
         if (hold_ns > 0)
             meta_namespace_due_set(meta->ns, version, meta->now + hold_ns);

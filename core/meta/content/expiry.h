@@ -22,6 +22,9 @@ void meta_version_expire(struct dfs_meta *meta, struct meta_version *version);
 /* The same for people: it is only hidden while a snapshot has it, or a session may need it. */
 void meta_version_purge(struct dfs_meta *meta, struct meta_version *version, enum meta_purge purge);
 
+/* Whether a session keeps this version, which is in the trash. */
+bool meta_version_is_open(const struct dfs_meta *meta, const struct meta_version *version);
+
 /* Renews the lease of an upload, for a request on this connection. */
 void meta_upload_heard(const struct dfs_meta *meta, struct meta_upload *upload, const struct meta_peer *peer);
 

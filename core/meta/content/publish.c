@@ -1,6 +1,7 @@
 #include "core/meta/content/publish.h"
 
 #include "core/meta/content/backup.h"
+#include "core/meta/content/shortage.h"
 #include "core/meta/copies/replication.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
@@ -329,6 +330,9 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
     meta_append(meta, META_RECORD_OUTCOME, &outcome);
     if (version != NULL && may_have_weaker_blocks(meta, upload, body, version))
         (void)meta_replication_choose(meta, version, version->file.choice);
+    meta_shortage_note_commit(meta,
+                              (struct meta_commit_note){upload->file, upload->entry != 0 && !is_hidden &&
+                                                                          meta_version_is_public(commit->previous)});
     if (upload->entry == 0 && version != NULL)
         version->marks |= META_VERSION_SEEN; /* by its writer */
     if (upload->folder != 0 && commit->peer->version < DFS_SINCE_SESSIONS) {

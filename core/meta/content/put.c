@@ -4,6 +4,7 @@
 #include "core/base/seal.h"
 #include "core/meta/admit/finish.h"
 #include "core/meta/content/expiry.h"
+#include "core/meta/content/shortage.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/session.h"
@@ -130,6 +131,8 @@ enum dfs_status meta_upload_place(struct dfs_meta *meta, struct meta_upload *upl
 
         if (status == DFS_NO_SPACE)
             meta->clients->full_at = meta->now;
+        if (status == DFS_NO_SPACE && meta_shortage_of_disks(meta, upload, index, length, needed))
+            return DFS_UNAVAILABLE;
         return status;
     }
     meta_upload_grow(meta->uploads, upload, index);

@@ -593,7 +593,9 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
     wanted->draft = &draft;
     if (status == DFS_OK && fault == NULL)
         status = meta_quota_commit(meta, upload, wanted, meta_commit_hides_previous(meta, upload, wanted), &words);
-    if (status != DFS_OK) {
+    if (status == DFS_UNAVAILABLE) {
+        meta_reply_status(meta, asker->peer, asker->request->id, status, words);
+    } else if (status != DFS_OK) {
         refuse(meta, asker, upload, status, words);
     } else if (fault != NULL) {
         meta_reply_status(meta, asker->peer, asker->request->id, DFS_BAD_REQUEST, fault);

@@ -11,6 +11,7 @@
 #include "core/meta/content/put.h"
 #include "core/meta/content/quota.h"
 #include "core/meta/content/rewrite.h"
+#include "core/meta/content/shortage.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/failover/writable.h"
 #include "core/meta/nodes/table.h"
@@ -469,8 +470,10 @@ struct meta_result meta_on_put_open(struct dfs_meta *meta, struct meta_request *
     } else if (!upload->is_spare) {
         status = meta_quota_open(meta, request->peer, upload, &words);
     }
-    if (status == DFS_OK)
+    if (status == DFS_OK) {
         status = place_first(meta, upload);
+        words = meta_shortage_words(meta, status);
+    }
     if (status != DFS_OK) {
         meta_uploads_end(meta->uploads, upload); /* no client has learned of any block */
         return meta_status(status, words);

@@ -5,6 +5,7 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/put.h"
 #include "core/meta/content/quota.h"
+#include "core/meta/content/shortage.h"
 #include "core/meta/members/evidence.h"
 #include "core/meta/server/reply.h"
 
@@ -79,6 +80,10 @@ static void exclude(const struct dfs_meta *meta, const struct meta_upload *uploa
         return;
     if (failure->status == DFS_UNREACHABLE || failure->status == DFS_TIMEOUT)
         meta_evidence_on_complaint(meta, sender_to(meta, upload, index, node), meta_node_at(meta, node));
+    /* A client that waits for the trash repeats its list, and a heartbeat has since brought newer figures. */
+    if (failure->status == DFS_NO_SPACE && meta->config.trash_yields &&
+        meta_node_at(meta, node)->heard_mono > upload->full_at)
+        return;
     if (failure->status == DFS_NO_SPACE) {
         excluded->nodes[excluded->count++] = excluded->nodes[excluded->full];
         excluded->nodes[excluded->full++] = node;
@@ -104,6 +109,8 @@ static enum dfs_status place_again(struct dfs_meta *meta, struct meta_upload *up
         return DFS_OK; /* the answer was lost */
     if (body->generation != generation + 1)
         return DFS_BAD_REQUEST;
+    if (upload->placed[body->first].copies_count > 0) /* not a retry */
+        upload->full_at = meta->now;
     for (uint32_t i = 0; i < body->excluded_count; i++)
         exclude(meta, upload, body->first, &body->excluded[i], &excluded);
     if (!meta_upload_supersede(upload, body->first, meta->config.bounds.upload_vain))
@@ -148,7 +155,7 @@ struct meta_result meta_on_put_place(struct dfs_meta *meta, struct meta_request 
     else
         status = place_again(meta, upload, body);
     if (status != DFS_OK)
-        return meta_status(status, words);
+        return meta_status(status, words != NULL ? words : meta_shortage_words(meta, status));
     placed_send(meta, request->peer, request->id, upload, body->first, count);
     return META_ANSWERED;
 }

@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/meta/content/put.h"
+#include "core/meta/content/shortage.h"
 #include "core/meta/persist/slices.h"
 #include "core/meta/state/tally.h"
 #include "core/meta/tree/inode.h"
@@ -33,6 +34,7 @@ struct change {
     struct meta_usage charged; /* to the peer's account */
     uint64_t pending_bytes;    /* of its other uploads */
     bool is_compaction;
+    bool is_optional;      /* any compaction; the trash does not yield to it */
     meta_total left_bytes; /* set by `decide`: what the tightest quota has left after the change */
 };
 
@@ -170,6 +172,26 @@ static struct meta_limits account_limits(const struct change *change, const stru
     return limits;
 }
 
+static bool exceeds_directory(struct change *change)
+{
+    for (uint32_t i = 0; i < change->count; i++) {
+        const struct effect *effect = &change->effects[i];
+
+        if (excess_of(change, effect->folder->usage, effect->more, meta_folder_limits(effect->folder)) != EXCESS_NONE)
+            return true;
+    }
+    return false;
+}
+
+static bool awaits_trash(const struct change *change, const struct meta_account *account, struct meta_usage used,
+                         bool of_files)
+{
+    meta_usage_add(&used, change->charged, 1);
+    return !change->is_optional && meta_shortage_of_quota(change->meta, account, of_files,
+                                                          of_files ? (meta_total)used.files - account->limits.files
+                                                                   : used.bytes - account->limits.bytes);
+}
+
 /* Frees the effects. */
 static enum dfs_status decide(struct change *change, const char **ret_words)
 {
@@ -182,6 +204,9 @@ static enum dfs_status decide(struct change *change, const char **ret_words)
     change->left_bytes = META_UNLIMITED;
     enum excess excess = excess_of(change, used, change->charged, account_limits(change, account));
 
+    /* The trash must not yield to a change that a directory refuses anyway. */
+    if (change->meta->config.trash_yields && excess != EXCESS_NONE && exceeds_directory(change))
+        excess = EXCESS_NONE;
     for (uint32_t i = 0; i < change->count && excess == EXCESS_NONE; i++) {
         folder = change->effects[i].folder;
         excess = excess_of(change, folder->usage, change->effects[i].more, meta_folder_limits(folder));
@@ -191,6 +216,10 @@ static enum dfs_status decide(struct change *change, const char **ret_words)
         return DFS_OK;
     if (folder == NULL)
         account->refused_at = change->meta->now;
+    if (folder == NULL && awaits_trash(change, account, used, excess == EXCESS_FILES)) {
+        *ret_words = META_WAITS_FOR_TRASH;
+        return DFS_UNAVAILABLE;
+    }
     const struct dfs_w_quota quota =
         folder != NULL ? meta_quota_of_folder(change->meta, folder, path) : meta_quota_of_account(account);
 
@@ -307,7 +336,7 @@ static bool has_moved(const struct meta_namespace *ns, const struct meta_upload 
 /* Whatever kind of commit follows, the file will be at least as long as the uploaded bytes. */
 static enum dfs_status decide_early(struct change *change, const struct meta_upload *upload, const char **ret_words)
 {
-    change->is_compaction = upload->is_compaction;
+    change->is_compaction = change->is_optional = upload->is_compaction;
     change->charged.bytes = upload->pending_bytes;
     if (upload->account->limits.bytes != META_UNLIMITED)
         change->pending_bytes = meta_account_pending(change->meta, upload->account) - upload->pending_bytes;
@@ -413,7 +442,10 @@ enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_uploa
                                   const struct meta_commit *commit, bool hides_previous, const char **ret_words)
 {
     const bool frees = commit->body->edit.kind == DFS_EDIT_COMPACT && !trash_keeps(meta, upload, commit->previous);
-    struct change change = {.meta = meta, .peer = commit->peer, .is_compaction = frees};
+    struct change change = {.meta = meta,
+                            .peer = commit->peer,
+                            .is_compaction = frees,
+                            .is_optional = commit->body->edit.kind == DFS_EDIT_COMPACT};
     const struct meta_account *account = account_of(meta, commit->peer);
 
     for (uint32_t i = 0; i < commit->composition->own; i++)

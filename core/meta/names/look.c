@@ -3,6 +3,7 @@
  */
 #include "core/base/assert.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/shortage.h"
 #include "core/meta/content/truncation.h"
 #include "core/meta/names/details.h"
 #include "core/meta/names/look_past.h"
@@ -210,6 +211,7 @@ struct meta_result meta_on_space(struct dfs_meta *meta, struct meta_request *req
         .files = meta->ns->versions.count - meta->ns->trash.count - meta->ns->nameless,
         .seals = meta->config.seals,
         .has_trash = 1,
+        .trash = meta_trash_state(meta),
         .trash_versions = meta->ns->trash.count - meta->ns->retained,
         .trash_bytes = meta_total_saturated(meta->ns->trash_bytes - meta->ns->retained_bytes),
     };

@@ -69,7 +69,7 @@ dfs_duration_ns meta_trash_hold_ns(const struct dfs_meta *meta, const struct met
     const uint64_t until_ms = epochs->left_ms + meta->config.trash_keep_ns / DFS_MILLISECONDS;
     const uint64_t served_ms = meta_served_ms(meta);
 
-    if (epochs->left_number == 0 || served_ms >= until_ms || !meta_version_is_hidden(version) ||
+    if (epochs->left_number == 0 || served_ms >= until_ms ||
         meta_trash_at(meta->ns, version->trash)->purge != META_PURGE_NONE)
         return 0;
     const struct meta_epoch *epoch = meta_epochs_of_file(epochs, &version->file.id);

@@ -1,0 +1,179 @@
+#include "core/meta/content/shortage.h"
+
+#include "core/base/mem.h"
+#include "core/meta/copies/removals.h"
+#include "core/meta/copies/safety.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/tree/usage.h"
+
+#include <stdio.h>
+
+/* A waiting client retries at least twice in this time, so it meets a verdict, and renews its request. */
+#define RETRY_NS (5 * DFS_SECONDS)
+
+void meta_shortages_init(struct dfs_meta *meta)
+{
+    meta->reclaim = dfs_alloc_zero(sizeof *meta->reclaim);
+    dfs_map_init(&meta->reclaim->accounts, offsetof(struct meta_account_shortage, key), sizeof(uint64_t), 0);
+}
+
+void meta_shortages_close(struct dfs_meta *meta)
+{
+    for (struct meta_account *at = meta_accounts_from(&meta->ns->accounts, 0); at != NULL; at = meta_account_next(at))
+        dfs_free(dfs_map_remove(&meta->reclaim->accounts, &at->key));
+    dfs_map_close(&meta->reclaim->accounts);
+    dfs_free(meta->reclaim->commits);
+    dfs_free(meta->reclaim);
+    meta->reclaim = NULL;
+}
+
+struct meta_account_shortage *meta_shortage_of(struct dfs_meta *meta, const struct meta_account *account)
+{
+    struct meta_account_shortage *shortage = dfs_map_find(&meta->reclaim->accounts, &account->key);
+
+    if (shortage == NULL) {
+        shortage = dfs_alloc_zero(sizeof *shortage);
+        shortage->key = account->key;
+        dfs_map_insert(&meta->reclaim->accounts, shortage);
+    }
+    return shortage;
+}
+
+static bool is_recent(const struct dfs_meta *meta, dfs_time_ns at)
+{
+    return at != 0 && meta->now - at < RETRY_NS;
+}
+
+bool meta_shortage_is_asked(const struct dfs_meta *meta, const struct meta_shortage *shortage)
+{
+    return is_recent(meta, shortage->asked_at);
+}
+
+void meta_shortage_freeing(struct dfs_meta *meta, struct meta_shortage *shortage)
+{
+    shortage->freeing_at = meta->reclaim->freeing_at = meta->now;
+    meta->reclaim->is_settling = true;
+    if (shortage == &meta->reclaim->disks)
+        meta->reclaim->drained = 0;
+}
+
+/* The disks also wait for deletions and heartbeats, and reclaim/settle.h then clears their time. */
+bool meta_shortage_is_freeing(const struct dfs_meta *meta, const struct meta_shortage *shortage)
+{
+    return shortage->freeing_at != 0 &&
+           (shortage == &meta->reclaim->disks || meta->reclaim->freed_until <= shortage->freeing_at);
+}
+
+/* `trash` counts shared blocks once for each version, so it is an upper bound until a round has measured it. */
+static bool may_suffice(const struct dfs_meta *meta, const struct meta_shortage *shortage, meta_total trash,
+                        meta_total need)
+{
+    return !meta->safety->safe_mode && need <= trash - (is_recent(meta, shortage->judged_at) ? shortage->unusable : 0);
+}
+
+static void ask(struct dfs_meta *meta, struct meta_shortage *shortage)
+{
+    const bool is_deleting = dfs_heap_next(&meta->ns->due) <= meta->now || meta->removals->count > 0;
+
+    /* What is being deleted anyway may be enough. */
+    if (is_deleting && !meta_shortage_is_asked(meta, shortage) && !meta_shortage_is_freeing(meta, shortage))
+        meta_shortage_freeing(meta, shortage);
+    shortage->asked_at = meta->now;
+    meta->reclaim->is_asked = true;
+}
+
+/* An upload that cannot fit in the end must not empty the trash on its way. */
+static meta_total bytes_lacking(const struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
+                                uint32_t servers)
+{
+    if (upload->size_bytes == DFS_SIZE_UNKNOWN)
+        return 1;
+    const uint64_t left = upload->size_bytes - dfs_block_offset(upload->size_bytes, upload->blocks, index);
+    const uint64_t usable = meta_rooms_usable(&meta->nodes->rooms, servers);
+
+    return left > usable ? left - usable : 1;
+}
+
+bool meta_shortage_of_disks(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
+                            uint32_t length_bytes, uint32_t servers)
+{
+    struct meta_reclaim *reclaim = meta->reclaim;
+    struct meta_shortage *disks = &reclaim->disks;
+
+    if (upload->is_compaction || upload->is_spare) /* no program waits for these */
+        return false;
+    if (!meta->config.trash_yields) {
+        disks->asked_at = meta->now; /* the limits of directories then apply even while servers are missing */
+        return false;
+    }
+    if (may_suffice(meta, disks, meta_trash_listed_bytes(meta), bytes_lacking(meta, upload, index, servers))) {
+        if (!meta_shortage_is_asked(meta, disks) || length_bytes < reclaim->block_bytes) {
+            reclaim->block_bytes = length_bytes;
+            reclaim->block_servers = servers;
+        }
+        ask(meta, disks);
+        return true;
+    }
+    return !meta->safety->safe_mode && meta_shortage_is_freeing(meta, disks);
+}
+
+bool meta_shortage_of_quota(struct dfs_meta *meta, const struct meta_account *account, bool of_files, meta_total excess)
+{
+    if (!meta->config.trash_yields)
+        return false;
+    struct meta_account_shortage *both = meta_shortage_of(meta, account);
+    struct meta_shortage *shortage = of_files ? &both->files : &both->bytes;
+    const meta_total target = (of_files ? account->usage.files : account->usage.bytes) - excess;
+
+    if (target < 0)
+        return false;
+    if (!may_suffice(meta, shortage, of_files ? account->trash_files : account->usage.trash_bytes, excess))
+        return meta_shortage_is_freeing(meta, shortage);
+    if (!meta_shortage_is_asked(meta, shortage) || target < shortage->target)
+        shortage->target = target;
+    ask(meta, shortage);
+    return true;
+}
+
+const char *meta_shortage_words(struct dfs_meta *meta, enum dfs_status status)
+{
+    char size[META_SIZE_WORDS_BYTES];
+
+    if (status == DFS_UNAVAILABLE && meta->config.trash_yields && meta_nodes_have_reported(meta))
+        return META_WAITS_FOR_TRASH;
+    if (status != DFS_NO_SPACE || meta_trash_listed_bytes(meta) == 0)
+        return NULL;
+    char *words = dfs_arena_take(&meta->scratch, DFS_WORDS_BYTES_MAX, 1);
+
+    DFS_ASSERT(words != NULL);
+    (void)snprintf(words, DFS_WORDS_BYTES_MAX, "no space left, and the trash holds up to %s; %s",
+                   meta_size_words(meta_total_saturated(meta_trash_listed_bytes(meta)), size),
+                   meta->config.trash_yields
+                       ? "it cannot free enough now, so see dfs status and dfs node list"
+                       : "run dfs trash empty, set trash_when_full to expire, or see dfs node list");
+    return words;
+}
+
+void meta_shortage_note_commit(struct dfs_meta *meta, struct meta_commit_note note)
+{
+    struct meta_reclaim *reclaim = meta->reclaim;
+
+    note.has_overwritten &= meta->config.trash_yields;
+    if (!note.has_overwritten && reclaim->round == NULL)
+        return;
+    reclaim->commits = dfs_grow_array(reclaim->commits, reclaim->commits_count, sizeof note);
+    reclaim->commits[reclaim->commits_count++] = note;
+}
+
+struct dfs_w_trash_state meta_trash_state(const struct dfs_meta *meta)
+{
+    const struct meta_r_backup *backup = &meta->records->backup;
+    const uint64_t keep_ms = meta->config.trash_keep_ns / DFS_MILLISECONDS;
+
+    return (struct dfs_w_trash_state){
+        .bytes = meta_total_saturated(meta_trash_listed_bytes(meta)),
+        .keep_ms = keep_ms,
+        .yields = meta->config.trash_yields,
+        .reach_ms = backup->reach_ms + keep_ms > meta->wall / DFS_MILLISECONDS ? backup->reach_ms : 0,
+        .backup_is_incomplete = backup->is_incomplete};
+}

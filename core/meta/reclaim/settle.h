@@ -1,0 +1,15 @@
+/*
+ * settle.h - notices when the usage shows what has expired. A round that began earlier would free the same space twice.
+ *
+ * Sessions must report that they do not pin the versions, and the journal must be synced. For disks, the data servers
+ * must then delete the replicas and send a heartbeat.
+ */
+#ifndef DFS_CORE_META_RECLAIM_SETTLE_H
+#define DFS_CORE_META_RECLAIM_SETTLE_H
+
+#include "core/meta/server/server.h"
+
+/* Returns whether something has yet to settle. */
+bool meta_settle_step(struct dfs_meta *meta);
+
+#endif
