@@ -275,6 +275,13 @@ static const char *without_head(const char *what, const char *words)
     return strncmp(head, ": ", 2) == 0 ? head + 2 : words;
 }
 
+static char last_failure[CLI_WORDS_BYTES];
+
+const char *cli_last_failure(void)
+{
+    return last_failure;
+}
+
 int cli_fail(const char *what, enum dfs_status status, const char *words)
 {
     const struct cli_running *running = cli_running();
@@ -286,6 +293,7 @@ int cli_fail(const char *what, enum dfs_status status, const char *words)
     if (words == NULL || words[0] == '\0')
         words = dfs_status_words(status);
     words = without_head(what, words);
+    (void)snprintf(last_failure, sizeof last_failure, "%s", words);
     const char *own = find_own(status, words);
     const char *plainer = status == DFS_NOT_FOUND ? running->absent : status == DFS_EXISTS ? "it already exists" : NULL;
     const bool is_replaced = own != NULL && plainer != NULL;

@@ -247,6 +247,8 @@ void cli_session_keep_login(struct cli_session *session);
 /* Prints "dfs: WHAT: STATUS: text" and returns the exit code. A first word of WHAT in capitals, which names a request, is
  * replaced by the running command. */
 int cli_fail(const char *what, enum dfs_status status, const char *words);
+/* The text of the last such failure, or "". */
+const char *cli_last_failure(void);
 
 /* Print the value as JSON on standard output, the second with a line end. Both take the value. */
 void cli_print_json(json_t *take_value);

@@ -130,7 +130,7 @@ static const struct cli_command commands[] = {
      .absent = "no such directory", .fallback = "list"},
     {"quota list", "[--account]", "List the quotas, and how much of each is used.", .options = "account"},
     {"quota set", "NAME [--size SIZE] [--files N]", "Set or change the limits of a directory or an account.",
-     .options = "size|files|links|account"},
+     .options = "size|files|links|trash|account"},
     {"quota unset", "NAME [--account]", "Remove all limits of a directory or an account.", .options = "account"},
     {"features", "[ls | enable [NAME]]", "List or enable the features that old programs lack.", .run = cli_features,
      .fallback = "ls"},

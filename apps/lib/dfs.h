@@ -618,9 +618,10 @@ struct dfs_usage {
     uint64_t uploading_bytes; /* of an account's uploads in progress */
     uint64_t max_files;       /* or DFS_UNLIMITED */
     uint64_t max_bytes;
-    uint64_t links;     /* the hard links that an account has made; since 0.4 */
-    uint64_t max_links; /* or DFS_UNLIMITED; since 0.4 */
-    uint64_t reserved[2];
+    uint64_t links;           /* the hard links that an account has made; since 0.4 */
+    uint64_t max_links;       /* or DFS_UNLIMITED; since 0.4 */
+    uint64_t max_trash_bytes; /* of a directory, or DFS_UNLIMITED; since 0.5 */
+    uint64_t reserved[1];
     enum dfs_usage_of of;
     char name[DFS_PATH_BYTES + 1];
 };
@@ -637,6 +638,7 @@ struct dfs_quota_page {
  * dfs_get_usage       takes constant time. The name "" means the root directory, or your own account.
  * dfs_set_quota       is for administrators. Each limit may be DFS_UNLIMITED or DFS_UNCHANGED.
  * dfs_set_link_quota  is the same for an account's hard links. Servers before 0.4 ignore it, as `max_links` then shows.
+ * dfs_set_trash_quota is the same for a directory's trash, whose excess expires early. Servers before 0.5 ignore it.
  * dfs_list_quotas     lists the quotas that apply to you, or all for an administrator. Begin with `after` 0.
  *
  * For the asynchronous versions, `ret_usage` and `ret_page` must stay valid until `done` is called.
@@ -647,6 +649,7 @@ enum dfs_status dfs_set_quota(struct dfs *dfs, enum dfs_usage_of of, const char 
                               uint64_t max_files, struct dfs_fault *ret_fault);
 enum dfs_status dfs_set_link_quota(struct dfs *dfs, const char *account, uint64_t max_links,
                                    struct dfs_fault *ret_fault);
+enum dfs_status dfs_set_trash_quota(struct dfs *dfs, const char *path, uint64_t max_bytes, struct dfs_fault *ret_fault);
 enum dfs_status dfs_list_quotas(struct dfs *dfs, uint64_t after, struct dfs_quota_page *ret_page,
                                 struct dfs_fault *ret_fault);
 
@@ -781,6 +784,8 @@ uint64_t dfs_start_get_usage(struct dfs *dfs, enum dfs_usage_of of, const char *
                              dfs_done *done, void *done_ctx);
 uint64_t dfs_start_set_quota(struct dfs *dfs, enum dfs_usage_of of, const char *name, uint64_t max_bytes,
                              uint64_t max_files, dfs_done *done, void *done_ctx);
+uint64_t dfs_start_set_trash_quota(struct dfs *dfs, const char *path, uint64_t max_bytes, dfs_done *done,
+                                   void *done_ctx);
 uint64_t dfs_start_set_link_quota(struct dfs *dfs, const char *account, uint64_t max_links, dfs_done *done,
                                   void *done_ctx);
 uint64_t dfs_start_get_replication(struct dfs *dfs, const char *path, const char *after,

@@ -4,7 +4,8 @@
 _Static_assert(DFS_QUOTA_PAGE >= DFS_QUOTAS_PAGE_MAX && DFS_PATH_BYTES >= DFS_PATH_BYTES_MAX,
                "a reply must fit into the caller's struct");
 
-static void copy_usage(struct dfs_usage *to, const struct dfs_w_quota *from, struct dfs_w_links links)
+static void copy_usage(struct dfs_usage *to, const struct dfs_w_quota *from, struct dfs_w_links links,
+                       struct dfs_w_trash_limit trash)
 {
     *to = (struct dfs_usage){.files = from->files,
                              .bytes = from->bytes,
@@ -14,6 +15,7 @@ static void copy_usage(struct dfs_usage *to, const struct dfs_w_quota *from, str
                              .max_bytes = from->bytes_max,
                              .links = links.count,
                              .max_links = links.is_limited != 0 ? links.max : DFS_UNLIMITED,
+                             .max_trash_bytes = trash.is_limited != 0 ? trash.bytes : DFS_UNLIMITED,
                              .of = from->is_account != 0 ? DFS_OF_ACCOUNT : DFS_OF_PATH};
     (void)lib_put_text(to->name, &from->name);
 }
@@ -23,7 +25,7 @@ static void take_usage(void *ctx, const struct dfs_client_result *result)
     const struct dfs_m_usage_done *from = result->message;
 
     if (ctx != NULL && result->number == DFS_MSG_USAGE_DONE)
-        copy_usage(ctx, &from->usage, from->links);
+        copy_usage(ctx, &from->usage, from->links, from->trash_limit);
 }
 
 static void take_page(void *ctx, const struct dfs_client_result *result)
@@ -36,8 +38,8 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     page->next = from->next;
     page->count = from->quotas_count;
     for (uint32_t i = 0; i < from->quotas_count; i++)
-        copy_usage(&page->quotas[i], &from->quotas[i],
-                   i < from->links_count ? from->links[i] : (struct dfs_w_links){0});
+        copy_usage(&page->quotas[i], &from->quotas[i], i < from->links_count ? from->links[i] : (struct dfs_w_links){0},
+                   i < from->trash_limits_count ? from->trash_limits[i] : (struct dfs_w_trash_limit){0});
 }
 
 static struct dfs_text name_of(struct lib_call *call, enum dfs_usage_of of)
@@ -86,6 +88,16 @@ uint64_t dfs_start_set_link_quota(struct dfs *dfs, const char *account, uint64_t
     return lib_call_start(call);
 }
 
+uint64_t dfs_start_set_trash_quota(struct dfs *dfs, const char *path, uint64_t max_bytes, dfs_done *done,
+                                   void *done_ctx)
+{
+    struct lib_call *call = lib_call_new(dfs, DFS_CLIENT_SET_QUOTA, path, NULL, done, done_ctx);
+
+    call->argument.set_quota = (struct dfs_m_set_quota){
+        .path = name_of(call, DFS_OF_PATH), .sets_trash = max_bytes != DFS_UNCHANGED, .trash_max = max_bytes};
+    return lib_call_start(call);
+}
+
 uint64_t dfs_start_list_quotas(struct dfs *dfs, uint64_t after, struct dfs_quota_page *ret_page, dfs_done *done,
                                void *done_ctx)
 {
@@ -124,6 +136,15 @@ enum dfs_status dfs_set_link_quota(struct dfs *dfs, const char *account, uint64_
 
     if (lib_wait_begin(&wait, dfs))
         (void)dfs_start_set_link_quota(dfs, account, max_links, lib_wake, &wait);
+    return lib_wait_end(&wait, NULL, NULL, NULL, ret_fault);
+}
+
+enum dfs_status dfs_set_trash_quota(struct dfs *dfs, const char *path, uint64_t max_bytes, struct dfs_fault *ret_fault)
+{
+    struct lib_wait wait;
+
+    if (lib_wait_begin(&wait, dfs))
+        (void)dfs_start_set_trash_quota(dfs, path, max_bytes, lib_wake, &wait);
     return lib_wait_end(&wait, NULL, NULL, NULL, ret_fault);
 }
 

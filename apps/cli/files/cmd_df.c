@@ -83,10 +83,10 @@ static void note_trash(const struct dfs_m_space_done *space)
     if (space->has_trash == 0 || space->trash_bytes <= space->usable_bytes / TRASH_NOTED_SHARE)
         return;
     (void)fflush(stdout);
-    (void)fprintf(stderr,
-                  "dfs: df: note: deleted and replaced files occupy up to %s until they leave the trash; free that "
-                  "space now with dfs trash empty\n",
-                  cli_size(space->trash_bytes, size));
+    (void)fprintf(stderr, "dfs: df: note: deleted and replaced files occupy up to %s until they leave the trash; %s\n",
+                  cli_size(space->trash_bytes, size),
+                  space->trash.yields != 0 ? "they expire early when writes need the space"
+                                           : "free that space now with dfs trash empty");
 }
 
 static void print_json(const struct dfs_m_space_done *space)

@@ -8,12 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { QUOTA_SIZE, QUOTA_FILES, QUOTA_LINKS, QUOTA_ACCOUNT };
+enum { QUOTA_SIZE, QUOTA_FILES, QUOTA_LINKS, QUOTA_TRASH, QUOTA_ACCOUNT };
 
 static const struct dfs_option quota_list[] = {
     [QUOTA_SIZE] = {"size", 0, "SIZE", "the most data, such as 10GB, or \"unlimited\""},
     [QUOTA_FILES] = {"files", 0, "N", "the most files, or \"unlimited\""},
     [QUOTA_LINKS] = {"links", 0, "N", "with --account: the most hard links, or \"unlimited\""},
+    [QUOTA_TRASH] = {"trash", 0, "SIZE", "the most data in a directory's trash, or \"unlimited\"; more expires early"},
     [QUOTA_ACCOUNT] = {"account", 0, NULL, "for accounts instead of directories"},
     CLI_OPTIONS,
 };
@@ -25,6 +26,7 @@ struct quota {
     uint64_t max_bytes;
     uint64_t max_files;
     uint64_t max_links;
+    uint64_t max_trash;
 };
 
 static int compare(const void *a, const void *b)
@@ -70,7 +72,12 @@ static int send_limits(struct cli_session *session, const struct quota *quota)
     struct cli_job job = {.is_done = false};
     int rc = 0;
 
-    if (quota->max_bytes != DFS_UNCHANGED || quota->max_files != DFS_UNCHANGED) {
+    if (quota->max_trash != DFS_UNCHANGED) { /* first, because an older journal refuses it */
+        job.id = dfs_start_set_trash_quota(session->dfs, quota->name, quota->max_trash, cli_job_done, &job);
+        rc = cli_session_end(session, &job, "quota");
+    }
+    if (rc == 0 && (quota->max_bytes != DFS_UNCHANGED || quota->max_files != DFS_UNCHANGED)) {
+        job = (struct cli_job){.is_done = false};
         job.id = dfs_start_set_quota(session->dfs, quota->of, quota->name, quota->max_bytes, quota->max_files,
                                      cli_job_done, &job);
         rc = cli_session_end(session, &job, "quota");
@@ -96,6 +103,8 @@ static int set(struct cli_session *session, const struct quota *quota, struct cl
         return rc;
     if (quota->max_links < DFS_UNCHANGED && usage.max_links == DFS_UNLIMITED)
         return cli_fail("quota", DFS_REFUSED, "the metadata server cannot limit hard links; upgrade it");
+    if (quota->max_trash < DFS_UNCHANGED && usage.max_trash_bytes == DFS_UNLIMITED)
+        return cli_fail("quota", DFS_REFUSED, "the metadata server cannot limit the trash; upgrade it");
     cli_usage_print(table, &usage);
     if (usage.bytes > usage.max_bytes || usage.files > usage.max_files || usage.links > usage.max_links)
         (void)fputs("dfs: quota: the usage already exceeds this quota; existing files stay, but it cannot grow\n",
@@ -112,7 +121,8 @@ static int read_limit(const struct cli_options *cli, int option, uint64_t *ret_l
     *ret_limit = DFS_UNLIMITED;
     if (strcmp(cli->options.value, "unlimited") == 0)
         return -1;
-    if ((option == QUOTA_SIZE ? dfs_size_parse : dfs_count_parse)(cli->options.value, &value, &why) != DFS_OK)
+    if ((option == QUOTA_SIZE || option == QUOTA_TRASH ? dfs_size_parse : dfs_count_parse)(cli->options.value, &value,
+                                                                                           &why) != DFS_OK)
         return cli_bad_usage(cli, "--%s: %s", quota_list[option].name, why.text);
     if (value < 0)
         return cli_bad_usage(cli, "--%s must not be negative", quota_list[option].name);
@@ -126,8 +136,10 @@ static int read_arguments(const struct cli_options *cli, struct quota *quota)
     const bool sets = cli_is(cli, "set");
 
     if (sets && quota->max_bytes == DFS_UNCHANGED && quota->max_files == DFS_UNCHANGED &&
-        quota->max_links == DFS_UNCHANGED)
-        return cli_bad_usage(cli, "set needs --size, --files or --links");
+        quota->max_links == DFS_UNCHANGED && quota->max_trash == DFS_UNCHANGED)
+        return cli_bad_usage(cli, "set needs --size, --files, --trash or --links");
+    if (quota->max_trash != DFS_UNCHANGED && quota->of == DFS_OF_ACCOUNT)
+        return cli_bad_usage(cli, "--trash is for directories; an account's --size includes its trash");
     if (quota->max_links != DFS_UNCHANGED && quota->of != DFS_OF_ACCOUNT)
         return cli_bad_usage(cli, "--links needs --account; in a directory, --files counts every hard link");
     if (lists)
@@ -139,16 +151,23 @@ static int read_arguments(const struct cli_options *cli, struct quota *quota)
         quota->max_bytes = quota->max_files = DFS_UNLIMITED;
     if (!sets && quota->of == DFS_OF_ACCOUNT)
         quota->max_links = DFS_UNLIMITED;
+    else if (!sets)
+        quota->max_trash = DFS_UNLIMITED;
     quota->name = quota->of == DFS_OF_ACCOUNT ? cli->options.arguments[1] : quota->path;
     return quota->of == DFS_OF_ACCOUNT ? -1 : cli_take_folder(cli, cli->options.arguments[1], quota->path);
 }
 
 int cli_quota(int argc, char **argv)
 {
-    struct quota quota = {
-        .of = DFS_OF_PATH, .max_bytes = DFS_UNCHANGED, .max_files = DFS_UNCHANGED, .max_links = DFS_UNCHANGED};
-    uint64_t *const limits[] = {
-        [QUOTA_SIZE] = &quota.max_bytes, [QUOTA_FILES] = &quota.max_files, [QUOTA_LINKS] = &quota.max_links};
+    struct quota quota = {.of = DFS_OF_PATH,
+                          .max_bytes = DFS_UNCHANGED,
+                          .max_files = DFS_UNCHANGED,
+                          .max_links = DFS_UNCHANGED,
+                          .max_trash = DFS_UNCHANGED};
+    uint64_t *const limits[] = {[QUOTA_SIZE] = &quota.max_bytes,
+                                [QUOTA_FILES] = &quota.max_files,
+                                [QUOTA_LINKS] = &quota.max_links,
+                                [QUOTA_TRASH] = &quota.max_trash};
     struct cli_session session;
     struct cli_options cli;
     int rc = -1;

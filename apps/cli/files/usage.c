@@ -21,6 +21,8 @@ static json_t *usage_json(const struct dfs_usage *usage)
         (void)json_object_set_new(row, "uploading", cli_json_number(usage->uploading_bytes));
         (void)json_object_set_new(row, "links", cli_json_number(usage->links));
         (void)json_object_set_new(row, "max_links", limit_json(usage->max_links));
+    } else {
+        (void)json_object_set_new(row, "max_trash", limit_json(usage->max_trash_bytes));
     }
     return row;
 }
@@ -67,6 +69,8 @@ void cli_usage_print(struct cli_usage_table *table, const struct dfs_usage *usag
     (void)printf("%s%s", usage->of == DFS_OF_ACCOUNT ? "account " : "/", cli_shown(usage->name, name));
     if (usage->max_links != DFS_UNLIMITED)
         (void)printf(" (%" PRIu64 " of %" PRIu64 " hard links)", usage->links, usage->max_links);
+    if (table->has_limits && usage->max_trash_bytes != DFS_UNLIMITED)
+        (void)printf(" (at most %s of trash)", cli_size(usage->max_trash_bytes, sizes[0]));
     (void)putchar('\n');
 }
 

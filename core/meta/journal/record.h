@@ -188,7 +188,8 @@
     TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) \
     DFS_BOOL(NUM, S, has_quota) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max) DFS_U64(NUM, S, birth) \
     DFS_U64(NUM, S, removed_ms) DFS_U64(NUM, S, served_ms) DFS_U64(NUM, S, parent_modified_ns) \
-    PART(S, trash_limit, trash_limit)
+    PART(S, trash_limit, trash_limit) \
+    DFS_U64(NUM, S, created_ns) /* 0: at changed_ns */
 
 /* The milliseconds to add to changed_s. Older readers ignore them, which only makes a ctime less precise. */
 #define META_CHANGED_MS(NUM, S) NUM(S, changed_ms, uint16_t, 2, 0, 999)

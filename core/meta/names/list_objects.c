@@ -95,6 +95,8 @@ static bool add(struct listing *listing, const struct meta_found *found, struct 
     if (listing->bytes > META_PAGE_BYTES_MAX)
         return false;
     meta_item_of(listing->meta, listing->peer, found, &object.item);
+    if (found->folder != NULL && found->folder->created_ns != 0 && listing->body->wants_created != 0)
+        object.item.changed_ns = found->folder->created_ns;
     object.item.name = (struct dfs_text){copy(listing->meta, path.at, path.count, 1), path.count};
     listing->page.objects[listing->page.objects_count++] = object;
     return true;

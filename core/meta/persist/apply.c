@@ -532,6 +532,7 @@ static enum dfs_status apply_folder(struct dfs_meta *meta, const struct meta_r_f
                                                           .xattrs = record->xattrs.at,
                                                           .xattrs_bytes = record->xattrs.count});
     folder->changed_ns = record->changed_ns;
+    folder->created_ns = record->created_ns != 0 ? record->created_ns : record->changed_ns;
     folder->birth = record->birth;
     meta_folders_set_limits(folders, folder, limits_of(record));
     meta_folders_set_entry(folders, folder, record->entry != 0 ? record->entry : record->number);

@@ -19,6 +19,7 @@ void meta_folder_record(const struct meta_namespace *ns, const struct meta_folde
                                          .xattrs = {folder->attributes.xattrs, folder->attributes.xattrs_bytes},
                                          .modified_ns = folder->attributes.modified_ns,
                                          .changed_ns = folder->changed_ns,
+                                         .created_ns = meta_folder_is_shown(folder) ? folder->created_ns : 0,
                                          .birth = folder->birth,
                                          .newest = ns->folders.newest,
                                          .has_quota = folder->quota != NULL,

@@ -39,6 +39,7 @@ struct meta_folder {
     uint64_t number;                 /* what the journal calls it; 0: this slot of the pool is free */
     uint64_t entry;                  /* its inode number: `number`, until it is removed while its trash keeps it */
     uint64_t changed_ns;             /* wall, for programs */
+    uint64_t created_ns;             /* wall, for S3 buckets */
     uint64_t birth;                  /* no snapshot before this tick has it in its present place */
     struct meta_usage usage;         /* of everything below it (tally.h) */
     struct meta_folder_quota *quota; /* NULL: none */

@@ -164,6 +164,7 @@ void s3_list_buckets(struct s3_exchange *exchange)
     s3_walk_after(walk, walk->prefix, listing->last);
     strcat(walk->prefix, prefix);
     walk->limit = DFS_LIST_PAGE_MAX;
+    walk->wants_created = true;
     walk->visit = visit_bucket;
     walk->end = respond_buckets;
     s3_walk_start(exchange);

@@ -16,6 +16,7 @@ static void ask(struct s3_exchange *exchange, bool skips_below)
                                       .after = dfs_text_of(walk->after),
                                       .skips_below = skips_below,
                                       .recursive = walk->is_recursive,
+                                      .wants_created = walk->wants_created,
                                       .limit = (uint32_t)dfs_min(walk->limit, DFS_LIST_PAGE_MAX),
                                       .names = names};
 

@@ -13,6 +13,7 @@ struct s3_walk {
     char after[S3_PATH_BYTES];
     bool is_recursive;
     uint32_t limit;       /* of a page */
+    bool wants_created;   /* as in LIST_OBJECTS */
     uint32_t properties;  /* bits of enum s3_property */
     size_t skipped_bytes; /* `visit` may set it: no more paths that begin with so many bytes of this one are wanted */
     /* Gets each path, with the rest in exchange->found. false: the walk ends, or the exchange has failed. */

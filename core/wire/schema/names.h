@@ -190,7 +190,8 @@
 #define DFS_FIELDS_M_LIST_OBJECTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, prefix, DFS_PATH_BYTES_MAX + 1) TEXT(S, after, DFS_PATH_BYTES_MAX + 1) DFS_BOOL(NUM, S, skips_below) \
     DFS_BOOL(NUM, S, recursive) NUM(S, limit, uint32_t, 4, 1, DFS_LIST_PAGE_MAX) \
-    LIST(S, names, note, DFS_OBJECT_PROPERTIES_MAX)
+    LIST(S, names, note, DFS_OBJECT_PROPERTIES_MAX) \
+    DFS_BOOL(NUM, S, wants_created) /* changed_ns of a directory is then the time of its creation */
 
 /* With `more`, the next page has `next` as its `after`, and skips_below 0. A page may be empty. */
 #define DFS_FIELDS_M_OBJECTS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
