@@ -143,7 +143,7 @@ enum dfs_status {
     DFS_READ_ONLY       /* the path is in a snapshot */
 };
 
-enum dfs_ack { DFS_ACK_DEFAULT, DFS_ACK_ALL, DFS_ACK_QUORUM };
+enum dfs_ack { DFS_ACK_DEFAULT, DFS_ACK_ALL, DFS_ACK_QUORUM, DFS_ACK_AVAILABLE };
 enum dfs_durability { DFS_DURABILITY_DEFAULT, DFS_DURABILITY_SYNC, DFS_DURABILITY_ASYNC };
 enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS_KIND_FIFO, DFS_KIND_SOCKET };
 enum dfs_xattr_action { DFS_XATTR_SET, DFS_XATTR_CREATE, DFS_XATTR_REPLACE, DFS_XATTR_REMOVE };
@@ -282,7 +282,7 @@ typedef int dfs_progress(void *ctx, uint64_t done, uint64_t total);
 
 struct dfs_put_options {
     size_t size;
-    enum dfs_ack ack;               /* replicas to wait for: all, or a majority */
+    enum dfs_ack ack;               /* replicas to wait for: all, a majority, or all but those of absent servers */
     enum dfs_durability durability; /* async: the file can be lost if its servers lose power together */
     bool if_absent;                 /* fail with DFS_EXISTS if the path exists */
     uint64_t if_version;            /* fail with DFS_PRECONDITION_FAILED unless this version is current. 0: any */

@@ -1003,6 +1003,8 @@ bool dfs_client_put_grew(struct dfs_client *client, const struct dfs_client_put_
 /* The version has to be known before a message is chosen. */
 static uint16_t least_version(const struct client_put *put)
 {
+    if (put->ack == DFS_ACK_AVAILABLE)
+        return DFS_SINCE_ACK_AVAILABLE;
     if (has_tree_fields(put))
         return DFS_SINCE_EXACT_COPIES;
     if (has_object_fields(put))

@@ -672,13 +672,16 @@ static void on_written(struct client_put_block *block, const struct dfs_m_block_
     struct client_put *put = block->put;
     struct dfs_w_receipt good[DFS_REPLICAS_MAX];
     const uint32_t count = copy_good_receipts(block, m, good);
+    /* The leader decides which servers are absent, and leaves them out of the grant. */
+    const uint32_t granted = put->ack == DFS_ACK_AVAILABLE ? block->granted.grant.replicas_count : 0;
+    const uint32_t needed = granted > put->receipts_needed ? granted : put->receipts_needed;
 
     avoid_unreached(block, m);
-    if (dfs_written_is_early(m) && (block->phase != CLIENT_PUT_BLOCK_AWAITING || count < put->receipts_needed)) {
+    if (dfs_written_is_early(m) && (block->phase != CLIENT_PUT_BLOCK_AWAITING || count < needed)) {
         DFS_GATE_STAY(&client_of(block)->env, &dfs_client_put_block_gate, block->phase, "block_written");
         return; /* more copies are on their way */
     }
-    if (block->phase == CLIENT_PUT_BLOCK_AWAITING && count >= put->receipts_needed) {
+    if (block->phase == CLIENT_PUT_BLOCK_AWAITING && count >= needed) {
         dfs_client_command_progress(&put->base);
         keep_receipts(block, good, count);
         put->base.done_bytes += block->length - block->left_bytes;
@@ -699,8 +702,7 @@ static void on_written(struct client_put_block *block, const struct dfs_m_block_
 
     dfs_client_stream_close(block->stream); /* the server has ended it */
     block->stream = NULL;
-    dfs_client_say(words, "%u of %u replicas stored: %s", (unsigned)count, (unsigned)put->receipts_needed,
-                   dfs_status_words(status));
+    dfs_client_say(words, "%u of %u replicas stored: %s", (unsigned)count, (unsigned)needed, dfs_status_words(status));
     block_failed(block, status == DFS_OK ? DFS_RECEIPT_INVALID : status, 0, words, m->failures, m->failures_count,
                  "block_written");
 }

@@ -25,7 +25,7 @@ struct dfs_keytable;
 struct json_t;
 
 /* Positions of the words in settings.def. */
-enum dfs_setting_ack { DFS_SETTING_ACK_ALL, DFS_SETTING_ACK_QUORUM };
+enum dfs_setting_ack { DFS_SETTING_ACK_ALL, DFS_SETTING_ACK_QUORUM, DFS_SETTING_ACK_AVAILABLE };
 enum dfs_setting_durability { DFS_SETTING_DURABILITY_SYNC, DFS_SETTING_DURABILITY_ASYNC };
 enum dfs_setting_data_transport {
     DFS_SETTING_DATA_TRANSPORT_TLS,

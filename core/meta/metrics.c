@@ -1,6 +1,7 @@
 /*
  * metrics.c - figures of the metadata server, for metrics and for the checkers of the simulator.
  */
+#include "core/meta/copies/ack.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/repair.h"
@@ -168,7 +169,7 @@ static void emit_cluster(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_blocks_misplaced", "Blocks whose replicas could be spread over more hosts or zones.",
          meta->repair->census.misplaced);
     emit(ctx, "dfs_meta_usable_bytes", "Bytes of file data that can still be stored, allowing for replication.",
-         meta_rooms_usable(&meta->nodes->rooms, meta->config.replication));
+         meta_ack_usable_bytes(meta));
     emit(ctx, "dfs_meta_trash_bytes", "Total size of the versions in the trash.",
          meta_total_saturated(meta->ns->trash_bytes - meta->ns->retained_bytes));
     emit(ctx, "dfs_meta_files_current", "Files, without older versions and the trash.",

@@ -72,7 +72,7 @@ bool dfs_meta_targets(const struct dfs_meta *meta, const struct dfs_addr *reache
             add(&listing, (struct dfs_target){.role = DFS_ROLE_DATA,
                                               .http = node->http,
                                               .name = node->name,
-                                              .host = node->http_host,
+                                              .host = node->host,
                                               .zone = node->zone,
                                               .addr = node->addr});
     }

@@ -57,7 +57,7 @@ void dfs_setup_meta(const struct dfs_settings *settings, struct dfs_meta_config 
 {
     config->heartbeat_interval_ns = (dfs_duration_ns)settings->heartbeat_interval_ns;
     config->replication = (uint32_t)settings->replication;
-    config->ack = settings->ack == DFS_SETTING_ACK_QUORUM ? DFS_ACK_QUORUM : DFS_ACK_ALL;
+    config->ack = (enum dfs_ack)(DFS_ACK_ALL + settings->ack);
     config->durability =
         settings->durability == DFS_SETTING_DURABILITY_ASYNC ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC;
     config->block_min_bytes = (uint32_t)settings->block_min_bytes;

@@ -41,10 +41,12 @@ enum dfs_capability {
     DFS_SINCE_PROBES = DFS_PROTOCOL_7,       /* PROBE and CONDITION */
     DFS_SINCE_AUTH_ORDERS = DFS_PROTOCOL_7,  /* the leader chooses the primary auth server */
 
-    DFS_SINCE_EXACT_COPIES = DFS_PROTOCOL_8, /* content keys, origins, and attributes that are set with the content */
-    DFS_SINCE_DIGESTS = DFS_PROTOCOL_8,      /* VERIFY_2, deep checks and disputed blocks */
-    DFS_SINCE_REHEARSALS = DFS_PROTOCOL_8,   /* ECHO and REHEARSED */
-    DFS_SINCE_FORMAT_7 = DFS_PROTOCOL_8,     /* the feature of that name, with holds and temporary snapshots */
+    DFS_SINCE_EXACT_COPIES = DFS_PROTOCOL_8,  /* content keys, origins, and attributes that are set with the content */
+    DFS_SINCE_DIGESTS = DFS_PROTOCOL_8,       /* VERIFY_2, deep checks and disputed blocks */
+    DFS_SINCE_REHEARSALS = DFS_PROTOCOL_8,    /* ECHO and REHEARSED */
+    DFS_SINCE_FORMAT_7 = DFS_PROTOCOL_8,      /* the feature of that name, with holds and temporary snapshots */
+    DFS_SINCE_ACK_AVAILABLE = DFS_PROTOCOL_8, /* that value of enum dfs_ack */
+    DFS_SINCE_OUTLOOK = DFS_PROTOCOL_8,       /* WITHOUT judges whole hosts */
 };
 
 /* The version that a request needs, by its column in schema.h. 0: it can be sent before the version is known. */

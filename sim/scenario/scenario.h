@@ -64,7 +64,7 @@ struct sim_work {
     int64_t after_bytes;
     int64_t file_count; /* for an untar or rsync */
     int64_t version;    /* for a restore or get; 0: the newest */
-    int ack;            /* 0: the cluster's setting, 1: all, 2: quorum */
+    int ack;            /* 0: the cluster's setting, 1: all, 2: quorum, 3: available */
     int durability;     /* 0: the cluster's setting, 1: sync, 2: async */
     bool if_absent;
     bool stream;
@@ -244,6 +244,7 @@ struct sim_cluster_words {
     struct sim_holds_words holds;
     bool features;
     bool one_address;
+    bool colocated;
     bool auth_handover;
     bool replication_seen;
 };
@@ -319,6 +320,7 @@ struct sim_operator_words {
     int64_t quotas;
     int64_t lifecycle;
     int64_t lifecycle_acls;
+    int64_t reboots;
     int64_t lost_replies_ppb;
     bool resolve;
     bool shutdown;

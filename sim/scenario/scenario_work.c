@@ -264,7 +264,7 @@ static const struct dfs_conf_key rows[] = {
      .offset = AT(ack),
      .default_text = "default",
      SIM_DRAWN(50, 0, 2),
-     .words = "default|all|quorum",
+     .words = "default|all|quorum|available",
      .help = "For a put or copy: how many replicas must be stored before it is acknowledged."},
     {.name = "durability",
      .type = DFS_KEY_CHOICE,

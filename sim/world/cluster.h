@@ -74,6 +74,7 @@ struct sim_cluster_options {
     uint32_t metadata; /* servers; 0 counts as 1 */
     bool has_auth2;
     bool one_address;  /* clients and data servers know only the first servers */
+    bool is_colocated; /* metadata server N and auth server N have the IP address of data server N */
     uint32_t features; /* DFS_FEATURE_... at its creation */
     uint32_t clients;
     uint32_t gateways; /* further clients, which run the machine of core/s3 */

@@ -161,6 +161,8 @@ struct sim_run {
     dfs_time_ns repair_last_at;
     struct sim_transfers repairs; /* to replace a missing replica */
     struct sim_transfers moves;   /* to rebalance, or to spread replicas over failure domains */
+    uint32_t well_restarts;       /* by the operator, after a status without problems */
+    uint32_t safe_stops;          /* of hosts that the leader had called safe */
     uint64_t files_held;          /* at time 0: versions 1 to this one */
     uint64_t audited;             /* files that were read back at the end with their bytes */
     uint64_t audited_trash;       /* the same for versions in the trash */

@@ -9,7 +9,7 @@
 
 static const char *ack_name(unsigned ack)
 {
-    return ack == DFS_ACK_QUORUM ? "quorum" : "all";
+    return ack == DFS_ACK_AVAILABLE ? "available" : ack == DFS_ACK_QUORUM ? "quorum" : "all";
 }
 
 /* dfs stat --------------------------------------------------------------------------------------------------------- */

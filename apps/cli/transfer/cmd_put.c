@@ -32,8 +32,8 @@ enum {
 
 static const struct dfs_option put_list[] = {
     [PUT_RECURSIVE] = {"recursive", 'r', NULL, "upload directories recursively"},
-    [PUT_ACK] = {"ack", 0, "all|quorum",
-                 "wait until all replicas are stored, or only a majority (quorum); default: the cluster's setting"},
+    [PUT_ACK] = {"ack", 0, "all|quorum|available",
+                 "wait for all replicas, a majority, or all but absent ones; default: the cluster's setting"},
     [PUT_DURABILITY] = {"durability", 0, "sync|async",
                         "async: acknowledge before the data is synced to disk; default: the cluster's setting"},
     [PUT_IF_ABSENT] = {"if-absent", 0, NULL, "fail if the path already exists"},
@@ -73,8 +73,8 @@ static int take_option(struct put *put, struct cli_options *cli, int at)
         put->recursive = true;
         return -1;
     case PUT_ACK:
-        rc = cli_read_word(cli, "ack", "all|quorum", &word);
-        put->how.ack = word == 1 ? DFS_ACK_QUORUM : DFS_ACK_ALL;
+        rc = cli_read_word(cli, "ack", "all|quorum|available", &word);
+        put->how.ack = (enum dfs_ack)(DFS_ACK_ALL + word);
         return rc;
     case PUT_DURABILITY:
         rc = cli_read_word(cli, "durability", "sync|async", &word);

@@ -9,8 +9,9 @@
 #include <string.h>
 
 /* Files are in danger, or cannot be stored. */
-static const char critical_checks[] = "LOST_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|"
-                                      "CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|ETCD_LOST_DATA|JOURNAL_AWAY";
+static const char critical_checks[] =
+    "LOST_BLOCKS|UNREADABLE_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|"
+    "CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|ETCD_LOST_DATA|JOURNAL_AWAY";
 
 /* Nothing has failed yet, so these are listed last. */
 static const char advisory_checks[] =

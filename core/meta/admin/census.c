@@ -86,12 +86,9 @@ struct meta_result meta_on_domains(struct dfs_meta *meta, struct meta_request *r
     for (; index < meta->nodes->count && page.servers_count < meta->config.bounds.nodes_page; index++) {
         const struct meta_node *node = meta->nodes->by_index[index];
 
-        /* A server that has not joined this leader is known only from the journal. */
         if (!node->forgotten)
-            servers[page.servers_count++] =
-                (struct dfs_w_domain){.node = node->id,
-                                      .host = dfs_text_of(node->is_located ? node->host : node->http_host),
-                                      .filesystem = node->filesystem};
+            servers[page.servers_count++] = (struct dfs_w_domain){
+                .node = node->id, .host = dfs_text_of(node->host), .filesystem = node->filesystem};
     }
     page.next = index < meta->nodes->count ? index : 0;
     return meta_answer(meta, request, &page);

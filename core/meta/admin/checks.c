@@ -61,6 +61,9 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_METADATA_DISK_FULL && meta->servers->count > 1)
         return "free some space on that server's disk; the leadership moves automatically as soon as a standby can "
                "write to its own disk";
+    if (check == META_CHECK_FEW_COPIES && meta_nodes_placeable(meta) < meta->config.replication &&
+        meta->nodes->count - meta->nodes->forgotten > meta_nodes_present(meta->nodes))
+        return "start the data servers that are down, or add one; repair then completes these blocks";
     if (control_remedies[check] != NULL && meta_has_control_hosts(meta))
         return control_remedies[check];
     return checks[check].remedy;

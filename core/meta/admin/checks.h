@@ -11,6 +11,8 @@
 #define META_CHECK_MAP(X) \
     X(LOST_BLOCKS, "bring the failed data servers back; dfs fsck lists the affected files, with --snapshots also " \
                    "old ones; delete these files with dfs rm only if those servers are permanently lost") \
+    X(UNREADABLE_BLOCKS, "start the data servers that are stopped, and fix those that are unreachable; dfs fsck " \
+                         "lists the affected files") \
     X(LOST_SECRET, \
       "if you find the secret, put it back into data.secrets; otherwise delete what dfs fsck --snapshots " \
       "lists, and empty the trash") \

@@ -1,6 +1,6 @@
 /* checks_data.c - the checks of blocks and data servers. */
 #include "core/meta/admin/checks_inside.h"
-#include "core/meta/content/put.h"
+#include "core/meta/admin/outlook.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/members/fitness.h"
 #include "core/meta/persist/replication.h"
@@ -48,6 +48,10 @@ void meta_check_blocks(const struct meta_saying *saying)
     if (lost > 0)
         meta_say(saying, META_CHECK_LOST_BLOCKS, NULL, "%llu blocks have no replica on any available data server",
                  (unsigned long long)lost);
+    if ((meta_outlook(saying->meta, NULL).stops & DFS_STOPS_READS) != 0)
+        meta_say(saying, META_CHECK_UNREADABLE_BLOCKS, NULL,
+                 "%llu blocks cannot be read: all their replicas are on stopped or failing data servers",
+                 (unsigned long long)repair->census.unreadable);
     if (saying->meta->map->closed_count > 0)
         meta_say(saying, META_CHECK_REJECTED_REPLICAS, NULL,
                  "clients could not decrypt %llu replicas, which were corrupted or tampered with",
@@ -214,42 +218,36 @@ void meta_check_server(const struct meta_saying *saying, const struct meta_node 
 
 /* The cluster ---------------------------------------------------------------------------------------------- */
 
-void meta_check_room(const struct meta_saying *saying)
+static bool is_nearly_full(const struct meta_nodes *nodes)
 {
-    const struct dfs_meta *meta = saying->meta;
-    const struct meta_nodes *nodes = meta->nodes;
-    const uint32_t needed = meta_copies_needed((uint8_t)meta->config.ack, meta->config.replication);
     uint64_t capacity_bytes = 0;
     uint64_t room_bytes = 0;
-    uint32_t with_room = 0;
-    uint32_t writable = 0;
-    uint32_t reachable = 0;
 
-    for (uint16_t i = 0; i < nodes->count; i++) {
-        if ((meta_room_rights(&nodes->rooms, i) & META_RIGHT_TARGET) == 0)
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        if ((meta_room_rights(&nodes->rooms, (uint16_t)i) & META_RIGHT_TARGET) == 0)
             continue;
-        writable += nodes->by_index[i]->free_bytes != DFS_ROOM_NONE;
         capacity_bytes += nodes->by_index[i]->capacity_bytes;
         room_bytes += nodes->rooms.at[i].free_bytes;
-        with_room += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes);
-        reachable += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes) && !meta_links_exclude(nodes, i);
     }
+    return room_bytes < capacity_bytes / NEARLY_FULL_PART;
+}
+
+void meta_check_room(const struct meta_saying *saying)
+{
+    static const char *const conditions[META_SHORT_OF_HOSTS] = {"accept blocks", "have a writable disk",
+                                                                "have free space", "have free space and are reachable"};
+    const struct meta_nodes *nodes = saying->meta->nodes;
+    const struct meta_outlook now = meta_outlook(saying->meta, NULL);
+
     if (meta_nodes_present(nodes) == 0)
         meta_say(saying, META_CHECK_NO_SERVERS, NULL, "no data servers are connected: nothing can be read or stored");
-    else if (meta_nodes_placeable(meta) < needed && nodes->warm)
+    else if (nodes->warm && now.shortage < META_SHORT_OF_HOSTS)
+        meta_say(saying, now.shortage == META_SHORT_OF_SPACE ? META_CHECK_CLUSTER_FULL : META_CHECK_FEW_SERVERS, NULL,
+                 "files cannot be stored: %u data servers %s, but %u are required", now.found, conditions[now.shortage],
+                 now.needed);
+    else if (nodes->warm && now.shortage == META_SHORT_OF_HOSTS)
         meta_say(saying, META_CHECK_FEW_SERVERS, NULL,
-                 "files cannot be stored: %u data servers accept blocks, but %u are required",
-                 meta_nodes_placeable(meta), needed);
-    else if (writable < needed && nodes->warm)
-        meta_say(saying, META_CHECK_FEW_SERVERS, NULL,
-                 "files cannot be stored: %u data servers have a writable disk, but %u are required", writable, needed);
-    else if (with_room < needed && nodes->warm)
-        meta_say(saying, META_CHECK_CLUSTER_FULL, NULL,
-                 "files cannot be stored: %u data servers have free space, but %u are required", with_room, needed);
-    else if (reachable < needed && needed > 1 && nodes->warm) /* a single replica is not forwarded */
-        meta_say(saying, META_CHECK_FEW_SERVERS, NULL,
-                 "files cannot be stored: %u data servers have free space and are reachable, but %u are required",
-                 reachable, needed);
-    else if (room_bytes < capacity_bytes / NEARLY_FULL_PART)
+                 "files cannot be stored: the %u data servers that accept blocks share one host", now.found);
+    else if (is_nearly_full(nodes))
         meta_say(saying, META_CHECK_CLUSTER_NEARLY_FULL, NULL, "the cluster's disks are nearly full");
 }

@@ -3,6 +3,7 @@
  */
 #include "core/base/assert.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/copies/margin.h"
 #include "core/meta/copies/transfers.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/tree/read.h"
@@ -32,7 +33,7 @@ struct meta_result meta_on_explain(struct dfs_meta *meta, struct meta_request *r
         struct dfs_w_explain_block *explain = &page.blocks[page.blocks_count++];
 
         explain->index = i;
-        explain->copies = meta_block_live(meta, meta_version_block(meta, version, i));
+        explain->copies = meta_margin_of(meta->repair, meta_version_block(meta, version, i), NULL).available;
         explain->wanted = version->file.copies_wanted;
         meta_block_explain(meta, meta_version_block(meta, version, i), explain);
     }

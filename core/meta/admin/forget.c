@@ -21,7 +21,7 @@ static const char *objection(const struct dfs_meta *meta, const struct meta_node
                              char words[DFS_WORDS_BYTES_MAX])
 {
     const struct meta_repair *repair = meta->repair;
-    const uint32_t without_replica = repair->queues[META_QUEUE_LOST].count; /* or with only unreadable ones */
+    const unsigned long long without_replica = repair->census.unstored;
     const uint64_t orphans = meta_lost_kept(meta, node);
 
     if (node->state != DFS_NODE_EVICTED && node->state != DFS_NODE_MAINTENANCE)
@@ -39,7 +39,7 @@ static const char *objection(const struct dfs_meta *meta, const struct meta_node
     }
     if (without_replica > 0) {
         (void)snprintf(words, DFS_WORDS_BYTES_MAX,
-                       "this data server may hold the last replicas of %u blocks; bring it back and drain it first",
+                       "this data server may hold the last replicas of %llu blocks; bring it back and drain it first",
                        without_replica);
         return words;
     }

@@ -4,6 +4,7 @@
  */
 #include "core/base/assert.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/copies/margin.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/seal.h"
@@ -23,35 +24,17 @@ struct verdict {
     bool closed; /* no copy of one of its blocks opens */
 };
 
-/* Counts the copies of a block that a reader could not open. true: there is no other. */
-static bool count_closed(const struct dfs_meta *meta, meta_block_no number, uint32_t *ret_closed)
-{
-    uint32_t copies = 0;
-
-    *ret_closed = 0;
-    for (meta_copy_no no = meta_blockmap_first(meta->map, number); no != 0; no = meta_blockmap_next(meta->map, no)) {
-        *ret_closed += meta_blockmap_copy(meta->map, no)->stays_closed;
-        copies++;
-    }
-    return copies > 0 && *ret_closed == copies;
-}
-
 static struct verdict file_check(const struct dfs_meta *meta, const struct meta_version *version,
                                  struct dfs_m_fsck_page *page)
 {
     const bool reported = meta_nodes_have_reported(meta);
     struct verdict verdict = {.lost = false};
     const uint32_t blocks = meta_version_blocks(meta, version);
-    uint16_t nodes[DFS_REPLICAS_MAX];
 
     for (uint32_t i = 0; i < blocks; i++) {
         const meta_block_no number = meta_version_block(meta, version, i);
-        const uint8_t wanted = meta_blockmap_block(meta->map, number)->file->copies_wanted;
-        const uint32_t live = meta_block_live(meta, number);
-        const bool gone = live == 0 && meta_block_readable(meta, number, nodes) == 0;
-        uint32_t closed = 0;
-        const bool none_opens = count_closed(meta, number, &closed);
-        const bool bad = meta_blockmap_block(meta->map, number)->copies_bad > 0 || closed > 0;
+        const struct meta_margin margin = meta_margin_of(meta->repair, number, NULL);
+        const bool gone = margin.access == META_ACCESS_NONE;
 
         page->blocks++;
         if (meta_seal_is_lost(meta, meta_seal_number(meta_blockmap_block(meta->map, number)))) {
@@ -59,14 +42,14 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
             verdict.lost = true;
             continue;
         }
-        page->corrupt += bad;
-        page->whole += live >= wanted;
-        page->under += live < wanted && !gone;
+        page->corrupt += margin.is_damaged;
+        page->whole += margin.unavailable == 0;
+        page->under += margin.unavailable > 0 && !gone;
         page->missing += gone;
         verdict.lost = verdict.lost || (gone && reported);
-        verdict.under = verdict.under || live < wanted;
-        verdict.corrupt = verdict.corrupt || bad;
-        verdict.closed = verdict.closed || none_opens;
+        verdict.under = verdict.under || margin.unavailable > 0;
+        verdict.corrupt = verdict.corrupt || margin.is_damaged;
+        verdict.closed = verdict.closed || margin.is_rejected;
         verdict.misplaced = verdict.misplaced || meta_repair_is_misplaced(meta->repair, number);
     }
     return verdict;

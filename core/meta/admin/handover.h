@@ -26,4 +26,8 @@ struct meta_handover {
 /* In each step, while the server is the leader or is stopping without a command. */
 void meta_handover_step(struct dfs_meta *meta);
 
+/* Whether the standby could replace the leader now, and serve. */
+struct meta_server;
+bool meta_standby_is_fit(const struct dfs_meta *meta, const struct meta_server *server);
+
 #endif

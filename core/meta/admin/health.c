@@ -5,8 +5,10 @@
 #include "core/meta/access/hello.h"
 #include "core/meta/access/releases.h"
 #include "core/meta/admin/checks.h"
+#include "core/meta/admin/health_hosts.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/shortage.h"
+#include "core/meta/copies/ack.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
@@ -60,6 +62,8 @@ static const char *words_of(const struct dfs_meta *meta, uint64_t lost, const bo
         return "starting: waiting for the data servers to rejoin";
     if (lost > 0)
         return "some blocks have no replica on any running data server";
+    if (fails[META_CHECK_UNREADABLE_BLOCKS])
+        return "some files cannot be read";
     if (fails[META_CHECK_LOST_SECRET])
         return "some files cannot be decrypted";
     if (meta->safety->safe_mode)
@@ -78,11 +82,14 @@ static const char *words_of(const struct dfs_meta *meta, uint64_t lost, const bo
     return "well";
 }
 
-/* An unfit server counts as a failure that has already happened, in each kind of domain. */
+/* An unfit server counts as a failure that has already happened, in each kind of domain, until it is written off. */
 static uint32_t losses_left(const struct dfs_meta *meta, uint32_t replicas)
 {
-    const uint32_t unfit = meta_nodes_unfit(meta);
+    uint32_t unfit = 0;
 
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        unfit += meta_room_fitness(&meta->nodes->rooms, (uint16_t)i) == META_UNFIT &&
+                 (meta_room_rights(&meta->nodes->rooms, (uint16_t)i) & META_RIGHT_STAYS) != 0;
     return replicas > unfit ? replicas - unfit - 1 : 0;
 }
 
@@ -220,13 +227,19 @@ static bool note_overloaded(const struct dfs_meta *meta, char ret_words[DFS_WORD
     return false;
 }
 
-/* The replicas of stopped servers still count, so the other figures do not show this. */
-static bool note_unreadable(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+static bool note_ack(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
+    const bool is_wanted = meta->config.ack == DFS_ACK_AVAILABLE;
+
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
-                   "some files may be unreadable, because all replicas of a block can be on stopped data servers");
-    return meta_nodes_reported(meta, DFS_NODE_MAINTENANCE) >=
-           dfs_max(1, meta_repair_least(meta->repair, meta->config.replication).servers);
+                   "writes need all %u replicas; to keep writing while a host is down, run %s",
+                   meta->config.replication,
+                   is_wanted                 ? "dfs features enable format7"
+                   : meta_has_format_7(meta) ? "dfs config set ack available"
+                                             : "dfs features enable format7, and then dfs config set ack available");
+    return meta_ack_setting(meta) == DFS_ACK_ALL &&
+           (is_wanted || (meta->config.replication >= 3 && meta->repair->census.domains.hosts > 1 &&
+                          meta->nodes->count - meta->nodes->forgotten == meta->config.replication));
 }
 
 static bool note_few_hosts(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
@@ -330,7 +343,7 @@ static bool note_old_servers(const struct dfs_meta *meta, char ret_words[DFS_WOR
 }
 
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes,   note_refusals,    note_lost_trash,    note_history,     note_stopped, note_unreadable,
+    note_no_changes,   note_refusals,    note_lost_trash,    note_history,     note_stopped, note_ack,
     note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,   note_plain,   note_joining,
     note_availability, note_old_servers, note_many_replicas, note_etcd_release};
 #define NOTES (sizeof notes / sizeof notes[0])
@@ -346,6 +359,8 @@ struct found {
     struct dfs_w_check *at;
     uint32_t count;
     bool fails[META_CHECK_COUNT];
+    struct meta_machines machines;
+    uint64_t explained;
 };
 
 static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
@@ -357,6 +372,7 @@ static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id
         return;
     if (found->is_public)
         words = meta_check_public_words(check, words);
+    found->explained |= (uint64_t)meta_host_down_explains(found->meta, &found->machines, check, node) << found->count;
     found->at[found->count++] = (struct dfs_w_check){.name = dfs_text_of(meta_check_name(check)),
                                                      .node = node != NULL ? *node : (struct dfs_id){{0}},
                                                      .words = keep(found->arena, words),
@@ -397,7 +413,7 @@ static void add_room(const struct dfs_meta *meta, struct dfs_m_health_done *done
     done->unwritable_bytes = unwritable_capacity > unwritable_own ? unwritable_capacity - unwritable_own : 0;
     done->rebalances = meta_rebalance_runs(meta);
     done->rebalance_bytes = done->rebalances != 0 ? meta_rebalance_look(meta) : 0;
-    done->usable_bytes = meta_rooms_usable(&meta->nodes->rooms, meta->config.replication);
+    done->usable_bytes = meta_ack_usable_bytes(meta);
 }
 
 static void add_snapshots(const struct meta_namespace *ns, struct dfs_m_health_done *done)
@@ -527,7 +543,11 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
     for (size_t i = 0; i < NOTES; i++)
         if (notes[i](meta, words))
             said[done.notes_count++].words = keep(arena, words);
+    meta_machines_init(&found.machines, meta);
     meta_checks(meta, add_check, &found);
+    meta_health_add_hosts(meta, &found.machines, arena, &done);
+    meta_machines_close(&found.machines);
+    done.explained = found.explained;
     add_snapshots(meta->ns, &done);
     done.checks_count = found.count;
     done.health = dfs_text_of(words_of(meta, lost, found.fails));

@@ -6,6 +6,7 @@
  *
  * A request for the whole cluster also covers all old versions, because snapshots keep some that have no current file.
  */
+#include "core/meta/copies/margin.h"
 #include "core/meta/copies/replication.h"
 
 #include "core/base/minmax.h"
@@ -71,13 +72,13 @@ static void count_file(const struct dfs_meta *meta, struct pass *pass, const str
     for (uint32_t i = 0; i < blocks; i++) {
         const meta_block_no number = meta_version_block(meta, version, i);
         const uint8_t copies = meta_blockmap_block(meta->map, number)->file->copies_wanted;
-        const uint32_t live = meta_block_live(meta, number);
+        const struct meta_margin margin = meta_margin_of(meta->repair, number, NULL);
         const bool is_higher = version->file.choice != 0 && copies > wanted;
 
         least = (uint8_t)dfs_min(least, copies);
-        if (live < copies)
+        if (margin.unavailable > 0)
             page->short_blocks++;
-        else if (live > copies || (is_higher && meta_replication_is_pending(meta)))
+        else if (margin.surplus > 0 || (is_higher && meta_replication_is_pending(meta)))
             page->surplus_blocks++;
         else
             page->shared_blocks += is_higher;
@@ -171,8 +172,8 @@ static void examine_old(struct dfs_meta *meta, struct pass *pass, struct meta_ve
     pass->work += blocks;
     for (uint32_t i = 0; i < blocks; i++) {
         const meta_block_no number = meta_version_block(meta, version, i);
-        const uint32_t live = meta_block_live(meta, number);
-        const bool is_short = live > 0 && live < meta_blockmap_block(meta->map, number)->file->copies_wanted;
+        const struct meta_margin margin = meta_margin_of(meta->repair, number, NULL);
+        const bool is_short = margin.access == META_ACCESS_GOOD && margin.unavailable > 0;
 
         page->blocks += is_short;
         page->short_blocks += is_short;

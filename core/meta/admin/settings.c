@@ -80,7 +80,9 @@ static const char *objection(const struct dfs_meta *meta, enum dfs_meta_setting 
         return NULL;
     if (body->value < meta->config.ranges[setting].min || body->value > meta->config.ranges[setting].max)
         return "the value is out of range; see dfs-meta --help-config";
-    if (meta_setting_format(setting) == META_FORMAT_7 && !meta_has_format_7(meta))
+    if (!meta_has_format_7(meta) &&
+        (meta_setting_format(setting) == META_FORMAT_7 ||
+         (setting == DFS_META_SETTING_ack && DFS_ACK_ALL + body->value == DFS_ACK_AVAILABLE)))
         return META_NEEDS_FORMAT_7;
     if (setting == DFS_META_SETTING_data_transport && DFS_TRANSPORT_TLS + body->value == DFS_TRANSPORT_SEALED)
         return objection_to_sealing(meta);

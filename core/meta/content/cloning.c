@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/content/partial.h"
+#include "core/meta/copies/margin.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/slices.h"
@@ -23,10 +24,8 @@ static bool may_hold(const struct dfs_meta *meta, const struct meta_peer *peer, 
 /* Copying it fails, so nobody takes the clone for a good copy. A server that is down may never return. */
 bool meta_block_is_lost(const struct dfs_meta *meta, meta_block_no block)
 {
-    uint16_t nodes[DFS_REPLICAS_MAX];
-
     return meta_seal_is_lost(meta, meta_seal_number(meta_blockmap_block(meta->map, block))) ||
-           (meta_block_readable(meta, block, nodes) == 0 && meta_nodes_have_reported(meta));
+           (meta_margin_of(meta->repair, block, NULL).access == META_ACCESS_NONE && meta_nodes_have_reported(meta));
 }
 
 bool meta_may_share(const struct dfs_meta *meta, const struct meta_peer *peer, uint8_t durability, meta_block_no block)

@@ -112,21 +112,43 @@ static enum dfs_status why_too_few(const struct dfs_meta *meta, uint32_t needed,
                                                                                               : DFS_NOT_ENOUGH_NODES;
 }
 
+/* Chooses servers beside the first `skipped` excluded ones. Returns their number, or 0 if they are too few. */
+static uint32_t choose(struct dfs_meta *meta, const struct meta_upload *upload, const struct dfs_block_id *id,
+                       const struct meta_excluded *excluded, uint32_t skipped, uint16_t nodes[DFS_REPLICAS_MAX])
+{
+    const uint32_t wanted = upload->copies_wanted;
+    const uint32_t needed = meta_ack_needed(meta, upload->ack, wanted, NULL);
+    const uint32_t count =
+        meta_nodes_place(meta, id, meta_upload_length(upload, id->index), wanted, excluded->nodes, skipped, nodes);
+    uint16_t present[DFS_REPLICAS_MAX] = {0};
+    uint32_t present_count = 0;
+
+    /* The client waits for each server of the grant, so an unfit one is used only if it is indispensable. */
+    for (uint32_t i = 0; i < count && upload->ack == DFS_ACK_AVAILABLE; i++) {
+        if (!meta_ack_is_absent(meta, nodes[i]))
+            present[present_count++] = nodes[i];
+    }
+    if (present_count >= needed && meta_ack_is_safe(meta, upload->ack, wanted, present, present_count)) {
+        memcpy(nodes, present, sizeof present);
+        return present_count;
+    }
+    return count >= needed && meta_ack_is_safe(meta, upload->ack, wanted, nodes, count) ? count : 0;
+}
+
 enum dfs_status meta_upload_place(struct dfs_meta *meta, struct meta_upload *upload, uint32_t index,
                                   uint32_t generation, const struct meta_excluded *excluded)
 {
     const struct dfs_block_id id = {.file = upload->file, .index = index, .generation = generation};
-    const uint32_t needed = meta_copies_needed(upload->ack, upload->copies_wanted);
     const uint32_t length = meta_upload_length(upload, index);
     uint16_t nodes[DFS_REPLICAS_MAX];
-    uint32_t count =
-        meta_nodes_place(meta, &id, length, upload->copies_wanted, excluded->nodes, excluded->count, nodes);
+    uint32_t count = choose(meta, upload, &id, excluded, excluded->count, nodes);
     struct meta_placed_copy *copies;
 
     DFS_ASSERT(excluded->full <= excluded->count && excluded->count <= META_EXCLUDED_MAX && generation > 0);
-    if (count < needed && excluded->count > excluded->full)
-        count = meta_nodes_place(meta, &id, length, upload->copies_wanted, excluded->nodes, excluded->full, nodes);
-    if (count < needed) {
+    if (count == 0 && excluded->count > excluded->full)
+        count = choose(meta, upload, &id, excluded, excluded->full, nodes);
+    if (count == 0) {
+        const uint32_t needed = meta_ack_needed(meta, upload->ack, upload->copies_wanted, NULL);
         const enum dfs_status status = why_too_few(meta, needed, length, excluded);
 
         if (status == DFS_NO_SPACE)

@@ -5,14 +5,9 @@
 #ifndef DFS_CORE_META_CONTENT_PUT_H
 #define DFS_CORE_META_CONTENT_PUT_H
 
+#include "core/meta/copies/ack.h"
 #include "core/meta/server/conn.h"
 #include "core/meta/state/uploads.h"
-
-/* Copies of a block that have to be proved at the commit: all of them, or a majority. */
-static inline uint32_t meta_copies_needed(uint8_t ack, uint32_t copies_wanted)
-{
-    return ack == DFS_ACK_ALL ? copies_wanted : copies_wanted / 2 + 1;
-}
 
 /* DFS_GRANT_SEALED and DFS_GRANT_CHECKED for a block, as far as this client knows them. */
 uint32_t meta_grant_seal_flags(const struct meta_peer *client, bool is_sealed);

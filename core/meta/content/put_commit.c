@@ -1,8 +1,5 @@
 /*
  * PUT_COMMIT: receipts in pages, then the whole file at once. Journaled, then visible, then answered.
- *
- * The client's word about stored bytes counts for nothing: only receipts under the servers' own MACs do, of incarnations that are present, or whose block a
- * later complete inventory named.
  */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
@@ -16,10 +13,9 @@
 #include "core/meta/content/publish.h"
 #include "core/meta/content/put.h"
 #include "core/meta/content/quota.h"
+#include "core/meta/content/receipts.h"
 #include "core/meta/content/revive.h"
 #include "core/meta/content/truncation.h"
-#include "core/meta/copies/copymap.h"
-#include "core/meta/copies/doubts.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/nodes/placement.h"
 #include "core/meta/persist/following.h"
@@ -45,7 +41,21 @@ struct asker {
     struct meta_request *request;
     bool is_extended;
     bool is_edit;
+    bool may_lack_replicas; /* the file may have been committed with fewer than its `ack` needs */
 };
+
+/* A stream cannot be sent again, so it is committed while one replica is left. With DFS_ACK_AVAILABLE, the
+ * acknowledgement then waits for repair. true: the request was parked or answered. */
+static bool waits_for_repair(struct dfs_meta *meta, const struct asker *asker, const struct meta_version *version)
+{
+    if (!asker->may_lack_replicas || version == NULL || version->file.ack != DFS_ACK_AVAILABLE ||
+        !meta_ack_awaits_repair(meta, &version->file))
+        return false;
+    if (!meta_park(meta, asker->peer, asker->request->id, meta->now + UNSURE_RETRY_NS, meta->now))
+        meta_reply_retry(meta, asker->peer, asker->request->id, DFS_UNAVAILABLE,
+                         "the file is stored, but does not have enough replicas yet; see dfs status", UNSURE_RETRY_NS);
+    return true;
+}
 
 /* The client wanted no more than that, and is told that no copy is on stable storage. */
 static bool may_be_lost(const struct dfs_meta *meta, const struct meta_version *version,
@@ -67,6 +77,8 @@ static void done_send(struct dfs_meta *meta, const struct asker *asker, struct d
     void (*reply)(struct dfs_meta *, struct meta_peer *, uint32_t, uint32_t, const void *) =
         may_be_lost(meta, version, done) ? meta_reply_written : meta_reply;
 
+    if (done->status == DFS_OK && waits_for_repair(meta, asker, version))
+        return;
     done->is_extended = asker->is_extended;
     /* A repeated commit may name the id of any file or link. */
     if (version != NULL && version->path != 0 && (version->trash == 0 || asker->is_edit) &&
@@ -109,174 +121,14 @@ static bool answer_decided(struct dfs_meta *meta, const struct asker *asker, con
      * the rule needs. */
     const bool is_sync = version->file.durability == DFS_DURABILITY_SYNC;
 
-    done_send(meta, asker,
-              &(struct dfs_m_put_done){
-                  .file = *file,
-                  .version = version->serial,
-                  .blocks = meta_version_blocks(meta, version),
-                  .replicas_durable =
-                      is_sync ? (uint8_t)meta_copies_needed(version->file.ack, version->file.copies_wanted) : 0});
+    done_send(
+        meta, asker,
+        &(struct dfs_m_put_done){
+            .file = *file,
+            .version = version->serial,
+            .blocks = meta_version_blocks(meta, version),
+            .replicas_durable = is_sync ? (uint8_t)meta_ack_least(version->file.ack, version->file.copies_wanted) : 0});
     return true;
-}
-
-/* Receipts ----------------------------------------------------------------------------------------------- */
-
-static enum dfs_status receipt_take(struct dfs_meta *meta, struct meta_upload *upload,
-                                    const struct dfs_w_receipt *receipt)
-{
-    struct meta_placed_block *block;
-    struct meta_placed_copy *copy;
-    uint16_t node;
-
-    if (!dfs_id_equal(&receipt->block.file, &upload->file))
-        return DFS_BAD_REQUEST;
-    if (upload->resumed && receipt->block.index >= upload->placed_room &&
-        meta->uploads->copies_count >= META_UPLOADS_COPIES_MAX)
-        return DFS_UNAVAILABLE; /* as PUT_PLACE: nothing is known yet of the block, nor of the receipt */
-    if (upload->resumed)
-        meta_unfinished_recall(meta, upload, &receipt->block);
-    if (receipt->block.index >= upload->placed_count)
-        return DFS_BAD_REQUEST;
-    block = &upload->placed[receipt->block.index];
-    if (receipt->block.generation != block->generation)
-        return DFS_OK; /* of an earlier try: it proves nothing about this one */
-    if (!meta_nodes_receipt_check(meta, receipt, upload->key_oldest, &node))
-        return DFS_RECEIPT_INVALID;
-    copy = meta_upload_copy(upload, receipt->block.index, receipt->block.generation, node);
-    if (copy == NULL && receipt->block.index < upload->placed_before)
-        return DFS_OK; /* this server has lost the block since, or is away */
-    if (copy == NULL || receipt->length_bytes > meta_upload_length(upload, receipt->block.index))
-        return DFS_RECEIPT_INVALID;
-    if (block->length_bytes == 0) {
-        block->length_bytes = receipt->length_bytes;
-        block->crc32c = receipt->crc32c;
-    } else if (block->length_bytes != receipt->length_bytes || block->crc32c != receipt->crc32c) {
-        block->conflict = 1; /* two servers hold different bytes under one name: neither is the block */
-    }
-    meta_placed_receipt(copy, receipt->incarnation, receipt->change, receipt->durable != 0);
-    return DFS_OK;
-}
-
-static enum dfs_status receipts_take(struct dfs_meta *meta, struct meta_upload *upload,
-                                     const struct dfs_m_put_commit *body)
-{
-    DFS_ASSERT(upload->placed_count <= upload->placed_room);
-    for (uint32_t i = 0; i < body->receipts_count; i++) {
-        const enum dfs_status status = receipt_take(meta, upload, &body->receipts[i]);
-
-        if (status == DFS_RECEIPT_INVALID)
-            meta->counters.receipts_bad++;
-        if (status != DFS_OK)
-            return status;
-    }
-    return DFS_OK;
-}
-
-/* Has its server other bytes under the name of the block? */
-static bool copy_is_wrong(const struct meta_placed_block *block, const struct meta_placed_copy *copy)
-{
-    return ((copy->flags & META_PLACED_STORED) != 0 && copy->length_bytes != block->length_bytes) ||
-           ((copy->flags & META_PLACED_CHECKED) != 0 && copy->crc32c != block->crc32c);
-}
-
-/* Proved by its server, in an incarnation that is present, or reported again since. */
-static bool copy_is_proved(const struct dfs_meta *meta, const struct meta_placed_block *block,
-                           const struct meta_placed_copy *copy)
-{
-    if ((copy->flags & META_PLACED_RECEIPT) == 0 || copy_is_wrong(block, copy))
-        return false;
-    return meta_nodes_is_present(meta, copy->node, copy->incarnation) ||
-           (copy->confirmed != 0 && meta_nodes_is_present(meta, copy->node, copy->confirmed));
-}
-
-/* A drained server may be switched off at any moment. */
-static bool copy_counts(const struct dfs_meta *meta, const struct meta_placed_block *block,
-                        const struct meta_placed_copy *copy)
-{
-    return copy_is_proved(meta, block, copy) && !meta_nodes_is_drained(meta, copy->node) &&
-           !meta_nodes_has_backlog(meta, copy->node);
-}
-
-struct tally {
-    uint32_t copies;
-    uint32_t durable;
-    uint32_t listed; /* copies that their servers are about to report again: these have restarted */
-    uint32_t stored; /* copies that their servers had stored, be they there or not */
-};
-
-static struct tally block_tally(const struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index)
-{
-    const struct meta_placed_block *block = &upload->placed[index];
-    const struct meta_placed_copy *copies = meta_upload_copies(upload, index);
-    struct tally tally = {0};
-
-    if (block->conflict != 0 || block->lost != 0)
-        return tally;
-    for (uint32_t i = 0; i < block->copies_count; i++) {
-        if ((copies[i].flags & META_PLACED_RECEIPT) != 0 && !copy_is_wrong(block, &copies[i])) {
-            tally.stored += upload->durability != DFS_DURABILITY_SYNC || (copies[i].flags & META_PLACED_DURABLE) != 0;
-            tally.listed += meta_nodes_is_listing(meta, copies[i].node) && !copy_counts(meta, block, &copies[i]);
-        }
-        if (!copy_counts(meta, block, &copies[i]))
-            continue;
-        tally.copies++;
-        tally.durable += (copies[i].flags & META_PLACED_DURABLE) != 0;
-    }
-    return tally;
-}
-
-static bool has_receipt(const struct meta_upload *upload, uint32_t index)
-{
-    const struct meta_placed_copy *copies = meta_upload_copies(upload, index);
-
-    for (uint32_t i = 0; i < upload->placed[index].copies_count; i++) {
-        if ((copies[i].flags & META_PLACED_RECEIPT) != 0)
-            return true;
-    }
-    return false;
-}
-
-/*
- * How many copies the block needs at the commit. A client may be unable to send it again: it came out of a pipe. Then it is enough that all copies were
- * stored, and one is left: servers that were lost meanwhile count as if they had been lost right after the commit, and repair replaces their copies. A block
- * that was placed before metadata failed over had its copies, or the client would not have gone on.
- */
-static uint32_t needed_now(const struct meta_upload *upload, bool once, uint32_t index, const struct tally *tally)
-{
-    const uint32_t needed = meta_copies_needed(upload->ack, upload->copies_wanted);
-    const bool was_stored = tally->stored >= needed || index < upload->placed_before;
-
-    return once && was_stored ? 1 : needed;
-}
-
-/*
- * Blocks that have to be placed again; *ret_durable: the fewest durable copies of any block; *ret_wait: it is not known yet whether others have to. A block
- * that was reported lost stays lost, though its server may come back: the client may have given up, and the same commit, sent before over a connection that
- * stalled, may still come. (Without a receipt no such commit would do.)
- */
-static uint32_t lost_find(const struct dfs_meta *meta, const struct meta_upload *upload, bool once, uint32_t blocks,
-                          struct dfs_w_number *ret_lost, uint8_t *ret_durable, bool *ret_wait)
-{
-    uint32_t count = 0;
-
-    *ret_wait = false;
-    *ret_durable = blocks == 0 ? upload->copies_wanted : UINT8_MAX;
-    DFS_ASSERT(blocks <= upload->placed_count);
-    for (uint32_t i = 0; i < blocks && count < meta->config.bounds.lost; i++) {
-        const struct tally tally = block_tally(meta, upload, i);
-        const uint32_t counted = upload->durability == DFS_DURABILITY_SYNC ? tally.durable : tally.copies;
-        const uint32_t needed = needed_now(upload, once, i, &tally);
-
-        if (counted < needed && counted + tally.listed >= needed) {
-            *ret_wait = true;
-        } else if (counted < needed) {
-            upload->placed[i].lost |= has_receipt(upload, i);
-            ret_lost[count++].value = i;
-        }
-        if (tally.durable < *ret_durable)
-            *ret_durable = (uint8_t)tally.durable;
-    }
-    return count;
 }
 
 /* The whole ---------------------------------------------------------------------------------------------- */
@@ -316,65 +168,6 @@ static enum dfs_status precondition_test(const struct meta_upload *upload, const
 
 /* Visible ------------------------------------------------------------------------------------------------ */
 
-/* A copy without a receipt: has its server reported it, so that it enters the map, and with which flags? One that only an inventory names has to be
- * read first, because an inventory has no checksums. */
-static bool copy_is_reported(const struct dfs_meta *meta, const struct meta_placed_block *block,
-                             const struct meta_placed_copy *copy, uint8_t *ret_flags)
-{
-    if ((copy->flags & (META_PLACED_STORED | META_PLACED_BAD)) == 0 ||
-        !(meta_nodes_serves(meta, copy->node) || meta_nodes_is_early(meta, copy->node)) ||
-        !meta_nodes_is_present(meta, copy->node, copy->confirmed))
-        return false;
-    if ((copy->flags & META_PLACED_UNREAD) != 0)
-        *ret_flags = META_COPY_BAD | META_COPY_UNREAD;
-    else if ((copy->flags & META_PLACED_BAD) != 0 || copy_is_wrong(block, copy))
-        *ret_flags = META_COPY_BAD;
-    else
-        *ret_flags = (copy->flags & META_PLACED_CHECKED) != 0 ? 0 : META_COPY_DOUBTED;
-    return true;
-}
-
-static void copy_enter(struct dfs_meta *meta, meta_block_no number, const struct meta_placed_block *block,
-                       const struct meta_placed_copy *copy)
-{
-    uint8_t flags = (copy->flags & META_PLACED_DURABLE) != 0 ? META_COPY_DURABLE : 0;
-
-    if (!copy_is_proved(meta, block, copy) && !copy_is_reported(meta, block, copy, &flags))
-        return;
-    (void)meta_blockmap_put(meta->map, number, copy->node, flags);
-    if ((flags & META_COPY_DOUBTED) != 0)
-        meta_copy_doubted(meta, number, copy->node);
-}
-
-/* The client had enough copies before this server answered. */
-static bool copy_is_awaited(const struct dfs_meta *meta, const struct meta_upload *upload,
-                            const struct meta_placed_copy *copy)
-{
-    return upload->answers_early && copy->flags == 0 && meta_nodes_serves(meta, copy->node) &&
-           !meta_nodes_is_drained(meta, copy->node);
-}
-
-/* The copies that were proved, and those that their servers reported. The second kind does not count for the answer, but it exists. */
-static void copies_enter(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_version *version)
-{
-    DFS_ASSERT(version != NULL && version->file.blocks_count <= upload->placed_count);
-    for (uint32_t i = 0; i < version->file.blocks_count; i++) {
-        const struct meta_placed_block *block = &upload->placed[i];
-        const struct meta_placed_copy *copies = meta_upload_copies(upload, i);
-
-        bool is_awaited = false;
-
-        for (uint32_t j = 0; j < block->copies_count; j++) {
-            copy_enter(meta, meta_file_at(&version->file, i), block, &copies[j]);
-            is_awaited = is_awaited || copy_is_awaited(meta, upload, &copies[j]);
-        }
-        if (is_awaited)
-            meta_block_awaited(meta, meta_file_at(&version->file, i));
-        else
-            meta_block_changed(meta, meta_file_at(&version->file, i));
-    }
-}
-
 /* Learns how fast the servers of a file with one block have answered. In a larger file, the last block may have begun late. */
 static void note_answers(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t blocks)
 {
@@ -401,7 +194,7 @@ static uint64_t commit(struct dfs_meta *meta, const struct meta_upload *upload, 
     const uint32_t own = wanted->composition->own;
     const uint64_t number = meta_publish(meta, upload, wanted);
 
-    copies_enter(meta, upload, meta_namespace_file(meta->ns, &upload->file));
+    meta_receipts_enter(meta, upload, meta_namespace_file(meta->ns, &upload->file));
     if (upload->resumed)
         meta_unfinished_committed(meta, upload, own);
     note_answers(meta, upload, own);
@@ -665,24 +458,26 @@ static void commit_last(struct dfs_meta *meta, const struct asker *asker, struct
     struct dfs_w_number lost[DFS_META_MOST_lost];
     const uint32_t own = meta_compose_own(upload, body);
     const bool once = body->once != 0 || (upload->size_bytes == DFS_SIZE_UNKNOWN && !upload->composed);
-    uint32_t lost_count;
-    uint8_t durable;
-    bool is_listing;
+    struct asker judged = *asker;
 
     if (own > upload->placed_count || (upload->size_bytes != DFS_SIZE_UNKNOWN && own != upload->blocks)) {
         meta_reply_status(meta, asker->peer, asker->request->id, DFS_BAD_REQUEST,
                           "cannot complete the upload: the client reported a wrong number of blocks");
         return;
     }
-    lost_count = lost_find(meta, upload, once, own, lost, &durable, &is_listing);
-    if (lost_count > 0)
-        lost_send(meta, asker, upload, lost, lost_count, own);
-    else if (is_listing)
+    const struct meta_receipts_verdict verdict = meta_receipts_judge(meta, upload, once, own, lost);
+
+    judged.may_lack_replicas = verdict.needs_repair;
+    if (verdict.lost > 0)
+        lost_send(meta, asker, upload, lost, verdict.lost, own);
+    else if (verdict.must_wait && upload->resumed) /* the client then repeats all receipts */
+        done_send(meta, asker, &(struct dfs_m_put_done){.status = DFS_UNAVAILABLE, .file = upload->file});
+    else if (verdict.must_wait)
         meta_reply_status(
             meta, asker->peer, asker->request->id, DFS_UNAVAILABLE,
             "cannot complete the upload yet: a data server has restarted and is still reporting its blocks");
     else
-        commit_whole(meta, asker, upload, body, durable);
+        commit_whole(meta, &judged, upload, body, verdict.durable);
 }
 
 /* A journal that may be outdated does not prove that a commit is lost. */
@@ -693,6 +488,13 @@ static bool answer_unsure(struct dfs_meta *meta, const struct asker *asker)
     if (trouble != NULL)
         meta_reply_retry(meta, asker->peer, asker->request->id, DFS_UNAVAILABLE, trouble, UNSURE_RETRY_NS);
     return trouble != NULL;
+}
+
+/* Of a resumed upload. DFS_ACK_AVAILABLE does not wait for a server that has died with the last leader. */
+static bool knows_replicas(const struct dfs_meta *meta, const struct meta_upload *upload)
+{
+    return meta_nodes_have_reported(meta) ||
+           (upload->ack == DFS_ACK_AVAILABLE && meta->nodes->states[DFS_NODE_JOINING] == 0);
 }
 
 static void take(struct dfs_meta *meta, const struct asker *asker, const struct dfs_m_put_commit *body)
@@ -706,7 +508,7 @@ static void take(struct dfs_meta *meta, const struct asker *asker, const struct 
     upload = meta_upload_of(meta, asker->peer, asker->request->id, &body->file, body->epoch);
     if (upload == NULL)
         return;
-    if (upload->resumed && !meta_nodes_have_reported(meta)) { /* who has its blocks is not known yet */
+    if (upload->resumed && !knows_replicas(meta, upload)) {
         done_send(meta, asker, &(struct dfs_m_put_done){.status = DFS_UNAVAILABLE, .file = upload->file});
         return;
     }
@@ -714,7 +516,7 @@ static void take(struct dfs_meta *meta, const struct asker *asker, const struct 
         refuse(meta, asker, upload, DFS_UPLOAD_LOST, NULL);
         return;
     }
-    status = receipts_take(meta, upload, body);
+    status = meta_receipts_take(meta, upload, body);
     if (status == DFS_OK)
         status = meta_patches_take(upload, body);
     if (status != DFS_OK) {
@@ -740,7 +542,8 @@ struct meta_result meta_on_put_commit(struct dfs_meta *meta, struct meta_request
          &(struct asker){.peer = request->peer,
                          .request = request,
                          .is_extended = body->is_extended,
-                         .is_edit = body->edit.kind != DFS_EDIT_NONE},
+                         .is_edit = body->edit.kind != DFS_EDIT_NONE,
+                         .may_lack_replicas = body->once != 0 || request->peer->version < DFS_SINCE_RESUMPTION},
          body);
     return META_ANSWERED;
 }

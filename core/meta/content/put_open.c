@@ -58,7 +58,7 @@ static void plan_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         .lease_ns = meta->config.upload_lease_ns,
         .block_size_bytes = upload->block_size_bytes,
         .blocks = upload->blocks,
-        .ack = upload->ack,
+        .ack = meta_ack_on_wire(upload->ack, peer->version),
         .durability = upload->durability,
         .copies_wanted = upload->copies_wanted,
         .grants = placed.grants,
@@ -148,9 +148,12 @@ static bool goes_on(const struct dfs_m_put_open *body)
     return !dfs_id_is_zero(&body->file);
 }
 
-static uint8_t ack_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
+static uint8_t ack_for(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_put_open *body)
 {
-    return body->ack == DFS_ACK_DEFAULT ? (uint8_t)meta->config.ack : body->ack;
+    const uint8_t setting = meta_ack_setting(meta);
+
+    /* An older client repeats the value of its last plan when it resumes or restarts an upload. */
+    return body->ack == DFS_ACK_DEFAULT || body->ack == meta_ack_on_wire(setting, peer->version) ? setting : body->ack;
 }
 
 /* The data secret of the upload; 0: it is not sealed. */
@@ -263,7 +266,7 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     upload->file = *file;
     upload->operation = body->operation;
     memcpy(upload->bearer, peer->link.peer.fingerprint, sizeof upload->bearer);
-    upload->ack = ack_for(meta, body);
+    upload->ack = ack_for(meta, peer, body);
     upload->durability = durability_for(meta, body);
     upload->copies_wanted = protection.copies;
     upload->file_copies = protection.copies_wanted;
@@ -297,15 +300,20 @@ static enum dfs_status place_first(struct dfs_meta *meta, struct meta_upload *up
 }
 
 /* Why this cannot be begun, or OK. */
-static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_put_open *body, const char **ret_words)
+static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_peer *peer,
+                               const struct dfs_m_put_open *body, const char **ret_words)
 {
-    const uint8_t ack = ack_for(meta, body);
+    const uint8_t ack = ack_for(meta, peer, body);
     const uint32_t uploads_max = meta->config.bounds.uploads / (body->spare == DFS_SPARE_ASK ? 2 : 1);
     const uint64_t size_max = (uint64_t)DFS_BLOCKS_PER_FILE_MAX * meta->config.block_max_bytes;
 
     *ret_words = NULL;
     if (body->is_patch != 0 && (meta->records->features & DFS_FEATURE_EXTENTS) == 0) {
         *ret_words = "sparse files are not enabled in this cluster; see dfs features";
+        return DFS_REFUSED;
+    }
+    if (ack == DFS_ACK_AVAILABLE && !meta_has_format_7(meta)) {
+        *ret_words = "ack \"available\": " META_NEEDS_FORMAT_7;
         return DFS_REFUSED;
     }
     if (body->size_bytes != DFS_SIZE_UNKNOWN && body->size_bytes > size_max) {
@@ -319,7 +327,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_p
         *ret_words = "too many uploads are in progress; try again";
         return DFS_UNAVAILABLE;
     }
-    if (body->size_bytes != 0 && meta_nodes_placeable(meta) < meta_copies_needed(ack, meta->config.replication))
+    if (body->size_bytes != 0 && meta_nodes_placeable(meta) < meta_ack_least(ack, meta->config.replication))
         return meta_nodes_have_reported(meta) ? DFS_NOT_ENOUGH_NODES : DFS_UNAVAILABLE;
     return body->at != 0 ? DFS_OK : precondition_now(meta, body, ret_words);
 }
@@ -351,13 +359,13 @@ static enum dfs_status refusal_to_go_on(struct dfs_meta *meta, const struct meta
         *ret_words = "cannot resume this upload: it has ended, or its blocks were deleted; repeat the upload";
         return DFS_UPLOAD_LOST;
     }
-    status = refusal(meta, body, ret_words);
+    status = refusal(meta, peer, body, ret_words);
     if (status != DFS_OK && !may_pass(status))
         meta_outcome_refused(meta, &body->file, status, 0);
     return status;
 }
 
-/* The settings may have changed since the spare was placed. */
+/* The settings may have changed, or a server may have returned, since the spare was placed. */
 static bool spare_suits(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *spare,
                         const struct dfs_m_put_open *body)
 {
@@ -365,8 +373,10 @@ static bool spare_suits(const struct dfs_meta *meta, const struct meta_peer *pee
 
     return memcmp(spare->bearer, peer->link.peer.fingerprint, sizeof spare->bearer) == 0 &&
            spare->session == body->session && size_said(body) <= spare->size_bytes &&
-           spare->ack == ack_for(meta, body) && spare->durability == durability_for(meta, body) &&
+           spare->ack == ack_for(meta, peer, body) && spare->durability == durability_for(meta, body) &&
            spare->copies_wanted == protection.copies_wanted &&
+           (spare->ack != DFS_ACK_AVAILABLE ||
+            spare->placed[0].copies_count >= meta_ack_needed(meta, spare->ack, spare->copies_wanted, NULL)) &&
            spare->secret == secret_for(meta, peer, body, protection) &&
            may_have_key(meta, peer, body, spare->secret, &spare->file);
 }
@@ -381,7 +391,7 @@ static void use_spare(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         meta_reply_status(meta, peer, request, DFS_UPLOAD_LOST, NULL);
         return;
     }
-    enum dfs_status status = refusal(meta, body, &words);
+    enum dfs_status status = refusal(meta, peer, body, &words);
 
     if (status == DFS_OK) {
         set_target(meta, spare, body);
@@ -453,10 +463,12 @@ struct meta_result meta_on_put_open(struct dfs_meta *meta, struct meta_request *
     }
     if (body->precondition == DFS_IF_ABSENT && meta_no_changes_now(meta) == NULL)
         (void)meta_reservations_reclaim(meta, body->path, body->session);
-    status = goes_on(body) ? refusal_to_go_on(meta, request->peer, body, &words) : refusal(meta, body, &words);
+    status = goes_on(body) ? refusal_to_go_on(meta, request->peer, body, &words)
+                           : refusal(meta, request->peer, body, &words);
     if (status != DFS_OK)
         return meta_status(status, words);
-    const struct meta_protection protection = meta_protection_for(meta, request->peer, body, ack_for(meta, body));
+    const struct meta_protection protection =
+        meta_protection_for(meta, request->peer, body, ack_for(meta, request->peer, body));
 
     status =
         file_id_choose(meta, request->peer, body, secret_for(meta, request->peer, body, protection), &file, &words);

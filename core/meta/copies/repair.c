@@ -39,7 +39,7 @@ void meta_repair_close(struct meta_repair *repair)
     dfs_list_each(at, &repair->troubles) dfs_free(dfs_container_of(at, struct meta_trouble, all));
     dfs_map_close(&repair->trouble);
     meta_moves_close(repair);
-    dfs_free(repair->census.kinds);
+    dfs_free(repair->census.counted);
     meta_pool_close(&repair->queued);
     for (uint32_t i = 0; i < repair->copyings_used; i++)
         dfs_free(repair->copyings[i]);
@@ -133,13 +133,13 @@ static void set_level(struct meta_repair *repair, struct meta_block *block, enum
     block->mark = (uint8_t)((block->mark & META_MARK_RUNNING) | (uint32_t)level << META_MARK_LEVEL_SHIFT);
 }
 
-static enum level level_of(const struct view *view)
+static enum level level_of(const struct meta_margin *margin)
 {
-    if (view->live == 0)
-        return view->unread == 0 ? LEVEL_LOST : LEVEL_ONE;
-    if (view->staying >= view->wanted)
+    if (margin->is_lost)
+        return LEVEL_LOST;
+    if (margin->missing == 0)
         return LEVEL_WHOLE;
-    return view->live == 1 ? LEVEL_ONE : LEVEL_UNDER;
+    return margin->fatal.servers <= 1 ? LEVEL_ONE : LEVEL_UNDER;
 }
 
 /* Trouble ------------------------------------------------------------------------------------------------ */
@@ -254,9 +254,11 @@ void meta_repair_evaluate(struct meta_repair *repair, meta_block_no number, enum
 
     if (!repair->settled)
         return;
+    const struct meta_margin margin = meta_margin_of(repair, number, NULL);
+
     view = view_of(repair, number);
-    set_level(repair, block, level_of(&view));
-    meta_census_count(repair, number);
+    set_level(repair, block, level_of(&margin));
+    meta_census_count(repair, number, &margin);
 
     /* A copy that came back makes one under way needless; the target's copy will be found too many if it
      * still arrives. */

@@ -127,6 +127,7 @@ struct meta_repair_side {
 struct meta_repair_node {
     uint16_t index;
     uint32_t flaps; /* how often it went lately: its copies are the first to be trimmed */
+    uint32_t vital; /* blocks for which it is meta_margin.vital */
     struct meta_repair_side sides[META_SIDES];
     struct dfs_list wake;
     struct dfs_heap_item timer;
@@ -168,14 +169,26 @@ enum meta_move_state {
 /* The three digits of a block's kind say how many live replicas it has, in how many zones and on how many hosts. */
 #define META_KINDS 1000
 
+/* How a block was last counted (margin.h). */
+struct meta_counted {
+    uint32_t kind : 10;  /* 0: it has no replica that stays */
+    uint32_t vital : 13; /* the server's index plus one; 0: none */
+    uint32_t is_degraded : 1;
+    uint32_t is_unreadable : 1;
+    uint32_t is_unstored : 1;
+};
+
 /* How the blocks are spread over failure domains (repair_domains.c). */
 struct meta_census {
-    uint16_t *kinds; /* by block number; 0: it has no replica that stays */
-    uint32_t kinds_room;
+    struct meta_counted *counted; /* by block number */
+    uint32_t counted_room;
     uint64_t blocks[META_KINDS]; /* of each kind */
     struct dfs_domains domains;  /* of the servers whose replicas stay */
     uint32_t servers;            /* how many these are */
     uint64_t misplaced;          /* blocks whose replicas could be in more of these domains */
+    uint64_t degraded;           /* blocks that are not lost, but have unavailable replicas */
+    uint64_t unreadable;         /* of these, those that only stopped or unfit servers have */
+    uint64_t unstored;           /* blocks that are lost, or have only replicas with read errors */
 };
 
 struct meta_trouble;
@@ -306,6 +319,11 @@ void meta_repair_domains_changed(struct meta_repair *repair);
 
 /* As of its last evaluation: could the block's replicas be in more zones, or on more hosts, of the cluster? */
 bool meta_repair_is_misplaced(const struct meta_repair *repair, meta_block_no number);
+
+/* A server of the block can be read again, or no longer. Only the census changes. */
+void meta_repair_recount(struct meta_repair *repair, meta_block_no number);
+/* Summed over a host, the blocks that can be read only there. */
+uint32_t meta_repair_vital_blocks(const struct meta_repair *repair, uint16_t index);
 
 /* The fewest servers, hosts and zones that the replicas of a block are on. */
 struct meta_least {

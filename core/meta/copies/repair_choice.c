@@ -70,9 +70,10 @@ static bool may_be_target(void *ctx, uint16_t index)
 {
     const struct around *around = ctx;
     const struct meta_repair_node *node = meta_repair_node(around->repair, index);
+    const uint8_t needed = META_RIGHT_TARGET | META_RIGHT_STAYS;
 
-    if (node == NULL || (meta_room_rights(around->repair->rooms, index) & META_RIGHT_TARGET) == 0 ||
-        index == around->avoid || is_among(around->others, around->others_count, index))
+    if (node == NULL || (meta_room_rights(around->repair->rooms, index) & needed) != needed || index == around->avoid ||
+        is_among(around->others, around->others_count, index))
         return false;
     if (!meta_room_fits(around->repair->rooms, index, around->block->length_bytes) ||
         meta_room_fitness(around->repair->rooms, index) > around->worst)
@@ -174,13 +175,13 @@ static bool may_be_source(const struct meta_repair *repair, const struct meta_co
            meta_repair_node(repair, copy->node) != NULL && (meta_repair_rights_on(repair, copy) & needed) == needed;
 }
 
-static bool has_source_that_opens(const struct meta_repair *repair, meta_block_no number)
+static bool has_source_that_opens(const struct meta_repair *repair, meta_block_no number, enum meta_verdict worst)
 {
     for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0;
          no = meta_blockmap_next(repair->map, no)) {
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
 
-        if (!copy->stays_closed && may_be_source(repair, copy))
+        if (!copy->stays_closed && may_be_source(repair, copy) && meta_room_fitness(repair->rooms, copy->node) <= worst)
             return true;
     }
     return false;
@@ -220,7 +221,10 @@ uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
         const struct meta_repair_node *node = meta_repair_node(repair, copy->node);
 
-        if (!may_be_source(repair, copy) || (copy->stays_closed && has_source_that_opens(repair, number)))
+        if (!may_be_source(repair, copy) || (copy->stays_closed && has_source_that_opens(repair, number, META_UNFIT)))
+            continue;
+        if (avoid == META_NODE_NONE && meta_room_fitness(repair->rooms, copy->node) == META_UNFIT &&
+            has_source_that_opens(repair, number, META_SLOW))
             continue;
         /* A move copies the replica that it removes: another one may be damaged in a way that only a reader sees. */
         if (move != NULL && copy->node == move->from && (copy->node != avoid || has_all_sources(repair, number))) {

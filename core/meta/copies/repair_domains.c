@@ -1,7 +1,7 @@
 /*
  * repair_domains.c - counts blocks by the failure domains of their replicas, so that nobody has to scan for the answer.
  *
- * It takes two bytes a block: its kind.
+ * It takes four bytes a block.
  */
 #include "core/meta/copies/repair_inside.h"
 
@@ -9,9 +9,10 @@
 
 #include <string.h>
 
-#define KINDS_ROOM_FIRST 4096
+#define COUNTED_ROOM_FIRST 4096
 
 _Static_assert(DFS_REPLICAS_MAX <= 9, "kind_of() stores each replica count in one decimal digit, so the maximum is 9");
+_Static_assert(DFS_NODES_MAX < 1 << 13, "struct meta_counted has 13 bits for a server");
 
 static uint32_t lesser(uint32_t a, uint32_t b)
 {
@@ -36,63 +37,77 @@ static bool is_misplaced(const struct meta_census *census, uint32_t kind)
            has.domains.hosts < lesser(has.servers, census->domains.hosts);
 }
 
-static uint16_t kind_at(const struct meta_census *census, meta_block_no number)
+static struct meta_counted counted_at(const struct meta_census *census, meta_block_no number)
 {
-    return number < census->kinds_room ? census->kinds[number] : 0;
+    return number < census->counted_room ? census->counted[number] : (struct meta_counted){0};
 }
 
-static void kinds_grow(struct meta_census *census, meta_block_no number)
+static void counted_grow(struct meta_census *census, meta_block_no number)
 {
-    const uint32_t room = number + number / 8 + KINDS_ROOM_FIRST;
+    const uint32_t room = number + number / 8 + COUNTED_ROOM_FIRST;
 
-    census->kinds = dfs_realloc_array(census->kinds, room, sizeof *census->kinds);
-    memset(census->kinds + census->kinds_room, 0, (room - census->kinds_room) * sizeof *census->kinds);
-    census->kinds_room = room;
+    census->counted = dfs_realloc_array(census->counted, room, sizeof *census->counted);
+    memset(census->counted + census->counted_room, 0, (room - census->counted_room) * sizeof *census->counted);
+    census->counted_room = room;
 }
 
-static void kind_set(struct meta_repair *repair, meta_block_no number, uint16_t kind)
+/* `one` is 1 or minus one. */
+static void tally(struct meta_repair *repair, struct meta_counted counted, uint64_t one)
 {
     struct meta_census *census = &repair->census;
-    const uint16_t before = kind_at(census, number);
 
-    if (kind == before)
-        return;
-    if (number >= census->kinds_room)
-        kinds_grow(census, number);
-    census->kinds[number] = kind;
-    census->blocks[before] -= before != 0;
-    census->blocks[kind] += kind != 0;
-    census->misplaced -= is_misplaced(census, before);
-    if (is_misplaced(census, kind)) {
-        census->misplaced++;
-        repair->stirred = true;
-    }
+    census->blocks[counted.kind] += counted.kind != 0 ? one : 0;
+    census->misplaced += is_misplaced(census, counted.kind) ? one : 0;
+    census->degraded += counted.is_degraded != 0 ? one : 0;
+    census->unreadable += counted.is_unreadable != 0 ? one : 0;
+    census->unstored += counted.is_unstored != 0 ? one : 0;
+    if (counted.vital != 0)
+        meta_repair_node_need(repair, (uint16_t)(counted.vital - 1))->vital += (uint32_t)one;
 }
 
-void meta_census_count(struct meta_repair *repair, meta_block_no number)
+static void counted_set(struct meta_repair *repair, meta_block_no number, struct meta_counted counted)
 {
-    uint16_t nodes[META_COPIES_EXAMINED_MAX];
-    uint32_t count = 0;
+    struct meta_census *census = &repair->census;
 
-    for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0 && count < META_COPIES_EXAMINED_MAX;
-         no = meta_blockmap_next(repair->map, no)) {
-        const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
+    if (number >= census->counted_room)
+        counted_grow(census, number);
+    repair->stirred |= counted.kind != census->counted[number].kind && is_misplaced(census, counted.kind);
+    tally(repair, census->counted[number], UINT64_MAX);
+    tally(repair, counted, 1);
+    census->counted[number] = counted;
+}
 
-        if ((copy->flags & (META_COPY_BAD | META_COPY_EXCESS)) == 0 &&
-            (meta_repair_rights_on(repair, copy) & META_RIGHT_STAYS) != 0)
-            nodes[count++] = copy->node;
-    }
-    const struct dfs_domains domains = dfs_placement_domains(repair->ring, nodes, count);
-    /* Surplus replicas are about to be removed. */
-    const uint32_t servers = lesser(count, meta_repair_block(repair, number)->file->copies_wanted);
-    const struct meta_least has = {servers, {lesser(domains.zones, servers), lesser(domains.hosts, servers)}};
+void meta_census_count(struct meta_repair *repair, meta_block_no number, const struct meta_margin *margin)
+{
+    const bool is_readable = margin->access > META_ACCESS_UNFIT;
 
-    kind_set(repair, number, kind_of(has));
+    counted_set(repair, number,
+                (struct meta_counted){
+                    .kind = kind_of(margin->fatal) & 0x3ffu,
+                    .vital = (is_readable && margin->vital != META_NODE_NONE ? margin->vital + 1u : 0) & 0x1fffu,
+                    .is_degraded = !margin->is_lost && margin->unavailable > 0,
+                    .is_unreadable = !margin->is_lost && margin->is_stored && !is_readable,
+                    .is_unstored = margin->is_lost || !margin->is_stored});
 }
 
 void meta_census_forget(struct meta_repair *repair, meta_block_no number)
 {
-    kind_set(repair, number, 0);
+    if (number < repair->census.counted_room)
+        counted_set(repair, number, (struct meta_counted){0});
+}
+
+void meta_repair_recount(struct meta_repair *repair, meta_block_no number)
+{
+    const struct meta_margin margin = meta_margin_of(repair, number, NULL);
+
+    meta_census_count(repair, number, &margin);
+}
+
+uint32_t meta_repair_vital_blocks(const struct meta_repair *repair, uint16_t index)
+{
+    const struct meta_repair_node *node = meta_repair_node(repair, index);
+
+    return node != NULL ? node->vital : 0;
 }
 
 void meta_repair_domains_changed(struct meta_repair *repair)
@@ -124,7 +139,7 @@ void meta_repair_domains_changed(struct meta_repair *repair)
 
 bool meta_repair_is_misplaced(const struct meta_repair *repair, meta_block_no number)
 {
-    return is_misplaced(&repair->census, kind_at(&repair->census, number));
+    return is_misplaced(&repair->census, counted_at(&repair->census, number).kind);
 }
 
 static void least_lower(struct meta_least *least, struct meta_least has)

@@ -4,6 +4,7 @@
 #ifndef DFS_CORE_META_COPIES_REPAIR_INSIDE_H
 #define DFS_CORE_META_COPIES_REPAIR_INSIDE_H
 
+#include "core/meta/copies/margin.h"
 #include "core/meta/copies/repair.h"
 
 /* block->mark: copies under way in the low bits, the level that was counted above them. */
@@ -109,7 +110,7 @@ void meta_moves_close(struct meta_repair *repair);
 /* repair_domains.c ---------------------------------------------------------------------------------------- */
 
 /* Counts the block by its replicas as they are now; or not at all, because it leaves the map. */
-void meta_census_count(struct meta_repair *repair, meta_block_no number);
+void meta_census_count(struct meta_repair *repair, meta_block_no number, const struct meta_margin *margin);
 void meta_census_forget(struct meta_repair *repair, meta_block_no number);
 
 /* repair_choice.c ----------------------------------------------------------------------------------------- */

@@ -10,6 +10,7 @@ void meta_scans_init(struct dfs_meta *meta)
 {
     meta->scans = dfs_alloc_zero(sizeof *meta->scans);
     dfs_list_init(&meta->scans->nodes);
+    dfs_list_init(&meta->scans->recounts);
 }
 
 void meta_scans_close(struct dfs_meta *meta)
@@ -25,6 +26,14 @@ void meta_node_scan_init(struct meta_node *node)
     node->scan->node = node;
     dfs_list_init(&node->scan->link);
     dfs_list_init(&node->scan->cursor.link);
+    dfs_list_init(&node->scan->recount.link);
+    dfs_list_init(&node->scan->recount_link);
+}
+
+static void recount_end(struct meta_node_scan *scan)
+{
+    meta_copy_cursor_close(&scan->recount);
+    dfs_list_remove(&scan->recount_link);
 }
 
 static void scan_end(struct meta_node_scan *scan)
@@ -37,6 +46,7 @@ static void scan_end(struct meta_node_scan *scan)
 void meta_node_scan_close(struct meta_node *node)
 {
     scan_end(node->scan);
+    recount_end(node->scan);
     dfs_free(node->scan);
     node->scan = NULL;
 }
@@ -184,6 +194,40 @@ struct meta_node *meta_scan_turn(struct dfs_meta *meta)
         return NULL;
     dfs_list_push(&meta->scans->nodes, link);
     return dfs_container_of(link, struct meta_node_scan, link)->node;
+}
+
+/* Recounts ----------------------------------------------------------------------------------------------- */
+
+void meta_recount_begin(struct dfs_meta *meta, struct meta_node *node)
+{
+    if (!meta->nodes->warm) /* all blocks are evaluated when startup ends */
+        return;
+    meta_copy_cursor_open(meta, &node->scan->recount, node->index);
+    if (!dfs_list_linked(&node->scan->recount_link))
+        dfs_list_push(&meta->scans->recounts, &node->scan->recount_link);
+    meta->nodes_stirred = true;
+}
+
+bool meta_recount_step(struct dfs_meta *meta)
+{
+    struct dfs_list *first = dfs_list_first(&meta->scans->recounts);
+
+    if (first == NULL)
+        return false;
+    struct meta_node_scan *scan = dfs_container_of(first, struct meta_node_scan, recount_link);
+
+    for (uint32_t left = meta->config.bounds.walk_slice; left > 0 && scan->recount.at != 0; left--) {
+        meta_repair_recount(meta->repair, meta_copy_block(meta->map, scan->recount.at));
+        scan->recount.at = meta_blockmap_copy(meta->map, scan->recount.at)->node_next;
+    }
+    if (scan->recount.at == 0)
+        recount_end(scan);
+    return !dfs_list_empty(&meta->scans->recounts);
+}
+
+bool meta_scans_are_running(const struct dfs_meta *meta)
+{
+    return meta->scans->block != 0 || !dfs_list_empty(&meta->scans->nodes) || !dfs_list_empty(&meta->scans->recounts);
 }
 
 /* All blocks --------------------------------------------------------------------------------------------- */

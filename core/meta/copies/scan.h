@@ -24,11 +24,14 @@ struct meta_node_scan {
     enum meta_repair_cause cause;
     struct meta_copy_cursor cursor;
     bool again; /* EVALUATE once more from the beginning */
+    struct meta_copy_cursor recount;
+    struct dfs_list recount_link;
 };
 
 struct meta_scans {
-    struct dfs_list nodes; /* meta_node_scan.link: in turn */
-    meta_block_no block;   /* blocks from here on are yet to be evaluated after the start; 0: done */
+    struct dfs_list nodes;    /* meta_node_scan.link: in turn */
+    struct dfs_list recounts; /* meta_node_scan.recount_link */
+    meta_block_no block;      /* blocks from here on are yet to be evaluated after the start; 0: done */
 };
 
 void meta_scans_init(struct dfs_meta *meta);
@@ -53,5 +56,13 @@ struct meta_node *meta_scan_turn(struct dfs_meta *meta);
 /* Begins to evaluate every block, and goes on with it: true while there is more. */
 void meta_scan_blocks_begin(struct dfs_meta *meta);
 bool meta_scan_blocks_step(struct dfs_meta *meta);
+
+/* The server can be read again, or no longer. Its blocks are counted anew, beside any other scan, and without an effect
+ * on repair. The step returns true while there is more. */
+void meta_recount_begin(struct dfs_meta *meta, struct meta_node *node);
+bool meta_recount_step(struct dfs_meta *meta);
+
+/* The census may be out of date. */
+bool meta_scans_are_running(const struct dfs_meta *meta);
 
 #endif

@@ -142,17 +142,21 @@ void meta_unfinished_recall(struct dfs_meta *meta, struct meta_upload *upload, c
     struct meta_placed_block *placed;
     struct meta_placed_copy *copies;
 
-    if (id.index >= upload->placed_before ||
-        (id.index < upload->placed_count && upload->placed[id.index].generation != 0))
+    if (id.index >= upload->placed_before)
         return;
     meta_upload_grow(meta->uploads, upload, id.index);
     placed = &upload->placed[id.index];
     copies = meta_upload_copies(upload, id.index);
-    *placed = (struct meta_placed_block){.generation = id.generation};
+    if (placed->generation == 0)
+        *placed = (struct meta_placed_block){.generation = id.generation};
+    if (placed->generation != id.generation)
+        return;
+    /* More servers may have joined since the last attempt to commit. */
     for (uint32_t i = 0; noted != NULL && i < noted->count && placed->copies_count < upload->copies_wanted; i++) {
         const struct noted_copy *copy = &noted->copies[i];
 
-        if (copy->is_bad || !meta_nodes_is_present(meta, copy->node, copy->incarnation))
+        if (copy->is_bad || !meta_nodes_is_present(meta, copy->node, copy->incarnation) ||
+            meta_upload_copy(upload, id.index, id.generation, copy->node) != NULL)
             continue;
         copies[placed->copies_count] = (struct meta_placed_copy){.node = copy->node};
         meta_placed_stored(&copies[placed->copies_count++], copy->incarnation, 0, noted->length_bytes, NULL);

@@ -166,12 +166,12 @@
 
 /* What NODE has no room for, behind the NODE record of that number. name: what people call the data server.
  * forgotten: it is gone for good, and in no list until it joins again. revoked: it may not join again. gone: why it was evicted, as far as was known, at wall
- * time gone_ms; 0: it was not. http, http_host: for core/meta/targets.h.
+ * time gone_ms; 0: it was not. http: for core/meta/targets.h. host: as in JOIN_2; 0.4 stored it only with http.
  * replaced_s: hosts that had its identity before this time may not join. */
 #define META_FIELDS_R_SERVER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, number, uint16_t, 2, 0, DFS_NODES_MAX - 1) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_BOOL(NUM, S, forgotten) \
     DFS_BOOL(NUM, S, revoked) TEXT(S, gone, META_GONE_BYTES_MAX) DFS_U64(NUM, S, gone_ms) \
-    ADDR(S, http) TEXT(S, http_host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, replaced_s)
+    ADDR(S, http) TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, replaced_s)
 #define META_GONE_BYTES_MAX 200
 
 /*

@@ -1,9 +1,12 @@
 #include "core/meta/members/fitness.h"
 
 #include "core/meta/copies/repair.h"
+#include "core/meta/copies/scan.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/failover/servers.h"
+
+#include <stdio.h>
 
 /* A slow server needs META_SLOW_NS, and so many times as long as the standard. */
 #define SLOW_TIMES 8
@@ -145,5 +148,38 @@ void meta_node_judge(struct dfs_meta *meta, struct meta_node *node)
         node->evidence.excused_until = is_busy(meta) ? meta->fair + EXCUSED_NS : 0;
     if (meta_node_is_unreachable(node) || meta_node_fails_reads(node) || meta_node_hangs(node))
         fitness = META_UNFIT;
+    if ((fitness == META_UNFIT) != (meta_room_fitness(&meta->nodes->rooms, node->index) == META_UNFIT))
+        meta_recount_begin(meta, node);
     meta_repair_fitness(meta->repair, node->index, fitness, meta->fair);
+}
+
+/* As with evictions, so many failures at once suggest a common cause, which copying would not fix. */
+static bool are_many_unfit(const struct dfs_meta *meta)
+{
+    return meta_safe_mode_is_due(meta_nodes_unfit(meta), meta->nodes->count - meta->nodes->states[DFS_NODE_EVICTED],
+                                 meta->config.brake_share_ppb, meta->config.brake_nodes);
+}
+
+bool meta_node_update_write_off(struct dfs_meta *meta, struct meta_node *node)
+{
+    const dfs_duration_ns patience_ns = dfs_time_max(meta->config.maintenance_ns, meta->config.repair_grace_ns);
+    const bool was_written_off = node->is_written_off;
+    char words[DFS_WORDS_BYTES_MAX];
+    char label[META_LABEL_BYTES];
+
+    if (!meta_node_is_unreachable(node) && !meta_node_hangs(node)) {
+        node->unusable_since = 0;
+        node->is_written_off = false;
+        return was_written_off;
+    }
+    if (node->unusable_since == 0)
+        node->unusable_since = dfs_time_max(meta->fair, 1);
+    if (was_written_off || meta->fair < node->unusable_since + patience_ns || are_many_unfit(meta))
+        return false;
+    node->is_written_off = true;
+    (void)snprintf(words, sizeof words,
+                   "%s is still unusable; its blocks are being re-replicated, and none is deleted there",
+                   meta_node_label(meta, node, label));
+    dfs_trace_note(&meta->env, DFS_UNREACHABLE, words);
+    return true;
 }

@@ -151,12 +151,12 @@ static void record_server(struct dfs_meta *meta, const struct meta_node *node, c
         .replaced_s = replaced_s,
         .name = join->name.count > 0 ? join->name : dfs_text_of(node->name), /* an older program tells none */
         .http = join->http,
-        .http_host = join->http.port != 0 ? join->host : dfs_text_of(""),
+        .host = join->host,
     };
 
     if (node->forgotten || node->gone_ms != 0 || node->replaced_s != record.replaced_s ||
         !dfs_text_equal(record.name, dfs_text_of(node->name)) || !dfs_addr_equal(&record.http, &node->http) ||
-        !dfs_text_equal(record.http_host, dfs_text_of(node->http_host)))
+        !dfs_text_equal(record.host, dfs_text_of(node->host)))
         meta_append(meta, META_RECORD_SERVER, &record);
 }
 
@@ -185,8 +185,6 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
     node = meta_node_at(meta, record.number);
     DFS_ASSERT(dfs_id_equal(&node->id, &join->node));
     record_server(meta, node, join, replaced_s);
-    (void)snprintf(node->host, sizeof node->host, "%.*s", (int)join->host.count,
-                   join->host.count > 0 ? join->host.at : "");
     node->filesystem = join->filesystem;
     meta_member_begin(meta, node, peer, record.incarnation);
     node->version = peer->version;

@@ -6,6 +6,7 @@
 #include "core/meta/copies/scan.h"
 #include "core/meta/copies/verify.h"
 #include "core/meta/members/evidence.h"
+#include "core/meta/members/fitness.h"
 #include "core/meta/persist/append.h"
 
 #include <string.h>
@@ -44,7 +45,8 @@ static uint8_t rights_of(const struct dfs_meta *meta, const struct meta_node *no
 {
     const uint8_t orders = node->member.linked && node->control.peer != NULL ? META_RIGHT_SOURCE : 0;
     const uint8_t target = node->member.fenced ? 0 : META_RIGHT_TARGET;
-    const uint8_t copies = node->member.draining ? META_RIGHT_COUNTS : META_RIGHT_COUNTS | META_RIGHT_STAYS;
+    const uint8_t copies =
+        node->member.draining || node->is_written_off ? META_RIGHT_COUNTS : META_RIGHT_COUNTS | META_RIGHT_STAYS;
 
     switch (node->state) {
     case DFS_NODE_JOINING:
@@ -64,11 +66,25 @@ static uint8_t rights_of(const struct dfs_meta *meta, const struct meta_node *no
     dfs_unreachable("unexpected data server state");
 }
 
+static void reads_follow(struct dfs_meta *meta, struct meta_node *node)
+{
+    enum meta_reads reads = meta_nodes_is_early(meta, node->index) ? META_READS_UNCERTAIN : META_READS_NONE;
+
+    if (meta_nodes_serves(meta, node->index))
+        reads = node->member.draining ? META_READS_UNCERTAIN : META_READS_FULL;
+    if (reads == meta_room_reads(&meta->nodes->rooms, node->index))
+        return;
+    meta_room_need(&meta->nodes->rooms, node->index)->reads = (uint8_t)reads;
+    if (node->state != DFS_NODE_EVICTED) /* its replicas are leaving the map */
+        meta_recount_begin(meta, node);
+}
+
 static void rights_follow(struct dfs_meta *meta, struct meta_node *node)
 {
     const uint8_t before = meta_room_rights(&meta->nodes->rooms, node->index);
     const uint8_t rights = rights_of(meta, node);
 
+    reads_follow(meta, node);
     if (rights == before)
         return;
     meta_repair_rights(meta->repair, node->index, rights, meta->fair);
@@ -219,6 +235,8 @@ void meta_member_refresh(struct dfs_meta *meta, struct meta_node *node, const ch
 {
     const enum dfs_node_state next = meta_member_state(&node->member, meta->config.heartbeat_interval_ns, meta->fair);
 
+    if (meta_node_update_write_off(meta, node))
+        meta_scan_begin(meta, node, META_SCAN_EVALUATE, META_REPAIR_NEWS);
     if (next != node->state)
         node_enter(meta, node, next, why);
     else

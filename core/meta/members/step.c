@@ -89,6 +89,7 @@ static bool evaluate(struct dfs_meta *meta)
     meta_key_rotation_step(meta);
     more |= scans_step(meta);
     more |= meta_scan_blocks_step(meta);
+    more |= meta_recount_step(meta);
     more |= meta_rebalance_step(meta);
     more |= meta_transfers_step(meta);
     meta_verify_step(meta);

@@ -3,6 +3,7 @@
 #include "core/base/cursor.h"
 #include "core/base/mac.h"
 #include "core/meta/content/cloning.h"
+#include "core/meta/copies/margin.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/seal.h"
@@ -59,14 +60,8 @@ static bool continues(struct meta_slice slice, struct meta_slice next)
 /* Every replica gives read errors. Readers keep trying, but a repair must not wait for the disk. */
 static bool is_unreadable(const struct dfs_meta *meta, meta_block_no block)
 {
-    uint16_t nodes[DFS_REPLICAS_MAX];
-
-    if (meta_blockmap_block(meta->map, block)->copies_bad == 0)
-        return false;
-    for (uint32_t i = meta_block_readable(meta, block, nodes); i-- > 0;)
-        if ((meta_blockmap_copy(meta->map, meta_blockmap_find(meta->map, block, nodes[i]))->flags & META_COPY_BAD) == 0)
-            return false;
-    return meta_nodes_have_reported(meta);
+    return meta_blockmap_block(meta->map, block)->copies_bad > 0 &&
+           meta_margin_of(meta->repair, block, NULL).access <= META_ACCESS_ERRORS && meta_nodes_have_reported(meta);
 }
 
 static void add_content(const struct dfs_meta *meta, const struct meta_version *version, struct dfs_w_details *details)

@@ -5,6 +5,7 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/content/truncation.h"
+#include "core/meta/copies/ack.h"
 #include "core/meta/names/details.h"
 #include "core/meta/names/look_past.h"
 #include "core/meta/nodes/table.h"
@@ -207,7 +208,7 @@ struct meta_intent meta_intent_space(struct dfs_m_space *body)
 struct meta_result meta_on_space(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_space *body)
 {
     struct dfs_m_space_done done = {
-        .usable_bytes = meta_rooms_usable(&meta->nodes->rooms, meta->config.replication),
+        .usable_bytes = meta_ack_usable_bytes(meta),
         .files = meta->ns->versions.count - meta->ns->trash.count - meta->ns->nameless,
         .seals = meta->config.seals,
         .has_trash = 1,

@@ -4,6 +4,7 @@
  */
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/quota.h"
+#include "core/meta/copies/margin.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/sharing.h"
@@ -14,10 +15,9 @@
 static bool is_readable(const struct dfs_meta *meta, const struct meta_version *version)
 {
     const uint32_t blocks = meta_version_blocks(meta, version);
-    uint16_t nodes[DFS_REPLICAS_MAX];
 
     for (uint32_t i = 0; i < blocks; i++)
-        if (meta_block_readable(meta, meta_version_block(meta, version, i), nodes) == 0)
+        if (meta_margin_of(meta->repair, meta_version_block(meta, version, i), NULL).access == META_ACCESS_NONE)
             return false;
     return true;
 }

@@ -3,6 +3,7 @@
  */
 #include "core/base/assert.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/copies/ack.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/state/trees.h"
@@ -49,7 +50,7 @@ static struct meta_result describe(struct dfs_meta *meta, const struct meta_requ
         .created_ms = version->created_ms,
         .block_size_bytes = version->block_size_bytes,
         .copies_wanted = version->file.copies_wanted,
-        .ack = version->file.ack,
+        .ack = meta_ack_on_wire(version->file.ack, request->peer->version),
         .blocks_total = meta_version_blocks(meta, version),
         .first_block = first_block,
         .blocks = dfs_arena_take(&meta->scratch, BLOCKS_MAX, sizeof *done.blocks),

@@ -78,7 +78,7 @@ struct walk {
     uint32_t members_left;
     uint16_t found[DFS_NODES_MAX]; /* the eligible servers so far, clockwise */
     uint32_t found_count;
-    uint16_t taken[DFS_HOLDERS_MAX + DFS_REPLICAS_MAX]; /* the holders, then those that were chosen */
+    uint16_t taken[DFS_PLACEMENT_HOLDERS_MAX + DFS_REPLICAS_MAX]; /* the holders, then those that were chosen */
     uint32_t taken_count;
     struct dfs_domains unused; /* domains of the ring's members that none of `taken` is in */
 };
@@ -142,7 +142,8 @@ static uint32_t search(const struct dfs_keyring *ring, uint64_t hash, uint32_t c
     struct walk walk; /* not zeroed: a small ring shall not pay for the largest */
     uint32_t chosen = 0;
 
-    DFS_ASSERT(count <= DFS_REPLICAS_MAX && rule->holders_count + count <= DFS_HOLDERS_MAX + DFS_REPLICAS_MAX);
+    DFS_ASSERT(count <= DFS_REPLICAS_MAX &&
+               rule->holders_count + count <= DFS_PLACEMENT_HOLDERS_MAX + DFS_REPLICAS_MAX);
     walk.worst = worst;
     walk.ring = ring;
     walk.rule = rule;
@@ -184,11 +185,11 @@ static bool choose_next(const struct dfs_keyring *ring, uint64_t hash, const str
 uint32_t dfs_placement_choose(const struct dfs_keyring *ring, uint64_t hash, uint32_t count,
                               const struct dfs_placement_rule *rule, uint16_t ret_nodes[DFS_REPLICAS_MAX])
 {
-    uint16_t holders[DFS_HOLDERS_MAX + DFS_REPLICAS_MAX] = {0};
+    uint16_t holders[DFS_PLACEMENT_HOLDERS_MAX + DFS_REPLICAS_MAX] = {0};
     struct dfs_placement_rule next = *rule;
     uint32_t chosen = 0;
 
-    DFS_ASSERT(count <= DFS_REPLICAS_MAX && rule->holders_count <= DFS_HOLDERS_MAX);
+    DFS_ASSERT(count <= DFS_REPLICAS_MAX && rule->holders_count <= DFS_PLACEMENT_HOLDERS_MAX);
     if (rule->rooms == NULL || rule->rooms->impaired == 0)
         return search(ring, hash, count, rule, META_UNFIT, ret_nodes);
     for (uint32_t i = 0; i < rule->holders_count; i++)

@@ -11,7 +11,7 @@
 #include "core/meta/nodes/keyring.h"
 #include "core/meta/nodes/room.h"
 
-#define DFS_HOLDERS_MAX 64
+#define DFS_PLACEMENT_HOLDERS_MAX 64
 
 /* Which servers may take a copy, and which have one already. */
 struct dfs_placement_rule {
@@ -20,7 +20,7 @@ struct dfs_placement_rule {
     bool (*eligible)(void *ctx, uint16_t index);
     /* Servers that hold the block already: never chosen again, and their zones and hosts count as used. */
     const uint16_t *holders;
-    uint32_t holders_count;         /* at most DFS_HOLDERS_MAX */
+    uint32_t holders_count;         /* at most DFS_PLACEMENT_HOLDERS_MAX */
     const struct meta_rooms *rooms; /* for the servers' fitness; NULL: all are fit */
     const uint16_t *on_trial;       /* a slow server that counts as fit this time, or NULL */
 };

@@ -12,12 +12,15 @@
 
 /* What a data server may be used for. */
 #define META_RIGHT_COUNTS 1u /* its copies are not lost */
-#define META_RIGHT_STAYS 2u  /* and they count towards the wanted number (not: DRAINING) */
+#define META_RIGHT_STAYS 2u  /* and they count towards the wanted number (not: DRAINING, or written off) */
 #define META_RIGHT_SOURCE 4u /* takes orders: may send copies, verify, remove */
 #define META_RIGHT_TARGET 8u /* may receive copies */
 
 /* The verdict of members/fitness.h. An unfit server is unreachable, or fails many reads. */
 enum meta_verdict { META_FIT, META_SLOW, META_UNFIT };
+
+/* UNCERTAIN: the server can be read, but it is drained, or its inventory is not complete. */
+enum meta_reads { META_READS_NONE, META_READS_UNCERTAIN, META_READS_FULL };
 
 struct meta_room {
     uint64_t free_bytes;
@@ -26,6 +29,7 @@ struct meta_room {
     uint16_t first;          /* the lowest index of the servers on that file system */
     uint8_t rights;
     uint8_t fitness; /* enum meta_verdict */
+    uint8_t reads;   /* enum meta_reads */
 };
 
 struct meta_rooms {
@@ -47,6 +51,11 @@ void meta_room_fitness_set(struct meta_rooms *rooms, uint16_t index, enum meta_v
 static inline enum meta_verdict meta_room_fitness(const struct meta_rooms *rooms, uint16_t index)
 {
     return index < rooms->count ? (enum meta_verdict)rooms->at[index].fitness : META_FIT;
+}
+
+static inline enum meta_reads meta_room_reads(const struct meta_rooms *rooms, uint16_t index)
+{
+    return index < rooms->count ? (enum meta_reads)rooms->at[index].reads : META_READS_NONE;
 }
 
 /* O(data servers). */

@@ -179,7 +179,7 @@ static uint16_t zone_number(const struct meta_nodes *nodes, const struct meta_no
     return number;
 }
 
-static bool is_same_host(const struct meta_node *a, const struct meta_node *b)
+bool meta_nodes_share_host(const struct meta_node *a, const struct meta_node *b)
 {
     if (a->host[0] != '\0' || b->host[0] != '\0')
         return strcmp(a->host, b->host) == 0;
@@ -198,7 +198,7 @@ static uint16_t host_number(const struct meta_nodes *nodes, const struct meta_no
 
         if (other == node || !other->is_located)
             continue;
-        if (is_same_host(node, other))
+        if (meta_nodes_share_host(node, other))
             return host;
         is_used[host] = true;
     }
@@ -227,7 +227,7 @@ bool meta_nodes_span_hosts(const struct meta_nodes *nodes)
             continue;
         if (first == NULL)
             first = node;
-        else if (!is_same_host(first, node))
+        else if (!meta_nodes_share_host(first, node))
             return true;
     }
     return false;
@@ -275,7 +275,7 @@ void meta_nodes_apply_server(struct dfs_meta *meta, const struct meta_r_server *
     keep_text(node->gone, record->gone);
     node->gone_ms = record->gone_ms;
     node->http = record->http;
-    keep_text(node->http_host, record->http_host);
+    keep_text(node->host, record->host);
     meta->nodes->forgotten += (record->forgotten != 0) - (uint32_t)node->forgotten;
     node->forgotten = record->forgotten != 0;
     node->revoked = record->revoked != 0;
@@ -292,7 +292,7 @@ void meta_server_record(const struct meta_node *node, struct meta_r_server *ret_
                                          .gone_ms = node->gone_ms,
                                          .replaced_s = node->replaced_s,
                                          .http = node->http,
-                                         .http_host = dfs_text_of(node->http_host)};
+                                         .host = dfs_text_of(node->host)};
 }
 
 void meta_node_gone(const struct dfs_meta *meta, struct meta_node *node, const char *words)

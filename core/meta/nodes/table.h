@@ -63,8 +63,10 @@ struct meta_node {
     struct meta_absence absence;
     struct meta_lateness lateness;
     struct meta_evidence evidence;
-    uint16_t version; /* of the protocol, as agreed at its last JOIN since this start; 0: none */
-    uint32_t release; /* as of that JOIN (core/wire/release.h) */
+    dfs_time_ns unusable_since; /* it has been unreachable or hung since; 0: it is not */
+    bool is_written_off;        /* for so long that repair replaces its replicas */
+    uint16_t version;           /* of the protocol, as agreed at its last JOIN since this start; 0: none */
+    uint32_t release;           /* as of that JOIN (core/wire/release.h) */
 
     bool expected;          /* known from the journal, not met since this start */
     dfs_time_ns away_until; /* fair: the end of a maintenance that began before this epoch; 0: none */
@@ -76,12 +78,11 @@ struct meta_node {
 
     struct dfs_addr addr;
     char zone[DFS_ZONE_BYTES_MAX + 1];
-    struct dfs_addr http;                        /* core/meta/targets.h */
-    char http_host[DFS_HOST_NAME_BYTES_MAX + 1]; /* `host`, but journaled; "" without `http` */
-    /* From its last JOIN since this start. */
+    struct dfs_addr http;                   /* core/meta/targets.h */
     char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* "": the IP address of `addr` names the host */
-    uint64_t filesystem;                    /* room.h */
-    bool is_located;                        /* the ring and the rooms know its domains and its file system */
+    /* From its last JOIN since this start. */
+    uint64_t filesystem; /* room.h */
+    bool is_located;     /* the ring and the rooms know its domains and its file system */
     uint64_t capacity_bytes;
     uint64_t free_bytes;
 
@@ -163,6 +164,7 @@ bool meta_zone_is_allowed(const struct meta_nodes *nodes, const struct meta_node
 
 /* Tells the ring and the rooms where a server is that joins. O(data servers). */
 void meta_node_locate(struct meta_nodes *nodes, struct meta_node *node);
+bool meta_nodes_share_host(const struct meta_node *a, const struct meta_node *b);
 /* Are the servers that belong to the cluster, running or not, on more than one host? Drained ones do not count. */
 bool meta_nodes_span_hosts(const struct meta_nodes *nodes);
 

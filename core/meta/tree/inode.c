@@ -1,5 +1,6 @@
 #include "core/meta/tree/inode.h"
 
+#include "core/meta/copies/ack.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/replication.h"
 #include "core/meta/server/reply.h"
@@ -50,7 +51,7 @@ struct meta_r_file_2 meta_content_without_blocks(const struct dfs_meta *meta, co
                                   .created_ms = meta->wall / DFS_MILLISECONDS,
                                   .even = 1,
                                   .copies_wanted = (uint8_t)meta->config.replication,
-                                  .ack = (uint8_t)meta->config.ack,
+                                  .ack = meta_ack_setting(meta),
                                   .durability = (uint8_t)meta->config.durability,
                                   .mode = attributes->mode,
                                   .uid = attributes->uid,

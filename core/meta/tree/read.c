@@ -108,16 +108,3 @@ uint32_t meta_block_without_slow(const struct dfs_meta *meta, meta_block_no bloc
     }
     return left;
 }
-
-uint32_t meta_block_live(const struct dfs_meta *meta, meta_block_no block)
-{
-    meta_copy_no at = meta_blockmap_first(meta->map, block);
-    uint32_t count = 0;
-
-    for (; at != 0; at = meta_blockmap_next(meta->map, at)) {
-        const struct meta_copy *copy = meta_blockmap_copy(meta->map, at);
-
-        count += rank_of(copy) == 0 && meta_nodes_serves(meta, copy->node) && !meta_nodes_is_drained(meta, copy->node);
-    }
-    return count;
-}

@@ -37,7 +37,4 @@ uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, u
 uint32_t meta_block_without_slow(const struct dfs_meta *meta, meta_block_no block, uint16_t nodes[DFS_REPLICAS_MAX],
                                  uint32_t count);
 
-/* Copies of a block that count: good, on servers that can be asked and are not drained. */
-uint32_t meta_block_live(const struct dfs_meta *meta, meta_block_no block);
-
 #endif

@@ -17,7 +17,8 @@
 
 /* Values of small enums on the wire -------------------------------------------------------------------------------- */
 
-enum dfs_ack { DFS_ACK_DEFAULT, DFS_ACK_ALL, DFS_ACK_QUORUM, DFS_ACK_LAST = DFS_ACK_QUORUM };
+/* AVAILABLE (core/meta/copies/ack.h) needs version 8. Older clients are told QUORUM, and the leader enforces the rest. */
+enum dfs_ack { DFS_ACK_DEFAULT, DFS_ACK_ALL, DFS_ACK_QUORUM, DFS_ACK_AVAILABLE, DFS_ACK_LAST = DFS_ACK_AVAILABLE };
 enum dfs_durability {
     DFS_DURABILITY_DEFAULT,
     DFS_DURABILITY_SYNC,
@@ -231,7 +232,8 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(TRASH_STATE, trash_state) \
     X(SOURCE, source) X(PAST, past) X(SNAPSHOT, snapshot) X(SCHEDULE, schedule) X(OBJECT, object) \
     X(HOLDER, holder) X(FINDING, finding) \
-    X(ORIGIN, origin) X(EXACT, exact) X(DETAILS, details) X(RETENTION, retention) X(DELETION, deletion)
+    X(ORIGIN, origin) X(EXACT, exact) X(DETAILS, details) X(RETENTION, retention) X(DELETION, deletion) \
+    X(MACHINE, machine)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) \
@@ -580,6 +582,12 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     TEXT(S, path, DFS_PATH_BYTES_MAX) ID(S, file) DFS_U64(NUM, S, version) DFS_BOOL(NUM, S, is_old) \
     DFS_U64(NUM, S, offset) DFS_U32(NUM, S, length_bytes) DFS_BOOL(NUM, S, is_sealed) DFS_BOOL(NUM, S, is_disputed) \
     DFS_STATUS_FIELD(NUM, S, kept) LIST(S, holders, holder, DFS_HOLDERS_MAX)
+
+/* A host. stops: the services that would stop without it. is_stoppable: it can be rebooted now. */
+enum { DFS_STOPS_READS = 1, DFS_STOPS_WRITES = 2, DFS_STOPS_METADATA = 4, DFS_STOPS_LOGINS = 8 };
+#define DFS_FIELDS_MACHINE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_U8(NUM, S, stops) DFS_BOOL(NUM, S, is_down) \
+    DFS_BOOL(NUM, S, is_stoppable)
 
 /* clang-format on */
 

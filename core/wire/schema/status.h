@@ -33,7 +33,10 @@
  * free space.
  * snapshot_ms: wall time of the newest snapshot. retained_bytes: the sizes of the versions that only snapshots keep.
  * scrubbed, unscrubbed: count the members that have reported a complete scrub, and the others. scrub_oldest_ms: the age
- * of the oldest such scrub. */
+ * of the oldest such scrub.
+ * degraded: blocks that are not lost, but have too few replicas on running, fit servers. unreadable: those with none.
+ * stops: DFS_STOPS_... now. explained: one bit for each check that only repeats that hosts are down. */
+#define DFS_MACHINES_SHOWN_MAX 128
 #define DFS_RELEASES_MAX 16
 enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUSTER }; /* of the newest backup */
 #define DFS_FIELDS_M_HEALTH_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
@@ -55,6 +58,8 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
     LIST(S, metadata_disks, disk, DFS_METADATA_MAX) DFS_U64(NUM, S, unwritable_bytes) DFS_U32(NUM, S, snapshots) \
     DFS_U32(NUM, S, schedules) DFS_U64(NUM, S, snapshot_ms) DFS_U64(NUM, S, retained_bytes) \
     DFS_U8(NUM, S, backup_kind) \
+    DFS_U64(NUM, S, degraded) DFS_U64(NUM, S, unreadable) DFS_U8(NUM, S, stops) DFS_U64(NUM, S, explained) \
+    DFS_U32(NUM, S, machines_total) LIST(S, machines, machine, DFS_MACHINES_SHOWN_MAX) \
     PART(S, trash, trash_state) DFS_U32(NUM, S, services) \
     DFS_U32(NUM, S, scrubbed) DFS_U32(NUM, S, unscrubbed)
 #define DFS_FIELDS_M_NODES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, after)
@@ -72,10 +77,11 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
     LIST(S, releases, number, DFS_SERVERS_PAGE_MAX)
 
 /* Asks what the cluster would be without these data servers. Metadata goes through all blocks, from number `next` on; 0
- * begins. Needs mode 'a' on the whole cluster. */
+ * begins. Needs mode 'a' on the whole cluster.
+ * hosts: whole hosts that stop too, by name (version 8). */
 #define DFS_WITHOUT_NODES_MAX 64
 #define DFS_FIELDS_M_WITHOUT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    LIST(S, nodes, member, DFS_WITHOUT_NODES_MAX) DFS_U32(NUM, S, next)
+    LIST(S, nodes, member, DFS_WITHOUT_NODES_MAX) DFS_U32(NUM, S, next) LIST(S, hosts, note, DFS_WITHOUT_NODES_MAX)
 
 /* Counts are of the blocks of this page. next: of the next page; 0: this was the last.
  * unreadable: no other server has a good copy that it can send; `paths` has some of their files. thin: fewer copies
@@ -85,12 +91,14 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
  * stored without these servers; empty: they could. nowhere_else: no other server, running or not, has a good copy.
  * orphans: blocks on these servers that only newer metadata knows; the same in each page.
  * Replicas on those of these servers that are drained are `uncompared` until they have been compared with those that
- * stay, or `incomparable` if that is impossible. disputed: blocks on these servers whose replicas differ. */
+ * stay, or `incomparable` if that is impossible. disputed: blocks on these servers whose replicas differ.
+ * stops: DFS_STOPS_... without the whole hosts of all that was named. objection: another reason not to reboot them. */
 #define DFS_FIELDS_M_WITHOUT_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, next) DFS_U64(NUM, S, blocks) DFS_U64(NUM, S, unreadable) DFS_U64(NUM, S, thin) \
     DFS_U64(NUM, S, thin_bytes) DFS_U32(NUM, S, wanted) DFS_U32(NUM, S, keepers) DFS_U64(NUM, S, room_bytes) \
     DFS_U64(NUM, S, repair_bytes_per_s) TEXT(S, refusal, DFS_WORDS_BYTES_MAX) LIST(S, paths, fsck_path, 16) \
     DFS_U64(NUM, S, nowhere_else) DFS_U64(NUM, S, orphans) \
+    DFS_U8(NUM, S, stops) TEXT(S, objection, DFS_WORDS_BYTES_MAX) \
     DFS_U64(NUM, S, uncompared) DFS_U64(NUM, S, incomparable) DFS_U64(NUM, S, disputed)
 
 /* In all four, `next` is 0 for the first page, and in the reply of the last one. */

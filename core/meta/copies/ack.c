@@ -1,0 +1,68 @@
+#include "core/meta/copies/ack.h"
+
+#include "core/base/minmax.h"
+#include "core/meta/copies/margin.h"
+#include "core/meta/persist/apply.h"
+
+uint8_t meta_ack_setting(const struct dfs_meta *meta)
+{
+    return meta->config.ack == DFS_ACK_AVAILABLE && !meta_has_format_7(meta) ? DFS_ACK_ALL : (uint8_t)meta->config.ack;
+}
+
+bool meta_ack_is_absent(const struct dfs_meta *meta, uint16_t index)
+{
+    const struct meta_rooms *rooms = &meta->nodes->rooms;
+
+    return (meta_room_rights(rooms, index) & META_RIGHT_TARGET) == 0 || meta_room_fitness(rooms, index) == META_UNFIT ||
+           meta_node_at(meta, index)->free_bytes == DFS_ROOM_NONE;
+}
+
+uint32_t meta_ack_needed(const struct dfs_meta *meta, uint8_t ack, uint32_t wanted, const bool *stopped)
+{
+    uint32_t present = 0;
+
+    for (uint32_t i = 0; ack == DFS_ACK_AVAILABLE && i < meta->nodes->count && present < wanted; i++)
+        present += !meta_ack_is_absent(meta, (uint16_t)i) && (stopped == NULL || !stopped[i]);
+    return (uint32_t)dfs_max(present, meta_ack_least(ack, wanted));
+}
+
+static bool is_safe(const struct dfs_meta *meta, uint8_t ack, uint32_t wanted, uint32_t servers, uint32_t hosts)
+{
+    return servers >= wanted || (servers >= meta_ack_least(ack, wanted) &&
+                                 (ack != DFS_ACK_AVAILABLE || hosts > 1 || !meta_nodes_span_hosts(meta->nodes)));
+}
+
+bool meta_ack_is_safe(const struct dfs_meta *meta, uint8_t ack, uint32_t wanted, const uint16_t *nodes, uint32_t count)
+{
+    return count >= wanted ||
+           is_safe(meta, ack, wanted, count, dfs_placement_domains(&meta->nodes->ring, nodes, count).hosts);
+}
+
+bool meta_ack_awaits_repair(const struct dfs_meta *meta, const struct meta_file *file)
+{
+    /* Repair alone makes the replicas that a file has beyond the setting. */
+    const uint32_t wanted = (uint32_t)dfs_min(file->copies_wanted, meta->config.replication);
+    uint32_t absent = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        absent += !meta->nodes->by_index[i]->forgotten && meta_ack_is_absent(meta, (uint16_t)i);
+    for (uint32_t i = 0; i < file->blocks_count; i++) {
+        const meta_block_no number = meta_file_at(file, i);
+
+        if (number == 0)
+            continue;
+        const struct meta_least fatal = meta_margin_of(meta->repair, number, NULL).fatal;
+
+        if (!is_safe(meta, DFS_ACK_AVAILABLE, wanted, fatal.servers, fatal.domains.hosts) ||
+            (fatal.servers + absent < wanted && meta_blockmap_block(meta->map, number)->queue != META_QUEUE_UNPLACED))
+            return true;
+    }
+    return false;
+}
+
+uint64_t meta_ack_usable_bytes(const struct dfs_meta *meta)
+{
+    const uint8_t ack = meta_ack_setting(meta) == DFS_ACK_AVAILABLE ? DFS_ACK_AVAILABLE : DFS_ACK_ALL;
+
+    return meta_rooms_usable(&meta->nodes->rooms, meta_ack_needed(meta, ack, meta->config.replication, NULL));
+}

@@ -1,0 +1,44 @@
+/*
+ * ack.h - how many replicas a new block needs before its write is acknowledged.
+ *
+ * DFS_ACK_AVAILABLE needs all of them, except those for which only absent servers are left. Then it needs a majority,
+ * on at least two hosts if the cluster has several. So it accepts every write that DFS_ACK_ALL accepts. A full server
+ * is not absent.
+ */
+#ifndef DFS_CORE_META_COPIES_ACK_H
+#define DFS_CORE_META_COPIES_ACK_H
+
+#include "core/meta/nodes/table.h"
+#include "core/meta/state/blockmap.h"
+
+/* The cluster's setting. A journal before format 7 cannot record DFS_ACK_AVAILABLE, so that means DFS_ACK_ALL there. */
+uint8_t meta_ack_setting(const struct dfs_meta *meta);
+
+/* The value to send to a peer with this protocol version. */
+static inline uint8_t meta_ack_on_wire(uint8_t ack, uint16_t version)
+{
+    return ack == DFS_ACK_AVAILABLE && version < DFS_SINCE_ACK_AVAILABLE ? DFS_ACK_QUORUM : ack;
+}
+
+/* The fewest replicas that `ack` ever accepts. */
+static inline uint32_t meta_ack_least(uint8_t ack, uint32_t wanted)
+{
+    return ack == DFS_ACK_ALL ? wanted : wanted / 2 + 1;
+}
+
+/* The server accepts no blocks, for a reason other than a full disk. */
+bool meta_ack_is_absent(const struct dfs_meta *meta, uint16_t index);
+
+/* The replicas that a block needs now. `stopped` marks further absent servers, by index; it may be NULL. */
+uint32_t meta_ack_needed(const struct dfs_meta *meta, uint8_t ack, uint32_t wanted, const bool *stopped);
+
+/* Whether replicas on these distinct servers are at least the minimum of `ack`. */
+bool meta_ack_is_safe(const struct dfs_meta *meta, uint8_t ack, uint32_t wanted, const uint16_t *nodes, uint32_t count);
+
+/* Whether repair has yet to give a committed file's own blocks what DFS_ACK_AVAILABLE needs. O(blocks). */
+bool meta_ack_awaits_repair(const struct dfs_meta *meta, const struct meta_file *file);
+
+/* How many bytes of files can still be stored. */
+uint64_t meta_ack_usable_bytes(const struct dfs_meta *meta);
+
+#endif
