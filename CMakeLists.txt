@@ -222,7 +222,8 @@ set(CPACK_COMPONENT_DFS-CLIENT_DESCRIPTION
   "Command-line client and manual for the dfs distributed file system.\nThe dfs command transfers files and administers the cluster.")
 set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_DEPENDS "dfs-client (= ${PROJECT_VERSION}), fuse3")
-set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_CONTROL_EXTRA ${scripts}/mount/preinst ${scripts}/mount/prerm ${scripts}/mount/postrm)
+set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_CONTROL_EXTRA
+  ${scripts}/mount/preinst ${scripts}/mount/postinst ${scripts}/mount/prerm ${scripts}/mount/postrm)
 set(CPACK_COMPONENT_DFS-MOUNT_DESCRIPTION
   "FUSE mount for the dfs distributed file system.")
 set(CPACK_DEBIAN_DFS-S3_PACKAGE_SECTION net)

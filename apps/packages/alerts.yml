@@ -4,7 +4,7 @@ groups:
   - name: dfs
     rules:
       - alert: DfsFilesInDanger
-        expr: dfs_meta_check{name=~"LOST_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE"} > 0
+        expr: dfs_meta_check{name=~"LOST_BLOCKS|LOST_SECRET|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE"} > 0
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "dfs: {{ $labels.name }}; run dfs status for the remedy"}
@@ -18,8 +18,31 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "dfs: no auth server works, so logins fail; run dfs status on a control host for the remedy"}
+      - alert: DfsServiceFailed
+        expr: dfs_meta_check{name="SERVICE_FAILED"} > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations: {summary: "dfs: a backup, mirror or gateway has failed or is overdue; run dfs status"}
+      - alert: DfsS3IsDown
+        expr: >-
+          sum(dfs_meta_services{kind="gateway",state=~"failed|overdue"}) > 0
+          and sum(dfs_meta_services{kind="gateway",state="ok"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "dfs: no S3 gateway works; run dfs status, and check the log of dfs-s3"}
+      - alert: DfsS3IsNotReady
+        expr: dfs_s3_ready == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations: {summary: "dfs: the S3 gateway {{ $labels.instance }} runs but cannot serve; check its log"}
+      - alert: DfsS3RequestsFail
+        # Status 501 only means that a client has tried an unsupported operation.
+        expr: sum by (instance) (rate(dfs_s3_errors_total{status=~"500|503|507"}[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "dfs: the S3 gateway {{ $labels.instance }} keeps failing requests; run dfs status"}
       - alert: DfsNeedsAttention
-        expr: dfs_meta_check{name!~"LOST_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|AUTH_AWAY|STARTING"} > 0
+        expr: dfs_meta_check{name!~"LOST_BLOCKS|LOST_SECRET|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|AUTH_AWAY|SERVICE_FAILED|STARTING"} > 0
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "dfs: {{ $labels.name }}; run dfs status for the remedy"}

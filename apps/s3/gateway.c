@@ -6,6 +6,7 @@
 #include "apps/common/os/file.h"
 #include "apps/lib/account.h"
 #include "apps/s3/config.h"
+#include "apps/s3/reporter.h"
 #include "apps/s3/server.h"
 #include "apps/s3/tls.h"
 #include "core/base/mem.h"
@@ -36,6 +37,7 @@ struct gateway {
     struct dfs_s3 *s3;
     struct server *server;
     struct dfs_http *monitor;
+    struct reporter *reporter;
     dfs_time_ns started;
     bool was_ready;
     char trouble[DFS_WORDS_BYTES_MAX]; /* as last logged; "": none */
@@ -64,6 +66,7 @@ static void metrics(const void *ctx, dfs_daemon_emit emit, void *emit_ctx)
 {
     const struct gateway *gateway = ctx;
 
+    emit(emit_ctx, "dfs_s3_ready", "1 if the gateway can serve requests.", is_ready(gateway));
     dfs_s3_metrics(gateway->s3, emit, emit_ctx);
     server_metrics(gateway->server, emit, emit_ctx);
 }
@@ -288,6 +291,8 @@ static void log_in(struct gateway *gateway, const struct lib_account *account)
     const struct dfs_client_token token = lib_account_token(account);
     char address[DFS_ADDRESS_TEXT_BYTES];
 
+    gateway->reporter =
+        reporter_new(gateway->real, gateway->s3, &gateway->listen, gateway->monitor, &gateway->monitor_addr);
     gateway->listen.port = server_port(gateway->server);
     dfs_address_print(&gateway->listen, address);
     dfs_log(DFS_LOG_INFO, "started", "version %s, account %s, endpoint %s://%s, http %s", gateway->options->version,
@@ -339,6 +344,7 @@ static int serve(struct gateway *gateway)
     do {
         if (!check_trouble(gateway))
             return dfs_status_exit_code(DFS_BAD_CONFIG);
+        reporter_tend(gateway->reporter, NULL);
         server_tend(gateway->server);
     } while (!has_drained(gateway) && dfs_real_poll(gateway->real, -1)); /* the server's timer ends each wait */
     return 0;
@@ -358,10 +364,13 @@ int gateway_run(const struct gateway_options *options)
         (void)printf("%s: configuration is valid\n", options->config_file);
     else if (rc == 0)
         rc = serve(gateway);
+    if (gateway->reporter != NULL)
+        reporter_finish(gateway->reporter, rc == 0);
     gateway->has_stopped = true;
     server_stop(gateway->server);
     if (gateway->real != NULL)
         dfs_real_end(gateway->real);
+    reporter_free(gateway->reporter);
     dfs_http_close(gateway->monitor);
     dfs_s3_free(gateway->s3);
     dfs_real_free(gateway->real);

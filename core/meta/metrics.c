@@ -1,6 +1,7 @@
 /*
  * metrics.c - figures of the metadata server, for metrics and for the checkers of the simulator.
  */
+#include "core/meta/content/shortage.h"
 #include "core/meta/copies/ack.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/removals.h"
@@ -12,12 +13,14 @@
 #include "core/meta/failover/servers.h"
 #include "core/meta/admin/checks.h"
 #include "core/meta/members/fitness.h"
+#include "core/meta/state/services.h"
 #include "core/meta/tree/usage.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/layouts.h"
 #include "core/meta/state/properties.h"
 #include "core/meta/state/trees.h"
 #include "core/meta/state/uploads.h"
+#include "core/wire/service.h"
 
 #include <stdio.h>
 
@@ -101,6 +104,24 @@ static void emit_snapshots(const struct meta_namespace *ns,
          meta_total_saturated(ns->retained_bytes));
 }
 
+static void emit_services(const struct dfs_meta *meta,
+                          void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
+{
+    uint64_t counts[DFS_SERVICE_KINDS][DFS_SERVICE_STATES] = {{0}};
+    const struct meta_service *at;
+    char name[96];
+
+    for (uint64_t key = 0; (at = meta_services_after(meta->services, key)) != NULL; key = at->key)
+        counts[at->entry.report.kind][at->entry.report.state] += meta_is_serving(meta);
+    for (enum dfs_service_kind kind = 0; kind < DFS_SERVICE_KINDS; kind++) {
+        for (enum dfs_service_state state = 0; state < DFS_SERVICE_STATES; state++) {
+            (void)snprintf(name, sizeof name, "dfs_meta_services{kind=\"%s\",state=\"%s\"}",
+                           dfs_service_kind_name(kind), dfs_service_state_name(state));
+            emit(ctx, name, "Backups, mirrors and gateways in each state; 0 on a standby.", counts[kind][state]);
+        }
+    }
+}
+
 static void emit_checks(const struct dfs_meta *meta,
                         void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
 {
@@ -176,6 +197,9 @@ static void emit_cluster(const struct dfs_meta *meta,
          meta->ns->versions.count - meta->ns->trash.count - meta->ns->nameless);
     emit_estimates(meta, emit, ctx);
     emit_quotas(meta, emit, ctx);
+    emit(ctx, "dfs_meta_expired_early_total", "Versions that left the trash before trash_keep, because of a limit.",
+         meta->reclaim->expired);
+    emit_services(meta, emit, ctx);
     emit_snapshots(meta->ns, emit, ctx);
     emit_checks(meta, emit, ctx);
 }

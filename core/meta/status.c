@@ -1,6 +1,7 @@
 #include "core/meta/status.h"
 
 #include "core/base/mem.h"
+#include "core/meta/admin/services.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/admin/checks.h"
@@ -71,6 +72,29 @@ static void add_sessions(const struct dfs_meta *meta, bool is_public, struct dfs
     }
 }
 
+/* Errors and the names of mirrors contain paths. */
+static struct dfs_w_service_entry without_names(struct dfs_w_service_entry entry)
+{
+    entry.account = entry.report.error = entry.report.restart_error = dfs_text_of("");
+    if (entry.report.kind == DFS_SERVICE_MIRROR)
+        entry.report.name = dfs_text_of("");
+    return entry;
+}
+
+static void add_services(const struct dfs_meta *meta, bool is_public, struct dfs_meta_status *status)
+{
+    uint32_t counts[DFS_SERVICE_KINDS] = {0};
+    const struct meta_service *at;
+
+    for (int pass = 0; pass < 2; pass++) {
+        for (uint64_t key = 0; (at = meta_services_after(meta->services, key)) != NULL; key = at->key) {
+            if (meta_service_fails(meta, &at->entry) == (pass == 0) &&
+                counts[at->entry.report.kind]++ < DFS_STATUS_SERVICES_MAX)
+                status->services[status->services_count++] = is_public ? without_names(at->entry) : at->entry;
+        }
+    }
+}
+
 static const char *role_of(const struct dfs_meta *meta)
 {
     if (meta_is_serving(meta))
@@ -97,6 +121,7 @@ struct dfs_meta_status *dfs_meta_status_new(const struct dfs_meta *meta, bool is
     add_servers(meta, status);
     add_quotas(meta, is_public, status);
     add_sessions(meta, is_public, status);
+    add_services(meta, is_public, status);
     return status;
 }
 

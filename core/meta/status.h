@@ -11,6 +11,7 @@
 /* A page cannot usefully show more. The commands list everything. */
 #define DFS_STATUS_QUOTAS_MAX 50
 #define DFS_STATUS_SESSIONS_MAX 100
+#define DFS_STATUS_SERVICES_MAX 32 /* of each kind */
 
 struct dfs_status_server {
     struct dfs_w_server server;
@@ -37,6 +38,8 @@ struct dfs_meta_status {
     struct dfs_w_session sessions[DFS_STATUS_SESSIONS_MAX];
     uint32_t sessions_count;
     uint64_t sessions_total;
+    struct dfs_w_service_entry services[DFS_SERVICE_KINDS * DFS_STATUS_SERVICES_MAX]; /* the failing ones first */
+    uint32_t services_count;
     struct dfs_arena arena;
 };
 

@@ -5,6 +5,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/failover/servers.h"
+#include "core/meta/state/services.h"
 
 #include <string.h>
 
@@ -54,6 +55,23 @@ static void add_own_host(struct listing *listing, const struct dfs_meta *meta, c
     add_control_host(listing, host != NULL ? host->name.at : meta->config.name, &told);
 }
 
+static void add_gateways(struct listing *listing, const struct meta_services *services)
+{
+    const struct meta_service *at;
+
+    for (uint64_t key = 0; (at = meta_services_after(services, key)) != NULL; key = at->key) {
+        const struct dfs_w_service_report *report = &at->entry.report;
+
+        if (report->state != DFS_SERVICE_STOPPED)
+            add(listing, (struct dfs_target){.role = DFS_ROLE_CLIENT,
+                                             .http = report->http,
+                                             .name = report->name.at,
+                                             .host = "",
+                                             .zone = "",
+                                             .addr = report->http});
+    }
+}
+
 bool dfs_meta_targets(const struct dfs_meta *meta, const struct dfs_addr *reached_at, dfs_target_visit visit, void *ctx)
 {
     const bool is_alone = meta_lead_is_alone(meta->lead);
@@ -76,5 +94,6 @@ bool dfs_meta_targets(const struct dfs_meta *meta, const struct dfs_addr *reache
                                               .zone = node->zone,
                                               .addr = node->addr});
     }
+    add_gateways(&listing, meta->services);
     return true;
 }

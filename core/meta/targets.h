@@ -13,7 +13,7 @@
 
 /* The texts may be empty, and are valid during the call. */
 struct dfs_target {
-    enum dfs_role role;
+    enum dfs_role role; /* CLIENT: an S3 gateway, from its REPORT_SERVICE */
     struct dfs_addr http;
     const char *name;
     const char *host; /* "": `addr` names the host */

@@ -146,6 +146,20 @@ static int enable(const struct cli_options *cli, const char *feature, bool yes, 
                           report);
 }
 
+/* After an upgrade, "enable" without a name is easily taken for "enable what is new". */
+static void note_unchanged(json_t *report)
+{
+    const char *name;
+    json_t *is_on;
+
+    (void)fputs("dfs: features: nothing has changed, because extents, the default, is already enabled\n", stderr);
+    json_object_foreach(json_object_get(report, "features"), name, is_on)
+    {
+        if (!json_is_true(is_on))
+            (void)fprintf(stderr, "dfs: features: still disabled; enable it with: dfs features enable %s\n", name);
+    }
+}
+
 static const struct dfs_option features_list[] = {
     {"yes", 0, NULL, "proceed even if old clients were seen; a feature cannot be disabled again"},
     CLI_OPTIONS,
@@ -176,6 +190,8 @@ int cli_features(int argc, char **argv)
     rc = request(&cli, 0, report);
     if (rc == 0 && enables && !is_enabled(report, feature))
         rc = enable(&cli, feature, yes, report);
+    else if (rc == 0 && enables && cli.options.arguments_count == 1)
+        note_unchanged(report);
     if (rc == 0 && cli.json)
         cli_print_json(json_incref(report));
     else if (rc == 0)

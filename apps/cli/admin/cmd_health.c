@@ -3,6 +3,7 @@
  */
 #include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/servers.h"
+#include "apps/cli/admin/services.h"
 #include "apps/common/os/deadline.h"
 #include "apps/common/os/output.h"
 #include "apps/common/setup/service.h"
@@ -377,9 +378,11 @@ static void print_health(json_t *health)
         (void)printf("balance  %s left to move to emptier data servers; cancel with dfs rebalance --stop\n",
                      cli_size(cli_number_of(json_object_get(health, "rebalance"), "left_bytes"), size));
     }
+    cli_trash_state_print(health);
     print_snapshots(json_object_get(health, "snapshots"));
     if (json_object_get(health, "last_backup_ms") != NULL)
         print_backup_age(number_of(health, "last_backup_ms"), cli_text_of(health, "last_backup_kind"));
+    cli_services_print(health);
     print_versions(json_object_get(health, "versions"));
     json_array_foreach(json_object_get(health, "notes"), i, note) if (!is_said(checks, json_string_value(note)))(void)
         printf("note     %s\n", json_string_value(note));
@@ -484,6 +487,8 @@ int cli_status(int argc, char **argv)
     if (rc != 0)
         return rc;
     rc = cli_session_do(&session, "STATUS", DFS_CLIENT_HEALTH, NULL, take_health, &health);
+    if (rc == 0 && !wants_token)
+        rc = cli_services_read(&session, health);
     if (rc == 0 && wants_token)
         rc = print_page_token(&session, cli.json);
     else if (rc == 0 && cli.json)

@@ -1,4 +1,5 @@
 /* dfs meta backup, restore: save the names of all files in a tar, and make a metadata directory of it. */
+#include "apps/cli/admin/services.h"
 #include "apps/cli/backup/take.h"
 #include "apps/common/backup/restore.h"
 #include "apps/common/os/output.h"
@@ -41,7 +42,11 @@ static int backup_to(const struct cli_options *cli, const char *path)
 
     if (rc != 0)
         return rc;
-    if (backup_take(&session, &target, &taken) != DFS_OK)
+    const enum dfs_status status = backup_take(&session, &target, &taken);
+
+    if (cli_service_is_reported(status) && cli_session_open(&session, cli, true, "BACKUP") == 0)
+        cli_service_report_backup(&session, "metadata", 0, status != DFS_OK ? taken.fault.words : NULL);
+    if (status != DFS_OK)
         return cli_fail("BACKUP", taken.fault.status, taken.fault.words);
     if (target.path != NULL && dfs_output_is_open())
         print_backup(&taken, path, cli->json);

@@ -1,7 +1,10 @@
 /*
  * dfs node: what an operator does with data servers. dfs nodes, drain and undrain are older names of three of them.
  */
+#include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/servers.h"
+#include "apps/cli/admin/services.h"
+#include "apps/common/setup/service.h"
 #include "apps/common/status/json.h"
 #include "core/base/mem.h"
 #include "core/conf/words.h"
@@ -102,7 +105,9 @@ static int list(const char *name, int argc, char **argv)
 
     if (rc >= 0)
         return rc;
-    rc = cli_session_open(&session, &cli, true, "NODES");
+    rc = cli_host_session_is_default(&cli, SERVICE_CONFIG_DIR)
+             ? cli_host_session_begin(SERVICE_CONFIG_DIR, 0, "NODES", &session)
+             : cli_session_open(&session, &cli, true, "NODES");
     if (rc != 0)
         return rc;
     rc = cli_servers_read(&session, "NODES", &servers);
@@ -538,6 +543,8 @@ int cli_node_forget(int argc, char **argv)
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     rc = cli_check_arguments(&cli, 1, 1, "argument NAME");
+    if (rc < 0)
+        rc = cli_service_forget(&cli, cli.options.arguments[0], order.revoke != 0);
     if (rc >= 0)
         return rc;
     (void)snprintf(what, sizeof what, "FORGET %.80s", cli.options.arguments[0]);

@@ -1,5 +1,6 @@
 /* dfs cluster backup: writes an archive (archive.h), and deletes old ones. */
 #include "apps/cli/admin/host_session.h"
+#include "apps/cli/admin/services.h"
 #include "apps/cli/backup/archive.h"
 #include "apps/cli/backup/take.h"
 #include "apps/common/auth/stored_rank.h"
@@ -301,10 +302,26 @@ static void warn_of_shared_disk(const struct backup *backup)
                       backup->options->archive);
 }
 
+/* Without the host's configuration, there is no cluster to tell. */
+static void report(const struct backup *backup, enum dfs_status status, uint64_t period_ms)
+{
+    struct cli_session session;
+    struct dfs_fault fault;
+
+    if (backup->cluster[0] != '\0' && cli_service_is_reported(status) &&
+        cli_host_session_open(&backup->local, 1, &session, &fault) == DFS_OK)
+        cli_service_report_backup(&session, NULL, period_ms, status != DFS_OK ? backup->why.text : NULL);
+}
+
 int cluster_backup(const struct cli_options *cli, const struct backup_options *options)
 {
     int64_t keep = 0;
+    int64_t period_ns = 0;
 
+    if (options->every != NULL &&
+        (dfs_duration_parse(options->every, &period_ns, NULL) != DFS_OK || period_ns < (int64_t)DFS_SECONDS ||
+         (uint64_t)period_ns / DFS_MILLISECONDS > DFS_KEEP_MS_MAX))
+        return cli_bad_usage(cli, "--every: expected a duration between 1s and 100 years, such as 1d");
     if (options->keep != NULL && (dfs_count_parse(options->keep, &keep, NULL) != DFS_OK || keep < 1))
         return cli_bad_usage(cli, "--keep: expected a number of at least 1");
     if (keep > 0 && !dfs_directory_exists(options->archive))
@@ -330,6 +347,7 @@ int cluster_backup(const struct cli_options *cli, const struct backup_options *o
     }
     const int rc = status == DFS_OK ? 0 : cli_fail("cluster backup", status, backup->why.text);
 
+    report(backup, status, (uint64_t)period_ns / DFS_MILLISECONDS);
     dfs_conf_text_close(&backup->path);
     dfs_wipe(backup, sizeof *backup);
     dfs_free(backup);

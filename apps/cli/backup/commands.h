@@ -14,6 +14,7 @@ struct backup_options {
     const char *recipient;
     const char *identity;
     const char *keep;
+    const char *every;
     const char *secrets;
     bool lists;
 };

@@ -80,8 +80,11 @@ static bool add_up(struct du *du, const char *path, bool may_be_missing)
     struct cli_job job = {.is_done = false};
     const unsigned failures = du->failures;
 
-    du->usage = (struct dfs_usage){
-        .of = DFS_OF_PATH, .max_files = DFS_UNLIMITED, .max_bytes = DFS_UNLIMITED, .max_links = DFS_UNLIMITED};
+    du->usage = (struct dfs_usage){.of = DFS_OF_PATH,
+                                   .max_files = DFS_UNLIMITED,
+                                   .max_bytes = DFS_UNLIMITED,
+                                   .max_links = DFS_UNLIMITED,
+                                   .max_trash_bytes = DFS_UNLIMITED};
     cli_nearest_path(path, du->usage.name);
     job.id = dfs_start_stat(du->session.dfs, path, 0, cli_job_done, &job);
     if (!finish(du, &job, may_be_missing))

@@ -45,6 +45,7 @@ enum {
     CLUSTER_PASSPHRASE_FILE,
     CLUSTER_RECIPIENT,
     CLUSTER_KEEP,
+    CLUSTER_EVERY,
     CLUSTER_IDENTITY,
     CLUSTER_SECRETS,
     CLUSTER_FILES,
@@ -73,6 +74,7 @@ static const struct dfs_option cluster_list[] = {
     [CLUSTER_PASSPHRASE_FILE] = {"passphrase-file", 0, "FILE", "read the passphrase from FILE; default: ask for it"},
     [CLUSTER_RECIPIENT] = {"recipient", 0, "KEY", "encrypt to this age or SSH public key, or to all keys in this file"},
     [CLUSTER_KEEP] = {"keep", 0, "N", "with DIR: delete all but this cluster's newest N archives"},
+    [CLUSTER_EVERY] = {"every", 0, "DURATION", "how often this backup runs, so that dfs status notices when it stops"},
     [CLUSTER_IDENTITY] = {"identity", 0, "FILE", "the private key of a recipient"},
     [CLUSTER_SECRETS] = {"secrets", 0, "DIR", "for a file of dfs meta backup, the CA, secrets and auth/"},
     [CLUSTER_FILES] = {"files", 0, NULL, "list the files instead of a summary"},
@@ -523,6 +525,7 @@ static int run_archive_verb(struct plan *plan, const struct archive_verb *verb)
                                            .recipient = plan->given[CLUSTER_RECIPIENT],
                                            .identity = plan->given[CLUSTER_IDENTITY],
                                            .keep = plan->given[CLUSTER_KEEP],
+                                           .every = plan->given[CLUSTER_EVERY],
                                            .secrets = plan->given[CLUSTER_SECRETS],
                                            .lists = plan->given[CLUSTER_FILES] != NULL};
 

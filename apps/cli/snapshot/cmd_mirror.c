@@ -1,12 +1,15 @@
 /* dfs mirror: its command line. */
+#include "apps/cli/admin/services.h"
 #include "apps/cli/snapshot/commands.h"
 #include "apps/cli/snapshot/mirror.h"
+#include "apps/common/os/file.h"
+#include "core/base/mem.h"
 #include "core/conf/units.h"
 #include "net_real/real.h"
 
 #include <stdio.h>
 
-enum { TO_PROFILE, LOCAL, EXISTING, ONLY, KEEP, MAX_AGE, BANDWIDTH, VERIFY, ADOPT, REPAIR, DISCARD, DRY_RUN };
+enum { TO_PROFILE, LOCAL, EXISTING, ONLY, KEEP, MAX_AGE, EVERY, BANDWIDTH, VERIFY, ADOPT, REPAIR, DISCARD, DRY_RUN };
 
 static const struct dfs_option mirror_list[] = {
     [TO_PROFILE] = {"to-profile", 0, "FILE", "TARGET is a directory in the cluster of this profile"},
@@ -15,6 +18,7 @@ static const struct dfs_option mirror_list[] = {
     [ONLY] = {"only", 0, "PREFIX", "copy, and with --keep remove, only snapshots whose names begin with PREFIX"},
     [KEEP] = {"keep", 0, "DURATION", "remove copies made longer ago, except the newest; default: keep all"},
     [MAX_AGE] = {"max-age", 0, "DURATION", "fail, after copying, if the newest snapshot is older than this"},
+    [EVERY] = {"every", 0, "DURATION", "how often this mirror runs; dfs status then fails if it fails or stops"},
     [BANDWIDTH] = {"bandwidth", 0, "RATE", "read at most this fast from the source, such as 10MB/s"},
     [VERIFY] = {"verify", 0, NULL, "then compare every byte of the newest copy with its snapshot"},
     [ADOPT] = {"adopt", 0, NULL, "make the ordinary directory TARGET equal to the newest snapshot, as to move back"},
@@ -32,6 +36,7 @@ struct command {
     bool is_same_cluster;
     int64_t bytes_per_s;
     uint64_t age_max_ms; /* 0: any */
+    uint64_t period_ms;
     char directory[DFS_PATH_BYTES_MAX + 1];
     char target[DFS_PATH_BYTES_MAX + 1];
     struct cli_session source;
@@ -46,6 +51,8 @@ static int take_option(struct command *command, int at)
     command->has[at] = true;
     if (at == KEEP)
         return cli_read_duration(&command->cli, "keep", &command->mirror.keep_ms);
+    if (at == EVERY)
+        return cli_read_duration(&command->cli, "every", &command->period_ms);
     if (at == MAX_AGE)
         return cli_read_duration(&command->cli, "max-age", &command->age_max_ms);
     if (at == BANDWIDTH && dfs_rate_parse(value, &command->bytes_per_s, &why) != DFS_OK)
@@ -177,6 +184,27 @@ static int run(struct command *command)
     return rc;
 }
 
+/* The target identifies a mirror, together with the profile of its cluster and the snapshots that it copies. */
+static void report(struct command *command, int rc)
+{
+    const char *only = command->mirror.only;
+    const char *failure = cli_last_failure()[0] != '\0' ? cli_last_failure() : "a copy is incomplete or differs";
+    char *path = dfs_path_absolute(command->has[LOCAL] ? command->mirror.store.path : command->to_profile);
+    size_t bytes = strlen(path);
+    struct dfs_conf_text detail = {0};
+    struct dfs_service_draft draft;
+
+    while (bytes > 1 && path[bytes - 1] == '/')
+        bytes--;
+    dfs_conf_text_add(&detail, "%.*s%s%s%s%s", (int)bytes, path, command->has[LOCAL] ? "" : ":", command->target,
+                      only[0] != '\0' ? "," : "", only);
+    dfs_service_draft_init(&draft, DFS_SERVICE_MIRROR, detail.bytes, command->period_ms);
+    dfs_service_draft_set(&draft, rc != 0 ? failure : NULL, NULL);
+    cli_service_report(&command->source, &draft);
+    dfs_conf_text_close(&detail);
+    dfs_free(path);
+}
+
 int cli_mirror(int argc, char **argv)
 {
     struct command command = {.mirror.only = ""};
@@ -194,6 +222,9 @@ int cli_mirror(int argc, char **argv)
         rc = cli_session_open(&command.other, &other, true, "MIRROR (target)");
     if (rc == 0)
         rc = run(&command);
+    if (!command.has[DRY_RUN] && !command.has[ADOPT] && !command.has[REPAIR] &&
+        command.source.interrupts + command.other.interrupts == 0)
+        report(&command, rc);
     tree_snapshots_close(&command.mirror.snapshots);
     if (command.other.dfs != NULL)
         cli_session_close(&command.other);

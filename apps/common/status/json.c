@@ -1,5 +1,6 @@
 #include "apps/common/status/json.h"
 
+#include "apps/common/status/services.h"
 #include "apps/common/status/versions.h"
 #include "core/conf/text.h"
 #include "core/conf/words.h"
@@ -208,6 +209,8 @@ json_t *dfs_health_json(const struct dfs_m_health_done *done)
     if (!done->is_extended)
         return health;
     add_notes(health, done);
+    (void)json_object_set_new(health, "trash", dfs_trash_json(done));
+    (void)json_object_set_new(health, "services_total", dfs_json_number(done->services));
     add_domains(health, done);
     (void)json_object_update_new(health, dfs_control_json(done));
     return health;

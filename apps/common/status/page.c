@@ -2,6 +2,7 @@
 
 #include "apps/common/status/history.h"
 #include "apps/common/status/json.h"
+#include "apps/common/status/services.h"
 #include "apps/common/status/targets.h"
 #include "apps/common/status/token.h"
 #include "apps/common/status/versions.h"
@@ -90,6 +91,7 @@ static json_t *lists_json(const struct dfs_meta_status *status)
     json_t *servers = json_array();
     json_t *quotas = json_array();
     json_t *sessions = json_array();
+    json_t *services = json_array();
 
     for (uint32_t i = 0; i < status->servers_count; i++)
         (void)json_array_append_new(servers, server_json(&status->servers[i]));
@@ -97,8 +99,10 @@ static json_t *lists_json(const struct dfs_meta_status *status)
         (void)json_array_append_new(quotas, quota_json(&status->quotas[i]));
     for (uint32_t i = 0; i < status->sessions_count; i++)
         (void)json_array_append_new(sessions, dfs_session_json(&status->sessions[i]));
-    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "servers", servers, "quotas", quotas, "quotas_total",
-                     dfs_json_number(status->quotas_total), "sessions", sessions, "sessions_total",
+    for (uint32_t i = 0; i < status->services_count; i++)
+        (void)json_array_append_new(services, dfs_service_json(&status->services[i]));
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "servers", servers, "services", services, "quotas", quotas,
+                     "quotas_total", dfs_json_number(status->quotas_total), "sessions", sessions, "sessions_total",
                      dfs_json_number(status->sessions_total));
 }
 

@@ -252,6 +252,18 @@ function listing(rows, total, command, empty) {
     total > rows.length && el(".row", muted(`${count(total - rows.length)} more; see ${command}`)));
 }
 
+function services({services: shown, status, now_ms}) {
+  if (!shown?.length) return null;
+  const tones = {ok: "good", failed: "critical", overdue: "critical", stopped: "neutral"};
+  const when = ms => ms > now_ms ? `in ${duration((ms - now_ms) / 1000)}` : `${duration((now_ms - ms) / 1000)} ago`;
+  const name = each => each.name ? el("b", each.name) : el("small", `${each.kind} (name hidden)`);
+  const runs = each => `Last run ${when(each.reported_ms)}` + (each.due_ms ? `; next due ${when(each.due_ms)}` : "");
+  return [heading("Backups, mirrors and gateways"), listing(shown.map(each =>
+    row([name(each), " ", el("small", each.account), version(each)], badge(tones[each.state], each.state),
+      each.kind !== "gateway" && muted(runs(each)), each.error && muted(each.error))
+  ), status.services_total, "dfs status --json", "")];
+}
+
 function quotas({quotas: shown, quotas_total: total, access}) {
   const use = (used, limit, format) => format(used) + (limit === null ? "" : ` of ${format(limit)}`);
   const name = quota => access !== "OK" ? el("small", `${quota.kind} (name hidden)`) :
@@ -274,7 +286,7 @@ function clients({sessions, sessions_total: total, metrics}) {
 
 // Unchanged sections keep their nodes, so that a selection survives.
 function render(data) {
-  const sections = data.role === "leader" ? {health, figures, charts, servers, control, quotas, clients} :
+  const sections = data.role === "leader" ? {health, figures, charts, servers, control, services, quotas, clients} :
     {health, control};
   for (const section of document.querySelectorAll("section")) {
     const content = sections[section.id]?.(data);
@@ -324,7 +336,7 @@ async function refresh() {
 byId("access").onclick = () => {
   if (sessionStorage.getItem("token")) {
     setToken("");
-    for (const id of ["health", "quotas", "clients"]) byId(id).replaceChildren();
+    for (const id of ["health", "services", "quotas", "clients"]) byId(id).replaceChildren();
     refresh();
   } else {
     byId("unlock").hidden = !byId("unlock").hidden;

@@ -25,7 +25,7 @@ static void add_target(void *list, const struct dfs_target *target)
     dfs_address_print(&target->http, http);
     dfs_address_print(&target->addr, ip);
     *strrchr(ip, ':') = '\0';
-    add_label(labels, "role", dfs_role_name(target->role));
+    add_label(labels, "role", target->role == DFS_ROLE_CLIENT ? "s3" : dfs_role_name(target->role));
     add_label(labels, "server", target->name);
     add_label(labels, "host", target->host[0] != '\0' ? target->host : ip);
     add_label(labels, "zone", target->zone);

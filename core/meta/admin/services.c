@@ -1,15 +1,18 @@
 #include "core/meta/admin/services.h"
 
 #include "core/meta/access/audit.h"
+#include "core/meta/failover/servers.h"
+#include "core/meta/journal/lead.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/server/reply.h"
 #include "core/meta/sessions/session.h"
 #include "core/wire/service.h"
 
 #define EXAMINE_NS (2 * DFS_SECONDS)
 
 /* A gateway is overdue after this many periods. A job reports when it ends, and its run may take one period. */
-#define GATEWAY_PERIODS 3
+#define GATEWAY_PERIODS 4
 #define JOB_PERIODS 2
 
 /* Every gateway's account may write here. */
@@ -191,7 +194,12 @@ struct meta_result meta_on_services(struct dfs_meta *meta, struct meta_request *
         page.next = service->key;
     }
     page.next = service != NULL ? page.next : 0;
-    return meta_answer(meta, request, &page);
+    /* Like HEALTH_2, it is answered even while the journal hangs. */
+    if (meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full)
+        dfs_link_send(&request->peer->link, request->id, DFS_MSG_SERVICES_PAGE, &page);
+    else
+        meta_send(meta, request->peer, request->id, DFS_MSG_SERVICES_PAGE, &page);
+    return META_ANSWERED;
 }
 
 struct meta_result meta_services_forget(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text name)

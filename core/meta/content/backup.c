@@ -1,6 +1,7 @@
 #include "core/meta/content/backup.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/journal/journal.h"
@@ -360,7 +361,7 @@ struct meta_result meta_on_backup_end(struct dfs_meta *meta, struct meta_request
     const bool is_known = begun->wall_ms == end->taken_ms; /* otherwise it may come from an earlier leader */
     struct meta_r_backup record = {.wall_ms = end->taken_ms,
                                    .position = end->position,
-                                   .sequence = is_known ? begun->sequence : meta->ns->sequence,
+                                   .sequence = dfs_max(1, is_known ? begun->sequence : meta->ns->sequence),
                                    .is_incomplete = is_known ? begun->is_incomplete : last->reach_ms >= end->taken_ms,
                                    .reach_ms = last->reach_ms,
                                    .yielded_ms = last->yielded_ms};

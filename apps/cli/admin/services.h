@@ -1,0 +1,27 @@
+/* services.h - backups and mirrors report their outcome; dfs status shows them, the gateways and the trash. */
+#ifndef DFS_APPS_CLI_ADMIN_SERVICES_H
+#define DFS_APPS_CLI_ADMIN_SERVICES_H
+
+#include "apps/cli/cli.h"
+#include "apps/common/status/services.h"
+
+/* Whether a backup that has ended with this status can and should tell the cluster. */
+static inline bool cli_service_is_reported(enum dfs_status status)
+{
+    return status != DFS_BAD_USAGE && status != DFS_ABORTED && status != DFS_UNREACHABLE;
+}
+
+/* Waits a few seconds at most, and only warns of a failure. An older server is not told. */
+void cli_service_report(struct cli_session *session, const struct dfs_service_draft *draft);
+/* The outcome of a backup. `error` NULL: it has succeeded. Closes the session. */
+void cli_service_report_backup(struct cli_session *session, const char *detail, uint64_t period_ms, const char *error);
+
+/* Adds the key "services" to the JSON of dfs status. Returns the exit code. */
+int cli_services_read(struct cli_session *session, json_t *health);
+void cli_services_print(json_t *health);
+void cli_trash_state_print(json_t *health);
+
+/* dfs node forget. Returns -1 if the name is not that of a service, otherwise the exit code. */
+int cli_service_forget(const struct cli_options *cli, const char *name, bool revokes);
+
+#endif
