@@ -30,6 +30,9 @@ void sim_catalog_check(struct sim_console *console, uint32_t count);
 /* trash.c: so many random removals, restores and purges of directories and hard links. */
 void sim_trash_check(struct sim_console *console, uint32_t count);
 
+/* reboots.c: cuts the power while the status is well, and then stops so many hosts that are called safe. It logs in. */
+void sim_reboots_check(struct sim_console *console, uint32_t count);
+
 /* shutdown.c: takes a backup, retires a data server and stops the cluster. */
 void sim_shutdown_check(struct sim_console *console);
 

@@ -99,7 +99,7 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
     struct sim_operator *admin = dfs_alloc_zero(sizeof *admin);
 
     if (words->status_ns > 0 || words->accounts_ns > 0 || words->features_ns > 0 || words->commands > 0 ||
-        words->quotas > 0 || words->lifecycle + words->lifecycle_acls > 0 || words->shutdown)
+        words->quotas > 0 || words->lifecycle + words->lifecycle_acls > 0 || words->reboots > 0 || words->shutdown)
         sim_run_listen(run, "operator", &hooks, &admin->console);
     if (words->lost_replies_ppb > 0)
         sim_world_observe(run->world, &(struct sim_observer){.arg = admin, .frame_sent = lose_reply});
@@ -213,6 +213,12 @@ bool sim_operator_finish(struct sim_operator *admin)
     admin->loses_replies = false;
     admin->has_finished = true;
     return writes;
+}
+
+void sim_operator_reboot(struct sim_operator *admin)
+{
+    if (admin->console.run != NULL && admin->console.run->scenario->admin.reboots > 0)
+        sim_reboots_check(&admin->console, (uint32_t)admin->console.run->scenario->admin.reboots);
 }
 
 void sim_operator_shut_down(struct sim_operator *admin)

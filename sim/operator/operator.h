@@ -16,6 +16,9 @@ void sim_operator_free(struct sim_operator *admin);         /* after the world *
  * whether it may have written files. */
 bool sim_operator_finish(struct sim_operator *admin);
 
+/* Follows them, also if a lasting fault has prevented them. */
+void sim_operator_reboot(struct sim_operator *admin);
+
 /* The last of these steps, if the others have run. Nothing can be read afterward. */
 void sim_operator_shut_down(struct sim_operator *admin);
 

@@ -235,6 +235,10 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
         dfs_why_set(ret_why, "--real does not support the key \"auth_handover\"");
         return DFS_BAD_CONFIG;
     }
+    if (scenario->cluster.colocated) {
+        dfs_why_set(ret_why, "--real does not support the key \"colocated\"");
+        return DFS_BAD_CONFIG;
+    }
     if (scenario->cluster.one_address) {
         dfs_why_set(ret_why, "--real does not support the key \"one_address\"");
         return DFS_BAD_CONFIG;
@@ -257,7 +261,7 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
     }
     if (scenario->admin.status_ns > 0 || scenario->admin.accounts_ns > 0 || scenario->admin.commands > 0 ||
         scenario->admin.quotas > 0 || scenario->admin.lifecycle + scenario->admin.lifecycle_acls > 0 ||
-        scenario->admin.snapshots_ns > 0 || scenario->admin.shutdown) {
+        scenario->admin.snapshots_ns > 0 || scenario->admin.reboots > 0 || scenario->admin.shutdown) {
         dfs_why_set(ret_why, "--real does not support the key \"operator\"");
         return DFS_BAD_CONFIG;
     }

@@ -27,7 +27,7 @@ static void print_fields(FILE *file, const struct dfs_layout *layout)
 void sim_dissector_print(FILE *file)
 {
     (void)fprintf(file, "local port = %d\nlocal last_port = %d\nlocal parts = {\n", SIM_PORT,
-                  SIM_PORT + SIM_PER_HOST_MAX - 1);
+                  SIM_PORT + 3 * SIM_PER_HOST_MAX - 1);
 #define X(NAME, part) \
     (void)fprintf(file, "  [\"%s\"] = ", dfs_layout_##part.name); \
     print_fields(file, &dfs_layout_##part); \

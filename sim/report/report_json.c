@@ -206,6 +206,8 @@ static json_t *stats_json(const struct sim_run *run)
         {"puts_acknowledged", run->ledger.put_acknowledged},
         {"files_read_back", run->audited},
         {"trash_read_back", run->audited_trash},
+        {"well_restarts", run->well_restarts},
+        {"safe_stops", run->safe_stops},
         {"files_lost", run->unread_count},
         {"violations_not_shown", run->violations_more},
     };

@@ -359,6 +359,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
         .data = (uint32_t)scenario->cluster.data,
         .metadata = (uint32_t)scenario->cluster.metadata,
         .has_auth2 = scenario->cluster.auth > 1,
+        .is_colocated = scenario->cluster.colocated,
         .one_address = scenario->cluster.one_address,
         .features = scenario->cluster.features ? DFS_FEATURES_DEFAULT : 0,
         .clients = (uint32_t)scenario->cluster.clients,
@@ -663,6 +664,8 @@ static void run_final_steps(struct sim_run *run, bool audits)
         sim_script_run(run);
     if (audits && (has_written || has_script) && !has_failed(run))
         sim_audit(run, SIM_AUDIT_LAST);
+    if (audits && !has_failed(run))
+        sim_operator_reboot(run->admin);
     if (!has_failed(run))
         sim_operator_shut_down(run->admin);
 }

@@ -148,6 +148,14 @@ static const struct dfs_conf_key operator_rows[] = {
      SIM_DRAWN(60, 50, 120),
      .help = "Number of further steps after those of \"lifecycle\". They also use ACLs, capabilities, trusted "
              "attributes, unnamed files and mounts with --posix."},
+    {.name = "reboots",
+     .type = DFS_KEY_COUNT,
+     .offset = offsetof(struct sim_operator_words, reboots),
+     .max = 100,
+     .default_text = "0",
+     .help =
+         "At the end of the run, the simulated operator waits for a minute, and cuts the power if the status has no "
+         "problem. It then stops up to this many hosts that are called safe to stop. No operation may fail."},
     {.name = "lost_replies",
      .type = DFS_KEY_SHARE,
      .offset = offsetof(struct sim_operator_words, lost_replies_ppb),
@@ -395,6 +403,12 @@ static const struct dfs_conf_key cluster_rows[] = {
      .default_text = "false",
      .help = "The control hosts run etcd themselves, so the metadata leader replaces a primary auth server that stays "
              "down. Needs two auth servers, several metadata servers and the fault `control_hosts`."},
+    {.name = "colocated",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(colocated),
+     .default_text = "false",
+     .help = "The first metadata and auth server have the IP address of d1, the second ones that of d2, and so on. The "
+             "status and the operator's \"reboots\" treat them as one host; a fault must name each server."},
     {.name = "one_address",
      .type = DFS_KEY_FLAG,
      .offset = AT(one_address),

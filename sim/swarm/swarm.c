@@ -59,6 +59,7 @@
 /* Percentage of seeds that lose more servers than the copies allow. */
 #define BEYOND_PERCENT 10
 
+#define REBOOTS_PERCENT 80
 #define AIMED_PERCENT 50
 #define SEVERAL_METADATA_PERCENT 40
 
@@ -390,6 +391,8 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
     cluster(&swarm);
     (is_aimed ? sim_swarm_aimed : broad)(&swarm);
     allow_for_operator(scenario);
+    if (chance(&swarm, DRAW_TOPIC, 2, REBOOTS_PERCENT))
+        scenario->admin.reboots = between(&swarm, DRAW_TOPIC, 3, 1, 3);
 }
 
 /* A run does not have to explain why a drawn fault or step had no effect: only entries with a line must have one. */

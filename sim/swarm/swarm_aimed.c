@@ -6,6 +6,7 @@
 #include "sim/swarm/swarm_backups.h"
 #include "sim/swarm/swarm_control.h"
 #include "sim/swarm/swarm_features.h"
+#include "sim/swarm/swarm_hosts.h"
 #include "sim/swarm/swarm_mounts.h"
 #include "sim/swarm/swarm_operations.h"
 #include "sim/swarm/swarm_s3.h"
@@ -277,6 +278,23 @@ static void control(struct storm *storm)
     sim_swarm_metadata(storm->swarm);
 }
 
+static void few_hosts(struct storm *storm)
+{
+    sim_swarm_few_hosts(storm);
+    struct sim_work *mix = add_mix(storm, 3, OP(PUT) | OP(GET), OP(APPEND) | OP(REMOVE));
+
+    mix->stream = !one_in(storm, 3);
+    mix->size.high *= 2;
+    if (one_in(storm, 3)) {
+        scenario_of(storm)->cluster.mounts = 1;
+        (void)add_mix(storm, 2, OP(READ) | OP(EDIT), OP(LOG));
+    }
+    scenario_of(storm)->admin.status_ns = S(1);
+    (void)sim_swarm_step(storm->swarm, SIM_OP_PUT, 0, "first");
+    sim_swarm_features(storm->swarm);
+    sim_swarm_async(storm->swarm);
+}
+
 static void mounts(struct storm *storm)
 {
     sim_swarm_mounts(storm->swarm);
@@ -328,6 +346,7 @@ static const struct topic {
     {"commands", commands, 6, NULL, {0}},
     {"S3 commands", s3_commands, 4, NULL, {0}},
     {"control hosts", control, 5, NULL, {0}},
+    {"three hosts", few_hosts, 9, NULL, {0}},
     {"quotas", quotas, 3, NULL, {0}},
     {"the lifecycle", lifecycle, 7, NULL, {0}},
     {"mounts", mounts, 9, NULL, {0}},

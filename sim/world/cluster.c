@@ -297,14 +297,39 @@ static void place(const struct sim_cluster_host *has, struct sim_host_options *o
     options->port_bytes_per_second = has->port_bytes_per_second;
 }
 
+static struct dfs_addr address_at(const struct sim_cluster *cluster, uint32_t index)
+{
+    const struct sim_cluster_host has = cluster->options.host(cluster->options.host_arg, index - 1);
+    struct dfs_addr addr = sim_cluster_addr(has.slot > 0 ? has.first + 1 : index);
+
+    addr.port += (uint16_t)has.slot;
+    return addr;
+}
+
+/* Colocated servers use the ports after those of the data servers. */
+static struct dfs_addr address_of(const struct sim_cluster *cluster, const struct sim_node *node, enum dfs_role role,
+                                  uint32_t index)
+{
+    uint32_t rank = node == &cluster->auth2;
+
+    if (role == DFS_ROLE_META && node != &cluster->meta)
+        rank = 1 + (uint32_t)(node - cluster->metas);
+    if (!cluster->options.is_colocated || (role != DFS_ROLE_META && role != DFS_ROLE_AUTH) ||
+        rank >= cluster->options.data)
+        return address_at(cluster, index);
+    struct dfs_addr addr = address_at(cluster, 3 + rank);
+
+    addr.port += (uint16_t)(SIM_PER_HOST_MAX * (role == DFS_ROLE_META ? 1 : 2));
+    return addr;
+}
+
 static void node_add(struct sim_cluster *cluster, struct sim_node *node, enum dfs_role role, const char *name,
                      uint32_t index, const struct sim_local_ops *local)
 {
     struct sim_host_options options = sim_host_options_default();
     const struct sim_cluster_host has = cluster->options.host(cluster->options.host_arg, index - 1);
-    struct dfs_addr addr = sim_cluster_addr(has.slot > 0 ? has.first + 1 : index);
+    const struct dfs_addr addr = address_of(cluster, node, role, index);
 
-    addr.port += (uint16_t)has.slot;
     node->cluster = cluster;
     node->role = role;
     node->id = id_of(cluster, "node", index);

@@ -17,7 +17,7 @@ static const char *contradiction(const struct sim_run *run, const struct dfs_m_h
                              nodes[DFS_NODE_SUSPECT].value + nodes[DFS_NODE_DRAINING].value;
     const bool is_at_risk = has(health, "STARTING") || has(health, "LOST_BLOCKS") || health->one_copy > 0;
     const bool is_unwell = is_at_risk || health->under > 0 || nodes[DFS_NODE_SUSPECT].value > 0 ||
-                           has(health, "SAFE_MODE") || has(health, "LOST_SECRET") ||
+                           has(health, "UNREADABLE_BLOCKS") || has(health, "SAFE_MODE") || has(health, "LOST_SECRET") ||
                            has(health, "METADATA_DISK_FULL") || has(health, "METADATA_FILES_GONE") ||
                            has(health, "NO_SERVERS") || has(health, "FEW_SERVERS") || has(health, "CLUSTER_FULL") ||
                            has(health, "SERVER_DISK") || has(health, "SERVER_UNREACHABLE") ||
@@ -43,6 +43,8 @@ static const char *contradiction(const struct sim_run *run, const struct dfs_m_h
         {!is_at_risk || health->losses_survivable + health->host_losses + health->zone_losses == 0,
          "the cluster status claims that a server failure would lose no data, although some blocks may have no "
          "spare replica"},
+        {has(health, "UNREADABLE_BLOCKS") == (health->unreadable > 0) && health->unreadable <= health->degraded,
+         "the health check UNREADABLE_BLOCKS disagrees with the reported numbers of blocks"},
         {health->free_bytes <= health->capacity_bytes, "the reported free space exceeds the reported capacity"},
         {sim_has_note(health, "was shut down") == (nodes[DFS_NODE_MAINTENANCE].value > 0),
          "the cluster status warns about stopped servers but counts none, or counts some without a warning"},

@@ -373,6 +373,57 @@ static bool counts(struct sim_run *run, const struct state *state, const struct 
             SIM_EXEMPT(run, ACKED_DISK_SWAPPED, is_listed(upload, &block, stored->nodes[which], member->incarnation)));
 }
 
+/* The members that hold a block, by receipts and, for a stream, also by repair since its commit. */
+static struct sim_host_set holders_of(struct sim_run *run, const struct state *state, const struct upload *upload,
+                                      uint32_t index)
+{
+    const struct stored *stored = &upload->blocks[index];
+    const struct sim_block *block =
+        sim_copies_block(run->copies, &(struct dfs_block_id){upload->file, index, stored->generation});
+    struct sim_host_set holders = {{0}};
+
+    for (uint32_t i = 0; i < stored->nodes_count; i++) {
+        if ((stored->durable[i] || upload->durability != DFS_DURABILITY_SYNC) && counts(run, state, upload, index, i))
+            sim_host_set_add(&holders, stored->nodes[i]);
+    }
+    for (uint32_t i = 0; upload->once && block != NULL && i < block->holders_count; i++) {
+        const struct member *member = &state->members[block->holders[i].data];
+
+        if (!(member->evicted && member->evicted_at < upload->commit_at) &&
+            sim_copies_has(run, block->holders[i].data, block))
+            sim_host_set_add(&holders, block->holders[i].data);
+    }
+    return holders;
+}
+
+/* With ack "available", a stream is no exception, and fewer than all replicas must be on two hosts. */
+static void check_available(struct sim_run *run, const struct state *state, const struct upload *upload, uint32_t index)
+{
+    const struct sim_host_set holders = holders_of(run, state, upload, index);
+    const struct dfs_addr *first = NULL;
+    bool has_other_host = false;
+    bool spans_hosts = false;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < run->cluster->options.data; i++) {
+        if (sim_host_set_has(&holders, i) && count++ == 0)
+            first = sim_host_addr(sim_copies_host(run, i));
+    }
+    for (uint32_t i = 0; i < run->cluster->options.data && first != NULL; i++) {
+        const bool is_elsewhere = memcmp(first->ip, sim_host_addr(sim_copies_host(run, i))->ip, sizeof first->ip) != 0;
+
+        has_other_host |= is_elsewhere && run->cluster->data[i].joined;
+        spans_hosts |= is_elsewhere && sim_host_set_has(&holders, i);
+    }
+    /* A drain, which the operator's host shows, may leave a cluster of one host. */
+    if (2 * count <= upload->copies_wanted ||
+        (count < upload->copies_wanted && has_other_host && !spans_hosts && run->cluster->admin == NULL))
+        sim_run_violation(
+            run, "acked_data", sim_cluster_meta_host(run->cluster),
+            "a PUT was acknowledged with %u replicas of block %u%s, but \"available\" requires a majority on two hosts",
+            count, index, spans_hosts ? "" : " on one host");
+}
+
 static void check_rule(struct sim_run *run, const struct state *state, const struct upload *upload,
                        const struct dfs_m_put_done *done)
 {
@@ -384,6 +435,10 @@ static void check_rule(struct sim_run *run, const struct state *state, const str
         uint32_t copies = 0;
         uint32_t made = 0; /* copies that were stored, be they there or not */
 
+        if (upload->ack == DFS_ACK_AVAILABLE && stored != NULL) {
+            check_available(run, state, upload, i);
+            continue;
+        }
         for (uint32_t k = 0; stored != NULL && k < stored->nodes_count; k++) {
             made += stored->durable[k] || !sync;
             copies += (stored->durable[k] || !sync) && counts(run, state, upload, i, k);
