@@ -4,7 +4,7 @@ groups:
   - name: dfs
     rules:
       - alert: DfsFilesInDanger
-        expr: dfs_meta_check{name=~"LOST_BLOCKS|LOST_SECRET|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE"} > 0
+        expr: dfs_meta_check{name=~"LOST_BLOCKS|UNREADABLE_BLOCKS|LOST_SECRET|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE"} > 0
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "dfs: {{ $labels.name }}; run dfs status for the remedy"}
@@ -41,8 +41,17 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "dfs: the S3 gateway {{ $labels.instance }} keeps failing requests; run dfs status"}
+      - alert: DfsHostIsDown
+        # DfsNeedsAttention and DfsTargetIsDown leave out what only follows from this.
+        expr: dfs_meta_hosts_down > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "dfs: hosts that are down: {{ $value }}; dfs status names them"}
       - alert: DfsNeedsAttention
-        expr: dfs_meta_check{name!~"LOST_BLOCKS|LOST_SECRET|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|AUTH_AWAY|SERVICE_FAILED|STARTING"} > 0
+        expr: >-
+          dfs_meta_check{name!~"LOST_BLOCKS|UNREADABLE_BLOCKS|LOST_SECRET|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE",
+          name!~"NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|AUTH_AWAY|SERVICE_FAILED|STARTING"}
+          > 0 unless dfs_meta_check == dfs_meta_check_host_down
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "dfs: {{ $labels.name }}; run dfs status for the remedy"}
@@ -53,7 +62,10 @@ groups:
         annotations: {summary: "dfs: no metadata server is ready; check the log of dfs-meta"}
       - alert: DfsTargetIsDown
         # The first part also covers a daemon that never answered. The second finds daemons in jobs with other names.
-        expr: up{job="dfs"} == 0 or (up == 0 and on (job, instance) last_over_time(dfs_build_info[1d]))
+        expr: >-
+          (up{job="dfs"} == 0 or (up == 0 and on (job, instance) last_over_time(dfs_build_info[1d])))
+          unless on (job, instance) (label_replace(up, "ip", "$1", "instance", "(.*):.*")
+          unless on (ip) label_replace(up == 1, "ip", "$1", "instance", "(.*):.*") and on () dfs_meta_hosts_down > 0)
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "dfs: {{ $labels.instance }} does not answer Prometheus; run dfs status, and check its log"}

@@ -2,6 +2,7 @@
  * metrics.c - figures of the metadata server, for metrics and for the checkers of the simulator.
  */
 #include "core/meta/content/shortage.h"
+#include "core/meta/admin/health_hosts.h"
 #include "core/meta/copies/ack.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/removals.h"
@@ -52,13 +53,20 @@ static uint32_t count_slow(const struct dfs_meta *meta)
     return count;
 }
 
-/* How often each check speaks. */
+struct findings {
+    const struct dfs_meta *meta;
+    struct meta_machines machines;
+    uint64_t all[META_CHECK_COUNT];
+    uint64_t explained[META_CHECK_COUNT];
+};
+
 static void count_check(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
 {
-    uint64_t *counts = ctx;
+    struct findings *found = ctx;
 
-    (void)node, (void)words;
-    counts[check]++;
+    (void)words;
+    found->all[check]++;
+    found->explained[check] += meta_host_down_explains(found->meta, &found->machines, check, node);
 }
 
 /* What is not known is left out: a 0 would set off alerts. */
@@ -125,15 +133,25 @@ static void emit_services(const struct dfs_meta *meta,
 static void emit_checks(const struct dfs_meta *meta,
                         void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
 {
-    uint64_t counts[META_CHECK_COUNT] = {0};
+    struct findings found = {.meta = meta};
+    uint32_t down = 0;
+    char name[96];
 
-    meta_checks(meta, count_check, counts);
+    if (meta_is_serving(meta))
+        meta_machines_init(&found.machines, meta);
+    meta_checks(meta, count_check, &found);
+    for (uint32_t i = 0; i < found.machines.count; i++)
+        down += meta_host_is_missed(meta, &found.machines, (uint16_t)i);
+    meta_machines_close(&found.machines);
+    emit(ctx, "dfs_meta_hosts_down", "Hosts on which no server responds.", down);
     for (enum meta_check_name check = 0; check < META_CHECK_COUNT; check++) {
-        char name[96];
-
         (void)snprintf(name, sizeof name, "dfs_meta_check{name=\"%s\"}", meta_check_name(check));
         emit(ctx, name, "Number of problems that this health check of dfs status has found; 0 means healthy.",
-             counts[check]);
+             found.all[check]);
+    }
+    for (enum meta_check_name check = 0; check < META_CHECK_COUNT; check++) {
+        (void)snprintf(name, sizeof name, "dfs_meta_check_host_down{name=\"%s\"}", meta_check_name(check));
+        emit(ctx, name, "The part of dfs_meta_check that only repeats that hosts are down.", found.explained[check]);
     }
 }
 
@@ -186,6 +204,8 @@ static void emit_cluster(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_blocks_under", "Under-replicated blocks.", meta->repair->under);
     emit(ctx, "dfs_meta_blocks_one_copy", "Under-replicated blocks with only one live replica.",
          meta->repair->one_copy);
+    emit(ctx, "dfs_meta_blocks_degraded", "Blocks with too few replicas on running, fit servers.",
+         meta->repair->census.degraded);
     emit(ctx, "dfs_meta_blocks_lost", "Blocks without a live replica.", meta->repair->lost);
     emit(ctx, "dfs_meta_blocks_misplaced", "Blocks whose replicas could be spread over more hosts or zones.",
          meta->repair->census.misplaced);

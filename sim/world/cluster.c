@@ -319,7 +319,7 @@ static struct dfs_addr address_of(const struct sim_cluster *cluster, const struc
         return address_at(cluster, index);
     struct dfs_addr addr = address_at(cluster, 3 + rank);
 
-    addr.port += (uint16_t)(SIM_PER_HOST_MAX * (role == DFS_ROLE_META ? 1 : 2));
+    addr.port = (uint16_t)(addr.port + SIM_PER_HOST_MAX * (role == DFS_ROLE_META ? 1 : 2));
     return addr;
 }
 

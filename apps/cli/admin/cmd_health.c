@@ -4,6 +4,7 @@
 #include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/services.h"
+#include "apps/cli/admin/status_problems.h"
 #include "apps/common/os/deadline.h"
 #include "apps/common/os/output.h"
 #include "apps/common/setup/service.h"
@@ -192,23 +193,6 @@ static void print_room(json_t *room)
         cli_size(cli_number_of(room, "usable_bytes"), sizes[3]));
 }
 
-/* What is wrong, with the names of servers and texts that they sent. */
-static void print_checks(json_t *checks)
-{
-    json_t *check;
-    size_t i;
-
-    json_array_foreach(checks, i, check)
-    {
-        char words[2 * DFS_WORDS_BYTES_MAX];
-        const char *text = cli_text_of(check, "text");
-
-        dfs_quote_into(words, sizeof words, text, strlen(text));
-        (void)printf("%s  %s\n         %s\n", dfs_quote_text(cli_text_of(check, "name")).text, words,
-                     cli_text_of(check, "remedy"));
-    }
-}
-
 /*
  * metadata ctl1 10.0.0.1:7401 leader
  *          ctl2 10.0.0.2:7401 standby, 0 batches behind
@@ -347,19 +331,17 @@ static void print_health(json_t *health)
     json_t *note;
     size_t i;
 
-    if (json_array_size(checks) > 0)
-        (void)printf("health   %zu problem%s\n", json_array_size(checks), json_array_size(checks) == 1 ? "" : "s");
-    else
-        (void)printf("health   %s\n", cli_text_of(health, "health"));
-    print_checks(checks);
+    cli_print_problems(health);
     (void)printf("nodes   ");
     json_object_foreach(json_object_get(health, "nodes"), state, count) if (json_integer_value(count) > 0)(void)
         printf(" %lld %s", (long long)json_integer_value(count), state);
     (void)printf("\n"
-                 "blocks   %llu under-replicated, %llu of them with one replica; server failures tolerated: %llu%s\n"
-                 "repair   %llu queued, %llu running\n",
+                 "blocks   %llu under-replicated, %llu of them with one replica; server failures tolerated: %llu%s\n",
                  number_of(health, "under"), number_of(health, "one_copy"), number_of(health, "losses_survivable"),
-                 condition, number_of(repair, "queued"), number_of(repair, "running"));
+                 condition);
+    if (number_of(health, "degraded") > number_of(health, "under"))
+        (void)printf("         %llu have replicas that are unavailable now\n", number_of(health, "degraded"));
+    (void)printf("repair   %llu queued, %llu running\n", number_of(repair, "queued"), number_of(repair, "running"));
     if (json_object_get(health, "domains") != NULL)
         print_domains(json_object_get(health, "domains"), condition);
     print_control_hosts(hosts);

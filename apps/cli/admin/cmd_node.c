@@ -5,6 +5,7 @@
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/services.h"
 #include "apps/common/setup/service.h"
+#include "apps/cli/admin/without.h"
 #include "apps/common/status/json.h"
 #include "core/base/mem.h"
 #include "core/conf/words.h"
@@ -13,9 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-/* Files that safe-to-stop names. */
-#define PATHS_SHOWN 10
 
 /* How often --wait looks how far the drain is. */
 #define DRAIN_LOOK_NS DFS_SECONDS
@@ -120,80 +118,6 @@ static int list(const char *name, int argc, char **argv)
     return rc;
 }
 
-/* What the cluster would be without some servers ------------------------------------------------------------------- */
-
-/* Data servers that were typed. */
-struct typed {
-    struct dfs_w_member nodes[DFS_WITHOUT_NODES_MAX];
-    uint32_t count;
-};
-
-struct without {
-    uint32_t next;
-    uint64_t unreadable; /* blocks that no other server could send */
-    json_t *paths;       /* of some of them */
-    uint64_t thin;       /* blocks that need more copies on other servers */
-    uint64_t thin_bytes;
-    uint32_t wanted; /* the most copies that one of them needs */
-    uint32_t keepers;
-    uint64_t room_bytes;
-    uint64_t bytes_per_s; /* of repair */
-    uint64_t orphans;     /* on these servers; a drain does not copy them */
-    char refusal[DFS_WORDS_BYTES_MAX];
-};
-
-static void take_without(void *ctx, const struct dfs_client_result *result)
-{
-    struct without *without = ctx;
-    const struct dfs_m_without_page *page = result->message;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_WITHOUT_PAGE)
-        return;
-    without->next = page->next;
-    without->unreadable += page->unreadable;
-    without->thin += page->thin;
-    without->thin_bytes += page->thin_bytes;
-    without->wanted = page->wanted > without->wanted ? page->wanted : without->wanted;
-    without->keepers = page->keepers;
-    without->orphans = page->orphans;
-    without->room_bytes = page->room_bytes;
-    without->bytes_per_s = page->repair_bytes_per_s;
-    (void)snprintf(without->refusal, sizeof without->refusal, "%.*s", (int)page->refusal.count, page->refusal.at);
-    for (uint32_t i = 0; i < page->paths_count && json_array_size(without->paths) < PATHS_SHOWN; i++)
-        (void)json_array_append_new(without->paths, cli_json_text(&page->paths[i].path));
-}
-
-/* Has metadata go through all blocks. Returns 0 or the exit code. */
-static int look_without(struct cli_session *session, const char *what, struct typed *typed, struct without *without)
-{
-    int rc;
-
-    *without = (struct without){.paths = without->paths};
-    do {
-        const struct dfs_m_without ask = {.nodes = typed->nodes, .nodes_count = typed->count, .next = without->next};
-
-        without->next = 0;
-        rc = cli_session_do(session, what, DFS_CLIENT_WITHOUT, &ask, take_without, without);
-    } while (rc == 0 && without->next != 0 && session->interrupts == 0);
-    return rc;
-}
-
-/* Reads the list of servers and adds those that were typed. Returns 0 or the exit code. */
-static int take_servers(struct cli_session *session, const struct cli_options *cli, const char *what,
-                        struct typed *typed, json_t **ret_servers)
-{
-    int rc = cli_servers_read(session, what, ret_servers);
-
-    for (int i = 0; rc == 0 && i < cli->options.arguments_count; i++) {
-        json_t *server = NULL;
-
-        rc = cli_server_find(session, *ret_servers, what, cli->options.arguments[i], &server);
-        if (rc == 0 && dfs_id_parse(cli_text_of(server, "node"), &typed->nodes[typed->count].node))
-            typed->count++;
-    }
-    return rc;
-}
-
 /* dfs node drain, undrain ------------------------------------------------------------------------------------------ */
 
 enum { DRAIN_WAIT };
@@ -203,7 +127,7 @@ static const struct dfs_option drain_list[] = {
 };
 
 /* Why a drain can never end; "": it can. */
-static const char *drain_obstacle(const struct without *left, char words[CLI_WORDS_BYTES])
+static const char *drain_obstacle(const struct cli_without *left, char words[CLI_WORDS_BYTES])
 {
     char room[CLI_SIZE_BYTES];
     char needed[CLI_SIZE_BYTES];
@@ -224,7 +148,7 @@ static const char *drain_obstacle(const struct without *left, char words[CLI_WOR
 }
 
 /* "1204 blocks (3.4 GB) left, about 5 min". */
-static const char *drain_left(const struct without *left, char words[CLI_WORDS_BYTES])
+static const char *drain_left(const struct cli_without *left, char words[CLI_WORDS_BYTES])
 {
     const uint64_t seconds = left->bytes_per_s > 0 ? left->thin_bytes / left->bytes_per_s : 0;
     char size[CLI_SIZE_BYTES];
@@ -242,7 +166,8 @@ static const char *drain_left(const struct without *left, char words[CLI_WORDS_B
 }
 
 /* Shows on a terminal how far the drain is, and returns when it has ended: 0, or 1 when it can never end. */
-static int drain_wait(struct cli_session *session, const char *what, struct typed *typed, struct without *left)
+static int drain_wait(struct cli_session *session, const char *what, struct cli_stopping *typed,
+                      struct cli_without *left)
 {
     const bool shows = isatty(STDERR_FILENO) != 0;
     char words[CLI_WORDS_BYTES];
@@ -255,7 +180,7 @@ static int drain_wait(struct cli_session *session, const char *what, struct type
             (void)fprintf(stderr, "\r\033[K%s", drain_left(left, words));
         while (dfs_real_mono() < until && session->interrupts == 0)
             cli_session_poll(session, (int)(DRAIN_LOOK_NS / DFS_MILLISECONDS / 10));
-        rc = look_without(session, what, typed, left);
+        rc = cli_without_ask(session, what, typed, left);
     }
     if (shows)
         (void)fprintf(stderr, "\r\033[K");
@@ -264,7 +189,7 @@ static int drain_wait(struct cli_session *session, const char *what, struct type
     return rc != 0 ? rc : left->thin > 0;
 }
 
-static void print_drain(const struct dfs_id *node, const struct without *left, const char *label, bool as_json)
+static void print_drain(const struct dfs_id *node, const struct cli_without *left, const char *label, bool as_json)
 {
     char words[CLI_WORDS_BYTES];
     const char *obstacle = drain_obstacle(left, words);
@@ -293,8 +218,8 @@ static void print_drain(const struct dfs_id *node, const struct without *left, c
 static int drain(const char *name, bool on, int argc, char **argv)
 {
     struct dfs_m_drain order = {.on = on};
-    struct without left = {.paths = NULL};
-    struct typed typed = {.count = 0};
+    struct cli_without left = {.paths = NULL};
+    struct cli_stopping typed = {.count = 0};
     struct cli_session session;
     struct cli_options cli;
     json_t *servers = NULL;
@@ -316,7 +241,7 @@ static int drain(const char *name, bool on, int argc, char **argv)
     rc = cli_session_open(&session, &cli, true, what);
     if (rc != 0)
         return rc;
-    rc = take_servers(&session, &cli, what, &typed, &servers);
+    rc = cli_stopping_read(&session, &cli, what, &typed, &servers);
     order.node = typed.nodes[0].node;
     if (rc == 0)
         rc = cli_session_do(&session, what, DFS_CLIENT_DRAIN, &order, NULL, NULL);
@@ -325,7 +250,7 @@ static int drain(const char *name, bool on, int argc, char **argv)
         char id[DFS_ID_TEXT_BYTES];
 
         session.quiet = !waits; /* older metadata cannot say how far a drain is */
-        rc = look_without(&session, what, &typed, &left);
+        rc = cli_without_ask(&session, what, &typed, &left);
         if (rc == 0 && waits)
             rc = drain_wait(&session, what, &typed, &left);
         dfs_id_print(&order.node, id);
@@ -342,30 +267,7 @@ static int drain(const char *name, bool on, int argc, char **argv)
     return rc;
 }
 
-/* dfs node safe-to-stop -------------------------------------------------------------------------------------------- */
-
-static void print_verdict(const struct without *without, bool safe, bool as_json)
-{
-    json_t *path;
-    size_t i;
-
-    if (as_json) {
-        cli_print_json(json_pack("{s:b, s:o, s:O, s:s}", "safe", (int)safe, "unreadable_blocks",
-                                 cli_json_number(without->unreadable), "paths", without->paths, "refusal",
-                                 without->refusal));
-        return;
-    }
-    if (safe)
-        (void)printf("yes: all files remain readable, and writes remain possible%s\n",
-                     without->thin > 0 ? "; under-replicated blocks will be re-replicated after a delay" : "");
-    if (without->refusal[0] != '\0')
-        (void)printf("no: %s\n", dfs_quote_text(without->refusal).text);
-    if (without->unreadable > 0)
-        (void)printf("no: %llu block%s would become unreadable, because no other running data server has an intact "
-                     "replica; affected files include:\n",
-                     (unsigned long long)without->unreadable, cli_plural(without->unreadable));
-    json_array_foreach(without->paths, i, path)(void) printf("  %s\n", dfs_quote_text(json_string_value(path)).text);
-}
+/* dfs node forget -------------------------------------------------------------------------------------------------- */
 
 static void take_control(void *ctx, const struct dfs_client_result *result)
 {
@@ -382,116 +284,6 @@ static bool has_name(json_t *list, const char *name)
             return true;
     return false;
 }
-
-/* The names of the servers on the command line and of their hosts, as the keys of an object. */
-struct places {
-    const struct typed *typed;
-    json_t *names;
-    uint32_t next;
-};
-
-static void take_places(void *ctx, const struct dfs_client_result *result)
-{
-    struct places *places = ctx;
-    const struct dfs_m_domains_page *page = result->message;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_DOMAINS_PAGE)
-        return;
-    places->next = page->next;
-    for (const struct dfs_w_domain *at = page->servers; at < page->servers + page->servers_count; at++)
-        for (uint32_t i = 0; i < places->typed->count; i++)
-            if (at->host.count > 0 && dfs_id_equal(&at->node, &places->typed->nodes[i].node))
-                (void)json_object_setn_new(places->names, at->host.at, at->host.count, json_true());
-}
-
-/* An older metadata server does not report hosts, so only the arguments count then. */
-static json_t *places_of(struct cli_session *session, const struct cli_options *cli, const struct typed *typed)
-{
-    struct places places = {.typed = typed, .names = json_object()};
-
-    for (int i = 0; i < cli->options.arguments_count; i++)
-        (void)json_object_set_new(places.names, cli->options.arguments[i], json_true());
-    do {
-        const struct dfs_m_domains from = {.next = places.next};
-        struct cli_job job;
-
-        places.next = 0;
-        cli_session_start(session, &job, DFS_CLIENT_DOMAINS, &from, take_places, &places);
-        cli_session_wait(session, &job);
-    } while (places.next != 0);
-    return places.names;
-}
-
-static bool has_failed_member(json_t *control, const char *host)
-{
-    json_t *members = json_object_get(control, "etcd");
-
-    for (size_t i = 0; i < json_array_size(members); i++)
-        if (strcmp(cli_text_of(json_array_get(members, i), "name"), host) == 0)
-            return json_is_string(json_object_get(json_array_get(members, i), "failure"));
-    return false;
-}
-
-/* The verdict is about data servers. Stopping their whole hosts may also stop control hosts. */
-static int warn_of_control_hosts(struct cli_session *session, const struct cli_options *cli, const struct typed *typed)
-{
-    json_t *control = NULL;
-    const int rc = cli_session_do(session, "SAFE-TO-STOP", DFS_CLIENT_HEALTH, NULL, take_control, &control);
-    json_t *hosts = json_object_get(control, "control_hosts");
-    json_t *places = json_array_size(hosts) > 0 ? places_of(session, cli, typed) : NULL;
-    size_t named = 0;
-    size_t failed = 0;
-    char others[64] = "";
-
-    for (size_t i = 0; i < json_array_size(hosts); i++) {
-        const char *name = cli_text_of(json_array_get(hosts, i), "name");
-
-        named += json_object_get(places, name) != NULL;
-        failed += json_object_get(places, name) == NULL && has_failed_member(control, name);
-    }
-    if (failed > 0)
-        (void)snprintf(others, sizeof others, ", and etcd is failing on %zu more", failed);
-    if (named > 0 && 2 * (named + failed) >= json_array_size(hosts))
-        (void)fprintf(stderr,
-                      "warning: these names include %zu of %zu control hosts%s; stop only their data servers, because "
-                      "the cluster stops without a majority of its control hosts\n",
-                      named, json_array_size(hosts), others);
-    json_decref(places);
-    json_decref(control);
-    return rc;
-}
-
-int cli_node_safe_to_stop(int argc, char **argv)
-{
-    struct without without = {.paths = NULL};
-    struct typed typed = {.count = 0};
-    struct cli_session session;
-    struct cli_options cli;
-    json_t *servers = NULL;
-    int rc = take_plain(&cli, "node safe-to-stop", argc, argv, 1, DFS_WITHOUT_NODES_MAX, "argument NAME");
-
-    if (rc >= 0)
-        return rc;
-    rc = cli_session_open(&session, &cli, true, "SAFE-TO-STOP");
-    if (rc != 0)
-        return rc;
-    without.paths = json_array();
-    rc = take_servers(&session, &cli, "SAFE-TO-STOP", &typed, &servers);
-    if (rc == 0)
-        rc = look_without(&session, "SAFE-TO-STOP", &typed, &without);
-    if (rc == 0)
-        rc = warn_of_control_hosts(&session, &cli, &typed);
-    if (rc == 0) {
-        rc = without.unreadable > 0 || without.refusal[0] != '\0' ? 1 : 0;
-        print_verdict(&without, rc == 0, cli.json);
-    }
-    json_decref(without.paths);
-    json_decref(servers);
-    cli_session_close(&session);
-    return rc;
-}
-
-/* dfs node forget -------------------------------------------------------------------------------------------------- */
 
 enum { FORGET_YES, FORGET_REVOKE };
 static const struct dfs_option forget_list[] = {

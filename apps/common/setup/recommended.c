@@ -28,6 +28,13 @@ const struct dfs_recommendation dfs_recommendations[] = {
         .risk = "cannot be undone, and metadata servers cannot return to 0.4",
     },
     {
+        .name = "ack",
+        .value = "available",
+        .effect = "writes continue on a majority of the replicas while a host is down, and repair completes them",
+        .prepare = "enable format7",
+        .risk = "until that host returns, a cluster without a spare data server has two replicas of new blocks",
+    },
+    {
         .name = "trash_when_full",
         .value = "expire",
         .effect = "the trash makes room when disks or an account's quota fill up, and thins out overwritten versions",

@@ -1,6 +1,7 @@
 #include "apps/common/status/json.h"
 
 #include "apps/common/status/services.h"
+#include "apps/common/status/hosts.h"
 #include "apps/common/status/versions.h"
 #include "core/conf/text.h"
 #include "core/conf/words.h"
@@ -75,6 +76,8 @@ static void add_notes(json_t *health, const struct dfs_m_health_done *done)
         const bool is_critical = dfs_words_find(critical_checks, name) >= 0;
 
         (void)json_object_set_new(one, "severity", json_string(is_critical ? "critical" : "warning"));
+        if ((done->explained >> i & 1) != 0)
+            (void)json_object_set_new(one, "host_down", json_true());
         if (!dfs_id_is_zero(&check->node))
             (void)json_object_set_new(one, "node", dfs_json_id(&check->node));
         (void)json_array_insert_new(checks, dfs_words_find(advisory_checks, name) >= 0 ? i : failures++, one);
@@ -212,6 +215,8 @@ json_t *dfs_health_json(const struct dfs_m_health_done *done)
     (void)json_object_set_new(health, "trash", dfs_trash_json(done));
     (void)json_object_set_new(health, "services_total", dfs_json_number(done->services));
     add_domains(health, done);
+    (void)json_object_update_new(health, dfs_hosts_json(done));
+    (void)json_object_set_new(health, "problems", dfs_problems_json(health));
     (void)json_object_update_new(health, dfs_control_json(done));
     return health;
 }

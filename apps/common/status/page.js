@@ -80,7 +80,7 @@ function verdict({role, status}) {
   if (role !== "leader") return ["neutral", role[0].toUpperCase() + role.slice(1)];
   if (status.checks.length === 0) return ["good", "Healthy"];
   const isCritical = status.checks.some(check => check.severity === "critical");
-  return [isCritical ? "critical" : "warning", plural(status.checks.length, "problem")];
+  return [isCritical ? "critical" : "warning", plural(status.problems.length, "problem")];
 }
 
 function summary({role, status}) {
@@ -104,13 +104,15 @@ function mixedVersions(versions) {
 
 function health(data) {
   const [tone, title] = verdict(data);
-  const {checks = [], notes = [], versions} = data.status;
-  const criticalFirst = [...checks].sort((a, b) => compare(a.severity, b.severity));
+  const {checks = [], problems = [], next = [], notes = [], versions} = data.status;
+  const criticalFirst = [...problems].sort((a, b) => compare(a.severity, b.severity));
   return el(`.card.verdict.${tone}`, el("h1", title), el("p", summary(data)),
     groups(criticalFirst, "name").map(([name, found]) => el(".check", badge(found[0].severity, name), el("",
       found.map(check => check.text).sort(compare).slice(0, TEXTS_SHOWN).map(text => el("p", text)),
       found.length > TEXTS_SHOWN && el("p", `and ${found.length - TEXTS_SHOWN} more`),
+      found[0].checks && muted(found[0].checks.join(", ")),
       el("p.remedy", el("b", "Remedy: "), withCommands(found[0].remedy))))),
+    next.length > 0 && el(".check", badge("neutral", "Next failure"), el("", next.map(text => el("p", text)))),
     notes.filter(note => !checks.some(check => check.text.includes(note)))
       .map(note => el(".check", badge("neutral", "Note"), el("p", withCommands(note)))),
     versions?.mixed && mixedVersions(versions));
@@ -134,8 +136,10 @@ function figures({status, metrics, now_ms}) {
     card("Data redundancy", figure(status.losses_survivable > 0 ?
       `Survives ${plural(status.losses_survivable, "failure")}` : "No margin",
       status.nodes.MAINTENANCE > 0 && "if stopped servers return"),
-      domains && pair("Hosts that may fail", `${domains.host_losses_survivable} of ${domains.hosts}`),
-      domains?.zones > 1 && pair("Zones that may fail", `${domains.zone_losses_survivable} of ${domains.zones}`),
+      pair("Hosts safe to stop, one at a time", `${status.hosts_stoppable.length} of ${status.hosts.length}`),
+      domains && pair("Host losses without data loss", `${domains.host_losses_survivable} of ${domains.hosts}`),
+      domains?.zones > 1 &&
+        pair("Zone losses without data loss", `${domains.zone_losses_survivable} of ${domains.zones}`),
       pair("Blocks down to one replica", count(status.one_copy))),
     card("Repair", status.under > 0 ? figure(plural(status.under, "block"), "to repair") : figure("Idle"),
       status.under > 0 && pair("Time left", left(metrics.dfs_meta_repair_left_seconds)),

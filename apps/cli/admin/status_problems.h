@@ -1,0 +1,10 @@
+/* status_problems.h - the first lines of dfs status: the problems, and what the next failure would stop. */
+#ifndef DFS_APPS_CLI_ADMIN_STATUS_PROBLEMS_H
+#define DFS_APPS_CLI_ADMIN_STATUS_PROBLEMS_H
+
+#include <jansson.h>
+
+/* `health` is the result of dfs_health_json. */
+void cli_print_problems(json_t *health);
+
+#endif

@@ -1,0 +1,40 @@
+/* without.h - asks the leader what the cluster would be without some data servers or hosts. */
+#ifndef DFS_APPS_CLI_ADMIN_WITHOUT_H
+#define DFS_APPS_CLI_ADMIN_WITHOUT_H
+
+#include "apps/cli/cli.h"
+
+struct cli_stopping {
+    struct dfs_w_member nodes[DFS_WITHOUT_NODES_MAX];
+    uint32_t count;
+    struct dfs_w_note hosts[DFS_WITHOUT_NODES_MAX];
+    uint32_t hosts_count;
+};
+
+/* The sum of all pages of WITHOUT_PAGE. The caller owns `paths`, an array or NULL. */
+struct cli_without {
+    uint32_t next;
+    uint64_t unreadable; /* blocks that no other server could send */
+    json_t *paths;       /* of some of them */
+    uint64_t thin;       /* blocks that need more copies on other servers */
+    uint64_t thin_bytes;
+    uint32_t wanted; /* the most copies that one of them needs */
+    uint32_t keepers;
+    uint64_t room_bytes;
+    uint64_t bytes_per_s; /* of repair */
+    uint64_t orphans;     /* on these servers; a drain does not copy them */
+    char refusal[DFS_WORDS_BYTES_MAX];
+    char objection[DFS_WORDS_BYTES_MAX];
+    uint8_t stops;
+    uint16_t protocol; /* of the leader */
+};
+
+/* Adds the data servers that the arguments name. The caller releases the list of all. Returns 0 or the exit code. */
+int cli_stopping_read(struct cli_session *session, const struct cli_options *cli, const char *what,
+                      struct cli_stopping *typed, json_t **ret_servers);
+
+/* Has the leader examine all blocks. Returns 0 or the exit code. */
+int cli_without_ask(struct cli_session *session, const char *what, struct cli_stopping *typed,
+                    struct cli_without *without);
+
+#endif
