@@ -147,9 +147,10 @@ class Host:
 class Site:
     """A switch, and hosts that are made when somebody asks for them by name."""
 
-    def __init__(self, packages: str, with_etcd: bool = False, volumes: dict[str, str] | None = None) -> None:
+    def __init__(self, packages: str, with_etcd: bool = False, volumes: dict[str, str] | None = None,
+                 with_s3: bool = False) -> None:
         """`with_etcd`: the hosts also get etcd and the mount. `volumes`: tmpfs options by path; they survive boots."""
-        self.with_etcd, self.volumes = with_etcd, volumes or {}
+        self.with_etcd, self.with_s3, self.volumes = with_etcd, with_s3, volumes or {}
         self.top = tempfile.mkdtemp(prefix="dfs-hosts-")
         os.chmod(self.top, 0o755)
         self.tag = "dfs" + self.top[-4:].replace("_", "x")
@@ -177,6 +178,9 @@ class Site:
         if self.with_etcd:
             debs += glob.glob(os.path.join(self.packages, "dfs-mount_*.deb"))
             command += " ./dfs-mount_*.deb etcd-server"
+        if self.with_s3:
+            debs += glob.glob(os.path.join(self.packages, "dfs-s3_*.deb"))
+            command += " ./dfs-s3_*.deb"
         copies = [f"--customize-hook=copy-in {deb} /root" for deb in debs]
         sh("mmdebstrap", "--quiet", "--variant=apt", "--include=procps,systemd,systemd-sysv,dbus", *copies,
            f"--customize-hook=chroot \"$1\" sh -c 'cd /root && DEBIAN_FRONTEND=noninteractive {command} -y'", RELEASE, self.system)

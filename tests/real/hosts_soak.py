@@ -93,8 +93,8 @@ class Driver:
         self.endure(host)
         if host.name in self.control:
             other = next(name for name in self.control if name != host.name)
-            self.wait_for(lambda: "failing on 1 more" in self.client.run(f"dfs node safe-to-stop {other} 2>&1 || true"),
-                          "a warning against stopping a second control host")
+            self.wait_for(lambda: "its majority" in self.client.run(f"dfs node safe-to-stop --host {other} || true"),
+                          "a refusal to stop a second control host")
         host.boot()
 
     def freeze(self) -> None:
@@ -219,7 +219,7 @@ class Driver:
     def upgrade(self) -> None:
         """The steps of an upgrade, with packages of the same version."""
         shown = self.client.run(f"dfs node safe-to-stop {' '.join(self.control[:2])} 2>&1 || true")
-        expect("2 of 3 control hosts" in shown, f"two hosts at once would stop the cluster: {shown}")
+        expect("stop only these data servers" in shown, f"two hosts at once would stop the cluster: {shown}")
         for name in HOSTS:
             host = self.site[name]
             host.run("dpkg --install ~/dfs-*.deb")

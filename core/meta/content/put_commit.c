@@ -22,6 +22,7 @@
 #include "core/meta/persist/numbers.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/space.h"
+#include "core/meta/server/observer.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/outcomes.h"
@@ -46,11 +47,12 @@ struct asker {
 
 /* A stream cannot be sent again, so it is committed while one replica is left. With DFS_ACK_AVAILABLE, the
  * acknowledgement then waits for repair. true: the request was parked or answered. */
-static bool waits_for_repair(struct dfs_meta *meta, const struct asker *asker, const struct meta_version *version)
+static bool waits_for_repair(struct dfs_meta *meta, const struct asker *asker, const struct meta_version *version, const struct dfs_m_put_done *done)
 {
     if (!asker->may_lack_replicas || version == NULL || version->file.ack != DFS_ACK_AVAILABLE ||
         !meta_ack_awaits_repair(meta, &version->file))
         return false;
+    META_OBSERVE(meta, replied, &(struct meta_observed){asker->peer, asker->request->id, DFS_MSG_PUT_DONE, done});
     if (!meta_park(meta, asker->peer, asker->request->id, meta->now + UNSURE_RETRY_NS, meta->now))
         meta_reply_retry(meta, asker->peer, asker->request->id, DFS_UNAVAILABLE,
                          "the file is stored, but does not have enough replicas yet; see dfs status", UNSURE_RETRY_NS);
@@ -77,8 +79,6 @@ static void done_send(struct dfs_meta *meta, const struct asker *asker, struct d
     void (*reply)(struct dfs_meta *, struct meta_peer *, uint32_t, uint32_t, const void *) =
         may_be_lost(meta, version, done) ? meta_reply_written : meta_reply;
 
-    if (done->status == DFS_OK && waits_for_repair(meta, asker, version))
-        return;
     done->is_extended = asker->is_extended;
     /* A repeated commit may name the id of any file or link. */
     if (version != NULL && version->path != 0 && (version->trash == 0 || asker->is_edit) &&
@@ -93,6 +93,7 @@ static void done_send(struct dfs_meta *meta, const struct asker *asker, struct d
             done->state.is_removed = newest == NULL || newest->trash != 0;
         }
     }
+    if (done->status != DFS_OK || !waits_for_repair(meta, asker, version, done))
     reply(meta, asker->peer, asker->request->id, DFS_MSG_PUT_DONE, done);
 }
 
