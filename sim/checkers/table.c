@@ -43,6 +43,7 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_accounts,
     &sim_checker_commands,
     &sim_checker_quotas,
+    &sim_checker_trash,
     &sim_checker_lifecycle,
     &sim_checker_replies,
     &sim_checker_retries,

@@ -97,7 +97,8 @@ bool sim_history_request_of(const struct meta_observed *message, struct sim_tree
         TRANSLATE(LIST, list, true, .verb = SIM_TREE_LIST, .path = m->prefix, .to_path = m->after,
                   .recursive = m->recursive)
         TRANSLATE(LIST_OBJECTS, list_objects, true, .verb = SIM_TREE_LIST_OBJECTS, .path = m->prefix,
-                  .to_path = m->after, .recursive = m->recursive, .skips_below = m->skips_below)
+                  .to_path = m->after, .recursive = m->recursive, .skips_below = m->skips_below,
+                  .wants_created = m->wants_created)
         TRANSLATE(GET_OPEN, get_open, m->version == 0 && dfs_id_is_zero(&m->file), .verb = SIM_TREE_FIND,
                   .kind = DFS_KIND_FILE, .path = m->path)
         TRANSLATE(STAT, stat, m->version == 0, .verb = SIM_TREE_FIND, .kind = DFS_KIND_FILE, .path = m->path)

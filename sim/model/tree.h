@@ -166,6 +166,7 @@ struct sim_tree_request {
     bool discards;
     bool recursive;
     bool skips_below;
+    bool wants_created; /* directories show when they were created, and not when they changed */
 };
 
 /* What a reply says. Zero or NULL means that it has no such field. */

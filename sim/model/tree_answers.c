@@ -8,7 +8,7 @@
 
 /* Each function returns what is wrong, or NULL. */
 
-static const char *times_misfit(const struct sim_tree_inode *inode, const struct dfs_w_item *item)
+static const char *times_misfit(const struct sim_tree_inode *inode, const struct dfs_w_item *item, bool wants_created)
 {
     const uint64_t modified_ns = item->attributes.modified_ns;
 
@@ -16,6 +16,8 @@ static const char *times_misfit(const struct sim_tree_inode *inode, const struct
             ? modified_ns != inode->attributes.modified_ns
             : inode->modified_least_ns != 0 && (int64_t)modified_ns < (int64_t)inode->modified_least_ns)
         return "modification time";
+    if (wants_created && inode->is.kind == DFS_KIND_FOLDER)
+        return NULL;
     return item->changed_ns < inode->changed_least_ns ? "change time" : NULL;
 }
 
@@ -24,7 +26,7 @@ static const char *attributes_misfit(const struct sim_tree_step *step, struct si
 {
     const struct dfs_w_attributes *told = &item->attributes;
     const bool has_times = !step->request.is_old || told->modified_ns != 0; /* it cannot show those before 1970 */
-    const char *misfit = has_times ? times_misfit(inode, item) : NULL;
+    const char *misfit = has_times ? times_misfit(inode, item, step->request.wants_created) : NULL;
 
     if ((inode->known & DFS_SETS_MODE) != 0 && inode->attributes.mode != told->mode &&
         (!step->tree->has_acls || inode->exact_xattrs != NULL))

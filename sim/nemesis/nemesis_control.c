@@ -104,6 +104,8 @@ static void send_quota(struct sim_control *control, const struct sim_quota *quot
         .is_account = is_account,
         .sets_files = 1,
         .files_max = step == QUOTA_SET && quota->files_seen ? (uint64_t)quota->files : DFS_UNLIMITED,
+        .sets_trash = quota->trash_seen,
+        .trash_max = step == QUOTA_SET && quota->trash_seen ? (uint64_t)quota->trash_bytes : DFS_UNLIMITED,
         .sets_bytes = 1,
         .bytes_max = step == QUOTA_SET && quota->bytes_seen ? (uint64_t)quota->bytes : DFS_UNLIMITED};
 

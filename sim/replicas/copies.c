@@ -69,6 +69,7 @@ static const struct sim_hooks hooks = {
     .disk_done = sim_servers_on_renamed,
     .changed = sim_versions_on_changed,
     .rolled_back = sim_versions_on_rolled_back,
+    .expiring = sim_versions_on_expiring,
     .answered = sim_versions_on_answered,
     .host_changed = sim_servers_on_host,
     .fault = sim_servers_on_fault,

@@ -92,6 +92,7 @@ void sim_commits_step(struct sim_copies *copies);
 
 /* In copies_versions.c. */
 void sim_versions_on_changed(struct sim_run *run, void *state, const struct sim_change *change);
+void sim_versions_on_expiring(struct sim_run *run, void *state, const struct meta_early_expiry *expiry);
 void sim_versions_on_rolled_back(struct sim_run *run, void *state, const struct sim_rollback *rollback);
 void sim_versions_on_answered(struct sim_run *run, void *state, const struct sim_operation *operation,
                               const struct dfs_client_result *result);

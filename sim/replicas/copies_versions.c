@@ -1,6 +1,7 @@
 /*
  * Follows the history: the names of each version, and whether it is committed, removed or purged.
  */
+#include "core/meta/reclaim/reclaim.h"
 #include "sim/replicas/copies_internal.h"
 
 #include "core/base/mem.h"
@@ -180,6 +181,13 @@ void sim_versions_on_rolled_back(struct sim_run *run, void *state, const struct 
         apply(copies, changes[i]);
     dfs_list_each(at, &copies->versions) recount(copies, dfs_container_of(at, struct sim_version, of_all));
     copies->changed_at = sim_run_time(run);
+}
+
+/* The checker `trash` judges whether the leader may do that. */
+void sim_versions_on_expiring(struct sim_run *run, void *state, const struct meta_early_expiry *expiry)
+{
+    (void)state;
+    sim_version_of(run->copies, &expiry->version->file.id)->is_purged = true;
 }
 
 void sim_versions_on_answered(struct sim_run *run, void *state, const struct sim_operation *operation,

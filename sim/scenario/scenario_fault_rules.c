@@ -285,8 +285,11 @@ static enum dfs_status check_quota(struct dfs_key_reader *reader, const struct d
         return dfs_key_refuse(reader, value, "requires either \"directory\" or \"account\"");
     if (quota->directory[0] != '\0' && !meta_path_is_valid(quota->directory, strlen(quota->directory)))
         return dfs_key_refuse(reader, value, "\"directory\" must be a path such as \"a/b\", without a leading slash");
-    if (!quota->bytes_seen && !quota->files_seen)
-        return dfs_key_refuse(reader, value, "requires \"size\" or \"files\"; use \"for\" to remove a quota again");
+    if (quota->trash_seen && quota->account[0] != '\0')
+        return dfs_key_refuse(reader, value, "\"trash\" requires \"directory\"; an account's size includes its trash");
+    if (!quota->bytes_seen && !quota->files_seen && !quota->trash_seen)
+        return dfs_key_refuse(reader, value,
+                              "requires \"size\", \"files\" or \"trash\"; use \"for\" to remove a quota again");
     return DFS_OK;
 }
 

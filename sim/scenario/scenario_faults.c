@@ -308,6 +308,11 @@ static const struct dfs_conf_key quota_rows[] = {
      .offset = AT(quota.files),
      .seen = SEEN(quota.files_seen),
      .help = "The limit on the number of files (default: none)."},
+    {.name = "trash",
+     .type = DFS_KEY_SIZE,
+     .offset = AT(quota.trash_bytes),
+     .seen = SEEN(quota.trash_seen),
+     .help = "The limit on a directory's trash (default: none). It requires `cluster.features`."},
 };
 static const struct dfs_keytable quota_table = {.name = "quota", SIM_ROWS(quota_rows)};
 

@@ -16,7 +16,7 @@ struct step {
 bool sim_script_allows_checker(const char *name)
 {
     return dfs_words_find("accounting|authority|limits|mirror|one_primary|orders|quotas|resources|ring|sealed|"
-                          "snapshots|standbys|status|tags|versions",
+                          "snapshots|standbys|status|tags|trash|versions",
                           name) >= 0;
 }
 

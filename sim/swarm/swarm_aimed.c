@@ -94,6 +94,41 @@ static void trash(struct storm *storm)
     sim_swarm_bounds(storm->swarm, "meta_", 5);
 }
 
+static struct sim_quota *add_quota(struct storm *storm)
+{
+    return &sim_swarm_fault(storm->swarm, SIM_FAULT_QUOTA, 0, scenario_of(storm)->duration_ns)->quota;
+}
+
+/* Several accounts produce far more trash than a directory, a quota or the disks allow. */
+static void full_trash(struct storm *storm)
+{
+    struct sim_cluster_words *cluster = &scenario_of(storm)->cluster;
+    struct sim_work *mix = add_mix(storm, 40, OP(PUT) | OP(REMOVE), OP(GET) | OP(APPEND) | OP(COPY) | OP(RESTORE));
+    struct sim_quota *quota = add_quota(storm);
+
+    cluster->features = true;
+    cluster->settings.trash_when_full = 1;
+    cluster->settings.trash_keep_ns = S(30);
+    mix->weights[SIM_OP_PUT] = 10;
+    (void)snprintf(quota->directory, sizeof quota->directory, "mix");
+    quota->trash_seen = true;
+    quota->trash_bytes = one_in(storm, 2) ? mix->size.high * roll(storm, 0, 12) : INT32_MAX;
+    if (one_in(storm, 3)) {
+        cluster->capacity_bytes = 1000000;
+        cluster->settings.block_min_bytes = cluster->settings.block_max_bytes = DFS_CHUNK_BYTES;
+        mix->size.high = 50000;
+        mix->weights[SIM_OP_APPEND] = 0;
+    } else if (!one_in(storm, 4)) {
+        quota = add_quota(storm);
+        (void)snprintf(quota->account, sizeof quota->account, "c1");
+        quota->files_seen = one_in(storm, 3);
+        quota->bytes_seen = !quota->files_seen;
+        *(quota->files_seen ? &quota->files : &quota->bytes) =
+            roll(storm, 3, 9) * (quota->files_seen ? 1 : mix->size.high);
+    }
+    sim_swarm_bounds(storm->swarm, "meta_", 12);
+}
+
 static void names(struct storm *storm)
 {
     struct sim_work *mix = add_mix(storm, 40, OP(PUT) | OP(RENAME),
@@ -176,6 +211,7 @@ static void programs(struct storm *storm)
 
     mix->paths = magnitude(storm, 3);
     cluster->mounts = roll(storm, 1, cluster->clients);
+    cluster->settings.trash_when_full = one_in(storm, 2);
     cluster->libdfs = one_in(storm, 2);
     cluster->mount.hard = one_in(storm, 3);
     cluster->mount.write_behind = one_in(storm, 2);
@@ -351,6 +387,8 @@ static const struct topic {
     {"the lifecycle", lifecycle, 7, NULL, {0}},
     {"mounts", mounts, 9, NULL, {0}},
     {"backups", backups, 2, NULL, {0}},
+    {"a full trash", full_trash, 5, "checkpoint meta put put_block",
+     {M(PUT_PLAN), M(PUT_DONE), M(STATUS), M(CHANGED), M(REMOVE_BLOCK), M(REMOVE_DONE), M(HEARTBEAT)}},
     {"tree commands", trees, 14, "snapshot clone put get checkpoint lead",
      {M(HOLD_SNAPSHOT), M(SET_SNAPSHOT), M(CHANGED), M(LOOKED), M(FOLDER_PAGE), M(MAKE), M(MADE), M(LINK), M(UNLINK),
       M(RENAME), M(SET_ATTRIBUTES), M(COMPARE), M(PLAN_CLONE), M(PUT_COMMIT), M(PUT_DONE), M(GET_PLAN),

@@ -85,7 +85,8 @@ static uint64_t directories_digest(const struct dfs_meta *meta)
                                    r.parent_modified_ns,
                                    hash_text(r.xattrs),
                                    meta_folder_limits(folder).files,
-                                   meta_folder_limits(folder).bytes};
+                                   meta_folder_limits(folder).bytes,
+                                   meta_folder_limits(folder).trash_bytes};
 
         sum += dfs_hash64(0, fields, sizeof fields);
     }

@@ -389,6 +389,10 @@ static void use_quotas(const char *folder)
     GOOD(dfs_close(file, &fault));
     CHECK(dfs_get_usage(dfs, DFS_OF_PATH, path, &usage, NULL) == DFS_OK && usage.bytes == 2);
     CHECK(usage.max_links == DFS_UNLIMITED);
+    CHECK(usage.max_trash_bytes == DFS_UNLIMITED);
+    GOOD(dfs_set_trash_quota(dfs, folder, 7, &fault));
+    CHECK(dfs_get_usage(dfs, DFS_OF_PATH, folder, &usage, NULL) == DFS_OK && usage.max_trash_bytes == 7);
+    GOOD(dfs_set_trash_quota(dfs, folder, DFS_UNLIMITED, &fault));
     GOOD(dfs_set_link_quota(dfs, "ann", 7, &fault));
     CHECK(dfs_get_usage(dfs, DFS_OF_ACCOUNT, "ann", &usage, NULL) == DFS_OK && usage.max_links == 7);
 }

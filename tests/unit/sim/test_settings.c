@@ -117,6 +117,7 @@ static const struct {
     {"checkpoint_copies", "checker journal, in sim/scenarios/takeover-in-checkpoint.json: when the journal is cut"},
     {"journal_room", "sim/scenarios/journal-room-is-used-up.json: metadata refuses changes beyond it"},
     {"mount_mode", "sim/scenarios/scripts/mount/mount-mode.json: a mount adopts it"},
+    {"trash_when_full", "sim/scenarios/scripts/quotas/trash-yields-to-writes.json: a refused write then succeeds"},
     {"metrics_access", "tests/real/prometheus.py: the daemons open and close their ports"},
     {"lost_keep",
      "unit/meta/copies/deletion: blocks of an earlier epoch go when it has passed; metadata looks once a minute"},
