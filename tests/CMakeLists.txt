@@ -72,6 +72,7 @@ endif()
 file(GLOB benches CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/bench/bench_*.c)
 set(link_bench_meta dfs_test_support)
 set(link_bench_snapshots dfs_test_support)
+set(link_bench_trash dfs_test_support)
 set(link_bench_disk dfs_net_real)
 set(link_bench_net dfs_net_real)
 
