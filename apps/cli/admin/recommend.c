@@ -153,7 +153,8 @@ json_t *cli_recommend_initial(bool has_features)
     json_t *stored = json_object();
 
     for (size_t i = 0; i < dfs_recommendations_count; i++)
-        if (!is_default(i) && (has_features || dfs_recommendations[i].feature == 0))
+        if (!is_default(i) &&
+            (has_features || (dfs_recommendations[i].feature == 0 && !dfs_recommendations[i].needs_format_7)))
             (void)json_object_set_new(stored, dfs_recommendations[i].name,
                                       json_string(recommended_text(&dfs_recommendations[i])));
     return stored;

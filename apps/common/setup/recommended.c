@@ -40,6 +40,7 @@ const struct dfs_recommendation dfs_recommendations[] = {
         .effect = "the trash makes room when disks or an account's quota fill up, and thins out overwritten versions",
         .prepare = "enable format7",
         .risk = "deleted files, and files of the last backup, can expire before trash_keep has passed",
+        .needs_format_7 = true,
     },
 };
 

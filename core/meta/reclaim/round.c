@@ -62,6 +62,8 @@ void meta_round_free(struct meta_round *round)
         }
         dfs_free(limit->groups);
     }
+    for (size_t kind = 0; kind <= META_LIMIT_DISKS; kind++)
+        dfs_free(round->holders[kind]);
     meta_exceeded_close(&round->exceeded);
     meta_ranks_close(&round->ranks);
     dfs_free(round);
@@ -76,7 +78,7 @@ enum action {
 };
 
 struct scale {
-    const struct dfs_meta *meta;
+    struct meta_round *round;
     struct meta_limit *limit;
     enum action action;
     meta_total weight;
@@ -96,26 +98,46 @@ static void put_on(struct scale *scale, struct meta_gauge *gauge, uint32_t amoun
     }
 }
 
+/* A shared block is available once, and is freed with its last holder. A directory's limit counts sizes instead. */
+static uint32_t amount_of(const struct scale *scale, meta_block_no block, uint32_t bytes)
+{
+    struct meta_round *round = scale->round;
+    const uint64_t kind = scale->limit->key.kind;
+    const uint32_t whole = meta_block_bytes(meta_blockmap_block(round->meta->map, block));
+
+    if (kind == META_LIMIT_DIRECTORY || scale->action == TEST || block >= round->ranks.blocks_count)
+        return bytes;
+    if (round->holders[kind] == NULL)
+        round->holders[kind] = dfs_alloc_zero_array(round->ranks.blocks_count, sizeof(uint32_t));
+    uint32_t *holders = &round->holders[kind][block];
+
+    if (scale->action == SURVEY)
+        return ++*holders == 1 ? whole : 0;
+    return *holders > 0 && --*holders == 0 ? whole : 0;
+}
+
 static void weigh_slice(void *ctx, meta_block_no block, uint32_t bytes)
 {
     struct scale *scale = ctx;
-    const struct dfs_meta *meta = scale->meta;
+    const struct dfs_meta *meta = scale->round->meta;
     const struct meta_limit *limit = scale->limit;
     const struct meta_version *origin =
         dfs_container_of(meta_blockmap_block(meta->map, block)->file, struct meta_version, file);
 
     if (limit->account != NULL && meta_version_account(meta->ns, origin) != limit->account)
         return;
+    const uint32_t amount = amount_of(scale, block, bytes);
+
     scale->weight += bytes;
     if (!meta_limit_is_of_disks(limit)) {
-        put_on(scale, limit->gauges, bytes);
+        put_on(scale, limit->gauges, amount);
         return;
     }
     for (meta_copy_no at = meta_blockmap_first(meta->map, block); at != 0; at = meta_blockmap_next(meta->map, at)) {
         const uint16_t node = meta_blockmap_copy(meta->map, at)->node;
 
         if (node < limit->gauges_count && node < meta->nodes->rooms.count)
-            put_on(scale, &limit->gauges[meta->nodes->rooms.at[node].first], bytes);
+            put_on(scale, &limit->gauges[meta->nodes->rooms.at[node].first], amount);
     }
 }
 
@@ -123,7 +145,7 @@ static struct scale weigh(struct meta_round *round, struct meta_limit *limit, co
                           enum action action)
 {
     const bool counts_files = limit->key.kind == META_LIMIT_QUOTA_FILES;
-    struct scale scale = {.meta = round->meta, .limit = limit, .action = action, .weight = counts_files};
+    struct scale scale = {.round = round, .limit = limit, .action = action, .weight = counts_files};
 
     if (counts_files)
         put_on(&scale, limit->gauges, 1);
@@ -225,11 +247,12 @@ static void set_goals(const struct dfs_meta *meta, struct meta_limit *limit)
             gauge->servers = 0;
         servers += gauge->servers;
     }
-    if (servers >= limit->wanted)
-        return;
-    limit->wanted = 0;
+    const bool is_hopeless = servers < limit->wanted;
+
+    if (is_hopeless)
+        limit->wanted = 0;
     if (limit->shortage != NULL) {
-        limit->shortage->judged_at = meta->now;
+        limit->shortage->judged_at = is_hopeless ? meta->now : 0;
         limit->shortage->unusable = limit->trash - (limit->account != NULL ? limit->gauges[0].available : 0);
     }
 }

@@ -19,6 +19,7 @@ struct meta_round {
     struct dfs_map limits; /* those of `exceeded` */
     struct dfs_map groups;
     struct meta_ranks ranks;
+    uint32_t *holders[META_LIMIT_DISKS + 1]; /* by kind and block: the slices of its candidates; NULL: none yet */
     enum meta_round_stage stage;
     uint32_t cursor;   /* of the stage: the versions, trash entries or limits that are done */
     uint64_t sequence; /* later versions are left to the next round */
