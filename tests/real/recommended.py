@@ -19,7 +19,7 @@ from setup import Site
 COVERS = ["apps/cli/admin/recommend.*", "apps/cli/admin/cmd_config.c", "apps/cli/local/*local.*", "apps/dfs_meta.c",
           "apps/cli/setup/cmd_cluster.c", "apps/common/setup/recommended.*", "core/meta/persist/settings.*"]
 
-ALL = {"mount_mode": "posix", "acls": "enabled", "trash_when_full": "expire"}
+ALL = {"mount_mode": "posix", "acls": "enabled", "ack": "available", "trash_when_full": "expire"}
 HINT = "dfs: hint: this cluster was created without --recommended; to compare, run: dfs config recommend\n"
 
 
@@ -51,9 +51,10 @@ def summary(rows: list[dict[str, Any]]) -> dict[str, str]:
 
 def expect_rows(rows: list[dict[str, Any]], mount_mode: str, acls: str,
                 format7: str = "enabled cluster matches") -> None:
-    trash = acls.replace("enabled", "expire").replace("disabled", "keep")  # these tests always change both together
-    expect(summary(rows) == {"mount_mode": mount_mode, "acls": acls, "format7": format7, "trash_when_full": trash},
-           f"{summary(rows)}")
+    trash = acls.replace("enabled", "expire").replace("disabled", "keep")  # these tests always change them together
+    ack = acls.replace("enabled", "available").replace("disabled", "all")
+    expect(summary(rows) == {"mount_mode": mount_mode, "acls": acls, "format7": format7, "ack": ack,
+                             "trash_when_full": trash}, f"{summary(rows)}")
 
 
 def expect_state(cluster: Cluster, mount_mode: str, has_acls: bool) -> None:
@@ -82,8 +83,8 @@ def test_new_local_cluster() -> None:
 def test_explicit_options_win() -> None:
     with not_created() as cluster:
         out, err = up(cluster, "--config", "mount_mode=private", "--recommended", "--json")
-        expect(json.loads(out)["recommended"] == {"acls": "enabled", "trash_when_full": "expire"} and err == "",
-               out + err)
+        expect(json.loads(out)["recommended"] == {name: ALL[name] for name in ALL if name != "mount_mode"}
+               and err == "", out + err)
         expect(cluster.setting("meta", "mount_mode") == "default", "the file has the word that 0.4 can read")
         cluster.set("meta", "mount_mode", "private")
         restart(cluster)

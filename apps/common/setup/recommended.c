@@ -33,6 +33,7 @@ const struct dfs_recommendation dfs_recommendations[] = {
         .effect = "writes continue on a majority of the replicas while a host is down, and repair completes them",
         .prepare = "enable format7",
         .risk = "until that host returns, a cluster without a spare data server has two replicas of new blocks",
+        .needs_format_7 = true,
     },
     {
         .name = "trash_when_full",
