@@ -464,7 +464,8 @@ static int take_reading(struct operation *op, bool *ret_own)
     pthread_mutex_lock(&disk->mutex);
     kept = file->read_fd;
     pthread_mutex_unlock(&disk->mutex);
-    if (kept >= 0 && !is_displaced(disk->directory, file->name, kept))
+    /* A verification opens the file anew, because its permissions may have changed. */
+    if (kept >= 0 && !(op->again && op->offset == 0) && !is_displaced(disk->directory, file->name, kept))
         return kept;
     fd = open_for_reading(op);
     pthread_mutex_lock(&disk->mutex);

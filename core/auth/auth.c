@@ -1,6 +1,7 @@
 /* The entry point of the authorization server, and its connections. */
 #include "core/auth/auth_internal.h"
 
+#include "core/auth/rehearsal.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/env/trace.h"
@@ -72,6 +73,7 @@ struct dfs_auth *dfs_auth_new(const struct dfs_auth_config *config, const struct
     dfs_auth_follow_init(&auth->follow, &auth->registry, &auth->links);
     dfs_auth_followed_init(&auth->followed, &auth->registry);
     dfs_auth_report_init(&auth->report, &auth->followed);
+    auth->rehearsal = dfs_alloc_zero(sizeof *auth->rehearsal);
     return auth;
 }
 
@@ -98,6 +100,8 @@ void dfs_auth_free(struct dfs_auth *auth)
         return;
     while ((at = dfs_list_first(&auth->conns)) != NULL)
         conn_free(auth, dfs_container_of(at, struct conn, link), false);
+    dfs_probe_close(&auth->rehearsal->primary);
+    dfs_free(auth->rehearsal);
     dfs_auth_follow_close(&auth->follow);
     dfs_auth_followed_close(&auth->followed);
     dfs_links_close(&auth->links);
@@ -229,7 +233,8 @@ static bool dispatch_leader(struct dfs_auth *auth, struct conn *conn, const stru
 
 static void dispatch(struct dfs_auth *auth, struct conn *conn, const struct dfs_incoming *in)
 {
-    if (dispatch_follower(auth, conn, in) || dispatch_leader(auth, conn, in))
+    if (dispatch_follower(auth, conn, in) || dispatch_leader(auth, conn, in) ||
+        dfs_auth_rehearsal_answer(auth->rehearsal, &conn->wire, in))
         return;
     switch (in->number) {
     case DFS_MSG_LOGIN:
@@ -315,6 +320,8 @@ static void step_event(struct dfs_auth *auth, const struct dfs_event *event)
 {
     const bool is_of_conn = event->kind == DFS_EV_OPEN || event->kind == DFS_EV_RECV || event->kind == DFS_EV_CLOSED;
 
+    if (is_of_conn && dfs_probe_on_event(&auth->rehearsal->primary, event, auth->clock.now))
+        return;
     if (is_of_conn && event->net.user == &auth->follow) {
         dfs_auth_follow_on_event(&auth->follow, event);
         return;
@@ -337,7 +344,9 @@ static void step_event(struct dfs_auth *auth, const struct dfs_event *event)
         dfs_auth_registry_on_disk(&auth->registry, &event->disk);
         return;
     case DFS_EV_COMMAND:
-        dfs_auth_registry_on_command(&auth->registry, event->command.id, event->command.code, event->command.argument);
+        if (!dfs_auth_rehearsal_on_command(auth->rehearsal, &auth->env, event))
+            dfs_auth_registry_on_command(&auth->registry, event->command.id, event->command.code,
+                                         event->command.argument);
         return;
     case DFS_EV_TICK:     /* the deadline is looked at after every event */
     case DFS_EV_OPEN:     /* auth makes no other connections */
@@ -374,6 +383,7 @@ dfs_time_ns dfs_auth_step(struct dfs_auth *auth, const struct dfs_event *event)
     } else {
         close_silent(auth);
         follow_due = dfs_auth_follow_step(&auth->follow);
+        due = dfs_time_min(due, dfs_auth_rehearsal_step(auth->rehearsal, &auth->follow));
     }
     dfs_links_resume_due(&auth->links);
     if (deadline == DFS_NEVER && !dfs_list_empty(&auth->conns)) {

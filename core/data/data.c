@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/data/member/rehearsal.h"
 #include "core/wire/cause.h"
 
 #include <string.h>
@@ -43,6 +44,7 @@ static void data_on_position_and_rejected(struct data_control *control, struct d
     X(VERIFY, verify, FROM_META, verifies) \
     X(LOCATE, locate, FROM_META, control.inventory) \
     X(PROBE, probe, FROM_META, control) \
+    X(ECHO, echo, FROM_PROBED, control) \
     X(SCRUB, scrub, FROM_META, condition) \
     X(BLOCK_WRITE, block_write, FROM_IN, writes) \
     X(BLOCK_DATA, block_data, FROM_IN, writes) \
@@ -204,6 +206,7 @@ struct dfs_data *dfs_data_new(const struct dfs_data_config *config, const struct
     data_scrub_init(&data->scrub, server, store, &peers->sending, doubts);
     data_unsynced_init(&data->unsynced, server, store, &peers->sending, doubts);
     data->condition = (struct data_condition){.control = control, .doubts = doubts, .scrub = &data->scrub};
+    data->rehearsal = dfs_alloc_zero(sizeof *data->rehearsal);
     return data;
 }
 
@@ -235,6 +238,7 @@ void dfs_data_free(struct dfs_data *data)
     data_peers_close(&data->peers);
     data_store_close(&data->store);
     data_server_close(&data->server);
+    dfs_free(data->rehearsal);
     dfs_free(data);
 }
 
@@ -295,6 +299,8 @@ static void dispatch(struct dfs_data *data, const struct dfs_event *event)
             data_leave_begin(&data->leave, event->command.id);
         else if (event->command.code == DFS_DATA_RECONNECT)
             data_control_reconnect(&data->control, event->command.id);
+        else if (event->command.code == DFS_DATA_SET_OBSTACLE)
+            data_rehearsal_on_command(data->rehearsal, &data->server.env, event);
         return;
     case DFS_EV_SOURCE:
     case DFS_EV_SINK:
@@ -338,6 +344,7 @@ dfs_time_ns dfs_data_step(struct dfs_data *data, const struct dfs_event *event)
         leave(data);
     data_unsynced_arrange(&data->unsynced);
     data_condition_step(&data->condition);
+    data_rehearsal_step(data->rehearsal, &data->control);
     data_control_flush(&data->control);
     data_peers_settle(&data->peers);
     dfs_links_resume_due(&data->peers.links);

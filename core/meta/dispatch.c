@@ -340,6 +340,13 @@ static bool exceeds_cap(const struct dfs_meta *meta, const struct dfs_incoming *
             (in->number == DFS_MSG_JOIN && ((const struct dfs_m_join *)in->body)->is_extended));
 }
 
+/* A standby answers too, and a probe does not count as a call to take over. */
+static void echo(struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_incoming *in)
+{
+    meta->counters.messages++;
+    dfs_link_send(&peer->link, in->request, DFS_MSG_ECHO, in->body);
+}
+
 static void on_recv(struct dfs_meta *meta, struct meta_peer *peer)
 {
     struct dfs_incoming in;
@@ -351,7 +358,9 @@ static void on_recv(struct dfs_meta *meta, struct meta_peer *peer)
         meta_peer_close(meta, peer, DFS_BAD_REQUEST, "frame_bad");
         return;
     }
-    if (meta->env.trace->stays)
+    if (in.number == DFS_MSG_ECHO && (peer->kind == META_PEER_DATA || peer->kind == META_PEER_STANDBY))
+        echo(meta, peer, &in);
+    else if (meta->env.trace->stays)
         on_message_watched(meta, peer, &in);
     else
         on_message(meta, peer, &in);

@@ -21,6 +21,7 @@
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/copies/verify.h"
 #include "core/meta/dispatch.h"
+#include "core/meta/failover/rehearsal.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/shared.h"
 #include "core/meta/members/heartbeat.h"
@@ -130,6 +131,7 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_uploads_init(meta->uploads);
     meta_state_init(meta);
     meta_conns_init(meta);
+    meta_rehearsal_init(meta);
     meta_answers_init(meta);
     meta_parked_init(meta);
     meta_clients_init(meta);
@@ -163,6 +165,7 @@ void dfs_meta_free(struct dfs_meta *meta)
     if (meta == NULL)
         return;
     meta_answers_close(meta);
+    meta_rehearsal_close(meta);
     meta_conns_close(meta);
     meta_clients_close(meta);
     meta_parked_close(meta);
@@ -551,7 +554,7 @@ static void on_event(struct dfs_meta *meta, const struct dfs_event *event)
     case DFS_EV_OPEN:
     case DFS_EV_RECV:
     case DFS_EV_CLOSED:
-        if (!meta_standby_probes_on_event(meta, &meta->servers->probes, event))
+        if (!meta_rehearsal_on_event(meta, event))
             meta_dispatch(meta, event);
         return;
     case DFS_EV_DATAGRAM:
@@ -587,9 +590,11 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
 
     next = dfs_time_min(next, meta_hello_step(meta));
     next = dfs_time_min(next, meta_space_step(meta));
+    next = dfs_time_min(next, meta_rehearsal_step(meta));
+    if (meta_is_serving(meta) || (meta->phase == META_FOLLOWING && !meta_fetch_is_running(meta)))
+        next = dfs_time_min(next, meta_presence_step(meta));
     if (meta_is_serving(meta)) {
         next = dfs_time_min(next, on_served(meta));
-        next = dfs_time_min(next, meta_presence_step(meta));
         next = dfs_time_min(next, meta_sessions_step(meta));
         next = dfs_time_min(next, meta_dispatch_parked(meta));
         next = dfs_time_min(next, meta_reservations_step(meta));

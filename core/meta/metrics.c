@@ -10,6 +10,7 @@
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/transfers.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/persist/presence.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/failover/servers.h"
 #include "core/meta/admin/checks.h"
@@ -360,6 +361,8 @@ void dfs_meta_metrics(const struct dfs_meta *meta,
          meta->journal->bytes_written);
     emit(ctx, "dfs_meta_journal_batches_total", "Journal writes (batches of records) since startup.",
          meta->journal->batches);
+    emit(ctx, "dfs_meta_rereads_total", "Times that the stored metadata was completely reread and found intact.",
+         meta->presence->passes);
     emit(ctx, "dfs_meta_journal_records_total", "Journal records written since startup.", meta->journal->records);
     emit(ctx, "dfs_meta_answers_held_total", "Responses that were held back until changes were written to the journal.",
          c->answers_held);

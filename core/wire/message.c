@@ -230,12 +230,25 @@ static size_t utf8_length(uint8_t lead)
     return lead >= 0xF0 && lead <= 0xF4 ? 4 : 0;
 }
 
+/* The length of a prefix without NUL and without bytes above 127, found a word at a time. */
+static size_t ascii_prefix(const uint8_t *at, size_t count)
+{
+    size_t done = 0;
+
+    for (uint64_t word; count - done >= sizeof word; done += sizeof word) {
+        memcpy(&word, at + done, sizeof word);
+        if (((word | (word - UINT64_C(0x0101010101010101))) & UINT64_C(0x8080808080808080)) != 0)
+            break;
+    }
+    return done;
+}
+
 bool dfs_text_is_utf8(struct dfs_text text)
 {
     const uint8_t *at = (const uint8_t *)text.at;
     const size_t count = text.count;
 
-    for (size_t i = 0; i < count;) {
+    for (size_t i = ascii_prefix(at, count); i < count;) {
         const size_t length = utf8_length(at[i]);
 
         if (length == 0 || length > count - i || at[i] == 0)

@@ -201,7 +201,11 @@ static const struct dfs_layout meta_config =
 static const struct dfs_layout data_secret = LAYOUT(NUM(number), KEY(key));
 #undef TYPE
 #define TYPE struct dfs_meta_host
-static const struct dfs_layout meta_host = LAYOUT(NUM(missing_key), NUM(unreached_member.port));
+static const struct dfs_layout meta_host =
+    LAYOUT(NUM(missing_key), NUM(unreached_member.port), NUM(obstacle.kind), CHARS(obstacle.words));
+#undef TYPE
+#define TYPE struct dfs_obstacle
+static const struct dfs_layout obstacle = LAYOUT(NUM(kind), CHARS(words));
 #undef TYPE
 #define TYPE struct dfs_data_config
 static const struct dfs_layout data_config =
@@ -225,6 +229,7 @@ static const struct dfs_layout none = {.fields = (const struct dfs_field[1]){{0}
 
 static const struct script_command commands[] = {
     AUTH(RELOAD, none),
+    AUTH(SET_OBSTACLE, obstacle),
     AUTH(USER_LIST, none),
     AUTH(KEY_ROTATE, none),
     AUTH(KEY_REPLACE, none),
@@ -244,6 +249,7 @@ static const struct script_command commands[] = {
     {DFS_ROLE_META, DFS_META_SET_HOST, "SET_HOST", &meta_host, ""},
     {DFS_ROLE_DATA, DFS_DATA_LEAVE, "LEAVE", &none, ""},
     {DFS_ROLE_DATA, DFS_DATA_RECONNECT, "RECONNECT", &none, ""},
+    {DFS_ROLE_DATA, DFS_DATA_SET_OBSTACLE, "SET_OBSTACLE", &obstacle, ""},
     CLIENT(LOGIN, client_login, "user= password="),
     CLIENT(SET_TOKEN, client_token, "token="),
     CLIENT(PUT, client_put, "path= rereadable=1"),

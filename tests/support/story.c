@@ -128,6 +128,7 @@ static bool in_words(const struct teller *teller, const struct sim_seen *seen, s
     case DFS_MSG_KEYS_UPDATE:
     case DFS_MSG_HEARTBEAT:
     case DFS_MSG_HEARTBEAT_ACK:
+    case DFS_MSG_ECHO:
     case DFS_MSG_PROBE:
     case DFS_MSG_PROBED:
     case DFS_MSG_STANDBY_PROBE:

@@ -54,7 +54,7 @@ static const struct dfs_path paths[] = {
     {DATA_NODE_SERVING, "status", TO(WAITING) | TO(STOPPED) | TO(SERVING)},
     {DATA_NODE_SERVING, "closed fenced events disk", TO(WAITING)},
     {DATA_NODE_SERVING, "command", TO(LEFT) | TO(WAITING)},
-    {DATA_NODE_REPORTING, "copy remove_block keys_update verify position locate", TO(REPORTING)},
+    {DATA_NODE_REPORTING, "copy remove_block keys_update verify position locate probe", TO(REPORTING)},
     {DATA_NODE_SERVING, "copy remove_block keys_update verify position locate probe scrub", TO(SERVING)},
     {DATA_NODE_LOADING, "hello block_write block_read block_copy cluster_map", TO(LOADING)},
     {DATA_NODE_WAITING, "hello block_write block_read block_copy cluster_map", TO(WAITING)},

@@ -114,6 +114,7 @@ static void on_marker(const struct data_io *io, const struct dfs_disk_done *done
     bool ours = false;
     const bool found = done->status == DFS_OK && data_marker_decode(marker, io->buf->bytes, done->count, &ours);
 
+    watch->bad_markers = !found && (done->status == DFS_OK || done->status == DFS_IO) ? watch->bad_markers + 1 : 0;
     if (found && ours && marker->away) {
         data_io_submit(server, &server->disk.store_ios, on_list_back, watch, 0,
                        (struct dfs_disk_op){.verb = DFS_DISK_LIST});

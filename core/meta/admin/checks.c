@@ -71,6 +71,10 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
 
 const char *meta_check_public_words(enum meta_check_name check, const char *words)
 {
+    if (check == META_CHECK_CANNOT_RESTART)
+        return "a running server could not start or reconnect; dfs status names it and the cause";
+    if (check == META_CHECK_KEY_MISSING)
+        return "a control host lacks a key or certificate; dfs status names the file";
     if (check == META_CHECK_OLD_CLIENT)
         return "mounts are using file locks, but an account writes files with an older client that ignores locks";
     if (check == META_CHECK_SERVICE_FAILED)
@@ -101,5 +105,6 @@ void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
     /* After those: an answer has room for a limited number of checks. */
     for (uint32_t i = 0; i < meta->nodes->count; i++)
         meta_check_server(&saying, meta->nodes->by_index[meta->nodes->by_id[i]]);
+    meta_check_restarts(&saying);
     meta_check_backup(&saying);
 }

@@ -1,10 +1,12 @@
 /* checks_control.c - the checks of metadata servers, auth servers and etcd. */
 #include "core/meta/admin/checks_inside.h"
 #include "core/meta/access/hello.h"
+#include "core/meta/admin/restart.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/failover/agreement.h"
 #include "core/meta/failover/own_disk.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/members/rejoin.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
@@ -30,23 +32,35 @@ static void check_metadata_disk(const struct meta_saying *saying, const char *la
                  (unsigned long long)(disk.free_bytes / 1000000));
 }
 
-static void check_host(const struct meta_saying *saying, const char *label, const struct dfs_meta_host *host)
+/* `obstacle` may be NULL. The public page shows no text of these checks, because it may name files. */
+static void say_obstacle(const struct meta_saying *saying, const char *role, const char *name,
+                         const struct dfs_obstacle *obstacle)
+{
+    if (obstacle == NULL)
+        return;
+    const bool is_key = obstacle->kind == DFS_OBSTACLE_KEY || obstacle->kind == DFS_OBSTACLE_CA_KEY;
+
+    meta_say(saying, is_key ? META_CHECK_KEY_MISSING : META_CHECK_CANNOT_RESTART, NULL, "%s %s: %s", role, name,
+             obstacle->words);
+}
+
+static void check_host(const struct meta_saying *saying, const char *label, const struct dfs_id *server,
+                       const struct dfs_addr *unreached_member)
 {
     const struct meta_servers *servers = saying->meta->servers;
+    const struct dfs_obstacle *obstacle = meta_restart_of_metadata(saying->meta, server);
+    const bool is_own = dfs_id_equal(server, &saying->meta->config.node);
     char addr[DFS_HOST_TEXT_BYTES];
 
-    if (host->missing_key != DFS_MISSING_NO_KEY)
-        meta_say(saying, META_CHECK_KEY_MISSING, NULL, "on the host of the metadata server %s, %s", label,
-                 host->missing_key == DFS_MISSING_CA_KEY
-                     ? "the CA's key is missing, so joins, renewals and backups fail"
-                 : host->missing_key == DFS_MISSING_AUTH_KEY
-                     ? "the key or certificate of dfs-auth is missing, so it cannot start again"
-                     : "the key or certificate of dfs-meta is missing, so it cannot start again");
-    if (host->unreached_member.port != 0 && servers->members_present == servers->members &&
+    if (obstacle == NULL || obstacle->kind != DFS_OBSTACLE_WITNESS)
+        say_obstacle(saying, "the metadata server", label, obstacle);
+    else if (is_own) /* a witness tells every control host */
+        meta_say(saying, META_CHECK_CANNOT_RESTART, NULL, "%s", obstacle->words);
+    if (unreached_member->port != 0 && servers->members_present == servers->members &&
         saying->meta->now >= servers->members_settle_at)
         meta_say(saying, META_CHECK_ETCD_PEER_UNREACHABLE, NULL,
                  "the host of the metadata server %s cannot reach the etcd member at %s, although that is running",
-                 label, dfs_addr_text(&host->unreached_member, addr));
+                 label, dfs_addr_text(unreached_member, addr));
 }
 
 static void check_own_host(const struct meta_saying *saying)
@@ -64,7 +78,7 @@ static void check_own_host(const struct meta_saying *saying)
     else
         (void)meta_server_label(reported != NULL ? reported : &unnamed, label);
     check_metadata_disk(saying, label, meta_own_disk_report(meta), true);
-    check_host(saying, label, &meta->config.host);
+    check_host(saying, label, &meta->config.node, &meta->config.host.unreached_member);
 }
 
 static void report_unconfirmed(const struct meta_saying *saying)
@@ -140,23 +154,22 @@ static void check_running_standby(const struct meta_saying *saying, const struct
 {
     const struct dfs_meta *meta = saying->meta;
     const struct dfs_w_host *host = meta_hosts_find(&meta->hosts->record, &server->id);
-    const struct meta_node *stranded = meta_standby_strands(meta, server);
+    const struct meta_node *stranded = meta_rejoin_stranded(meta, &server->id);
     char whose[META_SERVER_LABEL_BYTES + 32];
     char name[META_LABEL_BYTES];
 
     (void)snprintf(whose, sizeof whose, "the metadata server %s: ", label);
-    if (meta_standby_misses_datagrams(&meta->servers->probes, server))
+    if (meta_standby_misses_datagrams(meta, server))
         meta_say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL,
                  "%sit is running, but its UDP port does not respond, so it could not receive heartbeats", whose);
-    else if (meta_standby_is_unreachable(&meta->servers->probes, server))
-        meta_say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL, "%sit is running, but the leader cannot connect to it",
-                 whose);
+    else if (meta_standby_is_unreachable(meta, server))
+        meta_say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL, "%sit is running, but the leader %s it", whose,
+                 dfs_reach_words(meta_rehearsal_reach(meta, &server->id)));
     else if (stranded != NULL)
-        meta_say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL,
-                 "%sit is running, but data server %s cannot connect to it", whose,
-                 meta_node_label(meta, stranded, name));
-    check_host(saying, label,
-               &(struct dfs_meta_host){server->told.missing_key, server->told.unreached_member, server->obstacle});
+        meta_say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL, "%sit is running, but data server %s %s it", whose,
+                 meta_node_label(meta, stranded, name),
+                 dfs_reach_words(meta_rejoin_reach(meta, stranded, &server->id)));
+    check_host(saying, label, &server->id, &server->told.unreached_member);
     if (host == NULL || meta_auth_primary_skew_s(&meta->hello->primary, &host->auth) == 0) /* once for each host */
         check_clock(saying, whose, meta_server_skew_s(server));
 }
@@ -330,4 +343,21 @@ void meta_check_auth(const struct meta_saying *saying)
     check_clock(saying, whose, meta_auth_primary_skew_s(&saying->meta->hello->primary, &saying->meta->config.auth));
     for (uint32_t i = 0; i < saying->meta->config.auth_others.count && !is_unreachable; i++)
         check_other_auth(saying, i, why == NULL && first == NULL);
+}
+
+void meta_check_restarts(const struct meta_saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    char name[DFS_HOST_TEXT_BYTES];
+
+    for (uint32_t i = 0; i <= meta->config.auth_others.count; i++)
+        say_obstacle(saying, "auth server", meta_rehearsal_auth_name(meta, i, name), meta_restart_of_auth(meta, i));
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[meta->nodes->by_id[i]];
+        const char *obstacle = meta_rejoin_obstacle(meta, node);
+
+        /* A failed disk has its own check. */
+        if (obstacle != NULL && !node->store_away && !node->evidence.disk.has_read_errors)
+            meta_say(saying, META_CHECK_CANNOT_RESTART, node, "%s", obstacle);
+    }
 }

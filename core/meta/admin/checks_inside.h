@@ -37,6 +37,7 @@ void meta_check_room(const struct meta_saying *saying);
 void meta_check_metadata(const struct meta_saying *saying);
 void meta_check_shared(const struct meta_saying *saying);
 void meta_check_auth(const struct meta_saying *saying);
+void meta_check_restarts(const struct meta_saying *saying); /* of auth and data servers */
 
 /* checks_usage.c */
 void meta_check_trash(const struct meta_saying *saying);

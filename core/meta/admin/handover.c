@@ -4,6 +4,7 @@
 #include "core/meta/access/hello.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/journal/lead.h"
+#include "core/meta/members/rejoin.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/failover/own_disk.h"
 #include "core/meta/persist/hosts.h"
@@ -149,7 +150,7 @@ static unsigned rank_of(const struct dfs_meta *meta, const struct meta_server *s
     if (!can_lead(meta, server) || has_wrong_clock(meta, server))
         return 0;
     if (meta_disk_is_fit(server->told.disk.state) &&
-        (meta_standby_is_unreachable(&meta->servers->probes, server) ||
+        (meta_standby_is_unreachable(meta, server) ||
          (meta->lead->was_called && dfs_id_equal(&server->id, &meta->lead->predecessor))))
         return 1; /* it may be isolated */
     if (meta_disk_is_fit(server->told.disk.state))
@@ -209,6 +210,24 @@ static void check_heartbeats(struct dfs_meta *meta)
     begin(meta, best, "the heartbeats of most data servers do not arrive here");
 }
 
+/* Their established connections still work, so these data servers call no standby either. */
+static void check_probes(struct dfs_meta *meta)
+{
+    if (meta->fair < meta->handover->compare_at)
+        return;
+    meta->handover->compare_at = meta->fair + DFS_PROBE_RETRY_NS;
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct meta_server *server = &meta->servers->at[i];
+
+        if (rank_of(meta, server) > 0 && !meta_standby_misses_datagrams(meta, server) &&
+            meta_rejoin_prefers(meta, &server->id)) {
+            meta->lead->is_isolated = true;
+            begin(meta, server, "data servers can reach it, but most of their probes of this server fail");
+            return;
+        }
+    }
+}
+
 static void check_disk(struct dfs_meta *meta)
 {
     struct meta_handover *handover = meta->handover;
@@ -252,6 +271,8 @@ static void check_leadership(struct dfs_meta *meta)
     check_isolation(meta);
     if (meta_is_serving(meta))
         check_heartbeats(meta);
+    if (meta_is_serving(meta))
+        check_probes(meta);
     if (meta_is_serving(meta))
         check_disk(meta);
     if (meta_is_serving(meta))

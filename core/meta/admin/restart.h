@@ -8,4 +8,9 @@
  * its whole control host. The text may name local files, and is valid until the end of the step. */
 const char *meta_restart_obstacle(const struct dfs_meta *meta, const struct dfs_id *server);
 
+/* The finding of a running metadata server, or NULL if it has none that counts. */
+const struct dfs_obstacle *meta_restart_of_metadata(const struct dfs_meta *meta, const struct dfs_id *server);
+/* The same for an auth server, by its index in meta->rehearsal->auths. */
+const struct dfs_obstacle *meta_restart_of_auth(const struct dfs_meta *meta, uint32_t index);
+
 #endif

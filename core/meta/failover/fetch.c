@@ -50,6 +50,11 @@ void meta_fetch_want(struct dfs_meta *meta)
     meta->env.rng->random(meta->env.ctx, DFS_RNG_ID, fetch->operation.bytes, sizeof fetch->operation.bytes);
 }
 
+bool meta_fetch_is_running(const struct dfs_meta *meta)
+{
+    return meta->fetch->wanted;
+}
+
 /* This try has ended: another one follows. */
 static void again(struct dfs_meta *meta)
 {

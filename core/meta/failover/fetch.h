@@ -14,6 +14,7 @@ void meta_fetch_close(struct dfs_meta *meta);
 
 /* Begins to fetch one, or does nothing while that is under way. */
 void meta_fetch_want(struct dfs_meta *meta);
+bool meta_fetch_is_running(const struct dfs_meta *meta);
 
 /* From the leading server. */
 void meta_fetch_on_message(struct dfs_meta *meta, const struct dfs_incoming *in);

@@ -3,6 +3,7 @@
 #include "core/base/cursor.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/meta/failover/rehearsal.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/failover/agreement.h"
@@ -60,6 +61,7 @@ const char *meta_server_label(const struct meta_server *server, char ret_label[M
 static void tell(struct dfs_meta *meta)
 {
     struct meta_servers *servers = meta->servers;
+    const struct dfs_obstacle obstacle = meta_rehearsal_result(meta);
     struct meta_r_told told = {.addr = meta->config.addr,
                                .applied = meta->journal->synced,
                                .checkpoint = meta_checkpoint_batch(meta),
@@ -79,7 +81,10 @@ static void tell(struct dfs_meta *meta)
                                .auth_http = meta->config.auth_http,
                                .wall_s = meta->wall / DFS_SECONDS,
                                .missing_key = meta->config.host.missing_key,
-                               .unreached_member = meta->config.host.unreached_member};
+                               .unreached_member = meta->config.host.unreached_member,
+                               .echoes = meta_rehearses(meta),
+                               .obstacle = obstacle.kind,
+                               .obstacle_words = dfs_text_of(obstacle.words)};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 
@@ -89,6 +94,7 @@ static void tell(struct dfs_meta *meta)
         told.twin = servers->foreign;
     meta_agreement_print(&meta->config, told.settings);
     meta_record_encode(META_RECORD_TOLD, &told, &w);
+    DFS_ASSERT(!w.bad);
     const struct dfs_log_op op = {.verb = DFS_LOG_TELL,
                                   .token = META_LOG_TOKEN(META_LOG_PEERS, 0),
                                   .server = meta->config.node,
@@ -201,7 +207,8 @@ static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
         server->checkpoint_before = checkpoint_before(known, server->told.checkpoint);
         note_clock(meta, server, known);
         (void)snprintf(server->name, sizeof server->name, "%.*s", (int)name.count, name.count > 0 ? name.at : "");
-        server->told.name = dfs_text_of("");
+        server->obstacle = dfs_obstacle_received(server->told.obstacle, server->told.obstacle_words);
+        server->told.name = server->told.obstacle_words = dfs_text_of("");
         servers->count++;
     }
 }

@@ -1,16 +1,13 @@
 #include "core/meta/failover/standby_probes.h"
 
+#include "core/meta/failover/rehearsal.h"
 #include "core/meta/journal/lead.h"
-#include "core/meta/nodes/table.h"
 #include "core/meta/failover/servers.h"
-#include "core/meta/server/reply.h"
 #include "core/wire/link.h"
 
-/* A probe that has not connected by the next round has failed. */
 #define ROUND_NS (10 * DFS_SECONDS)
 #define REPEAT_NS DFS_SECONDS
 #define FAILURES_MIN 2
-#define PROBERS_PER_ROUND 8
 
 static struct meta_standby_probe probe_of(const struct meta_standby_probes *probes, const struct meta_server *server)
 {
@@ -21,73 +18,21 @@ static struct meta_standby_probe probe_of(const struct meta_standby_probes *prob
     return (struct meta_standby_probe){.id = server->id, .boot = server->told.boot};
 }
 
-bool meta_standby_misses_datagrams(const struct meta_standby_probes *probes, const struct meta_server *server)
+bool meta_standby_misses_datagrams(const struct dfs_meta *meta, const struct meta_server *server)
 {
-    const struct meta_standby_probe probe = probe_of(probes, server);
-
-    return probe.silences >= FAILURES_MIN && probe.failures == 0;
+    return probe_of(&meta->servers->probes, server).silences >= FAILURES_MIN &&
+           meta_rehearsal_reach(meta, &server->id)->failures == 0;
 }
 
-bool meta_standby_is_unreachable(const struct meta_standby_probes *probes, const struct meta_server *server)
+bool meta_standby_is_unreachable(const struct dfs_meta *meta, const struct meta_server *server)
 {
-    return probe_of(probes, server).failures >= FAILURES_MIN || meta_standby_misses_datagrams(probes, server);
+    return dfs_reach_is_broken(meta_rehearsal_reach(meta, &server->id)) || meta_standby_misses_datagrams(meta, server);
 }
 
-static bool can_probe(const struct meta_node *node)
+static void end_round(struct meta_standby_probes *probes)
 {
-    return node->state == DFS_NODE_ACTIVE && node->control.peer != NULL && node->control.version >= DFS_SINCE_PROBES;
-}
-
-const struct meta_node *meta_standby_strands(const struct dfs_meta *meta, const struct meta_server *server)
-{
-    const struct meta_standby_probe probe = probe_of(&meta->servers->probes, server);
-
-    return probe.strandings >= FAILURES_MIN && can_probe(meta_node_at(meta, probe.stranded))
-               ? meta_node_at(meta, probe.stranded)
-               : NULL;
-}
-
-void meta_standby_probes_on_probed(struct meta_standby_probes *probes, const struct meta_node *from,
-                                   const struct dfs_m_probed *result)
-{
-    for (struct meta_standby_probe *probe = probes->at; probe < probes->at + probes->count; probe++) {
-        if (!dfs_id_equal(&probe->id, &result->node) || result->serial != probe->boot ||
-            result->status == DFS_UNAVAILABLE || (probe->strandings > 0 && probe->stranded != from->index))
-            continue;
-        probe->stranded = from->index;
-        probe->strandings = result->status == DFS_OK ? 0 : probe->strandings + 1;
-    }
-}
-
-/* They take turns, but one that has failed is asked until it succeeds. */
-static void ask_data_servers(struct dfs_meta *meta, struct meta_standby_probe *probe, uint32_t first)
-{
-    const struct dfs_m_probe order = {
-        .node = probe->id, .addr = probe->addr, .serial = probe->boot, .is_standby = true};
-
-    if (probe->strandings > 0 && !can_probe(meta_node_at(meta, probe->stranded)))
-        probe->strandings = 0;
-    if (probe->strandings > 0) {
-        meta_send(meta, meta_node_at(meta, probe->stranded)->control.peer, 0, DFS_MSG_PROBE, &order);
-        return;
-    }
-    for (uint32_t i = 0; i < PROBERS_PER_ROUND && i < meta->nodes->count; i++) {
-        const struct meta_node *node = meta->nodes->by_index[(first + i) % meta->nodes->count];
-
-        if (can_probe(node))
-            meta_send(meta, node->control.peer, 0, DFS_MSG_PROBE, &order);
-    }
-}
-
-static void end_round(struct dfs_meta *meta, struct meta_standby_probes *probes)
-{
-    for (struct meta_standby_probe *probe = probes->at; probe < probes->at + probes->count; probe++) {
-        if (probe->conn != 0) {
-            meta->env.net->close(meta->env.ctx, probe->conn);
-            probe->failures++;
-        }
+    for (struct meta_standby_probe *probe = probes->at; probe < probes->at + probes->count; probe++)
         probe->silences = probe->nonce != 0 && probes->receives ? probe->silences + 1 : 0;
-    }
     probes->receives = false;
 }
 
@@ -105,16 +50,13 @@ static void begin_round(struct dfs_meta *meta, struct meta_standby_probes *probe
         struct meta_standby_probe probe = probe_of(&before, server);
 
         probe.addr = server->told.addr;
-        probe.conn = meta->env.net->connect(meta->env.ctx, &probe.addr, DFS_ROLE_META, &probe.id, NULL);
         probe.nonce = 0;
         if (server->told.format >= META_FORMAT_ACLS) {
             meta->env.rng->random(meta->env.ctx, DFS_RNG_KEY, &probe.nonce, sizeof probe.nonce);
             probe.nonce |= 1;
         }
-        ask_data_servers(meta, &probe, probes->next_prober);
         probes->at[probes->count++] = probe;
     }
-    probes->next_prober += PROBERS_PER_ROUND;
 }
 
 static void send_probe(struct dfs_meta *meta, const struct dfs_addr *to, const struct dfs_m_standby_probe *message)
@@ -141,7 +83,7 @@ dfs_time_ns meta_standby_probes_step(struct dfs_meta *meta, struct meta_standby_
         return DFS_NEVER;
     if (meta->fair >= probes->due) {
         if (probes->due != 0) { /* a new leader has more urgent work */
-            end_round(meta, probes);
+            end_round(probes);
             begin_round(meta, probes);
         }
         probes->due = meta->fair + ROUND_NS;
@@ -174,21 +116,4 @@ bool meta_standby_probes_on_datagram(struct dfs_meta *meta, struct meta_standby_
         }
     }
     return true;
-}
-
-bool meta_standby_probes_on_event(struct dfs_meta *meta, struct meta_standby_probes *probes,
-                                  const struct dfs_event *event)
-{
-    for (uint32_t i = 0; i < probes->count; i++) {
-        struct meta_standby_probe *probe = &probes->at[i];
-
-        if (probe->conn != event->net.conn)
-            continue;
-        if (event->kind == DFS_EV_OPEN)
-            meta->env.net->close(meta->env.ctx, probe->conn);
-        probe->failures = event->kind == DFS_EV_OPEN ? 0 : probe->failures + 1;
-        probe->conn = 0;
-        return true;
-    }
-    return false;
 }

@@ -2,7 +2,7 @@
 
 #include "core/meta/copies/repair.h"
 #include "core/meta/members/fitness.h"
-#include "core/meta/failover/servers.h"
+#include "core/meta/members/rejoin.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 
@@ -184,7 +184,7 @@ void meta_on_probed(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     struct meta_link *link = from == NULL || to == NULL ? NULL : meta_links_find(&from->evidence.links, to->index);
 
     if (from != NULL && to == NULL)
-        meta_standby_probes_on_probed(&meta->servers->probes, from, body);
+        meta_rejoin_on_probed(meta, from, body);
     if (link == NULL || link->sent_at == 0 || link->sent_at != body->serial)
         return;
     if (body->status == DFS_OK) {
@@ -252,6 +252,7 @@ void meta_evidence_on_heartbeat(struct dfs_meta *meta, struct meta_node *node, u
     if (is_settled(node) && meta->fair >= evidence->probe_due)
         probe_routinely(meta, node);
     send_probes(meta, node);
+    meta_rejoin_on_heartbeat(meta, node);
     if (meta->nodes->links_changed && meta->fair >= meta->nodes->blame_due)
         assign_blame(meta);
     if (is_settled(node) && evidence->disk.wants_scrub != 0 && meta->nodes->warm && !has_urgent_repair(meta))

@@ -8,6 +8,7 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/persist/following.h"
+#include "core/meta/persist/presence.h"
 #include "core/meta/persist/replay.h"
 #include "core/meta/persist/seal.h"
 
@@ -54,7 +55,8 @@ struct meta_boot {
     uint64_t needed; /* the batch up to which that checkpoint must be replayed */
 
     struct meta_scan scan;
-    struct dfs_list carry; /* of scan.attested+1 .. scan.expected-1 */
+    struct meta_extent extent; /* of the segment that is being read */
+    struct dfs_list carry;     /* of scan.attested+1 .. scan.expected-1 */
     struct dfs_arena arena;
     uint64_t bytes;      /* of journal read */
     enum dfs_role owner; /* whose files the directory has */
@@ -684,6 +686,7 @@ static void segment_next(struct dfs_meta *meta)
 {
     struct meta_boot *boot = meta->boot;
 
+    boot->extent = (struct meta_extent){0};
     boot->offset = 0;
     if (boot->at < boot->segments_count)
         read_segment(meta, DFS_FRAME_BULK_BYTES_MAX);
@@ -710,6 +713,8 @@ static void on_segment(struct dfs_meta *meta, const uint8_t *bytes, size_t count
             boot->bytes += meta_batch_room(batch.bytes);
             at += meta_batch_room(batch.bytes);
             boot->offset += meta_batch_room(batch.bytes);
+            boot->extent.end = boot->offset;
+            boot->extent.valid_bytes += meta_batch_room(batch.bytes);
             continue;
         }
         /* No valid batch here. A later one may still show that there was one. */
@@ -717,6 +722,8 @@ static void on_segment(struct dfs_meta *meta, const uint8_t *bytes, size_t count
         boot->offset += META_SECTOR_BYTES;
     }
     if (last) {
+        boot->extent.number = boot->segments[boot->at].number;
+        meta_reread_add_segment(meta, &meta->presence->reread, boot->extent);
         boot->at++;
         segment_next(meta);
         return;

@@ -6,9 +6,8 @@
 #include "core/base/minmax.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/presence.h"
 #include "core/meta/persist/space.h"
-
-#include <string.h>
 
 #define AUTOMATIC_INTERVAL_MIN_BYTES 64000000
 
@@ -132,32 +131,6 @@ bool meta_checkpoint_is_running(const struct dfs_meta *meta)
     return meta->checkpoint->asked || meta->checkpoint->phase != CHECKPOINT_IDLE;
 }
 
-static bool is_listed(const char *name, uint64_t bytes_min, const struct dfs_disk_entry *entries, uint64_t count)
-{
-    for (uint64_t i = 0; i < count; i++)
-        if (strcmp(entries[i].name, name) == 0)
-            return entries[i].bytes >= bytes_min;
-    return false;
-}
-
-bool meta_checkpoint_has_files(const struct dfs_meta *meta, uint64_t segment_bytes,
-                               const struct dfs_disk_entry *entries, uint64_t count)
-{
-    const struct meta_checkpoint *checkpoint = meta->checkpoint;
-    char name[DFS_FILE_NAME_BYTES_MAX];
-
-    for (size_t i = 0; i < checkpoint->segments.count; i++) {
-        const uint64_t segment = checkpoint->segments.at[i];
-
-        meta_segment_name(segment, name);
-        if (segment >= checkpoint->newest_segment &&
-            !is_listed(name, segment == meta->journal->segment.number ? segment_bytes : 0, entries, count))
-            return false;
-    }
-    meta_checkpoint_name(checkpoint->newest, name);
-    return checkpoint->newest == 0 || is_listed(name, checkpoint->newest_bytes, entries, count);
-}
-
 void meta_checkpoint_pin(struct dfs_meta *meta, struct meta_checkpoint_pin *ret_pin)
 {
     struct meta_checkpoint *checkpoint = meta->checkpoint;
@@ -264,7 +237,11 @@ static void give_up(struct dfs_meta *meta, const char *why)
 static void checkpoint_begin(struct dfs_meta *meta)
 {
     struct meta_checkpoint *checkpoint = meta->checkpoint;
+    const struct meta_segment *left = &meta->journal->segment;
 
+    if (!meta_journal_is_shared(meta->journal))
+        meta_reread_add_segment(meta, &meta->presence->reread,
+                                (struct meta_extent){left->number, left->offset, left->offset});
     checkpoint->batch = meta_journal_switch(meta->journal);
     checkpoint->segment = meta->journal->segment.number;
     if (meta_journal_is_shared(meta->journal))

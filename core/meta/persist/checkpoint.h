@@ -38,11 +38,6 @@ bool meta_checkpoint_is_running(const struct dfs_meta *meta);
 /* It is complete, and is published as soon as the mirror is synced. */
 bool meta_checkpoint_waits_for_mirror(const struct dfs_meta *meta);
 
-/* Does this listing have all files that a start needs, in their full length? The present segment must have at least
- * `segment_bytes`. Only between checkpoints. */
-bool meta_checkpoint_has_files(const struct dfs_meta *meta, uint64_t segment_bytes,
-                               const struct dfs_disk_entry *entries, uint64_t count);
-
 /*
  * For a backup: the newest checkpoint and the segment that follows it, as far as it is synced. Called when a checkpoint has just ended with OK, before a
  * later segment begins. Neither is removed until meta_checkpoint_unpin.

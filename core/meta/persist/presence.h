@@ -1,27 +1,29 @@
 /*
- * presence.h - checks that the files of metadata are still in its directory.
+ * presence.h - keeps the files that the next start needs intact, while memory still has the state.
  *
- * An operator may remove them while metadata runs. Writes to an open file still succeed then, but the next start would not find it. So metadata writes its state
- * anew, as a checkpoint. Until that is done, changes and their answers wait. A sync of the journal reports that its own file is gone; the directory is listed to
- * find out about the others.
+ * The server rereads them at a limited rate (reread.h), and a sync reports that the journal's own file is gone. Damage
+ * causes a checkpoint. With a local journal, changes and their replies wait until that is written.
  */
 #ifndef DFS_CORE_META_PERSIST_PRESENCE_H
 #define DFS_CORE_META_PERSIST_PRESENCE_H
 
-#include "core/meta/server/server.h"
+#include "core/meta/persist/reread.h"
 
 struct meta_presence {
-    bool lost;        /* some files are gone: changes are refused until a checkpoint stands */
-    bool asked;       /* the answer is on its way */
-    dfs_time_ns due;  /* mono: the directory is not listed before */
-    uint64_t segment; /* the newest then */
-    uint64_t bytes;   /* how many of it were synced then */
+    bool lost; /* some files are gone: changes are refused until a checkpoint stands */
+    struct meta_reread reread;
+    dfs_time_ns due;              /* mono: of the next read */
+    dfs_time_ns rewrite_at;       /* mono: read errors cause no checkpoint before this */
+    bool is_doubted;              /* the last read failed, and is being repeated */
+    uint32_t findings;            /* since the last intact pass */
+    uint64_t passes;              /* intact ones */
+    struct dfs_obstacle obstacle; /* damage that the first checkpoint has not cured */
 };
 
 void meta_presence_init(struct dfs_meta *meta);
 void meta_presence_close(struct dfs_meta *meta);
 
-/* The directory is listed now and then while something is written. Returns the next deadline (mono). */
+/* While the server leads or follows. Returns the next deadline (mono). */
 dfs_time_ns meta_presence_step(struct dfs_meta *meta);
 /* A file is gone: writes everything anew. */
 void meta_presence_lost(struct dfs_meta *meta);

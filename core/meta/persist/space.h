@@ -34,7 +34,7 @@ bool meta_space_is_low(const struct dfs_meta *meta);
 void meta_space_ran_out(struct dfs_meta *meta);
 
 #define META_WORDS_FILES_REMOVED \
-    "files were deleted from the metadata directory, or truncated: changes are blocked until they are rewritten"
+    "files were deleted from the metadata directory, or damaged: changes are blocked until they are rewritten"
 #define META_WORDS_JOURNAL_FULL \
     "the journal in etcd is full: changes are blocked until enough metadata servers have written a snapshot, " \
     "but reads continue"

@@ -33,7 +33,7 @@ static const struct dfs_path paths[] = {
     {META_PEER_KNOWN, "auth_report", TO(KNOWN)},
     {META_PEER_KNOWN, "status", TO(CLOSED) | TO(KNOWN)},
     {META_PEER_KNOWN, CLIENT_MESSAGES, TO(KNOWN)},
-    {META_PEER_KNOWN, "probed condition", TO(KNOWN)},
+    {META_PEER_KNOWN, "probed condition rehearsed", TO(KNOWN)},
     {META_PEER_KNOWN, "join resume inventory inventory_end located copy_done remove_done verify_done leave", TO(KNOWN)},
 };
 #undef X
