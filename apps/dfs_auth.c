@@ -708,6 +708,7 @@ int main(int argc, char **argv)
         .metric_prefix = "dfs_auth_",
         .stop_command = DFS_AUTH_STOP,
         .reload_command = DFS_AUTH_RELOAD,
+        .obstacle_command = DFS_AUTH_SET_OBSTACLE,
         .make = make,
         .free = auth_free,
         .step = step,

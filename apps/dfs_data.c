@@ -96,6 +96,7 @@ int main(int argc, char **argv)
         .metric_prefix = "dfs_data_",
         .stop_command = DFS_DATA_LEAVE,
         .reload_command = DFS_DATA_RECONNECT,
+        .obstacle_command = DFS_DATA_SET_OBSTACLE,
         .make = make,
         .free = data_free,
         .step = step,

@@ -3,15 +3,18 @@
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/orders.h"
+#include "apps/common/daemon/rehearsal.h"
 #include "apps/control/certificates.h"
 #include "apps/control/coordinator.h"
 #include "apps/control/data_secrets.h"
 #include "apps/control/etcd_admin.h"
 #include "apps/control/etcd_process.h"
 #include "apps/control/listener.h"
+#include "apps/control/obstacles.h"
 #include "apps/control/peer_ports.h"
 #include "apps/control/restored.h"
 #include "apps/control/servers.h"
+#include "apps/control/wal_watch.h"
 #include "core/base/mem.h"
 
 #define NEXT_STEP_MS 50
@@ -34,6 +37,10 @@ struct agent {
     struct listener *listener;
     struct etcd_process etcd;
     struct peer_ports ports;
+    struct dfs_rehearsal *rehearsal; /* while it is active */
+    struct wal_watch wal;
+    pid_t wal_pid; /* the etcd process that `wal` watches */
+    struct dfs_obstacle obstacle;
     struct coordinator coordinator;
     struct control_hosts hosts;
     int own; /* this host in `hosts`, or -1 */
@@ -71,12 +78,21 @@ static enum dfs_status reload_meta(struct agent *agent)
                : control_write_text(agent->directory, "meta.json" DFS_ORDER_RELOAD, "", &agent->why);
 }
 
+static enum dfs_status load(struct agent *agent)
+{
+    const enum dfs_status status = control_local_read(agent->directory, &agent->local, &agent->why);
+
+    if (status != DFS_OK)
+        return status;
+    control_cached_hosts(agent->directory, &agent->hosts);
+    agent->own = control_find_node(&agent->hosts, &agent->local.node);
+    return etcd_admin_load(&agent->why);
+}
+
 static enum dfs_status activate(struct agent *agent)
 {
-    enum dfs_status status = control_local_read(agent->directory, &agent->local, &agent->why);
+    enum dfs_status status = load(agent);
 
-    if (status == DFS_OK)
-        status = etcd_admin_load(&agent->why);
     /* The previous agent may have crashed just after it wrote a secret or a certificate. */
     if (status == DFS_OK)
         status = reload_meta(agent);
@@ -84,8 +100,8 @@ static enum dfs_status activate(struct agent *agent)
         status = listener_open(&agent->local, &agent->listener, &agent->why);
     if (status != DFS_OK)
         return status;
-    control_cached_hosts(agent->directory, &agent->hosts);
-    agent->own = control_find_node(&agent->hosts, &agent->local.node);
+    agent->rehearsal = dfs_rehearsal_new(
+        &(struct dfs_rehearsal_config){.program = "dfs-control", .option = "--config-dir", .path = agent->directory});
     agent->is_active = true;
     agent->is_removed = false;
     agent->is_crl_current = false;
@@ -100,6 +116,8 @@ static void deactivate(struct agent *agent)
     etcd_process_stop(&agent->etcd);
     listener_close(agent->listener);
     agent->listener = NULL;
+    dfs_rehearsal_free(agent->rehearsal);
+    agent->rehearsal = NULL;
     agent->is_active = false;
 }
 
@@ -170,8 +188,10 @@ static enum dfs_status ask_peer(struct agent *agent, const struct control_host *
         agent->local.is_witness ? DFS_OK : data_secrets_highest(&agent->local, &highest, &agent->why);
 
     if (status == DFS_OK)
-        status = control_ask(&route, json_pack("{s:s, s:i}", "verb", "state", "highest_secret", (int)highest), &reply,
-                             &agent->why);
+        status = control_ask(&route,
+                             json_pack("{s:s, s:i, s:s}", "verb", "state", "highest_secret", (int)highest, "obstacle",
+                                       agent->obstacle.words),
+                             &reply, &agent->why);
     agent->is_removed |= status == DFS_FENCED || (status == DFS_UNREACHABLE && is_revoked_by_successor(route));
     if (status == DFS_OK && control_hosts_from_json(json_object_get(reply, "list"), &hosts) &&
         is_newer(&hosts, &agent->hosts))
@@ -257,6 +277,24 @@ static void retire(struct agent *agent)
     dfs_log(DFS_LOG_WARNING, "removed", "this control host was removed from the cluster; stopping its servers");
 }
 
+static void rehearse(struct agent *agent)
+{
+    const struct control_path data_dir = etcd_process_data_dir(&agent->local, agent->etcd.generation);
+
+    if (agent->wal_pid != agent->etcd.pid)
+        agent->wal = (struct wal_watch){0};
+    agent->wal_pid = agent->etcd.pid;
+    const char *damage = agent->etcd.has_log ? wal_watch_step(&agent->wal, data_dir.text, dfs_real_mono()) : NULL;
+
+    if (damage != NULL && agent->obstacle.kind == DFS_OBSTACLE_NONE)
+        dfs_log(DFS_LOG_WARNING, "rehearsal", "etcd in %s cannot restart: %s", data_dir.text, damage);
+    (void)dfs_rehearsal_tend(agent->rehearsal);
+    agent->obstacle = damage != NULL ? dfs_obstacle_make(DFS_OBSTACLE_START, "etcd cannot restart: %s", damage)
+                                     : *dfs_rehearsal_result(agent->rehearsal);
+    if (!agent->local.is_witness)
+        obstacles_report_own(agent->directory, agent->obstacle.words);
+}
+
 static unsigned reconcile(struct agent *agent)
 {
     const struct control_local *local = &agent->local;
@@ -264,6 +302,7 @@ static unsigned reconcile(struct agent *agent)
     bool has_acted = false;
 
     tend_etcd(agent); /* there may be no leader without it */
+    rehearse(agent);
     const bool is_current = !local->is_witness && report(agent, LIST, ask_leader(agent));
 
     if (!is_current || dfs_real_mono() >= agent->peers_at)
@@ -290,6 +329,49 @@ static unsigned reconcile(struct agent *agent)
     return has_acted ? NEXT_STEP_MS : dfs_real_mono() < agent->busy_until ? BUSY_MS : QUIET_MS;
 }
 
+static bool is_idle(const char *directory)
+{
+    return !control_has(directory, CONTROL_HOST_FILE) || control_has(directory, CONTROL_REMOVED_FILE) ||
+           control_has_external_etcd(directory);
+}
+
+static enum dfs_status check_start(struct agent *agent)
+{
+    enum control_etcd_mode mode = CONTROL_ETCD_OFF;
+    struct control_etcd etcd;
+    enum dfs_status status = load(agent);
+
+    agent->local.auth_listen.port = CONTROL_PORT_AGENT; /* the listener then takes any free port */
+    if (status == DFS_OK && !agent->local.is_witness)
+        status = listener_open(&agent->local, &agent->listener, &agent->why);
+    if (status == DFS_OK && agent->own >= 0)
+        status = etcd_process_prepare(&agent->local, &agent->hosts, agent->own, &mode, &etcd, &agent->why);
+    if (status == DFS_OK && mode != CONTROL_ETCD_OFF)
+        status = certificates_check(&agent->local, &agent->hosts.at[agent->own], &agent->why);
+    return status;
+}
+
+enum dfs_status agent_check(const char *directory, struct dfs_why *ret_why)
+{
+    if (control_has(directory, CONTROL_RESTORED_FILE) || control_has(directory, CONTROL_REMOVED_FILE))
+        return DFS_OK;
+    if (!control_has(directory, CONTROL_HOST_FILE) && control_has(directory, CONTROL_ETCD_CA)) {
+        dfs_why_set(ret_why, "%s/" CONTROL_HOST_FILE " is missing, so etcd would not be started", directory);
+        return DFS_BAD_CONFIG;
+    }
+    struct agent *agent = agent_new(directory);
+    const enum dfs_status status = is_idle(directory) ? DFS_OK : check_start(agent);
+
+    *ret_why = agent->why;
+    agent_free(agent);
+    return status;
+}
+
+void agent_hurry(struct agent *agent)
+{
+    dfs_rehearsal_hurry(agent->rehearsal);
+}
+
 unsigned agent_round(struct agent *agent)
 {
     const char *directory = agent->directory;
@@ -297,8 +379,7 @@ unsigned agent_round(struct agent *agent)
     if (control_has(directory, CONTROL_RESTORED_FILE) && !control_has_external_etcd(directory)) {
         deactivate(agent);
         (void)report(agent, START, restored_complete(directory, &agent->why));
-    } else if (!control_has(directory, CONTROL_HOST_FILE) || control_has(directory, CONTROL_REMOVED_FILE) ||
-               control_has_external_etcd(directory)) {
+    } else if (is_idle(directory)) {
         deactivate(agent);
     } else if (agent->is_active || report(agent, START, activate(agent))) {
         return reconcile(agent);

@@ -2,6 +2,9 @@
 #ifndef DFS_APPS_CONTROL_AGENT_H
 #define DFS_APPS_CONTROL_AGENT_H
 
+#include "core/base/status.h"
+#include "core/conf/text.h"
+
 struct agent;
 
 /* The caller keeps `directory`. */
@@ -10,5 +13,11 @@ void agent_free(struct agent *agent); /* stops etcd */
 
 /* Returns the milliseconds until the next round. */
 unsigned agent_round(struct agent *agent);
+
+/* Rehearses a restart in the next round. */
+void agent_hurry(struct agent *agent);
+
+/* --check-config: starts as far as it can without changing anything. Another agent may be running. */
+enum dfs_status agent_check(const char *directory, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 #endif

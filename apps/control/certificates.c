@@ -132,3 +132,31 @@ enum dfs_status certificates_create(const struct control_local *local, const str
 
     return status == DFS_OK ? certificates_renew(local, &alone, 0, ret_why) : status;
 }
+
+static enum dfs_status check_pem(const struct control_local *local, const char *name, bool is_key,
+                                 struct dfs_why *ret_why)
+{
+    struct dfs_cert file = {0};
+    struct dfs_cert_life life;
+
+    if (read_pem(local, name, &file.key, ret_why) != DFS_OK)
+        return DFS_BAD_CONFIG;
+    char *public_key = is_key ? dfs_cert_public_key(file.key) : NULL;
+    const bool is_valid = is_key ? public_key != NULL : dfs_cert_life(file.key, &life) == DFS_OK;
+
+    dfs_why_set(ret_why, "%s: no %s found in the file", control_path(local->directory, name).text,
+                is_key ? "private key" : "certificate");
+    dfs_free(public_key);
+    dfs_cert_close(&file);
+    return is_valid ? DFS_OK : DFS_BAD_CONFIG;
+}
+
+enum dfs_status certificates_check(const struct control_local *local, const struct control_host *own,
+                                   struct dfs_why *ret_why)
+{
+    if (check_pem(local, CONTROL_ETCD_CA, false, ret_why) != DFS_OK ||
+        check_pem(local, CONTROL_ETCD_KEY, true, ret_why) != DFS_OK)
+        return DFS_BAD_CONFIG;
+    return !local->is_witness && certificates_are_due(local, own) ? check_pem(local, CONTROL_ETCD_CA_KEY, true, ret_why)
+                                                                  : DFS_OK;
+}

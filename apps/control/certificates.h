@@ -23,4 +23,8 @@ enum dfs_status certificates_renew(const struct control_local *local, const stru
 enum dfs_status certificates_revoke(const struct control_local *local, const struct control_hosts *hosts,
                                     struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+/* Whether etcd would have usable files after the renewal that precedes its start. Writes nothing. */
+enum dfs_status certificates_check(const struct control_local *local, const struct control_host *own,
+                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+
 #endif

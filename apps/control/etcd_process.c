@@ -152,29 +152,37 @@ bool etcd_process_has_data(const char *directory)
     return has_segment;
 }
 
-static enum dfs_status start(struct etcd_process *process, const struct control_local *local,
-                             const struct control_hosts *hosts, int own, struct dfs_why *ret_why)
+enum dfs_status etcd_process_prepare(const struct control_local *local, const struct control_hosts *hosts, int own,
+                                     enum control_etcd_mode *ret_mode, struct control_etcd *ret_etcd,
+                                     struct dfs_why *ret_why)
 {
-    const struct control_path data_dir = etcd_process_data_dir(local, process->generation);
-    const enum control_etcd_mode mode = control_etcd_mode(hosts, own, etcd_process_has_data(data_dir.text));
-    struct control_etcd etcd;
+    const struct control_path data_dir = etcd_process_data_dir(local, hosts->flags / CONTROL_GENERATION);
 
-    if (mode == CONTROL_ETCD_OFF)
-        return DFS_OK;
-    if (mode == CONTROL_ETCD_LOST) {
+    *ret_mode = control_etcd_mode(hosts, own, etcd_process_has_data(data_dir.text));
+    if (*ret_mode == CONTROL_ETCD_LOST) {
         dfs_why_set(ret_why,
                     "etcd's data in %s is missing; mount its disk, or remove this control host and join it again. "
                     "If most hosts have lost it, run dfs control recover",
                     data_dir.text);
         return DFS_STORE_LOST;
     }
-    if (control_find_etcd(&etcd, ret_why) != DFS_OK)
-        return DFS_BAD_CONFIG;
+    return *ret_mode == CONTROL_ETCD_OFF || control_find_etcd(ret_etcd, ret_why) == DFS_OK ? DFS_OK : DFS_BAD_CONFIG;
+}
+
+static enum dfs_status start(struct etcd_process *process, const struct control_local *local,
+                             const struct control_hosts *hosts, int own, struct dfs_why *ret_why)
+{
+    const struct control_path data_dir = etcd_process_data_dir(local, process->generation);
+    enum control_etcd_mode mode;
+    struct control_etcd etcd;
+    enum dfs_status status = etcd_process_prepare(local, hosts, own, &mode, &etcd, ret_why);
+
+    if (status != DFS_OK || mode == CONTROL_ETCD_OFF)
+        return status;
     /* Earlier generations never held the journal. */
     for (uint32_t old = 0; old < process->generation; old++)
         etcd_process_remove_data(etcd_process_data_dir(local, old).text);
-    enum dfs_status status = dfs_directory_make(data_dir.text, 0700, ret_why);
-
+    status = dfs_directory_make(data_dir.text, 0700, ret_why);
     if (status == DFS_OK)
         status = etcd_process_spawn(&etcd, member_flags(local, hosts, own, mode == CONTROL_ETCD_NEW, etcd.release),
                                     &process->pid, ret_why);

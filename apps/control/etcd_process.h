@@ -4,6 +4,7 @@
 
 #include "apps/common/control/etcd_program.h"
 #include "apps/common/control/local.h"
+#include "apps/common/control/plan.h"
 
 #include <sys/types.h>
 
@@ -18,6 +19,11 @@ struct etcd_process {
 enum dfs_status etcd_process_tend(struct etcd_process *process, const struct control_local *local,
                                   const struct control_hosts *hosts, int own, struct dfs_why *ret_why) DFS_MUST_CHECK;
 void etcd_process_stop(struct etcd_process *process);
+
+/* The part of a start that changes nothing. *ret_etcd is set unless the mode is OFF. */
+enum dfs_status etcd_process_prepare(const struct control_local *local, const struct control_hosts *hosts, int own,
+                                     enum control_etcd_mode *ret_mode, struct control_etcd *ret_etcd,
+                                     struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 struct control_path etcd_process_data_dir(const struct control_local *local, uint32_t generation);
 /* Whether etcd would find its log there. If not, it starts empty, and would vote as if it had acknowledged nothing. */

@@ -22,6 +22,7 @@
 #define RECORD_BYTES_MAX ((size_t)16 << 20)
 
 enum { RECORD_ENTRY = 2, RECORD_STATE, RECORD_CRC };
+enum { TAG_TYPE = 0x08, TAG_CRC = 0x10, TAG_DATA = 0x1a }; /* the fields of a WalRecord, as encoded */
 
 struct wal {
     uint8_t *buffer;
@@ -122,6 +123,57 @@ static int is_log_file(const struct dirent *entry)
     return dot != NULL && strcmp(dot, ".wal") == 0;
 }
 
+int etcd_wal_list(const char *directory, struct dirent ***ret_names)
+{
+    return scandir(directory, ret_names, is_log_file, alphasort);
+}
+
+/* Reads a tag and its varint. protobuf-c would allocate twice for each of a million small records. */
+static bool read_field(const uint8_t **at, const uint8_t *end, uint8_t tag, uint64_t *ret_value)
+{
+    *ret_value = 0;
+    if (*at == end || **at != tag)
+        return true;
+    for (unsigned shift = 0; ++*at < end && shift < 64; shift += 7) {
+        *ret_value |= (uint64_t)(**at & 0x7f) << shift;
+        if (**at < 0x80) {
+            ++*at;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool verify_record(const uint8_t *at, const uint8_t *end, uint32_t *crc)
+{
+    uint64_t type;
+    uint64_t stated;
+    uint64_t bytes;
+
+    if (!read_field(&at, end, TAG_TYPE, &type) || !read_field(&at, end, TAG_CRC, &stated) ||
+        !read_field(&at, end, TAG_DATA, &bytes) || type == 0 || bytes != (uint64_t)(end - at) ||
+        (type != RECORD_CRC && stated != dfs_crc32c(*crc, at, (size_t)bytes)))
+        return false;
+    *crc = (uint32_t)stated;
+    return true;
+}
+
+size_t etcd_wal_verify(const uint8_t *bytes, size_t count, uint32_t *crc, uint64_t *ret_next_bytes)
+{
+    for (size_t at = 0;; at += (size_t)*ret_next_bytes) {
+        uint64_t length = 0;
+
+        if (count - at >= LENGTH_BYTES)
+            memcpy(&length, bytes + at, sizeof length);
+        length = le64toh(length);
+        const uint64_t end = LENGTH_BYTES + (length & ((UINT64_C(1) << LENGTH_BITS) - 1));
+
+        *ret_next_bytes = end + (length >> LENGTH_BITS & 7);
+        if (*ret_next_bytes > count - at || !verify_record(bytes + at + LENGTH_BYTES, bytes + at + end, crc))
+            return at;
+    }
+}
+
 static enum dfs_status take_file(struct wal *wal, const char *path, bool is_last, struct dfs_why *ret_why)
 {
     const int fd = open(path, O_RDWR | O_CLOEXEC);
@@ -140,7 +192,7 @@ static enum dfs_status take_file(struct wal *wal, const char *path, bool is_last
 enum dfs_status etcd_wal_commit_all(const char *directory, struct dfs_why *ret_why)
 {
     struct dirent **names;
-    const int count = scandir(directory, &names, is_log_file, alphasort);
+    const int count = etcd_wal_list(directory, &names);
     enum dfs_status status = DFS_OK;
 
     if (count < 0)

@@ -1,4 +1,5 @@
 /* dfs-control: the agent of a control host. */
+#include "apps/common/daemon/rehearsal.h"
 #include "apps/common/setup/service.h"
 #include "apps/common/daemon/notify.h"
 #include "apps/common/log.h"
@@ -20,10 +21,12 @@
 
 #define PROGRAM "dfs-control"
 
-enum { OPTION_CONFIG_DIR, OPTION_EXPORT, OPTION_HELP, OPTION_VERSION, OPTION_COUNT };
+enum { OPTION_CONFIG_DIR, OPTION_CHECK, OPTION_EXPORT, OPTION_HELP, OPTION_VERSION, OPTION_COUNT };
 
 static const struct dfs_option option_list[] = {
     [OPTION_CONFIG_DIR] = {"config-dir", 0, "DIR", "this host's configuration directory; default: " SERVICE_CONFIG_DIR},
+    [OPTION_CHECK] = {"check-config", 0, NULL,
+                      "check the configuration, the certificates and etcd's program, then exit"},
     [OPTION_EXPORT] = {"export-journal", 0, "FILE",
                        "copy the journal from the stopped etcd member, and exit; for dfs control recover"},
     [OPTION_HELP] = {"help", 'h', NULL, "show this help"},
@@ -70,10 +73,29 @@ static void serve(const char *directory)
 
         dfs_notify("WATCHDOG=1");
         received = sigtimedwait(&signals, NULL, &pause);
+        if (received == SIGHUP)
+            agent_hurry(agent);
     } while (received != SIGTERM && received != SIGINT);
     dfs_notify("STOPPING=1");
     agent_free(agent);
     dfs_log_flush();
+}
+
+static int check(const char *directory)
+{
+    char *itself = dfs_path_join(directory, ".");
+    struct dfs_why why;
+    enum dfs_status status = dfs_file_exists(itself) ? DFS_OK : dfs_file_failed(directory, errno, &why);
+
+    if (status == DFS_OK && !dfs_rehearsal_enter_child(NULL))
+        status = dfs_become_daemon(directory, itself, &why);
+    dfs_free(itself);
+    if (status != DFS_OK || agent_check(directory, &why) != DFS_OK) {
+        (void)fprintf(stderr, PROGRAM ": %s\n", why.text);
+        return dfs_status_exit_code(DFS_BAD_CONFIG);
+    }
+    (void)printf("%s: configuration is valid\n", directory);
+    return 0;
 }
 
 static int run(int argc, char **argv)
@@ -81,11 +103,17 @@ static int run(int argc, char **argv)
     struct dfs_options options = {.program = PROGRAM, .list = option_list, .count = OPTION_COUNT};
     const char *directory = SERVICE_CONFIG_DIR;
     const char *export_file = NULL;
+    bool only_checks = false;
     struct dfs_why why;
     int at;
 
-    while ((at = dfs_options_next(&options, argc, argv)) == OPTION_CONFIG_DIR || at == OPTION_EXPORT)
-        *(at == OPTION_EXPORT ? &export_file : &directory) = options.value;
+    while ((at = dfs_options_next(&options, argc, argv)) == OPTION_CONFIG_DIR || at == OPTION_EXPORT ||
+           at == OPTION_CHECK) {
+        if (at == OPTION_CHECK)
+            only_checks = true;
+        else
+            *(at == OPTION_EXPORT ? &export_file : &directory) = options.value;
+    }
     if (at == OPTION_HELP) {
         (void)printf("usage: " PROGRAM " [OPTION...]\n"
                      "The control agent runs this host's etcd member, and carries out the dfs control commands.\n"
@@ -104,6 +132,8 @@ static int run(int argc, char **argv)
                       dfs_quote_text(options.arguments[0]).text);
         return dfs_status_exit_code(DFS_BAD_USAGE);
     }
+    if (only_checks)
+        return check(directory);
     enum dfs_status status = take_directory(directory, &why);
 
     if (status == DFS_OK && export_file != NULL)

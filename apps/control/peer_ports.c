@@ -32,10 +32,14 @@ static bool accepts_connections(const struct dfs_addr *addr)
 static struct dfs_addr first_unreachable(const struct control_hosts *hosts, int own)
 {
     for (int i = 0; i < hosts->count; i++) {
-        const struct dfs_addr addr = control_address(&hosts->at[i], CONTROL_PORT_PEER);
+        const struct dfs_addr peer = control_address(&hosts->at[i], CONTROL_PORT_PEER);
 
-        if (i != own && hosts->at[i].member != 0 && !accepts_connections(&addr))
-            return addr;
+        if (i == own || hosts->at[i].member == 0)
+            continue;
+        if (!accepts_connections(&peer))
+            return peer;
+        if (!accepts_connections(&hosts->at[i].etcd))
+            return hosts->at[i].etcd;
     }
     return (struct dfs_addr){.port = 0};
 }

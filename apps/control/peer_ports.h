@@ -1,5 +1,5 @@
 /*
- * peer_ports.h - checks that this host can reach the other etcd members' peer ports.
+ * peer_ports.h - checks that this host can open new connections to both ports of the other etcd members.
  *
  * etcd's followers need each other only for an election, so all members respond until the leader fails. The host's
  * metadata server reports the result in the status (DFS_ORDER_UNREACHED).

@@ -4,6 +4,7 @@
 #include "apps/control/certificates.h"
 #include "apps/control/data_secrets.h"
 #include "apps/control/etcd_admin.h"
+#include "apps/control/obstacles.h"
 
 #include <string.h>
 
@@ -78,6 +79,8 @@ static enum dfs_status on_state(struct request *request)
     if (status == DFS_OK) {
         (void)json_object_update_new(request->reply, auth_state(request->local));
         (void)json_object_set_new(request->reply, "list", control_hosts_to_json(&request->hosts));
+        if (control_is(sender, DFS_HOST_WITNESS))
+            obstacles_report_witness(request->local->directory, sender->name, control_text(request->body, "obstacle"));
         if (secrets != NULL && !control_is(sender, CONTROL_HOST_LEAVING)) {
             (void)json_object_set(request->reply, "secrets", secrets);
             dfs_log(DFS_LOG_INFO, "audit", "data secrets sent to %s at %s", sender->name, request->from);

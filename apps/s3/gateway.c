@@ -3,10 +3,14 @@
 #include "apps/common/daemon/http.h"
 #include "apps/common/daemon/monitor.h"
 #include "apps/common/daemon/notify.h"
+#include "apps/common/daemon/rehearsal.h"
 #include "apps/common/os/file.h"
+#include "apps/common/os/json_file.h"
+#include "apps/common/os/owner.h"
 #include "apps/lib/account.h"
 #include "apps/s3/config.h"
 #include "apps/s3/reporter.h"
+#include "apps/s3/rehearsal.h"
 #include "apps/s3/server.h"
 #include "apps/s3/tls.h"
 #include "core/base/mem.h"
@@ -38,6 +42,7 @@ struct gateway {
     struct server *server;
     struct dfs_http *monitor;
     struct reporter *reporter;
+    struct gateway_rehearsal *rehearsal;
     dfs_time_ns started;
     bool was_ready;
     char trouble[DFS_WORDS_BYTES_MAX]; /* as last logged; "": none */
@@ -120,9 +125,14 @@ static void on_answer(void *ctx, uint64_t exchange, const void *result)
     server_changed(gateway->server, exchange);
 }
 
-static dfs_time_ns step(void *machine, const struct dfs_event *event)
+static dfs_time_ns step(void *ctx, const struct dfs_event *event)
 {
-    return dfs_s3_step(machine, event);
+    struct gateway *gateway = ctx;
+    const struct dfs_event tick = {.kind = DFS_EV_TICK, .mono = event->mono, .wall = event->wall};
+    const dfs_time_ns due =
+        dfs_s3_step(gateway->s3, gateway_rehearsal_on_event(gateway->rehearsal, event) ? &tick : event);
+
+    return dfs_time_min(due, gateway_rehearsal_step(gateway->rehearsal, event->mono, is_ready(gateway)));
 }
 
 static void set_logging(const struct gateway *gateway, const struct gateway_config *config)
@@ -159,6 +169,7 @@ static void on_signal(void *ctx, int number)
 
     if (number == SIGHUP) {
         reload(gateway);
+        gateway_rehearsal_hurry(gateway->rehearsal);
     } else if (gateway->drain_until != 0) {
         dfs_log(DFS_LOG_WARNING, "signal", "%s received again: exiting immediately", strsignal(number));
         dfs_real_stop(gateway->real);
@@ -172,6 +183,16 @@ static void on_signal(void *ctx, int number)
 
 /* Start; each step returns 0 or the exit code ---------------------------------------------------------------------- */
 
+/* The gateway's user owns the directory of its profile. */
+static enum dfs_status become_gateway(const struct gateway *gateway, struct dfs_why *ret_why)
+{
+    char *directory = dfs_path_beside(gateway->config.profile, ".");
+    const enum dfs_status status = dfs_become_daemon(directory, gateway->options->config_file, ret_why);
+
+    dfs_free(directory);
+    return status;
+}
+
 static int read_config(struct gateway *gateway)
 {
     const struct gateway_options *options = gateway->options;
@@ -183,6 +204,8 @@ static int read_config(struct gateway *gateway)
         (void)fprintf(stderr, "%s\n", error.text);
         return dfs_status_exit_code(DFS_BAD_CONFIG);
     }
+    if (options->only_checks && !dfs_rehearsal_enter_child(NULL) && become_gateway(gateway, &why) != DFS_OK)
+        return refuse(gateway, DFS_BAD_CONFIG, "profile", why.text);
     dfs_log_open(GATEWAY_PROGRAM,
                  (enum dfs_log_level)(options->log_level >= 0 ? options->log_level : config->log_level),
                  (enum dfs_log_format)(options->log_format >= 0 ? options->log_format : config->log_format));
@@ -224,7 +247,7 @@ static void warn_of_risks(const struct gateway *gateway, const struct dfs_profil
 
 static void set_client_defaults(const char *profile, struct dfs_client_config *client)
 {
-    json_t *keys = json_load_file(profile, 0, NULL);
+    json_t *keys = dfs_json_file_load(profile, NULL);
 
     if (json_object_get(keys, "parallel") == NULL)
         client->parallel = PARALLEL_DEFAULT;
@@ -269,6 +292,8 @@ static int make_machine(struct gateway *gateway, const struct lib_account *accou
     const struct dfs_env env = dfs_real_env(gateway->real);
 
     gateway->s3 = dfs_s3_new(&machine, &env);
+    if (!gateway->options->only_checks)
+        gateway->rehearsal = gateway_rehearsal_new(gateway->options->config_file, gateway->real, &machine.client);
     return 0;
 }
 
@@ -299,7 +324,7 @@ static void log_in(struct gateway *gateway, const struct lib_account *account)
             account->profile.user, tls_is_loaded() ? "https" : "http", address,
             gateway->config.http[0] != '\0' ? gateway->config.http : "off");
     gateway->started = dfs_real_mono();
-    dfs_real_start(gateway->real, step, gateway->s3);
+    dfs_real_start(gateway->real, step, gateway);
     dfs_real_command(gateway->real, 0, DFS_S3_LOGIN, &token);
 }
 
@@ -344,7 +369,7 @@ static int serve(struct gateway *gateway)
     do {
         if (!check_trouble(gateway))
             return dfs_status_exit_code(DFS_BAD_CONFIG);
-        reporter_tend(gateway->reporter, NULL);
+        reporter_tend(gateway->reporter, gateway_rehearsal_failure(gateway->rehearsal));
         server_tend(gateway->server);
     } while (!has_drained(gateway) && dfs_real_poll(gateway->real, -1)); /* the server's timer ends each wait */
     return 0;
@@ -372,6 +397,7 @@ int gateway_run(const struct gateway_options *options)
         dfs_real_end(gateway->real);
     reporter_free(gateway->reporter);
     dfs_http_close(gateway->monitor);
+    gateway_rehearsal_free(gateway->rehearsal);
     dfs_s3_free(gateway->s3);
     dfs_real_free(gateway->real);
     server_free(gateway->server);

@@ -2,6 +2,7 @@
 
 #include "apps/common/daemon/line_socket.h"
 #include "apps/common/os/file.h"
+#include "apps/common/os/json_file.h"
 #include "apps/common/os/password.h"
 #include "apps/common/os/waiting.h"
 #include "apps/lib/profile.h"
@@ -34,7 +35,7 @@ struct local_daemon *local_s3_find(struct local_cluster *cluster)
 static json_t *load_json(const struct local_cluster *cluster, const char *name, const char *suffix)
 {
     char *path = local_path(cluster, name, suffix);
-    json_t *value = json_load_file(path, 0, NULL);
+    json_t *value = dfs_json_file_load(path, NULL);
 
     dfs_free(path);
     return value;

@@ -2,6 +2,7 @@
 
 #include "apps/common/auth/authority.h"
 #include "apps/common/os/file.h"
+#include "apps/common/os/json_file.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 
@@ -23,7 +24,7 @@ enum dfs_status cluster_files_read(struct cluster_files *files, struct dfs_why *
     char *file = config_file(files);
     json_error_t error;
 
-    files->config = json_load_file(file, 0, &error);
+    files->config = dfs_json_file_load(file, &error);
     if (files->config == NULL)
         dfs_why_set(ret_why, "%.150s: %s", file, error.text);
     dfs_free(file);

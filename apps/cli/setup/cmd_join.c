@@ -2,6 +2,7 @@
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/cli.h"
 #include "apps/cli/setup/join_token.h"
+#include "apps/common/os/json_file.h"
 #include "apps/common/setup/service.h"
 #include "apps/common/auth/ask_auth.h"
 #include "apps/common/control/local.h"
@@ -98,7 +99,7 @@ static bool has_others(const char *config_dir)
 
     while (open != NULL && !found && (entry = readdir(open)) != NULL) {
         char *path = dfs_path_join(config_dir, entry->d_name);
-        json_t *config = json_load_file(path, 0, NULL);
+        json_t *config = dfs_json_file_load(path, NULL);
 
         found = json_object_get(config, "metadata") != NULL; /* only data servers have this key */
         json_decref(config);
@@ -120,7 +121,7 @@ static unsigned find_port(const char *config_dir)
 
     while (open != NULL && (entry = readdir(open)) != NULL) {
         char *path = dfs_path_join(config_dir, entry->d_name);
-        json_t *config = json_load_file(path, 0, NULL);
+        json_t *config = dfs_json_file_load(path, NULL);
         const unsigned port = port_of(config);
 
         for (unsigned step = 0; step <= HTTP_STEP; step += HTTP_STEP)
@@ -422,7 +423,7 @@ static int run(struct join *join)
     char *config = file_of(join, ".json");
     char *marker = dfs_path_join(join->disk, "marker");
     const bool has_store = dfs_file_exists(marker);
-    json_t *old = json_load_file(config, 0, NULL);
+    json_t *old = dfs_json_file_load(config, NULL);
     int rc = check_owners(join, config, has_store);
 
     if (rc < 0)
@@ -437,7 +438,7 @@ static int run(struct join *join)
 static unsigned default_port(const struct join *join)
 {
     char *file = file_of(join, ".json");
-    json_t *old = join->given[JOIN_REPLACE] != NULL ? json_load_file(file, 0, NULL) : NULL;
+    json_t *old = join->given[JOIN_REPLACE] != NULL ? dfs_json_file_load(file, NULL) : NULL;
     const unsigned port = port_of(old);
 
     json_decref(old);

@@ -2,6 +2,7 @@
 
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
+#include "apps/common/os/json_file.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "net_real/ca.h"
@@ -45,7 +46,7 @@ void control_remove(const char *directory, const char *name)
 
 json_t *control_read_json(const char *directory, const char *name)
 {
-    return json_load_file(control_path(directory, name).text, 0, NULL);
+    return dfs_json_file_load(control_path(directory, name).text, NULL);
 }
 
 json_t *control_read_text(const char *path)

@@ -3,6 +3,8 @@
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/daemon/events.h"
 #include "apps/common/daemon/faults.h"
+#include "apps/common/daemon/rehearsal.h"
+#include "apps/common/daemon/review.h"
 #include "apps/common/os/deadline.h"
 #include "apps/common/os/file.h"
 #include "apps/common/daemon/http.h"
@@ -43,13 +45,15 @@ struct daemon {
     bool accept_older_journal;
     bool rehearses;           /* --check-config: starts as far as it can without changing anything, and ends */
     bool runs;                /* the same, while a server with this directory runs: that has the ports */
+    bool is_child;            /* the same, as a rehearsal of the running server */
+    uint16_t parent_port;     /* which that server holds */
     bool make_store;          /* ends as soon as the machine has made its store, and serves nobody */
     const char *move_journal; /* "etcd" or "local": ends as soon as the journal is there, and serves nobody */
     bool force;
     bool no_features;
     bool recommended;
 
-    struct dfs_data_secrets *secrets; /* of the running machine, and for the one that follows a failover */
+    struct dfs_daemon_start *start; /* of the running machine, and for the one that follows a failover */
     struct dfs_kept_file root_file;
     struct dfs_kept_file secrets_file;
     struct dfs_real *real;
@@ -65,6 +69,7 @@ struct daemon {
     struct dfs_control *control;
     struct dfs_line_socket *control_line;
     struct dfs_renewal *renewal;
+    struct dfs_rehearsal *rehearsal;
 
     struct dfs_orders_timer *orders;
     bool restarts; /* after a clean stop, by order of the control agent */
@@ -90,7 +95,8 @@ static void on_trace(void *ctx, const struct dfs_trace *trace)
 {
     struct daemon *daemon = ctx;
 
-    dfs_log_trace(trace);
+    if (!daemon->is_child)
+        dfs_log_trace(trace);
     if (daemon->events != NULL)
         dfs_events_put(daemon->events, dfs_real_mono(), dfs_real_wall(), trace);
 }
@@ -147,7 +153,7 @@ static void stop(struct daemon *daemon, int number)
 
 static void reload_secrets(struct daemon *daemon, const char *file)
 {
-    struct dfs_data_secrets *secrets = daemon->secrets;
+    struct dfs_data_secrets *secrets = &daemon->start->data_secrets;
     const uint32_t before = secrets->count;
     struct dfs_why why;
 
@@ -200,10 +206,14 @@ static void on_renewed(void *ctx)
 
 static void on_signal(void *ctx, int number)
 {
-    if (number == SIGHUP)
-        reload(ctx);
-    else
-        stop(ctx, number);
+    struct daemon *daemon = ctx;
+
+    if (number != SIGHUP) {
+        stop(daemon, number);
+        return;
+    }
+    reload(daemon);
+    dfs_rehearsal_hurry(daemon->rehearsal);
 }
 
 /* An auth server gets no cluster map, so it follows the metadata server of its host. */
@@ -234,23 +244,22 @@ static void check_orders(struct daemon *daemon)
     }
 }
 
-static bool is_deleted(const char *path)
+static enum dfs_obstacle_kind review(void *ctx, enum dfs_obstacle_kind found, struct dfs_why *why)
 {
-    return path[0] != '\0' && !dfs_file_exists(path) && errno == ENOENT;
+    const struct daemon *daemon = ctx;
+
+    return dfs_review_files(daemon->start, daemon->role->role, found, why);
 }
 
 /* Each time, because a failover makes a new machine. */
 static void report_host(const struct daemon *daemon)
 {
-    const struct dfs_auth_beside *auth = &daemon->auth_beside;
-    struct dfs_meta_host host = {.unreached_member = dfs_order_unreached(daemon->config_file)};
+    const struct dfs_obstacle *own = dfs_rehearsal_result(daemon->rehearsal);
+    const struct dfs_meta_host host = {
+        .missing_key = own->kind == DFS_OBSTACLE_KEY ? DFS_MISSING_META_KEY : DFS_MISSING_NO_KEY,
+        .unreached_member = dfs_order_unreached(daemon->config_file),
+        .obstacle = own->kind != DFS_OBSTACLE_NONE ? *own : dfs_order_obstacle(daemon->config_file)};
 
-    if (is_deleted(auth->ca_key))
-        host.missing_key = DFS_MISSING_CA_KEY;
-    else if (is_deleted(auth->key) || is_deleted(auth->certificate))
-        host.missing_key = DFS_MISSING_AUTH_KEY;
-    else if (is_deleted(daemon->config.key) || is_deleted(daemon->config.certificate))
-        host.missing_key = DFS_MISSING_META_KEY;
     dfs_real_command(daemon->real, COMMAND_SET_HOST, DFS_META_SET_HOST, &host);
 }
 
@@ -265,6 +274,9 @@ static void on_tick(void *ctx)
         dfs_metrics_sharing_set(daemon->sharing, dfs_real_map(daemon->real)->shares_metrics);
     if (daemon->role->role == DFS_ROLE_META && dfs_auth_beside_update(&daemon->auth_beside, daemon->config_file))
         dfs_real_command(daemon->real, COMMAND_SET_AUTH_HTTP, DFS_META_SET_AUTH_HTTP, &daemon->auth_beside.http);
+    if (dfs_rehearsal_tend(daemon->rehearsal) && daemon->role->obstacle_command != 0)
+        dfs_real_command(daemon->real, COMMAND_SET_HOST, daemon->role->obstacle_command,
+                         dfs_rehearsal_result(daemon->rehearsal));
     if (daemon->role->role == DFS_ROLE_META)
         report_host(daemon);
     if (daemon->role->role != DFS_ROLE_DATA)
@@ -288,7 +300,9 @@ static dfs_time_ns step(void *ctx, const struct dfs_event *event)
     if (daemon->role->failure != NULL && daemon->failure == DFS_OK) {
         daemon->failure = daemon->role->failure(daemon->machine, &words);
         if (daemon->failure != DFS_OK) {
-            if (!is_replaced(daemon)) /* the machine has said that itself */
+            if (daemon->is_child) /* its parent reports this line */
+                (void)fprintf(stderr, "%s\n", words != NULL ? words : dfs_status_words(daemon->failure));
+            else if (!is_replaced(daemon)) /* the machine has said that itself */
                 dfs_log(DFS_LOG_ERROR, "failed", "%s: %s", dfs_status_name(daemon->failure),
                         words != NULL ? words : dfs_status_words(daemon->failure));
             dfs_real_stop(daemon->real);
@@ -413,6 +427,24 @@ static int resolve_http(struct daemon *daemon, struct dfs_daemon_start *start)
     return 0;
 }
 
+/* For --check-config. A start needs only one of the servers, and may have saved the addresses of others. */
+static bool finds_any(const struct daemon *daemon, const char *text, const struct dfs_addrs *saved,
+                      struct dfs_why *ret_why)
+{
+    struct dfs_addr found[DFS_METADATA_MAX];
+
+    if (daemon->is_child) /* nobody would read its warning, and a lookup may be slow */
+        return saved->count > 0 || dfs_address_list_resolve(text, false, found, ret_why) == DFS_OK;
+    if (dfs_address_list_resolve(text, true, found, ret_why) == DFS_OK)
+        return true;
+    const struct dfs_why first = *ret_why;
+
+    if (saved->count == 0 && dfs_address_list_resolve(text, false, found, ret_why) != DFS_OK)
+        return false;
+    dfs_log(DFS_LOG_WARNING, "address", "%s; the server would use its other addresses", first.text);
+    return true;
+}
+
 /* The servers that this one needs. Their names may resolve later, and to something else. */
 static int name_others(const struct daemon *daemon, struct dfs_daemon_start *start)
 {
@@ -421,12 +453,12 @@ static int name_others(const struct daemon *daemon, struct dfs_daemon_start *sta
     const bool needs_metadata = role == DFS_ROLE_DATA;
     const char *key = role == DFS_ROLE_AUTH ? "follow" : needs_metadata ? "metadata" : "auth";
     const char *text = role == DFS_ROLE_AUTH ? config->follow : needs_metadata ? config->metadata : config->auth;
-    struct dfs_addr found[DFS_METADATA_MAX];
+    const struct dfs_addrs *saved = needs_metadata ? &start->map.meta : &start->map.auth;
     struct dfs_why why;
 
     if (text[0] == '\0') /* this auth server is the first */
         return 0;
-    if ((daemon->rehearses && dfs_address_list_resolve(text, true, found, &why) != DFS_OK) ||
+    if ((daemon->rehearses && !finds_any(daemon, text, saved, &why)) ||
         dfs_address_list_name(text, daemon->real, NULL, needs_metadata ? &start->metadata : &start->auth, &why) !=
             DFS_OK)
         return refuse(daemon, key, why.text);
@@ -495,10 +527,11 @@ static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
     else if (daemon->move_journal != NULL)
         return refuse(daemon, "journal",
                       "must be \"etcd\", with \"journal_servers\" set, to move or recover the journal");
-    if (daemon->runs) {
-        config.listen = (struct dfs_addr){.ip = {[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1}};
-        config.udp = DFS_REAL_UDP_NONE;
-    }
+    /* The address must still be one of this host's. */
+    if (daemon->is_child ? config.listen.port == daemon->parent_port : daemon->runs)
+        config.listen.port = 0;
+    if (daemon->is_child || daemon->runs)
+        config.udp = daemon->runs || config.udp == DFS_REAL_UDP_NONE ? DFS_REAL_UDP_NONE : DFS_REAL_UDP_EPHEMERAL;
     if (daemon->runs || !dfs_file_exists(daemon->config.data_dir))
         config.disk_directory = NULL; /* of a rehearsal only */
     config.ctx = daemon;
@@ -543,6 +576,12 @@ static int open_beside(struct daemon *daemon)
             dfs_renewal_new(daemon->real, daemon->config.certificate, daemon->config_file, on_renewed, daemon);
     if (!daemon->rehearses && daemon->move_journal == NULL) {
         daemon->sharing = dfs_metrics_sharing_new(daemon->http, &daemon->http_addr, &daemon->listen);
+        daemon->rehearsal = dfs_rehearsal_new(&(struct dfs_rehearsal_config){.program = daemon->role->program,
+                                                                             .option = "--config",
+                                                                             .path = daemon->config_file,
+                                                                             .port = dfs_real_port(daemon->real),
+                                                                             .review = review,
+                                                                             .ctx = daemon});
         daemon->orders = dfs_orders_timer_new(daemon->real, on_tick, daemon);
     }
     if (daemon->fault_socket != NULL && !daemon->rehearses) {
@@ -571,6 +610,8 @@ static void close_beside(struct daemon *daemon)
     dfs_metrics_sharing_free(daemon->sharing);
     dfs_http_close(daemon->http);
     dfs_renewal_free(daemon->renewal);
+    dfs_rehearsal_free(daemon->rehearsal);
+    daemon->rehearsal = NULL;
     dfs_faults_free(daemon->faults);
     dfs_orders_timer_free(daemon->orders);
     if (daemon->control != NULL)
@@ -708,18 +749,23 @@ static int serve(struct daemon *daemon)
         return refuse(daemon, "data_dir", why.text);
     daemon->runs =
         daemon->rehearses && dfs_data_dir_is_in_use(daemon->config.data_dir, daemon->role->role, &daemon->config.node);
+    if (daemon->runs && access(daemon->config.data_dir, W_OK | X_OK) != 0 && errno == EACCES) {
+        (void)dfs_file_failed(daemon->config.data_dir, errno, &why);
+        return refuse(daemon, "data_dir", why.text);
+    }
     dfs_log_open(daemon->role->program,
                  (enum dfs_log_level)(daemon->log_level >= 0 ? daemon->log_level
                                       : daemon->rehearses    ? (int)DFS_LOG_WARNING
                                                              : daemon->config.log_level),
                  (enum dfs_log_format)(daemon->log_format >= 0 ? daemon->log_format : daemon->config.log_format));
-    warn_of_public_keys(daemon);
+    if (!daemon->is_child)
+        warn_of_public_keys(daemon);
     if (!daemon->rehearses)
         dfs_renewal_at_start(&daemon->config, daemon->role->role, daemon->config_file);
     (void)dfs_real_raise_descriptor_limit();
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGXFSZ, SIG_IGN); /* a write beyond "ulimit -f" then fails, as on a full disk */
-    daemon->secrets = &start.data_secrets;
+    daemon->start = &start;
     if (daemon->role->role == DFS_ROLE_META) {
         dfs_kept_file_load(&daemon->root_file, daemon->config.root_secret);
         dfs_kept_file_load(&daemon->secrets_file, daemon->config.data_secrets);
@@ -731,7 +777,7 @@ static int serve(struct daemon *daemon)
         env = dfs_real_env(daemon->real);
         machine = daemon->role->make(&start, &env);
         daemon->machine = machine;
-        rc = daemon->make_store ? 0 : open_beside(daemon);
+        rc = daemon->make_store || daemon->is_child ? 0 : open_beside(daemon);
         if (rc == 0 && daemon->rehearses) {
             rehearse(daemon);
             rc = dfs_status_exit_code(daemon->failure);
@@ -752,7 +798,7 @@ static int serve(struct daemon *daemon)
     dfs_real_free(daemon->real);
     dfs_events_close(daemon->events);
     dfs_log_flush();
-    daemon->secrets = NULL;
+    daemon->start = NULL;
     dfs_kept_file_close(&daemon->root_file);
     dfs_kept_file_close(&daemon->secrets_file);
     dfs_wipe(&start, sizeof start);
@@ -1008,10 +1054,27 @@ static int serve_as_ordered(struct daemon *daemon, char **argv)
     return dfs_status_exit_code(DFS_IO);
 }
 
+/* Returns 0, or the exit code. */
+static int read_config(struct daemon *daemon)
+{
+    struct dfs_conf_error error;
+    struct dfs_why why;
+
+    if (dfs_config_read(daemon->config_file, daemon->role->role, &daemon->config, &error) != DFS_OK) {
+        (void)fprintf(stderr, "%s\n", error.text);
+        return dfs_status_exit_code(DFS_BAD_CONFIG);
+    }
+    if (daemon->rehearses && !daemon->is_child &&
+        dfs_become_daemon(daemon->config.data_dir, daemon->config_file, &why) != DFS_OK) {
+        (void)fprintf(stderr, "%s: %s\n", daemon->role->program, why.text);
+        return dfs_status_exit_code(DFS_BAD_CONFIG);
+    }
+    return 0;
+}
+
 int dfs_daemon_main(const struct dfs_daemon_role *role, int argc, char **argv)
 {
     struct daemon *daemon = dfs_alloc_zero(sizeof *daemon);
-    struct dfs_conf_error error;
     int rc;
 
     dfs_output_begin();
@@ -1021,12 +1084,10 @@ int dfs_daemon_main(const struct dfs_daemon_role *role, int argc, char **argv)
     daemon->log_format = -1;
     rc = take_options(daemon, argc, argv);
     if (rc < 0) {
-        if (dfs_config_read(daemon->config_file, role->role, &daemon->config, &error) != DFS_OK) {
-            (void)fprintf(stderr, "%s\n", error.text);
-            rc = dfs_status_exit_code(DFS_BAD_CONFIG);
-        } else {
+        daemon->is_child = daemon->rehearses && dfs_rehearsal_enter_child(&daemon->parent_port);
+        rc = read_config(daemon);
+        if (rc == 0)
             rc = serve_as_ordered(daemon, argv);
-        }
         if (rc == 0 && daemon->rehearses)
             (void)printf("%s: configuration is valid%s\n", daemon->config_file,
                          daemon->runs ? "; the server is running, so its data directory and ports were not checked"

@@ -64,7 +64,8 @@ struct dfs_daemon_role {
     const struct dfs_log_engine *journal; /* for the key "journal": "etcd"; NULL: the role has no such key */
     const struct dfs_http_site *site;     /* further pages of the HTTP port, or NULL */
     uint32_t stop_command;
-    uint32_t reload_command; /* 0: none */
+    uint32_t reload_command;   /* 0: none */
+    uint32_t obstacle_command; /* takes a struct dfs_obstacle; 0: the role has DFS_META_SET_HOST */
     void *(*make)(const struct dfs_daemon_start *start, const struct dfs_env *env);
     void (*free)(void *machine);
     dfs_time_ns (*step)(void *machine, const struct dfs_event *event);

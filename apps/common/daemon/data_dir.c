@@ -107,14 +107,18 @@ static bool names_node(const char *directory, const struct dfs_id *node)
     return dfs_data_dir_owner(directory, &owner) && dfs_id_equal(&owner, node);
 }
 
-/* A metadata server that follows another one writes its first file after some time. */
+/* A server that follows another one writes its first file after some time. */
 static bool is_new_standby(const char *directory, enum dfs_role role)
 {
-    return role == DFS_ROLE_META && !has_files_of(directory, DFS_ROLE_AUTH) && !has_files_of(directory, DFS_ROLE_DATA);
+    return !has_files_of(directory, role == DFS_ROLE_META ? DFS_ROLE_AUTH : DFS_ROLE_META) &&
+           !has_files_of(directory, DFS_ROLE_DATA);
 }
 
 bool dfs_data_dir_is_in_use(const char *directory, enum dfs_role role, const struct dfs_id *node)
 {
-    return dfs_directory_is_locked(directory) && (has_files_of(directory, role) || is_new_standby(directory, role)) &&
-           (role != DFS_ROLE_DATA || names_node(directory, node));
+    if (!dfs_directory_is_locked(directory))
+        return false;
+    if (role == DFS_ROLE_DATA) /* without a listing, which may have millions of names */
+        return names_node(directory, node);
+    return has_files_of(directory, role) || is_new_standby(directory, role);
 }

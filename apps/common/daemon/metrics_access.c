@@ -148,12 +148,8 @@ bool dfs_auth_beside_update(struct dfs_auth_beside *beside, const char *meta_con
 
         beside->modified = facts.st_mtim;
         /* The server keeps running while its file has a mistake. */
-        if (!exists || dfs_config_read(file, DFS_ROLE_AUTH, config, &error) == DFS_OK) {
+        if (!exists || dfs_config_read(file, DFS_ROLE_AUTH, config, &error) == DFS_OK)
             is_assigned = take_addresses(beside, config);
-            memcpy(beside->ca_key, config->ca_key, sizeof beside->ca_key);
-            memcpy(beside->key, config->key, sizeof beside->key);
-            memcpy(beside->certificate, config->certificate, sizeof beside->certificate);
-        }
         dfs_free(config);
     }
     dfs_free(file);

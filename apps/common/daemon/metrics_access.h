@@ -32,9 +32,6 @@ struct dfs_auth_beside {
     struct timespec modified;
     char http_text[DFS_ADDRESS_TEXT_BYTES];
     char listen_text[DFS_ADDRESS_TEXT_BYTES];
-    char ca_key[DFS_CONFIG_PATH_BYTES]; /* these three are paths; "": it has none */
-    char key[DFS_CONFIG_PATH_BYTES];
-    char certificate[DFS_CONFIG_PATH_BYTES];
 };
 
 /* Reads the file if it has changed. Returns whether beside->http was assigned. */

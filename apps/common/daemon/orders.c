@@ -5,11 +5,15 @@
 #include "core/base/mem.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/timerfd.h>
+#include <time.h>
 #include <unistd.h>
 
 #define CHECK_EVERY_NS 500000000L
+#define OBSTACLE_LAPSES_S 60
 
 struct dfs_orders_timer {
     int fd;
@@ -59,6 +63,28 @@ struct dfs_addr dfs_order_unreached(const char *config_file)
     dfs_free(text);
     dfs_free(path);
     return addr;
+}
+
+static struct dfs_obstacle read_obstacle(const char *config_file, const char *order, uint8_t kind)
+{
+    char *path = path_of(config_file, order);
+    struct dfs_obstacle obstacle = {.kind = DFS_OBSTACLE_NONE};
+    struct stat facts;
+    char *text = NULL;
+
+    if (stat(path, &facts) == 0 && llabs(time(NULL) - facts.st_mtime) < OBSTACLE_LAPSES_S &&
+        dfs_file_read(path, DFS_WORDS_BYTES_MAX, &text, NULL, NULL) == DFS_OK)
+        obstacle = dfs_obstacle_make(kind, "%s", text);
+    dfs_free(text);
+    dfs_free(path);
+    return obstacle;
+}
+
+struct dfs_obstacle dfs_order_obstacle(const char *config_file)
+{
+    const struct dfs_obstacle own = read_obstacle(config_file, DFS_ORDER_OBSTACLE, DFS_OBSTACLE_START);
+
+    return own.kind != DFS_OBSTACLE_NONE ? own : read_obstacle(config_file, DFS_ORDER_WITNESS, DFS_OBSTACLE_WITNESS);
 }
 
 static void on_timer(void *ctx)

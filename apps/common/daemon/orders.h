@@ -7,6 +7,7 @@
 #ifndef DFS_APPS_COMMON_ORDERS_H
 #define DFS_APPS_COMMON_ORDERS_H
 
+#include "core/base/obstacle.h"
 #include "net_real/real.h"
 
 #define DFS_ORDER_RELOAD ".reload"       /* as SIGHUP */
@@ -14,6 +15,8 @@
 #define DFS_ORDER_MOVE ".move"           /* once configured for etcd, move the journal there before serving */
 #define DFS_ORDER_REMOVED ".removed"     /* stop, and do not start again */
 #define DFS_ORDER_UNREACHED ".unreached" /* report the etcd peer address in this file as unreachable */
+#define DFS_ORDER_OBSTACLE ".obstacle"   /* report this text: why the agent or etcd could not restart */
+#define DFS_ORDER_WITNESS ".witness"     /* the same for a witness */
 
 bool dfs_order_exists(const char *config_file, const char *order);
 /* Deletes the order, or for DFS_ORDER_NEXT renames it. false: there is none, or that failed. */
@@ -21,6 +24,9 @@ bool dfs_order_take(const char *config_file, const char *order);
 
 /* The address of DFS_ORDER_UNREACHED; port 0: there is none. */
 struct dfs_addr dfs_order_unreached(const char *config_file);
+
+/* DFS_ORDER_OBSTACLE, or else DFS_ORDER_WITNESS. Each lapses unless the agent keeps touching it. */
+struct dfs_obstacle dfs_order_obstacle(const char *config_file);
 
 struct dfs_orders_timer;
 

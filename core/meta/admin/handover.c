@@ -53,7 +53,7 @@ static bool has_wrong_clock(const struct dfs_meta *meta, const struct meta_serve
 bool meta_standby_is_fit(const struct dfs_meta *meta, const struct meta_server *server)
 {
     return can_lead(meta, server) && !has_wrong_clock(meta, server) && !meta_disk_is_unfit(server->told.disk.state) &&
-           !meta_standby_is_unreachable(&meta->servers->probes, server) && meta_standby_strands(meta, server) == NULL;
+           !meta_standby_is_unreachable(meta, server) && meta_rejoin_stranded(meta, &server->id) == NULL;
 }
 
 static void begin(struct dfs_meta *meta, const struct meta_server *successor, const char *reason)

@@ -1,0 +1,40 @@
+/*
+ * rehearsal.h - a daemon regularly runs its installed program with --check-config.
+ *
+ * The child has the daemon's user and sandbox. Two failures in a row are an obstacle, so a file that is being replaced
+ * raises no alarm. Nothing here blocks, or stops the daemon.
+ */
+#ifndef DFS_APPS_COMMON_DAEMON_REHEARSAL_H
+#define DFS_APPS_COMMON_DAEMON_REHEARSAL_H
+
+#include "core/base/obstacle.h"
+#include "core/conf/text.h"
+
+#include <stdbool.h>
+
+struct dfs_rehearsal_config {
+    const char *program; /* its name, for messages */
+    const char *option;  /* "--config" */
+    const char *path;    /* the option's value */
+    uint16_t port;       /* that the daemon holds, so that the child cannot; 0: none */
+    /* Has the last word after each child, whose error is in `why` unless `found` is NONE. May be NULL. */
+    enum dfs_obstacle_kind (*review)(void *ctx, enum dfs_obstacle_kind found, struct dfs_why *why);
+    void *ctx;
+};
+
+struct dfs_rehearsal;
+
+/* The caller keeps the strings. */
+struct dfs_rehearsal *dfs_rehearsal_new(const struct dfs_rehearsal_config *config);
+void dfs_rehearsal_free(struct dfs_rehearsal *rehearsal); /* NULL is fine; kills the child */
+
+/* Call it at least every few seconds, from the main thread. Returns whether the result has changed. */
+bool dfs_rehearsal_tend(struct dfs_rehearsal *rehearsal);
+/* Files have probably changed, so the next rehearsal begins now. NULL is fine. */
+void dfs_rehearsal_hurry(struct dfs_rehearsal *rehearsal);
+const struct dfs_obstacle *dfs_rehearsal_result(const struct dfs_rehearsal *rehearsal);
+
+/* For --check-config: whether this process is such a child. It then dies with its parent. ret_port may be NULL. */
+bool dfs_rehearsal_enter_child(uint16_t *ret_port);
+
+#endif
