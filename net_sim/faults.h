@@ -44,7 +44,7 @@
  *
  * Partitions (partition.h)
  *   does    cut any sets of hosts from each other, both ways or one way, several at a time and overlapping;
- *           stop only new connections, as a firewall does.
+ *           stop only new connections, as a firewall does; stop only large frames, as a wrong MTU does.
  *
  * Hosts (world.h)
  *   does    crash between any two steps: the machine loses its memory, everything that had not left the host, and
@@ -117,7 +117,7 @@
  *   never   loses or changes bytes.
  *
  * Not simulated: the amount of memory, processors (a step takes no time or a fixed one), threads, routes between hosts,
- * MTU and fragmentation, and the bytes of TLS.
+ * fragmentation, and the bytes of TLS.
  */
 #ifndef DFS_NET_SIM_FAULTS_H
 #define DFS_NET_SIM_FAULTS_H

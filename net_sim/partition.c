@@ -37,6 +37,15 @@ sim_partition_id sim_partition_firewall(struct sim_world *world, const struct si
     return id;
 }
 
+sim_partition_id sim_partition_narrow(struct sim_world *world, const struct sim_group *groups, size_t group_count,
+                                      bool one_way, size_t mtu_bytes)
+{
+    const sim_partition_id id = sim_partition_cut(world, groups, group_count, one_way);
+
+    world->partitions->mtu_bytes = mtu_bytes;
+    return id;
+}
+
 static bool heal(struct sim_world *world, sim_partition_id id)
 {
     for (struct sim_partition **at = &world->partitions; *at != NULL; at = &(*at)->next) {
@@ -82,7 +91,7 @@ uint64_t sim_partition_hits(const struct sim_world *world, sim_partition_id id)
     return 0;
 }
 
-static bool stops(const struct sim_host *from, const struct sim_host *to, bool is_connect)
+static bool stops(const struct sim_host *from, const struct sim_host *to, bool is_connect, size_t bytes)
 {
     bool blocks = false;
 
@@ -92,7 +101,8 @@ static bool stops(const struct sim_host *from, const struct sim_host *to, bool i
 
         if (from_group == 0 || to_group == 0 || from_group == to_group)
             continue;
-        if ((at->one_way && from_group != 1) || (at->is_firewall && !is_connect))
+        if ((at->one_way && from_group != 1) || (at->is_firewall && !is_connect) ||
+            (at->mtu_bytes != 0 && bytes <= at->mtu_bytes))
             continue;
         at->hits++;
         blocks = true;
@@ -102,15 +112,20 @@ static bool stops(const struct sim_host *from, const struct sim_host *to, bool i
 
 bool sim_partition_looks(const struct sim_host *from, const struct sim_host *to)
 {
-    return stops(from, to, false);
+    return stops(from, to, false, 0);
 }
 
 bool sim_partition_blocks_connects(const struct sim_host *from, const struct sim_host *to)
 {
-    return stops(from, to, true);
+    return stops(from, to, true, 0);
 }
 
 bool sim_partition_blocks(const struct sim_host *from, const struct sim_host *to)
 {
     return sim_blocked(from, to);
+}
+
+bool sim_partition_blocks_frame(const struct sim_host *from, const struct sim_host *to, size_t bytes)
+{
+    return stops(from, to, false, bytes);
 }

@@ -36,6 +36,10 @@ sim_partition_id sim_partition_cut(struct sim_world *world, const struct sim_gro
 sim_partition_id sim_partition_firewall(struct sim_world *world, const struct sim_group *groups, size_t group_count,
                                         bool one_way);
 
+/* The same, but stops only a frame of more than `mtu_bytes`, and with it the rest of its stream. 0: all messages. */
+sim_partition_id sim_partition_narrow(struct sim_world *world, const struct sim_group *groups, size_t group_count,
+                                      bool one_way, size_t mtu_bytes);
+
 /* Ends one partition. Waiting streams go on after a delay for retransmission. Returns false when it is not in force. */
 bool sim_partition_heal(struct sim_world *world, sim_partition_id id);
 
@@ -49,5 +53,8 @@ bool sim_partition_blocks(const struct sim_host *from, const struct sim_host *to
 
 /* Whether a partition or firewall keeps `from` from opening a connection to `to` now. */
 bool sim_partition_blocks_connects(const struct sim_host *from, const struct sim_host *to);
+
+/* Whether a partition stops a frame of this size on an open connection now. */
+bool sim_partition_blocks_frame(const struct sim_host *from, const struct sim_host *to, size_t bytes);
 
 #endif

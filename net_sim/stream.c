@@ -2,6 +2,7 @@
  * stream.c - streams as machines see them: the calls of the env, and the delivery of bytes. Bytes may arrive late, in
  * pieces or not at all, but always unchanged and in order.
  */
+#include "net_sim/partition.h"
 #include "net_sim/port.h"
 #include "net_sim/stream_internal.h"
 
@@ -129,7 +130,7 @@ static bool arrival_possible(struct sim_endpoint *from, size_t *ret_limit)
             from->credit_bytes = SIM_STREAM_WINDOW_BYTES;
         return true;
     }
-    if (sim_blocked(from->host, to)) {
+    if (sim_partition_blocks_frame(from->host, to, sim_segment_bytes(pipe->flight))) {
         sim_pipe_stall(from);
         return false;
     }

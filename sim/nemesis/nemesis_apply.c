@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "net_sim/clock_sim.h"
 #include "net_sim/partition.h"
+#include "sim/nemesis/damage.h"
 #include "sim/replicas/forged.h"
 #include "sim/world/block_image.h"
 #include "sim/world/listen.h"
@@ -345,8 +346,12 @@ static void partition(struct sim_injection *injection)
         cuts = cuts || (g > 0 && groups->groups[g].count > 0 && groups->groups[0].count > 0);
     }
     if (cuts) {
-        injection->partition = (fault->firewall ? sim_partition_firewall : sim_partition_cut)(
-            run_of(injection)->world, groups->groups, fault->groups_count, fault->one_way);
+        struct sim_world *world = run_of(injection)->world;
+
+        injection->partition = fault->firewall
+                                   ? sim_partition_firewall(world, groups->groups, fault->groups_count, fault->one_way)
+                                   : sim_partition_narrow(world, groups->groups, fault->groups_count, fault->one_way,
+                                                          (size_t)fault->mtu_bytes);
         /* It takes effect when it stops a message. */
         sim_tell_fault(run_of(injection), injection->plan->index, fault, NULL, true);
     }
@@ -543,7 +548,8 @@ static void bit_rot(struct sim_injection *injection, uint32_t number, struct sim
     if (node->disk == NULL)
         return;
     const uint64_t count = (uint64_t)injection->fault->blocks;
-    const uint64_t changed = injection->fault->undetectable
+    const uint64_t changed = injection->fault->startup ? sim_damage_startup(node->disk, salt)
+                             : injection->fault->undetectable
                                  ? sim_forge(nemesis->run, node->disk, count, salt)
                                  : sim_disk_rot(node->disk, count, salt, node->role == DFS_ROLE_DATA ? is_block : NULL,
                                                 injection->fault->checksums ? checksums_follow : NULL, node->disk);

@@ -22,7 +22,7 @@ static bool fault_is_real(const struct sim_fault *fault)
     case SIM_FAULT_DROP:
         return true;
     case SIM_FAULT_PARTITION:
-        return !fault->firewall;
+        return !fault->firewall && fault->mtu_bytes == 0;
     default:
         return false;
     }

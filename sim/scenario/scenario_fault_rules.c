@@ -302,6 +302,11 @@ static enum dfs_status check_kind(struct dfs_key_reader *reader, const struct df
 
     if ((fault->one_way_seen || fault->firewall) && kind != SIM_FAULT_PARTITION)
         return belongs(reader, object, fault->one_way_seen ? "one_way" : "firewall", "a partition");
+    if (fault->mtu_bytes != 0 && (kind != SIM_FAULT_PARTITION || fault->firewall))
+        return belongs(reader, object, "mtu", "a partition without \"firewall\"");
+    if (fault->startup && (fault->checksums || fault->undetectable))
+        return dfs_key_refuse(reader, value, "\"startup\" cannot be combined with \"%s\", which applies to blocks",
+                              fault->checksums ? "checksums" : "undetectable");
     if ((fault->unsynced_seen || fault->streams_seen) && kind != SIM_FAULT_CRASH && kind != SIM_FAULT_START_ON)
         return belongs(reader, object, fault->unsynced_seen ? "unsynced" : "streams", "a crash or \"start_on\"");
     if (fault->nth > 0 && (fault->ppb_seen || fault->count > 0))

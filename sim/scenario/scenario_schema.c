@@ -104,6 +104,7 @@ static const struct {
      IF(HAS("config"), ANY_OF(HAS("restart") "," ALL_OF(HAS("for") "," ANY_OF(HAS("leave") "," HAS("crash")))))},
     {"fault", IF(HAS_NOT("partition"), HAS_NOT("one_way"))},
     {"fault", IF(HAS_NOT("partition"), HAS_NOT("firewall"))},
+    {"fault", IF(HAS_NOT("partition"), HAS_NOT("mtu"))},
     {"fault", IF(ALL_OF(HAS_NOT("crash") "," HAS_NOT("start_on")), ALL_OF(HAS_NOT("unsynced") "," HAS_NOT("streams")))},
     {"fault",
      IF(ANY_OF(START_ON("disk", "\"const\":\"late\"") "," START_ON("starts", "\"type\":\"integer\",\"minimum\":2")),

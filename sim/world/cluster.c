@@ -490,7 +490,8 @@ static void configure(struct sim_cluster *cluster)
     const struct dfs_others others = cluster->options.one_address ? none : others_of(cluster);
     const struct dfs_others auth_others = cluster->options.one_address ? none : auth_others_of(cluster);
 
-    cluster->auth.config.auth = (struct dfs_auth_config){.cluster = cluster->id, .fresh_store = true};
+    cluster->auth.config.auth =
+        (struct dfs_auth_config){.cluster = cluster->id, .fresh_store = true, .presence_ns = 7 * DFS_SECONDS};
     memcpy(cluster->auth.config.auth.issuer, cluster->issuer, sizeof cluster->issuer);
     dfs_setup_auth(settings, &cluster->auth.config.auth);
     sim_bounds_auth(bounds, &cluster->auth.config.auth.bounds);
