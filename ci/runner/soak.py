@@ -111,6 +111,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                        [dataclasses.replace(test, command=f"{test.command} --seconds {seconds} --seed {now}")
                         for tree in ("tsan", "asan") for test in suite.real("io_threads", tree, f"soak/{tree}/")]),
         "coverage": ("the thresholds of line and branch coverage", one("coverage", "coverage/report", (), ("gcovr",))),
+        "rehearsal": ("--check-config agrees with a start for each damaged file of a host",
+                      real("rehearsal", "rehearsal.py --full")),
         "everyday": ("ordinary work with the recommended settings at its real size, and the cost of each step",
                      real("everyday", "everyday_work.py --full")),
         "failback": ("50,000 files are imported, mirrored, changed on the second site, and moved back",

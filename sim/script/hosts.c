@@ -163,16 +163,40 @@ static void show_map(struct sim_script *script, struct sim_host *host, const str
     script_put(script->result, "leader", leader != NULL ? sim_host_name(leader) : "");
 }
 
-/* cut HOST...: a partition between this host and those. */
-static void cut(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+static void separate(struct sim_script *script, struct sim_host *host, const struct script_words *words,
+                     sim_partition_id (*how)(struct sim_world *, const struct sim_group *, size_t, bool))
 {
     for (size_t i = 0; i < words->count; i++) {
         struct sim_host *other = script_host(script, words->at[i]);
         const struct sim_group groups[] = {{.hosts = &host, .count = 1}, {.hosts = &other, .count = 1}};
 
         if (other != NULL && other != host)
-            (void)sim_partition_cut(script->run->world, groups, 2, false);
+            (void)how(script->run->world, groups, 2, false);
     }
+}
+
+/* cut HOST...: a partition between this host and those. */
+static void cut(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    separate(script, host, words, sim_partition_cut);
+}
+
+/* firewall HOST...: the same for new connections only. */
+static void firewall(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    separate(script, host, words, sim_partition_firewall);
+}
+
+static sim_partition_id stop_large_frames(struct sim_world *world, const struct sim_group *groups, size_t count,
+                                          bool one_way)
+{
+    return sim_partition_narrow(world, groups, count, one_way, 1400);
+}
+
+/* narrow HOST...: the same for frames of more than one packet. */
+static void narrow(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    separate(script, host, words, stop_large_frames);
 }
 
 /* reset HOST -> count: breaks the connections between the two. */
@@ -409,6 +433,8 @@ const struct script_action script_host_actions[] = {
     {"relocate", 0, SCRIPT_NODE, relocate},
     {"map", 0, SCRIPT_NODE, show_map},
     {"cut", 1, SCRIPT_ANY, cut},
+    {"firewall", 1, SCRIPT_ANY, firewall},
+    {"narrow", 1, SCRIPT_ANY, narrow},
     {"reset", 1, SCRIPT_NODE, reset},
     {"heal", 0, SCRIPT_ANY, heal},
     {"state", 0, SCRIPT_NODE, state},

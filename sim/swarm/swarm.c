@@ -6,6 +6,7 @@
 #include "sim/scenario/scenario_write.h"
 #include "sim/swarm/swarm_control.h"
 #include "sim/swarm/swarm_features.h"
+#include "sim/swarm/swarm_latent.h"
 #include "sim/swarm/swarm_operations.h"
 #include "sim/swarm/swarm_pages.h"
 #include "sim/swarm/swarm_partial.h"
@@ -351,7 +352,7 @@ static void broad(struct swarm *swarm)
     sim_swarm_async(swarm);
     if (swarm->beyond)
         sim_swarm_faults_beyond(swarm);
-    else if (!sim_swarm_forged(swarm) && !sim_swarm_partial(swarm))
+    else if (!sim_swarm_forged(swarm) && !sim_swarm_partial(swarm) && !sim_swarm_latent(swarm))
         sim_swarm_faults(swarm);
     keep_quorums_alive(swarm);
     unlike_hosts(swarm);

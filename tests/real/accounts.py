@@ -219,12 +219,15 @@ def test_corrupt_files_are_written_again():
 
 def test_missing_keys_are_reported():
     with Cluster(data=3) as cluster:
-        cluster.set("auth", "ca_key", write(cluster, "authority.key", "a key"))
-        for path in (cluster.file("authority.key"), *(cluster.daemons_file(name, "key") for name in ("auth", "meta"))):
-            os.rename(path, cluster.file("away"))
-            wait_until(lambda: "KEY_MISSING" in cluster.checks(), 30, f"the status misses {path}")
-            os.rename(cluster.file("away"), path)
-            wait_until(lambda: "KEY_MISSING" not in cluster.checks(), 30, "the status finds it again")
+        keys = {name: cluster.daemons_file(name, "key") for name in ("auth", "meta")}
+        for name, path in keys.items():
+            os.rename(path, cluster.file(name + ".away"))
+            os.kill(cluster.pid(name), signal.SIGHUP)
+        wait_until(lambda: cluster.dfs("status")[1].count(b"cannot restart") == 2, 30, "the status misses both keys")
+        expect("KEY_MISSING" in cluster.checks(), "the check has its released name")
+        for name, path in keys.items():
+            os.rename(cluster.file(name + ".away"), path)
+        wait_until(lambda: "KEY_MISSING" not in cluster.checks(), 30, "the status finds them again")
 
 
 def test_reload():

@@ -1,0 +1,203 @@
+#!/usr/bin/env python3
+"""Daemons rehearse their restart: --check-config agrees with a real start, and the status reports what it finds.
+
+With --full, every file of a control host with a data server is damaged in every way, and so is etcd's log.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import time
+import urllib.request
+from collections.abc import Callable, Iterator
+
+import harness
+import ports
+from control import Host, Site
+from etcd_rig import is_installed
+from harness import expect, program, run, wait_until
+
+COVERS = ["apps/common/daemon/re*", "apps/common/daemon/daemon.c", "apps/common/os/owner.*"]
+
+USER = 4242
+DAMAGE: dict[str, Callable[[pathlib.Path], object]] = {
+    "deleted": pathlib.Path.unlink,
+    "emptied": lambda path: path.write_bytes(b""),
+    "garbled": lambda path: path.write_bytes(path.read_bytes().swapcase()[::-1]),
+    "owned by root": lambda path: (os.chown(path, 0, 0), path.chmod(0o600)),
+}
+
+
+def command(host: Host, name: str) -> list[str]:
+    if name == "control":
+        return [program("dfs-control"), "--config-dir", str(host.etc)]
+    return [program(f"dfs-{name}"), "--config", str(host.etc / f"{name}.json")]
+
+
+def add_data_server(site: Site, host: Host) -> None:
+    (host.top / "disk").mkdir()
+    host.good("node", "join", site.first.address, "--token", site.made["token"], "--disk", host.top / "disk",
+              "--name", "data", "--port", ports.reserve()[10])
+
+
+def fetch(address: str, path: str) -> str:
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with contextlib.suppress(OSError), opener.open(f"http://{address}{path}", timeout=20) as reply:
+        return str(reply.read().decode())
+    return ""
+
+
+def problems(site: Site) -> str:
+    out = run(program("dfs"), "status", "--profile", site.top / "profile.json")[1].decode()
+    expect(out, "the status is available")
+    time.sleep(0.5)
+    return " ".join(out.split())
+
+
+def expect_named(site: Site, *texts: str) -> None:
+    for text in texts:
+        wait_until(lambda: text in problems(site), 60, f"the status has {text!r}")
+
+
+def expect_cured(site: Site) -> None:
+    wait_until(lambda: not {"CANNOT_RESTART", "KEY_MISSING"} & set(problems(site).split()), 60, "the checks end")
+
+
+def give_away(host: Host) -> None:
+    if os.geteuid() != 0:
+        raise harness.Skipped("changing owners needs root")
+    try:
+        subprocess.run([program("dfs-auth"), "--version"], user=USER, capture_output=True, check=True)
+    except OSError as error:
+        raise harness.Skipped("another user cannot run the programs") from error
+    for path in (host.top, *host.top.rglob("*")):
+        os.chown(path, USER, USER)
+
+
+@contextlib.contextmanager
+def restoring(directory: pathlib.Path) -> Iterator[None]:
+    saved = {path: (path.read_bytes(), path.stat()) for path in directory.rglob("*") if path.is_file()}
+    yield
+    for path, (content, facts) in saved.items():
+        path.write_bytes(content)
+        os.chown(path, facts.st_uid, facts.st_gid)
+        path.chmod(facts.st_mode)
+
+
+def starts(words: list[str], serves: Callable[[], bool], seconds: float) -> bool:
+    with subprocess.Popen(words, user=USER, group=USER, extra_groups=[], stderr=subprocess.DEVNULL) as process:
+        try:
+            end = time.monotonic() + seconds
+            while process.poll() is None and time.monotonic() < end:
+                time.sleep(0.1)
+                if serves():
+                    return True
+            return False
+        finally:
+            process.terminate()
+
+
+def disagreements(site: Site, host: Host, name: str, files: list[pathlib.Path]) -> Iterator[str]:
+    http = host.config(name)["http"] if name != "control" else ""
+
+    def serves() -> bool:
+        if name == "control":
+            return host.ask_etcd("maintenance/status", {}, by=site.first) is not None
+        return harness.http_status(http, "/readyz") == 200 or "\ndfs_meta_standby 1" in fetch(http, "/metrics")
+
+    expect(run(*command(host, name), "--check-config")[0] == 0 and starts(command(host, name), serves, 300),
+           f"dfs-{name} starts with intact files")
+    for path in files:
+        for how, damage in DAMAGE.items():
+            with restoring(host.etc):
+                damage(path)
+                code, _, err = run(*command(host, name), "--check-config")
+                # The agent retries instead of exiting.
+                if starts(command(host, name), serves, 60 if code == 0 else 5) != (code == 0):
+                    yield f"dfs-{name}, {path.name} {how}: a start contradicts exit code {code} {err.decode().strip()}"
+
+
+def test_check_agrees_with_start() -> None:
+    with Site() as site:
+        host = site.first
+        give_away(host)
+        wrong = list(disagreements(site, host, "auth", [host.etc / "auth.json", host.etc / "auth.key"]))
+        expect(not wrong, "\n".join(wrong))
+
+
+def test_status_names_the_obstacles() -> None:
+    with Site() as site:
+        host = site.start()
+        add_data_server(site, host)
+        host.start("data")
+        expect_named(site, "1 ACTIVE")
+        with restoring(host.etc):
+            (host.etc / "ca.key").write_bytes(b"")
+            (host.etc / "root.secret").write_text("ab" * 32)
+            (host.etc / "data.json").write_text(json.dumps(host.config("data") | {"tpyo": 1}))
+            for process in host.processes.values():
+                process.send_signal(signal.SIGHUP)
+            expect_named(site, "KEY_MISSING", "ca.key: no private key", "root.secret differs", "tpyo")
+            page = fetch(host.config("meta")["http"], "/status.json")
+            expect("CANNOT_RESTART" in page and "tpyo" not in page and "root.secret" not in page, f"public: {page}")
+        expect_cured(site)
+
+
+def test_unresolvable_name_beside_another() -> None:
+    with Site() as site:
+        host = site.first
+        for servers, wanted in ((f"nowhere.invalid:1, {host.address}", 0), ("nowhere.invalid:1", 2)):
+            host.configure("meta", auth=servers)
+            code, _, err = run(*command(host, "meta"), "--check-config")
+            expect(code == wanted and b"nowhere.invalid" in err, f"{servers}: exit {code}: {err.decode()}")
+
+
+def flip_etcd_log(host: Host) -> None:
+    with open(max(host.top.rglob("*.wal")), "r+b") as log:
+        os.pwrite(log.fileno(), bytes(byte ^ 1 for byte in os.pread(log.fileno(), 16, 1000)), 1000)
+
+
+def agents_report(site: Site, host: Host, witness: Host) -> None:
+    end = time.monotonic() + 40
+    while time.monotonic() < end:
+        expect("CANNOT_RESTART" not in (said := problems(site)), f"a false alarm: {said}")
+        time.sleep(1)
+    with restoring(witness.etc):
+        flip_etcd_log(host)
+        (witness.etc / "control/etcd-ca.pem").unlink()
+        expect_named(site, "etcd cannot restart: its log file", "the witness w: dfs-control cannot restart")
+        flip_etcd_log(host)
+    expect_cured(site)
+
+
+def full(names: list[str]) -> int:
+    with Site() as site:
+        first = site.start()
+        host, witness = site.host("h2").join(first), site.host("w").join(first, "--witness")
+        first.wait_for_voters(3)
+        add_data_server(site, host)
+        agents_report(site, host, witness)
+        host.kill()
+        give_away(host)
+        files = sorted(path for path in host.etc.rglob("*") if path.is_file())
+        wrong = 0
+        for name in names:
+            print(f"dfs-{name}: {len(files) * len(DAMAGE)} cases", flush=True)
+            for line in disagreements(site, host, name, files):
+                print(line, flush=True)
+                wrong += 1
+    return int(wrong > 0)
+
+
+if __name__ == "__main__":
+    if sys.argv[1:2] != ["--full"]:
+        sys.exit(harness.main(sys.modules[__name__]))
+    harness.end_in_order()
+    sys.exit(full(sys.argv[2:] or ["data", "auth", "meta", "control"]) if is_installed() and os.geteuid() == 0
+             else harness.SKIPPED)
