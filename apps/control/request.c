@@ -130,9 +130,11 @@ static const char *trouble_of(const struct request *request, const struct contro
 {
     const struct control_host *host = &request->hosts.at[index];
     const struct control_member *member = &members->at[index];
+    const bool is_own = index == control_find_node(&request->hosts, &request->local->node);
 
+    /* A member that has started without a majority answers no request. */
     if (control_is(host, CONTROL_HOST_VOTER) && !member->is_healthy)
-        return member->size_bytes > 0 ? "no majority" : "down";
+        return member->size_bytes > 0 || (is_own && !members->is_known) ? "no majority" : "down";
     if (host->member != 0 && (!member->is_healthy || !etcd_admin_keeps_up(request->local, host, members)))
         return "not ready";
     if (!control_serves(host))
