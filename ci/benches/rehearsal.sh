@@ -1,0 +1,3 @@
+#!/usr/bin/env bash
+# What the rehearsals of a restart cost an idle cluster with a million files. Fails if a goal is missed.
+DFS_BIN=$BUILD_RELEASE/bin PYTHONPATH=tests/real exec python3 ci/benches/rehearsal_cost.py "$@"
