@@ -6,6 +6,7 @@
 #include "core/conf/text.h"
 
 #include <dirent.h>
+#include <stdint.h>
 
 /* As scandir: the log's files, oldest first. */
 int etcd_wal_list(const char *directory, struct dirent ***ret_names);

@@ -55,8 +55,8 @@ struct meta_boot {
     uint64_t needed; /* the batch up to which that checkpoint must be replayed */
 
     struct meta_scan scan;
-    struct meta_extent extent; /* of the segment that is being read */
-    struct dfs_list carry;     /* of scan.attested+1 .. scan.expected-1 */
+    struct meta_stored_file extent; /* of the segment that is being read */
+    struct dfs_list carry;          /* of scan.attested+1 .. scan.expected-1 */
     struct dfs_arena arena;
     uint64_t bytes;      /* of journal read */
     enum dfs_role owner; /* whose files the directory has */
@@ -686,7 +686,7 @@ static void segment_next(struct dfs_meta *meta)
 {
     struct meta_boot *boot = meta->boot;
 
-    boot->extent = (struct meta_extent){0};
+    boot->extent = (struct meta_stored_file){0};
     boot->offset = 0;
     if (boot->at < boot->segments_count)
         read_segment(meta, DFS_FRAME_BULK_BYTES_MAX);

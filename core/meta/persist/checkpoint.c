@@ -241,7 +241,7 @@ static void checkpoint_begin(struct dfs_meta *meta)
 
     if (!meta_journal_is_shared(meta->journal))
         meta_reread_add_segment(meta, &meta->presence->reread,
-                                (struct meta_extent){left->number, left->offset, left->offset});
+                                (struct meta_stored_file){left->number, left->offset, left->offset});
     checkpoint->batch = meta_journal_switch(meta->journal);
     checkpoint->segment = meta->journal->segment.number;
     if (meta_journal_is_shared(meta->journal))

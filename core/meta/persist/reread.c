@@ -11,7 +11,7 @@ void meta_reread_close(struct meta_reread *reread)
     dfs_free(reread->closed);
 }
 
-void meta_reread_add_segment(const struct dfs_meta *meta, struct meta_reread *reread, struct meta_extent segment)
+void meta_reread_add_segment(const struct dfs_meta *meta, struct meta_reread *reread, struct meta_stored_file segment)
 {
     size_t kept = 0;
 
@@ -24,20 +24,21 @@ void meta_reread_add_segment(const struct dfs_meta *meta, struct meta_reread *re
     reread->closed_count = kept + 1;
 }
 
-static struct meta_extent extent_of(const struct dfs_meta *meta, const struct meta_reread *reread, uint64_t segment)
+static struct meta_stored_file extent_of(const struct dfs_meta *meta, const struct meta_reread *reread,
+                                         uint64_t segment)
 {
     const uint64_t synced = meta_journal_synced_bytes(meta->journal);
 
     if (segment == meta->journal->segment.number)
-        return (struct meta_extent){segment, synced, synced};
+        return (struct meta_stored_file){segment, synced, synced};
     for (size_t i = 0; i < reread->closed_count && segment >= meta->checkpoint->newest_segment; i++) {
         if (reread->closed[i].number == segment)
             return reread->closed[i];
     }
-    return (struct meta_extent){.number = segment};
+    return (struct meta_stored_file){.number = segment};
 }
 
-static void begin_file(struct meta_reread *reread, struct meta_extent file, bool is_checkpoint)
+static void begin_file(struct meta_reread *reread, struct meta_stored_file file, bool is_checkpoint)
 {
     reread->file = file;
     reread->is_in_checkpoint = is_checkpoint;
@@ -66,8 +67,8 @@ static bool begin_pass(const struct dfs_meta *meta, struct meta_reread *reread)
     reread->pass_bytes = 0;
     if (checkpoint->newest == 0)
         return begin_segment_after(meta, reread, 0);
-    begin_file(reread, (struct meta_extent){checkpoint->newest, checkpoint->newest_bytes, checkpoint->newest_bytes},
-               true);
+    begin_file(reread,
+               (struct meta_stored_file){checkpoint->newest, checkpoint->newest_bytes, checkpoint->newest_bytes}, true);
     return true;
 }
 

@@ -9,7 +9,7 @@
 #include "core/meta/server/server.h"
 
 /* The part of a file that holds state. A segment of an earlier start may have torn batches between the valid ones. */
-struct meta_extent {
+struct meta_stored_file {
     uint64_t number;
     uint64_t end;
     uint64_t valid_bytes;
@@ -17,14 +17,14 @@ struct meta_extent {
 
 /* Begins as zeros. */
 struct meta_reread {
-    struct meta_extent *closed; /* segments that are no longer written */
+    struct meta_stored_file *closed; /* segments that are no longer written */
     size_t closed_count;
 
     uint64_t checkpoint; /* the newest when this pass began */
     uint64_t pass_bytes; /* read so far */
     bool is_in_pass;
     bool is_in_checkpoint;
-    struct meta_extent file;
+    struct meta_stored_file file;
     char name[DFS_FILE_NAME_BYTES_MAX];
     uint64_t offset;
     uint64_t skipped_bytes; /* before `offset`, outside valid batches */
@@ -43,7 +43,7 @@ enum meta_reread_verdict {
 void meta_reread_close(struct meta_reread *reread);
 
 /* A segment was replayed, or the journal has left it. */
-void meta_reread_add_segment(const struct dfs_meta *meta, struct meta_reread *reread, struct meta_extent segment);
+void meta_reread_add_segment(const struct dfs_meta *meta, struct meta_reread *reread, struct meta_stored_file segment);
 
 /* Starts the next read, while no checkpoint runs. false: there are no files. */
 bool meta_reread_submit(struct dfs_meta *meta, struct meta_reread *reread);
