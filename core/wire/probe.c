@@ -62,6 +62,7 @@ static void finish(struct dfs_probe *probe, enum dfs_status status, dfs_time_ns 
     dfs_reach_note(&probe->reach, status, now);
     if (dfs_reach_is_broken(&probe->reach))
         probe->reported.kind = DFS_OBSTACLE_NONE;
+    probe->has_echoed = probe->has_sent && status == DFS_OK;
     probe->has_sent = false;
     probe->due =
         now + (probe->reach.failures > 0 || probe->reported.kind != DFS_OBSTACLE_NONE ? DFS_PROBE_RETRY_NS : EVERY_NS);
@@ -96,7 +97,7 @@ static void on_open(struct dfs_probe *probe, dfs_time_ns now)
 {
     if (!probe->target.echoes)
         finish(probe, DFS_OK, now);
-    else if (probe->target.role == DFS_ROLE_AUTH)
+    else if (probe->target.role == DFS_ROLE_AUTH && !probe->has_echoed)
         dfs_link_send(&probe->link, 0, DFS_MSG_KEYS_GET, &(struct dfs_m_keys_get){.reserved = DFS_WANTS_ECHO});
     else
         send_large(probe);

@@ -49,6 +49,7 @@ struct dfs_probe {
     struct dfs_link link;
     dfs_time_ns due; /* of the next attempt, or the timeout of this one */
     bool has_sent;   /* the large ECHO */
+    bool has_echoed; /* in the last attempt, so an auth server need not be asked */
     struct dfs_reach reach;
     struct dfs_obstacle reported; /* by the auth server that is the target */
 };

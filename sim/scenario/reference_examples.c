@@ -92,7 +92,7 @@ const struct sim_example sim_examples[] = {
     {"faults", "{\"at\": \"5s\", \"leave\": \"d3\", \"for\": \"1m\"}"},
     {"faults", "{\"at\": \"5s\", \"partition\": [[\"meta\", \"d1\"], \"rest\"], \"one_way\": true, \"for\": \"10s\"}"},
     {"faults", "{\"at\": \"5s\", \"partition\": [\"d1\", \"rest\"], \"firewall\": true, \"for\": \"10s\"}"},
-    {"faults", "{\"at\": \"5s\", \"partition\": [\"d1\", \"rest\"], \"mtu\": 1400, \"for\": \"10s\"}"},
+    {"faults", "{\"at\": \"5s\", \"partition\": [\"d1\", \"rest\"], \"mtu\": \"1400B\", \"for\": \"10s\"}"},
     {"faults",
      "{\"at\": \"5s\", \"link\": {\"from\": \"d1\", \"to\": \"meta\", \"latency\": \"300ms\", \"loss\": 0.1}, \"for\": \"20s\"}"},
     {"faults",

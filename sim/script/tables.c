@@ -195,7 +195,7 @@ static const struct dfs_layout meta_config =
            NUM(journal_move), NUM(force), NUM(seals), NUM(has_clear_bulk), NUM(conns_max), NUM(data_secrets_count),
            NUM(data_secrets[0].number), KEY(data_secrets[0].key), NUM(data_secrets[1].number), KEY(data_secrets[1].key),
            NUM(lost_secrets_count), NUM(lost_secrets[0].number), NUM(initial_features), NUM(bounds.page_items),
-           NUM(bounds.fragments), NUM(bounds.fsck_blocks));
+           NUM(bounds.fragments), NUM(bounds.fsck_blocks), CHARS(name));
 #undef TYPE
 #define TYPE struct dfs_data_secret
 static const struct dfs_layout data_secret = LAYOUT(NUM(number), KEY(key));
