@@ -350,9 +350,13 @@ static void broad(struct swarm *swarm)
         admin->lifecycle_acls = 0;
     workload(swarm);
     sim_swarm_async(swarm);
+    if (sim_swarm_latent(swarm)) {
+        unlike_hosts(swarm);
+        return;
+    }
     if (swarm->beyond)
         sim_swarm_faults_beyond(swarm);
-    else if (!sim_swarm_forged(swarm) && !sim_swarm_partial(swarm) && !sim_swarm_latent(swarm))
+    else if (!sim_swarm_forged(swarm) && !sim_swarm_partial(swarm) && !sim_swarm_obstructed(swarm))
         sim_swarm_faults(swarm);
     keep_quorums_alive(swarm);
     unlike_hosts(swarm);

@@ -1,11 +1,12 @@
 #include "sim/swarm/swarm_latent.h"
 
 #define LATENT_PERCENT 10
-#define DURATION_NS S(100)
-#define MTU_BYTES 1400
+#define PASSING_PERCENT 4
+#define DURATION_NS S(70)
+#define MTU_BYTES 576
 
 /* Numbers within DRAW_PARTIAL. */
-enum { WANTED = 100, KIND, AT, DATA, META, WHOM, DIRECTION };
+enum { WANTED = 100, PASSING, KIND, AT, DATA, META, WHOM, DIRECTION };
 
 enum latent { METADATA_FILES, ACCOUNTS, MARKER, NEW_CONNECTIONS, LARGE_FRAMES };
 
@@ -27,9 +28,9 @@ static void damage(struct swarm *swarm, enum latent latent, int64_t at_ns)
         sim_host_refs_add(&fault->hosts, SIM_HOST_DATA, pick(swarm, DATA, swarm->data));
 }
 
-static void obstruct(struct swarm *swarm, enum latent latent, int64_t at_ns)
+static void obstruct(struct swarm *swarm, enum latent latent, int64_t at_ns, int64_t for_ns)
 {
-    struct sim_fault *fault = sim_swarm_fault(swarm, SIM_FAULT_PARTITION, at_ns, DURATION_NS - S(2) - at_ns);
+    struct sim_fault *fault = sim_swarm_fault(swarm, SIM_FAULT_PARTITION, at_ns, for_ns);
     const uint32_t metadata_side = latent == LARGE_FRAMES && chance(swarm, DRAW_PARTIAL, DIRECTION, 30) ? 0 : 1;
 
     fault->groups_count = 2;
@@ -49,13 +50,28 @@ bool sim_swarm_latent(struct swarm *swarm)
                                         NEW_CONNECTIONS, NEW_CONNECTIONS, LARGE_FRAMES, LARGE_FRAMES};
     struct sim_scenario *scenario = swarm->scenario;
     const enum latent latent = kinds[pick(swarm, KIND, COUNT_OF(kinds))];
+
+    if (swarm->beyond || !chance(swarm, DRAW_PARTIAL, WANTED, LATENT_PERCENT))
+        return false;
+    scenario->cluster.metadata = swarm->metadata;
+    scenario->admin.commands = scenario->admin.quotas = scenario->admin.lifecycle = scenario->admin.lifecycle_acls = 0;
+    if (latent < NEW_CONNECTIONS)
+        damage(swarm, latent, between(swarm, DRAW_PARTIAL, AT, 10, 19) * (scenario->duration_ns / 20));
+    else
+        obstruct(swarm, latent, scenario->duration_ns - MS(1), 0);
+    return true;
+}
+
+bool sim_swarm_obstructed(struct swarm *swarm)
+{
+    struct sim_scenario *scenario = swarm->scenario;
     const int64_t at_ns = MS(between(swarm, DRAW_PARTIAL, AT, 3000, 15000));
 
-    if (!chance(swarm, DRAW_PARTIAL, WANTED, LATENT_PERCENT))
+    if (!chance(swarm, DRAW_PARTIAL, PASSING, PASSING_PERCENT))
         return false;
     scenario->duration_ns = scenario->works[0].to_ns = DURATION_NS;
-    scenario->works[0].rate_millionths /= 5;
+    scenario->works[0].rate_millionths /= 3;
     sim_swarm_occupy(swarm, pick(swarm, DATA, swarm->data), at_ns, DURATION_NS);
-    (latent < NEW_CONNECTIONS ? damage : obstruct)(swarm, latent, at_ns);
+    obstruct(swarm, pick(swarm, KIND, 2) == 0 ? NEW_CONNECTIONS : LARGE_FRAMES, at_ns, DURATION_NS - S(2) - at_ns);
     return true;
 }
