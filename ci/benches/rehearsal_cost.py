@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""The CPU time of idle daemons, which bounds the cost of their rehearsals, and the duration of a pass over the store.
+"""What the rehearsals cost idle daemons, and the duration of a pass over the stored metadata.
 
-Goals: under 1% of a core for each daemon, children included, and a pass within an hour. etcd itself is not counted.
+Goals: under 1% of a core for each daemon, children included, and a pass within an hour. With one control host, all CPU
+time counts. With three, the daemons also keep polling etcd, so that of an empty cluster without rehearsals, which runs
+at the same time, is subtracted.
 """
 
 from __future__ import annotations
@@ -11,6 +13,7 @@ import json
 import os
 import pathlib
 import re
+import subprocess
 import sys
 import time
 
@@ -32,16 +35,20 @@ def cpu_seconds(pid: int) -> tuple[float, float]:
     return sum(ticks[:2]) / os.sysconf("SC_CLK_TCK"), sum(ticks[2:]) / os.sysconf("SC_CLK_TCK")
 
 
-def measure_idle(site: Site, seconds: int) -> bool:
-    pids = {f"{host.name} dfs-{role}": each.pid for host in site.all for role, each in host.processes.items()}
-    before = {name: cpu_seconds(pid) for name, pid in pids.items()}
+def daemons(site: Site) -> dict[str, int]:
+    return {f"{host.name} dfs-{role}": each.pid for host in site.all for role, each in host.processes.items()}
+
+
+def measure_idle(site: Site, seconds: int, baseline: dict[str, int]) -> bool:
+    before = {pid: cpu_seconds(pid) for pid in (*daemons(site).values(), *baseline.values())}
     time.sleep(seconds)
+    used = {pid: [100 * (now - then) / seconds for now, then in zip(cpu_seconds(pid), before[pid])] for pid in before}
     worst = 0.0
-    for name, pid in pids.items():
-        own, children = (100 * (now - then) / seconds for now, then in zip(cpu_seconds(pid), before[name]))
-        worst = max(worst, own + children)
-        print(f"  {name:16} {own + children:.2f}% of a core, of which children {children:.2f}%"
-              f"{'  MISSED' if own + children >= PERCENT_GOAL else ''}", flush=True)
+    for name, pid in daemons(site).items():
+        cost = sum(used[pid]) - (sum(used[baseline[name]]) if name in baseline else 0)
+        worst = max(worst, cost)
+        print(f"  {name:16} {cost:.2f}% of a core (children {used[pid][1]:.2f}%; with all other work "
+              f"{sum(used[pid]):.2f}%){'  MISSED' if cost >= PERCENT_GOAL else ''}", flush=True)
     expect("CANNOT_RESTART" not in (said := problems(site)), f"a false alarm: {said}")
     return worst < PERCENT_GOAL
 
@@ -79,13 +86,41 @@ def fill(site: Site, files: int) -> None:
         site.client("put", "-r", str(site.top / "tree"), f"tree{i}")
 
 
+def add_hosts(site: Site) -> None:
+    for name in "h2", "h3":
+        site.host(name).join(site.first)
+    site.first.wait_for_voters(3)
+
+
+def serve_as_baseline() -> None:
+    """Runs in another process, with other programs, until its input ends."""
+    with Site() as site:
+        site.start()
+        add_hosts(site)
+        print(json.dumps(daemons(site)), flush=True)
+        sys.stdin.read()
+
+
+def measure_beside(site: Site, seconds: int, programs: str) -> bool:
+    with subprocess.Popen([sys.executable, __file__, "-"], env=os.environ | {"DFS_BIN": programs},
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as other:
+        assert other.stdout is not None
+        baseline = json.loads(other.stdout.readline())
+        time.sleep(45)  # the standbys load the metadata
+        return measure_idle(site, seconds, baseline)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("baseline", help="the directory of programs that do not rehearse")
     parser.add_argument("--files", type=int, default=1_000_000)
     parser.add_argument("--seconds", type=int, default=120, help="of each measurement")
     options = parser.parse_args()
     expect(is_installed(), "etcd is not installed")
     harness.end_in_order()
+    if options.baseline == "-":
+        serve_as_baseline()
+        return 0
     with Site() as site:
         first = site.start()
         add_data_server(site, first)
@@ -97,13 +132,10 @@ def main() -> int:
         await_pass(first)
         print(f"{options.files:,} files: a pass and the pause after it take {await_pass(first):.0f} s")
         print("one control host:", flush=True)
-        met = measure_idle(site, options.seconds)
-        for name in "h2", "h3":
-            site.host(name).join(first)
-        first.wait_for_voters(3)
-        time.sleep(30)
+        met = measure_idle(site, options.seconds, {})
+        add_hosts(site)
         print("three control hosts:", flush=True)
-        met &= measure_idle(site, options.seconds)
+        met &= measure_beside(site, options.seconds, options.baseline)
     return 0 if met else 1
 
 

@@ -205,6 +205,17 @@ static void start_stopped(struct reboots *self)
     }
 }
 
+static bool has_inventory(const struct dfs_meta *leader, const struct sim_node *node)
+{
+    struct dfs_meta_node_view view;
+
+    for (size_t i = 0; leader != NULL && dfs_meta_node_at(leader, i, &view); i++) {
+        if (dfs_id_equal(&view.node, &node->id))
+            return view.state != DFS_NODE_JOINING && view.state != DFS_NODE_EVICTED;
+    }
+    return false;
+}
+
 /* By the server's own state, because the leader may not have missed it yet. */
 static bool works(const struct reboots *self, const struct sim_node *node)
 {
@@ -216,7 +227,7 @@ static bool works(const struct reboots *self, const struct sim_node *node)
         return dfs_meta_is_ready(machine) || ((const struct dfs_meta *)machine)->phase == META_FOLLOWING;
     if (node->role == DFS_ROLE_AUTH)
         return dfs_auth_serves(machine);
-    return sim_cluster_meta(self->run->cluster) != NULL && dfs_data_is_joined(machine);
+    return dfs_data_is_joined(machine) && has_inventory(sim_cluster_meta(self->run->cluster), node);
 }
 
 static void note_working(const struct reboots *self, struct sim_host_set *ret_set)
