@@ -16,6 +16,11 @@
 
 static struct timed_server server;
 
+static dfs_time_ns untimed_step(void *meta, const struct dfs_event *event)
+{
+    return dfs_meta_step(meta, event);
+}
+
 /* Limits the trash to this many versions, and returns whether the goal is met. */
 static bool shrink_to(uint64_t versions)
 {
@@ -50,10 +55,15 @@ int main(int argc, char **argv)
     timed_calibrate();
     timed_start(&server, DFS_FEATURES_DEFAULT | DFS_FEATURE_FORMAT_7);
     timed_charge(&server);
+    struct nodes_rig *n = &server.rig.c.n;
+    dfs_time_ns (*const timed_step)(void *, const struct dfs_event *) = n->f.step;
+
+    fake_attach(&n->f, n->meta, untimed_step); /* reading the clock would take most of the time */
     for (uint64_t i = 0; i < versions + paths; i++) {
         (void)snprintf(path, sizeof path, "top/d%u/f%u", (unsigned)(i % paths % 1000), (unsigned)(i % paths));
         timed_put(&server, path);
     }
+    fake_attach(&n->f, n->meta, timed_step);
     const bool is_met = shrink_to(versions - 1);
 
     return shrink_to(versions - paths) && is_met ? 0 : 1;

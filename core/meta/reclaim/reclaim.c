@@ -5,12 +5,16 @@
 #include "core/meta/reclaim/round.h"
 #include "core/meta/reclaim/settle.h"
 #include "core/meta/reclaim/thin.h"
+#include "core/meta/server/reply.h"
 #include "core/meta/sessions/session.h"
 
 #define POLL_NS (50 * DFS_MILLISECONDS)
 #define ROUTINE_NS (250 * DFS_MILLISECONDS)
 
-/* The pause after a round, for each unit of its survey's work, which takes about 100 ns. */
+/* One step frees all versions that a sync covers, so a slow journal must not collect more. */
+#define UNSYNCED_MAX 1024
+
+/* The pause after a round, for each unit of its survey's work, which takes up to 200 ns. */
 #define URGENT_PAUSE_NS 200
 #define ROUTINE_PAUSE_NS 2000
 #define FRUITLESS_PAUSE_NS 20000
@@ -81,7 +85,7 @@ dfs_time_ns meta_reclaim_step(struct dfs_meta *meta)
         poll_limits(meta);
     if (reclaim->round == NULL)
         return reclaim->is_asked || reclaim->is_settling ? reclaim->urgent_at : DFS_NEVER;
-    if (may_expire(meta))
+    if (may_expire(meta) && meta->answers->calls < UNSYNCED_MAX)
         meta_round_step(reclaim->round);
     else if (!meta_deletions_are_held(meta))
         return meta->now + POLL_NS;

@@ -40,8 +40,10 @@ struct meta_round *meta_round_new(struct dfs_meta *meta)
                                  .is_for_write = is_for_write};
     dfs_map_init(&round->limits, offsetof(struct meta_limit, key), sizeof(struct meta_limit_key), 0);
     dfs_map_init(&round->groups, offsetof(struct meta_group, key), sizeof(struct group_key), 0);
-    for (size_t i = 0; i < exceeded.count; i++)
+    for (size_t i = 0; i < exceeded.count; i++) {
         dfs_map_insert(&round->limits, &exceeded.at[i]);
+        round->kinds |= 1u << exceeded.at[i].key.kind;
+    }
     meta_ranks_init(&round->ranks, meta, ++meta->reclaim->rounds);
     round->stage = round->ranks.blocks != NULL ? META_ROUND_RANKING : META_ROUND_WEIGHING;
     return round;
@@ -180,7 +182,7 @@ static void count_under(struct meta_round *round, struct meta_limit_key key, con
                         enum meta_rank rank, enum action action)
 {
     const struct meta_namespace *ns = round->meta->ns;
-    struct meta_limit *limit = dfs_map_find(&round->limits, &key);
+    struct meta_limit *limit = (round->kinds >> key.kind & 1) != 0 ? dfs_map_find(&round->limits, &key) : NULL;
     const meta_total weight = limit != NULL && rank <= limit->ceiling ? weigh(round, limit, version, action).weight : 0;
 
     if (weight == 0)

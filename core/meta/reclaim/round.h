@@ -17,6 +17,7 @@ struct meta_round {
     struct dfs_meta *meta;
     struct meta_exceeded exceeded;
     struct dfs_map limits; /* those of `exceeded` */
+    uint32_t kinds;        /* a bit for each of their kinds */
     struct dfs_map groups;
     struct meta_ranks ranks;
     uint32_t *holders[META_LIMIT_DISKS + 1]; /* by kind and block: the slices of its candidates; NULL: none yet */
