@@ -14,10 +14,10 @@
 /* One step frees all versions that a sync covers, so a slow journal must not collect more. */
 #define UNSYNCED_MAX 1024
 
-/* The pause after a round, for each unit of its survey's work, which takes up to 200 ns. */
-#define URGENT_PAUSE_NS 200
-#define ROUTINE_PAUSE_NS 2000
-#define FRUITLESS_PAUSE_NS 20000
+/* The pause after a round, for each unit of its survey's work, which takes about 300 ns. */
+#define URGENT_PAUSE_NS 300
+#define ROUTINE_PAUSE_NS 3000
+#define FRUITLESS_PAUSE_NS 30000
 
 void meta_reclaim_close(struct dfs_meta *meta)
 {
