@@ -231,7 +231,7 @@ enum option {
 
 static const struct dfs_option option_list[] = {
     [OPTION_CONFIG] = {"config", 'c', "FILE", "the server's configuration file; default: " CONFIG_DEFAULT},
-    [OPTION_SCOPE] = {"scope", 0, "SCOPE", "add: the user's permissions, such as \"rw:/home/ann r:/shared\""},
+    [OPTION_SCOPE] = {"scope", 0, "SCOPE", "add, set: the user's permissions, such as \"rw:/home/ann r:/shared\""},
     [OPTION_PASSWORD_FILE] = {"password-file", 0, "FILE", "add, passwd: read the password from the first line of FILE"},
     [OPTION_EXPIRES] = {"expires", 0, "TIME", "add: the account expires after this time, such as 24h; default: never"},
     [OPTION_JSON] = {"json", 0, NULL, "list, access add: print JSON"},
@@ -285,6 +285,7 @@ static void help(void)
 {
     (void)printf("usage: dfs-auth user add NAME [--scope SCOPE] [--password-file FILE] [--expires TIME]\n"
                  "       dfs-auth user passwd NAME [--password-file FILE]\n"
+                 "       dfs-auth user set NAME --scope SCOPE    keeps the password, logins and access keys\n"
                  "       dfs-auth user remove NAME\n"
                  "       dfs-auth user logout NAME      revoke all logins; tokens stay valid until they expire\n"
                  "       dfs-auth user list [--json]\n"
@@ -302,7 +303,7 @@ static void help(void)
     (void)printf("\n"
                  "A scope is a list of MODE:PREFIX, where MODE combines r (read), w (write) and a (administer); "
                  "default: \"rw:/\".\n"
-                 "An S3 gateway is an account with the scope rw:/.s3 plus --scope; user passwd and user remove apply "
+                 "An S3 gateway is an account with the scope rw:/.s3 plus --scope; the user commands apply "
                  "to it.\n");
 }
 
@@ -317,7 +318,7 @@ static bool is_control_host(const char *config_file)
 
 struct noun {
     const char *name;
-    const char *verbs[5];
+    const char *verbs[6];
     size_t verbs_count;
     const char *expected;
 };
@@ -325,7 +326,7 @@ struct noun {
 static const struct noun *find_noun(const char *name)
 {
     static const struct noun nouns[] = {
-        {"user", {"add", "remove", "passwd", "logout", "list"}, 5, "add, remove, passwd, logout or list"},
+        {"user", {"add", "remove", "passwd", "set", "logout", "list"}, 6, "add, remove, passwd, set, logout or list"},
         {"key", {"rotate"}, 1, "rotate"},
         {"gateway", {"add", "list"}, 2, "add or list"},
         {"access", {"add", "remove", "list"}, 3, "add, remove or list"},
@@ -344,7 +345,8 @@ static int check_verb(const struct order *order, const struct noun *noun)
     for (size_t i = 0; i < noun->verbs_count; i++)
         if (strcmp(order->verb, noun->verbs[i]) == 0)
             return -1;
-    if (is_order(order, "gateway", "remove") || is_order(order, "gateway", "passwd"))
+    if (is_order(order, "gateway", "remove") || is_order(order, "gateway", "passwd") ||
+        is_order(order, "gateway", "set"))
         return bad_usage("a gateway is an account; run: dfs-auth user %s NAME", order->verb);
     if (strcmp(noun->name, "user") == 0)
         return bad_usage("user: unknown command \"%s\"%s", dfs_quote_text(order->verb).text,
@@ -358,11 +360,15 @@ static int check_options(const struct order *order)
     const bool adds_user = is_order(order, "user", "add");
     const bool adds_gateway = is_order(order, "gateway", "add");
     const bool adds_key = is_order(order, "access", "add");
+    const bool sets = is_order(order, "user", "set");
     const struct {
         bool is_broken;
         const char *text;
     } rules[] = {
-        {order->scope != NULL && !adds_user && !adds_gateway, "--scope applies only to user add and gateway add"},
+        {order->scope != NULL && !adds_user && !sets && !adds_gateway,
+         "--scope applies only to user add, user set and gateway add"},
+        {order->scope == NULL && sets, "missing option --scope SCOPE, which replaces the whole scope"},
+        {order->password_file != NULL && sets, "to change the password, run: dfs-auth user passwd NAME"},
         {order->life_ns != 0 && !adds_user, "--expires applies only to user add"},
         {order->now && strcmp(order->noun, "key") != 0, "--now applies only to key rotate"},
         {order->root != NULL && !adds_gateway, "--root applies only to gateway add"},
@@ -576,6 +582,9 @@ static int print_reply(const struct order *order, const char *text)
         if (strcmp(order->noun, PROMOTE) == 0)
             (void)printf("this auth server is now the primary; if the former primary returns, it will shut down as "
                          "soon as the two servers are in contact\n");
+        if (is_order(order, "user", "set") && !order->json)
+            (void)printf("the new scope applies to access keys within a minute, and to other clients when they renew "
+                         "their token or log in\n");
         if (order->generated != NULL)
             print_generated(order);
         else if (strcmp(order->verb, "list") == 0)
@@ -644,9 +653,9 @@ static enum dfs_status get_secret(struct order *order, char ret_secret[DFS_PASSW
     uint8_t random[DFS_ACCESS_RANDOM_BYTES];
 
     if (!is_order(order, "access", "add"))
-        return dfs_password_read(order->password_file, "new password: ", true, ret_secret, ret_why);
+        return dfs_password_read_new(order->password_file, "new password: ", true, ret_secret, ret_why);
     if (order->id != NULL)
-        return dfs_password_read(order->secret_file, "secret access key: ", false, ret_secret, ret_why);
+        return dfs_password_read_new(order->secret_file, "secret access key: ", false, ret_secret, ret_why);
     if (RAND_priv_bytes(random, sizeof random) != 1) {
         dfs_why_set(ret_why, "cannot generate a key: no random numbers are available");
         return DFS_INTERNAL;

@@ -79,6 +79,17 @@ bool dfs_access_scope(const struct dfs_account *account, const char *root, char 
 
 /* Gateways --------------------------------------------------------------------------------------------------------- */
 
+static enum dfs_status with_uploads(const char *extra, char ret_scope[DFS_SCOPE_BYTES_MAX + 1], const char **ret_words)
+{
+    if (extra != NULL && !dfs_scope_is_valid(extra, ret_words))
+        return DFS_BAD_REQUEST;
+    (void)snprintf(ret_scope, DFS_SCOPE_BYTES_MAX + 1, "rw:" DFS_GATEWAY_DIRECTORY);
+    if (extra != NULL && !append(ret_scope, "", extra, strlen(extra)))
+        return fail(DFS_BAD_REQUEST, "together with rw:" DFS_GATEWAY_DIRECTORY ", the scope is longer than 1024 bytes",
+                    ret_words);
+    return DFS_OK;
+}
+
 enum dfs_status dfs_gateway_scope(const struct dfs_accounts *accounts, const char *name, const char *root,
                                   const char *extra, char ret_scope[DFS_SCOPE_BYTES_MAX + 1], const char **ret_words)
 {
@@ -97,12 +108,32 @@ enum dfs_status dfs_gateway_scope(const struct dfs_accounts *accounts, const cha
                     "an account with this name already exists; choose another name, or remove it with: dfs-auth user "
                     "remove NAME",
                     ret_words);
-    if (extra != NULL && !dfs_scope_is_valid(extra, ret_words))
+    return with_uploads(extra, ret_scope, ret_words);
+}
+
+enum dfs_status dfs_access_rescope(const struct dfs_accounts *accounts, const struct dfs_account *account,
+                                   const char *scope, char ret_scope[DFS_SCOPE_BYTES_MAX + 1], const char **ret_words)
+{
+    struct dfs_account changed = *account;
+    char cut[DFS_SCOPE_BYTES_MAX + 1];
+
+    if (!dfs_scope_is_valid(scope, ret_words))
         return DFS_BAD_REQUEST;
-    (void)snprintf(ret_scope, DFS_SCOPE_BYTES_MAX + 1, "rw:" DFS_GATEWAY_DIRECTORY);
-    if (extra != NULL && !append(ret_scope, "", extra, strlen(extra)))
-        return fail(DFS_BAD_REQUEST, "together with rw:" DFS_GATEWAY_DIRECTORY ", the scope is longer than 1024 bytes",
-                    ret_words);
+    if (account->root == NULL || dfs_scope_covers(scope, "rw:" DFS_GATEWAY_DIRECTORY))
+        (void)snprintf(ret_scope, DFS_SCOPE_BYTES_MAX + 1, "%s", scope);
+    else if (with_uploads(scope, ret_scope, ret_words) != DFS_OK)
+        return DFS_BAD_REQUEST;
+    changed.scope = ret_scope;
+    for (size_t i = 0; i < account->access_count; i++) {
+        const char *name = account->access[i].gateway;
+        const struct dfs_account *gateway = dfs_accounts_find(accounts, name, strlen(name));
+
+        if (gateway != NULL && gateway->root != NULL && !dfs_access_scope(&changed, gateway->root, cut))
+            return fail(DFS_TOO_LARGE,
+                        "together with its upload directory, the scope is longer than 1024 bytes, so the account's "
+                        "access keys would stop working; use a shorter scope",
+                        ret_words);
+    }
     return DFS_OK;
 }
 

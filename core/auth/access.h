@@ -44,4 +44,10 @@ const struct dfs_access_key *dfs_access_find(const struct dfs_accounts *accounts
  * false: it is too long. */
 bool dfs_access_scope(const struct dfs_account *account, const char *root, char ret_scope[DFS_SCOPE_BYTES_MAX + 1]);
 
+/* The scope to store when an account is given `scope`. A gateway keeps its upload directory. BAD_REQUEST: the scope is
+ * invalid. TOO_LARGE: it is too long for the account's access keys. */
+enum dfs_status dfs_access_rescope(const struct dfs_accounts *accounts, const struct dfs_account *account,
+                                   const char *scope, char ret_scope[DFS_SCOPE_BYTES_MAX + 1],
+                                   const char **ret_words) DFS_MUST_CHECK;
+
 #endif

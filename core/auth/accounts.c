@@ -29,8 +29,8 @@ static void scrypt(const char *password, size_t password_bytes, const uint8_t sa
                               ret_hash, DFS_SCRYPT_BYTES) == 1);
 }
 
-bool dfs_account_check(const struct dfs_account *account, const char *password, size_t password_bytes,
-                       uint64_t scrypt_n)
+static bool is_password(const struct dfs_account *account, const char *password, size_t password_bytes,
+                        uint64_t scrypt_n)
 {
     static const uint8_t dummy_salt[DFS_SALT_BYTES];
     uint8_t hash[DFS_SCRYPT_BYTES];
@@ -45,6 +45,20 @@ bool dfs_account_check(const struct dfs_account *account, const char *password, 
 
     dfs_wipe(hash, sizeof hash);
     return same && !account->disabled;
+}
+
+size_t dfs_password_mark_bytes(const char *password, size_t password_bytes)
+{
+    return password_bytes >= 3 && memcmp(password, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+}
+
+bool dfs_account_check(const struct dfs_account *account, const char *password, size_t password_bytes,
+                       uint64_t scrypt_n)
+{
+    const size_t mark = dfs_password_mark_bytes(password, password_bytes);
+
+    return is_password(account, password + mark, password_bytes - mark, scrypt_n) ||
+           (mark > 0 && is_password(account, password, password_bytes, scrypt_n));
 }
 
 /* The set -------------------------------------------------------------------------------------------------------------- */

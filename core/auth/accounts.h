@@ -106,9 +106,12 @@ void dfs_accounts_write(const struct dfs_accounts *accounts, struct dfs_lines *l
 /* Reads all lines of `text`, which is overwritten. BAD_CONFIG: a line is no account, or the users are not in ascending order; *ret_accounts is untouched. */
 enum dfs_status dfs_accounts_read(char *text, size_t count, struct dfs_accounts *ret_accounts) DFS_MUST_CHECK;
 
+/* The length of the UTF-8 byte order mark with which an editor has begun the password, or 0. */
+size_t dfs_password_mark_bytes(const char *password, size_t password_bytes);
+
 /*
  * Whether this is the password of the account. `account` NULL stands for an unknown user: false, after the same time (at `scrypt_n`), so that an
- * attacker cannot find out which users exist.
+ * attacker cannot find out which users exist. A password with a byte order mark is also tried without it.
  */
 bool dfs_account_check(const struct dfs_account *account, const char *password, size_t password_bytes,
                        uint64_t scrypt_n);

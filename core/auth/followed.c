@@ -14,6 +14,23 @@
 /* A change waits for so long for those that follow: they write it to their disks. */
 #define HELD_NS (2 * DFS_SECONDS)
 
+/* A secondary polls once a second. */
+#define RESPONDS_NS (3 * DFS_SECONDS)
+
+static bool has_quorum(void *ctx, uint64_t edition)
+{
+    struct dfs_auth_followed *followed = ctx;
+    uint32_t servers = 1;
+
+    dfs_list_each(at, &followed->all)
+    {
+        const struct dfs_auth_follower *follower = dfs_container_of(at, struct dfs_auth_follower, link);
+
+        servers += follower->has >= edition && followed->registry->clock->now - follower->polled_at < RESPONDS_NS;
+    }
+    return servers >= followed->registry->order.quorum;
+}
+
 static bool hold(void *ctx, uint64_t command)
 {
     struct dfs_auth_followed *followed = ctx;
@@ -35,6 +52,7 @@ void dfs_auth_followed_init(struct dfs_auth_followed *followed, struct dfs_auth_
     dfs_list_init(&followed->all);
     dfs_list_init(&followed->held);
     registry->holds = hold;
+    registry->has_quorum = has_quorum;
     registry->holds_ctx = followed;
 }
 
@@ -152,6 +170,7 @@ void dfs_auth_on_backup_end(struct dfs_auth_followed *followed, struct dfs_auth_
     const uint64_t turn = dfs_auth_edition_turn(m->position);
 
     follower->has = m->position;
+    follower->polled_at = registry->clock->now;
     if (!registry->rank_known) {
         dfs_link_send_status(link, request, DFS_UNAVAILABLE, "the primary auth server is still loading its accounts");
     } else if (follower->wire != NULL &&
@@ -218,6 +237,17 @@ static dfs_time_ns settle(struct dfs_auth_followed *followed)
     return DFS_NEVER;
 }
 
+/* The change cannot be taken back, because a secondary may have stored it without being heard. */
+static const char *why_unconfirmed(struct dfs_auth_followed *followed, uint64_t edition)
+{
+    if (followed->registry->rank.place == DFS_AUTH_FIRST && !has_quorum(followed, edition))
+        return "the change was written here, but may be undone: too few secondary auth servers have stored it. It "
+               "takes full effect when they return, unless this server is replaced first; see dfs status, then check "
+               "the result on the primary";
+    return "the change was written here, but may be undone: no metadata leader has recorded it; see dfs status, then "
+           "repeat the command on the primary";
+}
+
 static dfs_time_ns answer_held(struct dfs_auth_followed *followed)
 {
     struct dfs_auth_registry *registry = followed->registry;
@@ -238,10 +268,8 @@ static dfs_time_ns answer_held(struct dfs_auth_followed *followed)
         else if (!is_deposed && registry->clock->now < until && !registry->stopping)
             return until;
         else
-            dfs_auth_registry_answer(
-                registry, held->command, DFS_UNAVAILABLE,
-                "the change was written here, but may be undone: no metadata leader has recorded it; "
-                "see dfs status, then repeat the command on the primary");
+            dfs_auth_registry_answer(registry, held->command, DFS_UNAVAILABLE,
+                                     why_unconfirmed(followed, held->edition));
         dfs_list_remove(&held->link);
         dfs_free(held);
     }

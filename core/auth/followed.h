@@ -10,7 +10,7 @@
  * A change is answered when all that follow have it on their disks too, or have not said so for a while. So a login that was ended has ended on all of them, and
  * whoever takes the place of the first server knows every account that was made.
  * A managed primary (rank.h) then also waits until the metadata leader has recorded the edition, and no server can
- * serve logins from an older one.
+ * serve logins from an older one. The leader records only what a quorum of the auth servers has stored.
  *
  * BACKUP_END with the edition of a later first server means that this one has been replaced (rank.h).
  *
@@ -28,6 +28,7 @@ struct dfs_auth_follower {
     struct dfs_link *wire;
     uint32_t request; /* of that BACKUP */
     uint64_t has;     /* the edition on its disk */
+    dfs_time_ns polled_at;
 };
 
 /* A change that waits for them. */

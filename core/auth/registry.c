@@ -109,9 +109,12 @@ static const char *not_confirmed(const struct dfs_auth_registry *registry, const
                "dfs status";
     if (order->has_wrong_clock)
         return "nothing was changed: this host's clock is wrong; see dfs status";
-    return order->recorded > dfs_auth_registry_edition(registry)
-               ? "nothing was changed: this auth server has lost acknowledged changes; see dfs status"
-               : NULL;
+    if (order->recorded > dfs_auth_registry_edition(registry))
+        return "nothing was changed: this auth server has lost acknowledged changes; see dfs status";
+    if (registry->has_quorum != NULL && !registry->has_quorum(registry->holds_ctx, dfs_auth_registry_edition(registry)))
+        return "nothing was changed: too few secondary auth servers could store the change; see dfs status, and start "
+               "them, or remove a lost host with: dfs control remove NAME";
+    return NULL;
 }
 
 /* Why accounts and keys are not changed here; NULL: they are, or the command changes none. */

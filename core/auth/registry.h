@@ -74,6 +74,8 @@ struct dfs_auth_registry {
 
     /* Takes over the answer to a change that is on the disk; false: it is given at once. NULL: always. */
     bool (*holds)(void *ctx, uint64_t command);
+    /* Whether the quorum of the last order is responding, and has this edition. NULL: it is. */
+    bool (*has_quorum)(void *ctx, uint64_t edition);
     void *holds_ctx;
 };
 

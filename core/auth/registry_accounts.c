@@ -51,7 +51,7 @@ bool dfs_auth_start_user_set(struct dfs_auth_registry *registry, const struct au
 {
     const bool is_gateway = job->code == DFS_AUTH_GATEWAY_ADD;
     struct dfs_accounts *next = &registry->accounts_next;
-    char gateway_scope[DFS_SCOPE_BYTES_MAX + 1];
+    char scope[DFS_SCOPE_BYTES_MAX + 1];
     uint8_t salt[DFS_SALT_BYTES] = {0};
     enum dfs_status status = DFS_OK;
     const char *words = NULL;
@@ -59,12 +59,17 @@ bool dfs_auth_start_user_set(struct dfs_auth_registry *registry, const struct au
     registry->env->rng->random(registry->env->ctx, DFS_RNG_KEY, salt, sizeof salt);
     dfs_accounts_copy(&registry->accounts, next);
     dfs_accounts_expire(next, job->user, dfs_auth_registry_now_s(registry));
+    const struct dfs_account *account = dfs_accounts_find(next, job->user, strlen(job->user));
+    const bool is_rescoped = account != NULL && job->scope != NULL;
+
     if (is_gateway)
-        status = dfs_gateway_scope(next, job->user, job->root, job->scope, gateway_scope, &words);
+        status = dfs_gateway_scope(next, job->user, job->root, job->scope, scope, &words);
+    else if (is_rescoped)
+        status = dfs_access_rescope(next, account, job->scope, scope, &words);
     if (status == DFS_OK)
-        status =
-            dfs_accounts_set(next, job->user, job->password, is_gateway ? gateway_scope : job->scope, job->expires_s,
-                             registry->config->scrypt_n, salt, dfs_auth_revocation_time_s(registry, job->user), &words);
+        status = dfs_accounts_set(next, job->user, job->password, is_gateway || is_rescoped ? scope : job->scope,
+                                  job->expires_s, registry->config->scrypt_n, salt,
+                                  dfs_auth_revocation_time_s(registry, job->user), &words);
     if (status == DFS_OK && is_gateway)
         dfs_accounts_set_root(next, job->user, job->root);
     return save_accounts(registry, job, status, words);
@@ -143,7 +148,7 @@ void dfs_auth_audit_job(const struct dfs_auth_registry *registry, const struct a
         object = job->key;
         break;
     case DFS_AUTH_USER_SET:
-        what = "account set";
+        what = job->password != NULL ? "account set" : "scope changed";
         break;
     case DFS_AUTH_USER_REMOVE:
         what = "account removed";

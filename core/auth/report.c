@@ -1,6 +1,6 @@
 #include "core/auth/report.h"
 
-/* The leader only replies, so a primary whose recorded change waits for the other servers asks this often. */
+/* The leader only replies, so a primary whose change waits for the other servers asks this often. */
 #define WAITING_EVERY_NS (50 * DFS_MILLISECONDS)
 
 void dfs_auth_report_init(struct dfs_auth_report *report, struct dfs_auth_followed *followed)
@@ -57,8 +57,9 @@ dfs_time_ns dfs_auth_report_step(struct dfs_auth_report *report)
                                                registry->rank.place == DFS_AUTH_FOLLOWS &&
                                                registry->clock->mono - registry->heard_at > DFS_AUTH_LEASE_NS,
                                            .cannot_write = registry->cannot_write && registry->rank.is_managed};
-    const bool is_waiting =
-        !dfs_list_empty(&report->followed->held) && registry->order.enforced < registry->order.recorded;
+    const bool is_waiting = !dfs_list_empty(&report->followed->held) &&
+                            (registry->order.enforced < registry->order.recorded ||
+                             (registry->order.quorum > 1 && registry->order.recorded < next.settled));
     const dfs_time_ns due = dfs_time_add(report->ordered_at, is_waiting ? WAITING_EVERY_NS : DFS_AUTH_REPORT_EVERY_NS);
 
     if (report->has_sent && registry->clock->now < due && !differs(&next, &report->sent))

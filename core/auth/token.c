@@ -378,3 +378,18 @@ bool dfs_scope_is_valid(const char *scope, const char **ret_words)
         *ret_words = fault;
     return fault == NULL;
 }
+
+bool dfs_scope_covers(const char *scope, const char *other)
+{
+    for (const char *at = other + strspn(other, " "); *at != '\0'; at += strspn(at, " ")) {
+        const size_t bytes = strcspn(at, " ");
+        const size_t modes = strcspn(at, ":");
+
+        for (size_t i = 0; i < modes; i++) {
+            if (modes + 2 > bytes || !dfs_scope_allows(scope, at[i], at + modes + 2, bytes - modes - 2))
+                return false;
+        }
+        at += bytes;
+    }
+    return true;
+}

@@ -89,4 +89,7 @@ bool dfs_scope_gains_by_move(const char *scope, const char *path, size_t path_by
 /* Whether an account may have this scope. false: *ret_words, a static text, says why not. */
 bool dfs_scope_is_valid(const char *scope, const char **ret_words);
 
+/* Whether `scope` allows everything that `other` does. Both are valid or empty. */
+bool dfs_scope_covers(const char *scope, const char *other);
+
 #endif

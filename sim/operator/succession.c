@@ -3,8 +3,13 @@
  * scope of an account of its own. A server that acknowledges this must have all counters that were acknowledged before.
  * That fails if a handover undoes a change, or if two primaries both acknowledge changes. A managed server that serves
  * logins must have them too.
+ *
+ * With three control hosts, either auth server is a minority, as in a cluster with a witness. Both disks must then have
+ * each acknowledged change, and logins must resume after the loss of either.
  */
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
+#include "core/meta/persist/hosts.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
 #include "sim/world/exemptions.h"
@@ -45,6 +50,9 @@ struct sim_succession {
     dfs_time_ns excused_at; /* the last acknowledgement, or the last time when none could be expected */
     bool is_finished;       /* that was after the workload */
     bool is_rolled_back;
+    uint32_t hosts;        /* control hosts, by the leader that last sent an order */
+    bool was_ever_fewer;   /* than three, while editions were recorded */
+    dfs_time_ns served_at; /* when logins were last served, or could not be expected */
 };
 
 static struct server *server_of(struct sim_succession *succession, const struct sim_host *host)
@@ -86,6 +94,50 @@ bool sim_succession_is_enforced(const struct sim_succession *succession)
            succession->servers[1].is_managed;
 }
 
+struct stored {
+    const char *user;
+    uint64_t counter;
+};
+
+static bool read_counter(void *arg, const char *name, const struct sim_file *file)
+{
+    struct stored *stored = arg;
+    const size_t bytes = (size_t)sim_file_bytes(file, SIM_DURABLE);
+
+    if (strncmp(name, "accounts-", strlen("accounts-")) != 0 || strchr(name, '.') != NULL)
+        return true;
+    char *text = dfs_alloc_zero(bytes + 1);
+
+    (void)sim_file_read(file, SIM_DURABLE, 0, (uint8_t *)text, bytes);
+    const char *line = strstr(text, stored->user);
+    const char *scope = line != NULL ? strstr(line, SCOPE) : NULL;
+
+    if (scope != NULL)
+        stored->counter = dfs_max(stored->counter, strtoull(scope + strlen(SCOPE), NULL, 10));
+    dfs_free(text);
+    return true;
+}
+
+static bool survives_a_host(const struct sim_succession *succession)
+{
+    return succession->recorded != 0 && !succession->was_ever_fewer;
+}
+
+static void check_stored(struct sim_succession *succession, const struct server *server)
+{
+    const size_t index = (size_t)(server - succession->servers);
+    struct sim_host *other = succession->servers[1 - index].host;
+    struct stored stored = {.user = users[index]};
+
+    sim_disk_each(sim_host_disk(other), SIM_DURABLE, read_counter, &stored);
+    if (stored.counter < server->counter &&
+        !SIM_EXEMPT(succession->run, ACCOUNTS_ROLLED_BACK, succession->is_rolled_back))
+        sim_run_violation(
+            succession->run, "accounts", server->host,
+            "acknowledged change %llu of the account %s, which would be lost with this one of %u control hosts",
+            (unsigned long long)server->counter, stored.user, succession->hosts);
+}
+
 static void on_answer(void *arg, const struct sim_host *host, const struct dfs_auth_answer *answer)
 {
     struct sim_succession *succession = arg;
@@ -98,6 +150,8 @@ static void on_answer(void *arg, const struct sim_host *host, const struct dfs_a
             server->acknowledged = server->counter;
         if (server->has_agreed && sim_succession_is_enforced(succession))
             server->enforced = server->counter;
+        if (server->has_agreed && server->is_managed && survives_a_host(succession))
+            check_stored(succession, server);
     } else if (answer->status != DFS_OK) {
         return;
     } else if (server->has_agreed) {
@@ -130,7 +184,8 @@ static bool is_only_full(const struct server *server)
     return server->full_disks > 0 && server->faults == server->full_disks;
 }
 
-static bool has_candidate(const struct sim_succession *succession)
+/* The leader manages the auth servers, and each of them is sound, down or full. */
+static bool is_calm(const struct sim_succession *succession)
 {
     const struct sim_nemesis *nemesis = succession->run->nemesis;
 
@@ -144,11 +199,48 @@ static bool has_candidate(const struct sim_succession *succession)
             !is_only_full(server))
             return false;
     }
+    return true;
+}
+
+static bool can_store(const struct server *server)
+{
+    return sim_host_is_up(server->host) && server->full_disks == 0;
+}
+
+static bool has_candidate(const struct sim_succession *succession)
+{
+    const struct server *servers = succession->servers;
+
+    if (!is_calm(succession) || (succession->hosts >= 3 && !(can_store(&servers[0]) && can_store(&servers[1]))))
+        return false;
     for (size_t i = 0; i < SERVERS; i++)
-        if (sim_host_is_up(succession->servers[i].host) && succession->servers[i].full_disks == 0 &&
-            succession->servers[i].edition >= succession->recorded)
+        if (can_store(&servers[i]) && servers[i].edition >= succession->recorded)
             return true;
     return false;
+}
+
+/* Returns whether logins are served, or cannot be expected. */
+static bool check_logins(struct sim_succession *succession)
+{
+    const dfs_time_ns now = sim_world_now(succession->run->world);
+    bool has_survivor = false;
+    bool serves = false;
+
+    for (const struct server *server = succession->servers; server < succession->servers + SERVERS; server++) {
+        const struct dfs_auth *machine = sim_host_is_up(server->host) ? sim_host_machine(server->host) : NULL;
+
+        has_survivor |= can_store(server);
+        serves |= machine != NULL && dfs_auth_serves(machine);
+    }
+    if (!serves && has_survivor && is_calm(succession) && survives_a_host(succession)) {
+        if (now - succession->served_at <= STALL_NS)
+            return false;
+        sim_run_violation(succession->run, "accounts", NULL,
+                          "no login was possible for %llu s after the loss of one host",
+                          (unsigned long long)(STALL_NS / DFS_SECONDS));
+    }
+    succession->served_at = now;
+    return true;
 }
 
 static void act(void *arg, struct sim_world *world)
@@ -166,6 +258,7 @@ static void act(void *arg, struct sim_world *world)
                           (unsigned long long)(limit_ns / DFS_SECONDS));
         excuse(succession);
     }
+    succession->is_finished &= check_logins(succession);
     if (succession->is_finished)
         return;
     for (size_t i = 0; i < SERVERS; i++)
@@ -181,8 +274,13 @@ static void on_message(struct sim_run *run, void *state, const struct sim_seen *
     const union dfs_any_message *body = seen->body;
 
     (void)run, (void)when;
-    if (body != NULL && seen->number == DFS_MSG_AUTH_ORDER)
+    if (body != NULL && seen->number == DFS_MSG_AUTH_ORDER) {
+        const struct dfs_meta *leader = sim_host_machine(seen->message->from);
+
         succession->recorded = body->auth_order.recorded;
+        succession->hosts = leader->hosts->record.hosts_count;
+        succession->was_ever_fewer |= succession->recorded != 0 && succession->hosts < 3;
+    }
     if (body == NULL || server == NULL)
         return;
     server->edition = body->auth_report.edition;
@@ -216,7 +314,7 @@ static void on_leader(struct sim_run *run, void *state, struct sim_host *host, e
 
     (void)host;
     if (change == SIM_HOST_STARTED)
-        succession->excused_at = sim_world_now(run->world);
+        succession->excused_at = succession->served_at = sim_world_now(run->world);
 }
 
 static void on_fault(struct sim_run *run, void *state, size_t index, const struct sim_fault *fault,

@@ -1,6 +1,7 @@
 #include "apps/cli/backup/age.h"
 
 #include "apps/common/os/file.h"
+#include "core/auth/accounts.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -39,6 +40,8 @@ enum dfs_status age_read_passphrase(const char *file, bool is_new, struct age_ke
 
     if (status != DFS_OK)
         return status;
+    if (is_new && dfs_password_mark_bytes(key->passphrase, strlen(key->passphrase)) > 0)
+        (void)fprintf(stderr, "warning: the passphrase begins with a byte order mark, so typing it will not work\n");
     /* The terminal would interpret them. For an empty line, age would invent a passphrase. */
     const char *at = key->passphrase;
 

@@ -1,5 +1,6 @@
 #include "apps/common/auth/auth_control.h"
 
+#include "core/auth/token.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "core/conf/words.h"
@@ -15,6 +16,7 @@
 enum verb {
     ADD,
     PASSWD,
+    SET,
     REMOVE,
     LOGOUT,
     GATEWAY_ADD,
@@ -26,14 +28,15 @@ enum verb {
     ACCESS_REMOVE,
     ACCESS_LIST
 };
-static const char *const verb_names[] = {"add",  "passwd", "remove",  "logout",  "gateway_add",   "access_add",
-                                         "list", "rotate", "replace", "promote", "access_remove", "access_list"};
+static const char *const verb_names[] = {"add",         "passwd",        "set",        "remove", "logout",
+                                         "gateway_add", "access_add",    "list",       "rotate", "replace",
+                                         "promote",     "access_remove", "access_list"};
 #define VERBS (sizeof verb_names / sizeof verb_names[0])
 
 struct request {
     uint64_t command; /* 0: free */
     enum verb verb;
-    bool listed; /* ADD, PASSWD: the accounts were listed, and the change is under way */
+    bool listed; /* ADD, PASSWD, SET: the accounts were listed, and the change is under way */
     char *user;
     char *password;
     char *scope;
@@ -156,6 +159,7 @@ static enum dfs_auth_command first_command(enum verb verb)
     switch (verb) {
     case ADD:
     case PASSWD:
+    case SET:
     case LIST:
         return DFS_AUTH_USER_LIST;
     case REMOVE:
@@ -180,12 +184,13 @@ static enum dfs_auth_command first_command(enum verb verb)
     return DFS_AUTH_KEY_ROTATE;
 }
 
-static bool is_listed(const struct dfs_auth_answer *answer, const char *user)
+/* NULL: there is no such user. */
+static const char *scope_of(const struct dfs_auth_answer *answer, const char *user)
 {
     for (size_t i = 0; i < answer->users_count; i++)
         if (strcmp(answer->users[i].user, user) == 0)
-            return true;
-    return false;
+            return answer->users[i].scope;
+    return NULL;
 }
 
 void dfs_control_answer(struct dfs_control *control, uint64_t command, const struct dfs_auth_answer *answer)
@@ -199,14 +204,19 @@ void dfs_control_answer(struct dfs_control *control, uint64_t command, const str
         return;
     if (answer->status != DFS_OK) {
         end(request, answer->status, answer->words, NULL);
-    } else if ((request->verb == ADD || request->verb == PASSWD) && !request->listed) {
-        const bool there = is_listed(answer, request->user);
+    } else if (request->verb <= SET && !request->listed) {
+        const char *scope = scope_of(answer, request->user);
 
-        if (request->verb == ADD && there)
-            end(request, DFS_EXISTS, "the user already exists; to change the password, run: dfs-auth user passwd NAME",
+        if (request->verb == ADD && scope != NULL)
+            end(request, DFS_EXISTS,
+                "the user already exists; to change the password, run: dfs-auth user passwd NAME; "
+                "to change the scope: dfs-auth user set NAME --scope SCOPE",
                 NULL);
-        else if (request->verb == PASSWD && !there)
+        else if (request->verb != ADD && scope == NULL)
             end(request, DFS_NOT_FOUND, "no such user; create one with: dfs-auth user add NAME", NULL);
+        else if (request->verb == SET &&
+                 (strcmp(scope, DFS_SCOPE_JOIN) == 0 || strcmp(request->scope, DFS_SCOPE_JOIN) == 0))
+            end(request, DFS_REFUSED, "a join token cannot become an account, nor an account a join token", NULL);
         else {
             request->listed = true;
             post(control, request, DFS_AUTH_USER_SET);
@@ -221,7 +231,7 @@ static bool read_request(json_t *line, struct request *request, const char **ret
     const char *name = json_object_iter_key(json_object_iter(line));
     json_t *value = json_object_iter_value(json_object_iter(line));
 
-    *ret_words = "expected one command per line: add, passwd, remove, logout, list, rotate, replace, promote, "
+    *ret_words = "expected one command per line: add, passwd, set, remove, logout, list, rotate, replace, promote, "
                  "gateway_add, access_add, access_remove or access_list";
     if (name == NULL || json_object_size(line) != 1 || !json_is_object(value))
         return false;
@@ -242,6 +252,9 @@ static bool read_request(json_t *line, struct request *request, const char **ret
         return false;
     *ret_words = "missing password";
     if ((request->verb == ADD || request->verb == PASSWD || request->verb == GATEWAY_ADD) && request->password == NULL)
+        return false;
+    *ret_words = "set requires a scope, and accepts no password";
+    if (request->verb == SET && (request->scope == NULL || request->password != NULL))
         return false;
     if (request->verb == ADD && request->scope == NULL)
         request->scope = copy(SCOPE_DEFAULT);

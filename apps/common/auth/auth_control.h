@@ -3,6 +3,7 @@
  *
  *     {"add":{"user":"ann","password":"...","scope":"rw:/home/ann","expires_s":0}}      {"passwd":{"user":"ann","password":"..."}}
  *     {"remove":{"user":"ann"}}      {"logout":{"user":"ann"}}      {"list":{}}      {"rotate":{}}      {"promote":{}}
+ *     {"set":{"user":"ann","scope":"r:/home/ann"}}
  *     {"gateway_add":{"user":"gw","password":"...","root":"/s3","scope":"r:/s3/site"}}      {"access_list":{}}
  *     {"access_add":{"user":"ann","gateway":"gw","key":"ID","secret":"..."}}      {"access_remove":{"key":"ID"}}
  *

@@ -1,6 +1,7 @@
 #include "apps/common/os/password.h"
 
 #include "apps/common/os/file.h"
+#include "core/auth/accounts.h"
 #include "core/base/mac.h"
 
 #include <errno.h>
@@ -83,4 +84,24 @@ enum dfs_status dfs_password_read(const char *file, const char *prompt, bool twi
     }
     dfs_wipe(again, sizeof again);
     return status;
+}
+
+enum dfs_status dfs_password_read_new(const char *file, const char *prompt, bool twice,
+                                      char password[DFS_PASSWORD_BYTES_MAX + 1], struct dfs_why *ret_why)
+{
+    const enum dfs_status status = dfs_password_read(file, prompt, twice, password, ret_why);
+
+    if (status != DFS_OK)
+        return status;
+    const size_t mark = dfs_password_mark_bytes(password, strlen(password));
+    const size_t count = strlen(password) - mark;
+
+    memmove(password, password + mark, count + 1);
+    if (count == 0 || strncmp(password, "\xff\xfe", 2) == 0 || strncmp(password, "\xfe\xff", 2) == 0) {
+        dfs_why_set(ret_why, "the password is %s", count == 0 ? "empty" : "in UTF-16; save the file as UTF-8");
+        return DFS_BAD_USAGE;
+    }
+    if (password[count - 1] == ' ' || password[count - 1] == '\t')
+        (void)fprintf(stderr, "warning: the password ends with white space, which counts as part of it\n");
+    return DFS_OK;
 }

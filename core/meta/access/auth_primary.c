@@ -91,6 +91,42 @@ static void record_edition(struct dfs_meta *meta, uint64_t turn, uint64_t editio
     append(meta, &next);
 }
 
+/* Quorum ----------------------------------------------------------------------------------------------------------- */
+
+/* The number of auth servers on hosts that stay, whose edition is at least this one. */
+static uint32_t servers_with(const struct dfs_meta *meta, const struct meta_auth_primary *primary, uint64_t edition)
+{
+    const struct meta_r_hosts *record = &meta->hosts->record;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < primary->count; i++) {
+        bool stays = false;
+
+        for (uint32_t k = 0; k < record->hosts_count; k++)
+            stays |= (record->hosts[k].flags & DFS_HOST_LEAVING) == 0 &&
+                     dfs_addr_equal(&record->hosts[k].auth, &primary->servers[i].addr);
+        count += stays && primary->servers[i].report.edition >= edition;
+    }
+    return count;
+}
+
+/* One more than the hosts whose loss etcd survives. Witnesses add to those, but store no accounts. */
+static uint8_t quorum(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
+{
+    const struct meta_r_hosts *record = &meta->hosts->record;
+    uint32_t voters = 0;
+
+    for (uint32_t i = 0; i < record->hosts_count; i++)
+        voters += (record->hosts[i].flags & (DFS_HOST_JOINING | DFS_HOST_LEAVING)) == 0;
+    return (uint8_t)dfs_min((voters + 1) / 2, servers_with(meta, primary, 0));
+}
+
+/* A recorded edition that is lost with a host would stop all logins. */
+static bool has_quorum(const struct dfs_meta *meta, const struct meta_auth_primary *primary, uint64_t edition)
+{
+    return quorum(meta, primary) <= 1 || servers_with(meta, primary, edition) >= quorum(meta, primary);
+}
+
 /* Clocks ----------------------------------------------------------------------------------------------------------- */
 
 static bool is_close(const struct dfs_meta *meta, int64_t skew_s)
@@ -299,7 +335,7 @@ static bool may_begin(const struct dfs_meta *meta, const struct meta_auth_primar
            report->turn == highest_turn(primary);
 }
 
-/* Its next change would reach no secondary, and so stop their logins. */
+/* Its next change would reach no secondary. */
 static bool must_yield(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
 {
     const int next = meta_auth_primary_is_unreachable(meta, primary) ? successor(meta, primary) : -1;
@@ -312,7 +348,8 @@ static void on_primary_report(struct dfs_meta *meta, struct meta_auth_primary *p
 {
     const struct meta_r_hosts *record = &meta->hosts->record;
 
-    if (record->auth_edition == 0 && report->is_managed && may_begin(meta, primary))
+    if (record->auth_edition == 0 && report->is_managed && may_begin(meta, primary) &&
+        has_quorum(meta, primary, report->edition))
         record_edition(meta, report->turn, report->edition);
     if (record->auth_edition == 0 || !report->is_primary || report->turn != record->auth_turn ||
         report->edition < record->auth_edition)
@@ -320,7 +357,7 @@ static void on_primary_report(struct dfs_meta *meta, struct meta_auth_primary *p
     if (!report->cannot_write && !has_wrong_clock(meta, primary, server_at(primary, &primary->addr)) &&
         !must_yield(meta, primary))
         primary->working_at = meta->fair;
-    if (report->settled > record->auth_edition)
+    if (report->settled > record->auth_edition && has_quorum(meta, primary, report->settled))
         record_edition(meta, report->turn, report->settled);
 }
 
@@ -358,6 +395,7 @@ static void send_order(struct dfs_meta *meta, const struct meta_auth_primary *pr
                                            .recorded = record->auth_edition,
                                            .enforced = enforced_edition(meta, primary),
                                            .has_wrong_clock = has_wrong_clock(meta, primary, server),
+                                           .quorum = quorum(meta, primary),
                                            .primary = host->auth,
                                            .name = host->name};
 

@@ -15,10 +15,12 @@ void s3_accounts_close(struct s3_accounts *accounts)
     dfs_free(accounts->others);
 }
 
-static struct s3_account *find(const struct s3_accounts *accounts, const char *name)
+/* The name alone is not enough: a key that is still cached may belong to an earlier account with that name. */
+static struct s3_account *find(const struct s3_accounts *accounts, const struct s3_grant *grant)
 {
     for (uint32_t i = 0; i < accounts->count; i++) {
-        if (strcmp(accounts->others[i].name, name) == 0)
+        if (strcmp(accounts->others[i].name, grant->account) == 0 &&
+            strcmp(accounts->others[i].scope, grant->scope) == 0)
             return &accounts->others[i];
     }
     return NULL;
@@ -37,17 +39,13 @@ static void install(struct s3_account *account, const struct s3_grant *grant, bo
 
 static void offer(const struct s3_accounts *accounts, struct s3_account *account, const struct s3_grant *grant)
 {
-    if (grant->serial <= account->serial)
-        return;
-    const bool has_same_scope = strcmp(account->scope, grant->scope) == 0;
-
-    if (!has_same_scope || accounts->clients->tick.mono >= account->renew_at)
-        install(account, grant, has_same_scope);
+    if (grant->serial > account->serial && accounts->clients->tick.mono >= account->renew_at)
+        install(account, grant, true);
 }
 
 void s3_accounts_offer(struct s3_accounts *accounts, const struct s3_grant *grant)
 {
-    struct s3_account *account = find(accounts, grant->account);
+    struct s3_account *account = find(accounts, grant);
 
     if (account != NULL)
         offer(accounts, account, grant);
@@ -72,7 +70,7 @@ static struct s3_account *vacancy(struct s3_accounts *accounts)
 struct s3_account *s3_account_use(struct s3_accounts *accounts, const struct s3_grant *grant)
 {
     const bool is_own = grant->account[0] == '\0';
-    struct s3_account *account = is_own ? &accounts->own : find(accounts, grant->account);
+    struct s3_account *account = is_own ? &accounts->own : find(accounts, grant);
 
     if (!is_own && account == NULL) {
         if ((account = vacancy(accounts)) == NULL)

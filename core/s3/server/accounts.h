@@ -1,4 +1,4 @@
-/* accounts.h - a client for each account that has requests. An idle one is reused for another account. */
+/* accounts.h - a client for each account and scope that has requests. An idle one is reused for another. */
 #ifndef DFS_CORE_S3_SERVER_ACCOUNTS_H
 #define DFS_CORE_S3_SERVER_ACCOUNTS_H
 

@@ -69,6 +69,14 @@ static bool is_replaced(const struct s3_key *key, const struct dfs_m_access_key_
                                       !dfs_text_equal(done->account, dfs_text_of(key->grant.account)));
 }
 
+static bool is_narrowed(const struct s3_key *key, const struct dfs_m_access_key_done *done)
+{
+    char scope[DFS_SCOPE_BYTES_MAX + 1];
+
+    copy_text(scope, done->scope);
+    return !dfs_scope_covers(scope, key->grant.scope);
+}
+
 static void tell_users(struct s3_key *key, bool are_waiting, struct s3_error error)
 {
     dfs_list_each(at, &key->users)
@@ -107,6 +115,8 @@ static void on_looked_up(struct s3_call *call, const struct dfs_client_result *r
                                  : is_refusal(result->status) || mono_of(keys) >= key->ends_at) {
         key->is_known = false;
         tell_users(key, false, error);
+    } else if (result->status == DFS_OK && is_narrowed(key, result->message)) {
+        tell_users(key, false, s3_error(S3_SLOW_DOWN, "The permissions of this access key have changed; try again."));
     }
     if (result->status == DFS_OK)
         learn(key, result->message);
