@@ -315,6 +315,7 @@ static struct lib_call *get_new(struct dfs *dfs, const char *path, const struct 
         .path = call->texts[0],
         .version = options.version,
         .first = options.offset,
+        .prefer = dfs->prefer,
         .last = options.length == 0 || options.length > DFS_SIZE_UNKNOWN - options.offset
                     ? DFS_SIZE_UNKNOWN
                     : options.offset + options.length - 1,

@@ -739,6 +739,7 @@ void dfs_client_get_start(struct dfs_client *client, uint64_t id, const struct d
     get->path = dfs_client_copy_text(wanted->path);
     get->sink = wanted->sink;
     get->use = wanted->use;
+    get->prefer = wanted->prefer;
     get->base.needs_no_slot = wanted->use == DFS_GET_FOR_PUT;
     get->ordered = wanted->ordered;
     get->skips_holes = wanted->skips_holes && !wanted->ordered;

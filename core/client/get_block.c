@@ -150,6 +150,8 @@ static bool is_bad(const struct client_get_block *block, const struct dfs_w_repl
 /* Not tried since the last plan, and its copy is not known to be bad. */
 static bool may_ask(const struct client_get_block *block, uint32_t replica)
 {
+    if (block->is_pinned && !dfs_id_equal(&block->granted.replicas[replica].node, &block->get->prefer))
+        return false;
     return (block->replicas_tried >> replica & 1u) == 0 && !is_bad(block, &block->granted.replicas[replica]);
 }
 
@@ -182,6 +184,8 @@ static bool choose(struct client_get_block *block, uint32_t *ret_replica)
 
     if (grant->replicas_count == 0)
         return false;
+    for (uint32_t i = 0; i < grant->replicas_count && !dfs_id_is_zero(&block->get->prefer); i++)
+        block->is_pinned |= dfs_id_equal(&grant->replicas[i].node, &block->get->prefer);
     if (block->get->is_cached)
         random = preferred(grant);
     else
@@ -569,14 +573,24 @@ static void share_surplus(struct client_get_block *block)
     }
 }
 
+static bool reads_whole(const struct client_get_block *block)
+{
+    return block->read_from == 0 && plain_bytes(block, block->read_to) == block->length;
+}
+
+/* Only the checksum in BLOCK_END ties a part of an unsealed block to the plan, so its last frame waits for that. */
+static bool needs_end(const struct client_get_block *block)
+{
+    return !block->is_sealed && !reads_whole(block);
+}
+
 /* All bytes are here: compares their checksum, if the whole block was read. */
 static void block_complete(struct client_get_block *block)
 {
     struct client_get *get = block->get;
-    const bool whole = block->read_from == 0 && plain_bytes(block, block->read_to) == block->length;
 
     DFS_ASSERT(block->next == block->read_to);
-    if (whole && block->crc != block->crc_wanted) {
+    if (reads_whole(block) && block->crc != block->crc_wanted) {
         if (!block->mixed) {
             note_bad(block, &block->source);
             report_bad(block, &block->source, DFS_BLOCK_CORRUPT, false);
@@ -660,8 +674,13 @@ static void take_frames(struct client_reader *reader)
             frame_is_wrong(reader, frame->verdict == CLIENT_FRAME_BAD_SEAL);
             return;
         }
+        const bool is_held = frame->offset + frame->bytes == block->read_to && needs_end(block);
+
+        if (is_held && reader->stream != NULL)
+            return;
         dfs_list_remove(at);
-        use_frame(reader, frame);
+        if (!is_held || reader->failure == DFS_OK)
+            use_frame(reader, frame);
         dfs_client_frame_unref(frame);
         if (block->next == block->read_to) {
             block_complete(block);
@@ -716,6 +735,17 @@ static void stream_ended(struct client_reader *reader, enum dfs_status status, c
     take_frames(reader);
 }
 
+/* The replica is consistent in itself, but it is not the block that was committed. May end the command. */
+static void replica_is_wrong(struct client_reader *reader)
+{
+    struct client_get_block *block = reader->block;
+
+    dfs_client_stream_close(reader->stream);
+    reader->stream = NULL;
+    if (read_again(block))
+        reader_failed(reader, DFS_BLOCK_CORRUPT, dfs_status_words(DFS_BLOCK_CORRUPT), "block_end");
+}
+
 static void on_message(struct client_stream *stream, const struct dfs_incoming *in)
 {
     struct client_reader *reader = stream->owner;
@@ -729,6 +759,9 @@ static void on_message(struct client_stream *stream, const struct dfs_incoming *
     dfs_buf_unref(in->bulk);
     if (dfs_client_is_status(in, &answer) && answer.status != DFS_OK) {
         stream_ended(reader, answer.status, answer.words, "status");
+    } else if (in->number == DFS_MSG_BLOCK_END && end->status == DFS_OK && reader->at == reader->block->read_to &&
+               needs_end(reader->block) && end->crc32c != reader->block->crc_wanted) {
+        replica_is_wrong(reader);
     } else if (in->number == DFS_MSG_BLOCK_END && (end->status != DFS_OK || reader->at == reader->block->read_to)) {
         stream_ended(reader, (enum dfs_status)end->status, dfs_status_words((enum dfs_status)end->status), "block_end");
     } else { /* the end before the last byte, or another message */

@@ -74,6 +74,7 @@ struct client_get_block {
     uint32_t replicas_tried;     /* bit set, since the last plan */
     struct dfs_w_replica source; /* the server that sent the first bytes */
     bool mixed;                  /* bytes of several servers: a wrong checksum does not say which one is wrong */
+    bool is_pinned;              /* to the preferred server, which a plan has named */
     bool strict;                 /* so the block is read again, from one server at a time */
     bool wants_tls;              /* exposed bytes were wrong, so the client asks for no more of those */
     uint64_t serial;             /* of the token that the last connection showed */

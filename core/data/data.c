@@ -303,6 +303,8 @@ static void dispatch(struct dfs_data *data, const struct dfs_event *event)
             data_rehearsal_on_command(data->rehearsal, &data->server.env, event);
         return;
     case DFS_EV_SOURCE:
+        data_verifies_on_hashed(&data->verifies, event->local.token);
+        return;
     case DFS_EV_SINK:
     case DFS_EV_LOG:
         return; /* a data server has no local files */

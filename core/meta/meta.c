@@ -10,7 +10,10 @@
 #include "core/meta/content/backup.h"
 #include "core/meta/content/expiry.h"
 #include "core/meta/content/shortage.h"
+#include "core/meta/copies/compare.h"
+#include "core/meta/copies/deep.h"
 #include "core/meta/copies/doubts.h"
+#include "core/meta/copies/drains.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/replication.h"
@@ -148,6 +151,10 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_safety_init(meta);
     meta_removals_init(meta);
     meta_verifies_init(meta);
+    meta_disputes_init(meta);
+    meta_comparisons_init(meta);
+    meta_drains_init(meta);
+    meta_deep_checks_init(meta);
     meta_doubts_init(meta);
     meta_unfinished_init(meta);
     meta_trims_init(meta);
@@ -179,6 +186,10 @@ void dfs_meta_free(struct dfs_meta *meta)
     meta_trims_close(meta);
     meta_unfinished_close(meta);
     meta_doubts_close(meta);
+    meta_deep_checks_close(meta);
+    meta_drains_close(meta);
+    meta_comparisons_close(meta);
+    meta_disputes_close(meta);
     meta_verifies_close(meta);
     meta_removals_close(meta);
     meta_safety_close(meta);

@@ -550,7 +550,7 @@ static void bit_rot(struct sim_injection *injection, uint32_t number, struct sim
     const uint64_t count = (uint64_t)injection->fault->blocks;
     const uint64_t changed = injection->fault->startup ? sim_damage_startup(node->disk, salt)
                              : injection->fault->undetectable
-                                 ? sim_forge(nemesis->run, node->disk, count, salt)
+                                 ? sim_forge(nemesis->run, node->disk, injection->fault->prefix, count, salt)
                                  : sim_disk_rot(node->disk, count, salt, node->role == DFS_ROLE_DATA ? is_block : NULL,
                                                 injection->fault->checksums ? checksums_follow : NULL, node->disk);
 

@@ -196,9 +196,9 @@ static void check_scope(struct sim_console *console)
 {
     /* Not derived from the table of messages, which is what is being tested. */
     static const uint32_t administrative[] = {
-        DFS_MSG_NODES,     DFS_MSG_DRAIN,       DFS_MSG_HEALTH,     DFS_MSG_LOST,    DFS_MSG_LOST_REMOVE,
-        DFS_MSG_BACKUP,    DFS_MSG_BACKUP_READ, DFS_MSG_BACKUP_END, DFS_MSG_WITHOUT, DFS_MSG_FORGET,
-        DFS_MSG_REBALANCE, DFS_MSG_SESSIONS,    DFS_MSG_FEATURES};
+        DFS_MSG_NODES,     DFS_MSG_DRAIN,       DFS_MSG_HEALTH,     DFS_MSG_LOST,      DFS_MSG_LOST_REMOVE,
+        DFS_MSG_BACKUP,    DFS_MSG_BACKUP_READ, DFS_MSG_BACKUP_END, DFS_MSG_WITHOUT,   DFS_MSG_FORGET,
+        DFS_MSG_REBALANCE, DFS_MSG_SESSIONS,    DFS_MSG_FEATURES,   DFS_MSG_DEEP_CHECK};
 
     sim_console_subject(console, "a restricted account");
     set_user(console, DFS_OK, "guest", PASSWORD, "rw:/.home r:/.shared/docs w:/.inbox r:/.inbox/b/public");

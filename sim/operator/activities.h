@@ -7,6 +7,9 @@
 /* reports.c: compares all reports with the disks. */
 void sim_reports_check(struct sim_console *console);
 
+/* resolve.c: checks drains, runs a deep check, and resolves the disputed blocks. */
+void sim_resolve_check(struct sim_console *console);
+
 /* commands.c: runs random commands on files, and invalid ones. */
 void sim_commands_check(struct sim_console *console, uint32_t count);
 /* 0 stops and restarts the metadata server, 1 crashes it, and 2 has it write a checkpoint. Others do nothing. */

@@ -99,7 +99,8 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
     struct sim_operator *admin = dfs_alloc_zero(sizeof *admin);
 
     if (words->status_ns > 0 || words->accounts_ns > 0 || words->features_ns > 0 || words->commands > 0 ||
-        words->quotas > 0 || words->lifecycle + words->lifecycle_acls > 0 || words->reboots > 0 || words->shutdown)
+        words->quotas > 0 || words->lifecycle + words->lifecycle_acls > 0 || words->reboots > 0 || words->resolve ||
+        words->shutdown)
         sim_run_listen(run, "operator", &hooks, &admin->console);
     if (words->lost_replies_ppb > 0)
         sim_world_observe(run->world, &(struct sim_observer){.arg = admin, .frame_sent = lose_reply});
@@ -166,6 +167,17 @@ static bool has_enough_servers(struct sim_run *run)
         return true;
     sim_run_unchecked(run, "operator", "the operator's final writes were skipped, because too few servers were active");
     return false;
+}
+
+void sim_operator_resolve(struct sim_operator *admin)
+{
+    struct sim_console *console = &admin->console;
+
+    if (console->run == NULL || !console->run->scenario->admin.resolve)
+        return;
+    (void)sim_console_call(console, DFS_CLIENT_CLOSE, NULL, 0);
+    (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
+    sim_resolve_check(console);
 }
 
 bool sim_operator_finish(struct sim_operator *admin)

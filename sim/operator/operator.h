@@ -12,6 +12,9 @@
 struct sim_operator *sim_operator_new(struct sim_run *run); /* adds its listeners */
 void sim_operator_free(struct sim_operator *admin);         /* after the world */
 
+/* Runs the world to resolve disputed blocks. It precedes the audit, which would otherwise read forged replicas. */
+void sim_operator_resolve(struct sim_operator *admin);
+
 /* Runs the world for the final checks. These change the cluster, so expectations must be decided first. Returns
  * whether it may have written files. */
 bool sim_operator_finish(struct sim_operator *admin);

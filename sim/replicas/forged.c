@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/data/store/block_file.h"
+#include "core/meta/copies/copymap.h"
 #include "sim/replicas/copies_internal.h"
 
 #include <string.h>
@@ -12,6 +13,8 @@
 struct sim_forged_file {
     const struct sim_block *block;
     uint64_t fingerprint;
+    const struct sim_disk *disk;
+    bool was_asked;
 };
 
 struct sim_forged_report {
@@ -34,9 +37,17 @@ void sim_forged_close(struct sim_forged *forged)
 
 struct candidates {
     struct sim_copies *copies;
+    const char *prefix;
     struct sim_block **blocks;
     size_t count;
 };
+
+static bool has_prefix(const struct candidates *candidates, const struct sim_block *block)
+{
+    const struct sim_version *version = sim_copies_version_of(candidates->copies, &block->id.file);
+
+    return strncmp(version != NULL ? version->path : "", candidates->prefix, strlen(candidates->prefix)) == 0;
+}
 
 static bool candidate_add(void *arg, const char *name, const struct sim_file *file)
 {
@@ -44,10 +55,19 @@ static bool candidate_add(void *arg, const char *name, const struct sim_file *fi
     struct dfs_block_id id;
     struct sim_block *block = dfs_block_name_parse(name, &id) ? sim_block_find(candidates->copies, &id) : NULL;
 
-    if (block != NULL && data_length_of_file(sim_file_bytes(file, SIM_NOW)) >= sizeof polynomial &&
+    if (block != NULL && has_prefix(candidates, block) &&
+        data_length_of_file(sim_file_bytes(file, SIM_NOW)) >= sizeof polynomial &&
         sim_block_is_file(candidates->copies, block, file))
         candidates->blocks[candidates->count++] = block;
     return true;
+}
+
+void sim_forge_file(struct sim_disk *disk, const char *name)
+{
+    for (unsigned bit = 0; bit < 8 * sizeof polynomial; bit++) {
+        if ((polynomial[bit / 8] >> bit % 8 & 1) != 0)
+            (void)sim_disk_flip(disk, name, bit / 8, bit % 8);
+    }
 }
 
 static void forge(struct sim_forged *forged, struct sim_disk *disk, struct sim_block *block)
@@ -55,20 +75,18 @@ static void forge(struct sim_forged *forged, struct sim_disk *disk, struct sim_b
     char name[DFS_FILE_NAME_BYTES_MAX];
 
     dfs_block_name(&block->id, name);
-    for (unsigned bit = 0; bit < 8 * sizeof polynomial; bit++) {
-        if ((polynomial[bit / 8] >> bit % 8 & 1) != 0)
-            (void)sim_disk_flip(disk, name, bit / 8, bit % 8);
-    }
+    sim_forge_file(disk, name);
     block->is_forged = true;
     forged->files = dfs_realloc_array(forged->files, forged->files_count + 1, sizeof *forged->files);
     forged->files[forged->files_count++] = (struct sim_forged_file){
-        .block = block, .fingerprint = sim_file_fingerprint(sim_disk_find(disk, SIM_NOW, name), SIM_NOW)};
+        .block = block, .disk = disk, .fingerprint = sim_file_fingerprint(sim_disk_find(disk, SIM_NOW, name), SIM_NOW)};
 }
 
-uint64_t sim_forge(struct sim_run *run, struct sim_disk *disk, uint64_t count, uint64_t salt)
+uint64_t sim_forge(struct sim_run *run, struct sim_disk *disk, const char *prefix, uint64_t count, uint64_t salt)
 {
     struct candidates candidates = {
         .copies = run->copies,
+        .prefix = prefix,
         .blocks = dfs_alloc_zero_array(sim_disk_usage(disk).files + 1, sizeof(struct sim_block *))};
     uint64_t done = 0;
 
@@ -86,6 +104,35 @@ bool sim_forged_is_file(const struct sim_forged *forged, const struct sim_block 
             return true;
     }
     return false;
+}
+
+void sim_forged_asked(struct sim_run *run, const struct sim_block *block, const struct sim_disk *disk)
+{
+    struct sim_forged *forged = &run->copies->forged;
+
+    for (size_t i = 0; i < forged->files_count; i++)
+        forged->files[i].was_asked |= forged->files[i].block == block && forged->files[i].disk == disk;
+}
+
+bool sim_forged_was_asked(const struct sim_run *run, const struct sim_block *block)
+{
+    const struct sim_forged *forged = &run->copies->forged;
+
+    for (size_t i = 0; i < forged->files_count; i++) {
+        if (forged->files[i].block == block && !forged->files[i].was_asked)
+            return false;
+    }
+    return true;
+}
+
+bool sim_forged_is_rejected(const struct sim_run *run, const struct sim_block *block, uint32_t data)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+    const meta_block_no number = meta != NULL ? meta_block_find(meta, &block->id) : 0;
+    const struct meta_node *node = number != 0 ? meta_node_by_id(meta, &run->cluster->data[data].id) : NULL;
+    const meta_copy_no copy = node != NULL ? meta_blockmap_find(meta->map, number, node->index) : 0;
+
+    return copy != 0 && meta_blockmap_copy(meta->map, copy)->stays_closed;
 }
 
 void sim_forged_reported(struct sim_run *run, const struct sim_block *block, uint32_t data)

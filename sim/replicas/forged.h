@@ -1,8 +1,9 @@
 /*
  * forged.h - replicas whose bytes a fault has changed without changing any checksum.
  *
- * Only a reader of a sealed block notices that. The model knows such a file by its fingerprint, so it recognizes copies
- * of it too. Once a reader's report has reached metadata, the cluster has no excuse for counting the replica.
+ * Only a reader of a sealed block, or a comparison of replicas, notices that. The model knows such a file by its
+ * fingerprint, so it recognizes copies of it too. Once a reader's report has reached metadata, the cluster has no
+ * excuse for counting the replica.
  */
 #ifndef DFS_SIM_REPLICAS_FORGED_H
 #define DFS_SIM_REPLICAS_FORGED_H
@@ -18,8 +19,12 @@ struct sim_forged {
 
 void sim_forged_close(struct sim_forged *forged);
 
-/* Forges up to `count` intact block files on the disk. `salt` chooses them. Returns how many. */
-uint64_t sim_forge(struct sim_run *run, struct sim_disk *disk, uint64_t count, uint64_t salt);
+/* Forges up to `count` intact replicas on the disk, of files whose paths begin with `prefix`. `salt` chooses them.
+ * Returns how many. */
+uint64_t sim_forge(struct sim_run *run, struct sim_disk *disk, const char *prefix, uint64_t count, uint64_t salt);
+
+/* The same change to one file, without telling the checkers. A second call undoes it. */
+void sim_forge_file(struct sim_disk *disk, const char *name);
 
 bool sim_forged_is_file(const struct sim_forged *forged, const struct sim_block *block, const struct sim_file *file);
 
@@ -27,6 +32,14 @@ bool sim_forged_is_file(const struct sim_forged *forged, const struct sim_block 
 void sim_forged_reported(struct sim_run *run, const struct sim_block *block, uint32_t data);
 /* Metadata has stopped. It may not have passed on the newest reports. */
 void sim_forged_metadata_stopped(struct sim_run *run);
+
+/* The server with this disk is asked to verify its replica. */
+void sim_forged_asked(struct sim_run *run, const struct sim_block *block, const struct sim_disk *disk);
+/* Each disk that forged the block has been asked since, so no comparison in progress has read the earlier content. */
+bool sim_forged_was_asked(const struct sim_run *run, const struct sim_block *block);
+
+/* Whether the leader treats the data server's replica as rejected. */
+bool sim_forged_is_rejected(const struct sim_run *run, const struct sim_block *block, uint32_t data);
 
 enum sim_forged_state { SIM_FORGED_NOT, SIM_FORGED_UNKNOWN, SIM_FORGED_KNOWN };
 

@@ -678,6 +678,8 @@ static void conclude(struct sim_run *run, bool is_stuck, const struct sim_driver
     sim_tell_end(run, run->settled);
     sim_s3_finish(run->s3);
     if (audits)
+        sim_operator_resolve(run->admin);
+    if (audits)
         sim_audit(run, SIM_AUDIT_CURRENT);
     else
         sim_run_unchecked(run, "files", "no file was read back, because the run ended before its audit");

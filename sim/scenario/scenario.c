@@ -163,6 +163,13 @@ static const struct dfs_conf_key operator_rows[] = {
      .default_text = "0",
      .help = "During the operator's final steps, the connection breaks before this fraction of the metadata server's "
              "replies. The retried requests must have the same results."},
+    {.name = "resolve",
+     .type = DFS_KEY_FLAG,
+     .offset = offsetof(struct sim_operator_words, resolve),
+     .default_text = "false",
+     SIM_NOT_DRAWN("swarm_durability.c sets it together with forged replicas"),
+     .help = "Before the final audit, the simulated operator waits for drains, runs a deep check, and resolves the "
+             "blocks whose replicas differ. All servers must have the current protocol by then."},
     {.name = "shutdown",
      .type = DFS_KEY_FLAG,
      .offset = offsetof(struct sim_operator_words, shutdown),

@@ -333,6 +333,8 @@ static enum dfs_status check_kind(struct dfs_key_reader *reader, const struct df
         fault->factor = FACTOR_DEFAULT;
     if (kind == SIM_FAULT_DELAY && fault->by_ns == 0)
         fault->by_ns = DELAY_DEFAULT_NS;
+    if (kind == SIM_FAULT_BIT_ROT && fault->prefix[0] != '\0' && !fault->undetectable)
+        return dfs_key_refuse(reader, value, "the key \"prefix\" requires \"undetectable\"");
     if (kind == SIM_FAULT_BIT_ROT && fault->blocks == 0)
         fault->blocks = 1;
     if ((kind == SIM_FAULT_FORGE || kind == SIM_FAULT_REPLAY)) {

@@ -256,9 +256,15 @@ static const struct dfs_conf_key rot_rows[] = {
     {.name = "undetectable",
      .type = DFS_KEY_FLAG,
      .offset = AT(undetectable),
-     SIM_NOT_DRAWN("swarm_durability.c adds this key separately, and only to clusters with client-side encryption"),
+     SIM_NOT_DRAWN("swarm_durability.c adds this key separately"),
      .help = "Corrupt a data server's blocks so that all checksums still match. Only a client that decrypts an "
-             "encrypted block can detect the damage."},
+             "encrypted block, or a comparison of replicas, can detect the damage."},
+    {.name = "prefix",
+     .type = DFS_KEY_TEXT,
+     .offset = AT(prefix),
+     .size = SIM_QUOTA_NAME_BYTES,
+     SIM_NOT_DRAWN("swarm_durability.c adds this key separately"),
+     .help = "With `undetectable`: corrupt only files whose paths begin with this text."},
 };
 static const struct dfs_keytable rot_table = {.name = "bit_rot", SIM_ROWS(rot_rows)};
 

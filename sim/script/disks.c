@@ -1,4 +1,5 @@
 /* Actions on a host's data directory. A PATTERN is that of a shell. */
+#include "sim/replicas/forged.h"
 #include "sim/script/script_internal.h"
 
 #include <fnmatch.h>
@@ -73,6 +74,17 @@ static void damage(struct sim_script *script, struct sim_host *host, const struc
         script_fail(script, "no such file or offset");
 }
 
+/* forge PATTERN: changes the block in the last match so that its checksums stay valid. */
+static void forge(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    const struct matches matches = find(host, words->at[0]);
+
+    if (matches.count == 0)
+        script_fail(script, "no such file");
+    else
+        sim_forge_file(sim_host_disk(host), matches.last);
+}
+
 /* touch NAME */
 static void touch(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
@@ -128,8 +140,7 @@ static void break_disk(struct sim_script *script, struct sim_host *host, const s
 }
 
 const struct script_action script_disk_actions[] = {
-    {"files", 1, SCRIPT_DISK, files},     {"delete", 1, SCRIPT_DISK, delete_files},
-    {"damage", 2, SCRIPT_DISK, damage},   {"touch", 1, SCRIPT_DISK, touch},
-    {"save", 1, SCRIPT_DISK, save},       {"load", 1, SCRIPT_DISK, load},
-    {"disk", 1, SCRIPT_DISK, break_disk}, {0},
+    {"files", 1, SCRIPT_DISK, files},     {"delete", 1, SCRIPT_DISK, delete_files}, {"damage", 2, SCRIPT_DISK, damage},
+    {"touch", 1, SCRIPT_DISK, touch},     {"save", 1, SCRIPT_DISK, save},           {"load", 1, SCRIPT_DISK, load},
+    {"disk", 1, SCRIPT_DISK, break_disk}, {"forge", 1, SCRIPT_DISK, forge},         {0},
 };

@@ -133,6 +133,18 @@ static void clone_server(struct sim_script *script, struct sim_host *host, const
     sim_cluster_disk_set(node, sim_cluster_disk_new(node->cluster, node, sim_host_disk(original)));
 }
 
+/* impersonate: starts a second data server with this one's certificate, on a copy of its disk. */
+static void impersonate(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    const struct sim_node *node = sim_host_user(host);
+
+    (void)words;
+    if (node->role != DFS_ROLE_DATA || script->impostor != NULL)
+        script_fail(script, "a script can impersonate one data server");
+    else
+        script->impostor = sim_cluster_double(node->cluster, node, 0);
+}
+
 /* relocate: a stopped metadata server gets a new address and a new certificate. */
 static void relocate(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
@@ -430,6 +442,7 @@ const struct script_action script_host_actions[] = {
     {"tenure", 2, SCRIPT_NODE, set_tenure},
     {"foreign", 1, SCRIPT_NODE, set_foreign},
     {"clone", 1, SCRIPT_NODE, clone_server},
+    {"impersonate", 0, SCRIPT_NODE, impersonate},
     {"relocate", 0, SCRIPT_NODE, relocate},
     {"map", 0, SCRIPT_NODE, show_map},
     {"cut", 1, SCRIPT_ANY, cut},

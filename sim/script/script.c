@@ -267,6 +267,7 @@ void sim_script_free(struct sim_run *run)
         if (call->buf != NULL)
             dfs_buf_unref(call->buf);
     }
+    dfs_free(script->impostor);
     json_decref(script->saved);
     json_decref(script->result);
     json_decref(script->logs);

@@ -62,6 +62,7 @@ struct sim_script {
     struct script_rule *rules;
     struct script_snapshot *snapshots;
     struct sim_log_snapshot *journal;
+    struct sim_node *impostor;
     char error[512]; /* "": none */
 };
 

@@ -156,7 +156,7 @@ static const struct dfs_layout client_put_grew = LAYOUT(NUM(command), NUM(bytes)
 #undef TYPE
 #define TYPE struct dfs_client_get
 static const struct dfs_layout client_get =
-    LAYOUT(STRING(path), NUM(version), NUM(first), NUM(last), NUM(ordered), NUM(skips_holes), ID(file));
+    LAYOUT(STRING(path), NUM(version), NUM(first), NUM(last), NUM(ordered), NUM(skips_holes), ID(file), ID(prefer));
 #undef TYPE
 #define TYPE struct dfs_client_cancel
 static const struct dfs_layout client_cancel = LAYOUT(NUM(command));

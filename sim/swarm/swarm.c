@@ -349,6 +349,10 @@ static void broad(struct swarm *swarm)
     if (admin->lifecycle == 0)
         admin->lifecycle_acls = 0;
     workload(swarm);
+    if (sim_swarm_disputes(swarm)) {
+        unlike_hosts(swarm);
+        return;
+    }
     sim_swarm_async(swarm);
     if (sim_swarm_latent(swarm)) {
         unlike_hosts(swarm);

@@ -211,6 +211,9 @@ void sim_swarm_async(struct swarm *swarm);
 /* In some sealed seeds, blocks of one data server change and keep their checksums. true: there must be no other faults. */
 bool sim_swarm_forged(struct swarm *swarm);
 
+/* In some seeds, sealed or not, forged replicas meet trims and drains. true: these are all of its faults. */
+bool sim_swarm_disputes(struct swarm *swarm);
+
 /* Crashes more servers for good than there are copies. Nothing else happens. */
 void sim_swarm_faults_beyond(struct swarm *swarm);
 

@@ -635,9 +635,9 @@ static void on_block_data(struct client_rig *r, dfs_conn conn, const struct fake
 }
 
 static void read_end(struct client_rig *r, dfs_conn conn, uint32_t request, const struct dfs_w_block *block,
-                     enum dfs_status status)
+                     enum dfs_status status, uint32_t crc)
 {
-    const struct dfs_m_block_end end = {.block = *block, .status = (uint8_t)status};
+    const struct dfs_m_block_end end = {.block = *block, .status = (uint8_t)status, .crc32c = crc};
 
     if (!fake_conn_of(&r->f, conn)->closed)
         fake_receive(&r->f, conn, request, DFS_MSG_BLOCK_END, &end, NULL, 0);
@@ -655,7 +655,7 @@ static void on_block_read(struct client_rig *r, dfs_conn conn, struct rig_node *
     assert_true(dfs_id_equal(&body.grant.replicas[body.hop].node, &node->id));
     assert_int_equal(body.offset % DFS_CHUNK_BYTES, 0);
     if (node->refuses != DFS_OK || copy == NULL) {
-        read_end(r, conn, m->request, &block, node->refuses != DFS_OK ? node->refuses : DFS_BLOCK_MISSING);
+        read_end(r, conn, m->request, &block, node->refuses != DFS_OK ? node->refuses : DFS_BLOCK_MISSING, 0);
         return;
     }
     assert_true(end <= copy->length);
@@ -670,7 +670,7 @@ static void on_block_read(struct client_rig *r, dfs_conn conn, struct rig_node *
 
         if ((node->bad_chunks >> at / DFS_CHUNK_BYTES % 64 & 1) != 0) {
             free(bytes);
-            read_end(r, conn, m->request, &block, DFS_BLOCK_CORRUPT);
+            read_end(r, conn, m->request, &block, DFS_BLOCK_CORRUPT, 0);
             return;
         }
         for (uint32_t k = 0; k < count; k += DFS_CHUNK_BYTES)
@@ -681,8 +681,8 @@ static void on_block_read(struct client_rig *r, dfs_conn conn, struct rig_node *
         fake_receive(&r->f, conn, m->request, DFS_MSG_BLOCK_DATA, &data, bytes + at, count);
         at += count;
     }
+    read_end(r, conn, m->request, &block, DFS_OK, dfs_crc32c(0, bytes, copy->length));
     free(bytes);
-    read_end(r, conn, m->request, &block, DFS_OK);
 }
 
 static void on_data(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "core/base/mem.h"
+#include "core/meta/server/parked.h"
 
 #define PAGE_BLOCKS 100
 #define REQUEST_JOIN 4
@@ -216,6 +217,14 @@ static enum dfs_status take_joined(struct nodes_rig *r, unsigned n)
     }
 }
 
+void nrig_await_probe(struct nodes_rig *r, unsigned n)
+{
+    const struct meta_node *node = meta_node_by_id(r->meta, &r->nodes[n].id);
+
+    while (node != NULL && node->duplicate != NULL && r->meta->parked->count > 0)
+        fake_pass(&r->f, 10 * DFS_MILLISECONDS);
+}
+
 enum dfs_status nrig_join(struct nodes_rig *r, unsigned n)
 {
     const struct dfs_m_join join = nrig_join_message(r, n);
@@ -241,6 +250,7 @@ enum dfs_status nrig_join(struct nodes_rig *r, unsigned n)
         ask(r, n, REQUEST_JOIN, DFS_MSG_JOIN, &named);
     else
         ask(r, n, REQUEST_JOIN, DFS_MSG_JOIN, &join);
+    nrig_await_probe(r, n);
     return take_joined(r, n);
 }
 
@@ -470,8 +480,10 @@ static void on_copy(struct nodes_rig *r, unsigned n, const struct dfs_m_copy *co
 static void on_verify(struct nodes_rig *r, unsigned n, const struct dfs_m_verify *verify)
 {
     struct nrig_node *node = &r->nodes[n];
-    struct dfs_m_verify_done done = {
-        .operation = verify->operation, .block = verify->block, .status = (uint8_t)node->verify_status};
+    struct dfs_m_verify_done done = {.is_extended = verify->is_extended,
+                                     .operation = verify->operation,
+                                     .block = verify->block,
+                                     .status = (uint8_t)node->verify_status};
 
     node->verifies++;
     if (node->slow)

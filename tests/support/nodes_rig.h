@@ -118,7 +118,8 @@ void nrig_take_joined(struct nodes_rig *r, unsigned n,
 void nrig_tell(struct nodes_rig *r, unsigned n);           /* sends the inventory, in pages of 100 */
 void nrig_beat(struct nodes_rig *r, unsigned n);           /* sends the next heartbeat */
 void nrig_beat_as(struct nodes_rig *r, unsigned n, uint64_t sequence);
-void nrig_up(struct nodes_rig *r, unsigned n); /* does all of these */
+void nrig_up(struct nodes_rig *r, unsigned n);          /* does all of these */
+void nrig_await_probe(struct nodes_rig *r, unsigned n); /* after a JOIN, while the node's last process is connected */
 void nrig_up_all(struct nodes_rig *r, unsigned count);
 void nrig_break(struct nodes_rig *r, unsigned n); /* breaks the control connection */
 enum dfs_status nrig_resume(struct nodes_rig *r, unsigned n);

@@ -1,13 +1,24 @@
 /* dfs fsck: lists the files whose replicas are missing, corrupt or different. */
+#include "apps/cli/admin/findings.h"
 #include "apps/cli/admin/replication.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/snapshot/listing.h"
+#include "apps/lib/lib.h"
 #include "core/wire/snapshot.h"
 
 #include <stdio.h>
 #include <string.h>
 
 struct fsck {
+    const char *prefix;
+    bool with_snapshots;
+    bool is_deep;
+    bool resolves;
+    const char *keep;
+
+    struct dfs_m_deep_checked deep;
+    uint64_t resolved;
+    json_t *findings;
     uint64_t files;
     uint64_t blocks;
     uint64_t whole;
@@ -22,6 +33,11 @@ struct fsck {
     bool has_closed;
     char after[DFS_PATH_BYTES_MAX + 1];
 };
+
+static const char *verdict_name(uint8_t status)
+{
+    return status == DFS_EXISTS ? "REPLICAS_DIFFER" : dfs_status_name((enum dfs_status)status);
+}
 
 static void take_fsck(void *ctx, const struct dfs_client_result *result)
 {
@@ -42,9 +58,8 @@ static void take_fsck(void *ctx, const struct dfs_client_result *result)
 
         fsck->has_closed = fsck->has_closed || page->paths[i].status == DFS_BLOCK_LOST;
         if (page->paths[i].status != DFS_OK)
-            (void)json_array_append_new(fsck->paths,
-                                        json_pack("{s:o, s:s}", "path", cli_json_text(path), "status",
-                                                  dfs_status_name((enum dfs_status)page->paths[i].status)));
+            (void)json_array_append_new(fsck->paths, json_pack("{s:o, s:s}", "path", cli_json_text(path), "status",
+                                                               verdict_name(page->paths[i].status)));
         else if (page->more == 0 || i + 1 < page->paths_count) /* otherwise it only marks the end of the page */
             (void)json_array_append_new(fsck->misplaced, cli_json_text(path));
         memcpy(fsck->after, path->at, path->count);
@@ -53,26 +68,75 @@ static void take_fsck(void *ctx, const struct dfs_client_result *result)
     fsck->more = page->more != 0 && page->paths_count > 0;
 }
 
-static void print_fsck(struct fsck *fsck, bool as_json)
+static json_t *fsck_json(const struct fsck *fsck)
+{
+    const struct dfs_m_deep_checked *deep = &fsck->deep;
+    json_t *json =
+        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:O, s:O, s:O, s:O}", "files", cli_json_number(fsck->files),
+                  "blocks", cli_json_number(fsck->blocks), "whole", cli_json_number(fsck->whole), "under",
+                  cli_json_number(fsck->under), "missing", cli_json_number(fsck->missing), "corrupt",
+                  cli_json_number(fsck->corrupt), "orphans", cli_json_number(fsck->orphans), "paths", fsck->paths,
+                  "misplaced", fsck->misplaced, "low_replication", fsck->low, "findings", fsck->findings);
+
+    if (fsck->resolves)
+        (void)json_object_set_new(json, "resolved", cli_json_number(fsck->resolved));
+    if (fsck->is_deep)
+        (void)json_object_set_new(
+            json, "deep",
+            json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "blocks", cli_json_number(deep->blocks), "bytes",
+                      cli_json_number(deep->bytes), "verified", cli_json_number(deep->verified), "damaged",
+                      cli_json_number(deep->corrupt), "unverified", cli_json_number(deep->unverified), "uncompared",
+                      cli_json_number(deep->uncompared), "differing", cli_json_number(deep->differing), "unlisted",
+                      cli_json_number(deep->unlisted)));
+    return json;
+}
+
+static void print_deep(const struct dfs_m_deep_checked *deep)
+{
+    char size[CLI_SIZE_BYTES];
+
+    if (deep->unlisted > 0)
+        (void)printf("%llu more blocks with damaged or unverified replicas are not listed.\n",
+                     (unsigned long long)deep->unlisted);
+    if (deep->uncompared > 0)
+        (void)printf("Only the checksums of %llu replicas were verified; upgrade their data servers to compare them.\n",
+                     (unsigned long long)deep->uncompared);
+    (void)printf(
+        "deep check of %s: %llu replica%s verified, %llu damaged, %llu not verified; %llu block%s with differing "
+        "replicas\n",
+        cli_size(deep->bytes, size), (unsigned long long)deep->verified, cli_plural(deep->verified),
+        (unsigned long long)deep->corrupt, (unsigned long long)deep->unverified, (unsigned long long)deep->differing,
+        cli_plural(deep->differing));
+}
+
+/* Leaves out the disputed files that a finding describes better. */
+static void print_paths(const struct fsck *fsck)
+{
+    json_t *described = json_object();
+    char path[CLI_SHOWN_BYTES];
+    json_t *entry;
+    size_t i;
+
+    json_array_foreach(fsck->findings, i, entry)
+    {
+        if (cli_finding_differs(entry))
+            (void)json_object_set(described, cli_text_of(entry, "path"), entry);
+    }
+    json_array_foreach(fsck->paths, i, entry)
+    {
+        if (!cli_finding_differs(entry) || json_object_get(described, cli_text_of(entry, "path")) == NULL)
+            (void)printf("%s  %s\n", cli_text_of(entry, "status"), cli_shown(cli_text_of(entry, "path"), path));
+    }
+    json_decref(described);
+}
+
+static void print_fsck(struct cli_session *session, const struct fsck *fsck)
 {
     json_t *entry;
     size_t i;
 
-    if (as_json) {
-        cli_print_json(json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:O, s:O, s:O}", "files",
-                                 cli_json_number(fsck->files), "blocks", cli_json_number(fsck->blocks), "whole",
-                                 cli_json_number(fsck->whole), "under", cli_json_number(fsck->under), "missing",
-                                 cli_json_number(fsck->missing), "corrupt", cli_json_number(fsck->corrupt), "orphans",
-                                 cli_json_number(fsck->orphans), "paths", fsck->paths, "misplaced", fsck->misplaced,
-                                 "low_replication", fsck->low));
-        return;
-    }
-    json_array_foreach(fsck->paths, i, entry)
-    {
-        char path[CLI_SHOWN_BYTES];
-
-        (void)printf("%s  %s\n", cli_text_of(entry, "status"), cli_shown(cli_text_of(entry, "path"), path));
-    }
+    print_paths(fsck);
+    cli_findings_print(session, fsck->findings);
     json_array_foreach(fsck->misplaced, i, entry)
     {
         char path[CLI_SHOWN_BYTES];
@@ -97,11 +161,16 @@ static void print_fsck(struct fsck *fsck, bool as_json)
         (void)printf("BLOCK_LOST: readers could not decrypt any replica of a client-encrypted block. "
                      "Either all replicas were\n"
                      "altered, or the client that stored the file sent invalid data. Store the file again.\n");
+    if (fsck->resolved > 0)
+        (void)printf("resolved %llu block%s; the rejected replicas count as corrupt until they have been replaced\n",
+                     (unsigned long long)fsck->resolved, cli_plural(fsck->resolved));
     (void)printf("%llu file%s, %llu block%s: %llu healthy, %llu under-replicated, %llu with no replica, %llu with a "
                  "corrupt replica\n",
                  (unsigned long long)fsck->files, cli_plural(fsck->files), (unsigned long long)fsck->blocks,
                  cli_plural(fsck->blocks), (unsigned long long)fsck->whole, (unsigned long long)fsck->under,
                  (unsigned long long)fsck->missing, (unsigned long long)fsck->corrupt);
+    if (fsck->is_deep)
+        print_deep(&fsck->deep);
 }
 
 static int check_prefix(struct cli_session *session, const char *prefix, struct fsck *fsck,
@@ -165,56 +234,121 @@ static int check_snapshots(struct cli_session *session, struct fsck *fsck, struc
     return worst;
 }
 
+enum { FSCK_SNAPSHOTS, FSCK_DEEP, FSCK_RESOLVE, FSCK_KEEP };
+
+/* Returns an exit code, or -1 to continue. */
+static int take_options(struct cli_options *cli, struct fsck *fsck, int argc, char **argv)
+{
+    static const struct dfs_option list[] = {
+        [FSCK_SNAPSHOTS] = {"snapshots", 0, NULL, "also check every file of every snapshot"},
+        [FSCK_DEEP] = {"deep", 0, NULL, "read and compare all replicas; without it, only known damage is reported"},
+        [FSCK_RESOLVE] = {"resolve", 0, NULL, "where replicas differ, reject those that cannot be decrypted"},
+        [FSCK_KEEP] = {"keep", 0, "SERVER", "with --resolve: replace the replicas that differ from this data server's"},
+        CLI_OPTIONS};
+    int rc;
+
+    cli_options_init(cli, "fsck", list, sizeof list / sizeof list[0]);
+    while ((rc = cli_options_next(cli, argc, argv)) >= 0) {
+        fsck->with_snapshots |= rc == FSCK_SNAPSHOTS;
+        fsck->is_deep |= rc == FSCK_DEEP;
+        fsck->resolves |= rc == FSCK_RESOLVE;
+        if (rc == FSCK_KEEP)
+            fsck->keep = cli->options.value;
+    }
+    if (rc == DFS_OPTIONS_BAD)
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    if (fsck->keep != NULL && !fsck->resolves)
+        return cli_bad_usage(cli, "--keep requires --resolve");
+    rc = cli_check_arguments(cli, fsck->keep != NULL, 1, "argument PREFIX");
+    if (rc >= 0)
+        return rc;
+    if (cli->options.arguments_count == 1)
+        fsck->prefix = cli_path(cli->options.arguments[0]);
+    if (fsck->with_snapshots && fsck->prefix[0] != '\0')
+        return cli_bad_usage(cli, "--snapshots takes no PREFIX; for one snapshot, name DIR/.snapshots/NAME");
+    return -1;
+}
+
+/* Replaces the disputes among the findings with the present ones, which include those of old versions. */
+static int list_disputes(struct cli_session *session, struct fsck *fsck)
+{
+    const struct dfs_m_findings request = {.prefix = dfs_text_of(fsck->prefix)};
+    json_t *earlier = fsck->findings;
+
+    if (session->dfs->protocol < DFS_SINCE_DIGESTS || (fsck->is_deep && !fsck->resolves))
+        return 0;
+    fsck->findings = json_array();
+    const enum dfs_status status = cli_findings_read(session, request, fsck->findings);
+
+    for (size_t i = 0; i < json_array_size(earlier); i++) {
+        if (!cli_finding_differs(json_array_get(earlier, i)))
+            (void)json_array_append(fsck->findings, json_array_get(earlier, i));
+    }
+    json_decref(earlier);
+    return status == DFS_OK ? 0 : fault_report("FSCK", fsck->prefix);
+}
+
+static bool has_problem(const struct fsck *fsck)
+{
+    return fsck->under + fsck->missing + fsck->corrupt > 0 || json_array_size(fsck->findings) > 0 ||
+           fsck->deep.corrupt + fsck->deep.unverified + fsck->deep.differing > 0;
+}
+
+static int check_and_report(struct cli_session *session, struct fsck *fsck, const char *what, bool as_json)
+{
+    struct cli_progress progress;
+
+    cli_progress_begin(&progress, true);
+    int rc = check_prefix(session, fsck->prefix, fsck, &progress);
+    const int unchecked =
+        rc == 0 && fsck->with_snapshots && session->interrupts == 0 ? check_snapshots(session, fsck, &progress) : 0;
+
+    cli_progress_end(&progress);
+    if (rc == 0 && session->interrupts > 0)
+        return cli_fail(what, DFS_ABORTED, dfs_status_words(DFS_ABORTED));
+    if (rc == 0 && fsck->files == 0)
+        cli_session_warn_unmatched(session, fsck->prefix);
+    if (rc == 0)
+        rc = list_disputes(session, fsck);
+    if (rc == 0)
+        rc = cli_list_low_files(session, what, fsck->prefix, fsck->low);
+    if (rc != 0)
+        return rc;
+    if (as_json)
+        cli_print_json(fsck_json(fsck));
+    else
+        print_fsck(session, fsck);
+    return unchecked != 0 ? unchecked : has_problem(fsck); /* 1: the command worked, but the answer is no */
+}
+
 int cli_fsck(int argc, char **argv)
 {
-    static const struct dfs_option list[] = {{"snapshots", 0, NULL, "also check every file of every snapshot"},
-                                             CLI_OPTIONS};
-    const char *prefix = "";
-    struct fsck fsck = {.files = 0};
-    struct cli_progress progress;
+    struct fsck fsck = {.prefix = ""};
     struct cli_session session;
     struct cli_options cli;
     char what[DFS_PATH_BYTES_MAX + 16];
-    bool with_snapshots = false;
-    int rc;
+    int rc = take_options(&cli, &fsck, argc, argv);
 
-    cli_options_init(&cli, "fsck", list, sizeof list / sizeof list[0]);
-    while ((rc = cli_options_next(&cli, argc, argv)) >= 0)
-        with_snapshots = true;
-    if (rc == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 0, 1, "argument PREFIX");
     if (rc >= 0)
         return rc;
-    if (cli.options.arguments_count == 1)
-        prefix = cli_path(cli.options.arguments[0]);
-    if (with_snapshots && prefix[0] != '\0')
-        return cli_bad_usage(&cli, "--snapshots takes no PREFIX; for one snapshot, name DIR/.snapshots/NAME");
-    (void)snprintf(what, sizeof what, "FSCK %s", prefix);
+    (void)snprintf(what, sizeof what, "FSCK %s", fsck.prefix);
     rc = cli_session_open(&session, &cli, true, what);
     if (rc != 0)
         return rc;
     fsck.paths = json_array();
     fsck.misplaced = json_array();
     fsck.low = json_array();
-    cli_progress_begin(&progress, true);
-    rc = check_prefix(&session, prefix, &fsck, &progress);
-    const int unchecked =
-        rc == 0 && with_snapshots && session.interrupts == 0 ? check_snapshots(&session, &fsck, &progress) : 0;
-
-    cli_progress_end(&progress);
-    if (rc == 0 && fsck.files == 0)
-        cli_session_warn_unmatched(&session, prefix);
-    if (rc == 0 && session.interrupts == 0)
-        rc = cli_list_low_files(&session, what, prefix, fsck.low);
-    if (rc == 0) {
-        print_fsck(&fsck, cli.json);
-        rc = fsck.under + fsck.missing + fsck.corrupt > 0 ? 1 : 0; /* the command worked, but the answer is no */
-        rc = unchecked != 0 ? unchecked : rc;
-    }
+    fsck.findings = json_array();
+    if (fsck.is_deep)
+        rc = cli_deep_check(&session, fsck.prefix, &fsck.deep, fsck.findings);
+    if (rc == 0 && fsck.resolves)
+        rc = cli_resolve(&session, fsck.prefix, fsck.keep, &fsck.resolved);
+    if (rc == 0)
+        rc = check_and_report(&session, &fsck, what, cli.json);
     json_decref(fsck.paths);
     json_decref(fsck.misplaced);
     json_decref(fsck.low);
+    json_decref(fsck.findings);
     cli_session_close(&session);
     return rc;
 }

@@ -127,29 +127,52 @@ static unsigned long long number_of(json_t *object, const char *key)
 }
 
 /* "3 days ago", in the largest unit that fits. */
-static void print_backup_age(uint64_t backup_ms, const char *kind)
+static void print_age(uint64_t age_s)
 {
     static const struct {
         const char *name;
         uint64_t seconds;
     } units[] = {{"day", 86400}, {"hour", 3600}, {"minute", 60}, {"second", 1}};
-    const uint64_t now_ms = dfs_real_wall() / DFS_MILLISECONDS;
-    const uint64_t age_s = now_ms > backup_ms ? (now_ms - backup_ms) / 1000 : 0;
-    char taken[CLI_TIME_BYTES];
     size_t unit = 0;
+
+    while (unit < 3 && age_s < units[unit].seconds)
+        unit++;
+    const uint64_t count = age_s / units[unit].seconds;
+
+    (void)printf("%llu %s%s ago", (unsigned long long)count, units[unit].name, cli_plural(count));
+}
+
+static void print_backup_age(uint64_t backup_ms, const char *kind)
+{
+    const uint64_t now_ms = dfs_real_wall() / DFS_MILLISECONDS;
+    char taken[CLI_TIME_BYTES];
 
     if (backup_ms == 0) {
         (void)printf("backup   none since the cluster was created or restored; run dfs cluster backup\n");
         return;
     }
-    while (unit < 3 && age_s < units[unit].seconds)
-        unit++;
-    const uint64_t count = age_s / units[unit].seconds;
+    (void)printf("backup   %s, ", cli_time(backup_ms, taken));
+    print_age(now_ms > backup_ms ? (now_ms - backup_ms) / 1000 : 0);
+    (void)printf("%s\n", strcmp(kind, "other") == 0
+                             ? "; it may lack the CA, accounts and secrets, so run dfs cluster backup"
+                             : "");
+}
 
-    (void)printf("backup   %s, %llu %s%s ago%s\n", cli_time(backup_ms, taken), (unsigned long long)count,
-                 units[unit].name, count == 1 ? "" : "s",
-                 strcmp(kind, "other") == 0 ? "; it may lack the CA, accounts and secrets, so run dfs cluster backup"
-                                            : "");
+static void print_scrubs(json_t *scrub, uint64_t oldest_ms)
+{
+    const unsigned long long pending = number_of(scrub, "pending");
+
+    if (scrub == NULL)
+        return;
+    if (number_of(scrub, "completed") == 0) {
+        (void)printf("scrub    none completed yet\n");
+        return;
+    }
+    (void)printf("scrub    oldest completed ");
+    print_age(oldest_ms / 1000);
+    if (pending > 0)
+        (void)printf("; none yet on %llu server%s", pending, cli_plural(pending));
+    (void)printf("\n");
 }
 
 static void print_snapshots(json_t *snapshots)
@@ -361,6 +384,7 @@ static void print_health(json_t *health)
                      cli_size(cli_number_of(json_object_get(health, "rebalance"), "left_bytes"), size));
     }
     cli_trash_state_print(health);
+    print_scrubs(json_object_get(health, "scrub"), number_of(health, "scrub_oldest_ms"));
     print_snapshots(json_object_get(health, "snapshots"));
     if (json_object_get(health, "last_backup_ms") != NULL)
         print_backup_age(number_of(health, "last_backup_ms"), cli_text_of(health, "last_backup_kind"));

@@ -8,6 +8,7 @@
 #include "apps/cli/admin/without.h"
 #include "apps/common/status/json.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/conf/words.h"
 
 #include <stdio.h>
@@ -122,9 +123,15 @@ static int list(const char *name, int argc, char **argv)
 
 enum { DRAIN_WAIT };
 static const struct dfs_option drain_list[] = {
-    [DRAIN_WAIT] = {"wait", 'w', NULL, "wait until all blocks are re-replicated; exit with 1 if that is impossible"},
+    [DRAIN_WAIT] = {"wait", 'w', NULL, "wait until all blocks are copied and compared; exit with 1 if impossible"},
     CLI_OPTIONS,
 };
+
+/* A block that is still to be copied is also still to be compared. */
+static uint64_t blocks_left(const struct cli_without *left)
+{
+    return dfs_max(left->thin, dfs_max(left->uncompared, left->disputed));
+}
 
 /* Why a drain can never end; "": it can. */
 static const char *drain_obstacle(const struct cli_without *left, char words[CLI_WORDS_BYTES])
@@ -144,6 +151,11 @@ static const char *drain_obstacle(const struct cli_without *left, char words[CLI
                        "the drain cannot complete: %s must be copied, but the other data servers have only %s free; "
                        "add a data server, or delete files",
                        cli_size(left->thin_bytes, needed), cli_size(left->room_bytes, room));
+    else if (left->thin + left->uncompared == 0 && left->disputed > 0)
+        (void)snprintf(words, CLI_WORDS_BYTES,
+                       "the drain cannot complete: the replicas of %llu block%s differ, and this server may have "
+                       "the only intact ones; keep it running, and see dfs fsck",
+                       (unsigned long long)left->disputed, cli_plural(left->disputed));
     return words;
 }
 
@@ -154,6 +166,11 @@ static const char *drain_left(const struct cli_without *left, char words[CLI_WOR
     char size[CLI_SIZE_BYTES];
     char time[32] = "";
 
+    if (left->thin == 0) {
+        (void)snprintf(words, CLI_WORDS_BYTES, "%llu block%s left to compare", (unsigned long long)left->uncompared,
+                       cli_plural(left->uncompared));
+        return words;
+    }
     if (seconds >= 7200)
         (void)snprintf(time, sizeof time, ", about %llu h", (unsigned long long)(seconds / 3600));
     else if (seconds >= 120)
@@ -173,7 +190,7 @@ static int drain_wait(struct cli_session *session, const char *what, struct cli_
     char words[CLI_WORDS_BYTES];
     int rc = 0;
 
-    while (rc == 0 && left->thin > 0 && drain_obstacle(left, words)[0] == '\0' && session->interrupts == 0) {
+    while (rc == 0 && blocks_left(left) > 0 && drain_obstacle(left, words)[0] == '\0' && session->interrupts == 0) {
         const dfs_time_ns until = dfs_time_add(dfs_real_mono(), DRAIN_LOOK_NS);
 
         if (shows)
@@ -186,7 +203,7 @@ static int drain_wait(struct cli_session *session, const char *what, struct cli_
         (void)fprintf(stderr, "\r\033[K");
     if (session->interrupts > 0)
         return dfs_status_exit_code(DFS_ABORTED);
-    return rc != 0 ? rc : left->thin > 0;
+    return rc != 0 ? rc : blocks_left(left) > 0;
 }
 
 static void print_drain(const struct dfs_id *node, const struct cli_without *left, const char *label, bool as_json)
@@ -196,6 +213,11 @@ static void print_drain(const struct dfs_id *node, const struct cli_without *lef
 
     if (left->refusal[0] != '\0')
         (void)fprintf(stderr, "warning: without %s, %s\n", label, dfs_quote_text(left->refusal).text);
+    if (left->incomparable > 0)
+        (void)fprintf(stderr,
+                      "warning: %llu replica%s on %s cannot be compared with those that stay, because of read "
+                      "errors, a stopped server or an older release\n",
+                      (unsigned long long)left->incomparable, cli_plural(left->incomparable), label);
     if (left->orphans > 0)
         (void)fprintf(stderr,
                       "warning: %s also holds %llu block%s that only a newer backup of the metadata knows, and that a "
@@ -203,11 +225,11 @@ static void print_drain(const struct dfs_id *node, const struct cli_without *lef
                       label, (unsigned long long)left->orphans, cli_plural(left->orphans));
     if (as_json) {
         cli_print_json(json_pack("{s:o, s:b, s:o, s:o, s:s}", "node", cli_json_id(node), "draining", 1, "blocks_left",
-                                 cli_json_number(left->thin), "bytes_left", cli_json_number(left->thin_bytes),
+                                 cli_json_number(blocks_left(left)), "bytes_left", cli_json_number(left->thin_bytes),
                                  "obstacle", obstacle));
         return;
     }
-    if (left->thin == 0)
+    if (blocks_left(left) == 0)
         (void)printf("%s: all its blocks have enough replicas on other data servers; it can be switched off\n", label);
     else if (obstacle[0] != '\0')
         (void)printf("%s: %s\n", label, obstacle);

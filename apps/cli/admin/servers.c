@@ -241,3 +241,25 @@ int cli_server_find(const struct cli_session *session, json_t *servers, const ch
     dfs_conf_text_close(&found);
     return rc;
 }
+
+int cli_server_find_running(struct cli_session *session, const char *what, const char *typed, struct dfs_id *ret_node)
+{
+    json_t *servers = NULL;
+    json_t *server = NULL;
+    char words[CLI_WORDS_BYTES];
+    int rc = cli_servers_read(session, what, &servers);
+
+    if (rc == 0)
+        rc = cli_server_find(session, servers, what, typed, &server);
+    const char *state = cli_text_of(server, "state");
+    const bool runs = strcmp(state, "ACTIVE") == 0 || strcmp(state, "DRAINING") == 0 || strcmp(state, "SUSPECT") == 0;
+
+    if (rc == 0 && (!runs || !dfs_id_parse(cli_text_of(server, "node"), ret_node))) {
+        (void)snprintf(words, sizeof words,
+                       "the data server %s is %s, so its replicas cannot be read; start it, and retry",
+                       dfs_quote_text(typed).text, state);
+        rc = cli_fail(what, DFS_UNAVAILABLE, words);
+    }
+    json_decref(servers);
+    return rc;
+}

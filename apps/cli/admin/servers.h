@@ -30,6 +30,9 @@ const char *cli_server_label(json_t *labels, const char *id);
 int cli_server_find(const struct cli_session *session, json_t *servers, const char *what, const char *typed,
                     json_t **ret_server);
 
+/* The same for a server that is to be read from. It reads the list itself. */
+int cli_server_find_running(struct cli_session *session, const char *what, const char *typed, struct dfs_id *ret_node);
+
 /* Members of such an object. A missing one is "" or 0. */
 const char *cli_text_of(json_t *object, const char *key);
 uint64_t cli_number_of(json_t *object, const char *key);

@@ -22,6 +22,9 @@ static void take_without(void *ctx, const struct dfs_client_result *result)
                        page->objection.at);
     without->unreadable += page->unreadable;
     without->thin += page->thin;
+    without->uncompared += page->uncompared;
+    without->incomparable += page->incomparable;
+    without->disputed += page->disputed;
     without->thin_bytes += page->thin_bytes;
     without->wanted = page->wanted > without->wanted ? page->wanted : without->wanted;
     without->keepers = page->keepers;

@@ -22,7 +22,10 @@ struct cli_without {
     uint32_t keepers;
     uint64_t room_bytes;
     uint64_t bytes_per_s; /* of repair */
-    uint64_t orphans;     /* on these servers; a drain does not copy them */
+    uint64_t uncompared;  /* these three: as in WITHOUT_PAGE */
+    uint64_t incomparable;
+    uint64_t disputed;
+    uint64_t orphans; /* on these servers; a drain does not copy them */
     char refusal[DFS_WORDS_BYTES_MAX];
     char objection[DFS_WORDS_BYTES_MAX];
     uint8_t stops;

@@ -1,4 +1,5 @@
 /* dfs get: files and folders of the cluster into local files, folders or standard output. */
+#include "apps/cli/admin/servers.h"
 #include "apps/cli/files/entry.h"
 #include "apps/cli/snapshot/subject.h"
 #include "apps/cli/transfer/transfer.h"
@@ -6,6 +7,7 @@
 #include "apps/common/os/file.h"
 #include "apps/common/os/output.h"
 #include "apps/lib/inside.h"
+#include "apps/lib/lib.h"
 #include "core/base/assert.h"
 #include "core/base/escape.h"
 #include "core/base/mem.h"
@@ -20,7 +22,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { GET_RECURSIVE, GET_RANGE, GET_VERSION, GET_PARALLEL, GET_SYNC, GET_TREE };
+enum { GET_RECURSIVE, GET_RANGE, GET_VERSION, GET_PARALLEL, GET_SYNC, GET_PREFER, GET_TREE };
 
 static const struct dfs_option get_list[] = {
     [GET_RECURSIVE] = {"recursive", 'r', NULL, "download a directory recursively into the directory LOCAL"},
@@ -28,6 +30,7 @@ static const struct dfs_option get_list[] = {
     [GET_VERSION] = {"version", 0, "ID", "download this version of the file; default: the current version"},
     [GET_PARALLEL] = CLI_OPTION_PARALLEL,
     [GET_SYNC] = {"sync", 0, NULL, "sync the local file to disk before renaming it into place"},
+    [GET_PREFER] = {"prefer", 0, "SERVER", "read the blocks that this data server has only from there"},
     TREE_OPTIONS,
     CLI_OPTIONS,
 };
@@ -35,6 +38,7 @@ static const struct dfs_option get_list[] = {
 struct get {
     struct dfs_get_options how;
     bool recursive;
+    const char *prefer;
     unsigned tree_options;
     struct transfer outcomes; /* of a tree: only the counts */
     bool has_range;
@@ -74,6 +78,9 @@ static int take_option(struct get *get, struct cli_options *cli, int at)
         return take_range(get, cli);
     case GET_VERSION:
         return cli_read_version(cli, "version", &get->how.version);
+    case GET_PREFER:
+        get->prefer = cli->options.value;
+        return -1;
     case GET_PARALLEL:
         return cli_read_parallel(cli);
     default:
@@ -228,7 +235,10 @@ static int get_files(struct get *get, const struct cli_options *cli)
         (void)snprintf(what, sizeof what, "GET %s", transfer.files[0].path);
         rc = cli_session_open(&session, cli, true, what);
         if (rc == 0) {
-            rc = transfer_run(&session, &transfer, start_file, file_done, get, !cli->json);
+            if (get->prefer != NULL)
+                rc = cli_server_find_running(&session, what, get->prefer, &session.dfs->prefer);
+            if (rc == 0)
+                rc = transfer_run(&session, &transfer, start_file, file_done, get, !cli->json);
             if (rc == 0 && get->how.sync)
                 rc = sync_descriptor(what, transfer.files[0].local);
             cli_session_close(&session);
@@ -287,6 +297,8 @@ static int check_folder(const struct get *get, const struct cli_options *cli)
 
     if (get->has_range || get->how.version != 0)
         return cli_bad_usage(cli, "--range and --version cannot be used with -r");
+    if (get->prefer != NULL)
+        return cli_bad_usage(cli, "--prefer cannot be used with -r");
     /* To cp and rsync, "DIR/" and "." mean "into", so the user may not mean this directory itself. */
     if ((get->tree_options & 1u << TREE_DELETE) != 0 &&
         (dfs_tree_is_directory(local) || local[strlen(local) - 1] == '.'))

@@ -217,6 +217,10 @@ json_t *dfs_health_json(const struct dfs_m_health_done *done)
     add_domains(health, done);
     (void)json_object_update_new(health, dfs_hosts_json(done));
     (void)json_object_set_new(health, "problems", dfs_problems_json(health));
+    if (done->scrubbed + done->unscrubbed > 0)
+        (void)json_object_set_new(health, "scrub",
+                                  json_pack("{s:o, s:o}", "completed", dfs_json_number(done->scrubbed), "pending",
+                                            dfs_json_number(done->unscrubbed)));
     (void)json_object_update_new(health, dfs_control_json(done));
     return health;
 }

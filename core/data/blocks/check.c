@@ -42,6 +42,7 @@ void data_check_begin(struct data_check *check, struct data_sending *sending, co
     check->done = done;
     dfs_block_name(&block->id, check->name);
     data_stream_init(&check->stream, sending);
+    check->footer.is_uncached = check->stream.is_uncached = check->is_uncached;
     data_footer_begin(&check->footer, sending, NULL, &check->block, check->length_bytes, true, on_footer);
 }
 

@@ -12,6 +12,7 @@ struct data_check {
     struct data_sending *sending; /* NULL: not under way */
     struct dfs_block_id block;
     uint32_t length_bytes;
+    bool is_uncached; /* set by the owner: reads bypass the page cache */
     char name[DFS_FILE_NAME_BYTES_MAX];
     struct data_footer footer;
     struct data_stream stream;

@@ -12,7 +12,8 @@
 static bool is_equal(const struct dfs_m_condition *a, const struct dfs_m_condition *b)
 {
     return a->inodes == b->inodes && a->sync_ms == b->sync_ms && a->has_read_errors == b->has_read_errors &&
-           a->wants_scrub == b->wants_scrub && a->has_many_readers == b->has_many_readers;
+           a->wants_scrub == b->wants_scrub && a->has_many_readers == b->has_many_readers &&
+           a->scrubbed_s == b->scrubbed_s;
 }
 
 static bool serves_much(struct data_condition *condition)
@@ -47,6 +48,7 @@ void data_condition_step(struct data_condition *condition)
                                         .sync_ms = data_speed_ms(&condition->speed),
                                         .has_read_errors = data_doubts_are_many(condition->doubts) || is_unreadable,
                                         .wants_scrub = condition->doubts->has_news && condition->scrub->begun,
+                                        .scrubbed_s = store->listing.scrubbed.ended_s,
                                         .has_many_readers = control->server->now_fair < condition->readers_until};
     /* The last report may have been lost with its connection. */
     const bool is_repeated = condition->told_on != 0 && condition->told_on != control->connection;

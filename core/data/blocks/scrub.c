@@ -81,6 +81,8 @@ static void pass_end(struct data_scrub *scrub)
 
     scrub->server->counters.scrub_passes++;
     scrub->finished = scrub->server->now;
+    if (scrub->store->marker.found)
+        data_scrubbed_note(&scrub->store->listing.scrubbed, scrub->server);
     dfs_trace_put(&scrub->server->env, &trace);
     scrub->hurries = false;
     pass_begin(scrub);

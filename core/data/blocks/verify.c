@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/data/blocks/digest.h"
 
 /* One order under way. */
 struct verify {
@@ -11,23 +12,23 @@ struct verify {
     struct dfs_id operation;
     uint64_t connection; /* by which it came; the metadata server abandons it when that ends */
     uint32_t request;
-    uint32_t crc; /* that metadata knows */
+    uint32_t crc;              /* that metadata knows */
+    struct data_digest digest; /* closed if none was requested */
+    uint64_t token;
 };
 
-static void answer(struct data_verifies *verifies, uint32_t request, const struct dfs_id *operation,
-                   const struct dfs_w_block *block, enum dfs_status status)
+static void answer(struct data_verifies *verifies, uint32_t request, const struct dfs_m_verify_done *message)
 {
-    const struct dfs_m_verify_done message = {.operation = *operation, .block = *block, .status = (uint8_t)status};
-
     verifies->server->counters.verifies++;
     if (data_control_serves(verifies->control))
-        dfs_link_send(&verifies->control->peer->link, request, DFS_MSG_VERIFY_DONE, &message);
+        dfs_link_send(&verifies->control->peer->link, request, DFS_MSG_VERIFY_DONE, message);
 }
 
 static void verify_free(struct verify *verify)
 {
     DFS_ASSERT(verify->verifies->count > 0);
     data_check_close(&verify->check);
+    data_digest_close(&verify->digest);
     dfs_list_remove(&verify->at);
     verify->verifies->count--;
     dfs_free(verify);
@@ -37,7 +38,7 @@ static void on_verified(struct data_check *check, enum dfs_status status)
 {
     struct verify *verify = dfs_container_of(check, struct verify, check);
     struct data_verifies *verifies = verify->verifies;
-    const struct dfs_w_block named = data_w_block(&check->block);
+    struct dfs_m_verify_done done = {.operation = verify->operation, .block = data_w_block(&check->block)};
     struct data_block *block = data_block_find(&verifies->store->index, &check->block);
 
     if (block == NULL || block->removing)
@@ -51,9 +52,37 @@ static void on_verified(struct data_check *check, enum dfs_status status)
         data_block_proved(verifies->doubts, block, verify->crc);
     if (status == DFS_IO)
         status = DFS_UNAVAILABLE; /* no verdict: it is read again, and metadata hears if that goes on */
+    done.status = (uint8_t)status;
+    done.is_extended = status == DFS_OK && verify->digest.context != NULL;
+    if (done.is_extended)
+        data_digest_finish(&verify->digest, done.digest);
     if (data_control_obeys(verifies->control, verify->connection))
-        answer(verifies, verify->request, &verify->operation, &named, status);
+        answer(verifies, verify->request, &done);
     verify_free(verify);
+}
+
+static bool on_piece(struct data_stream *stream, struct dfs_buf *buf, uint32_t offset, uint32_t count)
+{
+    struct verify *verify = dfs_container_of(stream, struct verify, check.stream);
+
+    return data_digest_add(&verify->digest, &verify->verifies->server->env, buf, offset, count, verify->token);
+}
+
+void data_verifies_on_hashed(struct data_verifies *verifies, uint64_t token)
+{
+    dfs_list_each(at, &verifies->running)
+    {
+        struct verify *verify = dfs_container_of(at, struct verify, at);
+
+        if (verify->token != token || verify->digest.buf == NULL)
+            continue;
+        data_digest_added(&verify->digest);
+        if (data_check_runs(&verify->check))
+            data_stream_release(&verify->check.stream);
+        else
+            verify_free(verify);
+        return;
+    }
 }
 
 void data_on_verify(struct data_verifies *verifies, struct data_peer *peer, const struct dfs_incoming *in)
@@ -72,7 +101,9 @@ void data_on_verify(struct data_verifies *verifies, struct data_peer *peer, cons
     else if (verifies->count >= verifies->server->config.bounds.verifies)
         status = DFS_UNAVAILABLE;
     if (status != DFS_OK) {
-        answer(verifies, in->request, &message->operation, &message->block, status);
+        answer(verifies, in->request,
+               &(struct dfs_m_verify_done){
+                   .operation = message->operation, .block = message->block, .status = (uint8_t)status});
         return;
     }
     verify = dfs_alloc_zero(sizeof *verify);
@@ -84,7 +115,13 @@ void data_on_verify(struct data_verifies *verifies, struct data_peer *peer, cons
     dfs_list_init(&verify->at);
     dfs_list_push(&verifies->running, &verify->at);
     verifies->count++;
+    verify->check.is_uncached = message->is_uncached != 0;
     data_check_begin(&verify->check, verifies->sending, block, on_verified);
+    if (!message->is_extended)
+        return;
+    data_digest_init(&verify->digest);
+    verify->token = ++verifies->tokens;
+    verify->check.stream.verified = on_piece;
 }
 
 void data_verifies_init(struct data_verifies *verifies, struct data_server *server, struct data_store *store,
@@ -97,9 +134,13 @@ void data_verifies_init(struct data_verifies *verifies, struct data_server *serv
 
 void data_verifies_stop(struct data_verifies *verifies)
 {
-    struct dfs_list *link;
+    dfs_list_each(at, &verifies->running)
+    {
+        struct verify *verify = dfs_container_of(at, struct verify, at);
 
-    while ((link = dfs_list_first(&verifies->running)) != NULL)
-        verify_free(dfs_container_of(link, struct verify, at));
-    DFS_ASSERT(verifies->count == 0);
+        if (verify->digest.buf == NULL || verifies->server->ending)
+            verify_free(verify);
+        else /* a thread still uses it */
+            data_check_close(&verify->check);
+    }
 }

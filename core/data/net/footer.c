@@ -70,7 +70,7 @@ static void footer_read(struct data_footer *footer)
                                         .buf = buf,
                                         .offset = footer->length_bytes - data_bytes,
                                         .length = (uint64_t)data_bytes + footer_bytes,
-                                        .again = footer->vain.wrong > 0});
+                                        .again = footer->is_uncached || footer->vain.wrong > 0});
 }
 
 static void run(struct data_buf_wait *wait)
@@ -88,6 +88,7 @@ void data_footer_begin(struct data_footer *footer, struct data_sending *sending,
                                    .block = *block,
                                    .length_bytes = length_bytes,
                                    .whole = whole,
+                                   .is_uncached = footer->is_uncached,
                                    .done = done};
     data_buf_wait_init(&footer->wait, run);
     dfs_list_init(&footer->ios);

@@ -25,7 +25,8 @@ struct data_footer {
     struct dfs_list ios;
     struct dfs_block_id block;
     uint32_t length_bytes;
-    bool whole; /* wanted: data too if small */
+    bool whole;       /* wanted: data too if small */
+    bool is_uncached; /* set by the owner before it begins: reads bypass the page cache */
     struct data_vain vain;
     uint32_t crc;
     uint32_t *crcs;

@@ -111,6 +111,8 @@ static void take_piece(struct data_stream *stream, struct dfs_buf *buf, uint32_t
     if (stream->peer != NULL) {
         send_piece(stream, buf, buf_offset, count);
         dfs_buf_unref(buf); /* the frame on its way has its own reference, and takes over the share */
+    } else if (stream->verified != NULL && stream->verified(stream, buf, buf_offset, count)) {
+        stream->lent = buf;
     } else {
         data_sending_drop(stream->sending, share_of(stream), buf);
     }
@@ -168,7 +170,7 @@ static void take_first(struct data_stream *stream)
 
 static bool may_go_on(const struct data_stream *stream)
 {
-    return !stream->done && !stream->hold && !stream->reading && stream->offset < stream->end &&
+    return !stream->done && !stream->hold && !stream->reading && stream->lent == NULL && stream->offset < stream->end &&
            (stream->peer == NULL || stream->frames.count < stream->window);
 }
 
@@ -195,13 +197,20 @@ void data_stream_pump(struct data_stream *stream)
                                             .buf = buf,
                                             .offset = stream->offset,
                                             .length = end - stream->offset,
-                                            .again = stream->vain.wrong > 0});
+                                            .again = stream->is_uncached || stream->vain.wrong > 0});
         return;
     }
-    if (!stream->done && !stream->reading && stream->offset == stream->end) {
+    if (!stream->done && !stream->reading && stream->lent == NULL && stream->offset == stream->end) {
         stream->done = true;
         stream->sent_all(stream);
     }
+}
+
+void data_stream_release(struct data_stream *stream)
+{
+    data_sending_drop(stream->sending, share_of(stream), stream->lent);
+    stream->lent = NULL;
+    data_stream_pump(stream);
 }
 
 bool data_stream_forward(struct data_stream *stream, struct dfs_buf *buf, uint32_t offset, uint32_t count)
@@ -222,7 +231,9 @@ void data_stream_close(struct data_stream *stream)
     data_io_forget(&stream->ios);
     if (stream->first != NULL)
         data_sending_drop(stream->sending, share_of(stream), stream->first);
-    stream->first = NULL;
+    if (stream->lent != NULL)
+        data_sending_drop(stream->sending, share_of(stream), stream->lent);
+    stream->first = stream->lent = NULL;
     data_frames_forget(&stream->frames);
     stream->sending = NULL;
 }

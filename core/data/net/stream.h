@@ -24,6 +24,7 @@ struct data_guard {
  * sent_all  every byte was handed to the transport (or verified, without a peer). Called once; may close the stream.
  * failed    reading has failed twice: BLOCK_CORRUPT, BLOCK_MISSING, UNAVAILABLE, IO. Called once; may close the stream.
  * moved     a frame has left, so the other side takes something. May be NULL.
+ * verified  without a peer: the next bytes. true: the stream waits for data_stream_release. May be NULL.
  */
 struct data_stream {
     struct data_sending *sending; /* NULL: closed */
@@ -40,6 +41,8 @@ struct data_stream {
     uint32_t end;                 /* owner */
     struct data_guard guard;      /* owner */
     bool hold;                    /* owner: no reads for now, the file is being renamed */
+    bool is_uncached;             /* owner: reads bypass the page cache */
+    struct dfs_buf *lent;         /* to `verified` */
     bool reading;
     bool done;
     struct data_vain vain; /* of this piece */
@@ -49,6 +52,7 @@ struct data_stream {
     void (*sent_all)(struct data_stream *stream);
     void (*failed)(struct data_stream *stream, enum dfs_status status);
     void (*moved)(struct data_stream *stream);
+    bool (*verified)(struct data_stream *stream, struct dfs_buf *buf, uint32_t offset, uint32_t count);
 };
 
 void data_stream_init(struct data_stream *stream, struct data_sending *sending);
@@ -56,7 +60,8 @@ void data_stream_init(struct data_stream *stream, struct data_sending *sending);
 void data_stream_set_file(struct data_stream *stream, const char *name, struct data_footer *footer);
 void data_stream_pump(
     struct data_stream *stream); /* goes on; last statement of a caller: the stream may be gone afterwards */
-void data_stream_close(struct data_stream *stream); /* harmless on a zeroed one */
+void data_stream_close(struct data_stream *stream);   /* harmless on a zeroed one */
+void data_stream_release(struct data_stream *stream); /* takes `lent` back, and pumps */
 
 /* A frame that was received just now: sends it out of the same buffer if it is next. False: the stream reads it from the file later. */
 bool data_stream_forward(struct data_stream *stream, struct dfs_buf *buf, uint32_t offset, uint32_t count);

@@ -63,6 +63,11 @@ static void take_entry(struct data_listing *listing, const struct dfs_disk_entry
         data_block_listed(listing->index, &block, entry->bytes, entry->suspect);
     } else if (data_rejected_parse(entry->name, &block)) {
         take_rejected(listing, entry, &block);
+    } else if (data_scrubbed_parse(entry->name, &number)) {
+        if (listing->scrubbed.stored_s == 0)
+            listing->scrubbed = (struct data_scrubbed){.ended_s = number, .stored_s = number};
+        else /* a crash has left two */
+            remove_later(listing, entry);
     } else if (!data_seen_listed(listing->seen, entry->name) && strcmp(entry->name, DATA_MARKER_NAME) != 0 &&
                strcmp(entry->name, "lost+found") != 0) {
         listing->foreign_count++;
@@ -85,6 +90,7 @@ void data_listing_take(struct data_listing *listing, const struct dfs_disk_done 
     data_listing_close(listing);
     listing->temporaries = dfs_alloc_zero_array((size_t)done->count, sizeof *listing->temporaries);
     listing->foreign_count = 0;
+    listing->scrubbed = (struct data_scrubbed){0};
     for (uint64_t i = 0; i < done->count; i++)
         take_entry(listing, &done->entries[i]);
     say_whose(listing, dfs_directory_role(done->entries, done->count, DFS_ROLE_DATA));

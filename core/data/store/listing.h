@@ -5,11 +5,13 @@
 #define DFS_CORE_DATA_STORE_LISTING_H
 
 #include "core/data/store/index.h"
+#include "core/data/store/scrubbed.h"
 #include "core/data/store/seen.h"
 
 struct data_listing {
     struct data_index *index;
     struct data_seen *seen;
+    struct data_scrubbed scrubbed;
     uint64_t temp_next; /* the number of the next temporary: none that is there has it */
     uint32_t foreign_count;
     char foreign_words[DFS_WORDS_BYTES_MAX]; /* whose files they are */

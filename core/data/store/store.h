@@ -10,6 +10,7 @@
  *   marker      the file that says whose store it is
  *   seen        the journal that this server follows
  *   rejected    replicas that readers cannot decrypt
+ *   scrubbed    when the last scrub ended
  */
 #ifndef DFS_CORE_DATA_STORE_STORE_H
 #define DFS_CORE_DATA_STORE_STORE_H

@@ -1,6 +1,7 @@
 #include "core/meta/admin/checks.h"
 
 #include "core/meta/admin/checks_inside.h"
+#include "core/meta/admin/replicas.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
 
@@ -23,7 +24,7 @@ static const char *const control_remedies[META_CHECK_COUNT] = {
          "put the newest metadata directory back, or restore a backup with dfs cluster restore"),
     [META_CHECK_STANDBY_GONE] = OR_REMOVE("restart dfs-meta there and check its log"),
     [META_CHECK_DUPLICATE_SERVER] =
-        "stop one of the two processes; add hosts with dfs control join, not by copying one",
+        "stop one of the two processes; add hosts with dfs control join or dfs node join, not by copying one",
     [META_CHECK_JOURNAL_AWAY] =
         "start the control hosts that are down, and check the network between them; if most of them are permanently lost, run dfs control recover",
     [META_CHECK_JOURNAL_MEMBERS] =
@@ -79,6 +80,8 @@ const char *meta_check_public_words(enum meta_check_name check, const char *word
         return "mounts are using file locks, but an account writes files with an older client that ignores locks";
     if (check == META_CHECK_SERVICE_FAILED)
         return "a backup, mirror or gateway has failed or is overdue; dfs status has the reason";
+    if (check == META_CHECK_REPLICAS_DIFFER)
+        return "the replicas of some blocks differ";
     if (check == META_CHECK_QUOTA_NEARLY_FULL)
         return "a directory or an account has used most or all of its quota";
     return words;
@@ -93,6 +96,7 @@ void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
         return;
     meta_check_metadata(&saying);
     meta_check_blocks(&saying);
+    meta_check_replicas(&saying);
     meta_check_room(&saying);
     meta_check_shared(&saying);
     meta_check_auth(&saying);

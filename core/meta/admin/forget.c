@@ -7,6 +7,7 @@
 #include "core/meta/admin/services.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/copies/deletion.h"
+#include "core/meta/copies/disputes.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/members/members.h"
@@ -43,6 +44,9 @@ static const char *objection(const struct dfs_meta *meta, const struct meta_node
                        without_replica);
         return words;
     }
+    if (meta_disputes_on(meta, node->index) > 0)
+        return "replicas on this data server differ from others, and may be the only intact ones; bring it back and "
+               "see dfs fsck, or give them up with --yes";
     if (orphans > 0) {
         (void)snprintf(words, DFS_WORDS_BYTES_MAX,
                        "this data server holds %llu blocks that a newer backup of the metadata may need (see dfs lost "

@@ -2,6 +2,8 @@
  * FSCK: counts the replicas of a file, of all files below a directory, or else of all files with that prefix. Each
  * reply covers one page, and the client adds them up.
  */
+#include "core/meta/admin/fsck.h"
+
 #include "core/base/assert.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/copies/margin.h"
@@ -20,6 +22,7 @@ struct verdict {
     bool lost;
     bool under;
     bool corrupt;
+    bool differs;
     bool misplaced;
     bool closed; /* no copy of one of its blocks opens */
 };
@@ -35,6 +38,7 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
         const meta_block_no number = meta_version_block(meta, version, i);
         const struct meta_margin margin = meta_margin_of(meta->repair, number, NULL);
         const bool gone = margin.access == META_ACCESS_NONE;
+        const bool differs = meta_dispute_of(meta, number) != NULL;
 
         page->blocks++;
         if (meta_seal_is_lost(meta, meta_seal_number(meta_blockmap_block(meta->map, number)))) {
@@ -42,13 +46,14 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
             verdict.lost = true;
             continue;
         }
-        page->corrupt += margin.is_damaged;
+        page->corrupt += margin.is_damaged || differs;
         page->whole += margin.unavailable == 0;
         page->under += margin.unavailable > 0 && !gone;
         page->missing += gone;
         verdict.lost = verdict.lost || (gone && reported);
         verdict.under = verdict.under || margin.unavailable > 0;
-        verdict.corrupt = verdict.corrupt || margin.is_damaged;
+        verdict.corrupt = verdict.corrupt || margin.is_damaged || differs;
+        verdict.differs = verdict.differs || differs;
         verdict.closed = verdict.closed || margin.is_rejected;
         verdict.misplaced = verdict.misplaced || meta_repair_is_misplaced(meta->repair, number);
     }
@@ -57,8 +62,8 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
 
 /* Whole files are counted, the others are named: DATA_LOST, BLOCK_LOST (the writer sent a block that does not open), BLOCK_CORRUPT, BLOCK_MISSING
  * (copies are missing), OK (whole, but replicas are misplaced). */
-static void path_check(struct dfs_meta *meta, const struct meta_version *version, struct dfs_text path,
-                       struct dfs_m_fsck_page *page)
+static void path_check(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
+                       struct dfs_text path, struct dfs_m_fsck_page *page)
 {
     const struct verdict verdict = version != NULL ? file_check(meta, version, page) : (struct verdict){.lost = true};
     struct dfs_w_fsck_path *named;
@@ -68,15 +73,18 @@ static void path_check(struct dfs_meta *meta, const struct meta_version *version
         return;
     named = &page->paths[page->paths_count++];
     named->path = path;
-    named->status = verdict.lost      ? DFS_DATA_LOST
-                    : verdict.closed  ? DFS_BLOCK_LOST
-                    : verdict.corrupt ? DFS_BLOCK_CORRUPT
-                    : verdict.under   ? DFS_BLOCK_MISSING
-                                      : DFS_OK;
+    named->status = verdict.lost                                            ? DFS_DATA_LOST
+                    : verdict.closed                                        ? DFS_BLOCK_LOST
+                    : verdict.differs && peer->version >= DFS_SINCE_DIGESTS ? DFS_EXISTS
+                    : verdict.corrupt                                       ? DFS_BLOCK_CORRUPT
+                    : verdict.under                                         ? DFS_BLOCK_MISSING
+                                                                            : DFS_OK;
 }
 
 struct checking {
     struct dfs_meta *meta;
+    const struct meta_peer *peer;
+    struct meta_deep_check *deep;
     struct dfs_m_fsck_page page;
     size_t bytes;
     struct dfs_text examined; /* the last path */
@@ -101,8 +109,17 @@ static bool examine(struct checking *checking, const struct meta_version *versio
     text[above.count] = '/';
     memcpy(text + bytes - below.count, below.at, below.count);
     checking->examined = (struct dfs_text){text, bytes};
-    path_check(checking->meta, version, checking->examined, page);
+    path_check(checking->meta, checking->peer, version, checking->examined, page);
+    if (checking->deep != NULL && version != NULL)
+        meta_deep_select(checking->meta, checking->deep, version);
     return true;
+}
+
+bool meta_fsck_is_stem(const struct dfs_meta *meta, struct dfs_text prefix)
+{
+    return meta_folder_of(prefix).count == prefix.count &&
+           meta_namespace_folder(meta->ns, prefix.at, prefix.count) == NULL &&
+           meta_namespace_current(meta->ns, prefix.at, prefix.count) == NULL;
 }
 
 static void check_live(struct checking *checking, const struct meta_peer *peer, const struct dfs_m_fsck *body)
@@ -110,9 +127,7 @@ static void check_live(struct checking *checking, const struct meta_peer *peer, 
     const struct meta_namespace *ns = checking->meta->ns;
     const struct dfs_text folder = meta_folder_of(body->prefix);
     const struct dfs_text *from = body->after.count > 0 ? &body->after : &folder;
-    const bool is_stem = folder.count == body->prefix.count &&
-                         meta_namespace_folder(ns, folder.at, folder.count) == NULL &&
-                         meta_namespace_current(ns, folder.at, folder.count) == NULL;
+    const bool is_stem = meta_fsck_is_stem(checking->meta, body->prefix);
     struct meta_walk walk;
 
     for (meta_walk_seek(&walk, ns, from->at, from->count, body->after.count > 0);
@@ -151,6 +166,28 @@ static bool check_past(struct checking *checking, const struct meta_request *req
     return true;
 }
 
+bool meta_fsck_page(struct dfs_meta *meta, const struct meta_request *request, const struct dfs_m_fsck *body,
+                    struct meta_deep_check *deep, struct dfs_m_fsck_page *ret_page)
+{
+    struct checking checking = {.meta = meta, .peer = request->peer, .deep = deep};
+    struct dfs_m_fsck_page *page = &checking.page;
+
+    page->paths = dfs_arena_take(&meta->scratch, DFS_LIST_PAGE_MAX, sizeof *page->paths);
+    DFS_ASSERT(page->paths != NULL);
+    if (request->view.tick == 0)
+        check_live(&checking, request->peer, body);
+    else if (!check_past(&checking, request, body->after))
+        return false;
+    /* The next page begins after the last path examined, so that one has to be named, whole or not. A misplaced one is
+     * named again, because a last entry with OK is only this mark. */
+    if (page->more != 0 && checking.examined.count > 0 &&
+        (page->paths_count == 0 || page->paths[page->paths_count - 1].status == DFS_OK ||
+         !dfs_text_equal(page->paths[page->paths_count - 1].path, checking.examined)))
+        page->paths[page->paths_count++] = (struct dfs_w_fsck_path){.path = checking.examined, .status = DFS_OK};
+    *ret_page = *page;
+    return true;
+}
+
 struct meta_intent meta_intent_fsck(struct dfs_m_fsck *body)
 {
     return (struct meta_intent){
@@ -160,20 +197,9 @@ struct meta_intent meta_intent_fsck(struct dfs_m_fsck *body)
 
 struct meta_result meta_on_fsck(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_fsck *body)
 {
-    struct checking checking = {.meta = meta};
-    struct dfs_m_fsck_page *page = &checking.page;
+    struct dfs_m_fsck_page page;
 
-    page->paths = dfs_arena_take(&meta->scratch, DFS_LIST_PAGE_MAX, sizeof *page->paths);
-    DFS_ASSERT(page->paths != NULL);
-    if (request->view.tick == 0)
-        check_live(&checking, request->peer, body);
-    else if (!check_past(&checking, request, body->after))
+    if (!meta_fsck_page(meta, request, body, NULL, &page))
         return meta_status(DFS_TOO_LARGE, META_VIEW_PATH_TOO_LONG);
-    /* The next page begins after the last path examined, so that one has to be named, whole or not. A misplaced one is
-     * named again, because a last entry with OK is only this mark. */
-    if (page->more != 0 && checking.examined.count > 0 &&
-        (page->paths_count == 0 || page->paths[page->paths_count - 1].status == DFS_OK ||
-         !dfs_text_equal(page->paths[page->paths_count - 1].path, checking.examined)))
-        page->paths[page->paths_count++] = (struct dfs_w_fsck_path){.path = checking.examined, .status = DFS_OK};
-    return meta_answer(meta, request, page);
+    return meta_answer(meta, request, &page);
 }

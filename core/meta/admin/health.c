@@ -6,6 +6,7 @@
 #include "core/meta/access/releases.h"
 #include "core/meta/admin/checks.h"
 #include "core/meta/admin/health_hosts.h"
+#include "core/meta/admin/replicas.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/copies/ack.h"
@@ -549,6 +550,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
     meta_machines_close(&found.machines);
     done.explained = found.explained;
     add_snapshots(meta->ns, &done);
+    meta_report_scrubs(meta, &done);
     done.checks_count = found.count;
     done.health = dfs_text_of(words_of(meta, lost, found.fails));
     add_room(meta, &done);

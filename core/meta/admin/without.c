@@ -2,6 +2,7 @@
  * without.c - WITHOUT: what would be missing if some data servers were switched off. An operator asks before a stop, and while a drain goes on.
  */
 #include "core/base/assert.h"
+#include "core/meta/admin/replicas.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/admin/outlook.h"
 #include "core/meta/copies/deletion.h"
@@ -47,6 +48,7 @@ static void look_at(struct dfs_meta *meta, meta_block_no number, const struct qu
 
     page->blocks++;
     page->nowhere_else += !margin.is_stored;
+    meta_count_comparisons(meta, number, question->named, page);
     if (margin.is_affected &&
         meta_margin_of(meta->repair, number, question->unreliable.servers).access != META_ACCESS_GOOD) {
         page->unreadable++;
@@ -154,6 +156,8 @@ static struct meta_result answer(struct dfs_meta *meta, struct meta_request *req
         if (meta_blockmap_block(meta->map, number)->file != NULL)
             look_at(meta, number, &question, &page);
     }
+    if (request->peer->version < DFS_SINCE_DIGESTS) /* its drain waits only for this figure */
+        page.thin += page.uncompared + page.disputed;
     page.next = number <= meta->map->blocks.used ? number : 0;
     return meta_answer(meta, request, &page);
 }

@@ -1,6 +1,7 @@
 #include "core/meta/copies/copymap.h"
 
 #include "core/base/mem.h"
+#include "core/meta/copies/disputes.h"
 #include "core/meta/copies/rejected.h"
 
 void meta_copymap_init(struct dfs_meta *meta)
@@ -99,6 +100,7 @@ static void inherit_rejection(struct dfs_meta *meta, meta_copy_no copy, const st
     const meta_copy_no source = meta_blockmap_find(meta->map, copying->block, copying->source.node);
 
     meta_blockmap_closed(meta->map, copy, false);
+    meta_dispute_withdraw(meta, copying->block, copying->target.node);
     if (source != 0 && meta_blockmap_copy(meta->map, source)->stays_closed)
         meta_rejected_report(meta, copy);
 }
@@ -167,5 +169,6 @@ void meta_block_forget(struct dfs_meta *meta, meta_block_no block)
         cursors_step_over(meta, no);
         no = meta_blockmap_next(meta->map, no);
     }
+    meta_dispute_forget(meta, block);
     meta_repair_forget(meta->repair, block, meta->fair);
 }

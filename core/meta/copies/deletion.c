@@ -65,7 +65,8 @@ static bool are_kept(const struct dfs_meta *meta, meta_block_no block, meta_copy
         if (meta_blockmap_copy(meta->map, copy)->stays_closed && !meta_blockmap_copy(meta->map, victim)->stays_closed)
             return false;
     }
-    return kept->count >= meta_blockmap_block(meta->map, block)->file->copies_wanted;
+    return !meta_blockmap_copy(meta->map, victim)->is_disputed &&
+           kept->count >= meta_blockmap_block(meta->map, block)->file->copies_wanted;
 }
 
 /* The copy is one as before. */

@@ -8,6 +8,7 @@
  *             released   an operator gave up the blocks of that epoch (`dfs lost rm`).
  *   DELETED   the file's EXPIRE is synced.
  *   EXCESS    as many others as wanted were read since the copy became one too many, and all of these still stand on ACTIVE data servers that are not drained.
+ *             It has the same digest as they have, unless it was rejected or a server is too old to report one.
  *   BAD       the checksum was seen to be wrong, or the copy cannot be read however often it is tried, and it is replaced.
  *
  * FOREIGN blocks leave only when an operator says so: this journal did not draw their file ids, or it was cut off from their epoch. They and the UNKNOWN ones

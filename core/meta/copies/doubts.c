@@ -152,8 +152,8 @@ void meta_doubts_step(struct dfs_meta *meta)
         if (copy == 0)
             continue;
         if ((meta_room_rights(&meta->nodes->rooms, asked.node) & META_RIGHT_SOURCE) == 0 ||
-            !meta_verify_ask(meta, meta_node_at(meta, asked.node), meta_copy_block(meta->map, copy), doubt_resolved,
-                             asked.tries))
+            !meta_verify_ask(meta, meta_node_at(meta, asked.node), meta_copy_block(meta->map, copy),
+                             META_VERIFY_CHECKSUM, doubt_resolved, asked.tries))
             doubt_add(meta, &asked.block, asked.node, asked.tries, pause_ns); /* busy or away: not counted as a try */
     }
 }

@@ -289,7 +289,8 @@ static void moves_end(struct dfs_meta *meta)
         const struct meta_move *move = dfs_container_of(at, struct meta_move, all);
         const bool has_ended = meta_repair_move_state(meta->repair, move) == META_MOVE_ENDED;
         /* Trimming has chosen another replica, because the block's domains or the replicas' health have changed. */
-        const bool is_overtaken = meta_blockmap_block(meta->map, move->block)->queue == META_QUEUE_NONE;
+        const uint8_t queue = meta_blockmap_block(meta->map, move->block)->queue;
+        const bool is_overtaken = queue == META_QUEUE_NONE || queue == META_QUEUE_DISPUTED;
 
         next = at->next;
         if (has_ended && meta_blockmap_find(meta->map, move->block, move->to) != 0) {

@@ -1,6 +1,7 @@
 #include "core/meta/copies/rejected.h"
 
 #include "core/base/mem.h"
+#include "core/meta/copies/disputes.h"
 #include "core/meta/copies/doubts.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/nodes/table.h"
@@ -90,6 +91,7 @@ static void review_later(struct dfs_meta *meta, meta_block_no block, uint32_t tr
 
 void meta_rejected_update(struct dfs_meta *meta, meta_block_no block)
 {
+    meta_dispute_update(meta, block);
     if (meta->map->closed_count == 0)
         return;
     review_later(meta, block, 0);
@@ -114,6 +116,36 @@ void meta_rejected_report(struct dfs_meta *meta, meta_copy_no copy)
     meta_blockmap_closed(meta->map, copy, true);
     tell_server(meta, copy);
     meta_rejected_update(meta, meta_copy_block(meta->map, copy));
+}
+
+enum dfs_status meta_rejected_keep(struct dfs_meta *meta, meta_block_no block, uint16_t node)
+{
+    const struct meta_dispute *dispute = meta_dispute_of(meta, block);
+    const meta_copy_no kept = meta_blockmap_find(meta->map, block, node);
+    uint16_t others[DFS_HOLDERS_MAX];
+    uint32_t count = 0;
+
+    DFS_ASSERT(dispute != NULL);
+    const uint8_t group = meta_dispute_group(dispute, node);
+
+    if (meta_dispute_is_incomplete(meta, dispute))
+        return DFS_UNAVAILABLE;
+    if (group == 0 || kept == 0 || !meta_copy_is_comparable(meta_blockmap_copy(meta->map, kept)) ||
+        !meta_nodes_serves(meta, node))
+        return DFS_NOT_FOUND;
+    for (uint32_t i = 0; i < dispute->count; i++) {
+        if (meta_dispute_group(dispute, dispute->claims[i].node) != group)
+            others[count++] = dispute->claims[i].node;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const meta_copy_no other = meta_blockmap_find(meta->map, block, others[i]);
+
+        if (other != 0)
+            meta_rejected_report(meta, other);
+        else
+            meta_dispute_withdraw(meta, block, others[i]);
+    }
+    return DFS_OK;
 }
 
 void meta_rejected_confirm(struct dfs_meta *meta, meta_copy_no copy)

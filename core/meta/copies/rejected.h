@@ -1,8 +1,9 @@
 /*
- * rejected.h - sealed replicas that a reader could not decrypt (`stays_closed` in state/blockmap.h).
+ * rejected.h - sealed replicas that a reader could not decrypt, and replicas of a disputed block that an operator has
+ * decided against (`stays_closed` in state/blockmap.h).
  *
- * Neither metadata nor the data server can check such a report, so it never makes a block less readable. While the
- * block has a replica that nobody has rejected, the rejected ones are treated as unreadable: they are read last,
+ * Neither metadata nor the data server can check a reader's report, so it never makes a block less readable. While
+ * the block has a replica that nobody has rejected, the rejected ones are treated as unreadable: they are read last,
  * replaced, and removed only after that. Otherwise they count as before, and a copy of one of them is rejected too.
  *
  * The data server stores the report and repeats it after each inventory, so it survives restarts and failovers.
@@ -25,10 +26,12 @@ struct meta_rejected {
 void meta_rejected_init(struct meta_rejected *rejected);
 void meta_rejected_close(struct meta_rejected *rejected);
 
-/* These three change flags of the block's replicas. The caller has repair evaluate the block afterwards. */
+/* These change flags of the block's replicas. The caller has repair evaluate the block afterwards. */
 
 /* A reader has rejected the replica, or it was copied from a rejected one. */
 void meta_rejected_report(struct dfs_meta *meta, meta_copy_no copy);
+/* Ends a dispute: rejects the replicas that differ from this server's. Returns `kept` of a FINDING. */
+enum dfs_status meta_rejected_keep(struct dfs_meta *meta, meta_block_no block, uint16_t node);
 /* Its data server has stored the report. */
 void meta_rejected_confirm(struct dfs_meta *meta, meta_copy_no copy);
 /* A replica of the block has appeared, gone or turned out bad. */

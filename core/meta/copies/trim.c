@@ -4,6 +4,7 @@
 #include "core/meta/copies/trim.h"
 
 #include "core/base/mem.h"
+#include "core/meta/copies/compare.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/replication.h"
 #include "core/meta/copies/safety.h"
@@ -13,8 +14,6 @@ struct meta_trim {
     bool running;
     struct dfs_block_id block;
     struct meta_kept keep;
-    uint32_t answers;  /* so far */
-    uint32_t verified; /* bits, by place in keep */
 };
 
 void meta_trims_init(struct dfs_meta *meta)
@@ -58,8 +57,8 @@ static void trim_give_up(struct dfs_meta *meta, struct meta_trim *trim)
     trim_end(meta, trim);
 }
 
-/* Was this copy read for the trim, in the present incarnation of its server? */
-static bool was_read(const struct dfs_meta *meta, const struct meta_trim *trim, meta_copy_no copy)
+/* Was this replica chosen to stay, in the present incarnation of its server? */
+static bool was_chosen(const struct dfs_meta *meta, const struct meta_trim *trim, meta_copy_no copy)
 {
     const struct meta_node *node = meta_node_at(meta, meta_blockmap_copy(meta->map, copy)->node);
 
@@ -88,9 +87,24 @@ static bool keeps_more_domains(const struct dfs_meta *meta, const struct meta_tr
     return of_a.zones != of_b.zones ? of_a.zones > of_b.zones : of_a.hosts > of_b.hosts;
 }
 
+/* A rejected replica is expected to differ. Any other must have been read, and its server not have restarted since. */
+static bool may_go(const struct dfs_meta *meta, const struct meta_comparison *comparison, meta_copy_no number)
+{
+    const struct meta_copy *copy = meta_blockmap_copy(meta->map, number);
+
+    for (uint32_t i = 0; i < comparison->count; i++) {
+        const struct meta_reading *reading = &comparison->readings[i];
+
+        if (reading->claim.node == copy->node && reading->status == DFS_OK &&
+            reading->incarnation == meta_node_at(meta, copy->node)->member.incarnation)
+            return true;
+    }
+    return copy->stays_closed;
+}
+
 /*
- * Divides the present copies: those that were read stay, the others go. (The present plan is not used: it prefers to take copies from the fullest server,
- * which may have changed since the reading.) false: a copy that was read is gone or bad by now, or too few were read, or
+ * Divides the present replicas into those that were chosen to stay, and the others. The present plan may differ,
+ * because it prefers victims on the fullest server. false: a chosen replica is gone or bad by now, more are wanted, or
  * one has appeared in a better failure domain.
  */
 static bool part(const struct dfs_meta *meta, const struct meta_trim *trim, const struct meta_trim_plan *now,
@@ -105,7 +119,7 @@ static bool part(const struct dfs_meta *meta, const struct meta_trim *trim, cons
         for (uint32_t i = 0; i < counts[list]; i++) {
             const meta_copy_no copy = lists[list][i];
 
-            if (!was_read(meta, trim, copy))
+            if (!was_chosen(meta, trim, copy))
                 ret_plan->victims[ret_plan->victims_count++] = copy;
             else
                 ret_plan->keep[ret_plan->keep_count++] = copy;
@@ -127,13 +141,24 @@ static void order_away(struct dfs_meta *meta, const struct meta_trim *trim, meta
     dfs_trace_put(&meta->env, &trace);
 }
 
-static void trim_finish(struct dfs_meta *meta, struct meta_trim *trim)
+static bool are_kept_intact(const struct meta_trim *trim, const struct meta_comparison *comparison)
 {
-    const meta_block_no block = meta_block_find(meta, &trim->block);
+    for (uint32_t i = 0; i < trim->keep.count; i++) {
+        if (comparison->readings[i].status != DFS_OK)
+            return false;
+    }
+    return true;
+}
+
+/* If the digests differ, the block has left the queue TRIMMING by now. */
+static void trim_finish(struct dfs_meta *meta, const struct meta_comparison *comparison, meta_block_no block)
+{
+    struct meta_trim *trim = &meta->trims->at[comparison->note];
     struct meta_trim_plan now;
     struct meta_trim_plan plan;
+    bool has_trimmed = false;
 
-    if (block == 0 || meta_deletions_are_held(meta) ||
+    if (block == 0 || !are_kept_intact(trim, comparison) || meta_deletions_are_held(meta) ||
         meta_blockmap_block(meta->map, block)->queue != META_QUEUE_TRIMMING ||
         !meta_repair_trim_plan(meta->repair, block, &now) || !part(meta, trim, &now, &plan)) {
         trim_give_up(meta, trim);
@@ -142,37 +167,31 @@ static void trim_finish(struct dfs_meta *meta, struct meta_trim *trim)
     DFS_ASSERT(plan.victims_count > 0 && plan.keep_count >= meta_blockmap_block(meta->map, block)->file->copies_wanted);
     for (uint32_t i = 0; i < plan.keep_count; i++)
         meta_blockmap_flags(meta->map, plan.keep[i], META_COPY_VERIFIED, 0);
-    for (uint32_t i = 0; i < plan.victims_count; i++)
+    for (uint32_t i = 0; i < plan.victims_count; i++) {
+        if (!may_go(meta, comparison, plan.victims[i]))
+            continue;
         order_away(meta, trim, plan.victims[i]);
-    trim_end(meta, trim);
-}
-
-static void on_verified(struct dfs_meta *meta, const struct meta_verify *verify, enum dfs_status status)
-{
-    struct meta_trim *trim = &meta->trims->at[verify->note];
-    const uint16_t index = verify->node;
-    const meta_block_no block = meta_block_find(meta, &trim->block);
-
-    DFS_ASSERT(trim->running && trim->answers < trim->keep.count);
-    trim->answers++;
-    for (uint32_t i = 0; i < trim->keep.count; i++) {
-        if (trim->keep.nodes[i] == index && status == DFS_OK)
-            trim->verified |= UINT32_C(1) << i;
+        has_trimmed = true;
     }
-    if (block != 0 && meta_blockmap_find(meta->map, block, index) != 0) {
-        if (status == DFS_BLOCK_CORRUPT)
-            meta_copy_is_bad(meta, meta_node_at(meta, index), block, status);
-        else if (status == DFS_BLOCK_MISSING || status == DFS_NOT_FOUND)
-            meta_copy_gone(meta, meta_blockmap_find(meta->map, block, index), META_REPAIR_NEWS);
-    }
-    /* All answers are waited for, so that the slot is not given to another block while some are still to
-     * come. */
-    if (trim->answers < trim->keep.count)
-        return;
-    if (trim->verified == (UINT32_C(1) << trim->keep.count) - 1)
-        trim_finish(meta, trim);
+    if (has_trimmed)
+        trim_end(meta, trim);
     else
         trim_give_up(meta, trim);
+}
+
+/* Those that stay come first. */
+static struct meta_replica_list replicas_to_read(const struct dfs_meta *meta, const struct meta_trim_plan *plan)
+{
+    struct meta_replica_list list = {.count = 0};
+
+    DFS_ASSERT(plan->keep_count + plan->victims_count <= DFS_HOLDERS_MAX);
+    for (uint32_t i = 0; i < plan->keep_count; i++)
+        list.at[list.count++] = plan->keep[i];
+    for (uint32_t i = 0; i < plan->victims_count; i++) {
+        if (!meta_blockmap_copy(meta->map, plan->victims[i])->stays_closed)
+            list.at[list.count++] = plan->victims[i];
+    }
+    return list;
 }
 
 static void trim_begin(struct dfs_meta *meta, struct meta_trim *trim, uint32_t slot, meta_block_no block)
@@ -191,13 +210,14 @@ static void trim_begin(struct dfs_meta *meta, struct meta_trim *trim, uint32_t s
     meta->trims->running++;
     meta_block_id(meta, block, &trim->block);
     for (uint32_t i = 0; i < plan.keep_count; i++) {
-        struct meta_node *node = meta_node_at(meta, meta_blockmap_copy(meta->map, plan.keep[i])->node);
-        const bool asked = meta_verify_ask(meta, node, block, on_verified, slot);
+        const struct meta_node *node = meta_node_at(meta, meta_blockmap_copy(meta->map, plan.keep[i])->node);
 
-        DFS_ASSERT(asked); /* there was room, and a data server that takes orders is connected */
         trim->keep.nodes[i] = node->index;
         trim->keep.incarnations[i] = node->member.incarnation;
     }
+    const struct meta_replica_list list = replicas_to_read(meta, &plan);
+
+    meta_compare(meta, block, &list, META_COMPARE_TRIM, trim_finish, slot);
 }
 
 static bool can_begin(const struct dfs_meta *meta)

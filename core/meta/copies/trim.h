@@ -1,9 +1,9 @@
 /*
  * trim.h - removes surplus copies.
  *
- * Metadata first asks the servers of the copies that stay, as many as wanted, to read them. It removes one surplus copy
- * only when all of these were right. Its map alone is no proof: a copy that it lists may be damaged, and the surplus
- * one may be the last good copy. A data server that takes no orders is neither trusted nor trimmed.
+ * The replicas that stay and those that go are all read and compared first (compare.h). The block map alone is no
+ * proof: a replica that it lists may be damaged or forged, and the surplus one may be the last that is intact. A data
+ * server that takes no orders is neither trusted nor trimmed.
  */
 #ifndef DFS_CORE_META_COPIES_TRIM_H
 #define DFS_CORE_META_COPIES_TRIM_H

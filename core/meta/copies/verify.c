@@ -3,6 +3,8 @@
 #include "core/base/mem.h"
 #include "core/meta/server/reply.h"
 
+#include <string.h>
+
 /* Init and close ----------------------------------------------------------------------------------------- */
 
 void meta_verifies_init(struct dfs_meta *meta)
@@ -70,8 +72,8 @@ bool meta_verify_has_room(struct dfs_meta *meta, const meta_copy_no *copies, uin
     return !verifies->is_full;
 }
 
-bool meta_verify_ask(struct dfs_meta *meta, struct meta_node *node, meta_block_no number, meta_verify_fn ended,
-                     uint32_t note)
+bool meta_verify_ask(struct dfs_meta *meta, struct meta_node *node, meta_block_no number, enum meta_verify_depth depth,
+                     meta_verify_fn ended, uint32_t note)
 {
     struct meta_verifies *verifies = meta->verifies;
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
@@ -88,12 +90,15 @@ bool meta_verify_ask(struct dfs_meta *meta, struct meta_node *node, meta_block_n
     verify->running = true;
     verify->ended = ended;
     verify->note = note;
+    verify->has_digest = depth != META_VERIFY_CHECKSUM && node->version >= DFS_SINCE_DIGESTS;
     meta_block_id(meta, number, &verify->block);
     dfs_list_push(&node->verifies->all, &verify->of_node);
     node->verifies->count++;
     verifies->running++;
     dfs_heap_set(&verifies->timers, &verify->timer, meta->fair + meta->config.request_timeout_ns);
 
+    message.is_extended = verify->has_digest;
+    message.is_uncached = depth == META_VERIFY_UNCACHED;
     message.block = meta_block_to_wire(&verify->block);
     meta_order_id(meta, verify->slot, verify->generation, &message.operation);
     meta_send(meta, node->control.peer, dfs_link_request(&node->control.peer->link), DFS_MSG_VERIFY, &message);
@@ -111,6 +116,9 @@ static void verify_end(struct dfs_meta *meta, struct meta_verify *verify, enum d
     node->verifies->count--;
     verifies->running--;
     verifies->is_full = false;
+    node->verifies->timeouts = status == DFS_TIMEOUT ? node->verifies->timeouts + 1 : 0;
+    if (status == DFS_TIMEOUT)
+        node->verifies->timed_out_at = meta->fair;
     dfs_list_remove(&verify->of_node);
     dfs_heap_remove(&verifies->timers, &verify->timer);
     if (status == DFS_OK)
@@ -122,12 +130,16 @@ static void verify_end(struct dfs_meta *meta, struct meta_verify *verify, enum d
 }
 
 void meta_verify_answered(struct dfs_meta *meta, const struct meta_node *node, uint32_t slot, uint32_t generation,
-                          enum dfs_status status)
+                          const struct dfs_m_verify_done *done)
 {
     struct meta_verify *verify = slot < meta->verifies->used ? meta->verifies->at[slot] : NULL;
 
-    if (verify != NULL && verify->running && verify->generation == generation && verify->node == node->index)
-        verify_end(meta, verify, status);
+    if (verify == NULL || !verify->running || verify->generation != generation || verify->node != node->index)
+        return;
+    const bool lacks_digest = done->status == DFS_OK && verify->has_digest && !done->is_extended;
+
+    memcpy(verify->digest, done->digest, sizeof verify->digest);
+    verify_end(meta, verify, lacks_digest ? DFS_BAD_REQUEST : (enum dfs_status)done->status);
 }
 
 void meta_verify_node_lost(struct dfs_meta *meta, struct meta_node *node)

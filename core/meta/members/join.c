@@ -11,6 +11,7 @@
 #include "core/base/mem.h"
 #include "core/meta/copies/scan.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/members/duplicate.h"
 #include "core/meta/members/inventory.h"
 #include "core/meta/members/members.h"
 #include "core/meta/persist/append.h"
@@ -86,6 +87,20 @@ static bool is_welcome(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
         return false;
     }
     return true;
+}
+
+/* false: the request was refused or parked. */
+static bool may_have_identity(struct dfs_meta *meta, struct meta_node *node, struct meta_peer *peer, uint32_t request,
+                              const struct dfs_m_join *join)
+{
+    const enum meta_duplicate_verdict verdict =
+        boot_is_gone(node, &join->boot) ? META_DUPLICATE_YES : meta_duplicate_test(meta, node, peer, request, join);
+
+    if (verdict == META_DUPLICATE_YES) {
+        meta->counters.superseded++;
+        refuse(meta, peer, request, DFS_SUPERSEDED, NULL);
+    }
+    return verdict == META_DUPLICATE_NO;
 }
 
 /* Tells the process that had this identity before to stop for good, unless it is this one on a new connection. */
@@ -235,11 +250,8 @@ void meta_on_join(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
                "outdated connection rejected: this data server has already opened a newer one");
         return;
     }
-    if (node != NULL && boot_is_gone(node, &join->boot)) {
-        meta->counters.superseded++;
-        refuse(meta, peer, request, DFS_SUPERSEDED, NULL);
+    if (node != NULL && !may_have_identity(meta, node, peer, request, join))
         return;
-    }
     /* A store that was emptied has nothing left to come back for: its copies are lost now. */
     if (node != NULL && join->store_lost != 0 && node->member.present) {
         node->member.present = false;

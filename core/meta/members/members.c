@@ -27,6 +27,7 @@ void meta_member_removed(struct dfs_meta *meta, struct meta_node *node)
     meta_node_removals_close(meta, node);
     meta_node_verifies_close(node);
     meta_node_lost_close(node);
+    dfs_free(node->duplicate);
     meta_node_keys_close(node);
 }
 

@@ -1,7 +1,10 @@
 #include "core/meta/members/step.h"
 
 #include "core/base/mem.h"
+#include "core/meta/copies/compare.h"
+#include "core/meta/copies/deep.h"
 #include "core/meta/copies/doubts.h"
+#include "core/meta/copies/drains.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/safety.h"
@@ -44,6 +47,8 @@ static dfs_time_ns next_deadline(const struct dfs_meta *meta)
     fair = dfs_time_min(fair, meta_verify_deadline(meta));
     fair = dfs_time_min(fair, meta_doubts_deadline(meta));
     fair = dfs_time_min(fair, meta_trim_deadline(meta));
+    fair = dfs_time_min(fair, meta_drains_deadline(meta));
+    fair = dfs_time_min(fair, meta_compare_deadline(meta));
     fair = dfs_time_min(fair, meta_rebalance_deadline(meta));
     return dfs_time_min(fair, meta_removals_deadline(meta));
 }
@@ -95,6 +100,9 @@ static bool evaluate(struct dfs_meta *meta)
     meta_verify_step(meta);
     meta_doubts_step(meta);
     meta_trim_step(meta);
+    more |= meta_drains_step(meta);
+    more |= meta_deep_checks_step(meta);
+    more |= meta_compare_step(meta);
     meta_removals_step(meta);
     return more;
 }

@@ -12,5 +12,5 @@ void meta_on_verify_done(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
     uint32_t generation;
 
     if (node != NULL && meta_order_id_parse(meta, &done->operation, &slot, &generation))
-        meta_verify_answered(meta, node, slot, generation, (enum dfs_status)done->status);
+        meta_verify_answered(meta, node, slot, generation, done);
 }

@@ -71,6 +71,7 @@ static uint32_t rank_of(const struct meta_copy *copy)
 
 uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, uint16_t ret_nodes[DFS_REPLICAS_MAX])
 {
+    const bool is_sealed = (meta_blockmap_block(meta->map, block)->file->flags & META_FILE_SEALED) != 0;
     uint32_t count = 0;
 
     for (uint32_t rank = 0; rank < 3; rank++) {
@@ -79,6 +80,8 @@ uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, u
         for (; at != 0 && count < DFS_REPLICAS_MAX; at = meta_blockmap_next(meta->map, at)) {
             const struct meta_copy *copy = meta_blockmap_copy(meta->map, at);
 
+            if (copy->stays_closed && !is_sealed) /* an operator has rejected it, and readers cannot tell */
+                continue;
             if (rank_of(copy) == rank && (meta_nodes_serves(meta, copy->node) || meta_nodes_is_early(meta, copy->node)))
                 ret_nodes[count++] = copy->node;
         }
@@ -100,7 +103,8 @@ uint32_t meta_block_without_slow(const struct dfs_meta *meta, meta_block_no bloc
     for (uint32_t i = 0; i < count; i++)
         good += !is_slow(meta, nodes[i]) &&
                 rank_of(meta_blockmap_copy(meta->map, meta_blockmap_find(meta->map, block, nodes[i]))) == 0;
-    if (good < 2)
+    /* An operator may want to inspect each replica of a disputed block. */
+    if (good < 2 || meta_blockmap_copy(meta->map, meta_blockmap_first(meta->map, block))->is_disputed)
         return count;
     for (uint32_t i = 0; i < count; i++) {
         if (!is_slow(meta, nodes[i]))

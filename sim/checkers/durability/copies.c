@@ -2,7 +2,7 @@
  * copies: a data server sends, and makes visible, only bytes that match their checksums. It removes a good copy of a
  * file, in the trash or not, only while as many others as wanted are on the disks of members. It never removes the last
  * good copy. At the end of a run, every block of a live file has min(replication, active servers) good copies on disks
- * of active servers.
+ * of active servers. A surplus replica is trimmed only if those that stay have the same content.
  */
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
@@ -11,6 +11,7 @@
 #include "sim/nemesis/loss.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/replicas/copies.h"
+#include "sim/replicas/forged.h"
 #include "sim/world/exemptions.h"
 #include "sim/world/settings.h"
 
@@ -90,13 +91,11 @@ static bool rots_now(const struct sim_run *run, const struct sim_disk *disk, con
     return at != DFS_NEVER && sim_world_now(run->world) - at < PUBLISHING_NS;
 }
 
-/* The trace event of a data server that has made a copy visible. */
-static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
+static void on_published(struct sim_run *run, struct sim_host *host, const struct dfs_trace *trace)
 {
     const struct sim_disk *disk = sim_host_disk(host);
     char name[DFS_FILE_NAME_BYTES_MAX];
 
-    (void)arg;
     if (disk == NULL)
         return;
     dfs_block_name(&trace->block, name);
@@ -109,6 +108,54 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
              !SIM_EXEMPT(run, COPIES_ROT_WHILE_STORING, rots_now(run, disk, file)))
         sim_run_violation(run, "copies", host, "stored block %u with data that fails checksum verification",
                           trace->block.index);
+}
+
+static void on_verify(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_verify *verify = sim_copies_has_forged(run) ? sim_seen_body(run, seen) : NULL;
+
+    (void)arg, (void)when;
+    if (verify == NULL || !verify->is_extended)
+        return;
+    const struct dfs_block_id id = {verify->block.file, verify->block.index, verify->block.generation};
+
+    sim_forged_asked(run, sim_copies_block(run->copies, &id), sim_host_disk(seen->message->to));
+}
+
+/* No server knows which content is right, so the forged one must not be trimmed either, until it is rejected. */
+static void on_trimmed(struct sim_run *run, struct sim_host *host, const struct dfs_trace *trace)
+{
+    const struct sim_block *block = sim_copies_block(run->copies, &trace->block);
+    const uint32_t victim = sim_checker_data_index(run, &trace->node);
+    uint32_t same = 0;
+    uint32_t different = 0;
+
+    if (block == NULL || !block->is_forged || !sim_forged_was_asked(run, block) ||
+        sim_forged_is_rejected(run, block, victim))
+        return;
+    const bool is_forged = sim_forged_state(run, block, victim) != SIM_FORGED_NOT;
+
+    for (uint32_t i = 0; i < block->holders_count; i++) {
+        const uint32_t data = block->holders[i].data;
+        const uint16_t protocol = run->cluster->data[data].protocol;
+        const bool has_forged = sim_forged_state(run, block, data) != SIM_FORGED_NOT;
+        const bool has_intact = sim_copies_has(run, data, block);
+
+        if (protocol != 0 && protocol < DFS_SINCE_DIGESTS)
+            return;
+        same += data != victim && (is_forged ? has_forged : has_intact);
+        different += is_forged ? has_intact : has_forged;
+    }
+    if (different > 0 && same < sim_copies_least(run, &block->id))
+        sim_run_violation(run, "copies", host,
+                          "trimmed the replica of block %u on d%u, although it differs from one that stays",
+                          block->id.index, victim + 1);
+}
+
+static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
+{
+    (void)arg;
+    (trace->kind == DFS_TRACE_TRIMMED ? on_trimmed : on_published)(run, host, trace);
 }
 
 /* The operator's last change of replication has reached each file that stayed in its place meanwhile. */
@@ -161,14 +208,15 @@ static void end(struct sim_run *run, void *arg, bool settled)
 
 static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_BLOCK_DATA, .when = SIM_SENT | SIM_BLIND, .seen = on_block_data},
+    {.number = DFS_MSG_VERIFY, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_verify},
 };
 
 const struct sim_checker sim_checker_copies = {.name = "copies",
-                                               .hooks = {.traces = 1u << DFS_TRACE_PUBLISHED,
+                                               .hooks = {.traces = 1u << DFS_TRACE_PUBLISHED | 1u << DFS_TRACE_TRIMMED,
                                                          .trace = on_trace,
                                                          .disk_done_verbs = 1u << DFS_DISK_REMOVE,
                                                          .disk_done_of = 1u << DFS_ROLE_DATA,
                                                          .disk_done = on_disk_done,
                                                          .messages = messages,
-                                                         .messages_count = 1,
+                                                         .messages_count = sizeof messages / sizeof messages[0],
                                                          .end = end}};

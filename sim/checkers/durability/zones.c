@@ -150,7 +150,7 @@ static void on_plan(struct sim_run *run, void *arg, const struct sim_seen *seen,
 }
 
 /* The replicas that stay are among those on the other disks. If all of those are in fewer domains than a block has
- * replicas, two that stay share one, and one of these should have gone. A replica that a reader rejected goes first. */
+ * replicas, two that stay share one, and one of these should have gone. A rejected replica goes first. */
 static void check_trim(struct sim_run *run, enum level level, const struct sim_block *block, uint32_t victim)
 {
     const uint32_t wanted = sim_copies_wanted(run, &block->id);
@@ -166,7 +166,7 @@ static void check_trim(struct sim_run *run, enum level level, const struct sim_b
         }
     }
     if (others < wanted || left.count >= wanted || has_domain(&left, domain_of(run, level, victim)) ||
-        sim_forged_state(run, block, victim) == SIM_FORGED_KNOWN)
+        sim_forged_state(run, block, victim) == SIM_FORGED_KNOWN || sim_forged_is_rejected(run, block, victim))
         return;
     sim_run_violation(run, "zones", sim_cluster_meta_host(run->cluster),
                       "the wrong surplus replica of block %u is being deleted: it is the only replica in the %s of "
@@ -174,13 +174,24 @@ static void check_trim(struct sim_run *run, enum level level, const struct sim_b
                       block->id.index, level_names[level], victim + 1, level_names[level]);
 }
 
+static bool has_forged_replica(struct sim_run *run, const struct sim_block *block)
+{
+    for (uint32_t i = 0; block->is_forged && i < block->holders_count; i++) {
+        if (sim_forged_state(run, block, block->holders[i].data) != SIM_FORGED_NOT)
+            return true;
+    }
+    return false;
+}
+
+/* Only blocks with exactly the wanted replicas are moved. */
 static void scan_block(void *arg, const struct sim_version *version, const struct sim_block *block,
                        const struct sim_block_copies *copies)
 {
     struct misplaced *found = arg;
     const uint32_t wanted = sim_copies_wanted(found->run, &block->id);
 
-    if (copies->good != wanted || copies->anywhere != wanted || copies->maintained > 0 || block->found_bad)
+    if (copies->good != wanted || copies->anywhere != wanted || copies->maintained > 0 || block->found_bad ||
+        has_forged_replica(found->run, block))
         return;
     for (enum level level = 0; level < LEVELS; level++) {
         struct domains used = {0};

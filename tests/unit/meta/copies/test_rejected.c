@@ -12,6 +12,7 @@ static void up(void)
     nrig_start(&r);
     nrig_up_all(&r, 4);
     file = nrig_commit(&r, 1, 3, on_012, 3);
+    meta_blockmap_block(r.meta->map, nrig_block_no(&r, file, 0))->file->flags |= META_FILE_SEALED;
 }
 
 static void reject(uint16_t node)

@@ -22,7 +22,7 @@ static uint32_t copies_least(uint32_t blocks)
     return least;
 }
 
-static void a_surplus_copy_is_removed_after_the_others_were_read(void **state)
+static void a_surplus_copy_is_removed_after_all_were_read(void **state)
 {
     uint32_t verifies = 0;
 
@@ -34,7 +34,7 @@ static void a_surplus_copy_is_removed_after_the_others_were_read(void **state)
     assert_int_equal(fake_traces(&r.f, DFS_TRACE_TRIMMED), 50);
     for (unsigned n = 0; n < 4; n++)
         verifies += r.nodes[n].verifies;
-    assert_int_equal(verifies, 150);
+    assert_int_equal(verifies, 200);
     for (uint32_t i = 0; i < 50; i++)
         assert_int_equal(nrig_copies(&r, 0, i), 3);
     nrig_assert_quiet(&r);
@@ -402,7 +402,7 @@ static void an_orphan_that_was_committed_meanwhile_is_adopted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_surplus_copy_is_removed_after_the_others_were_read, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_surplus_copy_is_removed_after_all_were_read, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_surplus_copy_stays_unless_all_others_are_confirmed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_surplus_copy_stays_when_another_one_is_missing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_refused_removal_keeps_the_copy, set_up, tear_down),

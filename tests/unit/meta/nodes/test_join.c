@@ -140,6 +140,7 @@ static void two_processes_of_one_identity(void **state)
     r.nodes[0].conn = 0;
     nrig_up(&r, 0);
     assert_true(r.nodes[0].incarnation > incarnation);
+    (void)fake_expect(&r.f, old, DFS_MSG_KEYS_UPDATE); /* the probe, which it has not answered */
     assert_int_equal(fake_expect(&r.f, old, DFS_MSG_STATUS).body->status.status, DFS_SUPERSEDED);
     assert_true(fake_conn_of(&r.f, old)->closed);
     assert_int_equal(nrig_state(&r, 0), DFS_NODE_ACTIVE);

@@ -78,6 +78,7 @@ static void join_as(const struct dfs_m_join *join)
 {
     nrig_connect(&r, 0);
     nrig_send(&r, 0, DFS_MSG_JOIN, join);
+    nrig_await_probe(&r, 0);
     nrig_pump(&r);
 }
 

@@ -1,0 +1,61 @@
+/*
+ * compare.h - has data servers read replicas of a block, and compares their digests.
+ *
+ * A comparison acts on what it learns: corrupt and missing replicas are replaced, and a difference begins a dispute
+ * (disputes.h). Servers that are too old to report a digest abstain.
+ */
+#ifndef DFS_CORE_META_COPIES_COMPARE_H
+#define DFS_CORE_META_COPIES_COMPARE_H
+
+#include "core/meta/copies/disputes.h"
+
+/* All but the first run in the background: they leave most of a disk's time to others, and retry failed reads. */
+enum meta_compare_purpose { META_COMPARE_TRIM, META_COMPARE_DRAIN, META_COMPARE_DISPUTE, META_COMPARE_DEEP };
+
+struct meta_reading {
+    struct meta_claim claim;
+    uint64_t incarnation;   /* of the server when it was asked */
+    enum dfs_status status; /* as for meta_verify_fn. ABORTED: the replica was deleted on purpose meanwhile */
+    bool has_digest;
+    bool is_waiting; /* to be asked */
+    uint8_t tries;
+};
+
+struct meta_comparison;
+
+/* Called once, and never from meta_compare. `block` is 0 if it has left the map. */
+typedef void meta_compared_fn(struct dfs_meta *meta, const struct meta_comparison *comparison, meta_block_no block);
+
+struct meta_comparison {
+    uint32_t serial;
+    struct dfs_list link;
+    struct dfs_block_id block;
+    enum meta_compare_purpose purpose;
+    meta_compared_fn *done;
+    uint32_t note; /* the caller's own */
+    uint32_t pending;
+    uint32_t count;
+    struct meta_reading readings[]; /* in the order of the replicas given */
+};
+
+struct meta_replica_list {
+    uint32_t count;
+    meta_copy_no at[DFS_HOLDERS_MAX];
+};
+
+void meta_comparisons_init(struct dfs_meta *meta);
+void meta_comparisons_close(struct dfs_meta *meta);
+
+/* Adds the block's comparable replicas whose servers have all of these META_RIGHT_... */
+void meta_replica_list_add(const struct dfs_meta *meta, meta_block_no block, uint8_t rights,
+                           struct meta_replica_list *list);
+
+/* The caller limits the number of its comparisons. */
+void meta_compare(struct dfs_meta *meta, meta_block_no block, const struct meta_replica_list *list,
+                  enum meta_compare_purpose purpose, meta_compared_fn *done, uint32_t note);
+
+/* Also keeps the disputes up to date. Returns whether a comparison has ended, so that another may begin. */
+bool meta_compare_step(struct dfs_meta *meta);
+dfs_time_ns meta_compare_deadline(const struct dfs_meta *meta); /* fair */
+
+#endif

@@ -1,0 +1,28 @@
+/*
+ * drains.h - compares the replicas of a drained server with those that stay.
+ *
+ * A drain deletes nothing, but its completion tells the operator that the disk may be discarded. Each replica is
+ * therefore compared once repair has replaced it. One that cannot be read does not hold up the drain.
+ */
+#ifndef DFS_CORE_META_COPIES_DRAINS_H
+#define DFS_CORE_META_COPIES_DRAINS_H
+
+#include "core/meta/server/server.h"
+#include "core/meta/state/blockmap.h"
+
+enum meta_drained {
+    META_DRAINED_UNCOMPARED,
+    META_DRAINED_COMPARED,    /* or there is no need; if it differs, the block is disputed */
+    META_DRAINED_INCOMPARABLE /* it cannot be read, or servers are too old */
+};
+
+void meta_drains_init(struct dfs_meta *meta);
+void meta_drains_close(struct dfs_meta *meta);
+
+enum meta_drained meta_drained_state(const struct dfs_meta *meta, const struct meta_copy *copy);
+
+/* Returns whether there is more to do at once. */
+bool meta_drains_step(struct dfs_meta *meta);
+dfs_time_ns meta_drains_deadline(const struct dfs_meta *meta); /* fair */
+
+#endif
