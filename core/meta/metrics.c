@@ -250,7 +250,7 @@ static void emit_nodes(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_joins_total", "Data servers' requests to join that were accepted.", c->joins);
     emit(ctx, "dfs_meta_joins_refused_total", "Data servers' requests to join that were rejected.", c->joins_refused);
     emit(ctx, "dfs_meta_superseded_total",
-         "Times that a data server was replaced by another process with the same identity.", c->superseded);
+         "Data server processes that were stopped because another had the same identity.", c->superseded);
     emit(ctx, "dfs_meta_older_journal_total",
          "Join requests rejected because the data server has seen newer metadata than this server has.",
          c->older_journal);

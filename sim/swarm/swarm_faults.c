@@ -474,6 +474,9 @@ static void extras(struct swarm *swarm)
         }
         struct sim_fault *fault = extra_fill(swarm, i, extra, host, at_ns, for_ns);
 
+        /* A second process gets the identity only if the first does not respond. */
+        if (extra == EXTRA_IMPERSONATE && chance(swarm, DRAW_FAULT_TIME, i + 2000, 50))
+            sim_host_refs_add(&sim_swarm_fault(swarm, SIM_FAULT_PAUSE, at_ns, for_ns)->hosts, SIM_HOST_DATA, host);
         if (pause_ns == 0)
             continue;
         fault->repeat.every_ns = for_ns + pause_ns;

@@ -1054,7 +1054,8 @@ static void an_identity_has_one_holder(void **state)
     (void)state;
     play(&story,
          HEAD "\"workload\":[" PUT
-              ",{\"rate\":5,\"size\":\"20KB\"}],\"faults\":[{\"at\":\"3s\",\"impersonate\":\"d2\"}],"
+              ",{\"rate\":5,\"size\":\"20KB\"}],\"faults\":[{\"at\":\"3s\",\"impersonate\":\"d2\"},"
+              "{\"at\":\"3s\",\"pause\":\"d2\",\"for\":\"1s\"}],"
               "\"expect\":[{\"replicated\":\"all\",\"by\":\"60s\"},{\"joined\":\"d2\",\"from\":\"3s\"}]}",
          1);
     assert_int_equal(story.run->verdict, SIM_PASS);
