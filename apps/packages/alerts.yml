@@ -4,7 +4,8 @@ groups:
   - name: dfs
     rules:
       - alert: DfsFilesInDanger
-        expr: dfs_meta_check{name=~"LOST_BLOCKS|UNREADABLE_BLOCKS|LOST_SECRET|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE"} > 0
+        expr: >-
+          dfs_meta_check{name=~"LOST_BLOCKS|UNREADABLE_BLOCKS|LOST_SECRET|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE"} > 0
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "dfs: {{ $labels.name }}; run dfs status for the remedy"}
@@ -19,7 +20,7 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "dfs: no auth server works, so logins fail; run dfs status on a control host for the remedy"}
       - alert: DfsServiceFailed
-        expr: dfs_meta_check{name="SERVICE_FAILED"} > 0
+        expr: dfs_meta_check{name="SERVICE_FAILED"} > 0 unless dfs_meta_check == dfs_meta_check_host_down
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "dfs: a backup, mirror or gateway has failed or is overdue; run dfs status"}
@@ -42,7 +43,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "dfs: the S3 gateway {{ $labels.instance }} keeps failing requests; run dfs status"}
       - alert: DfsHostIsDown
-        # DfsNeedsAttention and DfsTargetIsDown leave out what only follows from this.
+        # The other warnings leave out what only follows from this.
         expr: dfs_meta_hosts_down > 0
         for: 5m
         labels: {severity: warning}

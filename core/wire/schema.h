@@ -173,7 +173,7 @@
             NODES_2_PAGE, ANY, DFS_QUIET | DFS_FROM_STANDBY, "nodes") \
     REPLY(121, NODES_2_PAGE, nodes_2_page, V5, "A paginated list of data servers and their names.") \
     REQUEST(122, WITHOUT, without, V5, "An operator asks what stopping some data servers would affect.", \
-            WITHOUT_PAGE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "without") \
+            WITHOUT_PAGE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "safe-to-stop") \
     REPLY(123, WITHOUT_PAGE, without_page, V5, "The number of blocks affected if the given data servers stop.") \
     REQUEST(124, FORGET, forget, V5, "An operator removes a server from the cluster.", \
             CHANGED, INTENT, DFS_ONCE, "forget") \

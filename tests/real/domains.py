@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Failure domains: replicas are spread over hosts and zones, status and fsck report that, and space counts once."""
 
+import json
 import os
 import sys
 
@@ -63,6 +64,30 @@ def test_replicas_move_apart_when_addresses_differ():
         expect(all_are_spread(cluster, "after"), "each host has one replica of the new files")
         status = cluster.json("status")
         expect(status["losses_survivable"] == 2 and status["notes"] == [], f"{status}")
+
+
+def test_hosts_that_may_stop():
+    with Cluster(data=3, config=("heartbeat_interval=2s",)) as cluster:
+        for number in "123":
+            cluster.stop(f"d{number}")
+            cluster.set(f"d{number}", "host", f"host{number}")
+        cluster.up()
+        cluster.good("put", "-", "kept", stdin=b"k")
+
+        def verdict(*hosts):
+            code, out, _ = cluster.dfs("node", "safe-to-stop", "--json", "--host", *hosts)
+            return code, json.loads(out)["stops"]
+
+        expect(verdict("host2") == (1, ["writes"]), f"with ack all: {verdict('host2')}")
+        cluster.good("config", "set", "ack", "available")
+        wait_until(lambda: verdict("host2") == (0, []), 30, "one host may stop")
+        expect(verdict("host2", "host3") == (1, ["writes"]), "but not two")
+        cluster.bad(3, "NOT_FOUND", "node", "safe-to-stop", "--host", "host4")
+        cluster.kill("d2")
+        wait_until(lambda: cluster.status()["hosts_down"] == ["host2"], 30, "the host is down")
+        cluster.good("put", "-", "later", stdin=b"l")
+        text = cluster.dfs("status")[1].decode()
+        expect("1 problem\nHOST_DOWN  host2 " in text and "writes stop if host1 or host3 fails" in text, text)
 
 
 def test_misplaced_files_are_reported_while_the_other_host_is_full():

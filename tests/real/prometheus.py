@@ -306,6 +306,11 @@ def test_alert_rules() -> None:
         ("DfsMetadataIsAway", {"dfs_meta_ready": "0x60"}),
         ("DfsTargetIsDown", {'up{job="dfs"}': "0x60"}),
         ("DfsTargetIsDown", {'up{job="other"}': "1 0x60", 'dfs_build_info{job="other"}': "1"}),
+        ("DfsFilesInDanger", {'dfs_meta_check{name="UNREADABLE_BLOCKS"}': "1x60"}),
+        ("DfsHostIsDown", {"dfs_meta_hosts_down": "1x60", 'up{job="dfs",instance="h2:7412"}': "0x60",
+                           'up{job="dfs",instance="h1:7412"}': "1x60",
+                           **{f'dfs_meta_check{part}{{name="{name}"}}': "1x60" for part in ("", "_host_down")
+                              for name in ("SERVER_GONE", "SERVICE_FAILED")}}),
         ("DfsAuthIsAlone", {"dfs_auth_alone_seconds": "4000x60"}),
         ("DfsCertificateEnds", {"dfs_host_certificate_end_seconds": "90000x60"}),
         ("DfsS3CertificateEnds", {"dfs_s3_certificate_end_seconds": "90000x60"}),

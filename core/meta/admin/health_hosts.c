@@ -1,6 +1,7 @@
 #include "core/meta/admin/health_hosts.h"
 
 #include "core/meta/admin/outlook.h"
+#include "core/meta/admin/services.h"
 #include "core/meta/copies/repair.h"
 
 #include <string.h>
@@ -38,6 +39,34 @@ static bool explains_few_copies(const struct dfs_meta *meta, const struct meta_m
     return running < meta->config.replication && running + down >= meta->config.replication;
 }
 
+/* A service is named KIND@HOST or KIND@HOST:DETAIL. */
+static bool is_on_a_dead_host(const struct dfs_meta *meta, const struct meta_machines *machines, const char *service)
+{
+    const char *at = strchr(service, '@');
+
+    for (uint16_t i = 0; at != NULL && i < (uint16_t)machines->count; i++) {
+        if (meta_host_is_missed(meta, machines, i) &&
+            meta_machine_is_called(meta, machines, i, (struct dfs_text){at + 1, (uint32_t)strcspn(at + 1, ":")}))
+            return true;
+    }
+    return false;
+}
+
+/* A backup or mirror that no longer runs is a problem of its own. */
+static bool explains_services(const struct dfs_meta *meta, const struct meta_machines *machines)
+{
+    const struct meta_service *at;
+
+    for (uint64_t key = 0; (at = meta_services_after(meta->services, key)) != NULL; key = at->key) {
+        const struct dfs_w_service_report *report = &at->entry.report;
+
+        if (meta_service_fails(meta, &at->entry) &&
+            (report->kind != DFS_SERVICE_GATEWAY || !is_on_a_dead_host(meta, machines, report->name.at)))
+            return false;
+    }
+    return true;
+}
+
 bool meta_host_down_explains(const struct dfs_meta *meta, const struct meta_machines *machines,
                              enum meta_check_name check, const struct dfs_id *node)
 {
@@ -51,7 +80,7 @@ bool meta_host_down_explains(const struct dfs_meta *meta, const struct meta_mach
         return explains_duty(machines, META_DUTY_ETCD);
     if (check == META_CHECK_FIRST_AUTH_AWAY || check == META_CHECK_SECOND_AUTH_AWAY)
         return explains_duty(machines, META_DUTY_AUTH);
-    return false;
+    return check == META_CHECK_SERVICE_FAILED && explains_services(meta, machines);
 }
 
 bool meta_host_is_missed(const struct dfs_meta *meta, const struct meta_machines *machines, uint16_t machine)

@@ -152,6 +152,9 @@ static uint8_t ack_for(const struct dfs_meta *meta, const struct meta_peer *peer
 {
     const uint8_t setting = meta_ack_setting(meta);
 
+    /* Clients compact with "all". A host may be down for days, and random writes would fill the other disks. */
+    if (setting == DFS_ACK_AVAILABLE && meta_is_compaction(body))
+        return setting;
     /* An older client repeats the value of its last plan when it resumes or restarts an upload. */
     return body->ack == DFS_ACK_DEFAULT || body->ack == meta_ack_on_wire(setting, peer->version) ? setting : body->ack;
 }

@@ -9,6 +9,11 @@ uint8_t meta_ack_setting(const struct dfs_meta *meta)
     return meta->config.ack == DFS_ACK_AVAILABLE && !meta_has_format_7(meta) ? DFS_ACK_ALL : (uint8_t)meta->config.ack;
 }
 
+uint8_t meta_ack_full(const struct dfs_meta *meta)
+{
+    return meta_ack_setting(meta) == DFS_ACK_AVAILABLE ? DFS_ACK_AVAILABLE : DFS_ACK_ALL;
+}
+
 bool meta_ack_is_absent(const struct dfs_meta *meta, uint16_t index)
 {
     const struct meta_rooms *rooms = &meta->nodes->rooms;
@@ -62,7 +67,7 @@ bool meta_ack_awaits_repair(const struct dfs_meta *meta, const struct meta_file 
 
 uint64_t meta_ack_usable_bytes(const struct dfs_meta *meta)
 {
-    const uint8_t ack = meta_ack_setting(meta) == DFS_ACK_AVAILABLE ? DFS_ACK_AVAILABLE : DFS_ACK_ALL;
+    const uint32_t needed = meta_ack_needed(meta, meta_ack_full(meta), meta->config.replication, NULL);
 
-    return meta_rooms_usable(&meta->nodes->rooms, meta_ack_needed(meta, ack, meta->config.replication, NULL));
+    return meta_rooms_usable(&meta->nodes->rooms, needed);
 }

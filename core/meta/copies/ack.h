@@ -13,6 +13,8 @@
 
 /* The cluster's setting. A journal before format 7 cannot record DFS_ACK_AVAILABLE, so that means DFS_ACK_ALL there. */
 uint8_t meta_ack_setting(const struct dfs_meta *meta);
+/* The same, but ALL instead of QUORUM: it leaves out no server that is present. */
+uint8_t meta_ack_full(const struct dfs_meta *meta);
 
 /* The value to send to a peer with this protocol version. */
 static inline uint8_t meta_ack_on_wire(uint8_t ack, uint16_t version)
