@@ -359,7 +359,8 @@ static void print_health(json_t *health)
     json_object_foreach(json_object_get(health, "nodes"), state, count) if (json_integer_value(count) > 0)(void)
         printf(" %lld %s", (long long)json_integer_value(count), state);
     (void)printf("\n"
-                 "blocks   %llu under-replicated, %llu of them with one replica; server failures tolerated: %llu%s\n",
+                 "blocks   %llu under-replicated, %llu of them with one replica; server failures tolerated: %llu "
+                 "without data loss%s\n",
                  number_of(health, "under"), number_of(health, "one_copy"), number_of(health, "losses_survivable"),
                  condition);
     if (number_of(health, "degraded") > number_of(health, "under"))

@@ -16,6 +16,16 @@ static json_t *name_json(const struct dfs_w_machine *host)
     return json_string(quoted);
 }
 
+static void insert_sorted(json_t *names, const struct dfs_w_machine *host)
+{
+    json_t *name = name_json(host);
+    size_t at = json_array_size(names);
+
+    while (at > 0 && strcmp(json_string_value(json_array_get(names, at - 1)), json_string_value(name)) > 0)
+        at--;
+    (void)json_array_insert_new(names, at, name);
+}
+
 json_t *dfs_stops_json(unsigned stops)
 {
     static const char *const names[] = {"reads", "writes", "metadata", "logins"};
@@ -60,7 +70,7 @@ static void add_sentence(json_t *next, const struct dfs_m_health_done *done, uns
 
     for (uint32_t i = 0; i < done->machines_count; i++) {
         if ((news_of(done, &done->machines[i]) & service) != 0)
-            (void)json_array_append_new(names, name_json(&done->machines[i]));
+            insert_sorted(names, &done->machines[i]);
     }
     if (json_array_size(names) > 0)
         (void)json_array_append_new(
@@ -100,7 +110,7 @@ json_t *dfs_hosts_json(const struct dfs_m_health_done *done)
         (void)json_array_append_new(
             hosts, json_pack("{s:o, s:o}", "name", name_json(host), "stops", dfs_stops_json(host->stops)));
         if (host->is_stoppable != 0 || host->is_down != 0)
-            (void)json_array_append_new(host->is_down != 0 ? down : stoppable, name_json(host));
+            insert_sorted(host->is_down != 0 ? down : stoppable, host);
     }
     return json_pack("{s:o, s:I, s:o, s:o, s:o, s:I, s:I}", "hosts", hosts, "hosts_total",
                      (json_int_t)done->machines_total, "hosts_stoppable", stoppable, "hosts_down", down, "next",
