@@ -314,6 +314,14 @@ def test_alert_rules() -> None:
         ("DfsAuthIsAlone", {"dfs_auth_alone_seconds": "4000x60"}),
         ("DfsCertificateEnds", {"dfs_host_certificate_end_seconds": "90000x60"}),
         ("DfsS3CertificateEnds", {"dfs_s3_certificate_end_seconds": "90000x60"}),
+        ("DfsFilesInDanger", {'dfs_meta_check{name="LOST_SECRET"}': "1x60"}),
+        ("DfsServiceFailed", {'dfs_meta_check{name="SERVICE_FAILED"}': "1x60"}),
+        *((alert, {'dfs_meta_services{kind="gateway",state="overdue"}': "1x60",
+                   'dfs_meta_services{kind="gateway",state="ok"}': working})
+          for alert, working in (("DfsS3IsDown", "0x60"), ("", "1x60"))),
+        ("DfsS3IsNotReady", {"dfs_s3_ready": "0x60"}),
+        ("DfsS3RequestsFail", {'dfs_s3_errors_total{status="507"}': "0+1x60"}),
+        ("", {'dfs_s3_errors_total{status="404"}': "0+1x60"}),
         ("DfsDiskErrors", {"dfs_host_disk_failures_total": "3+1x60"})]
     expect({name for name, _ in cases} == {"", *re.findall(r"alert: (\w+)", ALERTS.read_text())}, "all are tested")
     tests = [{"interval": "1m",

@@ -86,12 +86,23 @@ static json_t *quota_json(const struct dfs_status_quota *entry)
                      limit_json(quota->files_max), "percent", dfs_json_number(entry->percent));
 }
 
+/* As dfs status --json. */
+static json_t *health_json(const struct dfs_meta_status *status)
+{
+    json_t *health = dfs_health_json(&status->health);
+    json_t *services = json_array();
+
+    for (uint32_t i = 0; i < status->services_count; i++)
+        (void)json_array_append_new(services, dfs_service_json(&status->services[i]));
+    (void)json_object_set_new(health, "services", services);
+    return health;
+}
+
 static json_t *lists_json(const struct dfs_meta_status *status)
 {
     json_t *servers = json_array();
     json_t *quotas = json_array();
     json_t *sessions = json_array();
-    json_t *services = json_array();
 
     for (uint32_t i = 0; i < status->servers_count; i++)
         (void)json_array_append_new(servers, server_json(&status->servers[i]));
@@ -99,10 +110,8 @@ static json_t *lists_json(const struct dfs_meta_status *status)
         (void)json_array_append_new(quotas, quota_json(&status->quotas[i]));
     for (uint32_t i = 0; i < status->sessions_count; i++)
         (void)json_array_append_new(sessions, dfs_session_json(&status->sessions[i]));
-    for (uint32_t i = 0; i < status->services_count; i++)
-        (void)json_array_append_new(services, dfs_service_json(&status->services[i]));
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "servers", servers, "services", services, "quotas", quotas,
-                     "quotas_total", dfs_json_number(status->quotas_total), "sessions", sessions, "sessions_total",
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "servers", servers, "quotas", quotas, "quotas_total",
+                     dfs_json_number(status->quotas_total), "sessions", sessions, "sessions_total",
                      dfs_json_number(status->sessions_total));
 }
 
@@ -115,8 +124,8 @@ static json_t *page_json(const struct dfs_meta *meta, const char *token)
         "{s:o, s:o, s:s, s:s, s:s, s:o, s:o, s:o, s:o}", "cluster", dfs_json_id(&dfs_meta_config_of(meta)->cluster),
         "name", string_json(status->name), "version", DFS_VERSION, "role", status->role, "access",
         dfs_status_name(access), "now_ms", dfs_json_number(dfs_real_wall() / DFS_MILLISECONDS), "status",
-        status->is_leader ? dfs_health_json(&status->health) : dfs_control_json(&status->health), "metrics",
-        metrics_json(meta), "history", dfs_history_json(&page.history, dfs_real_mono() / DFS_MILLISECONDS));
+        status->is_leader ? health_json(status) : dfs_control_json(&status->health), "metrics", metrics_json(meta),
+        "history", dfs_history_json(&page.history, dfs_real_mono() / DFS_MILLISECONDS));
 
     if (status->is_leader)
         (void)json_object_update_new(json, lists_json(status));

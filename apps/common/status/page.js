@@ -256,7 +256,7 @@ function listing(rows, total, command, empty) {
     total > rows.length && el(".row", muted(`${count(total - rows.length)} more; see ${command}`)));
 }
 
-function services({services: shown, status, now_ms}) {
+function services({status: {services: shown, services_total: total}, now_ms}) {
   if (!shown?.length) return null;
   const tones = {ok: "good", failed: "critical", overdue: "critical", stopped: "neutral"};
   const when = ms => ms > now_ms ? `in ${duration((ms - now_ms) / 1000)}` : `${duration((now_ms - ms) / 1000)} ago`;
@@ -265,7 +265,7 @@ function services({services: shown, status, now_ms}) {
   return [heading("Backups, mirrors and gateways"), listing(shown.map(each =>
     row([name(each), " ", el("small", each.account), version(each)], badge(tones[each.state], each.state),
       each.kind !== "gateway" && muted(runs(each)), each.error && muted(each.error))
-  ), status.services_total, "dfs status --json", "")];
+  ), total, "dfs status --json", "")];
 }
 
 function quotas({quotas: shown, quotas_total: total, access}) {
