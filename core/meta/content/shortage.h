@@ -1,5 +1,5 @@
 /*
- * shortage.h - what handlers tell the early expiry of the trash (reclaim/reclaim.h): writes that lack space, and commits.
+ * shortage.h - what handlers tell the early expiry of the trash (reclaim/): writes that lack space, and commits.
  *
  * A write that the trash can make room for gets UNAVAILABLE, which every client retries. Nothing is reserved for it.
  */

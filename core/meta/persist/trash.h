@@ -24,7 +24,8 @@ dfs_time_ns meta_trash_folder_due(const struct dfs_meta *meta, const struct meta
 uint64_t meta_trash_since_ms(const struct dfs_meta *meta, const struct meta_version *version);
 
 /* How long a version must still be kept, because a backup was restored and a newer one may need it. That
- * concerns versions from before the restore that would leave the trash early or bypass it, as with an expired snapshot. */
+ * concerns versions from before the restore that would leave the trash early or bypass it, such as those of an
+ * expired snapshot. */
 dfs_duration_ns meta_trash_hold_ns(const struct dfs_meta *meta, const struct meta_version *version);
 
 #endif

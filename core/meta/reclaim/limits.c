@@ -131,8 +131,8 @@ static void find_filling(const struct dfs_meta *meta, struct meta_exceeded *exce
     struct meta_limit *limit =
         add(exceeded, (struct meta_limit){.key.kind = META_LIMIT_DISKS_SOON}, meta->nodes->count);
 
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
-        const struct meta_node *node = meta_node_at(meta, i);
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
         const meta_total used = (meta_total)node->capacity_bytes - node->free_bytes;
 
         if (!is_writable(meta, node) || used <= percent_of(node->capacity_bytes, HIGH_PERCENT))
@@ -153,10 +153,10 @@ static void find_full(const struct dfs_meta *meta, struct meta_exceeded *exceede
     struct meta_limit *limit = add(exceeded, wanted, meta->nodes->count);
     const meta_total file_bytes = length_bytes + length_bytes / OVERHEAD_SHARE + OVERHEAD_BYTES;
 
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
-        const struct meta_node *node = meta_node_at(meta, i);
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
 
-        if (!is_writable(meta, node) || (repaired != 0 && meta_blockmap_find(meta->map, repaired, i) != 0))
+        if (!is_writable(meta, node) || (repaired != 0 && meta_blockmap_find(meta->map, repaired, node->index) != 0))
             continue;
         const struct meta_room *room = &meta->nodes->rooms.at[i];
         const meta_total reserve = (meta_total)node->capacity_bytes * meta->config.reserve_ppb / 1000000000;

@@ -1,8 +1,8 @@
 /*
  * reclaim.h - versions leave the trash before trash_keep has passed, because it exceeds a limit.
  *
- * A *round* finds the exceeded limits (limits.h), surveys the trash once for all of them, and expires the least valuable
- * versions under each (round.h). No index is kept between rounds, and each step does a bounded amount of work.
+ * A *round* finds the exceeded limits (limits.h), surveys the trash once for all of them, and expires the least
+ * valuable versions under each (round.h). No index is kept between rounds, and the work of each step is bounded.
  */
 #ifndef DFS_CORE_META_RECLAIM_RECLAIM_H
 #define DFS_CORE_META_RECLAIM_RECLAIM_H

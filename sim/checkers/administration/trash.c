@@ -1,5 +1,5 @@
 /*
- * trash: a version leaves the trash early only under a limit that is exceeded, and only if it is the least valuable one.
+ * trash: a version leaves the trash early only under an exceeded limit, and only if it is the least valuable one.
  *
  * At each such expiry, this recomputes values and weights from all versions, without the leader's survey or queues.
  * A survey that has taken several steps cannot know the present order, so then only the version itself is judged.
@@ -242,8 +242,8 @@ static bool is_exceeded(const struct view *view)
         return view->account->usage.bytes * 5 > (meta_total)view->account->limits.bytes * 4;
     if (kind == META_LIMIT_REPAIR)
         return meta->repair->queues[META_QUEUE_UNPLACED].count > 0;
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
-        if (meta_node_at(meta, i)->free_bytes <= meta_node_at(meta, i)->capacity_bytes / 5)
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        if (meta->nodes->by_index[i]->free_bytes <= meta->nodes->by_index[i]->capacity_bytes / 5)
             return true;
     }
     return kind != META_LIMIT_DISKS_SOON;
