@@ -341,6 +341,13 @@ static enum dfs_status check_start(struct agent *agent)
     struct control_etcd etcd;
     enum dfs_status status = load(agent);
 
+    if (status == DFS_OK && agent->hosts.count == 0 &&
+        (agent->local.is_witness || agent->local.meta.journal == DFS_JOURNAL_ETCD)) {
+        dfs_why_set(&agent->why,
+                    "%s/" CONTROL_HOSTS_FILE " is missing, damaged or unreadable; copy it from another control host",
+                    agent->directory);
+        return DFS_BAD_CONFIG;
+    }
     agent->local.auth_listen.port = CONTROL_PORT_AGENT; /* the listener then takes any free port */
     if (status == DFS_OK && !agent->local.is_witness)
         status = listener_open(&agent->local, &agent->listener, &agent->why);

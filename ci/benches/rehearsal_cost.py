@@ -18,11 +18,10 @@ import sys
 import time
 
 import harness
-import ports
 from control import Host, Site
 from etcd_rig import is_installed
-from harness import expect, program, run, wait_until
-from rehearsal import add_data_server, expect_named, fetch, problems
+from harness import expect
+from rehearsal import add_data_server, add_gateway, expect_named, fetch, problems
 
 PERCENT_GOAL = 1
 PASS_GOAL_S = 3600
@@ -62,19 +61,6 @@ def await_pass(host: Host) -> float:
         expect(time.monotonic() - began < PASS_GOAL_S, "a pass ends within an hour")
         time.sleep(1)
     return time.monotonic() - began
-
-
-def add_gateway(site: Site, host: Host) -> None:
-    (host.etc / "password").write_text("the gateway's password")
-    code, _, err = run(program("dfs-auth"), "gateway", "add", "gw", "--root", "/before", "--config",
-                       host.etc / "auth.json", stdin=(host.etc / "password").read_bytes())
-    expect(code == 0, err.decode())
-    admin = json.loads((site.top / "profile.json").read_text())
-    (host.etc / "gw.json").write_text(json.dumps({"auth": admin["auth"], "metadata": admin["metadata"], "ca": "ca.pem",
-                                                  "user": "gw", "password_file": "password"}))
-    (host.etc / "s3.json").write_text(json.dumps({"profile": "gw.json", "listen": f"127.0.0.1:{ports.reserve()[0]}"}))
-    host.start("s3")
-    wait_until(lambda: "serving requests" in host.log("s3"), 30, "the gateway starts")
 
 
 def fill(site: Site, files: int) -> None:

@@ -46,6 +46,20 @@ def add_data_server(site: Site, host: Host) -> None:
               "--name", "data", "--port", ports.reserve()[10])
 
 
+def add_gateway(site: Site, host: Host) -> None:
+    (host.etc / "password").write_text("the gateway's password")
+    code, _, err = run(program("dfs-auth"), "gateway", "add", "gw", "--root", "/before", "--config",
+                       host.etc / "auth.json", stdin=(host.etc / "password").read_bytes())
+    expect(code == 0, err.decode())
+    admin = json.loads((site.top / "profile.json").read_text())
+    (host.etc / "gw.json").write_text(json.dumps({"auth": admin["auth"], "metadata": admin["metadata"], "ca": "ca.pem",
+                                                  "user": "gw", "password_file": "password"}))
+    listen, http = (f"127.0.0.1:{port}" for port in ports.reserve()[:2])
+    (host.etc / "s3.json").write_text(json.dumps({"profile": "gw.json", "listen": listen, "http": http}))
+    host.start("s3")
+    wait_until(lambda: "serving requests" in host.log("s3"), 30, "the gateway starts")
+
+
 def fetch(address: str, path: str) -> str:
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with contextlib.suppress(OSError), opener.open(f"http://{address}{path}", timeout=20) as reply:
@@ -149,6 +163,21 @@ def test_status_names_the_obstacles() -> None:
         expect_cured(site)
 
 
+def test_gateway() -> None:
+    with Site() as site:
+        host = site.start()
+        add_gateway(site, host)
+        (host.etc / "password").unlink()
+        host.processes["s3"].send_signal(signal.SIGHUP)
+        expect_named(site, "dfs-s3 cannot restart")
+        host.kill()
+        (host.etc / "password").write_text("any password")
+        give_away(host)
+        expect(run(*command(host, "s3"), "--check-config")[0] == 0, "the gateway's user can read all files")
+        DAMAGE["owned by root"](host.etc / "password")
+        expect(run(*command(host, "s3"), "--check-config")[0] == 2, "root checks with that user's rights")
+
+
 def test_unresolvable_name_beside_another() -> None:
     with Site() as site:
         host = site.first
@@ -156,6 +185,14 @@ def test_unresolvable_name_beside_another() -> None:
             host.configure("meta", auth=servers)
             code, _, err = run(*command(host, "meta"), "--check-config")
             expect(code == wanted and b"nowhere.invalid" in err, f"{servers}: exit {code}: {err.decode()}")
+
+
+def test_control_skips_byte_order_mark() -> None:
+    with Site() as site:
+        host = site.first
+        host.configure("meta", journal="etcd", journal_servers=f"http://{host.address}")
+        (host.etc / "meta.json").write_bytes(b"\xef\xbb\xbf" + (host.etc / "meta.json").read_bytes())
+        host.bad("external etcd", "control", "token", "h2")
 
 
 def flip_etcd_log(host: Host) -> None:

@@ -12,6 +12,7 @@
 
 #include "core/auth/token_jwt.h"
 #include "core/base/crc32c.h"
+#include "core/meta/access/hello.h"
 
 #define RECEIPTS_PAGE 256
 
@@ -39,9 +40,16 @@ void crig_init(struct clients_rig *r)
     assert_int_equal(dfs_signing_keys_rotate(&r->keys, random, r->n.f.wall / DFS_SECONDS - 100, 100000), DFS_OK);
 }
 
+dfs_conn crig_keys_conn(const struct clients_rig *r)
+{
+    const struct meta_peer *auth = r->n.meta->hello->auth;
+
+    return auth != NULL ? auth->link.conn : 0;
+}
+
 void crig_auth(struct clients_rig *r)
 {
-    const dfs_conn conn = fake_connected(&r->n.f);
+    const dfs_conn conn = crig_keys_conn(r);
     struct dfs_w_token_key keys[DFS_TOKEN_KEYS_MAX];
     struct dfs_m_keys message = {.keys = keys, .keys_count = (uint32_t)r->keys.count};
     struct fake_message get;

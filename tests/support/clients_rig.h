@@ -106,4 +106,7 @@ const char *crig_list(struct clients_rig *r, dfs_conn conn, const char *prefix, 
 /* Returns the number of the node of a replica. */
 unsigned crig_node_of(const struct clients_rig *r, const struct dfs_id *id);
 
+/* The connection on which the metadata server waits for public keys, or 0. Its probes connect too. */
+dfs_conn crig_keys_conn(const struct clients_rig *r);
+
 #endif

@@ -7,6 +7,7 @@
 #include "core/meta/admin/checks.h"
 #include "core/meta/admin/health_hosts.h"
 #include "core/meta/admin/replicas.h"
+#include "core/meta/admin/restart.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/copies/ack.h"
@@ -343,11 +344,23 @@ static bool note_old_servers(const struct dfs_meta *meta, char ret_words[DFS_WOR
     return count > 0 && meta_has_control_hosts(meta) && meta->hosts->record.hosts_count > 1;
 }
 
+static bool note_unrehearsed(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const uint32_t count = meta_restart_unrehearsed(meta);
+
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "%u server%s too old to report what would prevent a restart; use --check-config there before you "
+                   "restart one",
+                   count, count == 1 ? " is" : "s are");
+    return count > 0;
+}
+
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes,   note_refusals,    note_lost_trash,    note_history,     note_stopped, note_ack,
-    note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,   note_plain,   note_joining,
-    note_availability, note_old_servers, note_many_replicas, note_etcd_release};
+    note_no_changes,   note_refusals,    note_lost_trash,    note_history,      note_stopped,    note_ack,
+    note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,    note_plain,      note_joining,
+    note_availability, note_old_servers, note_many_replicas, note_etcd_release, note_unrehearsed};
 #define NOTES (sizeof notes / sizeof notes[0])
+#define NOTES_SHOWN_MAX 16 /* the limit of HEALTH_2_DONE */
 
 /* Checks and room ------------------------------------------------------------------------------------------ */
 
@@ -541,7 +554,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
     done.repair_queued = done.under > done.repair_running ? done.under - done.repair_running : 0;
     for (uint32_t i = 0; i < DFS_NODE_STATE_COUNT; i++)
         states[i].value = meta_nodes_reported(meta, (enum dfs_node_state)i);
-    for (size_t i = 0; i < NOTES; i++)
+    for (size_t i = 0; i < NOTES && done.notes_count < NOTES_SHOWN_MAX; i++)
         if (notes[i](meta, words))
             said[done.notes_count++].words = keep(arena, words);
     meta_machines_init(&found.machines, meta);

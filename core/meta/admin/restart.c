@@ -101,3 +101,17 @@ const char *meta_restart_obstacle(const struct dfs_meta *meta, const struct dfs_
                ? "some data servers could not connect to it again; see dfs status"
                : NULL;
 }
+
+uint32_t meta_restart_unrehearsed(const struct dfs_meta *meta)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        count += node->member.present && node->version != 0 && node->version < DFS_SINCE_REHEARSALS;
+    }
+    for (uint32_t i = 0; i < meta->servers->count; i++)
+        count += !meta->servers->at[i].told.echoes && meta_server_is_heard(meta, &meta->servers->at[i]);
+    return meta_rehearses(meta) ? count : 0;
+}

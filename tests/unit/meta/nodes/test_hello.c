@@ -186,7 +186,7 @@ static void keys_are_fetched_again_and_given_to_the_nodes(void **state)
     assert_int_equal(dfs_signing_keys_rotate(&r.keys, random, now_s(), 100000), DFS_OK);
     conns = r.n.f.conns_count;
     nrig_live(&r.n, 8 * DFS_SECONDS);
-    assert_int_equal(r.n.f.conns_count, conns + 1);
+    assert_int_equal(r.n.f.conns_count, conns + 2); /* with a probe */
     crig_auth(&r);
     for (;;) {
         const struct fake_message in = fake_sent(&r.n.f, r.n.nodes[0].conn);
@@ -360,7 +360,7 @@ static void tokens_end_when_auth_is_back(void **state)
     crig_auth(&r);
     crig_token(&r, 1, "rw:/", now_s() + 20, first);
     fake_pass(&r.n.f, 30 * DFS_SECONDS);
-    fake_closed(&r.n.f, fake_connected(&r.n.f), DFS_UNREACHABLE);
+    fake_closed(&r.n.f, crig_keys_conn(&r), DFS_UNREACHABLE);
     fake_pass(&r.n.f, 100 * DFS_SECONDS);
     ann = crig_connect(&r, 1);
     assert_int_equal(crig_hello(&r, ann, first), DFS_OK);
