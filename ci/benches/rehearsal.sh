@@ -6,4 +6,4 @@ released=$(python3 -c '
 import releases
 print(releases.old_programs(releases.FOURTH, "dfs-control", optimized=True) or "")')
 [ -n "$released" ] || { echo "this checkout lacks release 0.4; git fetch --unshallow brings it" >&2; exit 1; }
-exec python3 ci/benches/rehearsal_cost.py "$released"
+exec python3 tests/bench/rehearsal_cost.py "$released"

@@ -187,6 +187,17 @@ def test_unresolvable_name_beside_another() -> None:
             expect(code == wanted and b"nowhere.invalid" in err, f"{servers}: exit {code}: {err.decode()}")
 
 
+def test_standby_restarts_during_its_first_fetch() -> None:
+    with Site() as site:
+        host = site.first
+        (host.top / "new").mkdir()
+        (host.top / "new/fetched").write_text("half of a checkpoint")
+        host.configure("meta", journal="etcd", journal_servers=f"http://{host.address}", advertise=host.address,
+                       listen=host.address, data_dir=str(host.top / "new"))
+        code, _, err = run(*command(host, "meta"), "--check-config")
+        expect(code == 0, err.decode())
+
+
 def test_control_skips_byte_order_mark() -> None:
     with Site() as site:
         host = site.first

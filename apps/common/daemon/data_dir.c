@@ -5,6 +5,7 @@
 #include "core/data/data.h"
 #include "core/data/store/marker.h"
 #include "core/env/directory.h"
+#include "core/meta/failover/fetch.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -26,7 +27,8 @@ static bool is_of_dfs(const char *name)
     struct dfs_block_id block;
 
     return dfs_directory_role(&entry, 1, DFS_ROLE_CLIENT) != DFS_ROLE_NONE || dfs_block_name_parse(name, &block) ||
-           strncmp(name, "seen-", 5) == 0 || strstr(name, ".tmp") != NULL;
+           strncmp(name, "seen-", 5) == 0 || strncmp(name, "rank-", 5) == 0 || strstr(name, ".tmp") != NULL ||
+           strcmp(name, META_FETCHED_NAME) == 0;
 }
 
 /* Refuses a directory whose files are all somebody else's. */

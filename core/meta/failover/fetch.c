@@ -11,8 +11,6 @@
 /* Between two tries. */
 #define AGAIN_NS (2 * DFS_SECONDS)
 
-#define TEMPORARY_NAME "fetched"
-
 struct meta_fetch {
     bool wanted;
     dfs_time_ns due;
@@ -109,7 +107,7 @@ static void submit(struct dfs_meta *meta, struct dfs_disk_op op)
 {
     op.token = META_DISK_TOKEN(META_DISK_FETCH, meta->fetch->tokens);
     if (op.name == NULL)
-        op.name = TEMPORARY_NAME;
+        op.name = META_FETCHED_NAME;
     meta->env.disk->submit(meta->env.ctx, &op);
 }
 

@@ -9,6 +9,9 @@
 
 #include "core/meta/server/conn.h"
 
+/* The checkpoint while it arrives. A new standby has no other file yet. */
+#define META_FETCHED_NAME "fetched"
+
 void meta_fetch_init(struct dfs_meta *meta);
 void meta_fetch_close(struct dfs_meta *meta);
 

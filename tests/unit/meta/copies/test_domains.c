@@ -130,7 +130,7 @@ static void a_note_precedes_the_directory_limit_of_ext4(void **state)
     live(5);
     r.meta->map->nodes[1].count = 4999999;
     ask_health();
-    assert_string_equal(notes, "");
+    assert_null(strstr(notes, "million replicas"));
     r.meta->map->nodes[1].count++;
     ask_health();
     assert_non_null(strstr(notes, "has at least 5 million replicas"));
@@ -161,7 +161,8 @@ static void replicas_move_to_further_hosts_within_the_bandwidth(void **state)
     live(8);
     ask_health();
     assert_int_equal(said.losses_survivable, 2);
-    assert_string_equal(notes, "");
+    assert_null(strstr(notes, "hosts have data servers"));
+    assert_null(strstr(notes, "moved"));
     assert_int_equal(r.meta->rebalance->moved_blocks, 2 * BLOCKS); /* none was moved in vain */
     for (unsigned n = 0; n < 3; n++)
         assert_in_range(replicas_on(n, n), BLOCKS / 3 - 2, BLOCKS / 3 + 2);

@@ -15,6 +15,7 @@
 #include "tests/support/clients_rig.h"
 
 #include "core/base/mem.h"
+#include "core/meta/admin/restart.h"
 
 static struct clients_rig r;
 static dfs_conn ann;   /* puts files */
@@ -345,7 +346,8 @@ static uint64_t backup_ms(void)
     const struct fake_message answer = crig_ask(&r, admin, DFS_MSG_HEALTH, &ask);
 
     assert_int_equal(answer.type, DFS_TYPE_HEALTH_2_DONE);
-    assert_int_equal(answer.body->health_done.notes_count, 0);
+    /* The rig's data servers are too old to rehearse, which is the only note. */
+    assert_int_equal(answer.body->health_done.notes_count, meta_restart_unrehearsed(r.n.meta) > 0);
     return answer.body->health_done.backup_ms;
 }
 

@@ -20,7 +20,7 @@ import time
 import harness
 from control import Host, Site
 from etcd_rig import is_installed
-from harness import expect
+from harness import expect, wait_until
 from rehearsal import add_data_server, add_gateway, expect_named, fetch, problems
 
 PERCENT_GOAL = 1
@@ -75,6 +75,8 @@ def fill(site: Site, files: int) -> None:
 def add_hosts(site: Site) -> None:
     for name in "h2", "h3":
         site.host(name).join(site.first)
+    for host in site.all[1:]:  # moving the journal and fetching a large checkpoint take minutes
+        wait_until(lambda: "resuming from it" in host.log("meta"), 300, f"{host.name} has the metadata")
     site.first.wait_for_voters(3)
 
 
