@@ -479,14 +479,15 @@ static int take_reading(struct operation *op, bool *ret_own)
     return fd;
 }
 
-/* Drops these bytes from the kernel's cache. It drops whole pages only, so the range grows to whole pages. */
+/* Drops these bytes from the kernel's cache. It drops whole pages only, so the range grows to whole pages.
+ * From offset 0 it drops the whole file, so that a sequential reader need not drop what the kernel has read ahead. */
 static void forget_cached(int fd, uint64_t offset, uint64_t length)
 {
     const uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
     const uint64_t from = offset / page * page;
+    const uint64_t bytes = offset == 0 ? 0 : (offset + length - from + page - 1) / page * page;
 
-    (void)posix_fadvise(fd, (off_t)from, (off_t)((offset + length - from + page - 1) / page * page),
-                        POSIX_FADV_DONTNEED);
+    (void)posix_fadvise(fd, (off_t)from, (off_t)bytes, POSIX_FADV_DONTNEED);
 }
 
 static void run_read(struct dfs_pool_job *job)

@@ -174,6 +174,12 @@ static bool may_go_on(const struct data_stream *stream)
            (stream->peer == NULL || stream->frames.count < stream->window);
 }
 
+/* This drops the whole file from the cache. Doing so for each piece would read it twice, because of readahead. */
+static bool drops_cache(const struct data_stream *stream)
+{
+    return stream->is_uncached && stream->offset == 0;
+}
+
 void data_stream_pump(struct data_stream *stream)
 {
     DFS_ASSERT(stream->sending != NULL);
@@ -197,7 +203,7 @@ void data_stream_pump(struct data_stream *stream)
                                             .buf = buf,
                                             .offset = stream->offset,
                                             .length = end - stream->offset,
-                                            .again = stream->is_uncached || stream->vain.wrong > 0});
+                                            .again = drops_cache(stream) || stream->vain.wrong > 0});
         return;
     }
     if (!stream->done && !stream->reading && stream->lent == NULL && stream->offset == stream->end) {
