@@ -617,7 +617,9 @@ def test_old_accounts_are_not_backed_up_or_recovered() -> None:
         expect(h1.account("add", "ann", password="a password for ann")[0] == 0, "h1 adds the account")
         h1.kill("auth")
         h3.kill("auth")
-        wait_until(lambda: h2.account("remove", "ann")[0] == 0, 60, "h2 takes over")
+        wait_until(lambda: "nothing was changed: too few" in h2.account("remove", "ann")[1], 60, "h2 takes over")
+        h3.start_auth()
+        wait_until(lambda: h2.account("remove", "ann")[0] == 0, 60, "h2 and h3 store the change")
         if shutil.which("age-keygen"):
             run("age-keygen", "-o", site.top / "key")
             backup = ("cluster", "backup", site.top / "archive", "--recipient",
@@ -627,24 +629,30 @@ def test_old_accounts_are_not_backed_up_or_recovered() -> None:
             h2.good(*backup)
         for host in site.all:
             host.kill()
-        for host in (h1, h3):
-            code, _, err = run(program("dfs"), "control", "recover", "--yes", "--config-dir", host.etc)
-            expect(code == 3 and b"lacks acknowledged account changes" in err, f"{host.name}: exit {code}: {err!r}")
-        code, _, err = run(program("dfs"), "control", "recover", "--yes", "--force", "--config-dir", h3.etc)
+        code, _, err = run(program("dfs"), "control", "recover", "--yes", "--config-dir", h1.etc)
+        expect(code == 3 and b"lacks acknowledged account changes" in err, f"exit {code}: {err!r}")
+        code, _, err = run(program("dfs"), "control", "recover", "--yes", "--force", "--config-dir", h1.etc)
         expect(code == 0 and b"account changes were lost" in err, f"--force: exit {code}: {err!r}")
         h2.good("control", "recover", "--yes")
 
 
 def test_removal_warns_of_lost_account_changes() -> None:
+    """One of the two hosts that stored a change is lost, and the disk of the other is rolled back."""
     with Site() as site:
         h1 = site.start()
         h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
         h1.wait_for_voters(3)
         wait_until_managed(site)
-        for host in (h2, h3):
-            host.kill("auth")
+        h2.kill("auth")
+        store = h3.etc / h3.config("auth")["data_dir"]
+        old = {path: path.read_bytes() for path in store.glob("accounts-*")}
         wait_until(lambda: h1.account("add", "ann", password="a password for ann")[0] == 0, 60, "h1 adds the account")
         h1.kill()
+        h3.kill("auth")
+        for path in list(store.glob("accounts-*")):
+            path.unlink()
+        for path, content in old.items():
+            path.write_bytes(content)
         for host in (h2, h3):
             host.start("auth")
         said = bytearray()

@@ -53,10 +53,9 @@ void meta_check_blocks(const struct meta_saying *saying)
                  "%llu blocks cannot be read: all their replicas are on stopped or failing data servers",
                  (unsigned long long)repair->census.unreadable);
     if (saying->meta->map->closed_count > 0)
-        meta_say(
-            saying, META_CHECK_REJECTED_REPLICAS, NULL,
-            "%llu replicas were corrupted or tampered with: clients could not decrypt them, or an operator chose others",
-            (unsigned long long)saying->meta->map->closed_count);
+        meta_say(saying, META_CHECK_REJECTED_REPLICAS, NULL,
+                 "%llu replicas were corrupted or tampered with: clients could not decrypt them, or fsck kept others",
+                 (unsigned long long)saying->meta->map->closed_count);
     if (repair->one_copy > 0)
         meta_say(saying, META_CHECK_ONE_COPY, NULL, "%llu blocks have only one replica left",
                  (unsigned long long)repair->one_copy);
