@@ -95,7 +95,9 @@ def measure_beside(site: Site, seconds: int, programs: str) -> bool:
         assert other.stdout is not None
         baseline = json.loads(other.stdout.readline())
         time.sleep(45)  # the standbys load the metadata
-        return measure_idle(site, seconds, baseline)
+        met = measure_idle(site, seconds, baseline)
+        other.communicate()
+    return met
 
 
 def main() -> int:
