@@ -643,16 +643,16 @@ def test_removal_warns_of_lost_account_changes() -> None:
         h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
         h1.wait_for_voters(3)
         wait_until_managed(site)
-        h2.kill("auth")
+        for host in (h2, h3):
+            host.kill("auth")
         store = h3.etc / h3.config("auth")["data_dir"]
-        old = {path: path.read_bytes() for path in store.glob("accounts-*")}
+        shutil.copytree(store, site.top / "old")
+        h3.start("auth")
         wait_until(lambda: h1.account("add", "ann", password="a password for ann")[0] == 0, 60, "h1 adds the account")
         h1.kill()
         h3.kill("auth")
-        for path in list(store.glob("accounts-*")):
-            path.unlink()
-        for path, content in old.items():
-            path.write_bytes(content)
+        shutil.rmtree(store)
+        (site.top / "old").rename(store)
         for host in (h2, h3):
             host.start("auth")
         said = bytearray()
