@@ -45,7 +45,8 @@ def start_gateway(site: Site) -> Client:
         place.run("umask 077 && echo gateway-password >/var/lib/dfs-s3/password")
     first.run("dfs-auth gateway add gw --root /load --password-file /var/lib/dfs-s3/password")
     key = json.loads(first.run("dfs-auth access add admin --json"))
-    profile = {"auth": "meta1:7400", "metadata": "meta1:7401", "ca": "ca.pem", "user": "gw", "password_file": "password"}
+    profile = {"auth": "meta1:7400", "metadata": "meta1:7401", "ca": "ca.pem", "user": "gw",
+               "password_file": "password"}
     host.run("cat >/var/lib/dfs-s3/ca.pem", stdin=first.run("cat /etc/dfs/ca.pem"))
     host.run("cat >/var/lib/dfs-s3/profile.json", stdin=json.dumps(profile))
     host.run("cat >/etc/dfs/s3.json", stdin='{"listen": "127.0.0.1:7480"}')

@@ -113,5 +113,5 @@ uint32_t meta_restart_unrehearsed(const struct dfs_meta *meta)
     }
     for (uint32_t i = 0; i < meta->servers->count; i++)
         count += !meta->servers->at[i].told.echoes && meta_server_is_heard(meta, &meta->servers->at[i]);
-    return meta_rehearses(meta) ? count : 0;
+    return meta->rehearsal->is_enabled ? count : 0;
 }

@@ -47,7 +47,8 @@ struct asker {
 
 /* A stream cannot be sent again, so it is committed while one replica is left. With DFS_ACK_AVAILABLE, the
  * acknowledgement then waits for repair. true: the request was parked or answered. */
-static bool waits_for_repair(struct dfs_meta *meta, const struct asker *asker, const struct meta_version *version, const struct dfs_m_put_done *done)
+static bool waits_for_repair(struct dfs_meta *meta, const struct asker *asker, const struct meta_version *version,
+                             const struct dfs_m_put_done *done)
 {
     if (!asker->may_lack_replicas || version == NULL || version->file.ack != DFS_ACK_AVAILABLE ||
         !meta_ack_awaits_repair(meta, &version->file))
@@ -94,7 +95,7 @@ static void done_send(struct dfs_meta *meta, const struct asker *asker, struct d
         }
     }
     if (done->status != DFS_OK || !waits_for_repair(meta, asker, version, done))
-    reply(meta, asker->peer, asker->request->id, DFS_MSG_PUT_DONE, done);
+        reply(meta, asker->peer, asker->request->id, DFS_MSG_PUT_DONE, done);
 }
 
 /* Was it decided before? Then it is answered as it was then. */

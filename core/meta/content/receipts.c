@@ -168,8 +168,8 @@ struct meta_receipts_verdict meta_receipts_judge(const struct dfs_meta *meta, co
     return verdict;
 }
 
-/* A copy without a receipt: has its server reported it, so that it enters the map, and with which flags? One that only an inventory names has to be
- * read first, because an inventory has no checksums. */
+/* A replica without a receipt: has its server reported it, so that it enters the map, and with which flags? One that
+ * only an inventory names has to be read first, because an inventory has no checksums. */
 static bool copy_is_reported(const struct dfs_meta *meta, const struct meta_placed_block *block,
                              const struct meta_placed_copy *copy, uint8_t *ret_flags)
 {

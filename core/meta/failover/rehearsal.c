@@ -10,6 +10,8 @@
 void meta_rehearsal_init(struct dfs_meta *meta)
 {
     meta->rehearsal = dfs_alloc_zero(sizeof *meta->rehearsal);
+    meta->rehearsal->is_enabled =
+        dfs_version_capped(DFS_SINCE_REHEARSALS, meta->config.protocol_cap) >= DFS_SINCE_REHEARSALS;
 }
 
 void meta_rehearsal_close(struct dfs_meta *meta)
@@ -20,11 +22,6 @@ void meta_rehearsal_close(struct dfs_meta *meta)
     }
     dfs_free(meta->rehearsal->rejoins);
     dfs_free(meta->rehearsal);
-}
-
-bool meta_rehearses(const struct dfs_meta *meta)
-{
-    return dfs_version_capped(DFS_SINCE_REHEARSALS, meta->config.protocol_cap) >= DFS_SINCE_REHEARSALS;
 }
 
 int meta_rehearsal_slot(const struct dfs_meta *meta, const struct dfs_id *server)
@@ -49,7 +46,7 @@ static void add_target(struct dfs_meta *meta, const struct meta_server *server)
     const struct dfs_probe_target target = {.addr = server->told.addr,
                                             .role = DFS_ROLE_META,
                                             .node = server->id,
-                                            .echoes = server->told.echoes && meta_rehearses(meta)};
+                                            .echoes = server->told.echoes && meta->rehearsal->is_enabled};
     const int slot = meta_rehearsal_slot(meta, &(struct dfs_id){{0}});
 
     DFS_ASSERT(slot >= 0);
@@ -96,23 +93,48 @@ static void step_probe(struct dfs_meta *meta, struct dfs_probe *probe)
     meta->rehearsal->due = dfs_time_min(meta->rehearsal->due, due);
 }
 
+static struct dfs_obstacle result_of(const struct dfs_meta *meta)
+{
+    const struct dfs_obstacle *local = meta_rehearsal_local(meta);
+    char name[DFS_HOST_TEXT_BYTES];
+
+    if (local->kind != DFS_OBSTACLE_NONE && local->kind != DFS_OBSTACLE_WITNESS)
+        return *local;
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct dfs_reach *reach = meta_rehearsal_reach(meta, &meta->servers->at[i].id);
+
+        if (dfs_reach_is_broken(reach))
+            return dfs_obstacle_make(DFS_OBSTACLE_META_PATH, "dfs-meta %s the metadata server %s",
+                                     dfs_reach_words(reach), meta_server_label(&meta->servers->at[i], name));
+    }
+    for (uint32_t i = 0; i < DFS_METADATA_MAX; i++) {
+        const struct dfs_reach *reach = &meta->rehearsal->auths[i].reach;
+
+        if (dfs_reach_is_broken(reach))
+            return dfs_obstacle_make(DFS_OBSTACLE_AUTH_PATH, "dfs-meta %s the auth server %s", dfs_reach_words(reach),
+                                     meta_rehearsal_auth_name(meta, i, name));
+    }
+    return *local;
+}
+
 dfs_time_ns meta_rehearsal_step(struct dfs_meta *meta)
 {
     struct meta_rehearsal *rehearsal = meta->rehearsal;
 
-    if (!meta_is_serving(meta) && (meta->phase != META_FOLLOWING || !meta_rehearses(meta)))
+    if (!meta_is_serving(meta) && (meta->phase != META_FOLLOWING || !meta->rehearsal->is_enabled))
         return DFS_NEVER;
     if (meta->fair < rehearsal->aim_at && meta->fair < rehearsal->due)
         return meta_mono(meta, rehearsal->due);
     rehearsal->aim_at = meta->fair + AIM_EVERY_NS;
     rehearsal->due = DFS_NEVER;
     aim_at_metas(meta);
-    if (meta_rehearses(meta))
+    if (meta->rehearsal->is_enabled)
         aim_at_auths(meta);
     for (uint32_t i = 0; i < DFS_METADATA_MAX; i++) {
         step_probe(meta, &rehearsal->metas[i].probe);
         step_probe(meta, &rehearsal->auths[i]);
     }
+    rehearsal->result = result_of(meta);
     return meta_mono(meta, rehearsal->due);
 }
 
@@ -138,28 +160,4 @@ const char *meta_rehearsal_auth_name(const struct dfs_meta *meta, uint32_t index
 const struct dfs_obstacle *meta_rehearsal_local(const struct dfs_meta *meta)
 {
     return meta->presence->obstacle.kind != DFS_OBSTACLE_NONE ? &meta->presence->obstacle : &meta->config.host.obstacle;
-}
-
-struct dfs_obstacle meta_rehearsal_result(const struct dfs_meta *meta)
-{
-    const struct dfs_obstacle *local = meta_rehearsal_local(meta);
-    char name[DFS_HOST_TEXT_BYTES];
-
-    if (local->kind != DFS_OBSTACLE_NONE && local->kind != DFS_OBSTACLE_WITNESS)
-        return *local;
-    for (uint32_t i = 0; i < meta->servers->count; i++) {
-        const struct dfs_reach *reach = meta_rehearsal_reach(meta, &meta->servers->at[i].id);
-
-        if (dfs_reach_is_broken(reach))
-            return dfs_obstacle_make(DFS_OBSTACLE_META_PATH, "dfs-meta %s the metadata server %s",
-                                     dfs_reach_words(reach), meta_server_label(&meta->servers->at[i], name));
-    }
-    for (uint32_t i = 0; i < DFS_METADATA_MAX; i++) {
-        const struct dfs_reach *reach = &meta->rehearsal->auths[i].reach;
-
-        if (dfs_reach_is_broken(reach))
-            return dfs_obstacle_make(DFS_OBSTACLE_AUTH_PATH, "dfs-meta %s the auth server %s", dfs_reach_words(reach),
-                                     meta_rehearsal_auth_name(meta, i, name));
-    }
-    return *local;
 }

@@ -19,6 +19,8 @@ struct meta_rehearsal {
     dfs_time_ns due;                          /* fair: the earliest deadline of a probe */
     struct meta_rejoin *rejoins;              /* by data server; members/rejoin.h */
     uint32_t rejoins_count;
+    struct dfs_obstacle result; /* for its report: meta_rehearsal_local, or a path that fails */
+    bool is_enabled;            /* false only in the simulator, for an older release */
 };
 
 void meta_rehearsal_init(struct dfs_meta *meta);
@@ -28,9 +30,6 @@ void meta_rehearsal_close(struct dfs_meta *meta); /* before the connections */
 dfs_time_ns meta_rehearsal_step(struct dfs_meta *meta);
 /* For OPEN, RECV and CLOSED. false: the connection is not a probe. */
 bool meta_rehearsal_on_event(struct dfs_meta *meta, const struct dfs_event *event);
-
-/* false only in the simulator, for an older release. */
-bool meta_rehearses(const struct dfs_meta *meta);
 
 /* The slot of a running metadata server, or -1. */
 int meta_rehearsal_slot(const struct dfs_meta *meta, const struct dfs_id *server);
@@ -42,7 +41,5 @@ const char *meta_rehearsal_auth_name(const struct dfs_meta *meta, uint32_t index
 
 /* What this server's configuration and stored state put in the way of a start. Never NULL. */
 const struct dfs_obstacle *meta_rehearsal_local(const struct dfs_meta *meta);
-/* For its report: the same, or a path that fails. */
-struct dfs_obstacle meta_rehearsal_result(const struct dfs_meta *meta);
 
 #endif

@@ -61,7 +61,7 @@ const char *meta_server_label(const struct meta_server *server, char ret_label[M
 static void tell(struct dfs_meta *meta)
 {
     struct meta_servers *servers = meta->servers;
-    const struct dfs_obstacle obstacle = meta_rehearsal_result(meta);
+    const struct dfs_obstacle obstacle = meta->rehearsal->result;
     struct meta_r_told told = {.addr = meta->config.addr,
                                .applied = meta->journal->synced,
                                .checkpoint = meta_checkpoint_batch(meta),
@@ -82,7 +82,7 @@ static void tell(struct dfs_meta *meta)
                                .wall_s = meta->wall / DFS_SECONDS,
                                .missing_key = meta->config.host.missing_key,
                                .unreached_member = meta->config.host.unreached_member,
-                               .echoes = meta_rehearses(meta),
+                               .echoes = meta->rehearsal->is_enabled,
                                .obstacle = obstacle.kind,
                                .obstacle_words = dfs_text_of(obstacle.words)};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];

@@ -34,8 +34,8 @@ bool meta_node_is_healthy(const struct dfs_meta *meta, const struct meta_node *n
 /* Updates meta_room.fitness, in which a server is slow as soon as it falls behind. */
 void meta_node_judge(struct dfs_meta *meta, struct meta_node *node);
 
-/* A server that stays unreachable or hung for `maintenance` is written off until it works again: like those of a drained
- * server, its replicas no longer count. Returns whether that has changed. */
+/* A server that stays unreachable or hung for `maintenance` is written off until it works again: like those of a
+ * drained server, its replicas no longer count. Returns whether that has changed. */
 bool meta_node_update_write_off(struct dfs_meta *meta, struct meta_node *node);
 
 #endif

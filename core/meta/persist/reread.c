@@ -133,7 +133,7 @@ static enum meta_reread_verdict judge(const struct dfs_meta *meta, struct meta_r
     const bool is_needed = reread->is_in_checkpoint || reread->file.number >= meta->checkpoint->newest_segment;
 
     /* A checkpoint replaces and removes files. */
-    if (done->status == DFS_UNAVAILABLE || meta_checkpoint_is_running(meta) ||
+    if (done->status == DFS_UNAVAILABLE || meta->checkpoint->asked || meta->checkpoint->phase != CHECKPOINT_IDLE ||
         reread->checkpoint != meta->checkpoint->newest)
         return META_REREAD_MORE;
     if (done->status != DFS_OK && done->status != DFS_NOT_FOUND)

@@ -17,7 +17,7 @@
 
 /* Values of small enums on the wire -------------------------------------------------------------------------------- */
 
-/* AVAILABLE (core/meta/copies/ack.h) needs version 8. Older clients are told QUORUM, and the leader enforces the rest. */
+/* AVAILABLE (core/meta/copies/ack.h) needs version 8. Older clients are told QUORUM; the leader enforces the rest. */
 enum dfs_ack { DFS_ACK_DEFAULT, DFS_ACK_ALL, DFS_ACK_QUORUM, DFS_ACK_AVAILABLE, DFS_ACK_LAST = DFS_ACK_AVAILABLE };
 enum dfs_durability {
     DFS_DURABILITY_DEFAULT,

@@ -32,7 +32,9 @@
     TEXT(S, service, DFS_SERVICE_NAME_BYTES_MAX) /* if not empty, forget this instead of `node` */
 
 /* Begins or ends moving blocks to emptier data servers, or asks how far it is. */
-enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, DFS_REBALANCE_LAST = DFS_REBALANCE_END };
+enum dfs_rebalance {
+    DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, DFS_REBALANCE_LAST = DFS_REBALANCE_END
+};
 #define DFS_FIELDS_M_REBALANCE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, action, uint8_t, 1, 0, DFS_REBALANCE_LAST)
 
