@@ -48,6 +48,7 @@ def test_replicas_move_apart_when_addresses_differ():
         store_files(cluster, "before")
         text = cluster.good("status").decode()
         expect("all data servers are on one host" in text and "1 host, of which 0 can fail" in text, text)
+        expect(cluster.status()["hosts_total"] == 1, "the other servers are on that host too")
         expect(cluster.json("fsck")["misplaced"] == [], "with one host nothing could be placed better")
 
         def move(name, number):

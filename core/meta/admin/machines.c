@@ -24,11 +24,12 @@ static struct dfs_text host_part(const char *endpoint)
 /* The address has a meaning only on the host that uses it. */
 static bool is_local(const struct dfs_addr *addr)
 {
-    char text[DFS_HOST_TEXT_BYTES];
-    const struct dfs_text ip = host_part(dfs_addr_text(addr, text));
+    static const uint8_t zeros[15];
+    const uint8_t *ip = addr->ip;
 
-    return strncmp(ip.at, "127.", strlen("127.")) == 0 || dfs_text_equal(ip, dfs_text_of("::1")) ||
-           dfs_text_equal(ip, dfs_text_of("::")) || dfs_text_equal(ip, dfs_text_of("0.0.0.0"));
+    if (memcmp(ip, zeros, 10) == 0 && ip[10] == 0xff && ip[11] == 0xff)
+        return ip[12] == 127 || ip[12] == 0;
+    return memcmp(ip, zeros, sizeof zeros) == 0 && ip[15] <= 1;
 }
 
 static uint16_t add(struct meta_machines *machines, struct dfs_text name, const struct dfs_addr *addr)
@@ -186,27 +187,38 @@ static uint16_t add_metadata(struct meta_machines *machines, const struct dfs_me
     return own;
 }
 
+/* If `endpoint` has a host name, `addr` only stands for that name. */
 static uint16_t locate_auth(struct meta_machines *machines, const struct dfs_meta *meta, const uint16_t *of_host,
-                            uint16_t own, const struct dfs_addr *addr)
+                            uint16_t own, const char *endpoint, const struct dfs_addr *addr)
 {
+    const struct dfs_text name = host_part(endpoint);
+    const struct dfs_text label = {name.at, (uint32_t)strcspn(name.at, ".:")};
+
     for (uint32_t i = 0; meta_has_control_hosts(meta) && i < meta->hosts->record.hosts_count; i++) {
         if (dfs_addr_equal(&meta->hosts->at[i].auth, addr))
             return of_host[i];
     }
-    const uint16_t number = is_local(addr) ? own : find(meta, machines, dfs_text_of(""), addr);
+    if (is_local(addr) || dfs_text_equal(name, dfs_text_of("localhost")))
+        return own;
+    uint16_t number = find(meta, machines, name, addr);
 
-    return number != META_MACHINE_NONE ? number : add(machines, dfs_text_of(""), addr);
+    if (number == META_MACHINE_NONE)
+        number = find(meta, machines, name, NULL);
+    if (number == META_MACHINE_NONE)
+        number = find(meta, machines, label, NULL);
+    return number != META_MACHINE_NONE ? number : add(machines, name, addr);
 }
 
 static void add_auth(struct meta_machines *machines, const struct dfs_meta *meta, const uint16_t *of_host, uint16_t own)
 {
     for (uint32_t i = 0; i <= meta->config.auth_others.count; i++) {
         const struct dfs_addr *addr = i == 0 ? &meta->config.auth : &meta->config.auth_others.at[i - 1].addr;
+        const char *endpoint = i == 0 ? meta->config.auth_name : meta->config.auth_others.at[i - 1].name;
         const char *failure = i == 0 ? meta->hello->failed : meta->hello->probe.others[i - 1].failure;
         const bool is_running = failure[0] == '\0' && meta_hello_auth_away(meta) == NULL;
 
         add_duty(machines, (struct meta_duty){.kind = META_DUTY_AUTH,
-                                              .machine = locate_auth(machines, meta, of_host, own, addr),
+                                              .machine = locate_auth(machines, meta, of_host, own, endpoint, addr),
                                               .is_running = is_running,
                                               .is_able = is_running && meta_auth_primary_defect(
                                                                            meta, &meta->hello->primary, addr) == NULL});
