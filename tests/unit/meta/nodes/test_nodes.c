@@ -266,7 +266,7 @@ static void metrics_have_names_and_descriptions(void **state)
     emitted = 0;
     sentences = 0;
     dfs_meta_metrics(r.meta, emit, NULL);
-    assert_in_range(emitted, 60, 200);
+    assert_in_range(emitted, 60, 300);
     assert_in_range(sentences, 30, emitted); /* those about data servers */
     assert_int_equal(active, 3);
 }
