@@ -126,14 +126,19 @@ static bool has_damage(struct sim_run *run, const struct sim_version *version)
     return false;
 }
 
-/* Reads those that the disks show to be at risk. */
+/* Reads those that the disks show to be at risk, and one other. */
 static void check_files(struct reboots *self)
 {
+    const uint32_t sample = draw(self, self->files_count + 1);
+
     for (uint32_t i = 0; i < self->files_count && !has_failed(self); i++) {
         const struct sim_version *version = sim_copies_version_of(self->run->copies, &self->files[i]);
 
-        if (version != NULL && sim_version_is_live(version) && sim_loss_of(self->run, version, 0) != SIM_LOSS_NONE &&
-            !SIM_EXEMPT(self->run, HEALTH_DAMAGE_UNREAD, has_damage(self->run, version)))
+        if (version == NULL || !sim_version_is_live(version))
+            continue;
+        if (sim_loss_of(self->run, version, 0) == SIM_LOSS_NONE
+                ? i == sample && !has_damage(self->run, version)
+                : !SIM_EXEMPT(self->run, HEALTH_DAMAGE_UNREAD, has_damage(self->run, version)))
             (void)sim_console_status(self->console, "GET of an earlier file", get(self, self->files[i]), DFS_OK);
     }
 }
@@ -379,6 +384,8 @@ void sim_reboots_check(struct sim_console *console, uint32_t count)
     if (health->checks_count == 0)
         restart_while_well(&self, &working);
     reboot_in_turn(&self, count);
+    if (self.run->safe_stops == 0)
+        sim_run_unchecked(self.run, "operator", "no host was called safe to stop");
     start_stopped(&self);
     await_return(&self, &working);
     sim_console_report(console, "health");

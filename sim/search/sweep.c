@@ -572,6 +572,17 @@ static int close_outputs(struct state *state)
     return code;
 }
 
+/* A status that promised nothing would pass both rules of sim/operator/reboots.c. Small sweeps vary too much. */
+static int judge_reboots(const struct totals *totals)
+{
+    if (totals->seeds < 1000 ||
+        (2 * totals->seeds_restarted >= totals->seeds && 2 * totals->seeds_stopped >= totals->seeds))
+        return 0;
+    (void)fprintf(stderr, "dfs-sim: vacuous (too little was tested): fewer than half of the seeds had a status "
+                          "without problems, or a host that was safe to stop\n");
+    return sim_verdict_exit_code(SIM_VACUOUS);
+}
+
 int sim_sweep_run(const struct sim_sweep *sweep)
 {
     struct state state = {
@@ -610,8 +621,9 @@ int sim_sweep_run(const struct sim_sweep *sweep)
         return code;
     code = exit_code(&state.totals);
     /* Few aimed seeds have both, and most clusters with mounts or gateways are those of aimed seeds. */
-    const unsigned percent =
-        is_swarm(sweep) && (sweep->sources[0].write_behind || sweep->sources[0].s3 || sweep->sources[0].trees) ? 5 : 15;
+    const bool is_aimed =
+        is_swarm(sweep) && (sweep->sources[0].write_behind || sweep->sources[0].s3 || sweep->sources[0].trees);
+    const unsigned percent = is_aimed ? 5 : 15;
 
     if (code == 0 && is_swarm(sweep) && state.totals.seeds_repaired * 100 < state.totals.seeds * percent) {
         (void)fprintf(stderr,
@@ -621,5 +633,5 @@ int sim_sweep_run(const struct sim_sweep *sweep)
                       state.totals.seeds_repaired, state.totals.seeds, percent);
         return sim_verdict_exit_code(SIM_VACUOUS);
     }
-    return code;
+    return code == 0 && is_swarm(sweep) && !is_aimed ? judge_reboots(&state.totals) : code;
 }

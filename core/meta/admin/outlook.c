@@ -185,8 +185,11 @@ const char *meta_outlook_objection(const struct dfs_meta *meta, const struct met
     }
     if (!meta->nodes->warm || meta_scans_are_running(meta))
         return "the replicas are still being counted; try again shortly";
-    if (degraded == 0 || find_node(meta, stop, is_relied_on) == NULL)
+    if (degraded + stop->machines->thin_uploads == 0 || find_node(meta, stop, is_relied_on) == NULL)
         return NULL;
+    if (degraded == 0)
+        return "an upload in progress has too few replicas, as after another server's outage; "
+               "wait until it has finished";
     (void)snprintf(room, DFS_WORDS_BYTES_MAX,
                    "%llu block%s a replica already; wait until all servers are back and repair has finished", degraded,
                    degraded == 1 ? " lacks" : "s lack");

@@ -6,6 +6,7 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/admin/outlook.h"
 #include "core/meta/copies/deletion.h"
+#include "core/meta/copies/ack.h"
 #include "core/meta/copies/margin.h"
 #include "core/meta/copies/transfers.h"
 #include "core/meta/members/evidence.h"
@@ -79,8 +80,11 @@ static void look_at_servers(const struct dfs_meta *meta, const struct question *
     page->stops = meta_outlook(meta, &question->hosts).stops;
     page->objection = dfs_text_of(objection != NULL ? objection : "");
     (void)snprintf(words[0], DFS_WORDS_BYTES_MAX,
-                   "new files could not be stored: they need %u usable servers, but only %u would be left",
-                   outlook.needed, outlook.found);
+                   "new files could not be stored: they need %u usable servers, but only %u would be left%s",
+                   outlook.needed, outlook.found,
+                   meta_ack_setting(meta) == DFS_ACK_ALL && 2 * outlook.found > outlook.needed
+                       ? "; ack \"available\" needs only a majority, see dfs config recommend"
+                       : "");
     if (outlook.shortage == META_SHORT_OF_HOSTS)
         page->refusal = dfs_text_of("new files could not be stored: the remaining data servers share one host");
     else if (outlook.shortage != META_SHORT_OF_NOTHING)

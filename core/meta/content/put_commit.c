@@ -492,13 +492,6 @@ static bool answer_unsure(struct dfs_meta *meta, const struct asker *asker)
     return trouble != NULL;
 }
 
-/* Of a resumed upload. DFS_ACK_AVAILABLE does not wait for a server that has died with the last leader. */
-static bool knows_replicas(const struct dfs_meta *meta, const struct meta_upload *upload)
-{
-    return meta_nodes_have_reported(meta) ||
-           (upload->ack == DFS_ACK_AVAILABLE && meta->nodes->states[DFS_NODE_JOINING] == 0);
-}
-
 static void take(struct dfs_meta *meta, const struct asker *asker, const struct dfs_m_put_commit *body)
 {
     struct meta_upload *upload;
@@ -510,7 +503,8 @@ static void take(struct dfs_meta *meta, const struct asker *asker, const struct 
     upload = meta_upload_of(meta, asker->peer, asker->request->id, &body->file, body->epoch);
     if (upload == NULL)
         return;
-    if (upload->resumed && !knows_replicas(meta, upload)) {
+    /* DFS_ACK_AVAILABLE waits for a server that has stopped with the last leader only if a block needs it. */
+    if (upload->resumed && upload->ack != DFS_ACK_AVAILABLE && !meta_nodes_have_reported(meta)) {
         done_send(meta, asker, &(struct dfs_m_put_done){.status = DFS_UNAVAILABLE, .file = upload->file});
         return;
     }

@@ -158,7 +158,7 @@ struct meta_receipts_verdict meta_receipts_judge(const struct dfs_meta *meta, co
         if (is_left_to_repair && tally.counted > 0) {
             verdict.needs_repair = true;
         } else if ((tally.listed > 0 && tally.counted + tally.listed >= needed) ||
-                   (upload->ack == DFS_ACK_AVAILABLE && upload->resumed && !meta->nodes->warm)) {
+                   (upload->resumed && !meta_nodes_have_reported(meta))) {
             verdict.must_wait = true;
         } else {
             upload->placed[i].lost |= has_receipt(upload, i);

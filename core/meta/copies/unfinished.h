@@ -34,7 +34,7 @@ void meta_unfinished_bad(struct dfs_meta *meta, const struct meta_node *node, co
 /* May a client go on with the upload of this file, which an earlier epoch began? */
 bool meta_unfinished_may_go_on(const struct dfs_meta *meta, const struct dfs_id *file);
 
-/* A receipt names a block that was placed before this epoch: places it where data servers have it now. The caller knows that all of them have reported. */
+/* A receipt names a block that was placed before this epoch: places it where data servers have reported it so far. */
 void meta_unfinished_recall(struct dfs_meta *meta, struct meta_upload *upload, const struct dfs_w_block *block);
 
 /* A file has got the first `blocks` blocks of the upload: they are unfinished no more. Earlier attempts to store them
