@@ -137,7 +137,7 @@ static void check_files(struct reboots *self)
         if (version == NULL || !sim_version_is_live(version))
             continue;
         if (sim_loss_of(self->run, version, 0) == SIM_LOSS_NONE
-                ? i == sample && !has_damage(self->run, version)
+                ? i == sample && version->blocks_count > 0 && !has_damage(self->run, version)
                 : !SIM_EXEMPT(self->run, HEALTH_DAMAGE_UNREAD, has_damage(self->run, version)))
             (void)sim_console_status(self->console, "GET of an earlier file", get(self, self->files[i]), DFS_OK);
     }
