@@ -2,6 +2,7 @@
  * LOOK, READ_FOLDER and SPACE: what is at a path, what lies in a folder, and how much room there is.
  */
 #include "core/base/assert.h"
+#include "core/base/minmax.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/content/truncation.h"
@@ -205,6 +206,17 @@ struct meta_intent meta_intent_space(struct dfs_m_space *body)
                                 .target = {.path = body->at == 0 ? &body->path : NULL, .modes = ""}};
 }
 
+/* Before replication. Replicas understate it while some are missing, and accounts omit files from before quotas. */
+static uint64_t used_bytes(const struct dfs_meta *meta)
+{
+    meta_total charged = 0;
+
+    for (const struct meta_account *at = meta_accounts_from(&meta->ns->accounts, 0); at != NULL;
+         at = meta_account_next(at))
+        charged += at->usage.bytes;
+    return dfs_max(meta_total_saturated(charged), meta_blockmap_stored(meta->map) / meta->config.replication);
+}
+
 struct meta_result meta_on_space(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_space *body)
 {
     struct dfs_m_space_done done = {
@@ -218,7 +230,6 @@ struct meta_result meta_on_space(struct dfs_meta *meta, struct meta_request *req
     };
 
     meta_quotas_for_space(meta, request->peer, body, &done);
-    /* What is stored has its copies already. */
-    done.capacity_bytes = done.usable_bytes + meta_blockmap_stored(meta->map) / meta->config.replication;
+    done.capacity_bytes = done.usable_bytes + used_bytes(meta);
     return meta_answer(meta, request, &done);
 }
