@@ -31,7 +31,7 @@ void meta_check_trash(const struct meta_saying *saying)
     if (trash.reach_ms != 0 && meta_served_ms(meta) < meta->records->backup.yielded_ms + YIELDED_MS)
         meta_say(saying, META_CHECK_TRASH_EXPIRED_EARLY, NULL,
                  "within the last hour, deleted or replaced files left the trash early, because the disks or an "
-                 "account's quota had no space for a write");
+                 "account's quota ran short of space");
     if (trash.backup_is_incomplete != 0)
         meta_say(saying, META_CHECK_BACKUP_INCOMPLETE, NULL,
                  "the last backup lists files that have since left the trash early, and could not be read after a "

@@ -135,6 +135,38 @@ static uint32_t choose(struct dfs_meta *meta, const struct meta_upload *upload, 
     return count >= needed && meta_ack_is_safe(meta, upload->ack, wanted, nodes, count) ? count : 0;
 }
 
+static bool has_absent(const struct dfs_meta *meta, const uint16_t *nodes, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (meta_ack_is_absent(meta, nodes[i]))
+            return true;
+    }
+    return false;
+}
+
+/* If the servers that are present lack only space, the trash is a faster remedy than one that is absent or joining. */
+static bool waits_for_trash(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
+                            const struct meta_excluded *excluded)
+{
+    const uint32_t needed = meta_ack_needed(meta, upload->ack, upload->copies_wanted, NULL);
+    const uint32_t length = meta_upload_length(upload, index);
+    uint32_t with_room = 0;
+
+    if (!meta->config.trash_yields || !meta->nodes->warm || meta_shortage_servers(meta) < needed)
+        return false;
+    for (uint16_t node = 0; node < meta->nodes->count; node++) {
+        bool has_room = !meta_ack_is_absent(meta, node) && meta_room_fits(&meta->nodes->rooms, node, length);
+
+        for (uint32_t i = 0; i < excluded->full; i++)
+            has_room &= excluded->nodes[i] != node;
+        with_room += has_room;
+    }
+    if (with_room >= needed || !meta_shortage_of_disks(meta, upload, index, length, needed))
+        return false;
+    meta->clients->full_at = meta->now;
+    return true;
+}
+
 enum dfs_status meta_upload_place(struct dfs_meta *meta, struct meta_upload *upload, uint32_t index,
                                   uint32_t generation, const struct meta_excluded *excluded)
 {
@@ -147,6 +179,8 @@ enum dfs_status meta_upload_place(struct dfs_meta *meta, struct meta_upload *upl
     DFS_ASSERT(excluded->full <= excluded->count && excluded->count <= META_EXCLUDED_MAX && generation > 0);
     if (count == 0 && excluded->count > excluded->full)
         count = choose(meta, upload, &id, excluded, excluded->full, nodes);
+    if ((count == 0 || has_absent(meta, nodes, count)) && waits_for_trash(meta, upload, index, excluded))
+        return DFS_UNAVAILABLE;
     if (count == 0) {
         const uint32_t needed = meta_ack_needed(meta, upload->ack, upload->copies_wanted, NULL);
         const enum dfs_status status = why_too_few(meta, needed, length, excluded);

@@ -1,6 +1,7 @@
 #include "core/meta/content/shortage.h"
 
 #include "core/base/mem.h"
+#include "core/meta/copies/ack.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/persist/apply.h"
@@ -10,6 +11,9 @@
 
 /* A waiting client retries at least twice in this time, so it meets a verdict, and renews its request. */
 #define RETRY_NS (5 * DFS_SECONDS)
+
+/* See is_runaway(). */
+#define RUNAWAY_FACTOR 4
 
 void meta_shortages_init(struct dfs_meta *meta)
 {
@@ -68,7 +72,7 @@ bool meta_shortage_is_freeing(const struct dfs_meta *meta, const struct meta_sho
 static bool may_suffice(const struct dfs_meta *meta, const struct meta_shortage *shortage, meta_total trash,
                         meta_total need)
 {
-    return !meta->safety->safe_mode && need <= trash - (is_recent(meta, shortage->judged_at) ? shortage->unusable : 0);
+    return need <= trash - (is_recent(meta, shortage->judged_at) ? shortage->unusable : 0);
 }
 
 static void ask(struct dfs_meta *meta, struct meta_shortage *shortage)
@@ -94,6 +98,26 @@ static meta_total bytes_lacking(const struct dfs_meta *meta, const struct meta_u
     return left > usable ? left - usable : 1;
 }
 
+/* A stream that is a large part of all data, and far larger than the trash, is unlikely to be saved by the rest. */
+static bool is_runaway(const struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index)
+{
+    const meta_total written = (meta_total)index * upload->block_size_bytes;
+    const bool has_full_blocks = !upload->composed && !upload->is_patch;
+
+    return upload->size_bytes == DFS_SIZE_UNKNOWN && has_full_blocks &&
+           written > RUNAWAY_FACTOR * meta_trash_listed_bytes(meta) &&
+           written * upload->copies_wanted > meta_blockmap_stored(meta->map) / RUNAWAY_FACTOR;
+}
+
+uint32_t meta_shortage_servers(const struct dfs_meta *meta)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        count += !meta_ack_is_absent(meta, (uint16_t)i);
+    return count;
+}
+
 bool meta_shortage_of_disks(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
                             uint32_t length_bytes, uint32_t servers)
 {
@@ -103,10 +127,11 @@ bool meta_shortage_of_disks(struct dfs_meta *meta, const struct meta_upload *upl
     if (upload->is_compaction || upload->is_spare) /* no program waits for these */
         return false;
     if (!meta->config.trash_yields) {
-        disks->asked_at = meta->now; /* the limits of directories then apply even while servers are missing */
+        disks->asked_at = meta->now; /* the limits of directories then apply even while blocks are unreadable */
         return false;
     }
-    if (may_suffice(meta, disks, meta_trash_listed_bytes(meta), bytes_lacking(meta, upload, index, servers))) {
+    if (!is_runaway(meta, upload, index) &&
+        may_suffice(meta, disks, meta_trash_listed_bytes(meta), bytes_lacking(meta, upload, index, servers))) {
         if (!meta_shortage_is_asked(meta, disks) || length_bytes < reclaim->block_bytes) {
             reclaim->block_bytes = length_bytes;
             reclaim->block_servers = servers;
@@ -114,7 +139,7 @@ bool meta_shortage_of_disks(struct dfs_meta *meta, const struct meta_upload *upl
         ask(meta, disks);
         return true;
     }
-    return !meta->safety->safe_mode && meta_shortage_is_freeing(meta, disks);
+    return meta_shortage_is_freeing(meta, disks);
 }
 
 bool meta_shortage_of_quota(struct dfs_meta *meta, const struct meta_account *account, bool of_files, meta_total excess)
@@ -127,7 +152,8 @@ bool meta_shortage_of_quota(struct dfs_meta *meta, const struct meta_account *ac
 
     if (target < 0)
         return false;
-    if (!may_suffice(meta, shortage, of_files ? account->trash_files : account->usage.trash_bytes, excess))
+    if (meta->safety->safe_mode ||
+        !may_suffice(meta, shortage, of_files ? account->trash_files : account->usage.trash_bytes, excess))
         return meta_shortage_is_freeing(meta, shortage);
     if (!meta_shortage_is_asked(meta, shortage) || target < shortage->target)
         shortage->target = target;
@@ -140,7 +166,8 @@ const char *meta_shortage_words(struct dfs_meta *meta, enum dfs_status status)
     char size[META_SIZE_WORDS_BYTES];
 
     if (status == DFS_UNAVAILABLE && meta->config.trash_yields && meta_nodes_have_reported(meta))
-        return META_WAITS_FOR_TRASH;
+        return meta->safety->safe_mode ? "waiting for space; the trash is kept until safe mode ends, so see dfs status"
+                                       : META_WAITS_FOR_TRASH;
     if (status != DFS_NO_SPACE || meta_trash_listed_bytes(meta) == 0)
         return NULL;
     char *words = dfs_arena_take(&meta->scratch, DFS_WORDS_BYTES_MAX, 1);

@@ -67,6 +67,9 @@ bool meta_shortage_is_asked(const struct dfs_meta *meta, const struct meta_short
 void meta_shortage_freeing(struct dfs_meta *meta, struct meta_shortage *shortage);
 bool meta_shortage_is_freeing(const struct dfs_meta *meta, const struct meta_shortage *shortage);
 
+/* The data servers that could take a block if they had space: not stopped, unfit or without a disk. */
+uint32_t meta_shortage_servers(const struct dfs_meta *meta);
+
 /* These return whether the write should wait. Fewer than `servers` have space for block `index`: */
 bool meta_shortage_of_disks(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
                             uint32_t length_bytes, uint32_t servers);

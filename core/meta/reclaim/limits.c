@@ -1,7 +1,11 @@
 #include "core/meta/reclaim/limits.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
+#include "core/meta/copies/ack.h"
+#include "core/meta/copies/removals.h"
 #include "core/meta/copies/repair.h"
+#include "core/meta/copies/scan.h"
 #include "core/meta/nodes/table.h"
 
 #include <stdlib.h>
@@ -9,6 +13,13 @@
 /* Intermediate versions expire from the first level of usage down to the second. */
 #define HIGH_PERCENT 80
 #define LOW_PERCENT 75
+/* Free space, of a disk without its reserve. The first level is above that of SERVER_NEARLY_FULL. */
+#define HEADROOM_MIN_PERCENT 12
+#define HEADROOM_GOAL_PERCENT 17
+/* While this much of the cluster can be written, single full disks delay no write. */
+#define AMPLE_PERCENT 25
+/* Of a disk: this much trash is not what fills it, and goes only for a waiting write. */
+#define SPARED_PERCENT 5
 /* Of a disk or quota: freed beyond what a waiting write needs. */
 #define MARGIN_PERCENT 2
 
@@ -35,7 +46,9 @@ bool meta_limit_is_met(const struct meta_limit *limit, bool with_margin)
 
 bool meta_reclaim_is_routine(const struct dfs_meta *meta)
 {
-    return meta_nodes_are_all_here(meta);
+    const bool is_readable = meta->repair->lost == 0 && meta->repair->census.unreadable == 0;
+
+    return meta_nodes_are_all_here(meta) || (is_readable && !meta_scans_are_running(meta));
 }
 
 static struct meta_limit *add(struct meta_exceeded *exceeded, struct meta_limit limit, uint32_t gauges)
@@ -114,6 +127,11 @@ static void find_account(struct dfs_meta *meta, struct meta_exceeded *exceeded, 
 
 /* Disks ------------------------------------------------------------------------------------------------------------ */
 
+static uint64_t reserve_of(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    return (uint64_t)((meta_total)node->capacity_bytes * meta->config.reserve_ppb / 1000000000);
+}
+
 static bool is_writable(const struct dfs_meta *meta, const struct meta_node *node)
 {
     return (meta_room_rights(&meta->nodes->rooms, node->index) & META_RIGHT_TARGET) != 0 &&
@@ -135,7 +153,7 @@ static void find_filling(const struct dfs_meta *meta, struct meta_exceeded *exce
         const struct meta_node *node = meta->nodes->by_index[i];
         const meta_total used = (meta_total)node->capacity_bytes - node->free_bytes;
 
-        if (!is_writable(meta, node) || used <= percent_of(node->capacity_bytes, HIGH_PERCENT))
+        if (meta_ack_is_absent(meta, node->index) || used <= percent_of(node->capacity_bytes, HIGH_PERCENT))
             continue;
         struct meta_gauge *gauge = &limit->gauges[meta->nodes->rooms.at[i].first];
 
@@ -146,24 +164,66 @@ static void find_filling(const struct dfs_meta *meta, struct meta_exceeded *exce
     drop_if_met(exceeded, true);
 }
 
+static bool has_ample_space(const struct dfs_meta *meta)
+{
+    const struct meta_rooms *rooms = &meta->nodes->rooms;
+    const uint32_t copies = (uint32_t)dfs_min(meta->config.replication, rooms->targets);
+    meta_total ample = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        if (is_writable(meta, meta->nodes->by_index[i]) && rooms->at[i].first == i)
+            ample += percent_of(meta->nodes->by_index[i]->capacity_bytes, AMPLE_PERCENT);
+    }
+    return ample > 0 && (meta_total)meta_rooms_usable(rooms, copies) * copies >= ample;
+}
+
+/* Freeing space takes seconds, and is impossible just after a failover, so some is kept free in advance. */
+static void find_headroom(const struct dfs_meta *meta, struct meta_exceeded *exceeded)
+{
+    struct meta_limit *limit = add(
+        exceeded, (struct meta_limit){.key.kind = META_LIMIT_HEADROOM, .ceiling = META_RANK_OUTER}, meta->nodes->count);
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+        const uint64_t size = node->capacity_bytes - reserve_of(meta, node);
+        const meta_total room = (meta_total)node->free_bytes - reserve_of(meta, node);
+
+        /* A backlog of deletions may free enough. */
+        if (meta_ack_is_absent(meta, node->index) || room >= percent_of(size, HEADROOM_MIN_PERCENT) ||
+            node->removals->count > meta->config.remove_page)
+            continue;
+        struct meta_gauge *gauge = &limit->gauges[meta->nodes->rooms.at[i].first];
+
+        gauge->goal = percent_of(size, HEADROOM_GOAL_PERCENT) - room;
+        gauge->spared = percent_of(size, SPARED_PERCENT);
+        if (gauge->servers++ == 0)
+            limit->spared += gauge->spared / meta->config.replication;
+        limit->wanted++;
+    }
+    if (limit->wanted > 0 && (meta_trash_listed_bytes(meta) <= limit->spared || has_ample_space(meta)))
+        limit->wanted = 0;
+    drop_if_met(exceeded, true);
+}
+
 /* Only heartbeats count here, and not a client's word that a server is full. `repaired` 0: the block is new. */
 static void find_full(const struct dfs_meta *meta, struct meta_exceeded *exceeded, struct meta_limit wanted,
                       uint32_t length_bytes, meta_block_no repaired)
 {
     struct meta_limit *limit = add(exceeded, wanted, meta->nodes->count);
     const meta_total file_bytes = length_bytes + length_bytes / OVERHEAD_SHARE + OVERHEAD_BYTES;
+    const bool needs_unfit = meta_shortage_servers(meta) < limit->wanted;
 
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta->nodes->by_index[i];
 
-        if (!is_writable(meta, node) || (repaired != 0 && meta_blockmap_find(meta->map, repaired, node->index) != 0))
+        if (!is_writable(meta, node) || (!needs_unfit && meta_ack_is_absent(meta, node->index)) ||
+            (repaired != 0 && meta_blockmap_find(meta->map, repaired, node->index) != 0))
             continue;
         const struct meta_room *room = &meta->nodes->rooms.at[i];
-        const meta_total reserve = (meta_total)node->capacity_bytes * meta->config.reserve_ppb / 1000000000;
         struct meta_gauge *gauge = &limit->gauges[room->first];
 
         gauge->servers += gauge->servers < limit->wanted;
-        gauge->need = gauge->servers * file_bytes + reserve + room->reserved_bytes - node->free_bytes;
+        gauge->need = gauge->servers * file_bytes + reserve_of(meta, node) + room->reserved_bytes - node->free_bytes;
         gauge->goal = gauge->need + percent_of(node->capacity_bytes, MARGIN_PERCENT);
     }
     drop_if_met(exceeded, false);
@@ -183,8 +243,10 @@ static void find_disks(struct dfs_meta *meta, struct meta_exceeded *exceeded, bo
         find_full(meta, exceeded, write, reclaim->block_bytes, 0);
     if (meta_shortage_is_freeing(meta, &reclaim->disks) || write.trash == 0)
         return;
-    if (is_routine)
+    if (is_routine) {
         find_filling(meta, exceeded);
+        find_headroom(meta, exceeded);
+    }
     /* If all targets have a replica, the block lacks a server and not space. */
     if (unplaced != 0 && meta_blockmap_block(meta->map, unplaced)->copies_count < meta->nodes->rooms.targets)
         find_full(meta, exceeded, (struct meta_limit){.key.kind = META_LIMIT_REPAIR, .wanted = 1},

@@ -11,6 +11,7 @@ struct meta_gauge {
     meta_total need;      /* for the write or repair to succeed */
     meta_total goal;      /* with a margin, so that the next one does not wait again */
     meta_total available; /* in the trash, by the survey */
+    meta_total spared;    /* the part of that which headroom must leave */
     uint32_t servers;     /* that it stands for; 0: it is of no interest */
 };
 
@@ -28,11 +29,13 @@ struct meta_limit {
     enum meta_rank ceiling;             /* the most valuable versions that it may take */
     struct meta_gauge *gauges;          /* for disks by meta_room.first; otherwise one */
     uint32_t gauges_count;
-    uint32_t wanted; /* servers whose gauges must reach 0 */
+    uint32_t wanted;   /* servers whose gauges must reach 0 */
+    meta_total spared; /* the weight that must remain, unless it is of intermediate versions */
 
     /* For round.h. */
     struct meta_group **groups;
     size_t groups_count;
+    meta_total weight;    /* of all groups */
     enum meta_rank taken; /* the highest rank that has expired */
 };
 
@@ -49,7 +52,7 @@ static inline bool meta_limit_is_of_disks(const struct meta_limit *limit)
 /* Whether enough gauges have reached their goal, or only their need. */
 bool meta_limit_is_met(const struct meta_limit *limit, bool with_margin);
 
-/* While servers are missing, the others fill up only for a time, which is no reason to lose anything. */
+/* False while missing servers make blocks unreadable: an old version may then be the only readable one. */
 bool meta_reclaim_is_routine(const struct dfs_meta *meta);
 
 /* Takes up the waiting writes. O(quotas + accounts + data servers). */

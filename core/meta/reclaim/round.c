@@ -190,6 +190,7 @@ static void count_under(struct meta_round *round, struct meta_limit_key key, con
     struct meta_group *group = group_of(round, limit, account_key(ns, version));
 
     group->weight += action == SURVEY ? weight : -weight;
+    limit->weight += action == SURVEY ? weight : -weight;
     if (action == SURVEY)
         meta_candidates_push(&group->candidates, (struct meta_candidate){meta_version_removed_ms(ns, version),
                                                                          version->version, version->number, rank});
@@ -243,6 +244,8 @@ static void set_goals(const struct dfs_meta *meta, struct meta_limit *limit)
 
         if (limit->key.kind == META_LIMIT_DIRECTORY)
             gauge->goal += gauge->available;
+        if (limit->key.kind == META_LIMIT_HEADROOM && gauge->goal > gauge->available - gauge->spared)
+            gauge->goal = gauge->available - gauge->spared;
         if (limit->shortage != NULL && gauge->goal > gauge->need + gauge->available / MARGIN_SHARE)
             gauge->goal = gauge->need + gauge->available / MARGIN_SHARE;
         if (gauge->available < gauge->need)
@@ -338,7 +341,7 @@ static void expire(struct meta_round *round, struct meta_limit *limit, struct me
         if (limit->account != NULL || !meta_shortage_is_freeing(meta, shortage))
             meta_shortage_freeing(meta, shortage);
     }
-    if (limit->shortage != NULL && rank != META_RANK_INTERMEDIATE)
+    if (limit->key.kind != META_LIMIT_DIRECTORY && rank != META_RANK_INTERMEDIATE)
         meta_backup_note_expiry(meta, version);
     meta_version_purge(meta, version, META_PURGE_DUE);
     meta->reclaim->expired++;
@@ -364,7 +367,11 @@ static void try_first(struct meta_round *round, struct meta_limit *limit, struct
     }
     const struct scale scale = weigh(round, limit, version, TEST);
 
-    if (limit->shortage != NULL && rank > limit->taken ? scale.helps_need : scale.helps_goal)
+    if (!(limit->shortage != NULL && rank > limit->taken ? scale.helps_need : scale.helps_goal))
+        return;
+    if (limit->spared > 0 && rank != META_RANK_INTERMEDIATE && limit->weight - scale.weight < limit->spared)
+        limit->wanted = 0; /* the remaining versions are more valuable than this one */
+    else
         expire(round, limit, version, rank);
 }
 

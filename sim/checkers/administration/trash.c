@@ -95,7 +95,9 @@ static bool is_of_account(enum meta_limit_kind kind)
 
 static enum value most_for(enum meta_limit_kind kind)
 {
-    return is_for_write(kind) ? IN_BACKUP : kind == META_LIMIT_DIRECTORY ? OUTER : INTERMEDIATE;
+    return is_for_write(kind)                                            ? IN_BACKUP
+           : kind == META_LIMIT_DIRECTORY || kind == META_LIMIT_HEADROOM ? OUTER
+                                                                         : INTERMEDIATE;
 }
 
 static bool is_covered(const struct view *view, const struct meta_version *version)
@@ -123,6 +125,7 @@ static const char *judge_cause(const struct view *view)
     const enum meta_limit_kind kind = view->expiry->kind;
     const uint32_t *states = meta->nodes->states;
     const bool lacks_servers = states[DFS_NODE_EVICTED] > meta->nodes->forgotten || states[DFS_NODE_MAINTENANCE] > 0;
+    const bool lacks_blocks = meta->repair->lost > 0 || meta->repair->census.unreadable > 0;
     const bool was_full = is_recent(meta, meta->clients->full_at);
 
     if (meta->safety->safe_mode || !meta->nodes->warm)
@@ -131,9 +134,9 @@ static const char *judge_cause(const struct view *view)
         return "although trash_when_full is keep";
     if (is_for_write(kind) && !(is_of_account(kind) ? is_recent(meta, view->account->refused_at) : was_full))
         return "although no write lacked that space";
-    if (lacks_servers && !is_for_write(kind) && kind != META_LIMIT_REPAIR &&
+    if (lacks_servers && lacks_blocks && !is_for_write(kind) && kind != META_LIMIT_REPAIR &&
         !(kind == META_LIMIT_DIRECTORY && was_full))
-        return "while a server was missing, and not for a write or repair";
+        return "while a missing server made blocks unreadable, and not for a write or repair";
     return NULL;
 }
 
@@ -230,6 +233,24 @@ static const char *judge_against(const struct view *view, const struct item *vic
                : NULL;
 }
 
+/* The size, without the reserve, of the smallest disk of which less than 12% is free. 0: there is none. */
+static uint64_t smallest_tight_disk(const struct dfs_meta *meta)
+{
+    uint64_t smallest = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+        const uint64_t reserve = (uint64_t)((meta_total)node->capacity_bytes * meta->config.reserve_ppb / 1000000000);
+        const uint64_t size = node->capacity_bytes - reserve;
+
+        if (node->state == DFS_NODE_EVICTED || node->free_bytes == DFS_ROOM_NONE)
+            continue;
+        if (node->free_bytes < reserve + size * 12 / 100 && (smallest == 0 || size < smallest))
+            smallest = size;
+    }
+    return smallest;
+}
+
 static bool is_exceeded(const struct view *view)
 {
     const struct dfs_meta *meta = view->meta;
@@ -240,6 +261,8 @@ static bool is_exceeded(const struct view *view)
                meta_folder_limits(meta_folders_find(&meta->ns->folders, view->expiry->folder)).trash_bytes;
     if (kind == META_LIMIT_QUOTA_SOON)
         return view->account->usage.bytes * 5 > (meta_total)view->account->limits.bytes * 4;
+    if (kind == META_LIMIT_HEADROOM)
+        return smallest_tight_disk(meta) > 0;
     if (kind == META_LIMIT_REPAIR)
         return meta->repair->queues[META_QUEUE_UNPLACED].count > 0;
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
@@ -260,6 +283,9 @@ static const char *judge_order(struct view *view)
         return "although that frees nothing";
     if (!is_exceeded(view))
         return "although the limit is not exceeded";
+    if (view->expiry->kind == META_LIMIT_HEADROOM && victim->value != INTERMEDIATE &&
+        total_of(view, NULL) - victim->weight < smallest_tight_disk(view->meta) / 20 / view->meta->config.replication)
+        return "although no write waited, and little trash remains";
     for (const struct item *rival = view->items; rival < view->items + view->count && wrong == NULL; rival++) {
         if (rival->weight > 0 && (victim->servers & ~rival->servers) == 0)
             wrong = judge_against(view, victim, rival);
