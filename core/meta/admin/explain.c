@@ -2,6 +2,7 @@
  * EXPLAIN: for each block of a file why it is not yet whole, and what happens next.
  */
 #include "core/base/assert.h"
+#include "core/meta/admin/checks_inside.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/copies/margin.h"
 #include "core/meta/copies/transfers.h"
@@ -14,6 +15,14 @@
 struct meta_intent meta_intent_explain(struct dfs_m_explain *body)
 {
     return (struct meta_intent){.target = {.path = &body->path, .modes = "r", .past = META_ALSO_PAST}};
+}
+
+static void suggest_starting(const struct dfs_meta *meta, meta_block_no block, struct dfs_w_explain_block *explain)
+{
+    if (meta->repair->settled && meta_blockmap_block(meta->map, block)->queue == META_QUEUE_UNPLACED &&
+        meta->nodes->count - meta->nodes->forgotten > meta_nodes_present(meta->nodes))
+        explain->why = explain->queue =
+            dfs_text_of("no data server can accept a replica: start those that are down, add one, or free some space");
 }
 
 struct meta_result meta_on_explain(struct dfs_meta *meta, struct meta_request *request,
@@ -36,6 +45,7 @@ struct meta_result meta_on_explain(struct dfs_meta *meta, struct meta_request *r
         explain->copies = meta_margin_of(meta->repair, meta_version_block(meta, version, i), NULL).available;
         explain->wanted = version->file.copies_wanted;
         meta_block_explain(meta, meta_version_block(meta, version, i), explain);
+        suggest_starting(meta, meta_version_block(meta, version, i), explain);
     }
     page.more = i < meta_version_blocks(meta, version);
     return meta_answer(meta, request, &page);

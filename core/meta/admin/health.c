@@ -11,6 +11,7 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/copies/ack.h"
+#include "core/meta/copies/deletion.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
@@ -143,6 +144,30 @@ static bool note_lost_trash(const struct dfs_meta *meta, char ret_words[DFS_WORD
         "data server",
         (unsigned long long)lost, lost == 1 ? "s" : "ve");
     return lost > 0 && meta->nodes->warm;
+}
+
+/* Orphans are notable if they take a twentieth of a disk, or more than is free on it. */
+static bool note_orphans(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const struct meta_node *first = NULL;
+    char label[META_LABEL_BYTES];
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
+        const uint64_t free_bytes = node->free_bytes != DFS_ROOM_NONE ? node->free_bytes : UINT64_MAX;
+
+        if (node->member.present && node->capacity_bytes > 0 &&
+            meta_lost_bytes(node) > dfs_min(node->capacity_bytes / 20, free_bytes) && count++ == 0)
+            first = node;
+    }
+    if (first == NULL)
+        return false;
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "blocks that belong to no file take up space on %s%s; see dfs lost ls. "
+                   "If no files are missing, delete them with dfs lost rm",
+                   meta_node_label(meta, first, label), count > 1 ? " and other data servers" : "");
+    return true;
 }
 
 static bool note_plain(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
@@ -356,9 +381,9 @@ static bool note_unrehearsed(const struct dfs_meta *meta, char ret_words[DFS_WOR
 }
 
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes,   note_refusals,    note_lost_trash,    note_history,      note_stopped,    note_ack,
-    note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,    note_plain,      note_joining,
-    note_availability, note_old_servers, note_many_replicas, note_etcd_release, note_unrehearsed};
+    note_no_changes, note_refusals,     note_lost_trash,  note_orphans,       note_history,      note_stopped,
+    note_ack,        note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,    note_plain,
+    note_joining,    note_availability, note_old_servers, note_many_replicas, note_etcd_release, note_unrehearsed};
 #define NOTES (sizeof notes / sizeof notes[0])
 #define NOTES_SHOWN_MAX 16 /* the limit of HEALTH_2_DONE */
 
@@ -413,7 +438,7 @@ static void add_room(const struct dfs_meta *meta, struct dfs_m_health_done *done
         if (!node->member.present)
             continue;
         const uint16_t first = meta->nodes->rooms.at[i].first;
-        const uint64_t own_bytes = meta_blockmap_node(meta->map, node->index).bytes;
+        const uint64_t own_bytes = meta_blockmap_node(meta->map, node->index).bytes + meta_lost_bytes(node);
 
         done->own_bytes += own_bytes;
         unwritable_own += is_writable[first] ? 0 : own_bytes;

@@ -4,6 +4,7 @@
 #include "core/meta/admin/nodes_page.h"
 
 #include "core/meta/admit/admit.h"
+#include "core/meta/copies/deletion.h"
 #include "core/meta/members/fitness.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/blockmap.h"
@@ -68,7 +69,7 @@ static void fill_facts(const struct dfs_meta *meta, const struct meta_node *node
     server->zone = dfs_text_of(node->zone);
     server->capacity_bytes = node->capacity_bytes;
     server->free_bytes = node->free_bytes;
-    server->own_bytes = copies.bytes;
+    server->own_bytes = copies.bytes + meta_lost_bytes(node);
     server->blocks = copies.count;
     server->last_heartbeat_ms = silent_ms(meta, node);
     server->fenced = node->member.fenced;

@@ -163,6 +163,15 @@ void meta_lost_forget(struct meta_node *node)
     node->lost->count = 0;
 }
 
+uint64_t meta_lost_bytes(const struct meta_node *node)
+{
+    uint64_t bytes = 0;
+
+    for (uint32_t i = 0; i < node->lost->count; i++)
+        bytes += node->lost->groups[i].bytes;
+    return bytes;
+}
+
 uint64_t meta_lost_kept(const struct dfs_meta *meta, const struct meta_node *node)
 {
     uint64_t blocks = 0;

@@ -75,6 +75,9 @@ void meta_lost_add(struct meta_node *node, uint64_t mark, uint64_t bytes);
 void meta_lost_take(struct meta_node *node, uint64_t mark, uint64_t bytes);
 void meta_lost_forget(struct meta_node *node); /* its next inventory counts anew */
 
+/* Of all orphans that stay on the server for now. */
+uint64_t meta_lost_bytes(const struct meta_node *node);
+
 /* The server's orphans that stay until an operator removes them, because a newer backup may need them. They are not
  * re-replicated. */
 uint64_t meta_lost_kept(const struct dfs_meta *meta, const struct meta_node *node);
