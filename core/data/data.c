@@ -168,6 +168,13 @@ static void on_store_back(void *owner)
     data_control_again(&data->control, false, "disk");
 }
 
+static void on_store_searched(void *owner)
+{
+    struct dfs_data *data = owner;
+
+    data_verifies_on_searched(&data->verifies);
+}
+
 static void on_room_changed(void *owner)
 {
     struct dfs_data *data = owner;
@@ -179,6 +186,7 @@ static const struct data_store_events store_events = {.ready = on_store_ready,
                                                       .unusable = on_store_unusable,
                                                       .gone = on_store_gone,
                                                       .back = on_store_back,
+                                                      .searched = on_store_searched,
                                                       .room_changed = on_room_changed};
 
 /* Begin and end --------------------------------------------------------------------------------------------------- */

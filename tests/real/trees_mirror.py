@@ -326,7 +326,8 @@ def test_repair_after_read_errors() -> None:
         source = make(cluster.file("data"), {"thesis": DOOMED})
         cluster.good("put", "-r", source, "data")
         for block in block_files(cluster):
-            os.remove(block)
+            os.symlink(block, f"{block}.loop")
+            os.replace(f"{block}.loop", block)
         with subprocess.Popen([program("dfs"), "get", "data/thesis", "-", "--profile", cluster.path("profile.json")],
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as reader:
             try:

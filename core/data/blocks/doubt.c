@@ -136,6 +136,8 @@ enum dfs_status data_block_failed(struct data_doubts *doubts, const struct dfs_b
         block_is_bad(doubts, block);
     if (was_read || status == DFS_UNAVAILABLE)
         return status;
+    if (status == DFS_BLOCK_MISSING)
+        data_missing_search(&doubts->store->missing);
     doubt_begin(doubts, block, status);
     return DFS_IO;
 }

@@ -39,7 +39,7 @@ void data_doubts_close(struct data_doubts *doubts);
  * A read of the block has failed twice. Returns what others are to hear.
  *
  * BLOCK_CORRUPT      the copy is bad, which is reported and traced once. It is not used any more.
- * BLOCK_MISSING, IO  the copy is in doubt. Returns IO.
+ * BLOCK_MISSING, IO  the copy is in doubt. Returns IO. A missing file also starts a search (store/missing.h).
  * UNAVAILABLE        this process lacked memory or descriptors, which says nothing about the copy.
  *
  * BLOCK_MISSING is returned for a block that is not in the index, or is being removed.

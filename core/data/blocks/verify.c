@@ -15,6 +15,7 @@ struct verify {
     uint32_t crc;              /* that metadata knows */
     struct data_digest digest; /* closed if none was requested */
     uint64_t token;
+    bool awaits_search; /* which tells a deleted file from an unmounted disk */
 };
 
 static void answer(struct data_verifies *verifies, uint32_t request, const struct dfs_m_verify_done *message)
@@ -34,11 +35,25 @@ static void verify_free(struct verify *verify)
     dfs_free(verify);
 }
 
+static void verify_end(struct verify *verify, enum dfs_status status)
+{
+    struct data_verifies *verifies = verify->verifies;
+    struct dfs_m_verify_done done = {.operation = verify->operation, .block = data_w_block(&verify->check.block)};
+
+    done.status = (uint8_t)status;
+    done.is_extended = status == DFS_OK && verify->digest.context != NULL;
+    if (done.is_extended)
+        data_digest_finish(&verify->digest, done.digest);
+    if (data_control_obeys(verifies->control, verify->connection))
+        answer(verifies, verify->request, &done);
+    verify_free(verify);
+}
+
 static void on_verified(struct data_check *check, enum dfs_status status)
 {
     struct verify *verify = dfs_container_of(check, struct verify, check);
     struct data_verifies *verifies = verify->verifies;
-    struct dfs_m_verify_done done = {.operation = verify->operation, .block = data_w_block(&check->block)};
+    const bool is_missing = status == DFS_BLOCK_MISSING;
     struct data_block *block = data_block_find(&verifies->store->index, &check->block);
 
     if (block == NULL || block->removing)
@@ -52,13 +67,23 @@ static void on_verified(struct data_check *check, enum dfs_status status)
         data_block_proved(verifies->doubts, block, verify->crc);
     if (status == DFS_IO)
         status = DFS_UNAVAILABLE; /* no verdict: it is read again, and metadata hears if that goes on */
-    done.status = (uint8_t)status;
-    done.is_extended = status == DFS_OK && verify->digest.context != NULL;
-    if (done.is_extended)
-        data_digest_finish(&verify->digest, done.digest);
-    if (data_control_obeys(verifies->control, verify->connection))
-        answer(verifies, verify->request, &done);
-    verify_free(verify);
+    verify->awaits_search = is_missing && status == DFS_UNAVAILABLE && verifies->store->missing.is_searching;
+    if (verify->awaits_search)
+        data_check_close(check);
+    else
+        verify_end(verify, status);
+}
+
+void data_verifies_on_searched(struct data_verifies *verifies)
+{
+    dfs_list_each(at, &verifies->running)
+    {
+        struct verify *verify = dfs_container_of(at, struct verify, at);
+        const bool is_gone = data_block_find(&verifies->store->index, &verify->check.block) == NULL;
+
+        if (verify->awaits_search)
+            verify_end(verify, is_gone ? DFS_BLOCK_MISSING : DFS_UNAVAILABLE);
+    }
 }
 
 static bool on_piece(struct data_stream *stream, struct dfs_buf *buf, uint32_t offset, uint32_t count)

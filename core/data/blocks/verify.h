@@ -21,6 +21,7 @@ void data_verifies_init(struct data_verifies *verifies, struct data_server *serv
                         struct data_sending *sending, struct data_control *control, struct data_doubts *doubts);
 void data_on_verify(struct data_verifies *verifies, struct data_peer *peer, const struct dfs_incoming *in);
 void data_verifies_on_hashed(struct data_verifies *verifies, uint64_t token); /* for EV_SOURCE */
+void data_verifies_on_searched(struct data_verifies *verifies);
 void data_verifies_stop(struct data_verifies *verifies);
 
 #endif

@@ -17,6 +17,9 @@ struct data_store_events {
     void (*gone)(void *owner);
     void (*back)(void *owner);
 
+    /* A search for deleted block files has ended (missing.h). */
+    void (*searched)(void *owner);
+
     /* Metadata should hear now what room is offered, since it places blocks by it. */
     void (*room_changed)(void *owner);
 };

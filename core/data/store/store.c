@@ -20,10 +20,12 @@ void data_store_init(struct data_store *store, struct data_server *server, const
                                        .events = events,
                                        .owner = owner};
     store->invalid = (struct data_invalid){.index = &store->index, .work = &store->work};
+    data_missing_init(&store->missing, &store->index, &store->probe, &store->work);
     store->watch = (struct data_watch){.server = server,
                                        .marker = &store->marker,
                                        .listing = &store->listing,
                                        .probe = &store->probe,
+                                       .missing = &store->missing,
                                        .invalid = &store->invalid};
     data_watch_init(&store->watch);
     store->start = (struct data_start){.server = server,

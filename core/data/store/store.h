@@ -6,7 +6,7 @@
  *   changes     what metadata has yet to hear             invalid   removes files that are no copies
  *   room        free bytes                                watch     whether the store still is there
  *   index       the published blocks                      start     whose store it is, when the process starts
- *   dir_sync    names on stable storage
+ *   dir_sync    names on stable storage                   missing   block files that others have deleted
  *   marker      the file that says whose store it is
  *   seen        the journal that this server follows
  *   rejected    replicas that readers cannot decrypt
@@ -29,6 +29,7 @@ struct data_store {
     struct data_listing listing;
     struct data_probe probe;
     struct data_invalid invalid;
+    struct data_missing missing;
     struct data_watch watch;
     struct data_start start;
 };

@@ -181,6 +181,7 @@ static void on_check_timer(struct data_timer *timer)
     if (watch->looking) /* a hung disk returns no errors */
         check_failed(watch);
     data_store_check(watch);
+    data_missing_check(watch->missing);
     data_invalid_remove(watch->invalid);
 }
 

@@ -12,6 +12,7 @@
 
 #include "core/data/store/invalid.h"
 #include "core/data/store/listing.h"
+#include "core/data/store/missing.h"
 #include "core/data/store/probe.h"
 
 struct data_watch {
@@ -20,6 +21,7 @@ struct data_watch {
     struct data_listing *listing;
     struct data_probe *probe;
     struct data_invalid *invalid;
+    struct data_missing *missing;
     bool looking;              /* the marker or a block is being read, or the store that is back is being listed */
     uint32_t failures;         /* consecutive checks that could read nothing */
     uint32_t errors;           /* those of them that ended with an I/O error, and did not just hang */

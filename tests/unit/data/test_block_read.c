@@ -220,9 +220,13 @@ static void test_missing_file_is_reported(void **state)
     *file_of(s, &s->small) = (struct fake_file){0};
     assert_int_equal(get(s, &s->small, 0, SMALL), 0);
     assert_int_equal(s->end.status, DFS_IO); /* the whole store may be away for a moment */
-    assert_int_equal(fake_traces(&s->r.f, DFS_TRACE_BLOCK_BAD), 0);
-    rig_keep_alive(&s->r, 40 * DFS_SECONDS);
-    expect_bad(s, &s->small, DFS_IO);
+    const struct dfs_m_block_events events =
+        fake_expect(&s->r.f, s->r.control, DFS_MSG_BLOCK_EVENTS).body->block_events;
+
+    assert_int_equal(events.changes_count, 1);
+    assert_int_equal(events.changes[0].kind, DFS_CHANGE_REMOVED);
+    assert_int_equal(events.changes[0].block.index, s->small.index);
+    assert_int_equal(fake_trace_last(&s->r.f, DFS_TRACE_BLOCK_BAD)->status, DFS_BLOCK_MISSING);
     down(s);
 }
 

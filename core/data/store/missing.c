@@ -1,0 +1,129 @@
+#include "core/data/store/missing.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Listing a large store takes minutes, so a pause of this many times its duration follows. */
+#define PAUSE_FACTOR 4
+
+void data_missing_init(struct data_missing *missing, struct data_index *index, struct data_probe *probe,
+                       const struct data_work *work)
+{
+    *missing = (struct data_missing){.index = index, .probe = probe, .work = work};
+    dfs_mark_init(&missing->sampled, &index->blocks);
+    dfs_mark_init(&missing->listed, &index->blocks);
+}
+
+/* Whether this server may have deleted the file itself. */
+static bool is_changing(const struct data_missing *missing, const struct data_block *block)
+{
+    return block->removing || block->length_bytes == 0 || data_busy_has(&missing->work->writes, &block->id);
+}
+
+static int compare_name(const void *name, const void *entry)
+{
+    return strcmp(name, ((const struct dfs_disk_entry *)entry)->name);
+}
+
+static bool has_file(const struct dfs_disk_done *listing, const char *name)
+{
+    return listing->count > 0 &&
+           bsearch(name, listing->entries, (size_t)listing->count, sizeof *listing->entries, compare_name) != NULL;
+}
+
+static void drop_unlisted(struct data_missing *missing, const struct dfs_disk_done *listing)
+{
+    char name[DFS_FILE_NAME_BYTES_MAX];
+    char words[DFS_WORDS_BYTES_MAX];
+    unsigned long long count = 0;
+    struct data_block *block;
+
+    while ((block = data_block_before(&missing->listed)) != NULL) {
+        dfs_mark_set(&missing->listed, block->order.prev);
+        dfs_block_name(&block->id, name);
+        if (has_file(listing, name) || is_changing(missing, block))
+            continue;
+        data_block_say_bad(missing->probe->server, &block->id, DFS_BLOCK_MISSING);
+        data_block_removed(missing->index, block);
+        count++;
+    }
+    if (count == 0)
+        return;
+    (void)snprintf(words, sizeof words,
+                   "%llu block file%s disappeared from the data directory and will be re-replicated; "
+                   "if you put files back, restart this server",
+                   count, count == 1 ? "" : "s");
+    dfs_trace_note(&missing->probe->server->env, DFS_BLOCK_MISSING, words);
+}
+
+static void on_listed(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    struct data_missing *missing = io->owner;
+    const dfs_time_ns now = missing->probe->server->now_fair;
+
+    missing->is_searching = false;
+    missing->search_from = dfs_time_add(now, PAUSE_FACTOR * (now - io->submitted_at));
+    /* Without the marker, the disk is unmounted and may still have the files. */
+    if (done->status == DFS_OK && has_file(done, DATA_MARKER_NAME))
+        drop_unlisted(missing, done);
+    missing->probe->events->searched(missing->probe->owner);
+}
+
+void data_missing_search(struct data_missing *missing)
+{
+    struct data_probe *probe = missing->probe;
+
+    if (missing->is_searching || !probe->marker->found || probe->marker->misses > 0)
+        return;
+    missing->is_postponed = probe->server->now_fair < missing->search_from;
+    if (missing->is_postponed)
+        return;
+    missing->is_searching = true;
+    dfs_mark_set(&missing->listed, missing->index->blocks.items.prev);
+    data_io_submit(probe->server, &probe->server->disk.store_ios, on_listed, missing, 0,
+                   (struct dfs_disk_op){.verb = DFS_DISK_LIST});
+}
+
+static void on_sampled(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    struct data_missing *missing = io->owner;
+    const struct data_block *block = data_block_find(missing->index, &missing->sample);
+
+    missing->is_sampling = false;
+    if (done->status == DFS_NOT_FOUND && block != NULL && !is_changing(missing, block))
+        data_missing_search(missing);
+}
+
+static void sample_next(struct data_missing *missing)
+{
+    struct data_server *server = missing->probe->server;
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    if (data_block_behind(&missing->sampled) == NULL)
+        dfs_mark_rewind(&missing->sampled);
+    struct data_block *block = data_block_behind(&missing->sampled);
+
+    if (block == NULL)
+        return;
+    dfs_mark_set(&missing->sampled, &block->order);
+    /* Unreadable blocks have their own schedule of retries. */
+    struct dfs_buf *buf = data_block_is_good(block) ? dfs_buf_new(&server->pool, 1) : NULL;
+
+    if (buf == NULL)
+        return;
+    missing->sample = block->id;
+    missing->is_sampling = true;
+    dfs_block_name(&block->id, name);
+    data_io_submit(server, &server->disk.store_ios, on_sampled, missing, 0,
+                   (struct dfs_disk_op){.verb = DFS_DISK_READ, .name = name, .buf = buf, .length = 1});
+    dfs_buf_unref(buf);
+}
+
+void data_missing_check(struct data_missing *missing)
+{
+    if (missing->is_postponed)
+        data_missing_search(missing);
+    else if (!missing->is_sampling)
+        sample_next(missing);
+}
