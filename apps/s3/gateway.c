@@ -260,6 +260,17 @@ static void set_client_defaults(const char *profile, struct dfs_client_config *c
     json_decref(keys);
 }
 
+static int try_edited_peers(const struct gateway *gateway, const struct dfs_peer_keys *peers)
+{
+    struct dfs_why why;
+    const char *key = dfs_rehearsal_wrong_key(peers, &why);
+
+    if (key == NULL)
+        return 0;
+    (void)fprintf(stderr, "%s: key \"%s\": %s\n", gateway->config.profile, key, why.text);
+    return dfs_status_exit_code(DFS_BAD_CONFIG);
+}
+
 static int make_machine(struct gateway *gateway, const struct lib_account *account)
 {
     const struct gateway_config *config = &gateway->config;
@@ -292,8 +303,11 @@ static int make_machine(struct gateway *gateway, const struct lib_account *accou
     const struct dfs_env env = dfs_real_env(gateway->real);
 
     gateway->s3 = dfs_s3_new(&machine, &env);
-    if (!gateway->options->only_checks)
-        gateway->rehearsal = gateway_rehearsal_new(gateway->options->config_file, gateway->real, &machine.client);
+    const struct dfs_peer_keys peers = {{{"auth", account->profile.auth}, {"metadata", account->profile.metadata}}};
+
+    if (gateway->options->only_checks)
+        return try_edited_peers(gateway, &peers);
+    gateway->rehearsal = gateway_rehearsal_new(gateway->options->config_file, &peers, gateway->real, &machine.client);
     return 0;
 }
 

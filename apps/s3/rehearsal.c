@@ -17,13 +17,13 @@ struct gateway_rehearsal {
     dfs_time_ns due;
 };
 
-struct gateway_rehearsal *gateway_rehearsal_new(const char *config_file, struct dfs_real *real,
-                                                const struct dfs_client_config *client)
+struct gateway_rehearsal *gateway_rehearsal_new(const char *config_file, const struct dfs_peer_keys *peers,
+                                                struct dfs_real *real, const struct dfs_client_config *client)
 {
     struct gateway_rehearsal *rehearsal = dfs_alloc_zero(sizeof *rehearsal);
 
-    rehearsal->config = dfs_rehearsal_new(
-        &(struct dfs_rehearsal_config){.program = GATEWAY_PROGRAM, .option = "--config", .path = config_file});
+    rehearsal->config = dfs_rehearsal_new(&(struct dfs_rehearsal_config){
+        .program = GATEWAY_PROGRAM, .option = "--config", .path = config_file, .peers = peers});
     rehearsal->real = real;
     rehearsal->env = dfs_real_env(real);
     rehearsal->connect_timeout_ns = client->connect_timeout_ns;

@@ -5,11 +5,12 @@
 #include "core/client/client.h"
 #include "net_real/real.h"
 
+struct dfs_peer_keys;
 struct gateway_rehearsal;
 
 /* The caller keeps `config_file` and `real`. */
-struct gateway_rehearsal *gateway_rehearsal_new(const char *config_file, struct dfs_real *real,
-                                                const struct dfs_client_config *client);
+struct gateway_rehearsal *gateway_rehearsal_new(const char *config_file, const struct dfs_peer_keys *peers,
+                                                struct dfs_real *real, const struct dfs_client_config *client);
 void gateway_rehearsal_free(struct gateway_rehearsal *rehearsal); /* NULL is fine; after dfs_real_end */
 
 /* Before each step of the machine. true: the event was a probe's, and is not for the machine. */

@@ -23,7 +23,8 @@ from control import Host, Site
 from etcd_rig import is_installed
 from harness import expect, program, run, wait_until
 
-COVERS = ["apps/common/daemon/re*", "apps/common/daemon/daemon.c", "apps/common/os/owner.*"]
+COVERS = ["apps/common/daemon/re*", "apps/common/daemon/daemon.c",
+          "apps/common/daemon/dial.*", "apps/common/os/owner.*"]
 
 USER = 4242
 DAMAGE: dict[str, Callable[[pathlib.Path], object]] = {
@@ -40,10 +41,10 @@ def command(host: Host, name: str) -> list[str]:
     return [program(f"dfs-{name}"), "--config", str(host.etc / f"{name}.json")]
 
 
-def add_data_server(site: Site, host: Host) -> None:
-    (host.top / "disk").mkdir()
-    host.good("node", "join", site.first.address, "--token", site.made["token"], "--disk", host.top / "disk",
-              "--name", "data", "--port", ports.reserve()[10])
+def add_data_server(site: Site, host: Host, name: str = "data") -> None:
+    (host.top / f"{name}-disk").mkdir()
+    host.good("node", "join", site.first.address, "--token", site.made["token"], "--disk", host.top / f"{name}-disk",
+              "--name", name, "--port", ports.reserve()[10])
 
 
 def add_gateway(site: Site, host: Host) -> None:
@@ -161,6 +162,45 @@ def test_status_names_the_obstacles() -> None:
             page = fetch(host.config("meta")["http"], "/status.json")
             expect("CANNOT_RESTART" in page and "tpyo" not in page and "root.secret" not in page, f"public: {page}")
         expect_cured(site)
+
+
+def test_edited_addresses_and_identity() -> None:
+    with Site() as site:
+        host = site.start()
+        add_gateway(site, host)
+        for name in ("data", "other"):
+            add_data_server(site, host, name)
+        host.start("data")
+        expect_named(site, "1 ACTIVE")
+        unused = f"127.0.0.1:{ports.reserve()[0]}"
+        data, other = host.config("data"), host.config("other")
+        edits = {"meta": "auth", "data": "metadata", "auth": "follow", "gw": "metadata"}
+        with restoring(host.etc):
+            for name, key in edits.items():
+                host.configure(name, **{key: unused})
+            for process in host.processes.values():
+                process.send_signal(signal.SIGHUP)
+            expect_named(site, *(f'{name}.json: key "{key}": was changed' for name, key in edits.items()))
+            host.configure("data", **other | {key: data[key] for key in ("data_dir", "listen")})
+            expect_named(site, "belongs to another server")
+        host.configure("data", metadata=f"{unused}, {data['metadata']}")
+        expect_cured(site)
+
+
+def test_only_edited_peers_are_tried() -> None:
+    with Site() as site:
+        host = site.first  # its auth server stays down
+        unused = f"127.0.0.1:{ports.reserve()[0]}"
+        host.start("meta")
+        wait_until(lambda: "started" in host.log("meta"), 30, "the server starts")
+        with restoring(host.etc):
+            host.configure("meta", journal="etcd", journal_servers=f"http://{host.address}",
+                           listen=unused, advertise=unused)
+            wait_until(lambda: fetch(host.config("meta")["http"], "/metrics"), 30, "it handles signals")
+            host.processes["meta"].send_signal(signal.SIGHUP)
+            wait_until(lambda: '"journal_servers": was changed' in host.log("meta"), 60, "the edit is reported")
+        host.processes["meta"].send_signal(signal.SIGHUP)
+        wait_until(lambda: "valid again" in host.log("meta"), 60, "the auth server is not held against it")
 
 
 def test_gateway() -> None:

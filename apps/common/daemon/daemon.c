@@ -445,14 +445,41 @@ static bool finds_any(const struct daemon *daemon, const char *text, const struc
     return true;
 }
 
+static struct dfs_peer_keys peer_keys(const struct daemon *daemon)
+{
+    const struct dfs_daemon_config *config = &daemon->config;
+    struct dfs_peer_keys peers = {
+        {{"auth", config->auth}, {"journal_servers", has_shared_journal(daemon) ? config->journal_servers : ""}}};
+
+    if (daemon->role->role == DFS_ROLE_AUTH)
+        peers.at[0] = (struct dfs_peer_key){"follow", config->follow};
+    else if (daemon->role->role == DFS_ROLE_DATA)
+        peers.at[0] = (struct dfs_peer_key){"metadata", config->metadata};
+    return peers;
+}
+
+/* An edit discards the saved addresses (map_file.h), but control hosts find their auth servers in the journal. */
+static int try_edited_peers(const struct daemon *daemon, const struct dfs_cluster_map *saved)
+{
+    struct dfs_peer_keys peers = peer_keys(daemon);
+    char *control = dfs_path_beside(daemon->config_file, "control");
+    struct dfs_why why;
+
+    if (daemon->role->role == DFS_ROLE_META && saved->auth.count > 0 && dfs_directory_exists(control))
+        peers.at[0].servers = "";
+    dfs_free(control);
+    const char *key = dfs_rehearsal_wrong_key(&peers, &why);
+
+    return key != NULL ? refuse(daemon, key, why.text) : 0;
+}
+
 /* The servers that this one needs. Their names may resolve later, and to something else. */
 static int name_others(const struct daemon *daemon, struct dfs_daemon_start *start)
 {
-    const struct dfs_daemon_config *config = &daemon->config;
-    const enum dfs_role role = daemon->role->role;
-    const bool needs_metadata = role == DFS_ROLE_DATA;
-    const char *key = role == DFS_ROLE_AUTH ? "follow" : needs_metadata ? "metadata" : "auth";
-    const char *text = role == DFS_ROLE_AUTH ? config->follow : needs_metadata ? config->metadata : config->auth;
+    const bool needs_metadata = daemon->role->role == DFS_ROLE_DATA;
+    const struct dfs_peer_keys peers = peer_keys(daemon);
+    const char *key = peers.at[0].name;
+    const char *text = peers.at[0].servers;
     const struct dfs_addrs *saved = needs_metadata ? &start->map.meta : &start->map.auth;
     struct dfs_why why;
 
@@ -544,7 +571,8 @@ static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
         return cannot_open(daemon, status, words);
     if (start->addr.port == 0)
         start->addr.port = dfs_real_port(daemon->real);
-    return name_others(daemon, start);
+    rc = name_others(daemon, start);
+    return rc == 0 && daemon->is_child ? try_edited_peers(daemon, &start->map) : rc;
 }
 
 static int open_beside(struct daemon *daemon)
@@ -575,11 +603,14 @@ static int open_beside(struct daemon *daemon)
         daemon->renewal =
             dfs_renewal_new(daemon->real, daemon->config.certificate, daemon->config_file, on_renewed, daemon);
     if (!daemon->rehearses && daemon->move_journal == NULL) {
+        const struct dfs_peer_keys peers = peer_keys(daemon);
+
         daemon->sharing = dfs_metrics_sharing_new(daemon->http, &daemon->http_addr, &daemon->listen);
         daemon->rehearsal = dfs_rehearsal_new(&(struct dfs_rehearsal_config){.program = daemon->role->program,
                                                                              .option = "--config",
                                                                              .path = daemon->config_file,
                                                                              .port = dfs_real_port(daemon->real),
+                                                                             .peers = &peers,
                                                                              .review = review,
                                                                              .ctx = daemon});
         daemon->orders = dfs_orders_timer_new(daemon->real, on_tick, daemon);

@@ -1,7 +1,9 @@
 #include "apps/common/daemon/rehearsal.h"
 
+#include "apps/common/daemon/dial.h"
 #include "apps/common/log.h"
 #include "apps/common/os/file.h"
+#include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "net_real/real.h"
 
@@ -24,12 +26,14 @@
 #define FAILURES_MIN 2
 #define OUTPUT_BYTES 8192
 
-/* "PARENT PORT". It is not an option, because the installed program may be an older release. */
+/* "PARENT PORT HASH HASH", with a hash for each peer key. It is not an option, because the installed program may be an
+ * older release. */
 #define VARIABLE "DFS_REHEARSAL"
 
 struct dfs_rehearsal {
     struct dfs_rehearsal_config config;
     char executable[PATH_MAX];
+    unsigned long long peer_hashes[DFS_PEER_KEYS];
     dfs_time_ns due; /* of the next child, or the timeout of this one */
     bool is_hurried;
     pid_t child; /* 0: none */
@@ -50,12 +54,20 @@ static bool can_repeat_start(const struct dfs_rehearsal *rehearsal)
            strstr(path, "/dev/fd/") != path && strstr(path, "/proc/") != path;
 }
 
+static uint64_t hash_of(const struct dfs_peer_key *key)
+{
+    return dfs_hash64(0, key->servers, strlen(key->servers));
+}
+
 struct dfs_rehearsal *dfs_rehearsal_new(const struct dfs_rehearsal_config *config)
 {
     struct dfs_rehearsal *rehearsal = dfs_alloc_zero(sizeof *rehearsal);
 
     (void)signal(SIGCHLD, SIG_DFL); /* if it were ignored, exit codes would be lost */
     rehearsal->config = *config;
+    rehearsal->config.peers = NULL;
+    for (size_t i = 0; i < DFS_PEER_KEYS && config->peers != NULL; i++)
+        rehearsal->peer_hashes[i] = hash_of(&config->peers->at[i]);
     rehearsal->due = dfs_time_add(dfs_real_mono(), EVERY_NS);
     if (readlink("/proc/self/exe", rehearsal->executable, sizeof rehearsal->executable - 1) < 0 ||
         !can_repeat_start(rehearsal)) {
@@ -98,6 +110,23 @@ bool dfs_rehearsal_enter_child(uint16_t *ret_port)
     return true;
 }
 
+const char *dfs_rehearsal_wrong_key(const struct dfs_peer_keys *peers, struct dfs_why *ret_why)
+{
+    char *rest = getenv(VARIABLE);
+
+    if (rest == NULL)
+        return NULL;
+    (void)strtoul(rest, &rest, 10); /* PARENT */
+    (void)strtoul(rest, &rest, 10); /* PORT */
+    for (const struct dfs_peer_key *key = peers->at; key < peers->at + DFS_PEER_KEYS && *rest != '\0'; key++) {
+        if (strtoull(rest, &rest, 10) == hash_of(key) || key->servers[0] == '\0' || dfs_dial_any(key->servers))
+            continue;
+        dfs_why_set(ret_why, "was changed, and no server accepts connections at %.300s", key->servers);
+        return key->name;
+    }
+    return NULL;
+}
+
 static char **environment_with(char *variable)
 {
     size_t count = 0;
@@ -117,13 +146,14 @@ static int spawn(struct dfs_rehearsal *rehearsal, int errors, pid_t *ret_child)
     char check[] = "--check-config";
     char option[32];
     char path[PATH_MAX];
-    char variable[64];
+    char variable[96];
     char *const argv[] = {rehearsal->executable, check, option, path, NULL};
     posix_spawn_file_actions_t actions;
 
     (void)snprintf(option, sizeof option, "%s", rehearsal->config.option);
     (void)snprintf(path, sizeof path, "%s", rehearsal->config.path);
-    (void)snprintf(variable, sizeof variable, VARIABLE "=%d %u", (int)getpid(), rehearsal->config.port);
+    (void)snprintf(variable, sizeof variable, VARIABLE "=%d %u %llu %llu", (int)getpid(), rehearsal->config.port,
+                   rehearsal->peer_hashes[0], rehearsal->peer_hashes[1]);
     char **environment = environment_with(variable);
 
     (void)posix_spawn_file_actions_init(&actions);

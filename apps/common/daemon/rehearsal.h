@@ -12,11 +12,21 @@
 
 #include <stdbool.h>
 
+/* The keys of a configuration that list servers without which the daemon cannot work. */
+#define DFS_PEER_KEYS 2
+struct dfs_peer_keys {
+    struct dfs_peer_key {
+        const char *name;
+        const char *servers; /* "": none are needed */
+    } at[DFS_PEER_KEYS];
+};
+
 struct dfs_rehearsal_config {
-    const char *program; /* its name, for messages */
-    const char *option;  /* "--config" */
-    const char *path;    /* the option's value */
-    uint16_t port;       /* that the daemon holds, so that the child cannot; 0: none */
+    const char *program;               /* its name, for messages */
+    const char *option;                /* "--config" */
+    const char *path;                  /* the option's value */
+    uint16_t port;                     /* that the daemon holds, so that the child cannot; 0: none */
+    const struct dfs_peer_keys *peers; /* as the daemon started with them; read only once. May be NULL */
     /* Has the last word after each child, whose error is in `why` unless `found` is NONE. May be NULL. */
     enum dfs_obstacle_kind (*review)(void *ctx, enum dfs_obstacle_kind found, struct dfs_why *why);
     void *ctx;
@@ -36,5 +46,9 @@ const struct dfs_obstacle *dfs_rehearsal_result(const struct dfs_rehearsal *rehe
 
 /* For --check-config: whether this process is such a child. It then dies with its parent. ret_port may be NULL. */
 bool dfs_rehearsal_enter_child(uint16_t *ret_port);
+
+/* For such a child, after it has entered. Returns a key that was edited since the daemon started and none of whose
+ * servers accepts a connection, or NULL. Unchanged servers are not tried, because they may only be down. Blocks. */
+const char *dfs_rehearsal_wrong_key(const struct dfs_peer_keys *peers, struct dfs_why *ret_why);
 
 #endif

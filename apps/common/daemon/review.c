@@ -78,19 +78,30 @@ static bool is_missed(const char *path, const struct dfs_why *why)
     return strstr(why->text, path) != NULL && !dfs_file_exists(path) && errno == ENOENT;
 }
 
+/* With another identity, the child sees only that the data directory is locked. */
+static bool is_other_server(const struct dfs_daemon_config *running, struct dfs_daemon_config *next)
+{
+    struct dfs_why why;
+
+    return dfs_config_identify(next, DFS_ROLE_DATA, &why) == DFS_OK && !dfs_id_equal(&next->node, &running->node);
+}
+
 enum dfs_obstacle_kind dfs_review_files(const struct dfs_daemon_start *running, enum dfs_role role,
                                         enum dfs_obstacle_kind found, struct dfs_why *why)
 {
-    if (found != DFS_OBSTACLE_NONE)
-        return is_missed(running->config->key, why) || is_missed(running->config->certificate, why) ? DFS_OBSTACLE_KEY
-                                                                                                    : found;
+    if (found != DFS_OBSTACLE_NONE &&
+        (is_missed(running->config->key, why) || is_missed(running->config->certificate, why)))
+        return DFS_OBSTACLE_KEY;
     struct dfs_daemon_config *next = dfs_alloc_zero(sizeof *next);
     struct dfs_conf_error error;
 
     /* An upgraded program may accept keys that this one does not know. */
     if (dfs_config_read(running->config_file, role, next, &error) != DFS_OK)
         *next = *running->config;
-    found = compare(running, role, next, why);
+    if (found == DFS_OBSTACLE_NONE)
+        found = compare(running, role, next, why);
+    else if (role == DFS_ROLE_DATA && is_other_server(running->config, next))
+        dfs_why_set(why, "%s belongs to another server; put back this server's certificate and key", next->certificate);
     dfs_free(next);
     return found;
 }
