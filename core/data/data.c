@@ -168,6 +168,14 @@ static void on_store_back(void *owner)
     data_control_again(&data->control, false, "disk");
 }
 
+static void on_block_unreadable(void *owner, const struct dfs_block_id *id)
+{
+    struct dfs_data *data = owner;
+
+    if (data->store.watch.bad_markers == 0) /* otherwise the whole disk is failing, which watch.h handles */
+        (void)data_block_failed(&data->doubts, id, DFS_IO);
+}
+
 static void on_store_searched(void *owner)
 {
     struct dfs_data *data = owner;
@@ -186,6 +194,7 @@ static const struct data_store_events store_events = {.ready = on_store_ready,
                                                       .unusable = on_store_unusable,
                                                       .gone = on_store_gone,
                                                       .back = on_store_back,
+                                                      .unreadable = on_block_unreadable,
                                                       .searched = on_store_searched,
                                                       .room_changed = on_room_changed};
 

@@ -6,6 +6,8 @@
 
 #include "core/base/status.h"
 
+struct dfs_block_id;
+
 struct data_store_events {
     /* The start has found this node's store, and the index holds its blocks. */
     void (*ready)(void *owner);
@@ -16,6 +18,9 @@ struct data_store_events {
     /* The store went while the server ran, or has come back: the index is empty, or was listed anew, and metadata has to hear it. */
     void (*gone)(void *owner);
     void (*back)(void *owner);
+
+    /* Two regular checks in a row could not read this block. */
+    void (*unreadable)(void *owner, const struct dfs_block_id *id);
 
     /* A search for deleted block files has ended (missing.h). */
     void (*searched)(void *owner);

@@ -89,8 +89,13 @@ static void on_sampled(const struct data_io *io, const struct dfs_disk_done *don
 {
     struct data_missing *missing = io->owner;
     const struct data_block *block = data_block_find(missing->index, &missing->sample);
+    const bool has_failed = done->status == DFS_IO && block != NULL && !is_changing(missing, block);
+    const bool was_repeated = io->tag != 0;
 
     missing->is_sampling = false;
+    missing->repeats_sample = has_failed && !was_repeated;
+    if (has_failed && was_repeated)
+        missing->probe->events->unreadable(missing->probe->owner, &missing->sample);
     if (done->status == DFS_NOT_FOUND && block != NULL && !is_changing(missing, block))
         data_missing_search(missing);
 }
@@ -102,8 +107,11 @@ static void sample_next(struct data_missing *missing)
 
     if (data_block_behind(&missing->sampled) == NULL)
         dfs_mark_rewind(&missing->sampled);
-    struct data_block *block = data_block_behind(&missing->sampled);
+    const bool repeats = missing->repeats_sample;
+    struct data_block *block =
+        repeats ? data_block_find(missing->index, &missing->sample) : data_block_behind(&missing->sampled);
 
+    missing->repeats_sample = false;
     if (block == NULL)
         return;
     dfs_mark_set(&missing->sampled, &block->order);
@@ -115,8 +123,8 @@ static void sample_next(struct data_missing *missing)
     missing->sample = block->id;
     missing->is_sampling = true;
     dfs_block_name(&block->id, name);
-    data_io_submit(server, &server->disk.store_ios, on_sampled, missing, 0,
-                   (struct dfs_disk_op){.verb = DFS_DISK_READ, .name = name, .buf = buf, .length = 1});
+    data_io_submit(server, &server->disk.store_ios, on_sampled, missing, repeats,
+                   (struct dfs_disk_op){.verb = DFS_DISK_READ, .name = name, .buf = buf, .length = 1, .again = true});
     dfs_buf_unref(buf);
 }
 

@@ -3,6 +3,7 @@
  *
  * Each regular check opens one block. If this or any other read misses its file, the directory is listed. Blocks that
  * are absent from a listing with the marker leave the index, as they would at a restart.
+ * A sample that cannot be read, for example because its owner was changed, is reported if the next check fails too.
  */
 #ifndef DFS_CORE_DATA_STORE_MISSING_H
 #define DFS_CORE_DATA_STORE_MISSING_H
@@ -19,6 +20,7 @@ struct data_missing {
     struct dfs_mark listed;  /* later blocks were published after the search began */
     dfs_time_ns search_from; /* fair: none begins earlier */
     bool is_sampling;
+    bool repeats_sample; /* at the next check */
     bool is_searching;
     bool is_postponed; /* a search, until a regular check */
 };
