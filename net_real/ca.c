@@ -425,6 +425,18 @@ enum dfs_status dfs_ca_sign_host(const struct dfs_cert *ca, const char *public_k
     return sign(ca, public_key, subject, life_s, ret_certificate);
 }
 
+bool dfs_cert_is_signed_by(const char *pem, const char *ca_pem)
+{
+    X509 *x509 = read_certificate(pem);
+    X509 *ca = read_certificate(ca_pem);
+    const bool is_signed = x509 != NULL && ca != NULL && X509_verify(x509, X509_get0_pubkey(ca)) == 1;
+
+    ERR_clear_error();
+    X509_free(ca);
+    X509_free(x509);
+    return is_signed;
+}
+
 bool dfs_cert_has_serial(const char *pem, const struct dfs_id *id)
 {
     X509 *x509 = read_certificate(pem);

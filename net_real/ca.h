@@ -75,6 +75,9 @@ enum dfs_status dfs_ca_sign_host(const struct dfs_cert *ca, const char *public_k
                                  const struct dfs_id *id, const struct dfs_addr *addr, uint64_t life_s,
                                  char **ret_certificate) DFS_MUST_CHECK;
 
+/* Whether the key of the first certificate in `ca_pem` has signed this one. Dates are not checked. */
+bool dfs_cert_is_signed_by(const char *pem, const char *ca_pem);
+
 /* Whether the PEM certificate's serial number is this ID. */
 bool dfs_cert_has_serial(const char *pem, const struct dfs_id *id);
 

@@ -17,6 +17,8 @@
 #include "apps/control/wal_watch.h"
 #include "core/base/mem.h"
 
+#include <sys/stat.h>
+
 #define NEXT_STEP_MS 50
 #define BUSY_MS 500
 #define QUIET_MS 3000
@@ -39,7 +41,8 @@ struct agent {
     struct peer_ports ports;
     struct dfs_rehearsal *rehearsal; /* while it is active */
     struct wal_watch wal;
-    pid_t wal_pid; /* the etcd process that `wal` watches */
+    pid_t wal_pid;        /* the etcd process that `wal` watches */
+    struct stat etcd_dir; /* when that process started; zeros: unknown */
     struct dfs_obstacle obstacle;
     struct coordinator coordinator;
     struct control_hosts hosts;
@@ -89,6 +92,26 @@ static enum dfs_status load(struct agent *agent)
     return etcd_admin_load(&agent->why);
 }
 
+/* etcd panics if it starts from a stale copy of its directory. */
+static enum dfs_obstacle_kind review(void *ctx, enum dfs_obstacle_kind found, struct dfs_why *why)
+{
+    const struct agent *agent = ctx;
+    struct control_local *next = dfs_alloc(sizeof *next);
+    struct stat facts;
+
+    if (found == DFS_OBSTACLE_NONE && agent->etcd_dir.st_ino != 0 &&
+        control_local_read(agent->directory, next, why) == DFS_OK) {
+        const struct control_path path = etcd_process_data_dir(next, agent->etcd.generation);
+
+        dfs_why_set(why, "%s is not the directory that etcd is using, and may lack recent changes", path.text);
+        if (stat(path.text, &facts) == 0 &&
+            (facts.st_dev != agent->etcd_dir.st_dev || facts.st_ino != agent->etcd_dir.st_ino))
+            found = DFS_OBSTACLE_START;
+    }
+    dfs_free(next);
+    return found;
+}
+
 static enum dfs_status activate(struct agent *agent)
 {
     enum dfs_status status = load(agent);
@@ -100,8 +123,8 @@ static enum dfs_status activate(struct agent *agent)
         status = listener_open(&agent->local, &agent->listener, &agent->why);
     if (status != DFS_OK)
         return status;
-    agent->rehearsal = dfs_rehearsal_new(
-        &(struct dfs_rehearsal_config){.program = "dfs-control", .option = "--config-dir", .path = agent->directory});
+    agent->rehearsal = dfs_rehearsal_new(&(struct dfs_rehearsal_config){
+        .program = "dfs-control", .option = "--config-dir", .path = agent->directory, .review = review, .ctx = agent});
     agent->is_active = true;
     agent->is_removed = false;
     agent->is_crl_current = false;
@@ -281,8 +304,11 @@ static void rehearse(struct agent *agent)
 {
     const struct control_path data_dir = etcd_process_data_dir(&agent->local, agent->etcd.generation);
 
-    if (agent->wal_pid != agent->etcd.pid)
+    if (agent->wal_pid != agent->etcd.pid) {
         agent->wal = (struct wal_watch){0};
+        if (agent->etcd.pid == 0 || stat(data_dir.text, &agent->etcd_dir) != 0)
+            agent->etcd_dir = (struct stat){0};
+    }
     agent->wal_pid = agent->etcd.pid;
     const char *damage = agent->etcd.has_log ? wal_watch_step(&agent->wal, data_dir.text, dfs_real_mono()) : NULL;
 

@@ -151,12 +151,28 @@ static enum dfs_status check_pem(const struct control_local *local, const char *
     return is_valid ? DFS_OK : DFS_BAD_CONFIG;
 }
 
+static enum dfs_status check_signer(const struct control_local *local, struct dfs_why *ret_why)
+{
+    char *ca = NULL;
+    char *own = NULL;
+    const bool is_signed = read_pem(local, CONTROL_ETCD_CA, &ca, NULL) == DFS_OK &&
+                           read_pem(local, CONTROL_ETCD_CERTIFICATE, &own, NULL) == DFS_OK &&
+                           dfs_cert_is_signed_by(own, ca);
+
+    dfs_why_set(ret_why, "%s did not sign " CONTROL_ETCD_CERTIFICATE "; copy it from another control host",
+                control_path(local->directory, CONTROL_ETCD_CA).text);
+    dfs_free(ca);
+    dfs_free(own);
+    return is_signed ? DFS_OK : DFS_BAD_CONFIG;
+}
+
 enum dfs_status certificates_check(const struct control_local *local, const struct control_host *own,
                                    struct dfs_why *ret_why)
 {
     if (check_pem(local, CONTROL_ETCD_CA, false, ret_why) != DFS_OK ||
         check_pem(local, CONTROL_ETCD_KEY, true, ret_why) != DFS_OK)
         return DFS_BAD_CONFIG;
-    return !local->is_witness && certificates_are_due(local, own) ? check_pem(local, CONTROL_ETCD_CA_KEY, true, ret_why)
-                                                                  : DFS_OK;
+    if (!certificates_are_due(local, own))
+        return check_signer(local, ret_why);
+    return local->is_witness ? DFS_OK : check_pem(local, CONTROL_ETCD_CA_KEY, true, ret_why);
 }

@@ -10,6 +10,7 @@ import contextlib
 import json
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
@@ -173,7 +174,7 @@ def test_edited_addresses_and_identity() -> None:
         host.start("data")
         expect_named(site, "1 ACTIVE")
         unused = f"127.0.0.1:{ports.reserve()[0]}"
-        data, other = host.config("data"), host.config("other")
+        data, other, meta = map(host.config, ("data", "other", "meta"))
         edits = {"meta": "auth", "data": "metadata", "auth": "follow", "gw": "metadata"}
         with restoring(host.etc):
             for name, key in edits.items():
@@ -182,7 +183,13 @@ def test_edited_addresses_and_identity() -> None:
                 process.send_signal(signal.SIGHUP)
             expect_named(site, *(f'{name}.json: key "{key}": was changed' for name, key in edits.items()))
             host.configure("data", **other | {key: data[key] for key in ("data_dir", "listen")})
-            expect_named(site, "belongs to another server")
+            host.configure("meta", auth=meta["auth"], listen=unused)
+            host.configure("auth", follow=host.address, control="absent/socket")
+            expect_named(site, "belongs to another server", '"listen" was changed', 'key "control"')
+            shutil.copytree(data["data_dir"], host.top / "stale")
+            host.configure("data", **data | {"data_dir": str(host.top / "stale")})
+            host.configure("meta", **meta | {"http": data["http"]})
+            expect_named(site, "is not the directory in use", 'key "http"')
         host.configure("data", metadata=f"{unused}, {data['metadata']}")
         expect_cured(site)
 
@@ -261,6 +268,12 @@ def agents_report(site: Site, host: Host, witness: Host) -> None:
         (witness.etc / "control/etcd-ca.pem").unlink()
         expect_named(site, "etcd cannot restart: its log file", "the witness w: dfs-control cannot restart")
         flip_etcd_log(host)
+        shutil.copy(host.etc / "ca.pem", witness.etc / "control/etcd-ca.pem")
+        described = host.config("control/host")
+        shutil.copytree(described["etcd_dir"], host.top / "stale")
+        host.configure("control/host", etcd_dir=str(host.top / "stale"))
+        expect_named(site, "did not sign", "not the directory that etcd is using")
+        host.configure("control/host", **described)
     expect_cured(site)
 
 

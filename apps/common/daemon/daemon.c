@@ -1,6 +1,8 @@
 #include "apps/common/daemon/daemon.h"
 
+#include "apps/common/auth/stored_rank.h"
 #include "apps/common/daemon/data_dir.h"
+#include "apps/common/daemon/dial.h"
 #include "apps/common/daemon/events.h"
 #include "apps/common/daemon/faults.h"
 #include "apps/common/daemon/rehearsal.h"
@@ -46,12 +48,12 @@ struct daemon {
     bool rehearses;           /* --check-config: starts as far as it can without changing anything, and ends */
     bool runs;                /* the same, while a server with this directory runs: that has the ports */
     bool is_child;            /* the same, as a rehearsal of the running server */
-    uint16_t parent_port;     /* which that server holds */
     bool make_store;          /* ends as soon as the machine has made its store, and serves nobody */
     const char *move_journal; /* "etcd" or "local": ends as soon as the journal is there, and serves nobody */
     bool force;
     bool no_features;
     bool recommended;
+    struct dfs_held_ports parent_ports; /* with is_child */
 
     struct dfs_daemon_start *start; /* of the running machine, and for the one that follows a failover */
     struct dfs_kept_file root_file;
@@ -467,6 +469,8 @@ static int try_edited_peers(const struct daemon *daemon, const struct dfs_cluste
 
     if (daemon->role->role == DFS_ROLE_META && saved->auth.count > 0 && dfs_directory_exists(control))
         peers.at[0].servers = "";
+    if (daemon->role->role == DFS_ROLE_AUTH && dfs_stored_rank(&daemon->config).is_managed)
+        peers.at[0].servers = "";
     dfs_free(control);
     const char *key = dfs_rehearsal_wrong_key(&peers, &why);
 
@@ -530,6 +534,21 @@ static enum dfs_status new_real(struct daemon *daemon, struct dfs_real_config co
     return DFS_OK;
 }
 
+/* The running server has its directory locked, so an unlocked one is another, perhaps a stale copy. */
+static int check_beside_parent(const struct daemon *daemon)
+{
+    const struct dfs_daemon_config *config = &daemon->config;
+    struct dfs_addr http = daemon->http_addr;
+
+    if (access(config->data_dir, R_OK) == 0 && !dfs_directory_is_locked(config->data_dir))
+        return refuse(daemon, "data_dir", "is not the directory in use, and may lack recent changes");
+    if (http.port == daemon->parent_ports.http)
+        http.port = 0;
+    const int error = config->http[0] != '\0' ? dfs_try_bind(&http) : 0;
+
+    return error != 0 ? refuse(daemon, "http", strerror(error)) : 0;
+}
+
 static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
 {
     struct dfs_real_config config;
@@ -539,6 +558,8 @@ static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
 
     if (rc == 0 && !daemon->make_store)
         rc = resolve_http(daemon, start);
+    if (rc == 0 && daemon->is_child)
+        rc = check_beside_parent(daemon);
     if (rc != 0)
         return rc;
     dfs_daemon_real_config(&daemon->config, daemon->role->role, &config);
@@ -555,7 +576,7 @@ static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
         return refuse(daemon, "journal",
                       "must be \"etcd\", with \"journal_servers\" set, to move or recover the journal");
     /* The address must still be one of this host's. */
-    if (daemon->is_child ? config.listen.port == daemon->parent_port : daemon->runs)
+    if (daemon->is_child ? config.listen.port == daemon->parent_ports.listen : daemon->runs)
         config.listen.port = 0;
     if (daemon->is_child || daemon->runs)
         config.udp = daemon->runs || config.udp == DFS_REAL_UDP_NONE ? DFS_REAL_UDP_NONE : DFS_REAL_UDP_EPHEMERAL;
@@ -604,12 +625,13 @@ static int open_beside(struct daemon *daemon)
             dfs_renewal_new(daemon->real, daemon->config.certificate, daemon->config_file, on_renewed, daemon);
     if (!daemon->rehearses && daemon->move_journal == NULL) {
         const struct dfs_peer_keys peers = peer_keys(daemon);
+        const struct dfs_held_ports ports = {.listen = dfs_real_port(daemon->real), .http = daemon->http_addr.port};
 
         daemon->sharing = dfs_metrics_sharing_new(daemon->http, &daemon->http_addr, &daemon->listen);
         daemon->rehearsal = dfs_rehearsal_new(&(struct dfs_rehearsal_config){.program = daemon->role->program,
                                                                              .option = "--config",
                                                                              .path = daemon->config_file,
-                                                                             .port = dfs_real_port(daemon->real),
+                                                                             .ports = ports,
                                                                              .peers = &peers,
                                                                              .review = review,
                                                                              .ctx = daemon});
@@ -1115,7 +1137,7 @@ int dfs_daemon_main(const struct dfs_daemon_role *role, int argc, char **argv)
     daemon->log_format = -1;
     rc = take_options(daemon, argc, argv);
     if (rc < 0) {
-        daemon->is_child = daemon->rehearses && dfs_rehearsal_enter_child(&daemon->parent_port);
+        daemon->is_child = daemon->rehearses && dfs_rehearsal_enter_child(&daemon->parent_ports);
         rc = read_config(daemon);
         if (rc == 0)
             rc = serve_as_ordered(daemon, argv);

@@ -3,6 +3,7 @@
 #include "net_real/endpoint.h"
 #include "net_real/log_servers.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,4 +63,20 @@ bool dfs_dial_any(const char *servers)
             return true;
     }
     return false;
+}
+
+int dfs_try_bind(const struct dfs_addr *addr)
+{
+    const int on = 1;
+    struct sockaddr_storage system;
+    const socklen_t bytes = dfs_endpoint_to_system(addr, &system);
+    const int fd = socket(system.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0)
+        return errno;
+    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    const int error = bind(fd, (const struct sockaddr *)&system, bytes) == 0 ? 0 : errno;
+
+    (void)close(fd);
+    return error;
 }

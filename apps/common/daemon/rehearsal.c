@@ -26,7 +26,7 @@
 #define FAILURES_MIN 2
 #define OUTPUT_BYTES 8192
 
-/* "PARENT PORT HASH HASH", with a hash for each peer key. It is not an option, because the installed program may be an
+/* "PARENT LISTEN HTTP HASH HASH": a hash per peer key. It is not an option, because the installed program may be an
  * older release. */
 #define VARIABLE "DFS_REHEARSAL"
 
@@ -94,7 +94,7 @@ void dfs_rehearsal_free(struct dfs_rehearsal *rehearsal)
 
 /* The child -------------------------------------------------------------------------------------------------------- */
 
-bool dfs_rehearsal_enter_child(uint16_t *ret_port)
+bool dfs_rehearsal_enter_child(struct dfs_held_ports *ret_ports)
 {
     const char *value = getenv(VARIABLE);
     char *rest;
@@ -105,8 +105,10 @@ bool dfs_rehearsal_enter_child(uint16_t *ret_port)
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (strtol(value, &rest, 10) != getppid())
         _exit(EXIT_FAILURE);
-    if (ret_port != NULL)
-        *ret_port = (uint16_t)strtoul(rest, NULL, 10);
+    if (ret_ports != NULL) {
+        ret_ports->listen = (uint16_t)strtoul(rest, &rest, 10);
+        ret_ports->http = (uint16_t)strtoul(rest, NULL, 10);
+    }
     return true;
 }
 
@@ -117,7 +119,8 @@ const char *dfs_rehearsal_wrong_key(const struct dfs_peer_keys *peers, struct df
     if (rest == NULL)
         return NULL;
     (void)strtoul(rest, &rest, 10); /* PARENT */
-    (void)strtoul(rest, &rest, 10); /* PORT */
+    (void)strtoul(rest, &rest, 10); /* LISTEN */
+    (void)strtoul(rest, &rest, 10); /* HTTP */
     for (const struct dfs_peer_key *key = peers->at; key < peers->at + DFS_PEER_KEYS && *rest != '\0'; key++) {
         if (strtoull(rest, &rest, 10) == hash_of(key) || key->servers[0] == '\0' || dfs_dial_any(key->servers))
             continue;
@@ -152,8 +155,9 @@ static int spawn(struct dfs_rehearsal *rehearsal, int errors, pid_t *ret_child)
 
     (void)snprintf(option, sizeof option, "%s", rehearsal->config.option);
     (void)snprintf(path, sizeof path, "%s", rehearsal->config.path);
-    (void)snprintf(variable, sizeof variable, VARIABLE "=%d %u %llu %llu", (int)getpid(), rehearsal->config.port,
-                   rehearsal->peer_hashes[0], rehearsal->peer_hashes[1]);
+    (void)snprintf(variable, sizeof variable, VARIABLE "=%d %u %u %llu %llu", (int)getpid(),
+                   rehearsal->config.ports.listen, rehearsal->config.ports.http, rehearsal->peer_hashes[0],
+                   rehearsal->peer_hashes[1]);
     char **environment = environment_with(variable);
 
     (void)posix_spawn_file_actions_init(&actions);

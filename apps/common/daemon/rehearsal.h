@@ -21,11 +21,17 @@ struct dfs_peer_keys {
     } at[DFS_PEER_KEYS];
 };
 
+/* The daemon holds these, so the child cannot. 0: none. */
+struct dfs_held_ports {
+    uint16_t listen;
+    uint16_t http;
+};
+
 struct dfs_rehearsal_config {
-    const char *program;               /* its name, for messages */
-    const char *option;                /* "--config" */
-    const char *path;                  /* the option's value */
-    uint16_t port;                     /* that the daemon holds, so that the child cannot; 0: none */
+    const char *program; /* its name, for messages */
+    const char *option;  /* "--config" */
+    const char *path;    /* the option's value */
+    struct dfs_held_ports ports;
     const struct dfs_peer_keys *peers; /* as the daemon started with them; read only once. May be NULL */
     /* Has the last word after each child, whose error is in `why` unless `found` is NONE. May be NULL. */
     enum dfs_obstacle_kind (*review)(void *ctx, enum dfs_obstacle_kind found, struct dfs_why *why);
@@ -44,8 +50,8 @@ bool dfs_rehearsal_tend(struct dfs_rehearsal *rehearsal);
 void dfs_rehearsal_hurry(struct dfs_rehearsal *rehearsal);
 const struct dfs_obstacle *dfs_rehearsal_result(const struct dfs_rehearsal *rehearsal);
 
-/* For --check-config: whether this process is such a child. It then dies with its parent. ret_port may be NULL. */
-bool dfs_rehearsal_enter_child(uint16_t *ret_port);
+/* For --check-config: whether this process is such a child. It then dies with its parent. ret_ports may be NULL. */
+bool dfs_rehearsal_enter_child(struct dfs_held_ports *ret_ports);
 
 /* For such a child, after it has entered. Returns a key that was edited since the daemon started and none of whose
  * servers accepts a connection, or NULL. Unchanged servers are not tried, because they may only be down. Blocks. */

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 static bool has_same_root(const char *file, const struct dfs_key *in_use, struct dfs_why *ret_why)
 {
@@ -57,6 +58,47 @@ static bool can_issue(const struct dfs_daemon_config *config, struct dfs_why *re
     return is_read;
 }
 
+/* Compares the texts, because a lookup would block the daemon. */
+static bool still_listens(const struct dfs_daemon_config *running, const char *listen)
+{
+    const char *port = strrchr(listen, ':');
+    const char *old_port = strrchr(running->listen, ':');
+    const bool is_wildcard =
+        strstr(listen, "[::]:") == listen || (strstr(listen, "0.0.0.0:") == listen && running->listen[0] != '[');
+
+    return strcmp(listen, running->listen) == 0 || strcmp(listen, running->advertise) == 0 ||
+           (is_wildcard && port != NULL && old_port != NULL && strcmp(port, old_port) == 0);
+}
+
+static const char *advertised(const struct dfs_daemon_config *config)
+{
+    return config->advertise[0] != '\0' ? config->advertise : config->listen;
+}
+
+static bool keeps_address(const struct dfs_daemon_config *running, enum dfs_role role,
+                          const struct dfs_daemon_config *next, struct dfs_why *ret_why)
+{
+    const bool advertises = role == DFS_ROLE_DATA || (role == DFS_ROLE_META && running->journal == DFS_JOURNAL_ETCD);
+    const bool listens = still_listens(running, next->listen);
+
+    dfs_why_set(ret_why,
+                "\"%s\" was changed to %s, where others may not find this server; restart it if the change is "
+                "intended",
+                listens ? "advertise" : "listen", listens ? advertised(next) : next->listen);
+    return listens && (!advertises || strcmp(advertised(running), advertised(next)) == 0);
+}
+
+static bool can_create_socket(const char *path, struct dfs_why *ret_why)
+{
+    char *directory = dfs_path_beside(path, ".");
+    const bool is_writable = access(directory, W_OK | X_OK) == 0;
+
+    if (!is_writable)
+        dfs_why_set(ret_why, "key \"control\": cannot create %s: %s", path, strerror(errno));
+    dfs_free(directory);
+    return is_writable;
+}
+
 static enum dfs_obstacle_kind compare(const struct dfs_daemon_start *running, enum dfs_role role,
                                       struct dfs_daemon_config *next, struct dfs_why *ret_why)
 {
@@ -66,6 +108,9 @@ static enum dfs_obstacle_kind compare(const struct dfs_daemon_start *running, en
         dfs_why_set(ret_why, "%s belongs to another cluster", next->certificate);
         return DFS_OBSTACLE_START;
     }
+    if (!keeps_address(running->config, role, next, ret_why) ||
+        (role == DFS_ROLE_AUTH && !can_create_socket(next->control, ret_why)))
+        return DFS_OBSTACLE_START;
     if (role == DFS_ROLE_META && (!has_same_root(next->root_secret, &running->root, ret_why) ||
                                   !has_data_secrets(next->data_secrets, &running->data_secrets, ret_why)))
         return DFS_OBSTACLE_START;
@@ -78,12 +123,12 @@ static bool is_missed(const char *path, const struct dfs_why *why)
     return strstr(why->text, path) != NULL && !dfs_file_exists(path) && errno == ENOENT;
 }
 
-/* With another identity, the child sees only that the data directory is locked. */
-static bool is_other_server(const struct dfs_daemon_config *running, struct dfs_daemon_config *next)
+static bool is_other_server(const struct dfs_daemon_config *running, enum dfs_role role, struct dfs_daemon_config *next)
 {
     struct dfs_why why;
 
-    return dfs_config_identify(next, DFS_ROLE_DATA, &why) == DFS_OK && !dfs_id_equal(&next->node, &running->node);
+    return dfs_config_identify(next, role, &why) == DFS_OK && dfs_id_equal(&next->cluster, &running->cluster) &&
+           !dfs_id_equal(&next->node, &running->node);
 }
 
 enum dfs_obstacle_kind dfs_review_files(const struct dfs_daemon_start *running, enum dfs_role role,
@@ -98,10 +143,12 @@ enum dfs_obstacle_kind dfs_review_files(const struct dfs_daemon_start *running, 
     /* An upgraded program may accept keys that this one does not know. */
     if (dfs_config_read(running->config_file, role, next, &error) != DFS_OK)
         *next = *running->config;
-    if (found == DFS_OBSTACLE_NONE)
-        found = compare(running, role, next, why);
-    else if (role == DFS_ROLE_DATA && is_other_server(running->config, next))
+    if (is_other_server(running->config, role, next)) { /* the child sees at most that the data directory is locked */
         dfs_why_set(why, "%s belongs to another server; put back this server's certificate and key", next->certificate);
+        found = DFS_OBSTACLE_START;
+    } else if (found == DFS_OBSTACLE_NONE) {
+        found = compare(running, role, next, why);
+    }
     dfs_free(next);
     return found;
 }

@@ -90,8 +90,7 @@
     X(SECOND_AUTH_AWAY, \
       "start dfs-auth there; if it is running, check its log; if that host is permanently lost, remove its " \
       "address from \"auth\" in the metadata server's configuration") \
-    X(CANNOT_RESTART, "keep that server running, and correct the cause; its log has the whole error. For a failed " \
-                      "connection, check the firewalls and the MTU") \
+    X(CANNOT_RESTART, "keep that server running, and correct the cause; its log has the whole error") \
     X(KEY_MISSING, "put the file back; any control host or cluster backup has ca.key. To keep that key elsewhere, " \
                    "remove \"ca_key\" from auth.json") \
     X(CLOCKS_DIFFER, "correct the clock that is wrong, and run NTP on all control hosts; logins depend on them") \
