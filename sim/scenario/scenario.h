@@ -294,6 +294,7 @@ struct sim_cluster_words {
     X(retries) \
     X(resources) \
     X(quotas) \
+    X(trash) \
     X(lifecycle) \
     X(s3_object) \
     X(s3_list) \

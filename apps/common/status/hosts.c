@@ -126,7 +126,7 @@ static json_t *host_problem(json_t *down, json_t *checks)
         "{s:s, s:s+, s:s, s:s, s:O}", "name", "HOST_DOWN", "text", join(down, " and ", text),
         json_array_size(down) == 1 ? " is down or cut off" : " are down or cut off", "remedy",
         "start the host and its servers, or check its network; if it is permanently lost, run dfs node forget "
-        "for its data servers, and dfs control remove if it is a control host",
+        "--revoke for its data servers, and dfs control remove if it is a control host",
         "severity", "warning", "checks", checks);
 }
 

@@ -4,6 +4,7 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/access/hello.h"
+#include "core/meta/failover/rehearsal.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/status.h"
 #include "tests/support/limits_test.h"
@@ -138,6 +139,7 @@ static void a_session_expires_with_its_reservations(void **state)
     const size_t scratch_bytes = r.n.meta->scratch.used;
 
     r.n.meta->hello->keys_due = DFS_NEVER; /* the fixture has too few connections for a day of these */
+    r.n.meta->rehearsal->aim_at = r.n.meta->rehearsal->due = DFS_NEVER;
     fake_pass(&r.n.f, 25 * 3600 * DFS_SECONDS);
     assert_int_equal(r.n.meta->sessions->all.count, 0);
     assert_int_equal(new_versions(), 0);
