@@ -3,7 +3,7 @@
 #include "core/base/mem.h"
 #include "core/meta/access/hello.h"
 #include "core/meta/admin/handover.h"
-#include "core/meta/copies/margin.h"
+#include "core/meta/copies/ack.h"
 #include "core/meta/failover/servers.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/persist/hosts.h"
@@ -249,7 +249,7 @@ void meta_machines_init(struct meta_machines *machines, const struct dfs_meta *m
     *machines = (struct meta_machines){.at = dfs_alloc_zero_array(room, sizeof *machines->at),
                                        .of_node = dfs_alloc_zero_array(room, sizeof *machines->of_node),
                                        .next = dfs_alloc_zero_array(room, sizeof *machines->next)};
-    machines->thin_uploads = meta_margin_thin_uploads(meta->uploads);
+    machines->thin_uploads = meta_ack_thin_uploads(meta);
     add_nodes(machines, meta);
     for (uint32_t i = 0; meta_has_control_hosts(meta) && i < meta->hosts->record.hosts_count; i++) {
         const struct dfs_w_host *host = &meta->hosts->at[i];

@@ -39,7 +39,7 @@ struct meta_machines {
     uint16_t *next;    /* by index: the next data server on the same host, or META_NODE_NONE */
     struct meta_duty duties[META_DUTIES_MAX];
     uint32_t duties_count;
-    uint32_t thin_uploads; /* as meta_margin_thin_uploads, which is too slow to repeat for each host */
+    uint32_t thin_uploads; /* as meta_ack_thin_uploads, which is too slow to repeat for each host */
 };
 
 /* Describes the cluster as the leader sees it now. The caller closes it within the same step. */

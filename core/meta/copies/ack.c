@@ -3,6 +3,7 @@
 #include "core/base/minmax.h"
 #include "core/meta/copies/margin.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/state/uploads.h"
 
 uint8_t meta_ack_setting(const struct dfs_meta *meta)
 {
@@ -70,4 +71,23 @@ uint64_t meta_ack_usable_bytes(const struct dfs_meta *meta)
     const uint32_t needed = meta_ack_needed(meta, meta_ack_full(meta), meta->config.replication, NULL);
 
     return meta_rooms_usable(&meta->nodes->rooms, needed);
+}
+
+static bool is_thin(const struct meta_upload *upload)
+{
+    for (uint32_t i = 0; i < upload->placed_count && !upload->is_spare; i++) {
+        if (upload->placed[i].copies_count > 0 && upload->placed[i].copies_count < dfs_max(upload->copies_wanted, 2))
+            return true;
+    }
+    return false;
+}
+
+uint32_t meta_ack_thin_uploads(const struct dfs_meta *meta)
+{
+    const struct meta_uploads *uploads = meta->uploads;
+    uint32_t count = 0;
+
+    for (const struct dfs_list *at = uploads->all.next; at != &uploads->all; at = at->next)
+        count += is_thin(dfs_container_of_const(at, struct meta_upload, all));
+    return count;
 }

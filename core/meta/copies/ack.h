@@ -40,6 +40,10 @@ bool meta_ack_is_safe(const struct dfs_meta *meta, uint8_t ack, uint32_t wanted,
 /* Whether repair has yet to give a committed file's own blocks what DFS_ACK_AVAILABLE needs. O(blocks). */
 bool meta_ack_awaits_repair(const struct dfs_meta *meta, const struct meta_file *file);
 
+/* The number of open uploads with a block that has fewer replicas than wanted, or only one. Repair cannot help them
+ * before their commit. O(their blocks). */
+uint32_t meta_ack_thin_uploads(const struct dfs_meta *meta);
+
 /* How many bytes of files can still be stored. */
 uint64_t meta_ack_usable_bytes(const struct dfs_meta *meta);
 

@@ -1,7 +1,6 @@
 #include "core/meta/copies/margin.h"
 
 #include "core/base/minmax.h"
-#include "core/meta/state/uploads.h"
 
 struct holders {
     uint16_t nodes[META_COPIES_EXAMINED_MAX];
@@ -100,22 +99,4 @@ struct meta_margin meta_margin_of(const struct meta_repair *repair, meta_block_n
     if (available.count > 0)
         margin.vital = vital_of(repair, &available);
     return margin;
-}
-
-static bool is_thin(const struct meta_upload *upload)
-{
-    for (uint32_t i = 0; i < upload->placed_count && !upload->is_spare; i++) {
-        if (upload->placed[i].copies_count > 0 && upload->placed[i].copies_count < dfs_max(upload->copies_wanted, 2))
-            return true;
-    }
-    return false;
-}
-
-uint32_t meta_margin_thin_uploads(const struct meta_uploads *uploads)
-{
-    uint32_t count = 0;
-
-    for (const struct dfs_list *at = uploads->all.next; at != &uploads->all; at = at->next)
-        count += is_thin(dfs_container_of_const(at, struct meta_upload, all));
-    return count;
 }

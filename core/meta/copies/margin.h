@@ -41,10 +41,4 @@ struct meta_margin {
 /* `stopped` marks the data servers to disregard, by index; it may be NULL. O(replicas). */
 struct meta_margin meta_margin_of(const struct meta_repair *repair, meta_block_no number, const bool *stopped);
 
-struct meta_uploads;
-
-/* The number of open uploads with a block that has fewer replicas than wanted, or only one. Repair cannot help them
- * before their commit. O(their blocks). */
-uint32_t meta_margin_thin_uploads(const struct meta_uploads *uploads);
-
 #endif

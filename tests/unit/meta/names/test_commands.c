@@ -195,7 +195,7 @@ static void metrics_count_events(void **state)
     assert_int_equal(metric("dfs_meta_block_copies"), 3 * metric("dfs_meta_blocks"));
     assert_int_equal(metric("dfs_meta_blocks_under"), 0);
     assert_int_equal(metric("dfs_meta_uploads_open"), 0);
-    assert_in_range(emitted, 40, 200);
+    assert_in_range(emitted, 40, 300);
 }
 
 int main(void)

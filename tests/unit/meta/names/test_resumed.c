@@ -3,6 +3,7 @@
 
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/deletion.h"
+#include "core/meta/failover/rehearsal.h"
 
 #include <string.h>
 
@@ -157,6 +158,7 @@ static void a_client_has_two_leases_to_come_back(void **state)
     struct crig_upload upload = store_some();
 
     (void)state;
+    r.n.meta->rehearsal->aim_at = r.n.meta->rehearsal->due = DFS_NEVER; /* the fixture has too few connections */
     nrig_live(&r.n, 2 * r.n.config.upload_lease_ns + DFS_SECONDS);
     ann = crig_client(&r, 1, "rw:/");
     assert_int_equal(resume(&upload), DFS_UPLOAD_LOST);
