@@ -16,6 +16,8 @@ struct drain {
     uint16_t node;
     struct meta_copy_cursor cursor; /* open during a pass */
     bool is_cancelled;              /* this pass forgets the results, so that a later drain compares again */
+    bool awaits_repair;             /* of a block that this pass has seen */
+    bool compares;                  /* the last pass saw none; otherwise these reads would slow the copies down */
     uint32_t running;
     dfs_time_ns pass_at; /* fair; DFS_NEVER: a pass is in progress */
 };
@@ -112,9 +114,10 @@ static void visit(struct dfs_meta *meta, struct drain *drain, meta_copy_no numbe
 
     if (drain->is_cancelled || !is_repaired(meta_blockmap_block(meta->map, block))) {
         copy->drained = META_DRAINED_UNCOMPARED;
+        drain->awaits_repair = true;
         return;
     }
-    if (meta_drained_state(meta, copy) != META_DRAINED_UNCOMPARED ||
+    if (!drain->compares || meta_drained_state(meta, copy) != META_DRAINED_UNCOMPARED ||
         (meta_room_rights(&meta->nodes->rooms, drain->node) & (META_RIGHT_SOURCE | META_RIGHT_STAYS)) !=
             META_RIGHT_SOURCE)
         return;
@@ -151,6 +154,8 @@ static bool drain_step(struct dfs_meta *meta, struct drain *drain)
     if (drain->running > 0)
         return false;
     meta_copy_cursor_close(&drain->cursor);
+    drain->compares = !drain->awaits_repair;
+    drain->awaits_repair = false;
     drain->pass_at = meta->fair + PAUSE_NS + meta_blockmap_node(meta->map, drain->node).count * PAUSE_PER_REPLICA_NS;
     if (drain->is_cancelled)
         drain_free(drain);

@@ -2,7 +2,7 @@
  * drains.h - compares the replicas of a drained server with those that stay.
  *
  * A drain deletes nothing, but its completion tells the operator that the disk may be discarded. Each replica is
- * therefore compared once repair has replaced it. One that cannot be read does not hold up the drain.
+ * therefore compared once repair has replaced them all. One that cannot be read does not hold up the drain.
  */
 #ifndef DFS_CORE_META_COPIES_DRAINS_H
 #define DFS_CORE_META_COPIES_DRAINS_H
