@@ -117,12 +117,23 @@ def check_status(site: Site, down: str) -> None:
     expect(not any(is_safe(site, name) for name in HOSTS if name != down), "no second host may stop")
 
 
+def check_rehearsal(site: Site) -> None:
+    """The daemons rehearse inside their units' sandboxes, as their own user."""
+    host = site["meta2"]
+    host.run("chown root /etc/dfs/meta.key")
+    expect(host.run("systemctl reload dfs-meta 2>/dev/null; echo $?") != "0\n", "the reload fails")
+    wait_until(lambda: "CANNOT_RESTART" in str(status(site).get("checks")) or time.sleep(1), 60, "the status warns")
+    expect(not is_safe(site, "meta2"), "the host must not be rebooted")
+    host.run("chown dfs /etc/dfs/meta.key && systemctl reload dfs-auth dfs-meta")
+
+
 def test_three_hosts_survive_any_reboot() -> None:
     with Site(PACKAGES, with_etcd=True, with_s3=True) as site:
         set_up(site, HOSTS)
         wait_until(lambda: active(site) == len(HOSTS), 10, "all data servers are active")
         add_control_hosts(site)
         loads = start_loads(site)
+        check_rehearsal(site)
         pauses = []
         for (what, stop), name in itertools.product((("reboot", Host.power_off), ("kill", cut_power)), HOSTS):
             move_leader(site, name)
