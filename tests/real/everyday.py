@@ -45,7 +45,7 @@ def test_each_subcommand_has_its_own_help() -> None:
             count += 1
     expect(count > 50, f"only {count} subcommands")
     backup = options_in(offline("cluster", "--json", "backup", "--help")[1]) - COMMON
-    expect(backup == {"--config-dir", "--passphrase-file", "--recipient", "--keep"}, f"{backup}")
+    expect(backup == {"--config-dir", "--passphrase-file", "--recipient", "--keep", "--every"}, f"{backup}")
 
 
 def test_h_beside_arguments_is_no_success() -> None:

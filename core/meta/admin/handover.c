@@ -184,12 +184,20 @@ static const struct meta_server *best_standby(const struct dfs_meta *meta)
     return best;
 }
 
-static bool lacks_most_heartbeats(const struct meta_nodes *nodes)
+/* It is connected, but its heartbeats or its inventory do not arrive. */
+static bool is_stuck(const struct dfs_meta *meta, const struct meta_node *node)
 {
+    return (node->udp_blocked && !node->forgotten) ||
+           (node->state == DFS_NODE_JOINING && dfs_reach_is_broken(meta_rejoin_reach(meta, node, &meta->config.node)));
+}
+
+static bool are_most_stuck(const struct dfs_meta *meta)
+{
+    const struct meta_nodes *nodes = meta->nodes;
     uint32_t blocked = 0;
 
     for (uint32_t i = 0; i < nodes->count; i++)
-        blocked += nodes->by_index[i]->udp_blocked && !nodes->by_index[i]->forgotten;
+        blocked += is_stuck(meta, nodes->by_index[i]);
     return blocked > nodes->states[DFS_NODE_ACTIVE] + nodes->states[DFS_NODE_DRAINING];
 }
 
@@ -201,13 +209,13 @@ static void check_heartbeats(struct dfs_meta *meta)
     if (meta->fair < handover->count_at || meta->fair < handover->keeps_few_until)
         return;
     handover->count_at = meta->fair + meta->config.heartbeat_interval_ns;
-    handover->deafness = lacks_most_heartbeats(meta->nodes) ? handover->deafness + 1 : 0;
+    handover->deafness = are_most_stuck(meta) ? handover->deafness + 1 : 0;
     const struct meta_server *best = handover->deafness >= DEAF_INTERVALS ? best_standby(meta) : NULL;
 
     if (best == NULL)
         return;
     meta->lead->is_isolated = true;
-    begin(meta, best, "the heartbeats of most data servers do not arrive here");
+    begin(meta, best, "the inventories or the heartbeats of most data servers do not arrive here");
 }
 
 /* Their established connections still work, so these data servers call no standby either. */

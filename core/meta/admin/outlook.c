@@ -173,6 +173,23 @@ static const char *restart_obstacle(const struct dfs_meta *meta, const struct me
     return obstacle;
 }
 
+/* Any running standby may win the election. */
+static bool risks_unfit_leader(const struct dfs_meta *meta, const struct meta_stop *stop)
+{
+    bool stops_leader = false;
+    bool leaves_unfit = false;
+
+    for (uint32_t i = 0; i < stop->machines->duties_count; i++) {
+        const struct meta_duty *duty = &stop->machines->duties[i];
+
+        if (duty->kind == META_DUTY_METADATA && has_host(stop, duty->machine))
+            stops_leader |= dfs_id_equal(&duty->id, &meta->config.node);
+        else if (duty->kind == META_DUTY_METADATA)
+            leaves_unfit |= duty->is_running && !duty->is_able;
+    }
+    return stops_leader && leaves_unfit;
+}
+
 const char *meta_outlook_objection(const struct dfs_meta *meta, const struct meta_stop *stop,
                                    char room[DFS_WORDS_BYTES_MAX])
 {
@@ -183,6 +200,8 @@ const char *meta_outlook_objection(const struct dfs_meta *meta, const struct met
         (void)snprintf(room, DFS_WORDS_BYTES_MAX, "a server there would not start again: %s", obstacle);
         return room;
     }
+    if (risks_unfit_leader(meta, stop))
+        return "a standby with a problem could become the leader; see dfs status, and fix or stop it first";
     if (!meta->nodes->warm || meta_scans_are_running(meta))
         return "the replicas are still being counted; try again shortly";
     if (degraded + stop->machines->thin_uploads == 0 || find_node(meta, stop, is_relied_on) == NULL)
