@@ -106,10 +106,15 @@ bool meta_sessions_need_alias(const struct dfs_meta *meta, const struct meta_ver
 {
     for (const struct meta_session *session = meta_sessions_after(meta->sessions, 0); session != NULL;
          session = meta_sessions_after(meta->sessions, session->id)) {
-        const struct meta_peer *peer = meta_peer_find(meta, session->peer);
+        if (meta_peer_find(meta, session->peer) == NULL && (!session->has_lapsed || session->pins.count > 0))
+            return true;
+    }
+    /* Also clients without a session: after a failover, libdfs opens files before it can get one. */
+    dfs_list_each(at, &meta->conns->all)
+    {
+        const struct meta_peer *peer = dfs_container_of(at, struct meta_peer, all);
 
-        if (peer == NULL ? !session->has_lapsed || session->pins.count > 0
-                         : !covers(meta, peer, "r", version) && covers(meta, peer, "r", alias))
+        if (peer->kind == META_PEER_CLIENT && covers(meta, peer, "r", alias) && !covers(meta, peer, "r", version))
             return true;
     }
     return false;

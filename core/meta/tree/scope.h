@@ -28,7 +28,7 @@ uint32_t meta_claims_clones(const struct dfs_meta *meta, const struct meta_peer 
                             const struct meta_version *version,
                             const struct meta_version *ret_clones[META_CLONES_FOUND_MAX]);
 
-/* Whether a session may read the path of the alias, but not that of the version. A session without a connection counts,
+/* Whether a client may read the path of the alias, but not that of the version. A session without a connection counts,
  * because its scope is unknown. */
 bool meta_sessions_need_alias(const struct dfs_meta *meta, const struct meta_version *version,
                               const struct meta_version *alias);
