@@ -74,9 +74,19 @@ static struct tally tally_of(struct sim_run *run, uint32_t drained)
     return tally;
 }
 
+/* The tally leaves out a server while it repeats its inventory. */
+static bool is_replacing(struct sim_run *run)
+{
+    for (uint32_t data = 0; data < run->cluster->options.data; data++) {
+        if (state_of(run, data) == DFS_NODE_JOINING)
+            return true;
+    }
+    return tally_of(run, UINT32_MAX).rejected > 0;
+}
+
 static void await_replacements(struct sim_console *console)
 {
-    for (unsigned waited = 0; tally_of(console->run, UINT32_MAX).rejected > 0 && waited < PATIENCE_S; waited++)
+    for (unsigned waited = 0; is_replacing(console->run) && waited < PATIENCE_S; waited++)
         sim_console_sleep(console, DFS_SECONDS);
 }
 
@@ -226,6 +236,7 @@ void sim_resolve_check(struct sim_console *console)
     /* A rejected replica may be replaced from a forged one that has not been read yet. */
     for (unsigned round = 0; round < 3 && resolve_all(console) > 0; round++)
         await_replacements(console);
+    await_replacements(console);
     const struct tally left = tally_of(run, UINT32_MAX);
 
     SIM_EQUAL(console, left.differing, 0);

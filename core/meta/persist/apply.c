@@ -424,6 +424,8 @@ static void apply_trashed(struct dfs_meta *meta, const struct meta_r_trashed *re
 {
     struct meta_version *version = meta_namespace_file(meta->ns, &record->file);
 
+    if (record->served_ms > meta->records->trashed_ms)
+        meta->records->trashed_ms = record->served_ms;
     if (meta->phase == META_BOOTING || meta->phase == META_FOLLOWING)
         meta_trash_replay(meta, version, record->served_ms);
     if (version == NULL || version->trash == 0)

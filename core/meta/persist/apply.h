@@ -41,6 +41,7 @@ struct meta_records {
     uint32_t features;           /* DFS_FEATURE_... */
     uint32_t secret_used;        /* the highest number of a data secret that it names */
     uint32_t secret_missing;     /* a data secret that it names and metadata was not given; 0: none */
+    uint64_t trashed_ms;         /* the highest served_ms of TRASHED, to which standbys advance their service time */
 };
 
 /* OK; BAD_REQUEST: the record makes no sense after those before it (at replay the journal is damaged; live it is metadata's own mistake); WRONG_CLUSTER;

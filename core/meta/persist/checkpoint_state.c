@@ -109,6 +109,13 @@ static void piece_put(struct dfs_meta *meta, enum meta_record_number number, con
 
 /* The state: each function writes at least one record, or moves the stage or its cursor on --------------- */
 
+/* All servers of a shared journal must continue from its figure, or a failover would age the trash and snapshots. */
+static uint64_t recorded_served_ms(const struct dfs_meta *meta)
+{
+    return meta_lead_is_alone(meta->lead) ? meta_served_ms(meta)
+                                          : dfs_time_max(meta->served_ms, meta->records->trashed_ms);
+}
+
 static void write_head(struct dfs_meta *meta)
 {
     struct meta_checkpoint *checkpoint = meta->checkpoint;
@@ -121,8 +128,7 @@ static void write_head(struct dfs_meta *meta)
                                            .position = meta_journal_position(meta->journal)};
     struct dfs_w_value values[DFS_META_SETTING_COUNT];
     const struct meta_r_settings settings = meta_settings_record(meta->settings, values);
-    /* The next leader counts on from the journal's figure. A higher one here would age the versions that it removes. */
-    const uint64_t served_ms = meta_lead_is_alone(meta->lead) ? meta_served_ms(meta) : meta->served_ms;
+    const uint64_t served_ms = recorded_served_ms(meta);
 
     piece_put(meta, META_RECORD_CHECKPOINT, &head);
     piece_put(meta, META_RECORD_FORMAT,
@@ -344,7 +350,8 @@ static void put_trashed(struct dfs_meta *meta, const struct meta_version *versio
 
     piece_put(meta, META_RECORD_TRASHED,
               &(struct meta_r_trashed){.file = version->file.id,
-                                       .served_ms = meta_trash_since_ms(meta, version),
+                                       .served_ms =
+                                           dfs_time_min(meta_trash_since_ms(meta, version), recorded_served_ms(meta)),
                                        .is_hidden = meta_version_is_hidden(version),
                                        .parent_modified_ns = trash->parent_modified_ns,
                                        .original = trash->original});
