@@ -42,7 +42,7 @@ USAGE = (
     ("dfs help putt", 'dfs: unknown command "putt"; did you mean "put"?'),
     ("dfs rm a ..", None),
     ("dfs get a/b/ -", 'dfs: get: invalid path "a/b/"; did you mean "a/b"?'),
-    ("dfs put --ack most x y", 'dfs: put: --ack: invalid value "most": expected "all" or "quorum"'),
+    ("dfs put --ack most x y", 'dfs: put: --ack: invalid value "most": expected "all", "quorum" or "available"'),
     ("dfs put --ack", "dfs: put: option --ack needs a value"),
     ("dfs put --if-absent=yes x y", "dfs: put: option --if-absent takes no value"),
     ("dfs put -z x y", "dfs: put: unknown option -z; see --help"),
