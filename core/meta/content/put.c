@@ -154,7 +154,7 @@ static bool waits_for_trash(struct dfs_meta *meta, const struct meta_upload *upl
 
     if (!meta->config.trash_yields || !meta->nodes->warm || meta_shortage_servers(meta) < needed)
         return false;
-    for (uint16_t node = 0; node < meta->nodes->count; node++) {
+    for (uint16_t node = 0; node < (uint16_t)meta->nodes->count; node++) {
         bool has_room = !meta_ack_is_absent(meta, node) && meta_room_fits(&meta->nodes->rooms, node, length);
 
         for (uint32_t i = 0; i < excluded->full; i++)
