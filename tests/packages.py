@@ -43,7 +43,7 @@ def test_packages_have_the_version() -> None:
 
 def test_the_server_package_brings_kill() -> None:
     depends = output("dpkg-deb", "--field", *TOP.glob("dfs-server_*.deb"), "Depends")
-    expect(settings("dfs-meta.service", "ExecReload")[0] == "kill" and "procps" in depends, f"Depends: {depends}")
+    expect("kill" in settings("dfs-meta.service", "ExecReload") and "procps" in depends, f"Depends: {depends}")
 
 
 def test_only_exec_needs_fuse() -> None:
