@@ -28,7 +28,7 @@ static enum dfs_status receipt_take(struct dfs_meta *meta, struct meta_upload *u
         return DFS_RECEIPT_INVALID;
     copy = meta_upload_copy(upload, receipt->block.index, receipt->block.generation, node);
     if (copy == NULL && receipt->block.index < upload->placed_before)
-        return DFS_OK; /* this server has lost the block since, or is away */
+        return DFS_OK; /* this server has since lost the block, or is down */
     if (copy == NULL || receipt->length_bytes > meta_upload_length(upload, receipt->block.index))
         return DFS_RECEIPT_INVALID;
     if (block->length_bytes == 0) {
