@@ -72,8 +72,9 @@ static void commit_send(struct client_request *request)
     const uint32_t patches = (uint32_t)dfs_min(put->patches_count - first_patch, patches_per_page(put));
     const uint32_t first_source = sources_of(put, first_patch);
     const bool is_once = !put->rereadable && put->client->session.version >= DFS_SINCE_RESUMPTION;
-    /* Older servers reject DFS_SETS_NO_SET_ID. */
-    const uint32_t sets = put->client->session.version >= DFS_SINCE_ACLS ? put->sets : put->sets & DFS_SETS_ALL;
+    /* Older servers reject the bits that they do not know. */
+    const uint32_t known = DFS_SETS_ALL | (put->client->session.version >= DFS_SINCE_ACLS ? DFS_SETS_NO_SET_ID : 0) |
+                           (put->client->session.version >= DFS_SINCE_WRITE_TIMES ? DFS_SETS_WRITE_TIME : 0);
     struct dfs_m_put_commit m = {.is_extended = dfs_client_put_is_new(put) || is_once,
                                  .file = put->file,
                                  .epoch = put->epoch,
@@ -83,7 +84,7 @@ static void commit_send(struct client_request *request)
                                  .digest = put->digest,
                                  .receipts = count > 0 ? put->receipts + first : NULL, /* an empty file */
                                  .receipts_count = count,
-                                 .sets = sets,
+                                 .sets = put->sets & known,
                                  .attributes = put->attributes,
                                  .once = is_once,
                                  .edit = put->edit,

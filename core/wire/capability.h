@@ -42,6 +42,7 @@ enum dfs_capability {
     DFS_SINCE_AUTH_ORDERS = DFS_PROTOCOL_7,  /* the leader chooses the primary auth server */
 
     DFS_SINCE_EXACT_COPIES = DFS_PROTOCOL_8,  /* content keys, origins, and attributes that are set with the content */
+    DFS_SINCE_WRITE_TIMES = DFS_PROTOCOL_8,   /* DFS_SETS_WRITE_TIME */
     DFS_SINCE_DIGESTS = DFS_PROTOCOL_8,       /* VERIFY_2, deep checks and disputed blocks */
     DFS_SINCE_REHEARSALS = DFS_PROTOCOL_8,    /* ECHO and REHEARSED */
     DFS_SINCE_FORMAT_7 = DFS_PROTOCOL_8,      /* the feature of that name, with holds and temporary snapshots */

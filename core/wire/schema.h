@@ -380,7 +380,9 @@
     REPLY(260, SERVICE_NOTED, service_noted, V8, "The metadata server has recorded the state of a service.") \
     REQUEST(261, SERVICES, services, V8, "An operator lists the backups, mirrors and gateways.", \
             SERVICES_PAGE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "services") \
-    REPLY(262, SERVICES_PAGE, services_page, V8, "A paginated list of backups, mirrors and gateways.")
+    REPLY(262, SERVICES_PAGE, services_page, V8, "A paginated list of backups, mirrors and gateways.") \
+    REQUEST(265, WRITING, writing, V8, "A mount reports that it writes a file, or has committed it after a RECALL.", \
+            STATUS, INTENT, DFS_QUIET, "announce writer")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

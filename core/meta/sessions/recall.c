@@ -30,7 +30,7 @@
 
 #define ALL_NAMES ((struct dfs_text){.count = 0})
 
-static void lease_drop(struct dfs_meta *meta, struct meta_lease *lease)
+void meta_lease_drop(struct dfs_meta *meta, struct meta_lease *lease)
 {
     struct meta_session *session = meta_sessions_find(meta->sessions, lease->session);
 
@@ -47,7 +47,7 @@ void meta_leases_step(struct dfs_meta *meta)
          i < meta->config.bounds.looks && (lease = meta_leases_oldest(&meta->clients->leases)) != NULL &&
          meta->now - lease->used_at >= REMEMBERED_NS;
          i++)
-        lease_drop(meta, lease);
+        meta_lease_drop(meta, lease);
 }
 
 static bool is_contended(const struct dfs_meta *meta, uint64_t folder, bool is_large)
@@ -140,7 +140,7 @@ void meta_lease_return(struct dfs_meta *meta, const struct dfs_m_lease_return *r
         return;
     }
     mark_contended(meta, returned->entry, lease->is_large);
-    lease_drop(meta, lease);
+    meta_lease_drop(meta, lease);
     meta_lease_note_return(meta, returned->entry);
 }
 
@@ -244,7 +244,7 @@ static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_
         if (holder == changer)
             continue;
         if (meta->now - lease->used_at >= LEASE_NS)
-            lease_drop(meta, lease);
+            meta_lease_drop(meta, lease);
         else
             until = dfs_time_max(until, recall_lease(meta, lease, name));
     }

@@ -115,6 +115,15 @@ void meta_session_recall_name(struct dfs_meta *meta, const struct meta_session *
                                       .name = {exclusion->name, (uint32_t)exclusion->name_bytes}});
 }
 
+void meta_session_recall_writes(struct dfs_meta *meta, const struct meta_session *session,
+                                const struct meta_writer *writer)
+{
+    const struct dfs_m_recall recall = {
+        .session = session->id, .entry = writer->entry, .lease = DFS_WRITER_LEASE_ID, .serial = writer->recalled_at};
+
+    send_recall(meta, session, recall);
+}
+
 /* The end ------------------------------------------------------------------------------------------------ */
 
 void meta_session_end(struct dfs_meta *meta, struct meta_session *session, const char *event)

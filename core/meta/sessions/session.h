@@ -8,6 +8,7 @@
 #include "core/meta/state/leases.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/sessions.h"
+#include "core/meta/state/sights.h"
 
 #define META_SESSIONS_MAX 4096
 #define META_SESSIONS_ACCOUNT_MAX 1024
@@ -27,6 +28,13 @@ struct meta_turn {
     struct dfs_id upload; /* the one that it has begun since */
 };
 #define META_TURNS 256
+
+/* A request that waits for the writers of a file, across its retries (writers.h). */
+struct meta_writer_wait {
+    struct dfs_id operation;
+    dfs_time_ns since; /* mono */
+};
+#define META_WRITER_WAITS 1024
 
 struct meta_old_client {
     char user[DFS_USER_BYTES_MAX + 1];
@@ -65,6 +73,9 @@ struct meta_clients {
     dfs_wall_ns begun_wall;
     struct meta_old_clients without_extents; /* features.h */
     struct meta_old_clients without_acls;
+    struct meta_writer_wait writer_waits[META_WRITER_WAITS];
+    uint64_t writer_waits_count; /* ever; the oldest is overwritten */
+    struct meta_sights sights;
 };
 
 void meta_clients_init(struct dfs_meta *meta);
@@ -103,5 +114,8 @@ void meta_session_recall(struct dfs_meta *meta, const struct meta_session *sessi
 /* The same for one name. */
 void meta_session_recall_name(struct dfs_meta *meta, const struct meta_session *session, const struct meta_lease *lease,
                               const struct meta_exclusion *exclusion);
+/* The same for a writer's pending writes. */
+void meta_session_recall_writes(struct dfs_meta *meta, const struct meta_session *session,
+                                const struct meta_writer *writer);
 
 #endif

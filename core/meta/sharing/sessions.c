@@ -7,6 +7,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/sessions/features.h"
+#include "core/meta/sessions/recall.h"
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/sessions/session_states.h"
@@ -51,10 +52,8 @@ struct meta_result meta_on_session_close(struct dfs_meta *meta, struct meta_requ
 
         if (!is_holder || session->leases == 0)
             break;
-        if (lease->session == session->id) {
-            meta_leases_remove(&meta->clients->leases, lease);
-            session->leases--;
-        }
+        if (lease->session == session->id)
+            meta_lease_drop(meta, lease);
     }
     meta_session_end(meta, session, "session_close");
     return meta_status(DFS_OK, NULL);

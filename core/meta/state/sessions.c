@@ -42,12 +42,21 @@ static int truncation_order(const struct dfs_avl_node *a, const struct dfs_avl_n
     return left->entry != right->entry ? compare(left->entry, right->entry) : compare(left->session, right->session);
 }
 
+static int writer_order(const struct dfs_avl_node *a, const struct dfs_avl_node *b)
+{
+    const struct meta_writer *left = dfs_container_of_const(a, struct meta_writer, by_entry);
+    const struct meta_writer *right = dfs_container_of_const(b, struct meta_writer, by_entry);
+
+    return left->entry != right->entry ? compare(left->entry, right->entry) : compare(left->session, right->session);
+}
+
 void meta_sessions_init(struct meta_sessions *sessions, uint64_t seed)
 {
     dfs_avl_init(&sessions->all, session_order);
     dfs_avl_init(&sessions->holds_by_entry, entry_first);
     dfs_avl_init(&sessions->holds_by_session, session_first);
     dfs_avl_init(&sessions->truncations, truncation_order);
+    dfs_avl_init(&sessions->writers, writer_order);
     dfs_map_init(&sessions->pins, offsetof(struct meta_pin, key), sizeof(struct meta_pin_key), seed);
 }
 
@@ -92,6 +101,7 @@ struct meta_session *meta_sessions_add(struct meta_sessions *sessions, uint64_t 
     session = dfs_alloc_zero(sizeof *session);
     session->id = id;
     dfs_list_init(&session->truncations);
+    dfs_list_init(&session->writers);
     (void)dfs_avl_insert(&sessions->all, &session->by_id);
     return session;
 }
@@ -104,6 +114,7 @@ void meta_sessions_remove(struct meta_sessions *sessions, struct meta_session *s
         meta_holds_assign(sessions, session, hold->entry, false, &(struct dfs_ranges){.count = 0});
     for (const struct dfs_list *at; (at = dfs_list_first(&session->truncations)) != NULL;)
         meta_truncations_remove(sessions, session->id, dfs_container_of_const(at, struct meta_truncation, link)->entry);
+    dfs_list_each(at, &session->writers) meta_writers_remove(sessions, dfs_container_of(at, struct meta_writer, link));
     meta_session_set_lapsed(session, false);
     dfs_free(session->unreported);
     meta_pins_clear(sessions, &session->pins);
@@ -199,6 +210,35 @@ void meta_truncations_remove(struct meta_sessions *sessions, uint64_t session, u
     dfs_avl_remove(&sessions->truncations, &truncation->by_entry);
     dfs_list_remove(&truncation->link);
     dfs_free(truncation);
+}
+
+/* Writers ------------------------------------------------------------------------------------------------ */
+
+struct meta_writer *meta_writers_after(const struct meta_sessions *sessions, uint64_t entry, uint64_t session)
+{
+    const struct meta_writer probe = {.entry = entry, .session = session + 1};
+    struct dfs_avl_node *at = dfs_avl_at_least(&sessions->writers, &probe.by_entry);
+
+    return at == NULL ? NULL : dfs_container_of(at, struct meta_writer, by_entry);
+}
+
+void meta_writers_add(struct meta_sessions *sessions, struct meta_session *session, uint64_t entry)
+{
+    struct meta_writer *writer = dfs_alloc_zero(sizeof *writer);
+
+    writer->entry = entry;
+    writer->session = session->id;
+    (void)dfs_avl_insert(&sessions->writers, &writer->by_entry);
+    dfs_list_push(&session->writers, &writer->link);
+    session->writers_count++;
+}
+
+void meta_writers_remove(struct meta_sessions *sessions, struct meta_writer *writer)
+{
+    meta_sessions_find(sessions, writer->session)->writers_count--;
+    dfs_avl_remove(&sessions->writers, &writer->by_entry);
+    dfs_list_remove(&writer->link);
+    dfs_free(writer);
 }
 
 /* Pins --------------------------------------------------------------------------------------------------- */

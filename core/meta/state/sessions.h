@@ -1,7 +1,7 @@
 /*
  * sessions.h - the sessions of clients with open files, and what each holds: locks, reservations and pins.
  *
- * Sessions and holds are journaled. Pins, truncations and times are not: sessions report them again after a failover.
+ * Sessions and holds are journaled. The rest is not: sessions report it again after a failover.
  */
 #ifndef DFS_CORE_META_STATE_SESSIONS_H
 #define DFS_CORE_META_STATE_SESSIONS_H
@@ -81,6 +81,8 @@ struct meta_session {
     uint32_t leases;
     struct dfs_list truncations;
     uint32_t truncations_count;
+    uint32_t writers_count;
+    struct dfs_list writers;
 };
 
 /* What one session holds on one file. */
@@ -110,12 +112,24 @@ struct meta_truncation {
     bool is_committed; /* by the server; the mount may not know */
 };
 
+/* As WRITING has announced it. The times are mono, and 0 before the first recall. */
+struct meta_writer {
+    struct dfs_avl_node by_entry;
+    struct dfs_list link; /* of its session */
+    uint64_t entry;
+    uint64_t session;
+    dfs_time_ns recalled_at;  /* when the newest recall began; also its serial */
+    dfs_time_ns sent_at;      /* when that was last sent */
+    dfs_time_ns committed_at; /* the `recalled_at` of the last one that the mount has answered */
+};
+
 struct meta_sessions {
     struct dfs_avl all;
     struct dfs_avl holds_by_entry;
     struct dfs_avl holds_by_session;
     struct dfs_map pins;
     struct dfs_avl truncations;
+    struct dfs_avl writers;
 };
 
 /* `seed` is a secret from clients, which choose the pinned IDs. */
@@ -148,6 +162,12 @@ struct meta_truncation *meta_truncations_add(struct meta_sessions *sessions, str
                                              uint64_t entry);
 /* Harmless if there is none. */
 void meta_truncations_remove(struct meta_sessions *sessions, uint64_t session, uint64_t entry);
+
+/* The next writer in the order of entries and then of sessions, so possibly of a higher entry; or NULL. */
+struct meta_writer *meta_writers_after(const struct meta_sessions *sessions, uint64_t entry, uint64_t session);
+/* The session must not be a writer of this entry yet. */
+void meta_writers_add(struct meta_sessions *sessions, struct meta_session *session, uint64_t entry);
+void meta_writers_remove(struct meta_sessions *sessions, struct meta_writer *writer);
 
 void meta_pins_add(struct meta_sessions *sessions, struct meta_pin_list *list, struct meta_pin_key key);
 void meta_pins_share(struct meta_pin_list *list, struct meta_pin *pin); /* which another list holds */

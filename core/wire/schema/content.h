@@ -97,7 +97,7 @@
 #define DFS_FIELDS_M_PUT_COMMIT_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, epoch) DFS_BOOL(NUM, S, last) DFS_U64(NUM, S, size_bytes) DFS_U32(NUM, S, blocks) \
     DFS_U32(NUM, S, digest) LIST(S, receipts, receipt, DFS_RECEIPT_PAGE_MAX) \
-    NUM(S, sets, uint32_t, 4, 0, DFS_SETS_ALL | DFS_SETS_NO_SET_ID) PART(S, attributes, attributes) \
+    NUM(S, sets, uint32_t, 4, 0, DFS_SETS_OF_COMMIT) PART(S, attributes, attributes) \
     TEXT(S, from, DFS_PATH_BYTES_MAX) LIST(S, runs, run, DFS_RUNS_PAGE_MAX) \
     LIST(S, properties, property, DFS_PROPERTIES_MAX) DFS_BOOL(NUM, S, once) PART(S, edit, edit) \
     DFS_U32(NUM, S, first_patch) LIST(S, patches, patch, DFS_PATCHES_PAGE_MAX) \

@@ -110,6 +110,9 @@ enum dfs_kind {
 #define DFS_SETS_ALL 15u
 /* Only in a commit, since version 7: the file keeps its present mode, but for the bits that a write clears. */
 #define DFS_SETS_NO_SET_ID 16u
+/* Only in a commit, since version 8: no program has chosen the modification time, so the server may advance it. */
+#define DFS_SETS_WRITE_TIME 32u
+#define DFS_SETS_OF_COMMIT (DFS_SETS_ALL | DFS_SETS_NO_SET_ID | DFS_SETS_WRITE_TIME)
 
 /* No program has set the user or the group. A mount shows those of its options instead. */
 #define DFS_NOBODY UINT32_MAX

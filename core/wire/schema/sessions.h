@@ -66,6 +66,13 @@
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, entry) DFS_U32(NUM, S, generation) DFS_BOOL(NUM, S, was_empty) \
     DFS_BOOL(NUM, S, withdraws)
 
+/* The mount has the file open for writing, until it `withdraws` that. Before another client renames, links or removes
+ * the file, the mount gets a RECALL with this lease ID. It then commits what its timer would commit, and repeats this
+ * request with the serial of the RECALL. Nothing is journaled. */
+#define DFS_WRITER_LEASE_ID (UINT64_MAX - 1)
+#define DFS_FIELDS_M_WRITING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, entry) DFS_U64(NUM, S, serial) DFS_BOOL(NUM, S, withdraws)
+
 /* The file is removed when no session holds its reservation any more. sequence: as in LOCK. */
 #define DFS_FIELDS_M_ABANDON(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, sequence) DFS_U64(NUM, S, entry)
