@@ -8,7 +8,9 @@
 
 import argparse
 import fnmatch
+import glob
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -24,6 +26,7 @@ META = ("journal", "state", "server", "nodes", "persist", "failover", "copies", 
         "sessions", "snapshots", "admit", "content", "reclaim", "names", "sharing",
         "admin")  # folders of core/meta: each uses those before it
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
+DIRTY_FLAGS_MAX = 15
 FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls")  # of core/files: each uses those before it
 S3 = ("format", "server", "operations")  # of core/s3: each uses those before it
 SIM = ("posix", "scenario", "model", "world", "history", "replicas", "nemesis", "workload", "s3", "sync", "operator",
@@ -222,9 +225,25 @@ def check_include(path, header, quoted, root, complain):
         complain(f'"{header}": no arrow leads from {layer} to {target}')
 
 
+def check_dirty_flags(root):
+    """Each flag doubles the states of a dirty file. One in a struct that it embeds twice counts twice."""
+    paths = glob.glob(os.path.join(root, "core/files/dirty/*.h"))
+    text = re.sub(r"/\*.*?\*/", "", "".join(pathlib.Path(path).read_text("utf-8") for path in paths), flags=re.S)
+    structs = dict(re.findall(r"^struct (\w+) \{(.*?)^\};", text, re.S | re.M))
+
+    def flags(name):
+        body = structs.get(name, "")
+        own = sum(1 + names.count(",") for names in re.findall(r"^ +bool ([\w, ]+);", body, re.M))
+        return own + len(re.findall(r": 1;", body)) + sum(map(flags, re.findall(r"struct (\w+) \w+;", body)))
+
+    count = flags("files_dirty")
+    complaint = f"core/files/dirty/dirty.h:1: a dirty file has {count} booleans, more than {DIRTY_FLAGS_MAX}"
+    return [complaint] if count > DIRTY_FLAGS_MAX else []
+
+
 def check(root):
     """List of complaints, one a line: FILE:LINE: WHAT."""
-    complaints = []
+    complaints = check_dirty_flags(root)
     for path in sources(root):
         layer = layer_of(path)
         if layer is None:
@@ -355,6 +374,7 @@ PLANTED = {  # file, text, and the words that have to be in the complaint (None:
     "include in a comment": ("core/base/a.c", '/*\n#include "apps/app.h"\n*/\n// #include <jwt.h>\n', None),
     "comment in a string": ("core/base/a.c", 'const char *a = "/*";\n#include <jwt.h>\nconst char *b = "*/";\n', "only"),
     "protocol number": ("core/meta/a.c", "int x = DFS_PROTOCOL_7;\n", "name a capability"),
+    "many flags": ("core/files/dirty/a.h", "struct files_dirty {\n" + "    bool a;\n" * 16 + "};\n", "16 booleans"),
     "no layer": ("tools/a.c", "int x;\n", "in no layer"),
 }
 

@@ -73,7 +73,7 @@ static void note_unreported_losses(struct dfs_files *files)
 
 void dfs_files_on_drain(struct dfs_files *files, uint64_t id)
 {
-    if (!files->config.has_kernel) {
+    if (!dfs_files_has_kernel(files)) {
         dfs_files_answer_status(files, id, DFS_BAD_USAGE, "only a mount has pages in the kernel");
         return;
     }

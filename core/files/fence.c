@@ -119,7 +119,7 @@ void dfs_files_fence_advance(struct dfs_files *files)
     /* It may still exist, if this machine has decided to end it. */
     dfs_files_tell(&files->adapter, DFS_CLIENT_SESSION_CLOSE,
                    &(struct dfs_m_session_close){.session = dfs_files_session_leave(files, "discarded")});
-    if (files->config.runs_always) {
+    if (dfs_files_holds_leases(files)) {
         mark_handles(files);
         dfs_trace_note(
             &files->env, DFS_SESSION_ENDED,

@@ -48,7 +48,7 @@ static void on_recall(struct files_adapter *adapter, const struct dfs_m_recall *
 {
     struct dfs_files *files = dfs_container_of(adapter, struct dfs_files, adapter);
 
-    if (recall->session != files->session.id || !files->config.runs_always)
+    if (recall->session != files->session.id || !dfs_files_holds_leases(files))
         return;
     if (recall->lease == DFS_WRITE_LEASE_ID)
         dfs_files_write_lease_recall(files, recall->entry);
@@ -65,7 +65,6 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     struct dfs_files *files = dfs_alloc_zero(sizeof *files);
     struct dfs_client_config client = config->client;
 
-    DFS_ASSERT(config->runs_always || !config->has_kernel);
     files->env = *env;
     files->config = *config;
     files->root = dfs_client_copy_text(config->root != NULL ? config->root : "");
@@ -73,9 +72,9 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
         files->config.bounds = DFS_FILES_BOUNDS;
     env->rng->random(env->ctx, DFS_RNG_ID, &files->seed, sizeof files->seed);
     client.kept_bytes = config->memory_bytes + KEPT_SLACK_BYTES;
-    client.least_version = config->runs_always ? DFS_SINCE_SESSIONS : 0;
+    client.least_version = dfs_files_names_entries(files) ? DFS_SINCE_SESSIONS : 0;
     client.plan_blocks = files->config.bounds.plans;
-    client.is_long_lived = config->runs_always;
+    client.is_long_lived = dfs_files_runs_always(files);
     dfs_client_clock_init(&files->clock);
     dfs_client_timer_init(&files->closing_timer, &files->clock, on_closing_timer);
     dfs_files_adapter_init(&files->adapter, &client, env);
@@ -101,7 +100,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     dfs_files_queue_init(files);
     dfs_files_write_leases_init(files);
     dfs_list_init(&files->prefetch.waiting);
-    if (config->has_kernel)
+    if (dfs_files_has_kernel(files))
         files->nodes.wanted = (uint32_t)dfs_min(
             config->cached_names != 0 ? config->cached_names : DFS_FILES_CACHED_NAMES, files->nodes.most / 2);
     return files;

@@ -29,7 +29,7 @@
 
 #define DFS_NODE_ROOT 1
 
-/* The id of answers that no command asked for; only with `has_kernel`. */
+/* The id of answers that no command asked for; only with `is_mount`. */
 #define DFS_FILES_INVALIDATE (UINT64_C(0xF11E) << 48)
 
 /* The same for a hint: the caller should drop the name `text` in the directory `attributes.node`, and FORGET its node. */
@@ -58,13 +58,11 @@ struct dfs_files_config {
     uint32_t uid;          /* shown as the owner of files and folders that have none */
     uint32_t gid;
     dfs_duration_ns keep_ns; /* how long attributes are cached without a lease */
-    /* The process stays responsive, so its session can hold leases, locks, reservations and spills. Nodes follow other
-     * hosts' edits, appends are committed by a timer, and all requests name entries, which needs protocol version 6.
-     * Otherwise (libdfs) a node is one version, and only LOOKUP, attributes and open files are supported. */
-    bool runs_always;
-    bool has_kernel; /* the caller caches pages and inodes, and its names are arbitrary bytes; needs `runs_always` */
+    /* The caller is a kernel, and the process stays responsive (state/front_end.h). Otherwise (libdfs) a node is one
+     * version, and only LOOKUP, attributes and open files are supported. */
+    bool is_mount;
     bool has_writeback_cache; /* the kernel ignores remote changes of size, so each foreign version gets a new node */
-    bool is_posix;            /* one inode has one content on all hosts (state/mode.h); needs `runs_always` */
+    bool is_posix;            /* one inode has one content on all hosts (state/mode.h); needs `is_mount` */
     bool adopts_mode;         /* ADOPT_DEFAULTS sets `is_posix` from the cluster's mount_mode */
     bool has_acls;            /* the caller enforces ACLs; ADOPT_DEFAULTS sets it if the cluster has the feature */
     bool commits_all_by_time; /* not only appends are committed within seconds, but all writes */
@@ -170,7 +168,7 @@ struct dfs_files_make {
     uint32_t gid;
     const char *target; /* of a link */
     enum dfs_kind kind; /* MAKE_SPECIAL: FIFO or SOCKET */
-    /* CREATE fails with EXISTS if the name is taken. Without runs_always, so does the first commit. */
+    /* CREATE fails with EXISTS if the name is taken. In libdfs, so does the first commit. */
     bool exclusive;
     struct dfs_files_access access; /* CREATE */
     uint32_t umask;                 /* applies unless the directory has a default ACL */

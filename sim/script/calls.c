@@ -164,7 +164,7 @@ void script_client_add(struct sim_script *script, const struct script_words *wor
     node->is_mount = strcmp(words->at[0], "client") != 0;
     if (node->is_mount) {
         node->config.files = sim_cluster_mount_config(cluster, config);
-        node->config.files.runs_always = node->config.files.has_kernel = strcmp(words->at[0], "mount") == 0;
+        node->config.files.is_mount = strcmp(words->at[0], "mount") == 0;
         (void)snprintf(node->config.files.host, sizeof node->config.files.host, "%s", words->at[1]);
         options.disk = node->disk = sim_disk_new(cluster->world, words->at[1], &disk);
     }

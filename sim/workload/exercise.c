@@ -151,7 +151,7 @@ static void run_other_mode(struct exercise_mount *mount)
     check_leaks(mount);
     if (mount->exercise->is_over)
         return;
-    config->runs_always = config->has_kernel = mode != LIBRARY;
+    config->is_mount = mode != LIBRARY;
     config->is_posix &= mode != LIBRARY;
     config->keep_ns = mode == LIBRARY ? 0 : config->keep_ns;
     config->stage_bytes += mode == LIBRARY ? 16 * EXERCISE_FILE_BYTES : 0; /* it cannot spill */

@@ -211,7 +211,7 @@ static void change_link(struct file *file)
 {
     struct exercise_mount *mount = file->mount;
 
-    if (!config_of(file)->runs_always)
+    if (!config_of(file)->is_mount)
         return;
     if (file->is_linked) {
         exercise_lookup(mount, mount->top, LINK_NAME);
@@ -226,7 +226,7 @@ static void change_xattr(struct file *file)
 {
     const uint8_t value = (uint8_t)exercise_draw(file->mount, 4);
 
-    if (!config_of(file)->runs_always)
+    if (!config_of(file)->is_mount)
         return;
     EXPECT(file->mount, value == 0 && file->xattr == 0 ? DFS_NO_XATTR : DFS_OK, SET_XATTR, xattr, .node = file->node,
            .action = value == 0 ? DFS_XATTR_REMOVE : DFS_XATTR_SET, .name = "user.a", .value = &value,
@@ -246,7 +246,7 @@ static void check_xattr(const struct file *file, struct exercise_mount *mount, u
 
 static void change_attributes(struct file *file)
 {
-    if (!config_of(file)->runs_always) /* libdfs sets them by path, without this machine */
+    if (!config_of(file)->is_mount) /* libdfs sets them by path, without this machine */
         return;
     const struct dfs_files_set set = exercise_draw_attributes(file->mount, &file->attributes);
 
@@ -261,12 +261,12 @@ static void read_back(struct file *file)
 
     read.bytes = 1 + exercise_draw(file->mount, 4 * WRITE_BYTES_MAX);
     if (file->appends)
-        exercise_check_file(file->mount, config_of(file)->runs_always ? NAME : file->name, file->bytes, file->size);
+        exercise_check_file(file->mount, config_of(file)->is_mount ? NAME : file->name, file->bytes, file->size);
     else
         exercise_check_read(file->mount, read, file->bytes, file->size);
     EXPECT(file->mount, DFS_OK, GET_ATTRIBUTES, node, file->node);
     check_attributes(file, file->mount);
-    if (config_of(file)->runs_always)
+    if (config_of(file)->is_mount)
         check_xattr(file, file->mount, file->node);
 }
 
@@ -283,7 +283,7 @@ static void check_committed(const struct file *file)
 static void commit(struct file *file)
 {
     const struct dfs_files_config *config = config_of(file);
-    const bool is_timed = config->runs_always && file->has_written &&
+    const bool is_timed = config->is_mount && file->has_written &&
                           (file->has_only_appended || config->commits_all_by_time || config->is_posix);
 
     file->has_written = false;

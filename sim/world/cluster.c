@@ -396,8 +396,7 @@ struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *clust
                                      .cached_names = cluster->options.mount.cached_names,
                                      .writes_behind = cluster->options.mount.writes_behind,
                                      .commits_all_by_time = cluster->options.mount.commits_all_by_time,
-                                     .runs_always = true,
-                                     .has_kernel = true};
+                                     .is_mount = true};
 }
 
 struct dfs_files_config sim_cluster_library_config(const struct sim_cluster *cluster,

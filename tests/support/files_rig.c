@@ -171,8 +171,7 @@ void files_rig_init(struct files_rig *r, uint64_t seed)
         .uid = 1000,
         .gid = 1000,
         .keep_ns = DFS_SECONDS,
-        .runs_always = true,
-        .has_kernel = true,
+        .is_mount = true,
         .bounds = DFS_FILES_BOUNDS,
     };
     r->config.bounds.memory_file = 100000;
@@ -214,7 +213,7 @@ static void log_in(struct rig_host *host)
     static const struct dfs_files_node root = {.node = DFS_NODE_ROOT};
 
     assert_int_equal(host_end(host_begin(host, DFS_CLIENT_LOGIN, &login, sizeof login)), DFS_OK);
-    if (host->config.runs_always) /* as a kernel does before its first lookup */
+    if (host->config.is_mount) /* as a kernel does before its first lookup */
         assert_int_equal(host_end(host_begin(host, DFS_FILES_GET_ATTRIBUTES, &root, sizeof root)), DFS_OK);
 }
 

@@ -105,7 +105,7 @@ static inline void seeds_read(uint64_t count, uint64_t *ret_first, uint64_t *ret
 static inline int set_up(void **state)
 {
     files_rig_init(&r, 1);
-    r.config.runs_always = r.config.has_kernel = *state == NULL;
+    r.config.is_mount = *state == NULL;
     return 0;
 }
 

@@ -23,7 +23,7 @@
 
 static bool is_enabled(const struct dfs_files *files)
 {
-    return files->config.writes_behind && files->config.runs_always && !files->is_stopping &&
+    return files->config.writes_behind && dfs_files_holds_leases(files) && !files->is_stopping &&
            files->clock.now >= files->queue.paused_until && dfs_files_session_is_usable(files);
 }
 

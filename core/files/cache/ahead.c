@@ -318,7 +318,7 @@ static struct files_ahead *ahead_new(struct dfs_files *files, const struct files
 void dfs_files_ahead_on_read(struct dfs_files *files, struct files_node *node, bool was_fetched,
                              const struct files_ahead_ops *ops)
 {
-    if (!files->config.runs_always || files->config.bounds.ahead_files == 0 || files->is_stopping || !node->is_named)
+    if (!dfs_files_runs_always(files) || files->config.bounds.ahead_files == 0 || files->is_stopping || !node->is_named)
         return;
     if (files->scans == NULL)
         files->scans = ahead_new(files, ops);

@@ -142,7 +142,7 @@ static void fetch_page(struct dfs_files *files, struct files_node *folder, const
     struct files_lease *lease = &folder->lease;
     struct files_address address;
 
-    if (!files->config.runs_always || files->session.id == 0 || files->prefetch.running == FETCHES_MAX ||
+    if (!dfs_files_holds_leases(files) || files->session.id == 0 || files->prefetch.running == FETCHES_MAX ||
         lease->is_fetching || lease->changing > 0 || folder->queued > 0 ||
         dfs_files_dircache_is_complete(files, folder) || dfs_files_address(files, folder, "", &address) != DFS_OK)
         return;

@@ -4,6 +4,7 @@
 #include "core/files/cache/dircache.h"
 #include "core/files/dirty/by_path.h"
 #include "core/files/dirty/fill.h"
+#include "core/files/dirty/origin.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/state/barrier.h"
 #include "core/files/state/mode.h"
@@ -26,7 +27,8 @@ static void take(struct files_node *node, const struct files_sighting *seen)
     if (!dfs_files_has_changes(node))
         return;
     /* A commit in flight has taken its attributes along. */
-    dfs_files_attributes_take(&node->attributes, node->dirty->upload != NULL ? DFS_SETS_ALL : node->dirty->sets, &own);
+    dfs_files_attributes_take(&node->attributes, node->dirty->upload != NULL ? DFS_SETS_ALL : node->dirty->edits.sets,
+                              &own);
     node->changed_ns = changed_ns > node->changed_ns ? changed_ns : node->changed_ns;
 }
 
@@ -53,10 +55,10 @@ static void rebase(struct files_dirty *dirty)
     dfs_files_fills_drop(dirty);
     dfs_files_dirty_rebase(dirty, &node->file, node->size_bytes, true);
     /* It was only created, and another host has committed it first. */
-    if (!dirty->edits.has_offsets && dirty->edits.append_from == dirty->size_bytes &&
-        (dirty->sets & ~DFS_SETS_MODIFIED) == 0) {
+    if (!dfs_files_edits_have_offsets(&dirty->edits) && dirty->edits.append_from == dirty->size_bytes &&
+        (dirty->edits.sets & ~DFS_SETS_MODIFIED) == 0) {
         dirty->committed = dirty->change;
-        dirty->sets = 0;
+        dirty->edits.sets = 0;
     }
 }
 
@@ -87,7 +89,7 @@ static bool must_freeze(const struct dfs_files *files, const struct files_node *
     const bool is_restored = seen->item->version < node->version; /* from an older backup */
     const bool has_old_bytes = (node->dirty != NULL ? node->dirty->base_bytes : node->size_bytes) > 0;
 
-    if (!files->config.runs_always || is_restored)
+    if (!dfs_files_merges_edits(files) || is_restored)
         return true;
     if (node->is_unnamed) /* the version that LINK has published has the same content */
         return false;
@@ -96,7 +98,7 @@ static bool must_freeze(const struct dfs_files *files, const struct files_node *
     if (!dfs_files_mode_freezes(files) || seen->state->generation == node->state.generation || !has_old_bytes ||
         node->lockers > 0 || node->followers > 0 || node->must_follow)
         return false;
-    if (node->dirty == NULL || !node->dirty->edits.has_offsets)
+    if (node->dirty == NULL || !dfs_files_edits_have_offsets(&node->dirty->edits))
         return node->readers > 0;
     /* A writer should see its changes, so only viewers count. The changes then need a node without any. */
     const struct files_node *primary = dfs_files_node_primary(&files->nodes, node->entry);
@@ -116,7 +118,7 @@ static void move_changes(struct dfs_files *files, struct files_node *from, struc
         if (handle->target == from && (handle->access.appends || handle->change > dirty->committed))
             dfs_files_handle_target(files, handle, to);
     }
-    dfs_files_attributes_take(&to->attributes, dirty->sets | DFS_SETS_MODIFIED, &from->attributes);
+    dfs_files_attributes_take(&to->attributes, dirty->edits.sets | DFS_SETS_MODIFIED, &from->attributes);
     to->dirty = dirty;
     from->dirty = NULL;
     dirty->node = dfs_files_node_use(to);
@@ -141,12 +143,13 @@ static struct files_node *freeze(struct dfs_files *files, struct files_node *nod
     }
     dfs_files_node_unname(&files->nodes, node);
     node->newest_seen = 0;
-    node->is_frozen = files->config.has_kernel;
+    node->is_frozen = dfs_files_has_kernel(files);
     if (!node->is_frozen || !dfs_files_has_changes(node))
         return next;
     /* These changes cannot be applied to the other version: it is older, or the kernel has merged them into pages. */
-    if (node->dirty->edits.has_offsets && (files->config.has_writeback_cache || seen->item->version < node->version))
-        node->dirty->edits.replaces = true;
+    if (dfs_files_edits_have_offsets(&node->dirty->edits) &&
+        (files->config.has_writeback_cache || seen->item->version < node->version))
+        dfs_files_origin_replace(node->dirty);
     else if (next->dirty == NULL)
         move_changes(files, node, next);
     return next;
@@ -161,7 +164,8 @@ static void take_entry_state(struct files_node *node, const struct dfs_w_state *
 
 static bool may_forget_truncation(const struct files_dirty *dirty)
 {
-    return dirty != NULL && dirty->truncation.is_announced && dirty->upload == NULL && !dirty->is_spilled;
+    return dirty != NULL && dfs_files_dirty_is_announced(dirty) && dirty->upload == NULL &&
+           !dfs_files_dirty_is_spilled(dirty);
 }
 
 /* Returns the node that shows the file from now on, with a use; NULL: there are too many. */
@@ -177,7 +181,7 @@ static struct files_node *update(struct dfs_files *files, struct files_node *nod
         return node; /* the server is behind */
     if (may_forget_truncation(dirty) &&
         seen->state->generation == dfs_generation_truncated(dirty->truncation.generation))
-        dfs_files_dirty_forget_truncation(dirty);
+        dfs_files_origin_forget_truncation(dirty);
     if (node->kind == DFS_KIND_FOLDER) {
         take(node, seen);
     } else if (dfs_id_equal(&item->file, &node->file)) {
@@ -186,7 +190,7 @@ static struct files_node *update(struct dfs_files *files, struct files_node *nod
         node->newest_seen = item->version; /* it may be this very commit */
         take_entry_state(node, seen->state);
     } else if (dirty != NULL &&
-               (dfs_files_dirty_stays_whole(dirty, seen->state->generation) || dfs_files_dirty_overrides(dirty))) {
+               (dfs_files_origin_stays_whole(dirty, seen->state->generation) || dfs_files_dirty_overrides(dirty))) {
         node->overridden = item->version;
         node->state.is_removed = seen->state->is_removed;
         take_entry_state(node, seen->state);
@@ -241,7 +245,7 @@ static void tag_if_current(struct dfs_files *files, struct files_node *node, con
 struct files_node *dfs_files_observe_at(struct dfs_files *files, const struct files_name *name,
                                         const struct files_sighting *seen, uint64_t tag)
 {
-    struct files_node *node = !files->config.runs_always && seen->state->other_names > 0
+    struct files_node *node = !dfs_files_names_entries(files) && seen->state->other_names > 0
                                   ? observe_link(files, name, seen)
                                   : dfs_files_observe(files, seen);
 
@@ -281,7 +285,7 @@ static void siblings_follow(struct dfs_files *files, const struct files_node *no
     for (struct files_node *other = dfs_files_node_sibling(node); other != node;
          other = dfs_files_node_sibling(other)) {
         other->newest_seen = other->is_frozen ? 0 : seen->item->version;
-        if (!files->config.has_kernel || files->config.has_writeback_cache || !dfs_files_node_is_behind(other) ||
+        if (!dfs_files_has_kernel(files) || files->config.has_writeback_cache || !dfs_files_node_is_behind(other) ||
             (other->dirty != NULL && (other->dirty->upload != NULL || dfs_files_dirty_overrides(other->dirty))))
             continue;
         /* A replacement freezes a node only if another host has made it. */
@@ -296,10 +300,10 @@ void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, 
 {
     struct files_dirty *dirty = node->dirty;
 
-    if (!files->config.runs_always)
+    if (!dfs_files_names_entries(files))
         dfs_files_node_promote(&files->nodes, node, seen->item->entry);
     siblings_follow(files, node, seen, has_foreign_part);
-    if (has_foreign_part && !files->config.runs_always) { /* a writer must see what it has appended to */
+    if (has_foreign_part && !dfs_files_merges_edits(files)) { /* a writer must see what it has appended to */
         follow(files, node, seen);
         return;
     }
@@ -344,7 +348,7 @@ void dfs_files_observe_discard(struct dfs_files *files, struct files_node *node)
 {
     node->cache = 0;
     node->seen_at = 0;
-    if (!files->config.runs_always || node->overridden <= node->version || node->is_frozen)
+    if (!dfs_files_merges_edits(files) || node->overridden <= node->version || node->is_frozen)
         return;
     node->newest_seen = node->overridden;
     node->must_follow = true;
@@ -363,7 +367,7 @@ static void catch_up(struct files_request *request, const struct files_sighting 
     const bool differs = !dfs_id_equal(&seen->item->file, &node->file) || seen->item->version != node->version;
 
     DFS_ASSERT(dirty != NULL);
-    if (!dirty->edits.has_offsets && differs) {
+    if (!dfs_files_edits_have_offsets(&dirty->edits) && differs) {
         dfs_files_node_promote(&files->nodes, node, seen->item->entry);
         follow(files, node, seen);
     }
@@ -434,7 +438,7 @@ static void entry_seen(struct files_request *request, const struct dfs_m_looked 
 
     /* After further changes, the generation no longer shows it. */
     if (looked->was_truncated != 0 && may_forget_truncation(node->dirty) && seen->turn > node->dirty->truncation.turn)
-        dfs_files_dirty_forget_truncation(node->dirty);
+        dfs_files_origin_forget_truncation(node->dirty);
     struct files_node *primary = dfs_files_observe(files, seen);
 
     if (node->is_frozen && primary != NULL)
@@ -469,14 +473,14 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
         (result->status == DFS_OK ? looked->state.is_removed != 0 : result->status == DFS_NOT_FOUND))
         node->dirty->unreserved_at = request->asked_at;
     if (result->status == DFS_NOT_FOUND && request->refresh == FILES_REFRESH_CONFLICT && request->session == 0 &&
-        !files->config.runs_always) {
+        !dfs_files_names_entries(files)) {
         dfs_files_by_path_found(node->dirty, 0);
         request->go(request, DFS_OK, NULL);
         return;
     }
     if (result->status != DFS_OK) {
         node->state.is_removed =
-            node->state.is_removed || (result->status == DFS_NOT_FOUND && files->config.runs_always);
+            node->state.is_removed || (result->status == DFS_NOT_FOUND && dfs_files_names_entries(files));
         request->go(request, result->status, result->words);
         return;
     }
@@ -490,7 +494,7 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
     }
     if (node == files->nodes.root)
         root_seen(files, &seen);
-    else if (files->config.runs_always)
+    else if (dfs_files_names_entries(files))
         entry_seen(request, looked, &seen);
     else if (request->refresh == FILES_REFRESH_CONFLICT)
         catch_up(request, &seen);

@@ -82,7 +82,7 @@ static void schedule(struct dfs_files *files)
 {
     struct files_session *session = &files->session;
     const dfs_duration_ns interval =
-        has_open_files(files) || !files->config.runs_always ? RENEW_OPEN_NS : RENEW_IDLE_NS;
+        has_open_files(files) || !dfs_files_holds_leases(files) ? RENEW_OPEN_NS : RENEW_IDLE_NS;
 
     if (session->id != 0 && !dfs_files_call_runs(&session->call))
         dfs_client_timer_set(&session->timer, dfs_time_max(session->newest.at + interval, session->retry_at));
@@ -142,8 +142,8 @@ static void pin_node(struct dfs_files *files, struct files_node *node)
     if (node->pin_round == session->round || dfs_files_node_is_past(node))
         return;
     node->pin_round = session->round;
-    pin(session, &node->file, node->entry, files->config.runs_always && !node->is_frozen ? node->number : 0);
-    if (dirty != NULL && dirty->is_spilled)
+    pin(session, &node->file, node->entry, dfs_files_merges_edits(files) && !node->is_frozen ? node->number : 0);
+    if (dirty != NULL && dfs_files_dirty_is_spilled(dirty))
         pin(session, &dirty->base, 0, 0);
     if (dirty != NULL)
         pin(session, &dirty->rebased, 0, 0);
@@ -314,7 +314,7 @@ static void on_opened(struct files_call *call, const struct dfs_client_result *r
 static void open_session(struct dfs_files *files, const char *event)
 {
     const struct dfs_m_session_open wanted = {.host = dfs_text_of(files->config.host),
-                                              .is_mount = files->config.runs_always};
+                                              .is_mount = dfs_files_holds_leases(files)};
 
     dfs_client_timer_stop(&files->session.timer);
     files->session.sent_at = files->clock.now;
@@ -367,7 +367,8 @@ void dfs_files_on_leave(struct dfs_files *files, uint64_t id)
 static bool is_idle(const struct dfs_files *files)
 {
     return !has_open_files(files) && dfs_list_empty(&files->requests) && dfs_list_empty(&files->locks_all) &&
-           files->clock.now - files->session.used_at >= (files->config.runs_always ? IDLE_MOUNT_NS : IDLE_LIBRARY_NS);
+           files->clock.now - files->session.used_at >=
+               (dfs_files_holds_leases(files) ? IDLE_MOUNT_NS : IDLE_LIBRARY_NS);
 }
 
 static void on_timer(struct client_timer *timer)
@@ -465,7 +466,7 @@ bool dfs_files_session_admits(struct files_request *request)
         request->go(request, DFS_SESSION_ENDED, dfs_files_fenced_words);
         return false;
     }
-    if (!files->config.runs_always || dfs_files_session_is_usable(files))
+    if (!dfs_files_holds_leases(files) || dfs_files_session_is_usable(files))
         return true;
     dfs_files_session_await(request);
     return false;

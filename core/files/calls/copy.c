@@ -33,7 +33,7 @@ static bool may_clone_to(const struct files_request *request)
     const struct files_handle *handle = request->handle;
     const struct files_node *node = handle->node;
 
-    return files->config.runs_always && !files->config.has_writeback_cache && !files->lacks_extents &&
+    return dfs_files_runs_always(files) && !files->config.has_writeback_cache && !files->lacks_extents &&
            !handle->access.appends && !handle->access.syncs && handle->error == DFS_OK && handle->target == node &&
            !handle->is_released && !node->is_frozen && dfs_list_empty(&node->siblings) &&
            node->entry != request->other->entry;
@@ -42,7 +42,8 @@ static bool may_clone_to(const struct files_request *request)
 static bool is_ready(const struct files_dirty *dirty)
 {
     return dirty->phase == FILES_DIRTY_IDLE && dirty->preparing == NULL && dirty->lost == DFS_OK &&
-           dirty->edits.append_from == dirty->size_bytes && !dirty->must_rebase && dfs_list_empty(&dirty->flushes);
+           dirty->edits.append_from == dirty->size_bytes && dirty->spill.state != FILES_SPILL_CONFLICTED &&
+           dfs_list_empty(&dirty->flushes);
 }
 
 /* The copy whose upload this is, unless its program has been told that it failed. */
@@ -73,7 +74,7 @@ static void take_spill(struct files_upload *upload, const struct dfs_m_put_done 
     dfs_files_extents_cut(&upload->edits.written, range.from, range.to);
     upload->edits.cut_to = UINT64_MAX;
     dfs_files_upload_free(upload);
-    dirty->spill_blocks = done->blocks;
+    dirty->spill.blocks = done->blocks;
     dfs_files_fills_drop(dirty);
     dfs_files_dirty_touch(dirty, range.to);
     dfs_files_dirty_rebase(dirty, &done->file, size_bytes, true);

@@ -25,7 +25,7 @@ static void on_defaults(struct files_call *call, const struct dfs_client_result 
 
 void dfs_files_on_adopt_defaults(struct dfs_files *files, uint64_t id)
 {
-    if (!files->config.runs_always || files->handles.count > 0) {
+    if (!dfs_files_has_kernel(files) || files->handles.count > 0) {
         dfs_files_answer_status(files, id, DFS_BAD_USAGE, "only a mount without open files can adopt the defaults");
         return;
     }

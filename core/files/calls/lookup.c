@@ -35,7 +35,7 @@ static dfs_duration_ns attributes_left(const struct dfs_files *files, const stru
 
     if ((node->dirty != NULL && dfs_files_dirty_overrides(node->dirty)) || is_leased(files, node))
         return keep_ns;
-    if (files->config.runs_always && !node->is_primary && !node->is_frozen && node->kind == DFS_KIND_FILE)
+    if (dfs_files_merges_edits(files) && !node->is_primary && !node->is_frozen && node->kind == DFS_KIND_FILE)
         return 0; /* changes by name reach only the primary node */
     return node->seen_at != 0 && age_ns < keep_ns && !dfs_files_node_is_behind(node) ? keep_ns - age_ns : 0;
 }
@@ -48,7 +48,7 @@ static uint64_t data_bytes(const struct files_node *node)
 
     if (dirty == NULL)
         return stored;
-    if (dirty->upload != NULL || dirty->is_spilled)
+    if (dirty->upload != NULL || dfs_files_dirty_is_spilled(dirty))
         return dirty->size_bytes;
     return dfs_min(dfs_min(stored, dirty->base_bytes) + dirty->edits.written.bytes, dirty->size_bytes);
 }
@@ -102,7 +102,7 @@ static void end_with(struct files_request *request, struct files_node *node, boo
     struct dfs_files *files = request->files;
     struct dfs_files_result result = {.status = DFS_OK, .is_presumed = is_presumed};
 
-    if (looks && request->id != 0 && files->config.has_kernel)
+    if (looks && request->id != 0 && dfs_files_has_kernel(files))
         dfs_files_node_offer(node, request->node, dfs_files_node_has_moved(node, request->node) && is_renaming(files));
     dfs_files_attributes(files, node, &result.attributes);
     if (is_presumed)
@@ -161,7 +161,7 @@ void dfs_files_on_get_attributes(struct dfs_files *files, uint64_t id, const str
     request->go = attributes_known;
     /* A program that is writing a new file does not depend on the metadata server until it closes it. */
     if (attributes_left(files, node) > 0 ||
-        (dfs_files_has_changes(node) && (!files->config.runs_always || node->state.is_reserved != 0)))
+        (dfs_files_has_changes(node) && (!dfs_files_merges_edits(files) || node->state.is_reserved != 0)))
         attributes_known(request, DFS_OK, NULL);
     else
         dfs_files_refresh(request, FILES_REFRESH_ATTRIBUTES);
@@ -227,7 +227,7 @@ static void ask(struct lookup *lookup, enum dfs_kind kind,
 /* Whether the name leads to a file that libdfs is writing. `entry`: what the server has there; 0: nothing is known. */
 static bool is_written_here(const struct dfs_files *files, const struct files_node *known, uint64_t entry)
 {
-    if (files->config.runs_always || known == NULL)
+    if (dfs_files_names_entries(files) || known == NULL)
         return false;
     return dfs_files_by_path_claims_name(known) || (dfs_files_has_changes(known) && known->entry == entry);
 }
@@ -255,7 +255,7 @@ static void found(struct lookup *lookup, const struct dfs_m_looked *looked)
  * call fails all the same, at its next step that needs the server. */
 static bool is_presumed(const struct dfs_files *files, const struct files_node *known, enum dfs_status status)
 {
-    return files->config.has_kernel && known != NULL && known->kind == DFS_KIND_FOLDER && known->looks > 0 &&
+    return dfs_files_has_kernel(files) && known != NULL && known->kind == DFS_KIND_FOLDER && known->looks > 0 &&
            dfs_client_is_outage(status) && !files->is_stopping;
 }
 

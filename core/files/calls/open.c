@@ -15,6 +15,7 @@
 #include "core/files/commit/compact.h"
 #include "core/files/commit/writeback.h"
 #include "core/files/dirty/by_path.h"
+#include "core/files/dirty/origin.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/locks/locks.h"
 #include "core/files/state/barrier.h"
@@ -130,8 +131,7 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
         dfs_files_handle_target(files, handle, node);
     if (is_new && !dfs_files_has_changes(node)) {
         dfs_files_dirty_set(dfs_files_dirty_of(files, node), 0, &node->attributes);
-        node->dirty->was_created_empty = access.truncates;
-        node->dirty->was_created_exclusively = node->is_exclusive && !access.truncates;
+        dfs_files_origin_on_create(node->dirty, access.truncates);
     } else if (access.truncates) {
         truncate_at_open(dfs_files_dirty_of(files, node), &access);
     }
@@ -206,7 +206,7 @@ static bool must_look_again(const struct open *open)
 static void open_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct open *open = dfs_container_of(request, struct open, base);
-    const bool changes = request->files->config.runs_always && (open->access.writes || open->access.truncates);
+    const bool changes = dfs_files_holds_leases(request->files) && (open->access.writes || open->access.truncates);
 
     if (status == DFS_NOT_FOUND) {
         dfs_files_end_status(request, DFS_PRECONDITION_FAILED, "the file was deleted after its name was looked up");
@@ -252,7 +252,7 @@ void dfs_files_on_open(struct dfs_files *files, uint64_t id, const struct dfs_fi
     open->access = wanted->access;
     if ((node->state.is_reserved != 0 || node->entry == 0) && node->dirty == NULL)
         open_go(&open->base, DFS_NOT_FOUND, NULL); /* it was abandoned since the lookup */
-    else if (is_current || !files->config.runs_always)
+    else if (is_current || !dfs_files_merges_edits(files))
         open_go(&open->base, DFS_OK, NULL);
     else
         dfs_files_refresh(&open->base, FILES_REFRESH_CONTENT);
@@ -505,7 +505,7 @@ void dfs_files_on_create(struct dfs_files *files, uint64_t id, const struct dfs_
 {
     struct files_name name;
 
-    if (wanted->is_unnamed && (files->lacks_unnamed || !files->config.runs_always)) {
+    if (wanted->is_unnamed && (files->lacks_unnamed || !dfs_files_holds_leases(files))) {
         dfs_files_answer_status(files, id, DFS_REFUSED,
                                 "O_TMPFILE needs a mount and a metadata server of 0.4 or later");
         return;
@@ -520,7 +520,7 @@ void dfs_files_on_create(struct dfs_files *files, uint64_t id, const struct dfs_
     open->name = name;
     open->make = *wanted;
     open->make.name = open->make.target = NULL; /* they belong to the caller */
-    if (files->config.runs_always)
+    if (dfs_files_holds_leases(files))
         reserve(&open->base, DFS_OK, NULL);
     else
         look_for(open);
@@ -694,7 +694,7 @@ void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle
     dfs_list_remove(&handle->link);
     dfs_list_push(&files->released, &handle->link);
     dfs_files_write_is_complete(handle);
-    if (handle->has_failed_close && files->config.runs_always)
+    if (handle->has_failed_close && dfs_files_has_kernel(files))
         dfs_files_writeback_retract(handle);
     dfs_files_unlock_handle(files, handle);
     for (size_t i = 0; i < 2; i++) {

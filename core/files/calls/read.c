@@ -189,7 +189,7 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
         file_changed(segment->reader); /* the old version may have been freed */
     else if (result->status == DFS_NOT_FOUND && dfs_files_node_is_past(segment->reader->node))
         segment_failed(segment, DFS_PRECONDITION_FAILED, "the snapshot of the open file was deleted");
-    else if (result->status == DFS_NOT_FOUND && segment->reader->files->config.runs_always)
+    else if (result->status == DFS_NOT_FOUND && dfs_files_merges_edits(segment->reader->files))
         segment_failed(
             segment, DFS_IO,
             "the open file was permanently deleted while this mount was disconnected from the metadata server");
@@ -565,7 +565,8 @@ static void dirty_read(struct read *read, struct files_dirty *dirty)
     uint64_t from;
     uint64_t to;
 
-    if (read->offset < dirty->sent_to && dirty->files->config.runs_always) { /* readable once the stream is committed */
+    if (read->offset < dirty->sent_to &&
+        dfs_files_runs_always(dirty->files)) { /* readable once the stream is committed */
         dirty->wants_sent = true;
         dfs_list_push(&dirty->idle, &read->base.waits);
         dfs_files_dirty_due(dirty);

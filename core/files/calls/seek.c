@@ -71,8 +71,8 @@ static struct stretch stretch_at(const struct seek *seek, uint64_t offset)
     const struct files_node *node = seek->base.node;
     const struct files_dirty *dirty = node->dirty;
     /* A busy file may change again before every reply, and data is always a correct answer. */
-    const bool may_have_holes =
-        seek->retries < RETRIES_MAX && (node->state.hole_bytes > 0 || (dirty != NULL && dirty->is_spilled));
+    const bool may_have_holes = seek->retries < RETRIES_MAX &&
+                                (node->state.hole_bytes > 0 || (dirty != NULL && dfs_files_dirty_is_spilled(dirty)));
     struct stretch stretch =
         may_have_holes ? stored_stretch(seek->base.handle, offset) : (struct stretch){UINT64_MAX, false};
 

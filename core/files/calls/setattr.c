@@ -99,7 +99,7 @@ static bool is_ready(struct set *set, struct files_dirty *dirty, bool commits)
         set_end(&set->base, DFS_TOO_LARGE, "the file would be too large, or have too many extents");
         return false;
     }
-    if (commits && dirty->files->config.runs_always && dfs_files_has_changes(dirty->node) &&
+    if (commits && dfs_files_runs_always(dirty->files) && dfs_files_has_changes(dirty->node) &&
         !set->has_committed_others) {
         set->has_committed_others = true;
         set->base.go = others_committed;
@@ -117,59 +117,68 @@ static void truncate_go(struct files_request *request, enum dfs_status status, c
         set_end(request, status, words);
 }
 
-static void truncate_node(struct set *set)
+/* The request's handle if it writes the request's node, or NULL. */
+static struct files_handle *writer_of(const struct set *set)
 {
-    struct dfs_files *files = set->base.files;
-    struct files_handle *handle = dfs_files_handle_find(files, set->wanted.handle);
-    const bool has_handle = handle != NULL && handle->access.writes && handle->node == set->base.node;
+    struct files_handle *handle = dfs_files_handle_find(set->base.files, set->wanted.handle);
 
-    set->base.go = truncate_go;
+    return handle != NULL && handle->access.writes && handle->node == set->base.node ? handle : NULL;
+}
+
+/* Whether a truncation of `node` is committed before the call returns. Otherwise the handle's close commits it. */
+static bool commits_at_once(const struct set *set, const struct files_handle *handle, const struct files_node *node)
+{
+    const struct dfs_files *files = set->base.files;
+
+    return handle == NULL || handle->target != node || node != set->base.node ||
+           dfs_files_writes_through(files, node) || dfs_files_mode_shows_at_once(files, node);
+}
+
+/* Returns the node that has the file's current content. NULL: the request waits, or has ended. */
+static struct files_node *node_to_truncate(struct set *set, const struct files_handle *handle)
+{
     if ((set->base.node->is_closing || set->base.node->state.is_reserved == 0) && !dfs_files_barrier(&set->base))
-        return;
+        return NULL;
     const bool is_fenced = dfs_files_request_is_fenced(&set->base);
 
-    if (is_fenced || (has_handle && handle->is_broken)) {
+    if (is_fenced || (handle != NULL && handle->is_broken)) {
         set_end(&set->base, DFS_SESSION_ENDED, is_fenced ? dfs_files_fenced_words : NULL);
-        return;
+        return NULL;
     }
     if (dfs_files_request_is_abandoned(&set->base)) {
         set_end(&set->base, DFS_ABORTED, NULL);
-        return;
+        return NULL;
     }
     struct files_node *node = dfs_files_current_for_change(&set->base);
 
-    if (node == NULL)
-        return;
-    if (node != set->base.node && node != set->base.other) { /* the primary node's size may be stale */
-        dfs_files_refresh(&set->base, FILES_REFRESH_PRIMARY);
-        return;
-    }
-    struct files_dirty *dirty = dfs_files_dirty_of(files, node);
-    const bool commits = !has_handle || handle->target != node || node != set->base.node ||
-                         dfs_files_writes_through(files, node) || dfs_files_mode_shows_at_once(files, node);
+    if (node == NULL || node == set->base.node || node == set->base.other)
+        return node;
+    dfs_files_refresh(&set->base, FILES_REFRESH_PRIMARY); /* the primary node's size may be stale */
+    return NULL;
+}
 
-    if (!is_ready(set, dirty, commits))
-        return;
-    const bool is_alone = files->config.runs_always || !dfs_files_has_changes(node);
-
+static void apply_truncation(const struct set *set, struct files_handle *handle, struct files_dirty *dirty)
+{
     dfs_files_dirty_note_authors(dirty, &(struct files_users){1, {set->base.uid}});
-    if (change_content(set, dirty) && (!has_handle || !handle->has_overwritten))
+    if (change_content(set, dirty) && (handle == NULL || !handle->has_overwritten))
         dirty->edits.keeps_previous = true;
     if (set->base.uid != 0)
         dfs_files_clear_set_id(dirty);
     if ((set->wanted.sets & DFS_SETS_ALL) != 0)
         dfs_files_dirty_set(dirty, set->wanted.sets, &set->wanted.attributes);
-    if (has_handle)
+    if (handle != NULL)
         handle->has_overwritten = handle->has_overwritten || dirty->edits.keeps_previous;
-    if (!commits) { /* its close does */
-        handle->change = dirty->change;
-        set_end(&set->base, DFS_OK, NULL);
-        return;
-    }
+}
+
+static void apply_and_commit(struct set *set, struct files_handle *handle, struct files_dirty *dirty)
+{
+    struct dfs_files *files = set->base.files;
+    struct files_node *node = dirty->node;
+    const bool is_alone = dfs_files_runs_always(files) || !dfs_files_has_changes(node);
+
+    apply_truncation(set, handle, dirty);
     if (node != set->base.node) {
-        (void)dfs_files_node_use(node);
-        dfs_files_node_leave(&files->nodes, set->base.other);
-        set->base.other = node;
+        DFS_ASSERT(node == set->base.other);
         dfs_files_pages_stale(files, node);
     }
     set->edited = node;
@@ -177,6 +186,29 @@ static void truncate_node(struct set *set)
     node->writers++;
     set->base.go = set_end;
     dfs_files_commit(dirty, &set->base, dirty->change, false);
+}
+
+static void truncate_node(struct set *set)
+{
+    struct files_handle *handle = writer_of(set);
+
+    set->base.go = truncate_go;
+    struct files_node *node = node_to_truncate(set, handle);
+
+    if (node == NULL)
+        return;
+    struct files_dirty *dirty = dfs_files_dirty_of(set->base.files, node);
+    const bool commits = commits_at_once(set, handle, node);
+
+    if (!is_ready(set, dirty, commits))
+        return;
+    if (commits) {
+        apply_and_commit(set, handle, dirty);
+        return;
+    }
+    apply_truncation(set, handle, dirty);
+    handle->change = dirty->change;
+    set_end(&set->base, DFS_OK, NULL);
 }
 
 /* The appends of a frozen handle wait in another node, and would otherwise land after its truncation. Commits them;
@@ -212,7 +244,7 @@ static void appends_committed(struct files_request *request, enum dfs_status sta
     const bool needs_size = set->wanted.only_extends ? !extends(set, node) : extends(set, node);
 
     request->go = refreshed;
-    if (status == DFS_OK && request->files->config.runs_always && !is_private && needs_size)
+    if (status == DFS_OK && dfs_files_merges_edits(request->files) && !is_private && needs_size)
         dfs_files_refresh(request, FILES_REFRESH_CONTENT);
     else
         refreshed(request, status, words);
@@ -295,14 +327,15 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
     }
     if (dfs_files_has_changes(node)) {
         /* The time belongs to the content that is being written, and so does all else until the first commit. */
-        const uint32_t later = node->state.is_reserved != 0 ? DFS_SETS_ALL : node->dirty->sets | DFS_SETS_MODIFIED;
+        const uint32_t later =
+            node->state.is_reserved != 0 ? DFS_SETS_ALL : node->dirty->edits.sets | DFS_SETS_MODIFIED;
 
         dfs_files_dirty_note_authors(node->dirty, &(struct files_users){1, {request->uid}});
         dfs_files_dirty_set(node->dirty, there.sets & later, &there.attributes);
         request->change = node->dirty->change;
         there.sets &= node->state.is_reserved != 0 ? 0 : ~DFS_SETS_MODIFIED;
     }
-    if (there.sets == 0 && (dfs_files_has_changes(node) || !files->config.runs_always)) { /* or it sets the ctime */
+    if (there.sets == 0 && (dfs_files_has_changes(node) || !dfs_files_has_kernel(files))) { /* or it sets the ctime */
         set_end(request, DFS_OK, NULL);
         return;
     }

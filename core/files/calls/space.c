@@ -130,7 +130,7 @@ void dfs_files_on_space(struct dfs_files *files, uint64_t id, const struct dfs_f
 /* When the cluster last refused an upload of this mount for lack of space; 0: not recently. */
 static dfs_time_ns full_at(const struct dfs_files *files)
 {
-    return files->config.runs_always ? dfs_client_full_at(files->adapter.client) : 0;
+    return dfs_files_runs_always(files) ? dfs_client_full_at(files->adapter.client) : 0;
 }
 
 bool dfs_files_space_admits(struct files_request *request)

@@ -116,8 +116,9 @@ static bool may_miss_pages(const struct write *write)
 {
     const struct dfs_files *files = write->base.files;
 
-    return files->config.has_kernel && (write->wanted.appends || write->dirty->node != write->base.node ||
-                                        (dfs_files_is_direct(files, write->base.handle) && !write->wanted.is_mapped));
+    return dfs_files_has_kernel(files) &&
+           (write->wanted.appends || write->dirty->node != write->base.node ||
+            (dfs_files_is_direct(files, write->base.handle) && !write->wanted.is_mapped));
 }
 
 static void on_written(struct files_join *join)
@@ -182,7 +183,7 @@ void dfs_files_clear_set_id(struct files_dirty *dirty)
 
 bool dfs_files_will_clear_set_id(const struct files_node *node)
 {
-    return dfs_files_has_changes(node) && (node->dirty->sets & DFS_SETS_NO_SET_ID) != 0;
+    return dfs_files_has_changes(node) && (node->dirty->edits.sets & DFS_SETS_NO_SET_ID) != 0;
 }
 
 static void note_written(struct write *write, bool overwrites, bool extends)
@@ -199,7 +200,7 @@ static void note_written(struct write *write, bool overwrites, bool extends)
     dfs_files_write_is_complete(handle);
     dirty->may_be_gathered = wanted->appends && dfs_files_is_direct(dirty->files, handle) &&
                              wanted->bytes >= GATHER_BUFFERS && wanted->bytes < PAGE_MAX_BYTES;
-    if (wanted->appends && dirty->files->config.has_kernel && !dfs_files_is_direct(dirty->files, handle) &&
+    if (wanted->appends && dfs_files_has_kernel(dirty->files) && !dfs_files_is_direct(dirty->files, handle) &&
         wanted->bytes < PAGE_MAX_BYTES && wanted->offset % PAGE_MAX_BYTES != 0 &&
         (wanted->offset + wanted->bytes) % PAGE_BYTES == 0) {
         dirty->split_handle = handle->number;
@@ -233,7 +234,7 @@ static void note_waiting_for_room(struct write *write)
     struct files_node *node = write->base.node;
 
     write->may_lose_pages = write->may_lose_pages || node->invalidating != 0;
-    if (!files->config.has_kernel || write->wanted.appends || dfs_files_is_direct(files, write->base.handle) ||
+    if (!dfs_files_has_kernel(files) || write->wanted.appends || dfs_files_is_direct(files, write->base.handle) ||
         dfs_files_is_writeback(files, &write->wanted))
         return;
     write->holds_reads = true;
@@ -280,8 +281,8 @@ static void try_write(struct files_request *request, enum dfs_status status, con
         words = status != DFS_OK ? dfs_files_refusal_words(status) : words;
     }
     /* A file that the timer commits appears in parts anyway, so its accepted writes must still be stored. */
-    if ((status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED) && files->config.runs_always &&
-        dirty->edits.has_offsets && !dfs_files_writeback_is_timed(dirty))
+    if ((status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED) && dfs_files_runs_always(files) &&
+        dfs_files_edits_have_offsets(&dirty->edits) && !dfs_files_writeback_is_timed(dirty))
         dirty->has_refused_write = true;
     if (status == DFS_OK &&
         (placed.offset > SIZE_MAX_BYTES - placed.bytes || !dfs_files_dirty_fits(dirty, placed.offset + placed.bytes)))
@@ -295,7 +296,7 @@ static void try_write(struct files_request *request, enum dfs_status status, con
         return;
     }
     const bool overwrites = placed.offset < dirty->base_bytes;
-    const bool extends = files->config.runs_always && placed.offset + placed.bytes > dirty->size_bytes;
+    const bool extends = dfs_files_runs_always(files) && placed.offset + placed.bytes > dirty->size_bytes;
 
     dfs_files_dirty_note_authors(dirty, &write->authors);
     write->dirty = dirty;

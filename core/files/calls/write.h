@@ -14,7 +14,7 @@ static inline bool dfs_files_is_direct(const struct dfs_files *files, const stru
 {
     const struct dfs_files_access *access = &handle->access;
 
-    return files->config.has_kernel && !files->config.has_writeback_cache && access->appends && !access->reads;
+    return dfs_files_has_kernel(files) && !files->config.has_writeback_cache && access->appends && !access->reads;
 }
 
 /* Whether the kernel may be writing back pages from its cache. No program would repeat such a write after an error. */

@@ -157,7 +157,7 @@ static bool must_commit_first(const struct setting *setting)
     const bool may_lose_set_group =
         dfs_files_will_clear_set_id(node) && (node->attributes.mode & DFS_MODE_SET_GROUP) != 0;
 
-    return setting->sets_mode && ((node->dirty->sets & DFS_SETS_MODE) != 0 || may_lose_set_group ||
+    return setting->sets_mode && ((node->dirty->edits.sets & DFS_SETS_MODE) != 0 || may_lose_set_group ||
                                   node->dirty->phase == FILES_DIRTY_UPLOADING);
 }
 

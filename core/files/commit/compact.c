@@ -115,7 +115,7 @@ static void compact_newest(struct dfs_files *files, struct files_node *node, dfs
 {
     struct files_compaction *compaction = &files->compaction;
 
-    if (!files->config.runs_always) {
+    if (!dfs_files_runs_always(files)) {
         dfs_files_compact(files, node);
     } else if (!files->is_stopping && !dfs_list_linked(&node->compacts)) {
         if (dfs_list_empty(&compaction->deferred))
@@ -332,7 +332,7 @@ static bool is_compacted(const struct dfs_files *files, const struct files_node 
 
 void dfs_files_compaction_charge(struct dfs_files *files, const struct files_node *node, uint64_t bytes)
 {
-    if (!files->config.runs_always && is_compacted(files, node))
+    if (!dfs_files_runs_always(files) && is_compacted(files, node))
         files->compaction.owed_bytes += SHARE_FACTOR * bytes + 1; /* at least one batch */
 }
 

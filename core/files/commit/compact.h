@@ -17,7 +17,7 @@ void dfs_files_compact(struct dfs_files *files, struct files_node *node);
 /* The same when the server suggests it. If the file has holes, a mount first gives other hosts time to fill them. */
 void dfs_files_compact_after_commit(struct dfs_files *files, struct files_node *node);
 
-/* A commit of the node has uploaded so many bytes. Without `runs_always`, they set its share of the compaction. */
+/* A commit of the node has uploaded so many bytes. In libdfs, they set its share of the compaction. */
 void dfs_files_compaction_charge(struct dfs_files *files, const struct files_node *node, uint64_t bytes);
 
 /* Whether the close of this node may end. Otherwise request->go is called when it has done its share, or the servers

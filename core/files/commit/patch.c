@@ -13,14 +13,14 @@ bool dfs_files_patch_is_wanted(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
     const bool is_tiny = dirty->size_bytes <= files->config.bounds.whole / TINY_SHARE &&
-                         (!files->config.runs_always || dfs_files_stage_can_spare(files, dirty->base_bytes));
+                         (!dfs_files_runs_always(files) || dfs_files_stage_can_spare(files, dirty->base_bytes));
 
-    if (files->lacks_extents || dirty->is_plain)
+    if (files->lacks_extents || dirty->reuse == FILES_REUSE_NONE)
         return false;
-    if (dirty->is_spilled)
+    if (dfs_files_dirty_is_spilled(dirty))
         return true;
     return !is_tiny && dirty->edits.written.bytes < dirty->size_bytes &&
-           (dirty->node->state.is_sliced != 0 || dirty->edits.has_offsets);
+           (dirty->node->state.is_sliced != 0 || dfs_files_edits_have_offsets(&dirty->edits));
 }
 
 static void on_unsynced(struct files_call *call, const struct dfs_client_result *result)
@@ -102,19 +102,21 @@ static void add_patches(struct files_plan *plan, const struct files_extents *all
 /* Names exactly what programs have changed, so the server can apply it to another host's edits. false: too many. */
 static bool plan_merge(const struct files_dirty *dirty, struct files_plan *ret_plan)
 {
-    struct files_edits sum = {.cut_to = INT64_MAX};
+    struct files_edits sum;
 
-    dfs_files_extents_init(&sum.written);
-    if (dirty->is_spilled)
-        dfs_files_edits_add(&sum, &dirty->spill);
+    dfs_files_edits_init(&sum, UINT64_MAX);
+    if (dfs_files_dirty_is_spilled(dirty))
+        dfs_files_edits_add(&sum, &dirty->spill.edits);
     dfs_files_edits_add(&sum, &dirty->edits);
-    *ret_plan = (struct files_plan){.edit = {.keep_bytes = sum.cut_to,
+    dfs_files_edits_drop_appends(&sum);
+    *ret_plan = (struct files_plan){.edit = {.keep_bytes = dfs_min(sum.cut_to, INT64_MAX),
                                              .least_bytes = sum.least_bytes,
                                              .merges = 1,
                                              .generation = dirty->node->state.generation}};
     add_patches(ret_plan, &sum.written, &dirty->edits.written);
-    dfs_files_extents_close(&sum.written);
-    if (ret_plan->patches_count <= (dirty->is_spilled ? DFS_PATCHES_MAX : dirty->files->config.bounds.patches))
+    dfs_files_edits_close(&sum);
+    if (ret_plan->patches_count <=
+        (dfs_files_dirty_is_spilled(dirty) ? DFS_PATCHES_MAX : dirty->files->config.bounds.patches))
         return true;
     dfs_files_plan_close(ret_plan);
     return false;
@@ -138,8 +140,9 @@ static void plan_exact(const struct files_dirty *dirty, struct files_plan *ret_p
 void dfs_files_patch_plan(const struct files_dirty *dirty, enum dfs_edit kind, struct files_plan *ret_plan)
 {
     const struct dfs_files_config *config = &dirty->files->config;
-    const bool may_merge = kind == DFS_EDIT_CHANGE && config->runs_always && !config->has_writeback_cache &&
-                           !dirty->resyncs && !(dirty->is_spilled && dirty->is_spill_fixed);
+    const bool may_merge = kind == DFS_EDIT_CHANGE && dfs_files_merges_edits(dirty->files) &&
+                           !config->has_writeback_cache && dirty->reuse == FILES_REUSE_ALL &&
+                           dirty->spill.state != FILES_SPILL_FIXED;
 
     if (!may_merge || !plan_merge(dirty, ret_plan))
         plan_exact(dirty, ret_plan);

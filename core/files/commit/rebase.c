@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
+#include "core/files/dirty/origin.h"
 
 #include <stdio.h>
 
@@ -56,13 +57,13 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
 
     if (has_failed(rebase, result))
         return;
-    if (dfs_files_dirty_stays_whole(dirty, looked->state.generation)) {
-        dirty->must_rebase = false;
+    if (dfs_files_origin_stays_whole(dirty, looked->state.generation)) {
+        dirty->spill.state = FILES_SPILL_MOVABLE;
     } else if (dfs_id_equal(&looked->item.file, &rebase->onto)) {
         const struct files_sighting seen = {&looked->item, &looked->state, rebase->turn, dirty->files->clock.now};
 
-        dirty->must_rebase = false;
-        dirty->spill_blocks = rebase->blocks;
+        dirty->spill.state = FILES_SPILL_MOVABLE;
+        dirty->spill.blocks = rebase->blocks;
         dfs_files_observe_rebase(dirty, &seen, &dirty->rebased, rebase->size_bytes);
     }
     dfs_files_rebase_drop(dirty);
@@ -83,7 +84,7 @@ static void on_stepped(struct files_call *call, const struct dfs_client_result *
     dirty->rebased = done->file;
     rebase->size_bytes = done->item.size_bytes;
     rebase->blocks = done->blocks;
-    if (dfs_files_extents_find(&dirty->spill.written, rebase->offset) != NULL) {
+    if (dfs_files_extents_find(&dirty->spill.edits.written, rebase->offset) != NULL) {
         step(rebase);
         return;
     }
@@ -98,7 +99,7 @@ static void step(struct files_rebase *rebase)
 {
     const struct files_dirty *dirty = rebase->dirty;
     struct dfs_files *files = dirty->files;
-    const bool cuts = dfs_id_is_zero(&dirty->rebased) && dirty->spill.cut_to != UINT64_MAX;
+    const bool cuts = dfs_id_is_zero(&dirty->rebased) && dirty->spill.edits.cut_to != UINT64_MAX;
     struct dfs_w_patch *patches = dfs_alloc_zero_array(files->config.bounds.patches, sizeof *patches);
     char path[DFS_PATH_BYTES_MAX + 1];
     struct dfs_client_put put = {.path = dfs_files_path_said(&files->nodes, dirty->node, path),
@@ -110,12 +111,12 @@ static void step(struct files_rebase *rebase)
                                  .edit = {.kind = DFS_EDIT_REBASE,
                                           .base = dirty->base,
                                           .expected = dirty->rebased,
-                                          .keep_bytes = cuts ? dirty->spill.cut_to : INT64_MAX,
-                                          .least_bytes = dirty->spill.least_bytes},
+                                          .keep_bytes = cuts ? dirty->spill.edits.cut_to : INT64_MAX,
+                                          .least_bytes = dirty->spill.edits.least_bytes},
                                  .is_patch = true,
                                  .patches = patches};
 
-    for (const struct files_extent *at = dfs_files_extents_find(&dirty->spill.written, rebase->offset);
+    for (const struct files_extent *at = dfs_files_extents_find(&dirty->spill.edits.written, rebase->offset);
          at != NULL && put.patches_count < files->config.bounds.patches; at = dfs_files_extents_next(at)) {
         patches[put.patches_count++] =
             (struct dfs_w_patch){at->from, at->to, dfs_files_extent_is_zeros(at) ? DFS_PATCH_HOLE : DFS_PATCH_BASE};
@@ -135,7 +136,7 @@ void dfs_files_rebase_start(struct files_dirty *dirty)
     static const struct files_pipe_ops no_bytes = {.pull = on_pull};
     struct files_rebase *rebase = dfs_alloc_zero(sizeof *rebase);
 
-    DFS_ASSERT(dirty->rebase == NULL && dirty->upload == NULL && dirty->is_spilled && !dirty->is_spill_fixed);
+    DFS_ASSERT(dirty->rebase == NULL && dirty->upload == NULL && dirty->spill.state == FILES_SPILL_CONFLICTED);
     rebase->dirty = dirty;
     rebase->session = dirty->files->session.id;
     dfs_files_pipe_open(&dirty->files->adapter, &rebase->pipe, &no_bytes);

@@ -1,6 +1,7 @@
 #include "core/files/commit/truncation.h"
 
 #include "core/files/cache/session.h"
+#include "core/files/dirty/origin.h"
 
 /* Most new files are closed sooner, and then cost no message. */
 #define EMPTY_AFTER_NS (50 * DFS_MILLISECONDS)
@@ -15,7 +16,7 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
         (looked->state.generation == truncation->generation &&
          (!truncation->was_empty || looked->item.size_bytes == 0)))
         return; /* it would be refused again */
-    truncation->has_looked = true;
+    dfs_files_origin_set_announcement(dirty, FILES_ANNOUNCEMENT_REVISED, "looked");
     truncation->generation = looked->state.generation;
     truncation->was_empty = looked->item.size_bytes == 0;
     truncation->epoch = UINT64_MAX;
@@ -27,10 +28,12 @@ static void on_announced(struct files_call *call, const struct dfs_client_result
     struct files_dirty *dirty = dfs_container_of(call, struct files_dirty, truncation.call);
 
     dfs_files_session_check(dirty->files, dirty->truncation.session, result->status);
-    dirty->truncation.is_announced |= result->status == DFS_OK;
+    if (result->status == DFS_OK)
+        dfs_files_origin_set_announcement(dirty, FILES_ANNOUNCEMENT_ACCEPTED, "ok");
     dirty->truncation.turn = dirty->files->nodes.turn;
     /* The truncation also applies to versions that this host had not seen. */
-    if (result->status == DFS_PRECONDITION_FAILED && !dirty->truncation.is_announced && dirty->edits.replaces)
+    if (result->status == DFS_PRECONDITION_FAILED && !dfs_files_dirty_is_announced(dirty) &&
+        dfs_files_edits_replace(&dirty->edits))
         dfs_files_call_start(
             &dirty->files->adapter, call, DFS_CLIENT_LOOK,
             &(struct dfs_m_look){.path = dfs_text_of(""), .kind = DFS_KIND_FILE, .at = dirty->node->entry}, on_looked);
@@ -41,8 +44,20 @@ static bool is_private(const struct files_dirty *dirty)
     const struct dfs_files_config *config = &dirty->files->config;
     const struct files_node *node = dirty->node;
 
-    return config->runs_always && !config->has_writeback_cache && (dirty->edits.replaces || dirty->was_created_empty) &&
-           node->writers > 0 && !node->is_frozen && node->state.is_removed == 0 && node->unready == 0;
+    return dfs_files_merges_edits(dirty->files) && !config->has_writeback_cache &&
+           (dfs_files_edits_replace(&dirty->edits) || dirty->origin == FILES_ORIGIN_EMPTY) && node->writers > 0 &&
+           !node->is_frozen && node->state.is_removed == 0 && node->unready == 0;
+}
+
+static bool is_delayed(struct files_dirty *dirty)
+{
+    struct files_truncation *truncation = &dirty->truncation;
+
+    if (truncation->send_at == 0) {
+        truncation->send_at = dirty->files->clock.now + EMPTY_AFTER_NS;
+        dfs_client_timer_set(&truncation->timer, truncation->send_at);
+    }
+    return dirty->files->clock.now < truncation->send_at;
 }
 
 void dfs_files_truncation_announce(struct files_dirty *dirty)
@@ -53,12 +68,9 @@ void dfs_files_truncation_announce(struct files_dirty *dirty)
     if (!is_private(dirty) || dfs_files_call_runs(&truncation->call) || !dfs_files_session_is_usable(files) ||
         (truncation->session == files->session.id && truncation->epoch == files->session.newest.epoch))
         return;
-    if (dirty->node->size_bytes == 0 && !truncation->has_waited) {
-        if (!dfs_heap_has(&truncation->timer.item))
-            dfs_client_timer_set_after(&truncation->timer, EMPTY_AFTER_NS);
+    if (dirty->node->size_bytes == 0 && is_delayed(dirty))
         return;
-    }
-    if (!truncation->is_announced && !truncation->has_looked) {
+    if (truncation->announcement == FILES_ANNOUNCEMENT_NONE) {
         truncation->generation = dirty->node->state.generation;
         truncation->was_empty = dirty->node->size_bytes == 0;
     }
@@ -86,5 +98,6 @@ void dfs_files_truncation_end(struct files_dirty *dirty, bool is_committed)
             &files->adapter, DFS_CLIENT_TRUNCATING,
             &(struct dfs_m_truncating){.session = truncation->session, .entry = dirty->node->entry, .withdraws = 1});
     truncation->session = truncation->recut_bytes = 0;
-    truncation->has_waited = truncation->has_looked = truncation->is_announced = false;
+    truncation->send_at = 0;
+    dfs_files_origin_set_announcement(dirty, FILES_ANNOUNCEMENT_NONE, is_committed ? "put_done" : "aborted");
 }

@@ -13,6 +13,8 @@
 #include "core/files/dirty/backpressure.h"
 #include "core/files/dirty/by_path.h"
 #include "core/files/dirty/fill.h"
+#include "core/files/dirty/invariants.h"
+#include "core/files/dirty/origin.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/dirty/upload.h"
 #include "core/files/state/mode.h"
@@ -45,12 +47,20 @@ struct files_preparation {
     struct files_dirty *dirty;
 };
 
+static void set_tail_merge(struct files_dirty *dirty, bool is_running)
+{
+    if (dirty->tail_merge != FILES_TAIL_MERGE_SKIPPED)
+        dirty->tail_merge = is_running ? FILES_TAIL_MERGE_RUNNING : FILES_TAIL_MERGE_ALLOWED;
+}
+
 static void enter(struct files_dirty *dirty, enum files_dirty_phase next, const char *why)
 {
     DFS_GATE(&dirty->files->env, &dfs_files_dirty_gate, dirty->phase, next, why);
-    if (next == FILES_DIRTY_IDLE)
-        dirty->is_compacting = dirty->has_seen_path = dirty->has_seen_other = false;
-    DFS_ASSERT(dfs_files_dirty_is_legal(dirty));
+    if (next == FILES_DIRTY_IDLE) {
+        set_tail_merge(dirty, false);
+        dfs_files_by_path_forget_lookup(dirty);
+    }
+    dfs_files_dirty_assert_entered(dirty);
     dfs_files_dirty_due(dirty);
 }
 
@@ -69,7 +79,7 @@ bool dfs_files_is_durable(const struct dfs_files *files, const struct files_node
     if (node->state.is_async != 0 && node->writers > 0)
         return node->is_synced;
     /* The server tells a mount how a version with blocks was stored. */
-    if (files->config.runs_always && node->blocks > 0 && node->state.is_async == 0 && !node->is_unsynced)
+    if (dfs_files_names_entries(files) && node->blocks > 0 && node->state.is_async == 0 && !node->is_unsynced)
         return true;
     return node->is_synced || node->size_bytes == 0 ||
            (!files->stores_async && files->config.durability != DFS_DURABILITY_ASYNC);
@@ -87,7 +97,8 @@ static bool wants_sync(const struct files_dirty *dirty)
 
 static bool only_appends(const struct files_dirty *dirty)
 {
-    return !dirty->edits.has_offsets && !dirty->is_spilled && dirty->size_bytes > dirty->edits.append_from;
+    return !dfs_files_edits_have_offsets(&dirty->edits) && !dfs_files_dirty_is_spilled(dirty) &&
+           dirty->size_bytes > dirty->edits.append_from;
 }
 
 static bool is_heavy(const struct files_dirty *dirty)
@@ -95,7 +106,7 @@ static bool is_heavy(const struct files_dirty *dirty)
     const struct dfs_files *files = dirty->files;
     const uint64_t bytes = dirty->edits.written.bytes;
 
-    if (!files->config.runs_always || dirty->failed == dirty->change)
+    if (!dfs_files_runs_always(files) || dirty->failed == dirty->change)
         return false;
     if (!files->lacks_extents && dirty->edits.written.all.count >= files->config.bounds.patches / 2)
         return true;
@@ -116,7 +127,7 @@ static bool is_timed(const struct files_dirty *dirty)
 
 bool dfs_files_writeback_is_timed(const struct files_dirty *dirty)
 {
-    return dirty->files->config.runs_always && !dirty->node->is_scratch && (only_appends(dirty) || is_timed(dirty));
+    return dfs_files_runs_always(dirty->files) && !dirty->node->is_scratch && (only_appends(dirty) || is_timed(dirty));
 }
 
 /* There is too much to wait for the timer, and nothing says that it must appear all at once. */
@@ -128,7 +139,6 @@ static bool is_large(const struct files_dirty *dirty)
 static bool wants_commit(const struct files_dirty *dirty)
 {
     const struct files_node *node = dirty->node;
-    const struct dfs_files_config *config = &dirty->files->config;
 
     if (!dfs_list_empty(&dirty->flushes))
         return true;
@@ -136,7 +146,7 @@ static bool wants_commit(const struct files_dirty *dirty)
         return false;
     if (node->writers == 0) /* nobody will come back to close it */
         return dirty->failed != dirty->change;
-    if (config->runs_always && (only_appends(dirty) || !dfs_files_mode_uploads_privately(dirty->files)))
+    if (dfs_files_runs_always(dirty->files) && (only_appends(dirty) || !dfs_files_mode_uploads_privately(dirty->files)))
         return dirty->is_commit_due || is_heavy(dirty) || is_large(dirty);
     if (dirty->timed_change > dirty->committed && dirty->base_bytes > 0 && is_large(dirty)) /* too late for a stream */
         return true;
@@ -149,7 +159,7 @@ static bool wants_stream(const struct files_dirty *dirty)
     const struct dfs_files *files = dirty->files;
     const struct files_extent *first = dfs_files_extents_find(&dirty->extents, 0);
 
-    if (files->config.runs_always && (only_appends(dirty) || dirty->node->is_scratch || dirty->node->unready > 0))
+    if (dfs_files_runs_always(files) && (only_appends(dirty) || dirty->node->is_scratch || dirty->node->unready > 0))
         return false;
     if (!dfs_files_mode_uploads_privately(files) || (dfs_files_by_entry(dirty) && !dfs_files_session_is_usable(files)))
         return false;
@@ -167,9 +177,9 @@ static enum dfs_edit kind_of(const struct files_dirty *dirty)
     if (!wants_commit(dirty))
         return DFS_EDIT_SPILL;
     /* A node that does not follow other hosts' edits cannot merge with them. */
-    if (!dirty->files->config.runs_always && dirty->edits.has_offsets)
+    if (!dfs_files_merges_edits(dirty->files) && dfs_files_edits_have_offsets(&dirty->edits))
         return DFS_EDIT_REPLACE;
-    return dirty->edits.replaces ? DFS_EDIT_REPLACE : DFS_EDIT_CHANGE;
+    return dfs_files_edits_replace(&dirty->edits) ? DFS_EDIT_REPLACE : DFS_EDIT_CHANGE;
 }
 
 /* Failures --------------------------------------------------------------------------------------------------------- */
@@ -210,8 +220,7 @@ static void fail(struct files_dirty *dirty, enum dfs_status status, const char *
 
     dirty->failed = dirty->change;
     dirty->is_commit_due = false;
-    dirty->falls_back = false;
-    dirty->sessions_lost = dirty->hidden_conflicts = 0;
+    dfs_files_by_path_end(dirty);
     /* The next write reports it. A log is also closed by its writer's child processes, which ignore the result. */
     if (is_refused &&
         (dfs_list_empty(&dirty->flushes) || (dfs_files_writeback_is_timed(dirty) && !wants_sync(dirty)))) {
@@ -298,16 +307,14 @@ static void upload_end(struct files_upload *upload)
 static void spilled(struct files_upload *upload, const struct dfs_m_put_done *done)
 {
     struct files_dirty *dirty = upload->dirty;
-    struct files_edits *edits = &dirty->edits;
     const uint64_t size_bytes = upload->size_bytes;
 
-    edits->has_offsets = true;
-    edits->replaces = edits->replaces || upload->edits.replaces;
-    edits->keeps_previous = edits->keeps_previous || upload->edits.keeps_previous;
-    upload->has_edits = false;
     dfs_files_dirty_note_spill(dirty, &upload->edits, size_bytes);
+    dfs_files_edits_drop_content(&upload->edits);
+    dfs_files_dirty_restore(dirty, &upload->edits);
+    upload->has_edits = false;
     upload_end(upload);
-    dirty->spill_blocks = done->blocks;
+    dirty->spill.blocks = done->blocks;
     dfs_files_dirty_rebase(dirty, &done->file, size_bytes, false);
     dirty->is_commit_due |= is_timed(dirty); /* the upload has stopped the commit timer */
 }
@@ -321,8 +328,8 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     const uint64_t sent_bytes = upload->bytes;
     const bool may_be_merged = upload->merges && done->state.generation == node->state.generation;
     /* The server accepts an edit of an empty file on top of any other empty version. */
-    const bool is_all_own =
-        dirty->is_spilled && !may_be_merged && node->size_bytes == 0 && done->item.size_bytes == upload->size_bytes;
+    const bool is_all_own = dfs_files_dirty_is_spilled(dirty) && !may_be_merged && node->size_bytes == 0 &&
+                            done->item.size_bytes == upload->size_bytes;
     const bool has_foreign_part = !is_all_own && upload->by_entry && upload->kind != DFS_EDIT_REPLACE &&
                                   upload->reuses_blocks && !dfs_id_equal(&done->previous, &node->file);
     /* The server omits the item if another version has replaced this one already. */
@@ -337,19 +344,18 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
                                         ++files->nodes.turn, files->clock.now};
 
     dirty->committed = upload->change;
-    dirty->is_spilled = dirty->must_rebase = false;
+    dirty->spill.state = FILES_SPILL_NONE;
     dfs_files_truncation_end(dirty, true);
     dirty->is_long = false;
     dirty->failed = 0;
-    dirty->skips_compaction = false;
+    dirty->tail_merge = FILES_TAIL_MERGE_ALLOWED;
     dirty->conflicts = 0;
     upload->has_edits = false;
-    upload->sets = 0;
-    dirty->falls_back = false;
-    dirty->sessions_lost = dirty->hidden_conflicts = 0;
+    dfs_files_by_path_end(dirty);
     upload_end(upload);
     files->stores_async = files->stores_async || !is_durable;
-    node->is_exclusive = dirty->was_created_exclusively = false;
+    node->is_exclusive = false;
+    dfs_files_origin_on_settled(dirty);
     if (done->touched_ns != 0 && node->is_named && node->parent->queued == 0)
         dfs_files_folder_touch(node->parent, done->touched_ns);
     (void)dfs_files_node_use(node);
@@ -379,14 +385,17 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
     if (is_conflict && !dfs_files_by_path_may_race(dirty, status))
         return false;
     if (is_conflict) {
-        dirty->skips_compaction |= upload->reuses_blocks || ++dirty->conflicts >= CONFLICTS_MAX;
+        if (upload->reuses_blocks || ++dirty->conflicts >= CONFLICTS_MAX)
+            dirty->tail_merge = FILES_TAIL_MERGE_SKIPPED;
         /* Edits that have left the stage can be applied to another version only from a spill. */
-        dirty->must_rebase = dirty->is_spilled && dfs_files_dirty_may_rebase(dirty);
-        dirty->is_behind = !dirty->is_spilled && (dirty->sent_to == 0 || !files->config.runs_always);
-        return dirty->is_behind || dirty->must_rebase;
+        if (dfs_files_dirty_is_spilled(dirty) && dfs_files_dirty_may_rebase(dirty))
+            dirty->spill.state = FILES_SPILL_CONFLICTED;
+        dirty->is_behind =
+            !dfs_files_dirty_is_spilled(dirty) && (dirty->sent_to == 0 || !dfs_files_merges_edits(files));
+        return dirty->is_behind || dirty->spill.state == FILES_SPILL_CONFLICTED;
     }
-    if (is_refusal(status) && dirty->is_compacting && !dirty->skips_compaction) {
-        dirty->skips_compaction = true; /* the appended bytes alone may fit */
+    if (is_refusal(status) && dirty->tail_merge == FILES_TAIL_MERGE_RUNNING) {
+        dirty->tail_merge = FILES_TAIL_MERGE_SKIPPED; /* the appended bytes alone may fit */
         return true;
     }
     if (upload->is_patch && status == DFS_REFUSED) {
@@ -396,15 +405,16 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
     /* Sending the whole file instead would fill its holes. */
     if ((upload->is_patch || (upload->reuses_blocks && dirty->node->state.is_sliced != 0)) &&
         status != DFS_SESSION_ENDED) {
-        const bool may_be_unsynced = status == DFS_NOT_FOUND && !dirty->resyncs;
+        const bool may_be_unsynced = status == DFS_NOT_FOUND && dirty->reuse == FILES_REUSE_ALL;
 
-        dirty->resyncs = dirty->resyncs || may_be_unsynced;
+        if (may_be_unsynced)
+            dirty->reuse = FILES_REUSE_SYNCED;
         return may_be_unsynced;
     }
     if (upload->reuses_blocks && !upload->by_entry && dfs_files_by_path_may_retry(files, status))
         return true;
     if (upload->reuses_blocks && (status == DFS_NOT_FOUND || status == DFS_TOO_LARGE)) {
-        dirty->is_plain = true; /* the base is gone or was not synced, or the file has too many blocks */
+        dirty->reuse = FILES_REUSE_NONE; /* the base is gone or was not synced, or the file has too many blocks */
         return true;
     }
     if (status == DFS_SESSION_ENDED)
@@ -443,16 +453,17 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
         !is_repeated && upload->by_entry && result->may_be_committed && upload->kind != DFS_EDIT_SPILL;
     const bool appends = upload->size_bytes > upload->edits.append_from;
     const bool was_truncated = upload->kind == DFS_EDIT_REPLACE && result->status == DFS_PRECONDITION_FAILED &&
-                               dirty->truncation.is_announced; /* and not again since this upload began */
-    const bool upload_lacked_file = !files->config.runs_always && upload->by_entry && result->status == DFS_NOT_FOUND;
+                               dfs_files_dirty_is_announced(dirty); /* and not again since this upload began */
+    const bool upload_lacked_file =
+        !dfs_files_names_entries(files) && upload->by_entry && result->status == DFS_NOT_FOUND;
     const bool is_again = !is_unknown && (is_repeated || may_retry(dirty, upload, result->status) ||
                                           (upload->by_entry && dfs_files_by_path_takes_over(dirty, result->status)));
-    const bool is_final = !is_again && files->config.runs_always &&
+    const bool is_final = !is_again && dfs_files_names_entries(files) &&
                           (result->status == DFS_PRECONDITION_FAILED || result->status == DFS_NOT_FOUND);
 
     upload_abort(dirty);
     if (was_truncated)
-        dfs_files_dirty_forget_truncation(dirty);
+        dfs_files_origin_forget_truncation(dirty);
     enter(dirty, FILES_DIRTY_IDLE, is_again ? "retry" : "failed");
     if (is_unknown) {
         dirty->node->cache = 0;
@@ -463,7 +474,7 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
     /* The file itself may be what is gone. Then there is no point in fetching its old bytes for the retry. */
     dirty->is_behind |= is_again && upload_lacked_file;
     /* A retry might append them twice. libdfs leaves that decision to the program. */
-    if (is_unknown && appends && files->config.runs_always)
+    if (is_unknown && appends && dfs_files_runs_always(files))
         dfs_files_writeback_discard(dirty, result->status, result->words);
     else if (is_final)
         dfs_files_writeback_discard(
@@ -482,11 +493,11 @@ static void missed_name(struct files_upload *upload, const struct dfs_m_put_done
 {
     struct files_dirty *dirty = upload->dirty;
 
-    dirty->falls_back = true;
+    dfs_files_by_path_fall_back(dirty, upload->kind);
     if (dirty->sent_to > 0) { /* only that version has the bytes of the stream */
-        dirty->has_spilled_appends = upload->kind == DFS_EDIT_APPEND;
         spilled(upload, done);
-        dirty->is_plain = dirty->files->lacks_extents;
+        if (dirty->files->lacks_extents)
+            dirty->reuse = FILES_REUSE_NONE;
         return;
     }
     upload_abort(dirty);
@@ -553,7 +564,8 @@ static void on_uploaded(struct files_upload *upload, const struct dfs_client_res
     }
     DFS_ASSERT(result->number == DFS_MSG_PUT_DONE);
     const struct dfs_m_put_done *done = result->message;
-    const bool needs_name = !dirty->files->config.runs_always && upload->by_entry && upload->change > dirty->committed;
+    const bool needs_name =
+        !dfs_files_names_entries(dirty->files) && upload->by_entry && upload->change > dirty->committed;
 
     if (upload->kind == DFS_EDIT_SPILL)
         spilled(upload, done);
@@ -574,7 +586,7 @@ static void prepared(struct files_request *request, enum dfs_status status, cons
     dirty->preparing = NULL;
     /* Without a session, libdfs commits by path. */
     const bool is_handled =
-        !dirty->files->config.runs_always &&
+        !dfs_files_names_entries(dirty->files) &&
         (status == DFS_REFUSED ? dirty->files->session.is_refused : dfs_files_by_path_takes_over(dirty, status));
 
     if (status != DFS_OK && !is_handled) {
@@ -607,8 +619,9 @@ static void on_layout(struct files_layout *layout, enum dfs_status status, const
         dirty->fill_status = status;
         (void)snprintf(dirty->fill_words, sizeof dirty->fill_words, "%s", words);
     } else if (!dfs_id_equal(&layout->file, &dirty->base)) {
-        dirty->is_plain = !only_appends(dirty) || !dfs_files_by_entry(dirty);
-        dirty->skips_compaction = true;
+        if (!only_appends(dirty) || !dfs_files_by_entry(dirty))
+            dirty->reuse = FILES_REUSE_NONE;
+        dirty->tail_merge = FILES_TAIL_MERGE_SKIPPED;
     }
 }
 
@@ -645,15 +658,15 @@ static bool is_small(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
 
-    return dirty->base_bytes <= files->config.bounds.whole && !dirty->is_spilled &&
-           (!files->config.runs_always || dfs_files_stage_can_spare(files, dirty->base_bytes));
+    return dirty->base_bytes <= files->config.bounds.whole && !dfs_files_dirty_is_spilled(dirty) &&
+           (!dfs_files_runs_always(files) || dfs_files_stage_can_spare(files, dirty->base_bytes));
 }
 
 /* Clients of 0.1 cannot read appended blocks, and they are supported until the cluster's features are enabled. */
 static bool appends_by_rewriting(const struct files_dirty *dirty)
 {
     return dirty->files->lacks_extents && dirty->base_bytes > 0 && is_small(dirty) && only_appends(dirty) &&
-           !dirty->skips_compaction;
+           dirty->tail_merge != FILES_TAIL_MERGE_SKIPPED;
 }
 
 /* Returns NONE while the layout is being fetched; otherwise there is a plan, which the caller closes. */
@@ -662,12 +675,14 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
     const struct dfs_files *files = dirty->files;
     const struct files_plan_input input = plan_input(dirty);
     /* Old blocks can be reused only if they are as durable as somebody wants the file to be. */
-    const bool may_reuse = !dirty->is_plain && !dirty->resyncs &&
-                           (dirty->is_spilled || !wants_sync(dirty) || dfs_files_is_durable(files, dirty->node));
+    const bool may_reuse =
+        dirty->reuse == FILES_REUSE_ALL &&
+        (dfs_files_dirty_is_spilled(dirty) || !wants_sync(dirty) || dfs_files_is_durable(files, dirty->node));
 
     if (dfs_files_by_entry(dirty) && may_reuse && only_appends(dirty) && wants_commit(dirty)) {
-        const bool compacts = dirty->node->blocks % COMPACT_EVERY == COMPACT_EVERY - 1 && !dirty->skips_compaction &&
-                              dirty->node->state.is_sliced == 0 && !dfs_files_stage_is_short(files);
+        const bool compacts = dirty->node->blocks % COMPACT_EVERY == COMPACT_EVERY - 1 &&
+                              dirty->tail_merge != FILES_TAIL_MERGE_SKIPPED && dirty->node->state.is_sliced == 0 &&
+                              !dfs_files_stage_is_short(files);
 
         if (appends_by_rewriting(dirty)) {
             dfs_files_plan_range(ret_plan, 0, dirty->size_bytes);
@@ -684,7 +699,8 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
     if (dfs_files_patch_is_wanted(dirty)) {
         if (!may_reuse && !dfs_files_patch_has_unsynced(dirty))
             return DFS_EDIT_NONE;
-        dirty->resyncs = dirty->resyncs || dirty->unsynced.bytes > 0;
+        if (dirty->unsynced.bytes > 0)
+            dirty->reuse = FILES_REUSE_SYNCED;
         dfs_files_patch_plan(dirty, kind_of(dirty), ret_plan);
         return kind_of(dirty);
     }
@@ -724,8 +740,8 @@ static void upload_begin(struct files_dirty *dirty)
 
     if (kind == DFS_EDIT_NONE)
         return;
-    dirty->is_compacting =
-        kind == DFS_EDIT_CHANGE && only_appends(dirty) && (plan.appended > 0 || appends_by_rewriting(dirty));
+    set_tail_merge(dirty, kind == DFS_EDIT_CHANGE && only_appends(dirty) &&
+                              (plan.appended > 0 || appends_by_rewriting(dirty)));
     if (has_bytes(dirty, &plan)) {
         /* What a spill drops from the stage cannot be sent again for an fsync. */
         const enum dfs_status status =
@@ -745,9 +761,8 @@ static bool preparation_has_failed(struct files_dirty *dirty)
     const enum dfs_status fetch_status = dirty->fill_status;
 
     dirty->fill_status = DFS_OK;
-    if (fetch_status != DFS_OK && dirty->is_compacting) {
-        dirty->skips_compaction = true; /* an append does not depend on the old blocks */
-        dirty->is_compacting = false;
+    if (fetch_status != DFS_OK && dirty->tail_merge == FILES_TAIL_MERGE_RUNNING) {
+        dirty->tail_merge = FILES_TAIL_MERGE_SKIPPED; /* an append does not depend on the old blocks */
         return false;
     }
     if (fetch_status == DFS_OK && dirty->lost == DFS_OK && !(dirty->has_refused_write && wants_commit(dirty)))
@@ -788,7 +803,7 @@ static void advance_preparing(struct files_dirty *dirty)
         dfs_files_session_await(preparation_new(dirty));
     } else if (dirty->node->unready > 0) {
         files->queue.is_urgent = files->queue.is_due = true; /* the queue makes it due again */
-    } else if (dirty->must_rebase && !dirty->edits.replaces) {
+    } else if (dirty->spill.state == FILES_SPILL_CONFLICTED && !dfs_files_edits_replace(&dirty->edits)) {
         dfs_files_rebase_start(dirty);
     } else if (dirty->is_behind || dfs_files_by_path_must_look(dirty)) {
         dirty->is_behind = false;
@@ -809,12 +824,12 @@ static bool may_keep_stream(const struct files_dirty *dirty)
 
 static void stream_close(struct files_dirty *dirty)
 {
-    const bool appends = !dirty->files->config.runs_always && only_appends(dirty); /* a mount streams none */
+    const bool appends = !dfs_files_runs_always(dirty->files) && only_appends(dirty); /* a mount streams none */
 
     const enum dfs_edit kind = appends ? DFS_EDIT_APPEND : kind_of(dirty);
     /* What has left the stage survives a conflict only in a spill. */
     const bool spills = dirty->sent_to > 0 && dfs_files_dirty_may_rebase(dirty) &&
-                        (kind == DFS_EDIT_CHANGE || dirty->truncation.is_announced);
+                        (kind == DFS_EDIT_CHANGE || dfs_files_dirty_is_announced(dirty));
     /* Other hosts may be writing their own parts of a file that existed before. A conflict would waste the stream. */
     const bool is_shared = kind == DFS_EDIT_CHANGE && dirty->node->state.is_reserved == 0 && may_keep_stream(dirty);
 
@@ -865,7 +880,7 @@ void dfs_files_writeback_before_change(struct files_dirty *dirty, uint64_t from,
         return;
     const bool is_small = dfs_min(to, dirty->upload->pulled_to) - from <= dirty->upload->pulled_to / 2;
 
-    if ((dirty->sent_to > 0 && dirty->files->config.runs_always) || (is_small && may_keep_stream(dirty)))
+    if ((dirty->sent_to > 0 && dfs_files_runs_always(dirty->files)) || (is_small && may_keep_stream(dirty)))
         stream_close(dirty);
     else
         stream_abort(dirty);
@@ -881,7 +896,7 @@ void dfs_files_writeback_before_hole(struct files_dirty *dirty, uint64_t to)
         return;
     if (dirty->sent_to == 0 && !may_keep_stream(dirty))
         stream_abort(dirty);
-    else if (files->config.runs_always)
+    else if (dfs_files_runs_always(files))
         stream_close(dirty);
 }
 
@@ -967,6 +982,7 @@ static void advance_idle(struct files_dirty *dirty)
 
 void dfs_files_writeback_advance(struct files_dirty *dirty)
 {
+    dfs_files_dirty_assert_valid(dirty);
     if (dirty->upload == NULL && !dfs_list_empty(&dirty->idle)) {
         dfs_files_dirty_due(dirty);
         dfs_files_wake(&dirty->idle, DFS_OK, NULL);
@@ -1018,7 +1034,7 @@ bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request 
 {
     const struct dfs_files *files = dirty->files;
 
-    if (!files->config.runs_always || files->lacks_extents || dirty->phase != FILES_DIRTY_UPLOADING ||
+    if (!dfs_files_runs_always(files) || files->lacks_extents || dirty->phase != FILES_DIRTY_UPLOADING ||
         dirty->edits.written.all.count <= files->config.bounds.patches / 2)
         return true;
     request->progress = progress_of;

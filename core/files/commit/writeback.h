@@ -39,7 +39,7 @@ void dfs_files_writeback_drop(struct files_dirty *dirty);
 
 static inline bool dfs_files_writes_through(const struct dfs_files *files, const struct files_node *node)
 {
-    return files->config.has_kernel && !files->config.has_writeback_cache && dfs_files_node_has_twin(node);
+    return dfs_files_has_kernel(files) && !files->config.has_writeback_cache && dfs_files_node_has_twin(node);
 }
 
 /* Call this before a change that leaves a hole from the end of the file to `to`. A stream would send it as zeros. */

@@ -40,7 +40,7 @@ void dfs_files_appends_retract(struct files_dirty *dirty, uint64_t handle)
     struct files_extents removed;
     size_t kept = 0;
 
-    DFS_ASSERT(!dirty->edits.has_offsets);
+    DFS_ASSERT(!dfs_files_edits_have_offsets(&dirty->edits));
     dfs_files_appends_trim(dirty);
     dfs_files_extents_init(&removed);
     for (size_t i = 0; i < appends->count; i++) {

@@ -24,7 +24,7 @@ static bool is_coming(struct dfs_files *files)
             comes = comes || dirty->phase != FILES_DIRTY_IDLE || dirty->pins > 0 || !dfs_list_empty(&dirty->fills);
         } else if (dfs_files_upload_give(dirty->upload)) {
             comes = true;
-        } else if (files->config.runs_always && files->stages.bytes >= files->blocked_bytes && !dirty->wants_sent) {
+        } else if (dfs_files_runs_always(files) && files->stages.bytes >= files->blocked_bytes && !dirty->wants_sent) {
             dirty->wants_sent = true; /* it is stuck at a hole, or the stage is smaller than a block */
             dfs_files_dirty_due(dirty);
             comes = true;
@@ -46,7 +46,7 @@ static bool reclaim(struct dfs_files *files)
             dirty->extents.bytes > (largest != NULL ? largest->extents.bytes : 0))
             largest = dirty;
     }
-    if (largest == NULL || !files->config.runs_always)
+    if (largest == NULL || !dfs_files_runs_always(files))
         return false;
     largest->must_yield = true;
     dfs_files_dirty_due(largest);
@@ -63,7 +63,7 @@ void dfs_files_backpressure_advance(struct dfs_files *files)
         dfs_files_wake(&files->blocked, DFS_OK, NULL);
     else if (!will_have_room && !reclaim(files))
         dfs_files_wake(&files->blocked, DFS_NO_SPACE,
-                       files->config.runs_always
+                       dfs_files_runs_always(files)
                            ? "the cache is full and its data cannot be uploaded; "
                              "check the mount's log and run dfs status"
                            : "the cache is full of uncommitted writes; call dfs_sync, then write again");

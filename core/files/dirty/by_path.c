@@ -13,7 +13,8 @@ bool dfs_files_by_entry(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
 
-    return files->config.runs_always || (dirty->node->entry != 0 && !dirty->falls_back && !files->session.is_refused);
+    return dfs_files_names_entries(files) ||
+           (dirty->node->entry != 0 && !dirty->by_path.falls_back && !files->session.is_refused);
 }
 
 bool dfs_files_by_path_claims_name(const struct files_node *node)
@@ -23,18 +24,38 @@ bool dfs_files_by_path_claims_name(const struct files_node *node)
 
 bool dfs_files_by_path_takes_over(struct files_dirty *dirty, enum dfs_status status)
 {
-    if (dirty->files->config.runs_always || !dfs_files_by_entry(dirty))
+    if (dfs_files_names_entries(dirty->files) || !dfs_files_by_entry(dirty))
         return false;
-    dirty->sessions_lost += status == DFS_SESSION_ENDED;
-    dirty->falls_back = status == DFS_NOT_FOUND || status == DFS_DENIED || dirty->sessions_lost >= SESSIONS_LOST_MAX;
-    return dirty->falls_back;
+    dirty->by_path.sessions_lost += status == DFS_SESSION_ENDED;
+    dirty->by_path.falls_back =
+        status == DFS_NOT_FOUND || status == DFS_DENIED || dirty->by_path.sessions_lost >= SESSIONS_LOST_MAX;
+    return dirty->by_path.falls_back;
+}
+
+void dfs_files_by_path_fall_back(struct files_dirty *dirty, enum dfs_edit kind)
+{
+    dirty->by_path.falls_back = true;
+    if (dirty->sent_to > 0)
+        dirty->by_path.has_spilled_appends = kind == DFS_EDIT_APPEND;
+}
+
+void dfs_files_by_path_forget_lookup(struct files_dirty *dirty)
+{
+    dirty->by_path.seen = FILES_PATH_UNSEEN;
+}
+
+void dfs_files_by_path_end(struct files_dirty *dirty)
+{
+    dirty->by_path.falls_back = false;
+    dirty->by_path.sessions_lost = dirty->by_path.hidden_conflicts = 0;
 }
 
 /* An append needs no lookup in advance: it fails its precondition unless the path still has its version. */
 bool dfs_files_by_path_must_look(const struct files_dirty *dirty)
 {
-    return dfs_files_by_path_claims_name(dirty->node) && dirty->node->entry != 0 && !dirty->has_seen_path &&
-           (dirty->falls_back || dirty->edits.has_offsets);
+    return dfs_files_by_path_claims_name(dirty->node) && dirty->node->entry != 0 &&
+           dirty->by_path.seen == FILES_PATH_UNSEEN &&
+           (dirty->by_path.falls_back || dfs_files_edits_have_offsets(&dirty->edits));
 }
 
 /* The node becomes a new file that has only the appended bytes. */
@@ -52,16 +73,15 @@ static void start_over(struct files_dirty *dirty)
 
 void dfs_files_by_path_found(struct files_dirty *dirty, uint64_t entry)
 {
-    DFS_ASSERT(!dirty->files->config.runs_always && dirty->upload == NULL);
-    dirty->has_seen_path = true;
-    dirty->has_seen_other = entry != dirty->node->entry;
+    DFS_ASSERT(!dfs_files_names_entries(dirty->files) && dirty->upload == NULL);
+    dirty->by_path.seen = entry == dirty->node->entry ? FILES_PATH_SAME_FILE : FILES_PATH_OTHER;
     if (entry == dirty->node->entry || !dfs_files_has_changes(dirty->node))
         return;
-    dirty->sets |= DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID;
+    dirty->edits.sets |= DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID;
     /* The group bits may be the mask of an ACL, which the other file does not get. */
     if (dirty->files->stores_acls && dirty->node->state.has_xattrs != 0)
         dirty->node->attributes.mode &= ~070u | dirty->node->attributes.mode << 3;
-    if (entry == 0 && !dirty->edits.has_offsets)
+    if (entry == 0 && !dfs_files_edits_have_offsets(&dirty->edits))
         start_over(dirty);
 }
 
@@ -81,22 +101,22 @@ bool dfs_files_by_path_may_retry(struct dfs_files *files, enum dfs_status status
 
 bool dfs_files_by_path_may_race(struct files_dirty *dirty, enum dfs_status status)
 {
-    dirty->hidden_conflicts = status == DFS_EXISTS ? dirty->hidden_conflicts + 1 : 0;
-    return dirty->hidden_conflicts < HIDDEN_CONFLICTS_MAX;
+    dirty->by_path.hidden_conflicts = status == DFS_EXISTS ? dirty->by_path.hidden_conflicts + 1 : 0;
+    return dirty->by_path.hidden_conflicts < HIDDEN_CONFLICTS_MAX;
 }
 
 void dfs_files_by_path_address(const struct files_node *node, const struct files_edits *edits,
                                struct dfs_client_put *put)
 {
     put->in_folder = true;
-    if ((node->dirty->is_spilled && node->dirty->has_spilled_appends) ||
-        (node->entry == 0 && (node->is_exclusive || !edits->has_offsets))) {
+    if ((dfs_files_dirty_is_spilled(node->dirty) && node->dirty->by_path.has_spilled_appends) ||
+        (node->entry == 0 && (node->is_exclusive || !dfs_files_edits_have_offsets(edits)))) {
         put->precondition = DFS_IF_ABSENT;
         put->fills_reservation = !node->is_exclusive;
-    } else if (!edits->has_offsets) {
+    } else if (!dfs_files_edits_have_offsets(edits)) {
         put->precondition = DFS_IF_VERSION;
         put->if_version = node->version;
     } else {
-        put->separates_links = node->dirty->has_seen_other;
+        put->separates_links = node->dirty->by_path.seen == FILES_PATH_OTHER;
     }
 }

@@ -23,6 +23,12 @@ bool dfs_files_by_path_claims_name(const struct files_node *node);
 /* An upload or a lookup by entry has ended with `status`. Returns whether the commit goes by path from now on. */
 bool dfs_files_by_path_takes_over(struct files_dirty *dirty, enum dfs_status status);
 
+/* An upload of this kind has gone to a file without a name, so the commit goes by path from now on. */
+void dfs_files_by_path_fall_back(struct files_dirty *dirty, enum dfs_edit kind);
+
+void dfs_files_by_path_forget_lookup(struct files_dirty *dirty); /* an attempt has ended */
+void dfs_files_by_path_end(struct files_dirty *dirty);           /* the commit has succeeded or failed */
+
 /* Whether the commit must first look at what is at its path. */
 bool dfs_files_by_path_must_look(const struct files_dirty *dirty);
 

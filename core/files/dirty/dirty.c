@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/files/dirty/origin.h"
 #include "core/wire/acl.h"
 
 #include <string.h>
@@ -51,12 +52,6 @@ static uint64_t most(uint64_t a, uint64_t b)
 
 /* Life ------------------------------------------------------------------------------------------------------------- */
 
-static void edits_init(struct files_edits *edits, uint64_t size_bytes)
-{
-    *edits = (struct files_edits){.cut_to = UINT64_MAX, .append_from = size_bytes};
-    dfs_files_extents_init(&edits->written);
-}
-
 static void on_commit_timer(struct client_timer *timer)
 {
     struct files_dirty *dirty = dfs_container_of(timer, struct files_dirty, commit_timer);
@@ -83,10 +78,7 @@ static void on_gather_timer(struct client_timer *timer)
 
 static void on_truncation_timer(struct client_timer *timer)
 {
-    struct files_dirty *dirty = dfs_container_of(timer, struct files_dirty, truncation.timer);
-
-    dirty->truncation.has_waited = true;
-    dfs_files_dirty_due(dirty);
+    dfs_files_dirty_due(dfs_container_of(timer, struct files_dirty, truncation.timer));
 }
 
 static void forget_unsynced(struct files_dirty *dirty)
@@ -94,7 +86,8 @@ static void forget_unsynced(struct files_dirty *dirty)
     dfs_files_call_drop(&dirty->files->adapter, &dirty->unsynced_call);
     dfs_files_extents_close(&dirty->unsynced);
     dirty->unsynced_to = 0;
-    dirty->resyncs = false;
+    if (dirty->reuse == FILES_REUSE_SYNCED)
+        dirty->reuse = FILES_REUSE_ALL;
 }
 
 void dfs_files_dirty_reset(struct files_dirty *dirty)
@@ -103,8 +96,8 @@ void dfs_files_dirty_reset(struct files_dirty *dirty)
 
     DFS_ASSERT(dirty->upload == NULL && dfs_list_empty(&dirty->fills));
     dfs_files_extents_cut(&dirty->extents, 0, UINT64_MAX);
-    dfs_files_extents_close(&dirty->edits.written);
-    edits_init(&dirty->edits, node->size_bytes);
+    dfs_files_edits_close(&dirty->edits);
+    dfs_files_edits_init(&dirty->edits, node->size_bytes);
     forget_unsynced(dirty);
     dirty->base = node->file;
     dirty->base_size_bytes = node->size_bytes;
@@ -112,11 +105,11 @@ void dfs_files_dirty_reset(struct files_dirty *dirty)
     dirty->size_bytes = node->size_bytes;
     dirty->change = dirty->files->change_last;
     dirty->committed = dirty->change;
-    dirty->is_spilled = dirty->must_rebase = false;
-    dirty->sets = 0;
+    dirty->spill.state = FILES_SPILL_NONE;
     dirty->lost = DFS_OK;
     dirty->sent_to = 0;
-    dirty->has_refused_write = dirty->was_created_exclusively = false;
+    dirty->has_refused_write = false;
+    dfs_files_origin_on_settled(dirty);
     dirty->refusal = DFS_OK;
     dirty->refuses_until = 0;
     dirty->is_commit_due = false;
@@ -134,8 +127,8 @@ struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_nod
     dirty->node = dfs_files_node_use(node);
     dirty->stage = dfs_files_stage_new(&files->stages);
     dfs_files_extents_init(&dirty->extents);
-    dfs_files_extents_init(&dirty->edits.written);
-    dfs_files_extents_init(&dirty->spill.written);
+    dfs_files_edits_init(&dirty->edits, 0);
+    dfs_files_edits_init(&dirty->spill.edits, UINT64_MAX);
     dfs_files_extents_init(&dirty->unsynced);
     dfs_client_timer_init(&dirty->commit_timer, &files->clock, on_commit_timer);
     dfs_client_timer_init(&dirty->split_timer, &files->clock, on_split_timer);
@@ -162,8 +155,8 @@ void dfs_files_dirty_free(struct files_dirty *dirty)
     node->dirty = NULL;
     dfs_files_stage_free(dirty->stage);
     dfs_files_extents_close(&dirty->extents);
-    dfs_files_extents_close(&dirty->spill.written);
-    dfs_files_extents_close(&dirty->edits.written);
+    dfs_files_edits_close(&dirty->spill.edits);
+    dfs_files_edits_close(&dirty->edits);
     dfs_files_layout_drop(&dirty->layout);
     forget_unsynced(dirty);
     dfs_client_timer_stop(&dirty->commit_timer);
@@ -184,54 +177,11 @@ void dfs_files_dirty_due(struct files_dirty *dirty)
         dfs_list_push(&dirty->files->due, &dirty->due);
 }
 
-static bool is_legal_in_any_phase(const struct files_dirty *dirty)
-{
-    const struct dfs_files_config *config = &dirty->files->config;
-    const struct files_edits *edits = &dirty->edits;
-
-    if (config->runs_always
-            ? dirty->falls_back || dirty->has_seen_path
-            : dirty->wants_sent || dirty->must_yield || dirty->has_refused_write || dirty->is_commit_due)
-        return false;
-    return dirty->committed <= dirty->change && dirty->base_bytes <= dirty->base_size_bytes &&
-           edits->append_from <= dirty->size_bytes && (edits->has_offsets || !edits->replaces) &&
-           (dirty->lost == DFS_OK || dirty->lost_from < dirty->lost_to) &&
-           (config->has_kernel || dirty->split_handle == 0);
-}
-
-bool dfs_files_dirty_is_legal(const struct files_dirty *dirty)
-{
-    const bool has_stream = dirty->sent_to > 0 || dirty->wants_sent;
-    const bool has_plan = dirty->is_compacting || dirty->has_seen_path;
-    const bool has_edits = dirty->edits.has_offsets || dirty->edits.written.all.count > 0 || dirty->sets != 0;
-    /* A spill has fixed the offsets, and only an upload takes that fact along. */
-    const bool is_unsent = !has_stream && !has_plan && (dirty->edits.has_offsets || !dirty->is_spilled);
-
-    if (!is_legal_in_any_phase(dirty))
-        return false;
-    switch (dirty->phase) {
-    case FILES_DIRTY_IDLE:
-        return dirty->upload == NULL && is_unsent;
-    case FILES_DIRTY_PREPARING:
-        return dirty->upload == NULL && is_unsent && dirty->fill_status == DFS_OK;
-    case FILES_DIRTY_STREAMING:
-        return dirty->upload != NULL && is_unsent && dirty->base_bytes == 0 && dirty->lost == DFS_OK &&
-               dirty->change != dirty->committed;
-    case FILES_DIRTY_UPLOADING: /* the snapshot has taken all edits */
-        return dirty->upload != NULL && !has_edits && !dirty->is_commit_due && !dirty->was_created_empty;
-    case FILES_DIRTY_PHASE_COUNT:
-        break;
-    }
-    return false;
-}
-
 /* Changes ---------------------------------------------------------------------------------------------------------- */
 
 void dfs_files_dirty_schedule_commit(struct files_dirty *dirty)
 {
-    const struct dfs_files_config *config = &dirty->files->config;
-
-    if (config->runs_always && !dfs_heap_has(&dirty->commit_timer.item))
+    if (dfs_files_runs_always(dirty->files) && !dfs_heap_has(&dirty->commit_timer.item))
         dfs_client_timer_set_after(&dirty->commit_timer, COMMIT_AFTER_NS);
 }
 
@@ -248,7 +198,7 @@ static void changed(struct files_dirty *dirty)
 static void content_changed(struct files_dirty *dirty)
 {
     dirty->node->attributes.modified_ns = dirty->files->clock.wall;
-    dirty->sets |= DFS_SETS_MODIFIED;
+    dirty->edits.sets |= DFS_SETS_MODIFIED;
     dirty->has_refused_write = false;
     dfs_files_dirty_schedule_commit(dirty);
     changed(dirty);
@@ -271,7 +221,7 @@ void dfs_files_attributes_take(struct dfs_w_attributes *own, uint32_t sets, cons
 void dfs_files_dirty_set(struct files_dirty *dirty, uint32_t sets, const struct dfs_w_attributes *attributes)
 {
     dfs_files_attributes_take(&dirty->node->attributes, sets, attributes);
-    dirty->sets |= sets & (DFS_SETS_ALL | DFS_SETS_NO_SET_ID);
+    dirty->edits.sets |= sets & (DFS_SETS_ALL | DFS_SETS_NO_SET_ID);
     changed(dirty);
 }
 
@@ -325,16 +275,10 @@ static void found(struct files_dirty *dirty, uint64_t from, uint64_t to)
         dirty->lost = DFS_OK;
 }
 
-/* A write or truncation has depended on offsets up to `end`. Appended bytes that it reaches can no longer move. */
 static void fix_offsets(struct files_dirty *dirty, uint64_t end)
 {
-    struct files_edits *edits = &dirty->edits;
-
-    if (end > edits->append_from)
-        edits->append_from = end = dirty->size_bytes;
-    edits->least_bytes = most(edits->least_bytes, end);
-    edits->has_offsets = true;
-    edits->replaces = edits->replaces || dirty->was_created_empty || dirty->node->is_frozen;
+    dfs_files_edits_fix(&dirty->edits, end, dirty->size_bytes);
+    dfs_files_origin_on_offsets(dirty);
 }
 
 /* A write can wait for room, but a fill cannot, and the commit that would make room may need one. */
@@ -342,14 +286,16 @@ static bool leaves_room_for_fills(const struct dfs_files *files, uint64_t bytes)
 {
     const struct files_stages *stages = &files->stages;
 
-    return !files->config.runs_always || stages->bytes == 0 ||
+    return !dfs_files_runs_always(files) || stages->bytes == 0 ||
            stages->bytes + bytes <= stages->bytes_max - stages->bytes_max / FILL_SHARE;
 }
 
 bool dfs_files_dirty_fits(const struct files_dirty *dirty, uint64_t end)
 {
     const struct dfs_files *files = dirty->files;
-    const uint64_t stored = dirty->base_bytes == 0 ? 0 : dirty->is_spilled ? dirty->spill_blocks : dirty->node->blocks;
+    const uint64_t stored = dirty->base_bytes == 0              ? 0
+                            : dfs_files_dirty_is_spilled(dirty) ? dirty->spill.blocks
+                                                                : dirty->node->blocks;
 
     if (files->lacks_extents)
         return end / DFS_BLOCKS_PER_FILE_MAX <
@@ -387,25 +333,12 @@ enum dfs_status dfs_files_dirty_write(struct files_dirty *dirty, const struct df
 
 void dfs_files_dirty_truncate(struct files_dirty *dirty, uint64_t size_bytes)
 {
-    struct files_edits *edits = &dirty->edits;
-
     dfs_files_extents_cut(&dirty->extents, size_bytes, UINT64_MAX);
-    dfs_files_extents_cut(&edits->written, size_bytes, UINT64_MAX);
     found(dirty, size_bytes, UINT64_MAX);
     dirty->base_bytes = least(dirty->base_bytes, size_bytes);
     dirty->size_bytes = size_bytes;
-    fix_offsets(dirty, size_bytes);
-    edits->cut_to = least(edits->cut_to, size_bytes);
-    edits->least_bytes = size_bytes;
-    edits->append_from = size_bytes;
-    edits->replaces = edits->replaces || size_bytes == 0;
-    if (dirty->truncation.recut_bytes == 0 || size_bytes < dirty->truncation.recut_bytes)
-        dirty->truncation.recut_bytes = size_bytes;
-    if (size_bytes == 0) { /* it also erases what has followed an earlier one */
-        dfs_files_call_drop(&dirty->files->adapter, &dirty->truncation.call);
-        dirty->truncation.is_announced = dirty->truncation.has_looked = false;
-        dirty->truncation.epoch = UINT64_MAX;
-    }
+    dfs_files_edits_truncate(&dirty->edits, size_bytes);
+    dfs_files_origin_on_truncate(dirty, size_bytes);
     content_changed(dirty);
     dirty->refuses_until = 0; /* the file may fit now */
 }
@@ -435,7 +368,7 @@ void dfs_files_dirty_note_handle(struct files_dirty *dirty, struct files_handle 
         dirty->edits.keeps_previous = true;
     }
     /* As with `job > file`. libdfs commits only when it is asked to. */
-    if (extends && handle->has_committed && dirty->files->config.runs_always)
+    if (extends && handle->has_committed && dfs_files_runs_always(dirty->files))
         dirty->timed_change = dirty->change;
 }
 
@@ -449,64 +382,38 @@ void dfs_files_dirty_extend(struct files_dirty *dirty, uint64_t size_bytes)
 
 /* Versions --------------------------------------------------------------------------------------------------------- */
 
-void dfs_files_dirty_snapshot(struct files_dirty *dirty, struct files_edits *ret_edits)
+void dfs_files_dirty_snapshot(struct files_dirty *dirty, struct files_edits *edits)
 {
-    struct files_extents written;
-
-    dfs_files_extents_init(&written);
-    dfs_files_extents_move(&written, &dirty->edits.written);
-    *ret_edits = dirty->edits;
-    dfs_files_extents_move(&ret_edits->written, &written);
-    edits_init(&dirty->edits, dirty->size_bytes);
-    dirty->was_created_empty = false;
+    dfs_files_edits_move(edits, &dirty->edits);
+    dfs_files_edits_init(&dirty->edits, dirty->size_bytes);
+    dfs_files_origin_on_snapshot(dirty);
     dirty->has_gathered = false;
     dfs_client_timer_stop(&dirty->gather_timer);
     dirty->is_commit_due = false;
     dfs_client_timer_stop(&dirty->commit_timer);
 }
 
-void dfs_files_dirty_restore(struct files_dirty *dirty, const struct files_edits *edits)
+void dfs_files_dirty_restore(struct files_dirty *dirty, struct files_edits *edits)
 {
-    struct files_edits *later = &dirty->edits;
-    struct files_extents written;
-
-    dfs_files_extents_init(&written);
-    dfs_files_extents_copy(&written, &edits->written, 0, later->cut_to, 0);
-    dfs_files_extents_copy(&written, &later->written, 0, UINT64_MAX, 0);
-    dfs_files_extents_move(&later->written, &written);
-    if (later->cut_to == UINT64_MAX && later->least_bytes <= edits->append_from) {
-        later->append_from = edits->append_from;
-        later->least_bytes = most(later->least_bytes, edits->least_bytes);
-    } else {
-        later->least_bytes = later->append_from;
-    }
-    later->cut_to = least(later->cut_to, edits->cut_to);
-    later->has_offsets = later->has_offsets || edits->has_offsets;
-    later->replaces = later->replaces || edits->replaces;
-    later->keeps_previous = later->keeps_previous || edits->keeps_previous;
-    dfs_files_dirty_schedule_commit(dirty);
-}
-
-void dfs_files_edits_add(struct files_edits *edits, const struct files_edits *later)
-{
-    dfs_files_extents_cut(&edits->written, later->cut_to, UINT64_MAX);
-    dfs_files_extents_copy(&edits->written, &later->written, 0, later->append_from, 0);
-    edits->least_bytes = most(least(edits->least_bytes, later->cut_to), later->least_bytes);
-    edits->cut_to = least(edits->cut_to, later->cut_to);
+    dfs_files_edits_add(edits, &dirty->edits);
+    dfs_files_edits_move(&dirty->edits, edits);
 }
 
 void dfs_files_dirty_note_spill(struct files_dirty *dirty, const struct files_edits *edits, uint64_t size_bytes)
 {
-    if (!dirty->is_spilled) {
-        dfs_files_extents_close(&dirty->spill.written);
-        edits_init(&dirty->spill, UINT64_MAX);
-        dirty->is_spill_fixed = false;
+    struct files_spill *spill = &dirty->spill;
+
+    if (spill->state == FILES_SPILL_NONE) {
+        dfs_files_edits_close(&spill->edits);
+        dfs_files_edits_init(&spill->edits, UINT64_MAX);
+        spill->state = FILES_SPILL_MOVABLE;
     }
-    dirty->is_spilled = true;
-    dfs_files_edits_add(&dirty->spill, edits);
-    dirty->is_spill_fixed |= size_bytes > edits->append_from;
-    if (dirty->is_spill_fixed)
-        dfs_files_extents_close(&dirty->spill.written);
+    dfs_files_edits_add(&spill->edits, edits);
+    dfs_files_edits_drop_appends(&spill->edits);
+    if (size_bytes > edits->append_from)
+        spill->state = FILES_SPILL_FIXED;
+    if (spill->state == FILES_SPILL_FIXED)
+        dfs_files_edits_drop_content(&spill->edits);
 }
 
 /* Keeps only the written bytes in the stage. `gives`: nothing is reading the others, so their room is free at once. */
@@ -546,34 +453,6 @@ static void move_appended(struct files_dirty *dirty, uint64_t to)
     dirty->size_bytes = to + bytes;
 }
 
-bool dfs_files_dirty_stays_whole(struct files_dirty *dirty, uint32_t generation)
-{
-    if (!dirty->was_created_exclusively || !dirty->edits.has_offsets || generation == dirty->node->state.generation)
-        return false;
-    dirty->was_created_exclusively = false;
-    dirty->edits.replaces = true;
-    return true;
-}
-
-void dfs_files_dirty_forget_truncation(struct files_dirty *dirty)
-{
-    const uint64_t cut_to = dirty->truncation.recut_bytes != 0 ? dirty->truncation.recut_bytes : UINT64_MAX;
-
-    DFS_ASSERT(dirty->upload == NULL);
-    dirty->edits.replaces = dirty->was_created_empty = dirty->truncation.is_announced = false;
-    dirty->truncation.has_looked = dirty->was_created_exclusively = false;
-    if (dirty->is_spilled && dirty->edits.cut_to == 0) { /* nothing of the spill is left */
-        dirty->is_spilled = dirty->must_rebase = false;
-        dirty->is_behind = true;
-        dirty->base = dirty->node->file;
-        dirty->base_size_bytes = dirty->node->size_bytes;
-    }
-    if (!dirty->is_spilled)
-        dirty->edits.cut_to = cut_to;
-    dirty->edits.keeps_previous |= dirty->edits.append_from > 0; /* these writes may cover the other host's */
-    dirty->spill.cut_to = cut_to;
-}
-
 void dfs_files_dirty_retract(struct files_dirty *dirty, const struct files_extents *removed)
 {
     const uint64_t first = dirty->edits.append_from;
@@ -600,14 +479,13 @@ void dfs_files_dirty_rebase(struct files_dirty *dirty, const struct dfs_id *base
     dirty->base = *base;
     dirty->base_size_bytes = size_bytes;
     dirty->base_bytes = least(size_bytes, dirty->edits.cut_to);
-    dirty->is_plain = false;
+    dirty->reuse = FILES_REUSE_ALL;
     dfs_files_layout_drop(&dirty->layout);
     forget_unsynced(dirty);
     dfs_files_dirty_due(dirty);
     if (!is_foreign)
         return;
-    dirty->was_created_empty &= size_bytes == 0; /* a replacement would bring these bytes back some day */
-    dirty->was_created_exclusively &= dirty->node->size_bytes == 0;
+    dfs_files_origin_on_foreign_base(dirty);
     drop_clean(dirty, dirty->pins == 0 && dirty->upload == NULL);
     move_appended(dirty, most(dirty->base_bytes, dirty->edits.least_bytes));
 }

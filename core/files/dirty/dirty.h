@@ -9,7 +9,7 @@
 #define DFS_CORE_FILES_DIRTY_DIRTY_H
 
 #include "core/base/gate.h"
-#include "core/files/dirty/extents.h"
+#include "core/files/dirty/edits.h"
 #include "core/files/dirty/layout.h"
 #include "core/files/state/request.h"
 
@@ -30,17 +30,6 @@ enum files_dirty_phase {
         FILES_DIRTY_PHASE_COUNT
 };
 
-/* What was done to the base version. It can be applied to a newer one. */
-struct files_edits {
-    struct files_extents written; /* a position is the offset itself, or that of zeros */
-    uint64_t cut_to;              /* the shortest length to which it was truncated; UINT64_MAX: none */
-    uint64_t least_bytes;         /* truncations and writes at an offset have made it at least this long */
-    uint64_t append_from;         /* the bytes from here on were appended, and go after whatever others append */
-    bool has_offsets;             /* there are such truncations or writes */
-    bool replaces;                /* the result does not depend on what other hosts commit */
-    bool keeps_previous;          /* it includes a handle's first overwrite */
-};
-
 /* Which handles made the last appends, oldest first (appends.h). */
 struct files_appends {
     struct files_append {
@@ -50,19 +39,66 @@ struct files_appends {
     size_t count;
 };
 
+/* How the file was created, for as long as that matters. Only origin.c assigns it. */
+enum files_origin {
+    FILES_ORIGIN_STORED,
+    FILES_ORIGIN_EMPTY,     /* with O_TRUNC: the first write at an offset makes it a replacement */
+    FILES_ORIGIN_EXCLUSIVE, /* with O_EXCL, and no host has committed content yet */
+};
+
+/* What the server has answered to the announcement of a truncation. Only origin.c assigns it. */
+enum files_announcement {
+    FILES_ANNOUNCEMENT_NONE,
+    FILES_ANNOUNCEMENT_REVISED,  /* after a refusal: `generation` and `was_empty` are newer than the node's */
+    FILES_ANNOUNCEMENT_ACCEPTED, /* the server may commit the truncation at any time */
+    FILES_ANNOUNCEMENT_COUNT
+};
+
 /* A truncation to zero bytes that is not committed yet (commit/truncation.h). */
 struct files_truncation {
+    enum files_announcement announcement;
     struct files_call call;
     struct client_timer timer;
-    bool has_waited;
-    bool has_looked;   /* after a refusal: `generation` and `was_empty` are newer than the node's */
-    bool is_announced; /* the server has accepted it, and may commit it at any time */
-    uint64_t turn;     /* when that became known */
-    uint64_t session;  /* in which it was last sent; 0: none */
-    uint64_t epoch;    /* of the metadata server, as far as it was known then */
+    dfs_time_ns send_at; /* for an empty file, whose announcement is delayed; 0: not scheduled */
+    uint64_t turn;       /* of the last answer */
+    uint64_t session;    /* in which it was last sent; 0: none */
+    uint64_t epoch;      /* of the metadata server, as far as it was known then */
     uint32_t generation;
     bool was_empty;
     uint64_t recut_bytes; /* the shortest length to which the file was truncated afterward; 0: none */
+};
+
+enum files_spill_state {
+    FILES_SPILL_NONE,
+    FILES_SPILL_MOVABLE,    /* it can be applied to another version */
+    FILES_SPILL_CONFLICTED, /* it has to be */
+    FILES_SPILL_FIXED,      /* it cannot, because it includes appends */
+};
+
+/* Changes that are stored as a hidden version, which is then the base. */
+struct files_spill {
+    enum files_spill_state state;
+    struct files_edits edits; /* of the node's version, without appends */
+    uint32_t blocks;
+};
+
+/* Which blocks of the base the next upload may keep. */
+enum files_reuse { FILES_REUSE_ALL, FILES_REUSE_SYNCED, FILES_REUSE_NONE };
+
+/* Whether an append also rewrites the small blocks at the end of the file. */
+enum files_tail_merge {
+    FILES_TAIL_MERGE_ALLOWED,
+    FILES_TAIL_MERGE_RUNNING, /* old bytes are fetched and sent only for that */
+    FILES_TAIL_MERGE_SKIPPED, /* until the next commit */
+};
+
+/* A commit of libdfs. Only by_path.c assigns these. */
+struct files_by_path {
+    bool falls_back;          /* to the path, although the file has an entry */
+    bool has_spilled_appends; /* they are all that the file has, so they must not replace another one */
+    enum { FILES_PATH_UNSEEN, FILES_PATH_SAME_FILE, FILES_PATH_OTHER } seen; /* since the file was last IDLE */
+    uint32_t sessions_lost;
+    uint32_t hidden_conflicts; /* in a row: the name was taken, but a lookup found nothing */
 };
 
 struct files_upload;
@@ -82,15 +118,11 @@ struct files_dirty {
     uint64_t base_size_bytes;
     uint64_t base_bytes;
     uint64_t size_bytes;
-    bool is_spilled;
-    struct files_edits spill;    /* what the spills have done to the node's version */
-    bool is_spill_fixed;         /* that includes appends, so it cannot be applied to another version */
-    bool must_rebase;            /* the spill has conflicted */
+    struct files_spill spill;
     struct files_rebase *rebase; /* applies it to the newest version (commit/rebase.h); or NULL */
     struct dfs_id rebased;       /* the result so far, which the session pins; or zeros */
     struct files_truncation truncation;
-    uint32_t spill_blocks;
-    uint32_t sets; /* DFS_SETS_... that go with the next commit */
+    enum files_origin origin;
     uint32_t pins; /* reads and writes of the stage that are under way */
 
     uint64_t change;            /* grows with each change */
@@ -100,8 +132,6 @@ struct files_dirty {
     struct files_users authors; /* of the changes since it last had none */
     dfs_time_ns unreserved_at;  /* when the server was asked and said that its reservation is gone; or 0 */
 
-    bool was_created_empty;       /* with O_TRUNC: the first write at an offset makes it a replacement */
-    bool was_created_exclusively; /* with O_EXCL, and no host has committed content yet */
     bool has_refused_write; /* the last write found no room, so the file is incomplete and must not be committed */
 
     enum dfs_status refusal;   /* NO_SPACE or QUOTA_EXCEEDED, if the last upload ended with that; otherwise OK */
@@ -139,25 +169,16 @@ struct files_dirty {
     struct files_request *preparing; /* waits for the session or the newest version; or NULL */
     enum dfs_status fill_status;
     char fill_words[DFS_WORDS_BYTES_MAX];
-    struct files_layout layout;    /* of the base version, or of none */
-    bool is_behind;                /* the last commit conflicted */
-    bool is_plain;                 /* the next commit sends the whole file */
-    bool is_compacting;            /* what is being fetched is needed only for that */
-    bool skips_compaction;         /* the next append sends no old bytes */
-    uint32_t conflicts;            /* of uploads of the whole file, since the last commit */
-    bool resyncs;                  /* the next patch also rewrites what the base has in unsynced blocks */
-    struct files_extents unsynced; /* those ranges, as far as they are known: below `unsynced_to` */
+    struct files_layout layout; /* of the base version, or of none */
+    bool is_behind;             /* the last commit conflicted */
+    enum files_tail_merge tail_merge;
+    uint32_t conflicts; /* of uploads of the whole file, since the last commit */
+    enum files_reuse reuse;
+    struct files_extents unsynced; /* what the base has in unsynced blocks below `unsynced_to` */
     uint64_t unsynced_to;
     struct files_call unsynced_call;
 
-    /* libdfs only (by_path.h), until the commit has succeeded or failed. */
-    bool falls_back;          /* to the path, although the file has an entry */
-    bool has_seen_path;       /* since the file was last IDLE */
-    bool has_spilled_appends; /* they are all that the file has, so they must not replace another one */
-    bool has_seen_other;      /* at the path: not the open file */
-    uint32_t sessions_lost;
-    uint32_t hidden_conflicts; /* in a row: the name was taken, but a lookup found nothing */
-
+    struct files_by_path by_path;
     struct files_upload *upload;
     bool is_long;         /* there is no room for the whole file */
     uint64_t stream_from; /* a size below which streaming is not worthwhile */
@@ -166,8 +187,6 @@ struct files_dirty {
 /* The dirty file of the node; made now if it has none. */
 struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_node *node);
 void dfs_files_dirty_free(struct files_dirty *dirty);
-/* Whether the flags are a legal combination for the phase that the file has just entered. */
-bool dfs_files_dirty_is_legal(const struct files_dirty *dirty);
 void dfs_files_dirty_due(struct files_dirty *dirty); /* it may have something to do */
 void dfs_files_dirty_schedule_commit(struct files_dirty *dirty);
 
@@ -184,10 +203,21 @@ static inline void dfs_files_dirty_note_authors(struct files_dirty *dirty, const
     dfs_files_users_add_all(&dirty->authors, users);
 }
 
+static inline bool dfs_files_dirty_is_spilled(const struct files_dirty *dirty)
+{
+    return dirty->spill.state != FILES_SPILL_NONE;
+}
+
+static inline bool dfs_files_dirty_is_announced(const struct files_dirty *dirty)
+{
+    return dirty->truncation.announcement == FILES_ANNOUNCEMENT_ACCEPTED;
+}
+
 /* Its commit will not depend on the newest version, or cannot be applied to another one. */
 static inline bool dfs_files_dirty_overrides(const struct files_dirty *dirty)
 {
-    return dirty->edits.replaces || dirty->is_spilled || dirty->phase == FILES_DIRTY_STREAMING;
+    return dfs_files_edits_replace(&dirty->edits) || dfs_files_dirty_is_spilled(dirty) ||
+           dirty->phase == FILES_DIRTY_STREAMING;
 }
 
 /* Whether a spill of its changes could be applied to another version. */
@@ -195,8 +225,8 @@ static inline bool dfs_files_dirty_may_rebase(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
 
-    return files->config.runs_always && !files->config.has_writeback_cache && !files->lacks_extents &&
-           !(dirty->is_spilled && dirty->is_spill_fixed);
+    return dfs_files_merges_edits(files) && !files->config.has_writeback_cache && !files->lacks_extents &&
+           dirty->spill.state != FILES_SPILL_FIXED;
 }
 
 static inline bool dfs_files_dirty_is_lost(const struct files_dirty *dirty, uint64_t from, uint64_t to)
@@ -221,25 +251,18 @@ void dfs_files_dirty_lose(struct files_dirty *dirty, uint64_t from, uint64_t to,
 /* The last change was made through this handle. It has replaced stored bytes, or made the file longer. */
 void dfs_files_dirty_note_handle(struct files_dirty *dirty, struct files_handle *handle, bool overwrites, bool extends);
 
-/* Moves the edits so far to `ret_edits`, for an upload; and takes them back when that has failed. */
-void dfs_files_dirty_snapshot(struct files_dirty *dirty, struct files_edits *ret_edits);
-void dfs_files_dirty_restore(struct files_dirty *dirty, const struct files_edits *edits);
+/* Moves the edits so far to `edits`, for an upload; and takes back what that has not committed. */
+void dfs_files_dirty_snapshot(struct files_dirty *dirty, struct files_edits *edits);
+void dfs_files_dirty_restore(struct files_dirty *dirty, struct files_edits *edits);
 
 /* A spill of `size_bytes` with these edits has succeeded. */
 void dfs_files_dirty_note_spill(struct files_dirty *dirty, const struct files_edits *edits, uint64_t size_bytes);
-/* `edits` become the sum of both, except for appends. */
-void dfs_files_edits_add(struct files_edits *edits, const struct files_edits *later);
 
 /* The edits apply to this version from now on. `is_foreign`: it may differ from what the stage has. No fill may run. */
 void dfs_files_dirty_rebase(struct files_dirty *dirty, const struct dfs_id *base, uint64_t size_bytes, bool is_foreign);
 /* Forgets all changes. No fill or upload may run. */
 void dfs_files_dirty_reset(struct files_dirty *dirty);
 
-/* The file was seen with this generation. If another host has replaced it while this one was writing it after an O_EXCL
- * create, the changes become a replacement, so that the two are not mixed. Returns whether they just did. */
-bool dfs_files_dirty_stays_whole(struct files_dirty *dirty, uint32_t generation);
-/* The server has committed the announced truncation, so the changes no longer replace the file. No upload may run. */
-void dfs_files_dirty_forget_truncation(struct files_dirty *dirty);
 /* Removes these uncommitted appended bytes, and moves the later ones up. No upload may run. */
 void dfs_files_dirty_retract(struct files_dirty *dirty, const struct files_extents *removed);
 /* Frees room in the stage: what a stream has sent, or all that can be fetched again. */

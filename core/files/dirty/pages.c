@@ -20,7 +20,7 @@ struct files_comparison {
 
 static bool has_kernel(const struct dfs_files *files)
 {
-    return files->config.has_kernel && !files->is_stopping;
+    return dfs_files_has_kernel(files) && !files->is_stopping;
 }
 
 /* One at a time for each node, because the kernel may wait for the node's I/O meanwhile. */

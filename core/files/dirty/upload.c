@@ -108,8 +108,6 @@ static void snapshot(struct files_upload *upload, const struct files_plan *plan,
     upload->reuses_blocks |= kind == DFS_EDIT_APPEND;
     upload->size_bytes = dirty->size_bytes;
     upload->change = dirty->change;
-    upload->sets = dirty->sets;
-    dirty->sets = 0;
 }
 
 static struct dfs_w_edit edit_of(const struct files_upload *upload, const struct files_plan *plan)
@@ -123,7 +121,7 @@ static struct dfs_w_edit edit_of(const struct files_upload *upload, const struct
     edit.kind = (uint8_t)upload->kind;
     edit.expected = dirty->node->file;
     edit.appended = plan != NULL ? plan->appended : 0;
-    if (upload->kind == DFS_EDIT_REPLACE && dirty->truncation.is_announced) {
+    if (upload->kind == DFS_EDIT_REPLACE && dfs_files_dirty_is_announced(dirty)) {
         edit.merges = 1;
         edit.generation = dfs_generation_truncated(dirty->truncation.generation);
     }
@@ -138,7 +136,7 @@ static void tell(struct files_upload *upload)
     const struct dfs_client_put_grew grew = {.command = upload->call.number,
                                              .bytes = bytes_there(upload),
                                              .is_whole = is_kept(upload),
-                                             .sets = upload->sets | DFS_SETS_MODIFIED,
+                                             .sets = upload->edits.sets | DFS_SETS_MODIFIED,
                                              .attributes = dirty->node->attributes,
                                              .edit = edit_of(upload, NULL)};
 
@@ -186,10 +184,11 @@ void dfs_files_upload_free(struct files_upload *upload)
     dfs_files_call_drop(adapter, &upload->call);
     dfs_files_pipe_close(adapter, &upload->pipe);
     dfs_files_relay_close(&upload->relay);
-    if (upload->has_edits)
+    if (upload->has_edits) {
         dfs_files_dirty_restore(dirty, &upload->edits);
-    dirty->sets |= upload->sets;
-    dfs_files_extents_close(&upload->edits.written);
+        dfs_files_dirty_schedule_commit(dirty);
+    }
+    dfs_files_edits_close(&upload->edits);
     dfs_files_extents_close(&upload->extents);
     dirty->upload = NULL;
     dfs_free(upload);
@@ -217,7 +216,7 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
         .rereadable = true,
         .grows = !is_kept(upload),
         .block_size_bytes = is_spread ? 0 : DFS_BLOCK_BYTES_MAX, /* the server reduces it to its own limit */
-        .sets = upload->sets | DFS_SETS_MODIFIED,                /* a SYNC of an unchanged file leaves its time */
+        .sets = upload->edits.sets | DFS_SETS_MODIFIED,          /* a SYNC of an unchanged file leaves its time */
         .attributes = dirty->node->attributes,
         .parts = plan != NULL ? plan->parts : NULL,
         .parts_count = plan != NULL ? plan->parts_count : 0,
@@ -230,7 +229,7 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
     if (upload->by_entry) {
         put.entry = dirty->node->entry;
         /* A program that may exit at any moment would leave its spare uploads behind. */
-        put.is_awaited = files->config.runs_always && !dfs_list_empty(&dirty->flushes) && !dirty->node->is_closing;
+        put.is_awaited = dfs_files_runs_always(files) && !dfs_list_empty(&dirty->flushes) && !dirty->node->is_closing;
         put.session = upload->session = files->session.id;
     } else {
         dfs_files_by_path_address(dirty->node, is_kept(upload) ? &upload->edits : &dirty->edits, &put);

@@ -705,7 +705,7 @@ void dfs_files_on_lock(struct dfs_files *files, uint64_t id, uint32_t code, cons
 
     if (handle == NULL)
         return;
-    if (!files->config.runs_always || handle->node->kind != DFS_KIND_FILE || range->first > range->last ||
+    if (!dfs_files_holds_leases(files) || handle->node->kind != DFS_KIND_FILE || range->first > range->last ||
         range->type > DFS_LOCK_EXCLUSIVE || range->lock_class > DFS_LOCK_CLASS_LAST)
         dfs_files_answer_status(files, id, DFS_BAD_REQUEST, "invalid lock request");
     else if (handle->is_fenced)

@@ -226,7 +226,7 @@ struct files_node *dfs_files_node_of(struct dfs_files *files, uint64_t id, uint6
 
 bool dfs_files_name_literal(const struct dfs_files *files, struct files_name *name)
 {
-    if (!files->config.has_kernel || name->is_long)
+    if (!dfs_files_has_kernel(files) || name->is_long)
         return false;
     const size_t bytes = strlen(dfs_path_unescape(name->text));
 
@@ -248,7 +248,7 @@ bool dfs_files_name_of(struct dfs_files *files, uint64_t id, uint64_t parent, co
         dfs_files_answer_status(files, id, DFS_TOO_LARGE, "a path must not exceed 1024 bytes");
     else if (!dfs_files_name_set(ret_name, folder, text))
         dfs_files_answer_status(files, id, DFS_BAD_REQUEST, "invalid file name");
-    else if (files->config.has_kernel && !dfs_path_escape(ret_name->text, ret_name->text))
+    else if (dfs_files_has_kernel(files) && !dfs_path_escape(ret_name->text, ret_name->text))
         dfs_files_answer_status(files, id, DFS_TOO_LARGE, "a path must not exceed 1024 bytes");
     else
         return true;
@@ -268,14 +268,14 @@ bool dfs_files_name_of_new(struct dfs_files *files, uint64_t id, uint64_t parent
 enum dfs_status dfs_files_address(const struct dfs_files *files, const struct files_node *node, const char *name,
                                   struct files_address *ret_address)
 {
-    if (files->config.runs_always && node->kind != DFS_KIND_FOLDER && dfs_files_node_is_past(node)) {
+    if (dfs_files_names_entries(files) && node->kind != DFS_KIND_FOLDER && dfs_files_node_is_past(node)) {
         name = node->name;
         node = node->parent;
     }
     if (node == NULL)
         return DFS_NOT_FOUND;
     /* The root is whatever lies at the mounted path, even if that was removed and made again. */
-    ret_address->at = files->config.runs_always && node != files->nodes.root ? node->entry : 0;
+    ret_address->at = dfs_files_names_entries(files) && node != files->nodes.root ? node->entry : 0;
     ret_address->within = (struct dfs_w_past){.tick = node->past.tick, .folder = node->past.folder};
     ret_address->within_count = ret_address->at != 0 && node->past.tick != 0;
     if (ret_address->at == 0)
@@ -290,6 +290,6 @@ uint64_t dfs_files_request_stamp(struct files_request *request)
 
     request->turn = ++files->nodes.turn;
     request->asked_at = files->clock.now;
-    request->session = files->config.runs_always ? files->session.id : 0;
+    request->session = dfs_files_holds_leases(files) ? files->session.id : 0;
     return request->session;
 }

@@ -9,6 +9,7 @@
 
 #include "core/client/text.h"
 #include "core/files/files_internal.h"
+#include "core/files/state/front_end.h"
 
 struct files_reader;
 struct files_listing;

@@ -141,7 +141,7 @@ static unsigned edit(uint32_t target)
 static void start(void)
 {
     files_rig_init(&r, seed);
-    r.config.runs_always = r.config.has_kernel = true;
+    r.config.is_mount = true;
     r.config.bounds.clone = 1;
     r.options.settings.data_transport =
         seed % 2 == 0 ? DFS_SETTING_DATA_TRANSPORT_SEALED : DFS_SETTING_DATA_TRANSPORT_TLS;

@@ -70,7 +70,7 @@ static void creating_an_existing_file_leaves_it_alone(void **state)
     (void)node_of("file"); /* the name is cached */
     assert_status(run(DFS_FILES_CREATE, dfs_files_make, DFS_NODE_ROOT, "file", .exclusive = true), DFS_EXISTS);
     assert_status(run(DFS_FILES_CREATE, dfs_files_make, DFS_NODE_ROOT, "file", .exclusive = false),
-                  r.config.runs_always ? DFS_OK : DFS_EXISTS); /* a mount opens it */
+                  r.config.is_mount ? DFS_OK : DFS_EXISTS); /* a mount opens it */
     assert_string_equal(host_get(ann, "file"), "text");
 }
 

@@ -90,7 +90,7 @@ static void start(void)
     const struct dfs_m_features enable = {DFS_FEATURES_DEFAULT};
 
     files_rig_init(&r, seed);
-    r.config.runs_always = r.config.has_kernel = seed % 4 != 0;
+    r.config.is_mount = seed % 4 != 0;
     r.config.durability = draw(3) == 0 ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC;
     r.config.bounds.patches = draw(2) == 0 ? 4 : DFS_PATCHES_MAX;
     r.config.bounds.whole = FILE_BYTES / 10;
@@ -160,7 +160,7 @@ static void run(void)
         assert_next_hole_is_zeros(&file, draw(FILE_BYTES));
         if (draw(3) == 0) {
             commit_and_compare(&file);
-            if (r.config.has_kernel && draw(4) == 0)
+            if (r.config.is_mount && draw(4) == 0)
                 check_cache(&viewer);
         }
         if (draw(50) == 0)
@@ -221,7 +221,7 @@ static void start_mounts(void)
     const struct dfs_m_features enable = {DFS_FEATURES_DEFAULT};
 
     files_rig_init(&r, 1);
-    r.config.runs_always = r.config.has_kernel = true;
+    r.config.is_mount = true;
     r.config.bounds.patches = DFS_PATCHES_MAX;
     r.config.bounds.compact = 10000;
     r.options.settings.trash_keep_ns = DFS_SECONDS;

@@ -279,7 +279,7 @@ static void node_stored(struct node *node)
 /* Whether the model knows how it ends when this host changes the name. */
 static bool may_change_name(const struct rig_host *host, unsigned folder, unsigned name)
 {
-    if (!r.config.runs_always)
+    if (!r.config.is_mount)
         return false;
     for (unsigned i = 0; i < RIG_HOSTS; i++) {
         for (unsigned k = 0; k < OPEN_MAX; k++) {
@@ -298,7 +298,7 @@ static bool may_change_name(const struct rig_host *host, unsigned folder, unsign
 /* Whether the model knows what both hosts see if this one opens the file. */
 static bool may_open(const struct rig_host *host, unsigned folder, unsigned name, bool writes)
 {
-    for (unsigned i = 0; i < OPEN_MAX && r.config.runs_always; i++) {
+    for (unsigned i = 0; i < OPEN_MAX && r.config.is_mount; i++) {
         const struct node *node = &model[1 - number_of(host)].nodes[i];
 
         if (node->number != 0 && node->entry == store[folder][name].entry && (writes || node->writers > 0))
@@ -465,7 +465,7 @@ static void do_write(struct rig_host *host)
 
     node_written(open->node, open, open->appends);
     content_write(&open->node->content, offset, bytes, count);
-    if (is_timed && r.config.runs_always) {
+    if (is_timed && r.config.is_mount) {
         assert_ok(host_flush(&open->file));
         node_stored(open->node);
     }
@@ -546,7 +546,7 @@ static void do_list(struct rig_host *host)
     char found[256];
     char path[16] = "";
 
-    if (!r.config.runs_always)
+    if (!r.config.is_mount)
         return;
     if (folder > 0)
         (void)snprintf(path, sizeof path, "d%u", folder_names[folder]);
@@ -790,7 +790,7 @@ static void begin_one(struct open *open, struct begun *begun)
 
         note("  cuts to %zu bytes", begun->offset);
         begun->ask = host_begin(host, DFS_FILES_SET_ATTRIBUTES, &set, sizeof set);
-        if (r.config.runs_always) /* the kernel holds the inode's lock meanwhile */
+        if (r.config.is_mount) /* the kernel holds the inode's lock meanwhile */
             host_wait(begun->ask);
         node_written(open->node, open, false);
         content_cut(content, begun->offset);
@@ -919,7 +919,7 @@ static void run(bool is_mount)
     for (unsigned i = 0; i < FOLDERS * NAMES; i++)
         store[i / NAMES][i % NAMES] = (struct stored){.version = 0};
     files_rig_init(&r, seed);
-    r.config.runs_always = r.config.has_kernel = is_mount;
+    r.config.is_mount = is_mount;
     configure();
     files_rig_start(&r);
     for (unsigned i = 1; i < FOLDERS; i++) {

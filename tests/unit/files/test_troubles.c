@@ -262,7 +262,7 @@ static void a_file_may_be_longer_than_the_room_for_it(void **state)
     (void)state;
     write_longer_than_the_room(&file);
     /* Only the servers have the beginning. A mount can read it back. */
-    assert_status(host_read(&file, 0, found, 10, &got), r.config.runs_always ? DFS_OK : DFS_IO);
+    assert_status(host_read(&file, 0, found, 10, &got), r.config.is_mount ? DFS_OK : DFS_IO);
     assert_memory_equal(found, content, got);
     assert_string_equal(host_get(bob, "film"), "old");
     assert_ok(host_close(&file));

@@ -421,7 +421,7 @@ static void after_a_failed_close_readers_see_the_last_commit_again(void **state)
     servers_are_full(true);
     assert_status(host_close(&writer), DFS_NO_SPACE);
     servers_are_full(false);
-    assert_int_equal(ann->invalidated, r.config.runs_always ? reader.node : 0);
+    assert_int_equal(ann->invalidated, r.config.is_mount ? reader.node : 0);
     assert_ok(host_sync(&reader));
     assert_has(&reader, (const uint8_t *)"chapter one", 11);
     assert_string_equal(host_get(ann, "thesis"), "chapter one");
