@@ -142,6 +142,8 @@ static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted,
     argument.sets |= (sets & (FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_MTIME_NOW)) != 0 ? DFS_SETS_MODIFIED : 0;
     if ((sets & FUSE_SET_ATTR_MTIME_NOW) != 0)
         argument.attributes.modified_ns = mount_host_wall(fuse_req_userdata(request));
+    if ((sets & FUSE_SET_ATTR_MTIME_NOW) != 0 && (sets & FUSE_SET_ATTR_SIZE) != 0) /* no program has chosen it */
+        argument.sets &= ~DFS_SETS_MODIFIED;
     const bool is_empty =
         argument.sets == 0 && (sets & FUSE_SET_ATTR_ATIME) == 0; /* an access time changes the ctime */
     /* Before a write to a set-ID file, the kernel sends a new mode, or an empty request. */

@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/files/cache/ahead.h"
+#include "core/files/commit/writers.h"
 #include "core/files/dirty/backpressure.h"
 #include "core/files/commit/compact.h"
 #include "core/files/calls/copy.h"
@@ -52,6 +53,8 @@ static void on_recall(struct files_adapter *adapter, const struct dfs_m_recall *
         return;
     if (recall->lease == DFS_WRITE_LEASE_ID)
         dfs_files_write_lease_recall(files, recall->entry);
+    else if (recall->lease == DFS_WRITER_LEASE_ID)
+        dfs_files_writers_recall(files, recall);
     else if (recall->lease != 0)
         dfs_files_dircache_recall(files, recall);
     else
@@ -99,6 +102,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     dfs_files_locks_init(files);
     dfs_files_queue_init(files);
     dfs_files_write_leases_init(files);
+    dfs_files_writers_init(files);
     dfs_list_init(&files->prefetch.waiting);
     if (dfs_files_has_kernel(files))
         files->nodes.wanted = (uint32_t)dfs_min(
@@ -128,6 +132,7 @@ void dfs_files_free(struct dfs_files *files)
     dfs_files_handles_release(files);
     dfs_files_released_free(files);
     DFS_ASSERT(dfs_list_empty(&files->released));
+    dfs_files_writers_free(files);
     dfs_files_lost_names_clear(&files->lost_names);
     (void)dfs_files_losses_settle(&files->queue.losses, "");
     dfs_files_fences_clear(&files->fences);
@@ -400,6 +405,7 @@ static void settle(struct dfs_files *files, const struct dfs_event *event)
         }
         while (!files->session.is_lost && (at = dfs_list_pop(&files->due)) != NULL)
             dfs_files_writeback_advance(dfs_container_of(at, struct files_dirty, due));
+        dfs_files_writers_advance(files);
         dfs_files_locks_advance(files);
         dfs_files_released_free(files);
         if (!has_work(files))

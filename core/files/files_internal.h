@@ -153,6 +153,7 @@ struct dfs_files {
     struct files_compaction compaction;
     struct files_queue queue;
     struct files_write_leases write_leases;
+    struct files_writers *writers; /* commit/writers.h */
     struct files_prefetch prefetch;
     struct files_exclusions exclusions;
     struct dfs_list requests;

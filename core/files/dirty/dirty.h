@@ -128,6 +128,7 @@ struct files_dirty {
     uint64_t change;            /* grows with each change */
     uint64_t committed;         /* the last change that other hosts can see */
     uint64_t mapped_change;     /* the last one that came through mmap */
+    uint64_t dated_change;      /* the one whose time is the mtime; 0: a program has chosen another */
     uint64_t failed;            /* this change could not be committed or spilled; 0: none */
     struct files_users authors; /* of the changes since it last had none */
     dfs_time_ns unreserved_at;  /* when the server was asked and said that its reservation is gone; or 0 */
