@@ -131,6 +131,29 @@ static void fill_cluster(struct swarm *swarm)
     add_mix(swarm, SIM_OP_CALLS, 0, S(32), 1);
 }
 
+/* A service keeps its log open, while another mount inspects and rotates it. */
+static void rotate_log(struct swarm *swarm)
+{
+    static const char *const services[] = {
+        "open a wac; fsync; write 0 8; sleep 900; write 0 16; sleep 900; write 0 304; sleep 900; write 0 8; sleep 900",
+        "open a rwc; write 0 8; fsync; sleep 900; write 8 16; sleep 900; write 0 64; sleep 1800"};
+    static const char *const rotations[] = {
+        "stat a; rename a b; open b r; read 0 4096; close; sleep 900; stat b; rename b c; open c r; read 0 4096",
+        "stat a; sleep 900; stat a; link a b; open b r; read 0 4096; unlink a; stat b",
+        "open b wc; close; exchange a b; open b r; read 0 4096; sleep 900; stat b"};
+    const uint32_t writer = (uint32_t)between(swarm, DRAW_MOUNTS, 70, 0, 1);
+
+    for (uint32_t client = 0; client < 2; client++) {
+        struct sim_work *step = sim_swarm_step(
+            swarm, SIM_OP_CALLS, client == writer ? 0 : MS(between(swarm, DRAW_MOUNTS, 71, 100, 3000)), "logs");
+
+        step->client.index = (uint16_t)client;
+        (void)snprintf(step->script, sizeof step->script, "%s",
+                       client == writer ? services[between(swarm, DRAW_MOUNTS, 72, 0, COUNT_OF(services) - 1)]
+                                        : rotations[between(swarm, DRAW_MOUNTS, 73, 0, COUNT_OF(rotations) - 1)]);
+    }
+}
+
 static void break_stage(struct swarm *swarm)
 {
     struct sim_fault *fault =
@@ -174,6 +197,8 @@ void sim_swarm_mounts(struct swarm *swarm)
         fill_cluster(swarm);
     else
         add_mix(swarm, SIM_OP_CALLS, 0, S(4), between(swarm, DRAW_MOUNTS, 5, 4, 10));
+    if (is_brief)
+        rotate_log(swarm);
     if (theme == STAGE_ERRORS)
         break_stage(swarm);
     sim_swarm_features(swarm);
