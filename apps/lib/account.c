@@ -101,9 +101,12 @@ enum dfs_status lib_account_need_login(struct lib_account *account, struct dfs_f
     const struct dfs_profile *profile = &account->profile;
     struct dfs_why why;
 
-    if (account->password[0] == '\0' && profile->user[0] != '\0' && profile->password_file[0] != '\0' &&
-        dfs_password_read(profile->password_file, "", false, account->password, &why) != DFS_OK && !has_token(account))
-        return refuse(ret_fault, DFS_BAD_CONFIG, account, why.text);
+    if (account->password[0] == '\0' && profile->user[0] != '\0' && profile->password_file[0] != '\0') {
+        if (dfs_password_read(profile->password_file, "", false, account->password, &why) == DFS_OK)
+            account->password_source = dfs_path_absolute(profile->password_file);
+        else if (!has_token(account))
+            return refuse(ret_fault, DFS_BAD_CONFIG, account, why.text);
+    }
     if (profile->token[0] == '\0' && !can_login(account))
         return refuse(ret_fault, DFS_TOKEN_MISSING, account, "contains no token; log in with: dfs login USER");
     return DFS_OK;
@@ -153,6 +156,7 @@ void lib_account_close(struct lib_account *account)
 {
     dfs_profile_close(&account->profile);
     dfs_cert_close(&account->own);
+    dfs_free(account->password_source);
     dfs_wipe(account, sizeof *account);
 }
 
@@ -241,6 +245,15 @@ static bool has_late_token(const struct lib_account *account)
     return account->profile.token[0] != '\0' && account->profile.token_expires_s > now_s - (int64_t)DFS_TOKEN_LATE_S;
 }
 
+/* A pipe could block, and would not have a new password. */
+static bool reread_password(const char *path, char ret_password[DFS_PASSWORD_BYTES_MAX + 1])
+{
+    struct stat facts;
+
+    return stat(path, &facts) == 0 && S_ISREG(facts.st_mode) &&
+           dfs_password_read(path, "", false, ret_password, NULL) == DFS_OK;
+}
+
 struct dfs_client_token lib_account_token(const struct lib_account *account)
 {
     const struct dfs_profile *profile = &account->profile;
@@ -250,7 +263,9 @@ struct dfs_client_token lib_account_token(const struct lib_account *account)
                                            .expires_s = is_over ? 0 : (uint64_t)profile->token_expires_s,
                                            .user = can_login(account) ? profile->user : NULL,
                                            .secret = has_password ? account->password : profile->login,
-                                           .is_credential = !has_password};
+                                           .is_credential = !has_password,
+                                           .reread = account->password_source != NULL ? reread_password : NULL,
+                                           .source = account->password_source};
 
     return token;
 }

@@ -16,7 +16,8 @@ struct lib_account {
     struct dfs_connect_options options;
     struct dfs_profile profile;
     char password[DFS_PASSWORD_BYTES_MAX + 1];
-    struct dfs_cert own; /* made for this connection, or empty */
+    char *password_source; /* the absolute path of the file that `password` came from, or NULL */
+    struct dfs_cert own;   /* made for this connection, or empty */
     struct dfs_map_key map_key;
     struct dfs_learned learned; /* by earlier connections with this profile */
 

@@ -83,6 +83,19 @@ const char *dfs_client_token(const struct dfs_client *client, uint64_t *ret_expi
     return identity->token;
 }
 
+struct dfs_client_token dfs_client_credentials(const struct dfs_client *client)
+{
+    const struct client_relogin *relogin = &client->identity.relogin;
+    struct dfs_client_token credentials = {.user = relogin->user[0] != '\0' ? relogin->user : NULL,
+                                           .secret = relogin->secret,
+                                           .is_credential = relogin->is_credential,
+                                           .reread = relogin->reread,
+                                           .source = relogin->source};
+
+    credentials.token = dfs_client_token(client, &credentials.expires_s);
+    return credentials;
+}
+
 size_t dfs_client_running(const struct dfs_client *client)
 {
     return client->commands.count;

@@ -90,6 +90,10 @@ struct dfs_client_token {
     const char *secret; /* a password, or a credential of KEEP */
     bool is_credential;
     bool is_renewal; /* of the same account and scope, so connections may finish their work with the old token */
+    /* Called after the password was refused, with a copy of `source`. It stores the current password, or returns false.
+     * It must not block or step the client. NULL: the password never changes. */
+    bool (*reread)(const char *source, char ret_password[DFS_PASSWORD_BYTES_MAX + 1]);
+    const char *source;
 };
 struct dfs_client_access_key {
     const char *key; /* "": only the gateway's root */
@@ -259,6 +263,9 @@ void dfs_client_forget_plans(struct dfs_client *client, const struct dfs_id *fil
 
 /* The token that is in use, "": none, and when it ends in seconds since 1970; 0: not known. */
 const char *dfs_client_token(const struct dfs_client *client, uint64_t *ret_expires_s);
+
+/* A SET_TOKEN with which another client would continue this one's login. The texts are valid until the next step. */
+struct dfs_client_token dfs_client_credentials(const struct dfs_client *client);
 
 /* Why the client is retrying, for people who wait: the auth or metadata server has never responded, or a command has
  * made no progress since its last error. NULL: no reason is known. */

@@ -111,9 +111,31 @@ bool dfs_client_identity_is_pending(const struct client_identity *identity)
            (identity->login_running || identity->refresh_running || !dfs_list_empty(&identity->logins));
 }
 
+/* Whether the host has a password other than the refused one. If so, copies it to `ret_secret` unless that is NULL. */
+static bool find_new_password(const struct client_relogin *relogin, char *ret_secret)
+{
+    char password[sizeof relogin->secret] = "";
+    const bool is_new = relogin->reread != NULL && relogin->reread(relogin->source, password) &&
+                        strcmp(password, relogin->secret) != 0 &&
+                        dfs_client_login_fault(relogin->user, password) == NULL;
+
+    if (is_new && ret_secret != NULL)
+        memcpy(ret_secret, password, sizeof password);
+    dfs_wipe(password, sizeof password);
+    return is_new;
+}
+
+static void forget_relogin(struct client_relogin *relogin)
+{
+    dfs_free(relogin->source);
+    dfs_wipe(relogin, sizeof *relogin);
+}
+
 bool dfs_client_identity_can_login(const struct client_identity *identity)
 {
-    return identity->relogin.user[0] != '\0' && !identity->relogin.is_paused;
+    const struct client_relogin *relogin = &identity->relogin;
+
+    return relogin->user[0] != '\0' && (!relogin->is_paused || find_new_password(relogin, NULL));
 }
 
 /* Asking auth --------------------------------------------------------------------------------------------------------------- */
@@ -262,6 +284,8 @@ static void relogin_start(struct client_identity *identity)
     const dfs_time_ns give_up_at = dfs_time_add(now, dfs_client_unreached_ns(identity->config));
 
     identity->relogin_running = true;
+    if (relogin->is_paused && find_new_password(relogin, relogin->secret))
+        relogin->is_paused = false;
     if (relogin->is_credential) {
         relogin->ask =
             (struct dfs_m_login_again){.user = dfs_text_of(relogin->user), .credential = dfs_text_of(relogin->secret)};
@@ -300,8 +324,10 @@ static void relogin_failed(struct client_identity *identity, const struct dfs_au
         relogin->is_paused = true;
         relogin->pause_ns = dfs_time_min(dfs_time_max(2 * relogin->pause_ns, REFRESH_PAUSE_NS), REFUSED_PAUSE_MAX_NS);
         identity->refresh_at = dfs_time_add(identity->clock->now, relogin->pause_ns);
+    } else if (relogin->reread != NULL) {
+        relogin->is_paused = true;
     } else {
-        dfs_wipe(relogin, sizeof *relogin);
+        forget_relogin(relogin);
     }
     identity->changed(identity, CLIENT_LOGIN_GIVEN_UP);
 }
@@ -313,7 +339,9 @@ static void refresh_ended(struct client_identity *identity, const struct dfs_aut
 
     identity->relogin_running = false;
     identity->is_undecided = answer->status != DFS_OK && !dfs_client_is_about_token(answer->status);
-    if (dfs_client_is_about_token(answer->status) && !was_relogin && dfs_client_identity_can_login(identity)) {
+    if (was_relogin
+            ? answer->status == DFS_LOGIN_FAILED && find_new_password(&identity->relogin, identity->relogin.secret)
+            : dfs_client_is_about_token(answer->status) && dfs_client_identity_can_login(identity)) {
         dfs_auth_client_close(&identity->auth);
         relogin_start(identity);
         return;
@@ -533,13 +561,17 @@ static void set_relogin(struct client_identity *identity, const struct dfs_clien
 {
     struct client_relogin *relogin = &identity->relogin;
 
-    dfs_wipe(relogin, sizeof *relogin);
+    forget_relogin(relogin);
     if (wanted->user == NULL || dfs_client_login_fault(wanted->user, wanted->secret) != NULL ||
         (wanted->is_credential && strlen(wanted->secret) > DFS_CREDENTIAL_BYTES_MAX))
         return;
     memcpy(relogin->user, wanted->user, strlen(wanted->user) + 1);
     memcpy(relogin->secret, wanted->secret, strlen(wanted->secret) + 1);
     relogin->is_credential = wanted->is_credential;
+    if (wanted->reread != NULL && !wanted->is_credential) {
+        relogin->reread = wanted->reread;
+        relogin->source = dfs_client_copy_text(wanted->source);
+    }
 }
 
 void dfs_client_identity_set(struct client_identity *identity, const struct dfs_client_token *wanted)
@@ -591,6 +623,6 @@ void dfs_client_identity_close(struct client_identity *identity)
     dfs_client_timer_stop(&identity->timer);
     dfs_link_closed(&identity->auth.link);
     dfs_wipe(identity->token, sizeof identity->token);
-    dfs_wipe(&identity->relogin, sizeof identity->relogin);
+    forget_relogin(&identity->relogin);
     dfs_wipe(identity->auth.secret, sizeof identity->auth.secret);
 }

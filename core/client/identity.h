@@ -18,15 +18,18 @@ enum client_identity_change {
     CLIENT_LOGIN_GIVEN_UP  /* what waited for the login goes on with the token that is there, or without one */
 };
 
-/* What the client logs in with by itself. A refused password is dropped, since asking again would only lock the
- * account. A refused credential is tried again after growing pauses, since the auth server's clock may have been wrong. */
+/* What the client logs in with by itself. A refused password is never retried, which would only lock the account, but a
+ * new one from `reread` is tried. A refused credential is retried after growing pauses, since the auth server's clock
+ * may have been wrong. */
 struct client_relogin {
     char user[DFS_USER_BYTES_MAX + 1]; /* "": nothing */
     char secret[DFS_PASSWORD_BYTES_MAX + 1];
     bool is_credential;
-    bool is_paused;               /* until the next refresh by time */
+    bool is_paused;               /* until the next refresh by time, or a new password */
     dfs_duration_ns pause_ns;     /* after the last refusal */
     struct dfs_m_login_again ask; /* lent to `auth` */
+    bool (*reread)(const char *source, char ret_password[DFS_PASSWORD_BYTES_MAX + 1]);
+    char *source;
 };
 
 struct client_identity {

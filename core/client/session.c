@@ -545,7 +545,8 @@ static bool wants_login(const struct client_session *session, enum dfs_status st
 {
     if (status == DFS_TOKEN_NOT_YOURS && session->identity->relogin.is_credential)
         return false;
-    return dfs_client_is_about_token(status) && session->identity->token_count > 0 &&
+    return dfs_client_is_about_token(status) &&
+           (session->identity->token_count > 0 || session->identity->refusal == DFS_LOGIN_FAILED) &&
            dfs_client_identity_can_login(session->identity);
 }
 
