@@ -436,6 +436,15 @@ static void on_wake(uv_async_t *handle)
     dfs_real_settle_soon(real);
 }
 
+bool dfs_real_has_calls(struct dfs_real *real)
+{
+    pthread_mutex_lock(&real->calls_mutex);
+    const bool has_calls = !dfs_list_empty(&real->calls);
+
+    pthread_mutex_unlock(&real->calls_mutex);
+    return has_calls;
+}
+
 void dfs_real_call(struct dfs_real *real, void (*function)(void *ctx), void *ctx)
 {
     struct call *call = dfs_alloc_zero(sizeof *call);

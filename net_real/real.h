@@ -189,6 +189,9 @@ void dfs_real_wait_for_io_threads(struct dfs_real *real);
  * when the loop ends, so that `ctx` can always be freed in `function`; their events are dropped. */
 void dfs_real_call(struct dfs_real *real, void (*function)(void *ctx), void *ctx);
 
+/* Whether a call of dfs_real_call or dfs_real_post has not begun yet. */
+bool dfs_real_has_calls(struct dfs_real *real);
+
 /* Any thread: calls dfs_real_command later on the loop's thread, and then release(argument) unless it is NULL. */
 void dfs_real_post(struct dfs_real *real, uint64_t id, uint32_t code, void *take_argument,
                    void (*release)(void *argument));

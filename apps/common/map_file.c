@@ -176,6 +176,17 @@ bool dfs_map_file_read(const char *file, const struct dfs_map_key *key, struct d
     return is_usable;
 }
 
+bool dfs_map_file_parse(const char *text, const struct dfs_map_key *key, struct dfs_learned *ret_learned)
+{
+    json_t *json = json_loads(text, 0, NULL);
+
+    memset(ret_learned, 0, sizeof *ret_learned);
+    const bool is_usable = json != NULL && parse(json, key, ret_learned);
+
+    json_decref(json);
+    return is_usable;
+}
+
 void dfs_map_file_extend_auth(const char *file, struct dfs_daemon_config *config)
 {
     const struct dfs_map_key key = dfs_map_key_of_daemon(config);
@@ -242,6 +253,15 @@ static json_t *learned_json(const struct dfs_map_key *key, const struct dfs_lear
                      address_json(&map->leader), "auth_servers", addresses_json(&map->auth), "journal_servers",
                      learned->journal_servers, "data_transport", dfs_words_at(TRANSPORTS, map->transport).text,
                      "revoked", revoked, "shares_metrics", map->shares_metrics);
+}
+
+char *dfs_map_file_print(const struct dfs_map_key *key, const struct dfs_learned *learned)
+{
+    json_t *json = learned_json(key, learned);
+    char *text = json_dumps(json, JSON_COMPACT);
+
+    json_decref(json);
+    return text;
 }
 
 /* Unlike dfs_file_write, never follows a link: nobody has named this file, and root may be writing it. */

@@ -22,6 +22,10 @@ struct dfs_map_key dfs_map_key_of_client(const char *ca_text, const char *auth, 
 /* `file` is the configuration or profile. false: there is no usable map, and *ret_learned is empty. */
 bool dfs_map_file_read(const char *file, const struct dfs_map_key *key, struct dfs_learned *ret_learned);
 
+/* Convert to and from the text of such a file. Free it with free(3). If parsing fails, *ret_learned is undefined. */
+char *dfs_map_file_print(const struct dfs_map_key *key, const struct dfs_learned *learned);
+bool dfs_map_file_parse(const char *text, const struct dfs_map_key *key, struct dfs_learned *ret_learned);
+
 /* For dfs_real_remember. NULL: `file` is not a regular file. */
 struct dfs_learned_store *dfs_map_file_store(const char *file, const struct dfs_map_key *key);
 

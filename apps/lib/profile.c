@@ -166,32 +166,21 @@ static enum dfs_status load_pem(char value[DFS_PROFILE_PEM_BYTES], struct dfs_co
     return DFS_BAD_CONFIG;
 }
 
-enum dfs_status dfs_profile_read(const char *file, struct dfs_profile *profile, struct dfs_conf_error *ret_error)
+static void init(struct dfs_profile *profile, const char *file)
+{
+    memset(profile, 0, sizeof *profile);
+    profile->file = dfs_path_beside("", file);
+    dfs_settings_init(&profile->settings);
+}
+
+static enum dfs_status parse(struct dfs_profile *profile, size_t count, struct dfs_conf_error *ret_error)
 {
     struct dfs_key_part parts[] = {{&table, profile}, {&dfs_settings_table, &profile->settings}};
     struct dfs_key_reader reader = {.roles = DFS_FOR_CLIENT, .error = ret_error};
     struct dfs_json_doc *doc = NULL;
-    struct dfs_why why;
-    char *bytes = NULL;
-    size_t count = 0;
-    enum dfs_status status;
+    const char *file = profile->file;
+    enum dfs_status status = dfs_json_doc_new(file, profile->text, count, &doc, ret_error);
 
-    memset(profile, 0, sizeof *profile);
-    profile->file = dfs_path_beside("", file);
-    dfs_settings_init(&profile->settings);
-    status = dfs_file_read(file, DFS_JSON_BYTES_MAX, &bytes, &count, &why);
-    if (status != DFS_OK) {
-        ret_error->status = DFS_BAD_CONFIG;
-        (void)snprintf(ret_error->text, sizeof ret_error->text, "%s%s", why.text,
-                       status == DFS_NOT_FOUND
-                           ? "; select a profile with --profile, create one with dfs login, or start a test "
-                             "cluster with dfs local up"
-                           : "");
-        return status == DFS_NOT_FOUND ? DFS_NOT_FOUND : DFS_BAD_CONFIG;
-    }
-    status = dfs_json_doc_new(file, bytes, count, &doc, ret_error);
-    dfs_wipe(bytes, count);
-    dfs_free(bytes);
     if (status != DFS_OK)
         return status;
     reader.doc = doc;
@@ -202,6 +191,37 @@ enum dfs_status dfs_profile_read(const char *file, struct dfs_profile *profile, 
     place(file, profile->certificate, sizeof profile->certificate);
     place(file, profile->key, sizeof profile->key);
     place(file, profile->password_file, sizeof profile->password_file);
+    return status;
+}
+
+enum dfs_status dfs_profile_parse(const char *file, const char *text, struct dfs_profile *profile,
+                                  struct dfs_conf_error *ret_error)
+{
+    const size_t count = strlen(text);
+
+    init(profile, file);
+    profile->text = memcpy(dfs_alloc(count + 1), text, count + 1);
+    return parse(profile, count, ret_error);
+}
+
+enum dfs_status dfs_profile_read(const char *file, struct dfs_profile *profile, struct dfs_conf_error *ret_error)
+{
+    struct dfs_why why;
+    size_t count = 0;
+    enum dfs_status status;
+
+    init(profile, file);
+    status = dfs_file_read(file, DFS_JSON_BYTES_MAX, &profile->text, &count, &why);
+    if (status != DFS_OK) {
+        ret_error->status = DFS_BAD_CONFIG;
+        (void)snprintf(ret_error->text, sizeof ret_error->text, "%s%s", why.text,
+                       status == DFS_NOT_FOUND
+                           ? "; select a profile with --profile, create one with dfs login, or start a test "
+                             "cluster with dfs local up"
+                           : "");
+        return status == DFS_NOT_FOUND ? DFS_NOT_FOUND : DFS_BAD_CONFIG;
+    }
+    status = parse(profile, count, ret_error);
     char *const pems[] = {profile->ca, profile->certificate, profile->key};
 
     for (size_t i = 0; i < sizeof pems / sizeof pems[0] && status == DFS_OK && dfs_file_trusts_root_only(); i++)
@@ -213,6 +233,10 @@ void dfs_profile_close(struct dfs_profile *profile)
 {
     dfs_free(profile->file);
     profile->file = NULL;
+    if (profile->text != NULL)
+        dfs_wipe(profile->text, strlen(profile->text));
+    dfs_free(profile->text);
+    profile->text = NULL;
     json_decref(profile->names);
     profile->names = NULL;
     dfs_wipe(profile->token, sizeof profile->token);

@@ -23,6 +23,7 @@
 
 struct dfs_profile {
     char *file;
+    char *text; /* its content when it was read */
     struct dfs_settings settings;
     char auth[DFS_ADDRESS_LIST_BYTES];
     char metadata[DFS_ADDRESS_LIST_BYTES];
@@ -49,6 +50,9 @@ char *dfs_profile_path(const char *option);
 /* BAD_CONFIG, or NOT_FOUND if there is no such file: ret_error->text is the whole line to print. */
 enum dfs_status dfs_profile_read(const char *file, struct dfs_profile *ret_profile,
                                  struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+/* The same for an earlier content of `file`. It reads neither that file nor those that the text names. */
+enum dfs_status dfs_profile_parse(const char *file, const char *text, struct dfs_profile *ret_profile,
+                                  struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
 void dfs_profile_close(struct dfs_profile *profile); /* wipes the token; harmless on a zeroed one */
 
 /* Sets these keys of the file, removes those whose value is null, and keeps all others. Makes the file and its directory

@@ -40,8 +40,10 @@ enum {
     CACHED_NAMES,
     XATTRS,
     ACL,
+    BG,
     FOREGROUND,
     KERNEL,
+    REPLACE,
     ENV_FILE,
     HELP,
     VERSION,
@@ -86,8 +88,12 @@ static const struct dfs_option list[] = {
     [XATTRS] = {"xattrs", 0, NULL,
                 "support user.*, trusted.* and security.capability attributes; slows down small writes"},
     [ACL] = {"acl", 0, NULL, "enforce POSIX ACLs; implies --xattrs; default: on if the cluster has the feature acls"},
+    [BG] = {"bg", 0, NULL, "mount even if the cluster is unreachable, and let programs wait for it; for use at boot"},
     [FOREGROUND] = {"foreground", 0, NULL, "stay in the foreground and log to standard error"},
     [KERNEL] = {"options", 'o', "LIST", "mount(8) options, such as ro,uid=1000,allow_other"},
+    [REPLACE] = {"replace", 0, NULL,
+                 "upgrade the running mount at MOUNTPOINT to the installed version;\n"
+                 "it keeps its options, and programs keep their open files and locks"},
     [ENV_FILE] = {"env-file", 0, "FILE",
                   "for dfs-mount@.service: read OPTIONS= and DFS_PROFILE= from FILE if it exists,\n"
                   "and refuse any file that a user other than root can modify"},
@@ -129,7 +135,7 @@ void mount_options_help(void)
     dfs_options_help(list, COUNT);
     (void)printf("\n"
                  "With -o, omit the leading dashes: -o read-only,cache-size=2GB. In fstab:\n"
-                 "    dfs:/albums  /mnt/albums  dfs  _netdev,profile=/etc/dfs/profile.json  0  0\n");
+                 "    dfs:/albums  /mnt/albums  dfs  _netdev,bg,profile=/etc/dfs/profile.json  0  0\n");
 }
 
 /* Values ----------------------------------------------------------------------------------------------------------- */
@@ -216,8 +222,17 @@ static int take_folder(struct mount_options *options, const char *typed)
     return -1;
 }
 
+static void add_word(struct dfs_conf_text *words, int at, const char *value)
+{
+    const bool has_value = list[at].value != NULL;
+
+    dfs_conf_text_add(words, "--%s%s%s%c", list[at].name, has_value ? "=" : "", has_value ? value : "", '\0');
+}
+
 static int take_option(struct mount_options *options, int at, const char *value)
 {
+    if (at < KERNEL && at != PROFILE && at != FOLDER && at != UID && at != GID && at != CACHE)
+        add_word(&options->given, at, value);
     switch (at) {
     case PROFILE:
         dfs_free(options->profile);
@@ -263,6 +278,12 @@ static int take_option(struct mount_options *options, int at, const char *value)
         return -1;
     case ACL:
         options->has_acls = true;
+        return -1;
+    case BG:
+        options->mounts_first = true;
+        return -1;
+    case REPLACE:
+        options->replaces = true;
         return -1;
     case FOREGROUND:
         options->foreground = true;
@@ -415,9 +436,21 @@ int mount_options_read(struct mount_options *options, int argc, char **argv)
     return rc;
 }
 
+void mount_options_write(const struct mount_options *options, const char *place, struct dfs_conf_text *words)
+{
+    dfs_conf_text_add(words, "mount.dfs%c", '\0');
+    for (size_t at = 0; at < options->given.count; at += strlen(options->given.bytes + at) + 1)
+        dfs_conf_text_add(words, "%s%c", options->given.bytes + at, '\0');
+    add_word(words, PROFILE, options->profile);
+    dfs_conf_text_add(words, "-ouid=%lld,gid=%lld%s%c", (long long)options->uid, (long long)options->gid,
+                      options->kernel.bytes != NULL ? options->kernel.bytes : "", '\0');
+    dfs_conf_text_add(words, "--%c%s%c%s%c", '\0', options->source, '\0', place, '\0');
+}
+
 void mount_options_close(struct mount_options *options)
 {
     dfs_free(options->profile);
     dfs_free(options->source);
     dfs_conf_text_close(&options->kernel);
+    dfs_conf_text_close(&options->given);
 }

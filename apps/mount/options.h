@@ -29,6 +29,8 @@ struct mount_options {
     int outage;     /* enum dfs_files_outage */
     bool read_only;
     bool foreground;
+    bool mounts_first; /* --bg */
+    bool replaces;
     bool has_mode; /* --posix or --no-posix; otherwise the cluster decides */
     bool is_posix;
     bool writeback;
@@ -41,11 +43,15 @@ struct mount_options {
     bool remounts;
     bool only_checks;            /* mount(8) --fake */
     struct dfs_conf_text kernel; /* options for the kernel and libfuse, with commas between */
+    struct dfs_conf_text given;  /* options that mean the same to any process, each followed by a NUL */
 };
 
 /* Returns -1, or the exit code: after --help and --version, which it prints, and after a mistake, which it names. */
 int mount_options_read(struct mount_options *options, int argc, char **argv);
 void mount_options_close(struct mount_options *options);
+
+/* Adds a command line that yields these options regardless of the environment. A NUL follows each word. */
+void mount_options_write(const struct mount_options *options, const char *place, struct dfs_conf_text *words);
 
 /* Prints what `dfs mount --help` says. */
 void mount_options_help(void);
