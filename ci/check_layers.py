@@ -27,7 +27,7 @@ META = ("journal", "state", "server", "nodes", "persist", "failover", "copies", 
         "admin")  # folders of core/meta: each uses those before it
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
 DIRTY_FLAGS_MAX = 15
-FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls")  # of core/files: each uses those before it
+FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls", "handover")  # each uses those before it
 S3 = ("format", "server", "operations")  # of core/s3: each uses those before it
 SIM = ("posix", "scenario", "model", "world", "history", "replicas", "nemesis", "workload", "s3", "sync", "operator",
        "script", "checkers", "run", "report", "swarm", "job",
@@ -82,6 +82,7 @@ EXCEPTIONS = {
     # The interface that a host needs of a server, with its settings.
     "core/data/data.h": tuple(f"core/data/{folder}" for folder in DATA),
     "core/files/files.h": ("core/files/state",),
+    "core/files/handover.h": ("core/files/state",),
     "core/files/files_internal.h": ("core/files/state", "core/files/cache", "core/files/commit"),
     "core/s3/s3.h": ("core/s3/server",),
     "core/meta/meta.h": ("core/meta/server",),

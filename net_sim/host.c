@@ -4,6 +4,7 @@
 #include "net_sim/conn_internal.h"
 #include "net_sim/link_internal.h"
 #include "net_sim/port.h"
+#include "net_sim/replace.h"
 
 #include "core/base/mem.h"
 
@@ -483,11 +484,28 @@ void sim_host_on_start(struct sim_host *host)
         sim_host_step(host, &event, host->life);
 }
 
+static void defer(struct sim_host *host, struct sim_item *item)
+{
+    item->next = NULL;
+    *(host->deferred == NULL ? &host->deferred : &host->deferred_last->next) = item;
+    host->deferred_last = item;
+}
+
+static struct sim_command *pop_deferred(struct sim_host *host)
+{
+    struct sim_item *item = host->deferred;
+
+    host->deferred = item->next;
+    return dfs_container_of(item, struct sim_command, item);
+}
+
 static void machine_end(struct sim_host *host, enum sim_streams_end streams)
 {
     struct sim_world *world = host->world;
 
     sim_streams_host_down(host, streams);
+    while (host->deferred != NULL)
+        sim_item_drop(world, &pop_deferred(host)->item);
     while (host->inbox != NULL) {
         struct sim_item *item = host->inbox;
 
@@ -548,6 +566,41 @@ void sim_host_renew(struct sim_host *host)
     sim_host_restart(host);
 }
 
+/* Returns the deferred commands, followed by those that wait for a busy host. */
+static struct sim_item *take_commands(struct sim_host *host)
+{
+    for (struct sim_item **at = &host->inbox, *item; (item = *at) != NULL;) {
+        if (item->kind == SIM_ITEM_COMMAND) {
+            *at = item->next;
+            defer(host, item);
+        } else {
+            at = &item->next;
+        }
+    }
+    struct sim_item *commands = host->deferred;
+
+    host->deferred = NULL;
+    return commands;
+}
+
+void sim_host_replace(struct sim_host *host)
+{
+    struct dfs_event start = {.kind = DFS_EV_START};
+    struct sim_item *commands = take_commands(host);
+
+    DFS_ASSERT(host->world->stepping == NULL && host->machine != NULL && host->pauses == 0);
+    sim_trace_mix(host->world, host->index, UINT64_C(40) << 40);
+    if (host->disk != NULL)
+        sim_disk_crash(host->disk, SIM_UNSYNCED_CACHED);
+    machine_end(host, SIM_ENDS_RESET);
+    host->deferred = commands;
+    host->life++;
+    host->replacements++;
+    host->machine = host->ops.create(host->ops_arg, &host->env);
+    DFS_ASSERT(host->machine != NULL);
+    sim_host_step(host, &start, host->life);
+}
+
 /* Commands --------------------------------------------------------------------------------------------------------- */
 
 bool sim_host_command(struct sim_host *host, uint64_t id, uint32_t code, const void *argument, size_t argument_bytes)
@@ -563,7 +616,7 @@ bool sim_host_command(struct sim_host *host, uint64_t id, uint32_t code, const v
         .item = {.kind = SIM_ITEM_COMMAND, .host = host},
         .id = id,
         .code = code,
-        .life = host->life,
+        .life = sim_host_lives(host),
         .argument = argument,
         .pool_class = pool_class,
     };
@@ -583,7 +636,7 @@ void sim_host_command_now(struct sim_host *host, uint64_t id, uint32_t code, con
     sim_host_step(host, &event, id);
 }
 
-void sim_host_on_command(struct sim_world *world, struct sim_command *command)
+static void deliver(struct sim_world *world, struct sim_command *command)
 {
     struct sim_host *host = command->item.host;
     struct dfs_event event = {
@@ -591,9 +644,35 @@ void sim_host_on_command(struct sim_world *world, struct sim_command *command)
         .command = {.id = command->id, .code = command->code, .argument = command->argument},
     };
 
-    if (host->machine != NULL && host->life == command->life)
+    if (host->machine != NULL && sim_host_lives(host) == command->life)
         sim_host_step(host, &event, command->id);
     sim_pool_give(&world->pool, command, command->pool_class);
+}
+
+void sim_host_on_command(struct sim_world *world, struct sim_command *command)
+{
+    struct sim_host *host = command->item.host;
+
+    if (host->defers != NULL && host->machine != NULL && host->defers(host, command->code))
+        defer(host, &command->item);
+    else
+        deliver(world, command);
+}
+
+void sim_host_defer_commands(struct sim_host *host, bool (*defers)(struct sim_host *host, uint32_t code))
+{
+    host->defers = defers;
+}
+
+bool sim_host_has_deferred(const struct sim_host *host)
+{
+    return host->deferred != NULL;
+}
+
+void sim_host_deliver_deferred(struct sim_host *host)
+{
+    DFS_ASSERT(host->deferred != NULL && host->pauses == 0);
+    deliver(host->world, pop_deferred(host));
 }
 
 /* Surroundings ----------------------------------------------------------------------------------------------------- */
@@ -690,7 +769,7 @@ uint32_t sim_host_index(const struct sim_host *host)
 
 uint32_t sim_host_lives(const struct sim_host *host)
 {
-    return host->life;
+    return host->life - host->replacements;
 }
 
 const struct dfs_addr *sim_host_addr(const struct sim_host *host)

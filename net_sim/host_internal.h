@@ -111,6 +111,10 @@ struct sim_host {
     struct dfs_buf **release; /* references to drop when the step has returned */
     size_t release_capacity;
     char *name;
+    uint32_t replacements; /* each has begun a new `life` */
+    bool (*defers)(struct sim_host *host, uint32_t code);
+    struct sim_item *deferred; /* commands, oldest first */
+    struct sim_item *deferred_last;
     struct dfs_cluster_map map; /* as its machines last reported it */
 };
 

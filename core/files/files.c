@@ -12,6 +12,8 @@
 #include "core/files/drain.h"
 #include "core/files/cache/evict.h"
 #include "core/files/fence.h"
+#include "core/files/handover/suspend.h"
+#include "core/files/cache/predecessor.h"
 #include "core/files/calls/folder.h"
 #include "core/files/locks/locks.h"
 #include "core/files/calls/lookup.h"
@@ -99,6 +101,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     dfs_files_lost_names_init(&files->lost_names);
     dfs_files_space_init(&files->space);
     dfs_files_session_init(files);
+    dfs_files_predecessor_init(files);
     dfs_files_locks_init(files);
     dfs_files_queue_init(files);
     dfs_files_write_leases_init(files);
@@ -118,6 +121,8 @@ void dfs_files_free(struct dfs_files *files)
         return;
     files->is_over = true;
     files->is_stopping = true;
+    dfs_files_suspension_end(files);
+    dfs_files_predecessor_stop(files);
     dfs_files_stages_abort(&files->stages);
     dfs_files_compaction_stop(files);
     dfs_files_ahead_drop(files);
@@ -171,6 +176,8 @@ static void on_stop(struct dfs_files *files, uint64_t id)
     files->stop = id;
     dfs_files_compaction_stop(files);
     dfs_files_ahead_drop(files);
+    dfs_files_predecessor_stop(files);
+    dfs_files_wake(&files->predecessor.waiting, DFS_ABORTED, FILES_STOPPING_WORDS);
     dfs_files_pages_abandon(files);
     dfs_files_handles_release(files);
     dfs_list_each(at, &files->dirty_files) reconsider_unnamed(dfs_container_of(at, struct files_dirty, link)->node);
@@ -246,6 +253,9 @@ static bool is_told(struct dfs_files *files, uint32_t code, const void *argument
     case DFS_FILES_SET_CALLER:
         files->caller = ((const struct dfs_files_caller *)argument)->uid;
         return true;
+    case DFS_FILES_RESUME:
+        dfs_files_suspension_end(files);
+        return true;
     case DFS_FILES_INVALIDATED:
         dfs_files_on_invalidated(files, argument);
         return true;
@@ -270,6 +280,7 @@ static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, cons
         dfs_files_answer_status(files, id, DFS_ABORTED, FILES_STOPPING_WORDS);
         return;
     }
+    dfs_files_predecessor_ask(files);
     if (dfs_files_changes_snapshot(files, code, argument)) {
         dfs_files_answer_status(files, id, DFS_READ_ONLY, DFS_READ_ONLY_WORDS);
         return;
@@ -346,6 +357,9 @@ static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, cons
     case DFS_FILES_ADOPT_DEFAULTS:
         dfs_files_on_adopt_defaults(files, id);
         return;
+    case DFS_FILES_SUSPEND:
+        dfs_files_on_suspend(files, id);
+        return;
     case DFS_FILES_LEAVE:
         dfs_files_on_leave(files, id);
         return;
@@ -421,9 +435,19 @@ dfs_time_ns dfs_files_step(struct dfs_files *files, const struct dfs_event *even
     files->clock.wall = event->wall;
     dfs_client_set_hard(files->adapter.client, dfs_files_is_hard(files)); /* the cluster can set the mode */
     step_event(files, event);
+    if (files->is_dormant && event->kind != DFS_EV_COMMAND)
+        return DFS_NEVER;
+    if (files->is_dormant)
+        dfs_files_take_over(files);
     dfs_client_clock_fire(&files->clock);
     settle(files, event);
-    dfs_files_evict(files);
+    if (files->suspension != NULL) {
+        dfs_files_suspension_advance(files);
+        settle(files, event);
+        dfs_files_suspension_conclude(files);
+    } else {
+        dfs_files_evict(files);
+    }
     return dfs_time_min(files->adapter.deadline, dfs_heap_next(&files->clock.timers));
 }
 

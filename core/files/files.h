@@ -68,6 +68,7 @@ struct dfs_files_config {
     bool commits_all_by_time; /* not only appends are committed within seconds, but all writes */
     bool writes_behind;       /* changes of names, and closes of new files, are answered before they are stored */
     bool follows_loss;        /* the previous mount died with unconfirmed changes, which a sync must report */
+    uint64_t predecessor;     /* the last dfs_files_session_to_record of the previous mount here; 0: none */
     uint32_t cached_names;    /* beyond so many nodes, the least recently used are evicted; 0: DFS_FILES_CACHED_NAMES */
     char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* identifies the session to operators */
     struct dfs_files_bounds bounds;         /* zeros: DFS_FILES_BOUNDS */
@@ -129,7 +130,9 @@ enum dfs_files_command {
     /* dfs_files_copy -> count. As a WRITE of the source's bytes, but shares their blocks. It copies at most
      * DFS_FILES_COPY_BYTES_MAX. REFUSED: nothing was copied, and the caller should read and write instead, which also
      * reveals any error. */
-    DFS_FILES_COPY
+    DFS_FILES_COPY,
+    DFS_FILES_SUSPEND, /* no argument; see handover.h */
+    DFS_FILES_RESUME   /* the same; no answer */
 };
 
 struct dfs_files_caller {
@@ -341,6 +344,9 @@ uint64_t dfs_files_unstored_bytes(const struct dfs_files *files);
 
 /* Whether write-behind has queued changes, or has lost some that no sync has reported. */
 bool dfs_files_has_unconfirmed(const struct dfs_files *files);
+
+/* The session that the next mount should end if this one dies now; 0: none. It changes before any lock is taken. */
+uint64_t dfs_files_session_to_record(const struct dfs_files *files);
 
 /* Whether the kernel may hold modified pages that it has not written back. */
 bool dfs_files_has_kernel_writes(const struct dfs_files *files);

@@ -78,6 +78,16 @@ struct files_session {
     uint64_t repeatable_epoch;
 };
 
+/* The session of the previous mount (cache/predecessor.h). */
+struct files_predecessor {
+    uint64_t session; /* 0: none, or nothing is left to do about it */
+    dfs_time_ns asked_since;
+    bool is_harmless; /* it only pins versions */
+    struct files_call call;
+    struct client_timer timer;
+    struct dfs_list waiting; /* requests */
+};
+
 struct files_compaction {
     struct dfs_list queue;         /* nodes, each in use while it is here */
     struct files_rewrite *rewrite; /* NULL: none runs */
@@ -150,6 +160,7 @@ struct dfs_files {
     struct files_stages stages;
     struct files_nodes nodes;
     struct files_session session;
+    struct files_predecessor predecessor;
     struct files_compaction compaction;
     struct files_queue queue;
     struct files_write_leases write_leases;
@@ -165,6 +176,9 @@ struct dfs_files {
     struct files_lost_names lost_names;
     uint32_t discards;                 /* of all nodes' pages (pages.h) */
     struct dfs_list awaiting_discards; /* lock requests */
+    struct {
+        uint64_t begun, ended;
+    } invalidations;
 
     struct dfs_list dirty_files;
     uint64_t change_last;    /* of all dirty files: each change has a number of its own */
@@ -194,7 +208,9 @@ struct dfs_files {
     struct files_ahead *scans; /* NULL: no file was read lately */
     uint64_t seed;
     struct files_space space;
-    bool is_over; /* it is being freed: nobody gets an answer */
+    struct files_suspension *suspension; /* NULL: no handover is being prepared */
+    bool is_dormant;                     /* it was restored, and has had no command yet */
+    bool is_over;                        /* it is being freed: nobody gets an answer */
     struct files_drain drain;
     bool is_stopping;
     struct files_call closing;

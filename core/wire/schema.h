@@ -381,6 +381,10 @@
     REQUEST(261, SERVICES, services, V8, "An operator lists the backups, mirrors and gateways.", \
             SERVICES_PAGE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "services") \
     REPLY(262, SERVICES_PAGE, services_page, V8, "A paginated list of backups, mirrors and gateways.") \
+    /* Version 8: mounts */ \
+    REQUEST(263, SESSION_RECLAIM, session_reclaim, V8, "A mount ends the session of its dead predecessor.", \
+            SESSION_RECLAIMED, INTENT, DFS_QUIET, "end the previous mount's session") \
+    REPLY(264, SESSION_RECLAIMED, session_reclaimed, V8, "That session has ended, or must stay silent for longer.") \
     REQUEST(265, WRITING, writing, V8, "A mount reports that it writes a file, or has committed it after a RECALL.", \
             STATUS, INTENT, DFS_QUIET, "announce writer")
 

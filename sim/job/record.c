@@ -334,10 +334,11 @@ static void add_faults(struct sim_record *record)
         const struct sim_nemesis_account account = sim_nemesis_account(record->run->nemesis, i);
         const bool as_injections = fault->triggered && account.begun && (record->detail & SIM_RECORD_TIMES) != 0;
 
-        if (!is_several(fault) && !as_injections && (account.effect > 0 || fault->line != 0))
+        if (!is_several(fault) && !as_injections &&
+            (account.effect > 0 || fault->line != 0 || (account.begun && fault->kind == SIM_FAULT_REPLACE_MOUNT)))
             (void)fault_add(record, fault);
     }
-    sim_nemesis_each(record->run->nemesis, add_injection, record);
+    sim_nemesis_each_of_any_kind(record->run->nemesis, add_injection, record);
     for (size_t i = 0; i < record->hits_count && network_wanted(record); i++)
         hit_add(record, &record->hits[i]);
     sort_faults(recorded);

@@ -216,7 +216,8 @@ struct sim_injection *sim_planned_fire(struct sim_planned *plan, const struct si
     dfs_list_push(&nemesis->injections, &injection->link);
     injection->key = key_of(injection);
     plan->fired = true;
-    fault_over(nemesis); /* a fault without an end counts as over when it begins */
+    if (!sim_fault_is_harmless(injection->fault->kind))
+        fault_over(nemesis); /* a fault without an end counts as over when it begins */
     line_of_fault(plan);
     if (injection->fault->changes.count > 0)
         sim_injection_each_host(injection, &injection->fault->hosts, sim_injection_configure);
@@ -519,8 +520,8 @@ void sim_nemesis_job_ended(struct sim_nemesis *nemesis)
     nemesis->has_job_ended = true;
 }
 
-void sim_nemesis_each(const struct sim_nemesis *nemesis, void (*each)(void *arg, const struct sim_begun_fault *begun),
-                      void *arg)
+static void each_begun(const struct sim_nemesis *nemesis, bool with_harmless,
+                       void (*each)(void *arg, const struct sim_begun_fault *begun), void *arg)
 {
     dfs_list_each(at, &nemesis->injections)
     {
@@ -530,8 +531,21 @@ void sim_nemesis_each(const struct sim_nemesis *nemesis, void (*each)(void *arg,
                                               .at = injection->at,
                                               .effect = injection->effect + sim_injection_hits(injection)};
 
-        each(arg, &begun);
+        if (with_harmless || !sim_fault_is_harmless(begun.fault->kind))
+            each(arg, &begun);
     }
+}
+
+void sim_nemesis_each_of_any_kind(const struct sim_nemesis *nemesis,
+                                  void (*each)(void *arg, const struct sim_begun_fault *begun), void *arg)
+{
+    each_begun(nemesis, true, each, arg);
+}
+
+void sim_nemesis_each(const struct sim_nemesis *nemesis, void (*each)(void *arg, const struct sim_begun_fault *begun),
+                      void *arg)
+{
+    each_begun(nemesis, false, each, arg);
 }
 
 struct sim_nemesis_account sim_nemesis_account(const struct sim_nemesis *nemesis, size_t index)
@@ -556,6 +570,8 @@ static const char *const nothing[SIM_FAULT_COUNT] = {
     [SIM_FAULT_RESTART] = "the host was already running",
     [SIM_FAULT_PAUSE] = "the host was already down",
     [SIM_FAULT_LEAVE] = "the host was already down",
+    [SIM_FAULT_REPLACE_MOUNT] = "the client had no running mount, or the run ended first",
+    [SIM_FAULT_CLONE_MOUNT] = "the client had no mount with a session",
     [SIM_FAULT_PROMOTE] = "the host was down",
     [SIM_FAULT_SET] = "the command did not succeed",
     [SIM_FAULT_REPLICATION] = "the command did not succeed",

@@ -79,6 +79,10 @@ struct sim_begun_fault {
 };
 
 /* Calls `each` for all faults that began, in that order. */
+void sim_nemesis_each_of_any_kind(const struct sim_nemesis *nemesis,
+                                  void (*each)(void *arg, const struct sim_begun_fault *begun), void *arg);
+
+/* The same without the harmless ones, which checkers must not take for an excuse. */
 void sim_nemesis_each(const struct sim_nemesis *nemesis, void (*each)(void *arg, const struct sim_begun_fault *begun),
                       void *arg);
 

@@ -200,6 +200,8 @@ void sim_injection_quota(struct sim_injection *injection);
 void sim_injection_quota_end(struct sim_injection *injection);
 void sim_injection_control_hosts(struct sim_injection *injection);
 void sim_injection_hand_over(struct sim_injection *injection, uint32_t number, struct sim_host *host);
+void sim_injection_replace_mount(struct sim_injection *injection, uint32_t number, struct sim_host *host);
+void sim_injection_clone_mount(struct sim_injection *injection, uint32_t number, struct sim_host *host);
 void sim_injection_add_secret(struct sim_injection *injection, uint32_t number, struct sim_host *host);
 void sim_nemesis_control_free(struct sim_nemesis *nemesis);
 

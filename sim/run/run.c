@@ -138,6 +138,14 @@ static void on_host(struct sim_run *run, void *state, struct sim_host *host, enu
         sim_run_event(run, SIM_EVENT_RESTARTED, host);
 }
 
+static void on_fault(struct sim_run *run, void *state, size_t index, const struct sim_fault *fault,
+                     struct sim_host *host, bool begins)
+{
+    (void)state, (void)index;
+    if (begins && fault->kind == SIM_FAULT_REPLACE_MOUNT && !fault->rejected)
+        sim_run_event(run, SIM_EVENT_MOUNT_REPLACED, host);
+}
+
 static void term_begin(struct sim_run *run, const struct sim_host *host)
 {
     run->terms = dfs_realloc_array(run->terms, run->terms_count + 1, sizeof *run->terms);
@@ -283,6 +291,7 @@ static const struct sim_hooks event_hooks = {.begun = on_begun,
                                              .traces = EVENT_TRACES,
                                              .trace = on_trace,
                                              .host_changed = on_host,
+                                             .fault = on_fault,
                                              .metadata_changed = on_leader};
 static const struct sim_hooks rejoining_hooks = {.traces = 1u << DFS_TRACE_JOINED | 1u << DFS_TRACE_EVICTED,
                                                  .trace = rejoining_trace,

@@ -42,7 +42,8 @@
       "A metadata server performs an operation on the shared journal; filter with `operation`.") \
     X(FAILOVER, "failover", "Another metadata server becomes the leader; the event's `host` is the new leader.") \
     X(TRANSITION, "transition", "A state machine changes its state; filter with `machine`, `leaves` and `enters`.") \
-    X(CALL, "call", "A mount receives a FUSE request from the job of `dfs-sim exec`.")
+    X(CALL, "call", "A mount receives a FUSE request from the job of `dfs-sim exec`.") \
+    X(MOUNT_REPLACED, "mount_replaced", "A new process has taken over a mount, after `replace_mount`.")
 
 enum sim_event {
 #define X(name, text, words) SIM_EVENT_##name,
@@ -102,7 +103,9 @@ int sim_trigger_log_verb(int operation);
     X(CONTROL_HOSTS, "control_hosts", false) \
     X(ADD_SECRET, "add_secret", false) \
     X(REPLICATION, "replication", false) \
-    X(QUOTA, "quota", false)
+    X(QUOTA, "quota", false) \
+    X(REPLACE_MOUNT, "replace_mount", false) \
+    X(CLONE_MOUNT, "clone_mount", false)
 
 enum sim_fault_kind {
 #define X(name, text, drawn) SIM_FAULT_##name,
@@ -112,6 +115,12 @@ enum sim_fault_kind {
 };
 const char *sim_fault_name(enum sim_fault_kind kind);
 bool sim_fault_is_drawn(enum sim_fault_kind kind);
+
+/* Programs must not notice these, so they excuse nothing. */
+static inline bool sim_fault_is_harmless(enum sim_fault_kind kind)
+{
+    return kind == SIM_FAULT_REPLACE_MOUNT || kind == SIM_FAULT_CLONE_MOUNT;
+}
 
 /* A set of kinds of fault: bits of enum sim_fault_kind. */
 typedef uint64_t sim_fault_kinds;
@@ -253,6 +262,7 @@ struct sim_fault {
     int64_t offset_ns; /* CLOCK */
     int64_t drift_ppm;
     bool now;                          /* ROTATE_KEYS: the old keys end at once */
+    bool rejected;                     /* REPLACE_MOUNT */
     bool inodes;                       /* DISK_FULL */
     int64_t replicas;                  /* REPLICATION */
     int64_t blocks;                    /* BIT_ROT */

@@ -136,6 +136,8 @@ const struct sim_example sim_examples[] = {
     {"faults", "{\"at\": \"30s\", \"hand_over\": \"meta2\"}"},
     {"faults", "{\"at\": \"30s\", \"control_hosts\": [\"meta\", \"meta2\"]}"},
     {"faults", "{\"at\": \"30s\", \"add_secret\": \"metadata\"}"},
+    {"faults", "{\"at\": \"5s\", \"replace_mount\": \"c1\"}"},
+    {"faults", "{\"at\": \"5s\", \"clone_mount\": \"c1\"}"},
     {"faults", "{\"at\": \"5s\", \"journal\": \"without majority\", \"for\": \"3s\"}"},
     {"faults",
      "{\"at\": \"5s\", \"journal\": {\"is\": \"lost answers\", \"host\": \"meta\", \"operation\": \"append\", \"count\": 1}}"},

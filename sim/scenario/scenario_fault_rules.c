@@ -61,7 +61,7 @@ static bool is_momentary(enum sim_fault_kind kind)
            kind == SIM_FAULT_ROTATE_KEYS || kind == SIM_FAULT_IMPERSONATE || kind == SIM_FAULT_RANDOM ||
            kind == SIM_FAULT_UNDRAIN || kind == SIM_FAULT_REBALANCE || kind == SIM_FAULT_PROMOTE ||
            kind == SIM_FAULT_SET || kind == SIM_FAULT_HAND_OVER || kind == SIM_FAULT_CONTROL_HOSTS ||
-           kind == SIM_FAULT_ADD_SECRET || kind == SIM_FAULT_REPLICATION;
+           kind == SIM_FAULT_ADD_SECRET || kind == SIM_FAULT_REPLICATION || sim_fault_is_harmless(kind);
 }
 
 /* A fault of single hosts that is over some time. */
@@ -125,6 +125,9 @@ static const char *impossible(enum sim_fault_kind kind, struct sim_host_ref ref)
     case SIM_FAULT_PROMOTE:
         return ref.kind == SIM_HOST_AUTH && ref.index > 0 ? NULL
                                                           : "only the secondary auth server, auth2, can be promoted";
+    case SIM_FAULT_REPLACE_MOUNT:
+    case SIM_FAULT_CLONE_MOUNT:
+        return is_client ? NULL : "only clients have mounts";
     case SIM_FAULT_IMPERSONATE:
         return is_data ? NULL : "only data servers can be impersonated";
     case SIM_FAULT_DRAIN:

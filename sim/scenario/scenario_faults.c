@@ -281,6 +281,16 @@ static const struct dfs_conf_key disk_full_rows[] = {
 };
 static const struct dfs_keytable disk_full_table = {.name = "disk_full", SIM_ROWS(disk_full_rows)};
 
+static const struct dfs_conf_key replace_mount_rows[] = {
+    HOST_ROW,
+    {.name = "rejected",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(rejected),
+     SIM_NOT_DRAWN("swarm_handovers.c adds this key"),
+     .help = "The saved state is damaged, so the new process rejects it and the old one resumes."},
+};
+static const struct dfs_keytable replace_mount_table = {.name = "replace_mount", SIM_ROWS(replace_mount_rows)};
+
 static const struct dfs_conf_key disk_slow_rows[] = {HOST_ROW, FACTOR_ROW};
 static const struct dfs_keytable disk_slow_table = {.name = "disk_slow", SIM_ROWS(disk_slow_rows)};
 
@@ -767,6 +777,10 @@ static const struct dfs_conf_key rows[] = {
                  "them. Servers that leave the list are revoked."),
     KIND(ADD_SECRET, "add_secret", DFS_KEY_CUSTOM, OF_HOSTS,
          .help = "Each of these metadata servers gets the next data secret that it lacks, without a restart."),
+    KIND(REPLACE_MOUNT, "replace_mount", DFS_KEY_CUSTOM, HOST_OR(replace_mount_table, "replace_mount"),
+         .help = "An operator runs `dfs mount --replace` on this client. Its programs must not notice."),
+    KIND(CLONE_MOUNT, "clone_mount", DFS_KEY_CUSTOM, OF_HOSTS,
+         .help = "A copy of this client starts a mount, which takes the original for its dead predecessor."),
 
     {.name = "at",
      .type = DFS_KEY_DURATION,

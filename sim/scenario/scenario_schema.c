@@ -124,6 +124,7 @@ static const struct {
     {"fault", IF(ANY_OF(HAS("set") "," HAS("control_hosts") "," HAS("replication")),
                  ALL_OF(HAS_NOT("for") "," HAS_NOT("in_turn")))},
     {"fault", IF(ANY_OF(HAS("hand_over") "," HAS("add_secret")), HAS_NOT("for"))},
+    {"fault", IF(ANY_OF(HAS("replace_mount") "," HAS("clone_mount")), HAS_NOT("for"))},
     {"fault", IF(HAS("quota"), HAS_NOT("in_turn"))},
     {"quota",
      ALL_OF(ANY_OF(HAS("directory") "," HAS("account")) "," ANY_OF(HAS("size") "," HAS("files") "," HAS("trash")))},

@@ -1,5 +1,6 @@
 /* The script's own clients, and commands to any machine. */
 #include "sim/script/script_internal.h"
+#include "sim/world/mounts.h"
 
 #define ADDRESS_FIRST 0x40000u
 #define PATIENCE_NS (300 * DFS_SECONDS) /* longer than a client retries */
@@ -122,7 +123,7 @@ static void on_client_answer(void *arg, uint64_t id, const void *answer)
     struct client *client = arg;
     struct sim_world *world = client->script->run->world;
 
-    if (id == DFS_FILES_EVICT) /* a hint */
+    if (id == DFS_FILES_EVICT || sim_mount_answered(&client->node, id, answer)) /* an eviction is only a hint */
         return;
     if (id != DFS_FILES_INVALIDATE) {
         on_answer(client->script, id, answer);

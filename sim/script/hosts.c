@@ -2,6 +2,7 @@
 #include "core/meta/status.h"
 #include "net_sim/partition.h"
 #include "sim/script/script_internal.h"
+#include "sim/world/mounts.h"
 
 /* crash: a power failure. */
 static void crash(struct sim_script *script, struct sim_host *host, const struct script_words *words)
@@ -41,6 +42,34 @@ static void start(struct sim_script *script, struct sim_host *host, const struct
     script_fields_set(script, script_config_of(node), &node->config, words);
     sim_host_restart(host);
     script_sleep(script, 0);
+}
+
+static void on_replaced(void *arg, struct sim_host *host, enum sim_replacement_end end, const char *words,
+                        dfs_duration_ns pause_ns)
+{
+    struct script_call *call = arg;
+
+    (void)host;
+    call->result = json_object();
+    script_put(call->result, "status", dfs_status_name(end == SIM_REPLACED ? DFS_OK : DFS_REFUSED));
+    script_put(call->result, "words", words);
+    script_put_number(call->result, "pause_ns", pause_ns);
+}
+
+/* replace [rejected=1] -> pause_ns: as `dfs mount --replace`. */
+static void replace(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct script_call *call = script_alloc(script, sizeof *call);
+    const bool is_rejected = script_number(script, script_option(words, "rejected", "0")) != 0;
+
+    *call = (struct script_call){.next = script->calls,
+                                 .node = sim_host_user(host),
+                                 .id = script->calls != NULL ? script->calls->id + 1 : SIM_SCRIPT_COMMANDS};
+    script->calls = call;
+    if (sim_mount_replace(call->node, (struct sim_replacement_order){is_rejected, on_replaced, call}))
+        script_await(script, call);
+    else
+        script_fail(script, "the host has no mount");
 }
 
 /* journal local|etcd: that setting of a stopped metadata server. */
@@ -432,6 +461,7 @@ static void set_etcd_certificate(struct sim_script *script, struct sim_host *hos
 const struct script_action script_host_actions[] = {
     {"crash", 0, SCRIPT_UP, crash},
     {"kill", 0, SCRIPT_UP, kill_process},
+    {"replace", 0, SCRIPT_UP, replace},
     {"stop", 0, SCRIPT_UP, stop},
     {"start", 0, SCRIPT_NODE, start},
     {"journal", 1, SCRIPT_JOURNAL, set_journal},

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "sim/world/gateway.h"
+#include "sim/world/mounts.h"
 #include "sim/world/others.h"
 #include "sim/world/random.h"
 
@@ -91,24 +92,6 @@ static void *client_create(void *arg, const struct dfs_env *env)
     return dfs_client_new(&node->config.client, env);
 }
 
-static void *mount_create(void *arg, const struct dfs_env *env)
-{
-    struct sim_node *node = arg;
-
-    node->config.files.client.map = *sim_host_map(node->host);
-    return dfs_files_new(&node->config.files, env);
-}
-
-static dfs_time_ns mount_step(void *machine, const struct dfs_event *event)
-{
-    return dfs_files_step(machine, event);
-}
-
-static void mount_destroy(void *machine)
-{
-    dfs_files_free(machine);
-}
-
 static dfs_time_ns auth_step(void *machine, const struct dfs_event *event)
 {
     return dfs_auth_step(machine, event);
@@ -174,11 +157,9 @@ const struct sim_machine_ops *sim_cluster_machine_ops(enum dfs_role role)
 
 const struct sim_machine_ops *sim_cluster_client_ops(const struct sim_node *node)
 {
-    static const struct sim_machine_ops mount_ops = {mount_create, mount_step, mount_destroy};
-
     if (node->gateway != NULL)
         return &sim_gateway_ops;
-    return node->is_mount ? &mount_ops : sim_cluster_machine_ops(DFS_ROLE_CLIENT);
+    return node->is_mount ? &sim_mount_ops : sim_cluster_machine_ops(DFS_ROLE_CLIENT);
 }
 
 /* Local files of clients ------------------------------------------------------------------------------------------------ */
@@ -241,6 +222,8 @@ static void local_answer(void *arg, uint64_t command, const void *result)
     struct sim_cluster *cluster = node->cluster;
     const struct dfs_client_result *answer = result;
 
+    if (sim_mount_answered(node, command, result))
+        return;
     if ((command & OWN_COMMAND) != 0 && command != DFS_FILES_INVALIDATE && command != DFS_FILES_EVICT) {
         if (answer->status == DFS_OK)
             cluster->clients_ready++;
@@ -744,6 +727,8 @@ void sim_cluster_free(struct sim_cluster *cluster)
     dfs_free(cluster->data);
     for (uint32_t i = 0; i < cluster->options.gateways; i++)
         dfs_free(cluster->gateways[i].gateway);
+    for (uint32_t i = 0; i < cluster->options.mounts; i++)
+        sim_mount_close(&cluster->clients[i]);
     dfs_free(cluster->clients);
     dfs_wipe(&cluster->root, sizeof cluster->root);
     dfs_wipe(&cluster->data_secret, sizeof cluster->data_secret);

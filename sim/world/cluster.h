@@ -99,13 +99,14 @@ struct sim_node {
     struct dfs_id id; /* the id in its certificate */
     enum dfs_role role;
     struct sim_cluster *cluster;
-    struct sim_gateway *gateway; /* client; NULL: it is no gateway */
-    bool is_mount;               /* client */
-    bool is_scripted;            /* a client or mount that a script has added */
-    bool joined;                 /* data server: it was ACTIVE at least once with its own disk */
-    bool stopping;               /* it was told to stop, in the life stopping_life */
-    bool may_be_revoked;         /* metadata server: an operator has asked to remove its control host */
-    bool is_revoked;             /* and that was acknowledged */
+    struct sim_gateway *gateway;         /* client; NULL: it is no gateway */
+    struct sim_replacement *replacement; /* mounts.h; NULL: none is in progress */
+    bool is_mount;                       /* client */
+    bool is_scripted;                    /* a client or mount that a script has added */
+    bool joined;                         /* data server: it was ACTIVE at least once with its own disk */
+    bool stopping;                       /* it was told to stop, in the life stopping_life */
+    bool may_be_revoked;                 /* metadata server: an operator has asked to remove its control host */
+    bool is_revoked;                     /* and that was acknowledged */
     uint32_t stopping_life;
     uint16_t protocol; /* of the running process; 0: the newest */
     union {

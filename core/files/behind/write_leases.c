@@ -5,6 +5,7 @@
 #include "core/files/cache/dircache.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
+#include "core/files/state/suspension.h"
 
 #define IDLE_NS DFS_SECONDS
 /* After a refusal or a recall, the directory is taken to be shared for this long. */
@@ -267,7 +268,7 @@ void dfs_files_write_leases_advance(struct dfs_files *files)
 
         if (dfs_files_call_runs(&lease->base.call) || lease->serial > files->queue.settled)
             leases->has_recalled |= lease->is_recalled;
-        else if (lease->is_recalled || files->clock.now - lease->used_at >= IDLE_NS)
+        else if (lease->is_recalled || files->clock.now - lease->used_at >= IDLE_NS || dfs_files_is_pausing(files))
             send(lease, true);
     }
 }

@@ -3,6 +3,7 @@
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/env/derived.h"
+#include "core/files/cache/predecessor.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/dirty/upload.h"
 
@@ -415,6 +416,17 @@ void dfs_files_session_touch(struct dfs_files *files)
         open_session(files, "request");
 }
 
+void dfs_files_session_renew_now(struct dfs_files *files)
+{
+    if (files->session.id != 0 && !files->session.is_lost && !dfs_files_call_runs(&files->session.call))
+        renew(files, "request");
+}
+
+void dfs_files_session_inherit(struct dfs_files *files)
+{
+    files->session.traced = files->session.id != 0 ? SESSION_OPEN : SESSION_NONE;
+}
+
 bool dfs_files_session_is_fresh(const struct dfs_files *files, dfs_duration_ns age_ns)
 {
     const struct files_session *session = &files->session;
@@ -466,6 +478,8 @@ bool dfs_files_session_admits(struct files_request *request)
         request->go(request, DFS_SESSION_ENDED, dfs_files_fenced_words);
         return false;
     }
+    if (!dfs_files_predecessor_admits(request))
+        return false;
     if (!dfs_files_holds_leases(files) || dfs_files_session_is_usable(files))
         return true;
     dfs_files_session_await(request);

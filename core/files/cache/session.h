@@ -14,6 +14,12 @@ void dfs_files_session_free(struct dfs_files *files);
 /* Something would benefit from a session, or a file has been opened. */
 void dfs_files_session_touch(struct dfs_files *files);
 
+/* Sends a RENEW, unless there is no session or one is in flight. */
+void dfs_files_session_renew_now(struct dfs_files *files);
+
+/* A handover has filled in the session's fields. */
+void dfs_files_session_inherit(struct dfs_files *files);
+
 /* Whether it was known to be alive no longer than `age_ns` ago. */
 bool dfs_files_session_is_fresh(const struct dfs_files *files, dfs_duration_ns age_ns);
 

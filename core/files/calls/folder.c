@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/files/state/barrier.h"
 #include "core/files/cache/dircache.h"
+#include "core/files/calls/listing.h"
 #include "core/files/calls/lookup.h"
 #include "core/files/cache/prefetch.h"
 #include "core/files/cache/refresh.h"
@@ -14,29 +15,12 @@
 #include <string.h>
 
 /* A name in the page. Those of directories end in '/', as the metadata server orders them. */
-struct entry {
+struct files_listed {
     char *key;
     uint64_t entry;
     enum dfs_kind kind;
     /* Decided when the page is built. Later, a file that was committed and evicted would look abandoned too. */
     bool is_abandoned;
-};
-
-struct files_listing {
-    bool is_busy;            /* a READ_FOLDER waits for the server */
-    struct dfs_list waiting; /* others of the same handle */
-
-    /* The page: the entries after the name `after`. NULL: there is none. */
-    char *after;
-    struct entry *entries;
-    uint32_t count;
-    bool more;
-    bool is_cached; /* it was not sent by the server */
-    struct files_sweep sweep;
-
-    char **returned; /* by cookie - 1: the names as the server knows them */
-    uint64_t returned_count;
-    uint64_t returned_room;
 };
 
 struct reading {
@@ -62,6 +46,14 @@ static void page_drop(struct files_listing *listing)
     dfs_free(listing->after);
     listing->entries = NULL;
     listing->after = NULL;
+}
+
+struct files_listing *dfs_files_listing_new(void)
+{
+    struct files_listing *listing = dfs_alloc_zero(sizeof *listing);
+
+    dfs_list_init(&listing->waiting);
+    return listing;
 }
 
 void dfs_files_listing_free(struct files_listing *listing)
@@ -113,7 +105,7 @@ static bool is_folder(const char *key)
 static void names_settle(struct files_listing *listing)
 {
     for (uint32_t i = 0; i < listing->count; i++) {
-        struct entry *entry = &listing->entries[i];
+        struct files_listed *entry = &listing->entries[i];
         const int beside = is_folder(entry->key) ? 0 : has_folder(listing, i);
 
         if (beside < 0 && i > 0) {
@@ -145,7 +137,7 @@ static void page_take(struct reading *reading, const struct dfs_m_folder_page *p
         const struct dfs_w_item *item = &page->items[i];
         const bool is_reserved = i < page->states_count && page->states[i].is_reserved != 0;
 
-        listing->entries[listing->count++] = (struct entry){
+        listing->entries[listing->count++] = (struct files_listed){
             text_copy(item->name, item->kind == DFS_KIND_FOLDER ? "/" : ""), item->entry, (enum dfs_kind)item->kind,
             dfs_files_is_abandoned(reading->base.files, item->entry, is_reserved)};
     }
@@ -154,7 +146,7 @@ static void page_take(struct reading *reading, const struct dfs_m_folder_page *p
 
 static int by_key(const void *a, const void *b)
 {
-    return strcmp(((const struct entry *)a)->key, ((const struct entry *)b)->key);
+    return strcmp(((const struct files_listed *)a)->key, ((const struct files_listed *)b)->key);
 }
 
 /* Makes a page of the directory's first names, at most `most` of them. false: the cache does not have them. */
@@ -182,9 +174,9 @@ static bool page_from_cache(struct reading *reading, uint32_t most)
     listing->is_cached = true;
     listing->sweep.tag = 0;
     while ((node = dfs_files_node_child(&files->nodes, folder, node)) != next)
-        listing->entries[listing->count++] =
-            (struct entry){text_copy(dfs_text_of(node->name), node->kind == DFS_KIND_FOLDER ? "/" : ""), node->entry,
-                           node->kind, dfs_files_is_abandoned(files, node->entry, node->state.is_reserved != 0)};
+        listing->entries[listing->count++] = (struct files_listed){
+            text_copy(dfs_text_of(node->name), node->kind == DFS_KIND_FOLDER ? "/" : ""), node->entry, node->kind,
+            dfs_files_is_abandoned(files, node->entry, node->state.is_reserved != 0)};
     qsort(listing->entries, count, sizeof *listing->entries, by_key);
     /* Nodes are in the order of their names, so the directory "a" may belong behind a later file "a.c". */
     while (next != NULL && listing->count > 0 && strcmp(listing->entries[listing->count - 1].key, next->name) >= 0)
@@ -193,7 +185,7 @@ static bool page_from_cache(struct reading *reading, uint32_t most)
 }
 
 /* The length of an entry's name for the server: a file that is shown with a newline has none there. */
-static size_t key_bytes(const struct entry *entry)
+static size_t key_bytes(const struct files_listed *entry)
 {
     const size_t bytes = strlen(entry->key);
 
@@ -222,7 +214,7 @@ static uint32_t index_after(const struct files_listing *listing, const char *nam
 static void begin(struct reading *reading);
 
 /* The cookie of an entry that follows `previous`. A listing that is read again gets the same ones. */
-static uint64_t cookie_of(struct files_listing *listing, uint64_t previous, const struct entry *entry)
+static uint64_t cookie_of(struct files_listing *listing, uint64_t previous, const struct files_listed *entry)
 {
     const size_t bytes = key_bytes(entry);
 
@@ -238,7 +230,7 @@ static uint64_t cookie_of(struct files_listing *listing, uint64_t previous, cons
     return listing->returned_count;
 }
 
-static void entry_fill(struct reading *reading, const struct entry *entry, struct dfs_files_entry *ret_entry)
+static void entry_fill(struct reading *reading, const struct files_listed *entry, struct dfs_files_entry *ret_entry)
 {
     struct dfs_files *files = reading->base.files;
     struct files_node *folder = reading->base.node;
@@ -296,8 +288,8 @@ static void answer(struct reading *reading, uint32_t from)
     uint64_t cookie = reading->cookie;
     uint32_t count = 0;
 
-    for (const struct entry *entry = &listing->entries[from]; count < room && entry < &listing->entries[listing->count];
-         entry++) {
+    for (const struct files_listed *entry = &listing->entries[from];
+         count < room && entry < &listing->entries[listing->count]; entry++) {
         const struct dfs_text name = {.at = entry->key, .count = (uint32_t)strlen(entry->key) - is_folder(entry->key)};
 
         if (entry->is_abandoned)
@@ -399,7 +391,7 @@ static void resume(struct reading *reading, const char *after)
         answer(reading, from);
         return;
     }
-    const struct entry *last = &listing->entries[listing->count - 1];
+    const struct files_listed *last = &listing->entries[listing->count - 1];
 
     if (strcmp(after, last->key) > 0) /* it skips names */
         listing->sweep.tag = 0;
@@ -454,8 +446,7 @@ void dfs_files_on_open_folder(struct dfs_files *files, uint64_t id, const struct
         dfs_files_answer(files, id, FILES_NO_HANDLE);
         return;
     }
-    handle->listing = dfs_alloc_zero(sizeof *handle->listing);
-    dfs_list_init(&handle->listing->waiting);
+    handle->listing = dfs_files_listing_new();
     result.handle = handle->number;
     dfs_files_answer(files, id, &result);
 }

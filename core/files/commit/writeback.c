@@ -18,6 +18,7 @@
 #include "core/files/dirty/pages.h"
 #include "core/files/dirty/upload.h"
 #include "core/files/state/mode.h"
+#include "core/files/state/suspension.h"
 
 #include <stdio.h>
 
@@ -130,6 +131,29 @@ bool dfs_files_writeback_is_timed(const struct files_dirty *dirty)
     return dfs_files_runs_always(dirty->files) && !dirty->node->is_scratch && (only_appends(dirty) || is_timed(dirty));
 }
 
+bool dfs_files_writeback_may_store(const struct files_dirty *dirty)
+{
+    if (dfs_files_writeback_is_timed(dirty) || dirty->node->is_scratch || dirty->spill.state == FILES_SPILL_FIXED)
+        return true;
+    if (dirty->files->config.has_writeback_cache) /* it announces no truncation, so a replacement cannot conflict */
+        return dfs_files_edits_replace(&dirty->edits);
+    return dfs_files_dirty_may_rebase(dirty) && dirty->size_bytes == dirty->edits.append_from;
+}
+
+bool dfs_files_writeback_must_store(const struct files_dirty *dirty)
+{
+    const struct files_suspension *suspension = dirty->files->suspension;
+    const struct files_node *node = dirty->node;
+
+    if (suspension == NULL || !dfs_files_has_changes(node) || dirty->committed >= suspension->store_to)
+        return false;
+    if (dfs_files_writeback_is_timed(dirty))
+        return true;
+    return dirty->spill.change < suspension->store_to &&
+           (dirty->phase == FILES_DIRTY_UPLOADING ||
+            (dirty->edits.written.bytes > 0 && dfs_files_writeback_may_store(dirty)));
+}
+
 /* There is too much to wait for the timer, and nothing says that it must appear all at once. */
 static bool is_large(const struct files_dirty *dirty)
 {
@@ -146,11 +170,36 @@ static bool wants_commit(const struct files_dirty *dirty)
         return false;
     if (node->writers == 0) /* nobody will come back to close it */
         return dirty->failed != dirty->change;
+    if (dfs_files_writeback_must_store(dirty) && dfs_files_writeback_is_timed(dirty))
+        return true;
     if (dfs_files_runs_always(dirty->files) && (only_appends(dirty) || !dfs_files_mode_uploads_privately(dirty->files)))
         return dirty->is_commit_due || is_heavy(dirty) || is_large(dirty);
     if (dirty->timed_change > dirty->committed && dirty->base_bytes > 0 && is_large(dirty)) /* too late for a stream */
         return true;
     return dirty->is_commit_due && is_timed(dirty);
+}
+
+/* An O_PATH descriptor has no handle, and is enough to link an unnamed file. */
+static bool is_reachable(const struct files_dirty *dirty)
+{
+    const struct files_node *node = dirty->node;
+
+    return node->handles > 0 || (node->is_unnamed && node->looks > 0 && !dirty->files->is_stopping);
+}
+
+static bool is_unused(const struct files_dirty *dirty)
+{
+    return dirty->node->writers == 0 && (!dirty->node->is_scratch || !is_reachable(dirty));
+}
+
+static bool spills_for_handover(const struct files_dirty *dirty)
+{
+    return dfs_files_writeback_must_store(dirty) && !wants_commit(dirty) && !is_unused(dirty);
+}
+
+static bool wants_upload(const struct files_dirty *dirty)
+{
+    return wants_commit(dirty) || is_heavy(dirty) || spills_for_handover(dirty);
 }
 
 /* It is written from its beginning, and there is enough to begin with. */
@@ -218,6 +267,7 @@ static void fail(struct files_dirty *dirty, enum dfs_status status, const char *
 {
     const bool is_refused = dirty->refusal != DFS_OK && status == dirty->refusal;
 
+    dfs_files_suspension_refuse(dirty->files, dirty->node, words != NULL ? words : dfs_status_words(status));
     dirty->failed = dirty->change;
     dirty->is_commit_due = false;
     dfs_files_by_path_end(dirty);
@@ -310,6 +360,7 @@ static void spilled(struct files_upload *upload, const struct dfs_m_put_done *do
     const uint64_t size_bytes = upload->size_bytes;
 
     dfs_files_dirty_note_spill(dirty, &upload->edits, size_bytes);
+    dirty->spill.change = upload->change;
     dfs_files_edits_drop_content(&upload->edits);
     dfs_files_dirty_restore(dirty, &upload->edits);
     upload->has_edits = false;
@@ -541,6 +592,12 @@ static void on_uploaded(struct files_upload *upload, const struct dfs_client_res
     struct files_dirty *dirty = upload->dirty;
 
     dfs_files_session_check(dirty->files, upload->session, result->status);
+    if (upload->is_optional && (is_refusal(result->status) || dfs_client_is_outage(result->status))) {
+        dfs_files_suspension_refuse(dirty->files, dirty->node, result->words);
+        upload_abort(dirty);
+        enter(dirty, FILES_DIRTY_IDLE, "failed");
+        return;
+    }
     dirty->refusal = is_refusal(result->status) ? result->status : DFS_OK;
     if (dirty->refusal == DFS_OK)
         dirty->refuses_until = 0;
@@ -743,10 +800,13 @@ static void upload_begin(struct files_dirty *dirty)
     set_tail_merge(dirty, kind == DFS_EDIT_CHANGE && only_appends(dirty) &&
                               (plan.appended > 0 || appends_by_rewriting(dirty)));
     if (has_bytes(dirty, &plan)) {
+        const bool is_optional = kind == DFS_EDIT_SPILL && !is_heavy(dirty);
         /* What a spill drops from the stage cannot be sent again for an fsync. */
         const enum dfs_status status =
             dfs_files_upload_start(dirty, &plan, kind, wants_sync(dirty) || kind == DFS_EDIT_SPILL, on_uploaded);
 
+        if (status == DFS_OK)
+            dirty->upload->is_optional = is_optional;
         enter(dirty, status == DFS_OK ? FILES_DIRTY_UPLOADING : FILES_DIRTY_IDLE,
               status == DFS_OK ? "ready" : "failed");
         if (status != DFS_OK)
@@ -783,6 +843,8 @@ static bool awaits_whole_append(struct files_dirty *dirty)
 {
     if (!dirty->may_be_gathered || dirty->has_gathered || !dfs_list_empty(&dirty->flushes) || is_heavy(dirty))
         return false;
+    if (dfs_files_is_pausing(dirty->files)) /* the handover has waited already */
+        return false;
     if (!dfs_heap_has(&dirty->gather_timer.item))
         dfs_client_timer_set_after(&dirty->gather_timer, GATHER_NS);
     return true;
@@ -797,7 +859,7 @@ static void advance_preparing(struct files_dirty *dirty)
         preparation_has_failed(dirty))
         return;
     answer_flushes(dirty);
-    if (!wants_commit(dirty) && !is_heavy(dirty)) {
+    if (!wants_upload(dirty)) {
         enter(dirty, FILES_DIRTY_IDLE, "aborted");
     } else if (dfs_files_by_entry(dirty) && !dfs_files_session_is_usable(files)) {
         dfs_files_session_await(preparation_new(dirty));
@@ -843,14 +905,6 @@ static void stream_abort(struct files_dirty *dirty)
     enter(dirty, FILES_DIRTY_IDLE, "aborted");
 }
 
-/* An O_PATH descriptor has no handle, and is enough to link an unnamed file. */
-static bool is_reachable(const struct files_dirty *dirty)
-{
-    const struct files_node *node = dirty->node;
-
-    return node->handles > 0 || (node->is_unnamed && node->looks > 0 && !dirty->files->is_stopping);
-}
-
 static void advance_streaming(struct files_dirty *dirty)
 {
     const bool is_short = dfs_files_stage_is_short(dirty->files);
@@ -858,9 +912,12 @@ static void advance_streaming(struct files_dirty *dirty)
     const bool syncs = dfs_files_upload_syncs(dirty->upload);
 
     if (dirty->lost != DFS_OK || is_unwanted || (dirty->has_refused_write && wants_commit(dirty)) ||
-        (!syncs && wants_sync(dirty))) {
+        (!syncs && (wants_sync(dirty) || spills_for_handover(dirty)))) {
         stream_abort(dirty);
     } else if (wants_commit(dirty) || dirty->wants_sent) {
+        stream_close(dirty);
+    } else if (spills_for_handover(dirty)) {
+        dirty->upload->is_optional = dirty->sent_to == 0;
         stream_close(dirty);
     } else if (is_short && !syncs) {
         /* What is dropped from the stage cannot be sent again for an fsync, so it must be synced from the start. */
@@ -965,13 +1022,13 @@ static void advance_idle(struct files_dirty *dirty)
     if (is_quiet && (dfs_files_stage_is_short(files) || is_bloated))
         dfs_files_dirty_evict(dirty);
     answer_flushes(dirty);
-    if (!wants_commit(dirty) && wants_stream(dirty) &&
+    if (!wants_commit(dirty) && !spills_for_handover(dirty) && wants_stream(dirty) &&
         dfs_files_upload_start(dirty, NULL, DFS_EDIT_NONE, dirty->is_long, on_uploaded) == DFS_OK) {
         enter(dirty, FILES_DIRTY_STREAMING, "command");
-    } else if (wants_commit(dirty) || is_heavy(dirty)) {
+    } else if (wants_upload(dirty)) {
         dirty->fill_status = DFS_OK;
         enter(dirty, FILES_DIRTY_PREPARING, "command");
-    } else if (is_quiet && node->writers == 0 && (!node->is_scratch || !is_reachable(dirty))) {
+    } else if (is_quiet && is_unused(dirty)) {
         end(dirty);
     } else if (!dfs_files_has_changes(node)) {
         dfs_files_stage_rest(dirty->stage);

@@ -52,6 +52,11 @@ bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request 
 /* Whether the timer commits the file's changes, and retries after a failure. */
 bool dfs_files_writeback_is_timed(const struct files_dirty *dirty);
 
+/* Whether a handover can move the file's changes out of the stage: by an early timed commit, or by a spill that a
+ * conflict cannot destroy. And whether it is waiting for that. */
+bool dfs_files_writeback_may_store(const struct files_dirty *dirty);
+bool dfs_files_writeback_must_store(const struct files_dirty *dirty);
+
 /* The explanation of NO_SPACE or QUOTA_EXCEEDED from the cluster, for a writer. */
 const char *dfs_files_refusal_words(enum dfs_status refusal);
 

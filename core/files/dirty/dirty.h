@@ -80,6 +80,7 @@ struct files_spill {
     enum files_spill_state state;
     struct files_edits edits; /* of the node's version, without appends */
     uint32_t blocks;
+    uint64_t change; /* no write up to this one is only in the stage */
 };
 
 /* Which blocks of the base the next upload may keep. */

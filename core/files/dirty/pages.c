@@ -38,6 +38,7 @@ static void notify(struct dfs_files *files, struct files_node *node, struct dfs_
     notice.awaits_writes = node->wants_writes;
     node->has_grown = node->wants_writes = false;
     dfs_files_node_use(node)->invalidating = node->content;
+    files->invalidations.begun++;
     dfs_files_answer(files, DFS_FILES_INVALIDATE, &notice);
 }
 
@@ -282,6 +283,7 @@ static void invalidated(struct dfs_files *files, struct files_node *node)
 {
     node->pages = node->invalidating;
     node->invalidating = 0;
+    files->invalidations.ended++;
     if (node->comparison != NULL)
         comparison_end(node->comparison);
     else

@@ -23,6 +23,7 @@ struct files_upload {
     bool reuses_blocks;
     bool merges; /* the server may apply it to another host's edits */
     bool is_patch;
+    bool is_optional;   /* a spill that only a handover needs, whose failure must not affect programs */
     uint64_t pulled_to; /* bytes below were asked for */
 
     /* The snapshot. */

@@ -4,7 +4,7 @@
 #include "core/base/mem.h"
 #include "core/env/derived.h"
 #include "core/files/state/barrier.h"
-#include "core/files/locks/grants.h"
+#include "core/files/locks/owners.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
@@ -70,32 +70,6 @@ static const struct dfs_path paths[] = {
 const struct dfs_gate dfs_files_lock_gate = {
     "lock", state_names, state_edges, LOCK_STATE_COUNT, "a lock request in a mount", DFS_GATE_PATHS(paths)};
 
-/* The ranges of one owner in one class. */
-struct owner {
-    struct dfs_list link;
-    uint64_t id;
-    uint8_t lock_class;
-    uint32_t pid;
-    uint32_t uid;
-    uint64_t handle;
-    struct files_node *node; /* used */
-    struct dfs_ranges ranges;
-};
-
-struct files_lock_request {
-    struct files_request base;
-    struct files_locks *locks;
-    struct dfs_files_lock wanted;
-    struct files_request *caller; /* resumes when this request ends; may be NULL */
-    enum dfs_status status;       /* of the commit before an unlock */
-    uint64_t commit_to;           /* the changes before it began */
-    struct dfs_ranges before;     /* the owner's ranges, in case the file cannot be refreshed */
-    uint64_t ticket;
-    dfs_time_ns begun_at;
-    dfs_time_ns ask_at; /* not before this; 0: it has never asked */
-    uint8_t traced;
-};
-
 static void trace_state(struct files_lock_request *request, const char *event);
 
 static struct files_lock_request *request_of(struct files_request *base)
@@ -105,10 +79,10 @@ static struct files_lock_request *request_of(struct files_request *base)
 
 /* Owners ----------------------------------------------------------------------------------------------------------- */
 
-static struct owner *owner_find(const struct files_locks *locks, uint64_t id, uint8_t lock_class)
+static struct files_owner *owner_find(const struct files_locks *locks, uint64_t id, uint8_t lock_class)
 {
     for (struct dfs_list *at = locks->owners.next; at != &locks->owners; at = at->next) {
-        struct owner *owner = dfs_container_of(at, struct owner, link);
+        struct files_owner *owner = dfs_container_of(at, struct files_owner, link);
 
         if (owner->id == id && owner->lock_class == lock_class)
             return owner;
@@ -122,7 +96,7 @@ struct files_fence dfs_files_fence_of(const struct dfs_files *files, uint64_t en
     return (struct files_fence){entry, uid, .is_total = is_exclusive && (!files->config.is_posix || uid == 0)};
 }
 
-static struct files_fence fence_of(const struct files_locks *locks, const struct owner *owner)
+static struct files_fence fence_of(const struct files_locks *locks, const struct files_owner *owner)
 {
     bool is_exclusive = false;
 
@@ -132,7 +106,7 @@ static struct files_fence fence_of(const struct files_locks *locks, const struct
 }
 
 /* Until the next renewal, it is not known whether the owner's ranges were still valid when it gave them up. */
-static void note_unlock(const struct files_locks *locks, const struct owner *owner)
+static void note_unlock(const struct files_locks *locks, const struct files_owner *owner)
 {
     struct files_session *session = &locks->files->session;
     struct files_fence fence = fence_of(locks, owner);
@@ -151,10 +125,10 @@ void dfs_files_locks_fences(const struct dfs_files *files, uint64_t entry, struc
     if (locks == NULL)
         return;
     for (const struct dfs_list *at = locks->owners.next; at != &locks->owners; at = at->next)
-        dfs_files_fences_add(fences, fence_of(locks, dfs_container_of_const(at, struct owner, link)));
+        dfs_files_fences_add(fences, fence_of(locks, dfs_container_of_const(at, struct files_owner, link)));
 }
 
-static void owner_free(struct files_locks *locks, struct owner *owner)
+static void owner_free(struct files_locks *locks, struct files_owner *owner)
 {
     owner->node->lockers--;
     dfs_files_node_leave(&locks->files->nodes, owner->node);
@@ -163,10 +137,10 @@ static void owner_free(struct files_locks *locks, struct owner *owner)
     dfs_free(owner);
 }
 
-static struct owner *owner_of(struct files_lock_request *request)
+static struct files_owner *owner_of(struct files_lock_request *request)
 {
     struct files_locks *locks = request->locks;
-    struct owner *owner = owner_find(locks, request->wanted.owner, request->wanted.range.lock_class);
+    struct files_owner *owner = owner_find(locks, request->wanted.owner, request->wanted.range.lock_class);
 
     if (owner == NULL) {
         owner = dfs_alloc_zero(sizeof *owner);
@@ -185,7 +159,7 @@ static void owners_changed(struct files_locks *locks)
     dfs_ranges_clear(&locks->used);
     dfs_list_each(at, &locks->owners)
     {
-        struct owner *owner = dfs_container_of(at, struct owner, link);
+        struct files_owner *owner = dfs_container_of(at, struct files_owner, link);
 
         if (locks->used.count == 0)
             dfs_ranges_assign(&locks->used, &owner->ranges);
@@ -201,12 +175,13 @@ static void owners_changed(struct files_locks *locks)
 }
 
 /* Another owner on this host who excludes the request, or NULL. */
-static const struct owner *blocker_of(const struct files_lock_request *request, const struct dfs_w_range **ret_range)
+static const struct files_owner *blocker_of(const struct files_lock_request *request,
+                                            const struct dfs_w_range **ret_range)
 {
     const struct dfs_list *owners = &request->locks->owners;
 
     for (const struct dfs_list *at = owners->next; at != owners; at = at->next) {
-        const struct owner *owner = dfs_container_of_const(at, struct owner, link);
+        const struct files_owner *owner = dfs_container_of_const(at, struct files_owner, link);
 
         *ret_range = dfs_ranges_conflict(&owner->ranges, &request->wanted.range);
         if (*ret_range != NULL && owner->id != request->wanted.owner)
@@ -245,7 +220,7 @@ static bool would_deadlock(const struct files_lock_request *request)
     if (!can_deadlock(&request->wanted))
         return false;
     for (unsigned depth = 0; depth < DEADLOCK_DEPTH && waiting != NULL; depth++) {
-        const struct owner *blocker = blocker_of(waiting, &range);
+        const struct files_owner *blocker = blocker_of(waiting, &range);
 
         if (blocker == NULL || blocker->id == request->wanted.owner)
             return blocker != NULL;
@@ -336,7 +311,7 @@ static void settle(struct files_request *base, enum dfs_status status, const cha
 static void refreshed(struct files_request *base, enum dfs_status status, const char *words)
 {
     struct files_lock_request *request = request_of(base);
-    struct owner *owner = owner_find(request->locks, request->wanted.owner, request->wanted.range.lock_class);
+    struct files_owner *owner = owner_find(request->locks, request->wanted.owner, request->wanted.range.lock_class);
 
     base->node->lockers--;
     if (status == DFS_OK && base->node->is_frozen) {
@@ -385,7 +360,7 @@ static void grant(struct files_lock_request *request)
 {
     struct files_locks *locks = request->locks;
     struct files_node *node = request->base.node;
-    struct owner *owner = owner_of(request);
+    struct files_owner *owner = owner_of(request);
 
     if (owner->ranges.count >= DFS_LOCK_RANGES_FILE_MAX) {
         end_status(&request->base, DFS_QUOTA_EXCEEDED, "too many locks: a file can have at most 1,024 locked ranges");
@@ -459,7 +434,7 @@ static void ask(struct files_lock_request *request)
 static bool must_ask(struct files_lock_request *request)
 {
     const struct dfs_w_range *range;
-    const struct owner *blocker = blocker_of(request, &range);
+    const struct files_owner *blocker = blocker_of(request, &range);
 
     trace_state(request, "withdrawn"); /* if grants.c has cancelled its message */
     if (blocker != NULL && !request->wanted.waits)
@@ -570,13 +545,29 @@ static void enqueue(struct files_request *base, enum dfs_status status, const ch
     }
 }
 
+bool dfs_files_is_lock_wait(const struct files_request *request)
+{
+    return request->cancel == cancel && dfs_container_of_const(request, struct files_lock_request, base)->wanted.waits;
+}
+
+void dfs_files_lock_resume_wait(struct files_locks *locks, struct files_lock_request *request)
+{
+    request->locks = locks;
+    request->traced = LOCK_QUEUED;
+    request->base.go = enqueue;
+    request->base.cancel = cancel;
+    locks->uses++;
+    locks->files->lock_waits++;
+    dfs_list_push(&locks->queue, &request->base.waits);
+}
+
 /* Releasing -------------------------------------------------------------------------------------------------------- */
 
 /* The owner that gives up some bytes, or its exclusive hold on them, with this request; or NULL. */
-static struct owner *weakened(const struct files_lock_request *request)
+static struct files_owner *weakened(const struct files_lock_request *request)
 {
     const struct dfs_w_range *wanted = &request->wanted.range;
-    struct owner *owner = owner_find(request->locks, request->wanted.owner, wanted->lock_class);
+    struct files_owner *owner = owner_find(request->locks, request->wanted.owner, wanted->lock_class);
     struct dfs_w_range probe = *wanted;
 
     if (owner == NULL || request->base.code == DFS_FILES_TEST_LOCK)
@@ -640,7 +631,7 @@ static void release(struct files_request *base, enum dfs_status status, const ch
         dfs_files_commit(dirty, base, dirty->change < request->commit_to ? dirty->change : request->commit_to, false);
         return;
     }
-    struct owner *owner = weakened(request);
+    struct files_owner *owner = weakened(request);
 
     if (owner != NULL && (range.type == DFS_LOCK_NONE || range.lock_class == DFS_LOCK_FLOCK)) {
         note_unlock(request->locks, owner);
@@ -733,7 +724,7 @@ void dfs_files_unlock_handle(struct dfs_files *files, struct files_handle *handl
         return;
     dfs_list_each(at, &locks->owners)
     {
-        const struct owner *owner = dfs_container_of(at, struct owner, link);
+        const struct files_owner *owner = dfs_container_of(at, struct files_owner, link);
         const struct dfs_files_lock all = {.owner = owner->id,
                                            .range = {.lock_class = owner->lock_class, .last = UINT64_MAX}};
 
@@ -779,7 +770,7 @@ void dfs_files_locks_init(struct dfs_files *files)
 
 static void owners_free(struct files_locks *locks)
 {
-    dfs_list_each(at, &locks->owners) owner_free(locks, dfs_container_of(at, struct owner, link));
+    dfs_list_each(at, &locks->owners) owner_free(locks, dfs_container_of(at, struct files_owner, link));
     dfs_ranges_clear(&locks->used);
 }
 

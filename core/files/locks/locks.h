@@ -27,6 +27,9 @@ void dfs_files_unlock_handle(struct dfs_files *files, struct files_handle *handl
 
 void dfs_files_locks_recall(struct dfs_files *files, uint64_t entry);
 
+/* Whether the request is a blocking LOCK that only waits for its range. */
+bool dfs_files_is_lock_wait(const struct files_request *request);
+
 /* Works off files->due_locks. */
 void dfs_files_locks_advance(struct dfs_files *files);
 

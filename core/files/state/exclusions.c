@@ -20,7 +20,7 @@ dfs_time_ns dfs_files_exclusions_add(struct files_exclusions *exclusions, uint64
 
     if (slot->until > now)
         return 0;
-    exclusions->forgotten_until = slot->until;
+    exclusions->forgotten_until = dfs_time_max(exclusions->forgotten_until, slot->until);
     exclusions->added++;
     *slot = (struct files_exclusion){folder, hash_of(name), now + EXCLUDED_NS};
     return slot->until;

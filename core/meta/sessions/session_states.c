@@ -20,18 +20,18 @@ static const struct dfs_path paths[] = {
     {META_SESSION_JOURNALED, "failover", TO(INHERITED)},
     {META_SESSION_INHERITED, "renew", TO(INHERITED) | TO(ACTIVE) | TO(PINNING) | TO(PROBATION)},
     {META_SESSION_INHERITED, "timeout", TO(LAPSED)},
-    {META_SESSION_INHERITED, "session_close displaced restored", TO(ENDED)},
+    {META_SESSION_INHERITED, "session_close session_reclaim displaced restored", TO(ENDED)},
     {META_SESSION_ACTIVE, "renew", TO(ACTIVE) | TO(PINNING) | TO(PROBATION)},
     {META_SESSION_ACTIVE, "timeout", TO(LAPSED)},
-    {META_SESSION_ACTIVE, "session_close displaced", TO(ENDED)},
+    {META_SESSION_ACTIVE, "session_close session_reclaim displaced", TO(ENDED)},
     {META_SESSION_PINNING, "renew", TO(ACTIVE) | TO(PINNING) | TO(PROBATION)},
     {META_SESSION_PINNING, "timeout", TO(LAPSED)},
-    {META_SESSION_PINNING, "session_close displaced", TO(ENDED)},
+    {META_SESSION_PINNING, "session_close session_reclaim displaced", TO(ENDED)},
     {META_SESSION_PROBATION, "renew", TO(ACTIVE) | TO(PINNING) | TO(PROBATION)},
     {META_SESSION_PROBATION, "timeout", TO(LAPSED)},
-    {META_SESSION_PROBATION, "session_close displaced", TO(ENDED)},
+    {META_SESSION_PROBATION, "session_close session_reclaim displaced", TO(ENDED)},
     {META_SESSION_LAPSED, "renew", TO(ACTIVE) | TO(PINNING) | TO(PROBATION) | TO(LAPSED)},
-    {META_SESSION_LAPSED, "timeout wanted session_close displaced", TO(ENDED)},
+    {META_SESSION_LAPSED, "timeout wanted session_close session_reclaim displaced", TO(ENDED)},
 };
 #undef TO
 const struct dfs_gate meta_session_gate = {

@@ -86,6 +86,12 @@ static bool make_room(struct dfs_meta *meta, const struct meta_peer *peer)
     return stalest[is_account_full] != NULL;
 }
 
+static void note_heard(const struct dfs_meta *meta, struct meta_session *session)
+{
+    session->heard_at = meta->fair;
+    session->heard_mono = meta->now;
+}
+
 static void session_begin(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_session_open *body,
                           uint64_t id)
 {
@@ -102,6 +108,7 @@ static void session_begin(struct dfs_meta *meta, const struct meta_peer *peer, c
     if (session != NULL) { /* unless the journal has failed */
         session->renewed_at = meta->fair;
         session->reported_at = meta->now;
+        note_heard(meta, session);
         meta_session_trace(meta, META_SESSION_NONE, session, "session_open");
     }
     meta->clients->reported_at = dfs_time_min(meta->clients->reported_at, meta->now);
@@ -196,6 +203,7 @@ struct meta_result meta_on_renew(struct dfs_meta *meta, struct meta_request *req
     const enum meta_session_state from = meta_session_state(session);
     struct dfs_m_renewed renewed = {.epoch = meta->epoch, .stamp = meta->now, .features = meta->records->features};
 
+    note_heard(meta, session);
     if (session->is_mount && body->has_acls == 0)
         meta_features_note_mount(meta, request->peer);
     /* It was delayed on an earlier connection, and its list may lack files that have been opened since. */

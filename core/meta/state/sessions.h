@@ -65,9 +65,11 @@ struct meta_session {
     uint32_t reservations;
     uint64_t first_entry; /* of its own inode numbers; 0: it has none */
 
-    uint64_t peer;           /* the connection that it used last, for recalls */
-    uint64_t sequence;       /* the highest of its LOCK, CREATE and ABANDON requests */
-    dfs_time_ns renewed_at;  /* fair; 0: not since this server became the leader */
+    uint64_t peer;          /* the connection that it used last, for recalls */
+    uint64_t sequence;      /* the highest of its LOCK, CREATE and ABANDON requests */
+    dfs_time_ns renewed_at; /* fair; 0: not since this server became the leader */
+    dfs_time_ns heard_at;   /* the same, but a RENEW with an old stamp counts too */
+    dfs_time_ns heard_mono;
     dfs_time_ns returned_at; /* fair: the last RENEW that ended a silence; 0: none */
     dfs_time_ns reported_at; /* mono: `pins` lists every version that it needs and that was replaced before this */
     dfs_time_ns echoed;      /* the highest stamp of this leader in its RENEWs; 0: none */

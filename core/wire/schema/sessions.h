@@ -38,6 +38,16 @@
 #define DFS_FIELDS_M_SESSION_CLOSE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, session)
 
+/* Ends a session of a mount of the same account, once it has been silent for some seconds. dead_ms: for how long the
+ * sender has believed that mount dead. REFUSED: it has renewed its session since. */
+#define DFS_FIELDS_M_SESSION_RECLAIM(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, dead_ms)
+
+/* retry_ms: how much longer it must be silent; 0: it has ended. has_holds: it has locks, reservations or write
+ * leases. */
+#define DFS_FIELDS_M_SESSION_RECLAIMED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, retry_ms) DFS_BOOL(NUM, S, has_holds)
+
 /* session 0: lists the sessions with IDs above `after`. Otherwise lists what that session holds on entries above
  * `after`.
  * open_files: lists the files that it has open instead. */

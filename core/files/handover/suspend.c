@@ -1,0 +1,260 @@
+#include "core/files/handover/suspend.h"
+
+#include "core/base/mem.h"
+#include "core/files/behind/write_leases.h"
+#include "core/files/cache/predecessor.h"
+#include "core/files/cache/session.h"
+#include "core/files/commit/compact.h"
+#include "core/files/commit/writeback.h"
+#include "core/files/locks/grants.h"
+#include "core/files/locks/locks.h"
+
+#include <stdio.h>
+
+/* An invalidation that takes longer is presumed to wait for a request in the kernel's queue. */
+#define STALL_NS (10 * DFS_MILLISECONDS)
+
+/* As long as a timed commit waits for an append that is certainly complete. */
+#define GATHER_NS (500 * DFS_MILLISECONDS)
+
+#define SERVERS_WORDS "the servers have not responded; see dfs status"
+
+/* Why the suspension cannot proceed yet. */
+struct obstacle {
+    const char *words;             /* NULL: it can */
+    const struct files_node *node; /* or NULL */
+};
+
+enum dfs_files_suspension dfs_files_suspension(const struct dfs_files *files)
+{
+    return files->suspension != NULL ? files->suspension->phase : DFS_FILES_SERVING;
+}
+
+/* Obstacles -------------------------------------------------------------------------------------------------------- */
+
+static struct obstacle find_dirty(const struct dfs_files *files, const char *(*test)(const struct files_dirty *dirty))
+{
+    dfs_list_each(at, &files->dirty_files)
+    {
+        const struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
+        const char *words = test(dirty);
+
+        if (words != NULL)
+            return (struct obstacle){words, dirty->node};
+    }
+    return (struct obstacle){.words = NULL};
+}
+
+static const char *why_lost(const struct files_dirty *dirty)
+{
+    return dirty->lost != DFS_OK ? "some writes to this open file were lost; close it first" : NULL;
+}
+
+static const char *why_unstored(const struct files_dirty *dirty)
+{
+    return dfs_files_writeback_must_store(dirty) ? "its changes are still being uploaded; see dfs status" : NULL;
+}
+
+static const char *why_writer_is_needed(const struct files_dirty *dirty)
+{
+    const struct dfs_files *files = dirty->files;
+    const bool may_be_partial = dirty->may_be_gathered && dirty->size_bytes > dirty->edits.append_from &&
+                                files->clock.now < files->suspension->prepared_at + GATHER_NS;
+
+    if (dirty->edits.written.bytes > 0 && !dfs_files_writeback_may_store(dirty))
+        return "the file is partly written, and cannot be handed over until its program closes or syncs it";
+    return dirty->split_handle != 0 || may_be_partial ? "an append to the file is incomplete" : NULL;
+}
+
+static const char *why_busy(const struct files_dirty *dirty)
+{
+    const bool is_quiet = dirty->phase == FILES_DIRTY_IDLE && dirty->edits.written.bytes == 0 && dirty->pins == 0 &&
+                          dfs_list_empty(&dirty->fills) && !dfs_files_call_runs(&dirty->truncation.call);
+
+    return is_quiet ? NULL : "its changes are still being uploaded; see dfs status";
+}
+
+/* No waiting removes these. */
+static struct obstacle obstacle_for_good(const struct dfs_files *files)
+{
+    if (dfs_files_is_ending(files))
+        return (struct obstacle){.words = FILES_STOPPING_WORDS};
+    if (files->fences.count > 0)
+        return (struct obstacle){"the lock on this file was lost; restart the program that has it open",
+                                 dfs_files_node_primary(&files->nodes, files->fences.at[0].entry)};
+    return find_dirty(files, why_lost);
+}
+
+/* Programs keep running during the bulk of the upload, and throughout an outage. */
+static struct obstacle obstacle_to_preparation(const struct dfs_files *files)
+{
+    if (files->session.id != 0 && files->session.alive_at < files->suspension->begun_at)
+        return (struct obstacle){.words = SERVERS_WORDS};
+    return find_dirty(files, why_unstored);
+}
+
+/* Programs have to run for these to go away, or they last too long for a pause. */
+static struct obstacle obstacle_to_pause(const struct dfs_files *files)
+{
+    const struct files_suspension *suspension = files->suspension;
+
+    if (suspension->prepared_at == 0)
+        return obstacle_to_preparation(files);
+    if (!dfs_list_empty(&files->predecessor.waiting))
+        return (struct obstacle){.words = "the session of the previous mount has not ended yet"};
+    if (!dfs_list_empty(&files->lost_names.list) && files->clock.now < files->lost_names.until)
+        return (struct obstacle){.words = "lock files were lost a moment ago"};
+    if (suspension->stalls_since != 0 && files->clock.now >= suspension->stalls_since + STALL_NS)
+        return (struct obstacle){.words = "the kernel has not finished dropping cached pages"};
+    return find_dirty(files, why_writer_is_needed);
+}
+
+/* Read-ahead, RENEW and LOCK may be abandoned, as they are when a connection breaks. */
+static struct obstacle obstacle_to_saving(const struct dfs_files *files)
+{
+    const bool opens_session = files->session.id == 0 && dfs_files_call_runs(&files->session.call);
+    const bool has_untracked_commands = dfs_client_running(files->adapter.client) > files->adapter.calls.count;
+
+    dfs_list_each(at, &files->requests)
+    {
+        const struct files_request *request = dfs_container_of(at, struct files_request, link);
+
+        if (!dfs_files_is_lock_wait(request) || request->handle->is_released)
+            return (struct obstacle){"a call is still in progress; see dfs status", request->node};
+    }
+    if (files->invalidations.begun != files->invalidations.ended)
+        return (struct obstacle){.words = "the kernel has not finished dropping cached pages"};
+    if (opens_session || has_untracked_commands)
+        return (struct obstacle){.words = SERVERS_WORDS};
+    return find_dirty(files, why_busy);
+}
+
+/* The course of a suspension --------------------------------------------------------------------------------------- */
+
+static void store_changes(struct dfs_files *files)
+{
+    files->suspension->store_to = files->change_last;
+    dfs_list_each(at, &files->dirty_files)
+    {
+        struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
+
+        if (dirty->phase != FILES_DIRTY_UPLOADING && dfs_files_writeback_must_store(dirty))
+            dfs_files_dirty_due(dirty);
+    }
+    if (files->queue.count > 0)
+        files->queue.is_urgent = files->queue.is_due = true;
+}
+
+/* Any step advances the suspension. */
+static void on_timer(struct client_timer *timer)
+{
+    (void)timer;
+}
+
+void dfs_files_on_suspend(struct dfs_files *files, uint64_t id)
+{
+    if (!dfs_files_has_kernel(files) || files->suspension != NULL) {
+        dfs_files_answer_status(files, id, DFS_REFUSED,
+                                files->suspension != NULL ? "another replacement is in progress"
+                                                          : "only a mount can be replaced");
+        return;
+    }
+    files->suspension = dfs_alloc_zero(sizeof *files->suspension);
+    files->suspension->id = id;
+    files->suspension->begun_at = files->clock.now;
+    dfs_client_timer_init(&files->suspension->timer, &files->clock, on_timer);
+    if (obstacle_for_good(files).words != NULL)
+        return;
+    store_changes(files);
+}
+
+void dfs_files_suspension_end(struct dfs_files *files)
+{
+    struct files_suspension *suspension = files->suspension;
+
+    if (suspension == NULL)
+        return;
+    files->suspension = NULL;
+    dfs_client_timer_stop(&suspension->timer);
+    if (suspension->refusal[0] != '\0')
+        dfs_files_answer_status(files, suspension->id, DFS_REFUSED, suspension->refusal);
+    else
+        dfs_files_answer_status(files, suspension->id, DFS_OK, NULL);
+    dfs_free(suspension);
+}
+
+static void watch_invalidations(struct dfs_files *files)
+{
+    struct files_suspension *suspension = files->suspension;
+
+    if (files->invalidations.begun == files->invalidations.ended)
+        suspension->stalls_since = 0;
+    else if (suspension->stalls_since == 0 || suspension->invalidated != files->invalidations.ended)
+        suspension->stalls_since = files->clock.now;
+    suspension->invalidated = files->invalidations.ended;
+}
+
+void dfs_files_suspension_advance(struct dfs_files *files)
+{
+    struct files_suspension *suspension = files->suspension;
+    const struct obstacle obstacle = obstacle_for_good(files);
+
+    if (obstacle.words != NULL)
+        dfs_files_suspension_refuse(files, obstacle.node, obstacle.words);
+    if (suspension->refusal[0] != '\0')
+        return;
+    if (suspension->prepared_at == 0 && obstacle_to_preparation(files).words == NULL)
+        suspension->prepared_at = files->clock.now;
+    if (suspension->prepared_at == 0 && files->session.sent_at < suspension->begun_at)
+        dfs_files_session_renew_now(files);
+    watch_invalidations(files);
+    suspension->phase = obstacle_to_pause(files).words != NULL ? DFS_FILES_SERVING : DFS_FILES_PAUSING;
+    if (suspension->phase == DFS_FILES_SERVING)
+        return;
+    store_changes(files);
+    dfs_files_compaction_stop(files);
+    dfs_files_write_leases_advance(files);
+}
+
+static void time_out(struct dfs_files *files)
+{
+    const struct obstacle obstacle = dfs_files_is_pausing(files) ? obstacle_to_saving(files) : obstacle_to_pause(files);
+    char words[DFS_WORDS_BYTES_MAX];
+
+    (void)snprintf(words, sizeof words, "timed out after %u s: %s", (unsigned)(DFS_FILES_SUSPEND_NS / DFS_SECONDS),
+                   obstacle.words != NULL ? obstacle.words : "the mount was never idle");
+    dfs_files_suspension_refuse(files, obstacle.node, words);
+}
+
+void dfs_files_suspension_conclude(struct dfs_files *files)
+{
+    struct files_suspension *suspension = files->suspension;
+
+    if (files->clock.now - suspension->begun_at >= DFS_FILES_SUSPEND_NS)
+        time_out(files);
+    if (suspension->refusal[0] != '\0') {
+        dfs_files_suspension_end(files);
+        return;
+    }
+    if (suspension->phase == DFS_FILES_PAUSING && obstacle_to_saving(files).words == NULL)
+        suspension->phase = DFS_FILES_SUSPENDED;
+    dfs_client_timer_set_after(&suspension->timer, STALL_NS);
+}
+
+void dfs_files_take_over(struct dfs_files *files)
+{
+    files->is_dormant = false;
+    /* The server sends recalls to the connection that the session has used last. */
+    dfs_files_session_renew_now(files);
+    dfs_files_predecessor_ask(files);
+    if (files->handles.count > 0)
+        dfs_files_session_touch(files);
+    dfs_list_each(at, &files->locks_all) dfs_files_locks_due(dfs_container_of(at, struct files_locks, link));
+    dfs_list_each(at, &files->dirty_files)
+    {
+        struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
+
+        if (dfs_files_has_changes(dirty->node))
+            dfs_files_dirty_schedule_commit(dirty);
+    }
+}
