@@ -19,6 +19,7 @@
 #include "core/files/calls/lookup.h"
 #include "core/files/calls/names.h"
 #include "core/files/calls/open.h"
+#include "core/files/dirty/origin.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/behind/queue.h"
 #include "core/files/calls/read.h"
@@ -42,8 +43,9 @@
 #define CLOSE_SESSION_NS DFS_SECONDS
 
 const struct dfs_gate *const dfs_files_gates[] = {
-    &dfs_files_dirty_gate,       &dfs_files_stage_gate, &dfs_files_session_gate,    &dfs_files_lock_gate,
-    &dfs_files_write_lease_gate, &dfs_files_queue_gate, &dfs_files_compaction_gate, NULL};
+    &dfs_files_dirty_gate,      &dfs_files_stage_gate,        &dfs_files_session_gate,
+    &dfs_files_lock_gate,       &dfs_files_write_lease_gate,  &dfs_files_queue_gate,
+    &dfs_files_compaction_gate, &dfs_files_announcement_gate, NULL};
 
 /* Begin and end ------------------------------------------------------------------------------------------------------------ */
 

@@ -29,7 +29,7 @@ static void on_announced(struct files_call *call, const struct dfs_client_result
 
     dfs_files_session_check(dirty->files, dirty->truncation.session, result->status);
     if (result->status == DFS_OK)
-        dfs_files_origin_set_announcement(dirty, FILES_ANNOUNCEMENT_ACCEPTED, "ok");
+        dfs_files_origin_set_announcement(dirty, FILES_ANNOUNCEMENT_ACCEPTED, "status");
     dirty->truncation.turn = dirty->files->nodes.turn;
     /* The truncation also applies to versions that this host had not seen. */
     if (result->status == DFS_PRECONDITION_FAILED && !dfs_files_dirty_is_announced(dirty) &&

@@ -2,10 +2,29 @@
 
 #include "core/env/trace.h"
 
+static const char *const phase_names[FILES_ANNOUNCEMENT_COUNT] = {"NONE", "REVISED", "ACCEPTED"};
+
+#define TO(phase) (1u << FILES_ANNOUNCEMENT_##phase)
+static const uint32_t phase_edges[FILES_ANNOUNCEMENT_COUNT] = {
+    [FILES_ANNOUNCEMENT_NONE] = TO(REVISED) | TO(ACCEPTED),
+    [FILES_ANNOUNCEMENT_REVISED] = TO(ACCEPTED) | TO(NONE),
+    [FILES_ANNOUNCEMENT_ACCEPTED] = TO(NONE),
+};
+static const struct dfs_path paths[] = {
+    {FILES_ANNOUNCEMENT_NONE, "status", TO(ACCEPTED)},
+    {FILES_ANNOUNCEMENT_NONE, "looked", TO(REVISED)},
+    {FILES_ANNOUNCEMENT_REVISED, "status", TO(ACCEPTED)},
+    {FILES_ANNOUNCEMENT_REVISED, "command put_done aborted", TO(NONE)},
+    {FILES_ANNOUNCEMENT_ACCEPTED, "command put_done aborted wanted", TO(NONE)},
+};
+#undef TO
+const struct dfs_gate dfs_files_announcement_gate = {
+    "truncation", phase_names, phase_edges, FILES_ANNOUNCEMENT_COUNT, "a private truncation", DFS_GATE_PATHS(paths)};
+
 void dfs_files_origin_set_announcement(struct files_dirty *dirty, enum files_announcement next, const char *why)
 {
-    (void)why;
-    dirty->truncation.announcement = next;
+    if (dirty->truncation.announcement != next)
+        DFS_GATE(&dirty->files->env, &dfs_files_announcement_gate, dirty->truncation.announcement, next, why);
 }
 
 static void forget(struct files_dirty *dirty, enum files_origin origin)
@@ -86,7 +105,7 @@ void dfs_files_origin_forget_truncation(struct files_dirty *dirty)
     if (dfs_files_edits_replace(&dirty->edits))
         dirty->edits.kind = FILES_EDITS_AT_OFFSETS;
     dirty->origin = FILES_ORIGIN_STORED;
-    dfs_files_origin_set_announcement(dirty, FILES_ANNOUNCEMENT_NONE, "committed");
+    dfs_files_origin_set_announcement(dirty, FILES_ANNOUNCEMENT_NONE, "wanted");
     if (dfs_files_dirty_is_spilled(dirty) && dirty->edits.cut_to == 0) { /* nothing of the spill is left */
         dirty->spill.state = FILES_SPILL_NONE;
         dirty->is_behind = true;

@@ -29,4 +29,6 @@ void dfs_files_origin_set_announcement(struct files_dirty *dirty, enum files_ann
 /* The server has committed the announced truncation, so the changes no longer replace the file. No upload may run. */
 void dfs_files_origin_forget_truncation(struct files_dirty *dirty);
 
+extern const struct dfs_gate dfs_files_announcement_gate;
+
 #endif
