@@ -12,7 +12,9 @@
 bool dfs_files_patch_is_wanted(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
-    const bool is_tiny = dirty->size_bytes <= files->config.bounds.whole / TINY_SHARE &&
+    /* Output that extends a committed file may be committed after every line. */
+    const bool is_output = dirty->timed_change > dirty->committed;
+    const bool is_tiny = !is_output && dirty->size_bytes <= files->config.bounds.whole / TINY_SHARE &&
                          (!dfs_files_runs_always(files) || dfs_files_stage_can_spare(files, dirty->base_bytes));
 
     if (files->lacks_extents || dirty->reuse == FILES_REUSE_NONE)
