@@ -42,6 +42,16 @@ static bool is_listed(const struct mount_submounts *submounts, const char *name)
     return false;
 }
 
+static void add_last_name(struct mount_submounts *submounts, const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    if (slash == NULL || slash[1] == '\0' || is_listed(submounts, slash + 1))
+        return;
+    submounts->names = dfs_realloc_array(submounts->names, submounts->count + 1, sizeof *submounts->names);
+    submounts->names[submounts->count++] = dfs_client_copy_text(slash + 1);
+}
+
 /* Two passes, because a mount can be listed before its parent. */
 static void read_table(struct mount_submounts *submounts, FILE *table, const char *device)
 {
@@ -55,12 +65,10 @@ static void read_table(struct mount_submounts *submounts, FILE *table, const cha
     }
     rewind(table);
     while (ours.count > 0 && mount_next(table, &entry)) {
-        const char *slash = strrchr(entry.place, '/');
-
-        if (slash == NULL || !numbers_have(&ours, entry.parent) || is_listed(submounts, slash + 1))
-            continue;
-        submounts->names = dfs_realloc_array(submounts->names, submounts->count + 1, sizeof *submounts->names);
-        submounts->names[submounts->count++] = dfs_client_copy_text(slash + 1);
+        if (numbers_have(&ours, entry.parent))
+            add_last_name(submounts, entry.place);
+        if (numbers_have(&ours, entry.id))
+            add_last_name(submounts, entry.folder);
     }
     dfs_free(ours.at);
 }

@@ -1,5 +1,6 @@
 /*
- * submounts.h - the names in this file system on which something else is mounted. Evicting one would detach that.
+ * submounts.h - the names in this file system that are mount points, or the sources of bind mounts. Evicting one would
+ * detach what is mounted there, or make the source look deleted.
  *
  * Only the last component of each path is known, so other files of the same name are spared too. Mounts in the mount's
  * own namespace are noticed at once, and those in others, such as a container's, within a second.
