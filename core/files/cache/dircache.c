@@ -86,8 +86,6 @@ uint64_t dfs_files_dircache_accept(const struct files_request *request, struct f
     struct dfs_files *files = request->files;
     struct files_lease *held = &folder->lease;
 
-    if (folder == files->nodes.root && lease->entry != 0 && lease->entry != folder->entry)
-        folder->seen_at = 0; /* another directory lies at the mounted path now */
     if (held->is_exclusive && held->cache != 0 && lease->entry == folder->entry && request->session == held->session) {
         /* Nobody else has changed anything, whatever has become of the read lease. */
         held->id = dfs_max(held->id, lease->id);

@@ -1,6 +1,7 @@
 #include "core/files/cache/refresh.h"
 
 #include "core/base/minmax.h"
+#include "core/env/trace.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/dirty/by_path.h"
 #include "core/files/dirty/fill.h"
@@ -9,6 +10,7 @@
 #include "core/files/state/barrier.h"
 #include "core/files/state/mode.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* Takes the item, but keeps the attributes that have yet to be committed. */
@@ -378,9 +380,18 @@ static void catch_up(struct files_request *request, const struct files_sighting 
 static void root_seen(struct dfs_files *files, const struct files_sighting *seen)
 {
     struct files_node *root = files->nodes.root;
+    char words[DFS_PATH_BYTES_MAX + 128];
 
-    if (root->entry != seen->item->entry)
+    if (root->entry != seen->item->entry && root->entry != 0) {
+        (void)snprintf(words, sizeof words, "another directory is now at the mounted path %s; the mount shows that one",
+                       files->root);
+        dfs_trace_note(&files->env, DFS_PRECONDITION_FAILED, words);
+    }
+    if (root->entry != seen->item->entry) {
         dfs_files_dircache_drop(root);
+        root->lease.session = 0; /* the numbers of leases belong to the old directory */
+    }
+    files->nodes.root_checked_at = seen->asked_at;
     dfs_files_node_promote(&files->nodes, root, seen->item->entry);
     take(root, seen);
 }
@@ -510,6 +521,20 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
     request->go(request, DFS_OK, NULL);
 }
 
+/* While no directory is at the mounted path, the root stays the one that was there last. */
+static void on_root_path(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct files_request *request = dfs_container_of(call, struct files_request, call);
+    const struct dfs_m_look look = {.path = dfs_text_of(""), .session = request->session, .at = request->node->entry};
+    const bool is_vacant =
+        result->status == DFS_NOT_FOUND || result->status == DFS_NOT_A_FOLDER || result->status == DFS_DENIED;
+
+    if (result->status == DFS_OK ? result->item->kind != DFS_KIND_FOLDER : is_vacant)
+        dfs_files_call_start(&request->files->adapter, call, DFS_CLIENT_LOOK, &look, on_looked);
+    else
+        on_looked(call, result);
+}
+
 /* The commit has ended. Its version may be the one that was awaited. */
 static void on_idle(struct files_request *request, enum dfs_status status, const char *words)
 {
@@ -555,15 +580,25 @@ void dfs_files_refresh(struct files_request *request, enum files_refresh how)
     (void)dfs_files_request_stamp(request);
     if (is_commit)
         request->session = files->session.id;
-    const struct dfs_m_look look = {.path = dfs_text_of(address.path),
+    const bool checks_path = node == files->nodes.root && address.at != 0;
+    const struct dfs_m_look look = {.path = dfs_text_of(checks_path ? files->root : address.path),
                                     .kind = node->kind == DFS_KIND_FOLDER ? DFS_KIND_ANY : DFS_KIND_FILE,
                                     .session = request->session,
-                                    .at = address.at,
+                                    .at = checks_path ? 0 : address.at,
                                     .within = &address.within,
                                     .within_count = address.within_count};
 
     request->refresh = how;
-    dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_LOOK, &look, on_looked);
+    dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_LOOK, &look,
+                         checks_path ? on_root_path : on_looked);
+}
+
+bool dfs_files_root_needs_check(const struct files_request *request, dfs_duration_ns age_ns)
+{
+    const struct dfs_files *files = request->files;
+
+    return request->node == files->nodes.root && dfs_files_root_may_move(files) &&
+           files->clock.now - files->nodes.root_checked_at >= age_ns;
 }
 
 static void refreshed(struct files_request *request, enum dfs_status status, const char *words)

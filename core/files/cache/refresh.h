@@ -60,4 +60,10 @@ void dfs_files_refresh(struct files_request *request, enum files_refresh how);
 void dfs_files_refresh_later(struct dfs_files *files, struct files_node *node);
 void dfs_files_refresh_due(struct dfs_files *files);
 
+#define FILES_ROOT_CHECK_NS DFS_SECONDS
+
+/* The root is the directory at the mounted path or, while there is none, the one that was there last. No lease covers
+ * that path. Returns whether request->node is the root, and no refresh of it has checked the path for so long. */
+bool dfs_files_root_needs_check(const struct files_request *request, dfs_duration_ns age_ns);
+
 #endif

@@ -158,9 +158,8 @@ static bool page_from_cache(struct reading *reading, uint32_t most)
     const struct files_node *node = NULL;
     const struct files_node *next = NULL;
     size_t count = 0;
-    /* No lease keeps another host from replacing a mounted subdirectory. */
     const bool is_in_place =
-        folder == files->nodes.root ? files->root[0] == '\0' : dfs_files_dircache_left(files, folder) > 0;
+        folder == files->nodes.root ? !dfs_files_node_is_past(folder) : dfs_files_dircache_left(files, folder) > 0;
 
     if (!dfs_files_dircache_is_complete(files, folder) || folder->lease.creating > 0 || !is_in_place)
         return false;
@@ -427,6 +426,19 @@ static void begin_again(struct files_request *request, enum dfs_status status, c
     begin(dfs_container_of(request, struct reading, base));
 }
 
+static void take_turn(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct files_listing *listing = request->handle->listing;
+
+    request->go = begin_again;
+    if (status != DFS_OK)
+        dfs_files_end_status(request, status, words);
+    else if (listing->is_busy)
+        dfs_list_push(&listing->waiting, &request->waits);
+    else
+        begin(dfs_container_of(request, struct reading, base));
+}
+
 /* Commands ------------------------------------------------------------------------------------------------------------------------ */
 
 void dfs_files_on_open_folder(struct dfs_files *files, uint64_t id, const struct dfs_files_node *wanted)
@@ -462,12 +474,12 @@ void dfs_files_on_read_folder(struct dfs_files *files, uint64_t id, const struct
     }
     reading = dfs_files_request_new(files, id, DFS_FILES_READ_FOLDER, sizeof *reading);
     dfs_files_request_handle(&reading->base, handle);
-    reading->base.go = begin_again;
+    reading->base.go = take_turn;
     reading->cookie = wanted->cookie;
     reading->most = wanted->most;
     reading->looks = wanted->looks;
-    if (handle->listing->is_busy)
-        dfs_list_push(&handle->listing->waiting, &reading->base.waits);
+    if (wanted->cookie == 0 && dfs_files_root_needs_check(&reading->base, 0))
+        dfs_files_refresh(&reading->base, FILES_REFRESH_ATTRIBUTES);
     else
-        begin(reading);
+        take_turn(&reading->base, DFS_OK, NULL);
 }

@@ -187,6 +187,8 @@ void dfs_files_on_read_link(struct dfs_files *files, uint64_t id, const struct d
 struct lookup {
     struct files_request base; /* node: the directory */
     struct files_name name;
+    uint64_t root_entry;     /* before this lookup checked the mounted path; 0: it has not */
+    enum dfs_status refusal; /* that made it check; OK: it has yet to ask for the name */
 };
 
 static void end_absent(struct lookup *lookup)
@@ -259,6 +261,38 @@ static bool is_presumed(const struct dfs_files *files, const struct files_node *
            dfs_client_is_outage(status) && !files->is_stopping;
 }
 
+static void lookup_go(struct files_request *request, enum dfs_status status, const char *words);
+static void looked_up(struct files_call *call, const struct dfs_client_result *result);
+
+static void root_checked(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct lookup *lookup = dfs_container_of(request, struct lookup, base);
+
+    request->go = lookup_go;
+    if (status == DFS_OK && (lookup->refusal != DFS_NOT_FOUND || lookup->root_entry != request->node->entry))
+        lookup_go(request, DFS_OK, NULL);
+    else if (status == DFS_OK)
+        end_absent(lookup);
+    else
+        looked_up(&request->call, &(struct dfs_client_result){.status = status, .words = words});
+}
+
+/* Returns whether the lookup waits to learn which directory is the root. Without a lease, a refusal may mean that
+ * the old one is gone. */
+static bool checks_root(struct lookup *lookup, enum dfs_status refusal)
+{
+    struct files_request *request = &lookup->base;
+    const bool may_be_gone = refusal != DFS_OK && dfs_files_lease_left(request->files, request->node) == 0;
+
+    if (lookup->root_entry != 0 || !dfs_files_root_needs_check(request, may_be_gone ? 0 : FILES_ROOT_CHECK_NS))
+        return false;
+    lookup->root_entry = request->node->entry;
+    lookup->refusal = refusal;
+    request->go = root_checked;
+    dfs_files_refresh(request, FILES_REFRESH_ATTRIBUTES);
+    return true;
+}
+
 static void looked_up(struct files_call *call, const struct dfs_client_result *result)
 {
     struct lookup *lookup = dfs_container_of(call, struct lookup, base.call);
@@ -276,11 +310,11 @@ static void looked_up(struct files_call *call, const struct dfs_client_result *r
             dfs_files_node_unname(&files->nodes, known);
         if (lookup->name.is_beside && dfs_files_name_literal(files, &lookup->name))
             ask(lookup, DFS_KIND_ANY, looked_up);
-        else
+        else if (!checks_root(lookup, DFS_NOT_FOUND))
             end_absent(lookup);
     } else if (is_presumed(files, known, result->status)) {
         end_with(&lookup->base, known, true, true);
-    } else {
+    } else if (result->status != DFS_DENIED || !checks_root(lookup, DFS_DENIED)) {
         dfs_files_end_status(&lookup->base, result->status, result->words);
     }
 }
@@ -318,7 +352,7 @@ static void lookup_go(struct files_request *request, enum dfs_status status, con
         end_found(lookup, node);
     } else if (!name->is_beside && dfs_files_dircache_lacks(files, name) && !is_too_long(files, name)) {
         end_absent(lookup);
-    } else if (dfs_files_barrier_for(request, name->parent)) {
+    } else if (dfs_files_barrier_for(request, name->parent) && !checks_root(lookup, DFS_OK)) {
         dfs_files_prefetch_on_miss(files, name);
         ask(lookup, DFS_KIND_ANY, name->is_beside ? folder_looked_up : looked_up);
     }
@@ -335,6 +369,9 @@ void dfs_files_on_lookup(struct dfs_files *files, uint64_t id, const struct dfs_
     lookup->base.node = dfs_files_node_use(name.parent);
     lookup->base.go = lookup_go;
     lookup->name = name;
+    /* Cached names are answered without waiting for the check. */
+    if (dfs_files_root_needs_check(&lookup->base, FILES_ROOT_CHECK_NS) && dfs_files_lease_left(files, name.parent) > 0)
+        dfs_files_refresh_later(files, name.parent);
     dfs_files_session_touch(files);
     lookup_go(&lookup->base, DFS_OK, NULL);
 }

@@ -79,6 +79,8 @@ static void ask(struct dfs_files *files, uint64_t entry)
         return;
     space->asked_at = files->clock.now;
     space->asked_entry = entry;
+    if (entry == 0 && dfs_files_root_may_move(files))
+        entry = files->nodes.root->entry;
     dfs_files_call_start(&files->adapter, &space->call, DFS_CLIENT_SPACE,
                          &(struct dfs_m_space){.path = dfs_text_of(files->root), .at = entry}, on_answer);
 }

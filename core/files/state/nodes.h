@@ -171,6 +171,7 @@ struct files_nodes {
     struct dfs_list leased; /* directories, in the order in which they were first leased */
     struct files_node *root;
     const char *root_path;
+    dfs_time_ns root_checked_at; /* when the server was last asked what is at that path (cache/refresh.h) */
     uint64_t number_last;
     uint64_t turn;       /* orders the questions to the metadata server, and this machine's changes */
     size_t xattrs_bytes; /* cached in all nodes */

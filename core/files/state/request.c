@@ -274,8 +274,9 @@ enum dfs_status dfs_files_address(const struct dfs_files *files, const struct fi
     }
     if (node == NULL)
         return DFS_NOT_FOUND;
-    /* The root is whatever lies at the mounted path, even if that was removed and made again. */
-    ret_address->at = dfs_files_names_entries(files) && node != files->nodes.root ? node->entry : 0;
+    const bool has_entry = node == files->nodes.root ? dfs_files_root_may_move(files) : dfs_files_names_entries(files);
+
+    ret_address->at = has_entry ? node->entry : 0;
     ret_address->within = (struct dfs_w_past){.tick = node->past.tick, .folder = node->past.folder};
     ret_address->within_count = ret_address->at != 0 && node->past.tick != 0;
     if (ret_address->at == 0)

@@ -146,6 +146,15 @@ bool dfs_files_name_literal(const struct dfs_files *files, struct files_name *na
 bool dfs_files_name_of_new(struct dfs_files *files, uint64_t id, uint64_t parent, const char *text,
                            struct files_name *ret_name);
 
+/* Whether the root is a known directory that another host can rename. Messages then name it by its entry. */
+static inline bool dfs_files_root_may_move(const struct dfs_files *files)
+{
+    const struct files_node *root = files->nodes.root;
+
+    return dfs_files_names_entries(files) && files->root[0] != '\0' && root->entry != 0 &&
+           !dfs_files_node_is_past(root);
+}
+
 /* How a message names a node, or a name in it. */
 struct files_address {
     uint64_t at;
