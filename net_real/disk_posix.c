@@ -461,6 +461,8 @@ static int take_reading(struct operation *op, bool *ret_own)
     int fd;
 
     *ret_own = false;
+    if (file->never_sync && file->write_fd >= 0) /* a cache file stays readable if a user clears the cache */
+        return file->write_fd;
     pthread_mutex_lock(&disk->mutex);
     kept = file->read_fd;
     pthread_mutex_unlock(&disk->mutex);

@@ -118,7 +118,7 @@ static bool is_heavy(const struct files_dirty *dirty)
         bytes / files->session.block_bytes >= DFS_RUNS_PAGE_MAX / 4)
         return true;
     return dfs_files_stage_is_short(files) &&
-           (bytes >= files->stages.bytes_max / SPILL_SHARE || !dfs_list_empty(&files->blocked));
+           (bytes >= dfs_files_stages_limit(&files->stages) / SPILL_SHARE || !dfs_list_empty(&files->blocked));
 }
 
 static bool is_timed(const struct files_dirty *dirty)

@@ -12,13 +12,13 @@ void dfs_files_backpressure_wait(struct files_request *request);
 /* Dirty files should give up room. */
 static inline bool dfs_files_stage_is_short(const struct dfs_files *files)
 {
-    return files->stages.bytes > files->stages.bytes_max / 2 || !dfs_list_empty(&files->blocked);
+    return files->stages.bytes > dfs_files_stages_limit(&files->stages) / 2 || !dfs_list_empty(&files->blocked);
 }
 
 /* Whether so many bytes may be fetched only to save round trips. */
 static inline bool dfs_files_stage_can_spare(const struct dfs_files *files, uint64_t bytes)
 {
-    return files->stages.bytes + bytes <= files->stages.bytes_max / 2;
+    return files->stages.bytes + bytes <= dfs_files_stages_limit(&files->stages) / 2;
 }
 
 /* At the end of a step, when all else is done. */

@@ -285,9 +285,10 @@ static void fix_offsets(struct files_dirty *dirty, uint64_t end)
 static bool leaves_room_for_fills(const struct dfs_files *files, uint64_t bytes)
 {
     const struct files_stages *stages = &files->stages;
+    const uint64_t limit = dfs_files_stages_limit(stages);
+    const uint64_t reserve = dfs_files_runs_always(files) ? limit / FILL_SHARE : 0;
 
-    return !dfs_files_runs_always(files) || stages->bytes == 0 ||
-           stages->bytes + bytes <= stages->bytes_max - stages->bytes_max / FILL_SHARE;
+    return stages->bytes == 0 || stages->bytes + bytes <= limit - reserve;
 }
 
 bool dfs_files_dirty_fits(const struct files_dirty *dirty, uint64_t end)

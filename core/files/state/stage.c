@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/client/client.h"
 #include "core/env/trace.h"
 
 #include <stdio.h>
@@ -49,7 +50,8 @@ struct io {
     size_t buf_offset;
     uint64_t position;
     size_t bytes;
-    struct files_join *join; /* NULL: nobody waits; a chunk leaves the memory */
+    struct files_join *join; /* NULL: nobody waits; a chunk leaves the memory, or returns to it */
+    bool is_parked;          /* it is repeated when its chunk has returned */
 };
 
 void dfs_files_joined(struct files_join *join, enum dfs_status status)
@@ -73,7 +75,8 @@ void dfs_files_stages_init(struct files_stages *stages, const struct dfs_env *en
                                     .chunk_bytes = memory_file > 0 && memory_file < CHUNK_BYTES_MAX ? memory_file
                                                                                                     : CHUNK_BYTES_MAX};
     env->rng->random(env->ctx, DFS_RNG_ID, &stages->life, sizeof stages->life);
-    dfs_buf_pool_init(&stages->pool, memory_max + POOL_SLACK_BYTES);
+    /* Buffers may be half empty. */
+    dfs_buf_pool_init(&stages->pool, 2 * memory_max + POOL_SLACK_BYTES);
     dfs_list_init(&stages->asked);
     dfs_map_init(&stages->ios, offsetof(struct io, token), sizeof(uint64_t), 0);
 }
@@ -130,6 +133,34 @@ static void io_submit(struct files_stages *stages, struct io *io, const char *na
 
 static void chunk_left(struct files_stage *stage, uint32_t index, enum dfs_status status);
 static void on_made(struct files_stage *stage, enum dfs_status status);
+static void chunk_returned(struct files_stage *stage, uint32_t index, struct dfs_buf *buf, enum dfs_status status);
+static bool parks(struct io *io, enum dfs_status status);
+
+static uint32_t index_of(const struct io *io)
+{
+    return (uint32_t)(io->position / io->stage->stages->chunk_bytes);
+}
+
+static void note_result(struct files_stage *stage, enum dfs_status status)
+{
+    struct files_stages *stages = stage->stages;
+    char words[DFS_WORDS_BYTES_MAX];
+
+    if (status == DFS_OK || stage->is_stuck || stage->is_unwanted)
+        return;
+    stage->is_stuck = true;
+    stages->stuck++;
+    if (stages->logged == status || stages->is_ending)
+        return;
+    stages->logged = status;
+    (void)snprintf(words, sizeof words,
+                   "cannot write to the cache directory%s%.250s: %s; until that is fixed, writes are buffered only in "
+                   "memory and wait for their upload",
+                   stages->disk_name != NULL ? " " : "", stages->disk_name != NULL ? stages->disk_name : "",
+                   status == DFS_NO_SPACE ? "its disk is full"
+                                          : "it is missing or inaccessible, or its disk has failed");
+    dfs_trace_note(stages->env, status, words);
+}
 
 /* It was freed while the disk worked for it. */
 static void end_if_unwanted(struct files_stage *stage)
@@ -153,7 +184,7 @@ static void io_end(struct io *io, enum dfs_status status)
     io_free(io);
     if (stage != NULL && verb == DFS_DISK_CREATE)
         on_made(stage, status);
-    else if (stage != NULL && join == NULL)
+    else if (stage != NULL && join == NULL && verb == DFS_DISK_WRITE)
         chunk_left(stage, (uint32_t)(position / stage->stages->chunk_bytes), status);
     if (stage != NULL) {
         stage->running--;
@@ -208,7 +239,10 @@ void dfs_files_stages_on_disk(struct files_stages *stages, const struct dfs_disk
         status = DFS_IO; /* somebody has cut the file */
     if (status == DFS_NOT_FOUND)
         status = DFS_IO; /* somebody has removed it */
-    io_end(io, status);
+    if (io->join == NULL && io->verb == DFS_DISK_READ)
+        chunk_returned(io->stage, index_of(io), io->buf, status);
+    if (io->join == NULL || !parks(io, status))
+        io_end(io, status);
 }
 
 /* Memory --------------------------------------------------------------------------------------------------------------------- */
@@ -256,6 +290,8 @@ static bool has_memory(const struct files_stage *stage, const struct files_chunk
     const struct files_stages *stages = stage->stages;
     const bool is_new = chunk->buf == NULL;
 
+    if (stage->is_stuck) /* dfs_files_stages_limit bounds it */
+        return true;
     return (stages->memory < stages->memory_max || (!is_new && has_disk(stage))) &&
            (stages->memory_file > 0 || !is_new || !has_disk(stage));
 }
@@ -351,6 +387,9 @@ static void disk_do(struct io *io)
     struct files_stage *stage = io->stage;
     struct files_stages *stages = stage->stages;
 
+    io->is_parked = io->join != NULL && stage->chunks[index_of(io)].is_returning;
+    if (io->is_parked)
+        return;
     if (stage->place == FILES_STAGE_DISK) {
         io_submit(stages, io, stage->name);
         return;
@@ -416,7 +455,7 @@ static void chunk_reuse(struct files_stage *stage, uint32_t index)
     struct files_chunk *chunk = &stage->chunks[index];
     const uint64_t end = (index + UINT64_C(1)) * stage->stages->chunk_bytes;
 
-    if (chunk->used > 0 || chunk->is_leaving || end > stage->end || end == stage->next_end)
+    if (chunk->used > 0 || chunk->is_leaving || chunk->is_returning || end > stage->end || end == stage->next_end)
         return;
     chunk_empty(stage, chunk);
     *chunk = (struct files_chunk){.next_empty = stage->empty};
@@ -432,14 +471,13 @@ static void chunk_left(struct files_stage *stage, uint32_t index, enum dfs_statu
     chunk = &stage->chunks[index];
     chunk->is_leaving = false;
     stage->staying += chunk->buf->capacity;
-    stage->is_stuck = stage->is_stuck || status != DFS_OK;
+    note_result(stage, status);
     if (chunk->used == 0) {
         chunk_reuse(stage, index);
         if (chunk->buf != NULL && stage->first > index) /* more is to come into it */
             stage->first = index;
     } else if (status == DFS_OK && !chunk->is_changed) {
         chunk_empty(stage, chunk);
-        chunk->count = 0;
         chunk->is_on_disk = true;
     } else { /* it stays in memory, and nothing is lost */
         if (stage->first > index)
@@ -503,22 +541,99 @@ static void read_part(struct files_stage *stage, uint64_t position, struct dfs_b
         failed(join, DFS_IO); /* there was no room for it */
 }
 
+/* Failures of the disk --------------------------------------------------------------------------------------------- */
+
+static void repeat(const struct io *io)
+{
+    if (io->verb == DFS_DISK_WRITE)
+        write_part(io->stage, io->position, io->buf, io->buf_offset, io->bytes, io->join);
+    else
+        read_part(io->stage, io->position, io->buf, io->buf_offset, io->bytes, io->join);
+}
+
 /* The disk gives no file: what waited for one is done in memory, as far as there is room. */
 static void do_in_memory(struct io *io)
 {
-    struct files_stage *stage = io->stage;
-    const uint32_t index = (uint32_t)(io->position / stage->stages->chunk_bytes);
-
     if (io->join == NULL) {
         io_end(io, DFS_IO);
         return;
     }
-    chunk_at(stage, index)->is_on_disk = false;
-    if (io->verb == DFS_DISK_WRITE)
-        write_part(stage, io->position, io->buf, io->buf_offset, io->bytes, io->join);
-    else
-        read_part(stage, io->position, io->buf, io->buf_offset, io->bytes, io->join);
+    chunk_at(io->stage, index_of(io))->is_on_disk = false;
+    repeat(io);
     io_end(io, DFS_OK);
+}
+
+static bool is_awaited_in(const struct io *io, const struct files_stage *stage, uint32_t index)
+{
+    return io->stage == stage && io->join != NULL && index_of(io) == index;
+}
+
+/* Repeats all parked operations before it ends any, because their callers may start new ones. */
+static void chunk_returned(struct files_stage *stage, uint32_t index, struct dfs_buf *buf, enum dfs_status status)
+{
+    struct files_chunk *chunk = &stage->chunks[index];
+    struct dfs_list parked;
+
+    chunk->is_returning = false;
+    if (status == DFS_OK) {
+        *chunk = (struct files_chunk){.count = chunk->count, .used = chunk->used};
+        chunk_give(stage, chunk, dfs_buf_ref(buf));
+    }
+    dfs_list_init(&parked);
+    dfs_list_each(at, &stage->stages->asked)
+    {
+        struct io *io = dfs_container_of(at, struct io, asked);
+
+        if (!is_awaited_in(io, stage, index))
+            continue;
+        dfs_list_push(&parked, &io->link);
+        if (status == DFS_OK)
+            repeat(io);
+    }
+    for (struct dfs_list *at; (at = dfs_list_pop(&parked)) != NULL;)
+        io_end(dfs_container_of(at, struct io, link), status);
+}
+
+/* Reads the chunk back, once the disk has answered all other operations on it. */
+static void chunk_return(struct files_stage *stage, uint32_t index)
+{
+    struct files_stages *stages = stage->stages;
+    const size_t count = stage->chunks[index].count;
+
+    dfs_list_each(at, &stages->asked)
+    {
+        const struct io *io = dfs_container_of(at, struct io, asked);
+
+        if (is_awaited_in(io, stage, index) && !io->is_parked)
+            return;
+    }
+    struct dfs_buf *buf = dfs_buf_new(&stages->pool, count > 0 ? count : 1);
+
+    if (buf == NULL || count == 0)
+        chunk_returned(stage, index, buf, buf != NULL ? DFS_OK : DFS_NO_SPACE);
+    else
+        disk_do(io_of(stage, DFS_DISK_READ, index * stages->chunk_bytes, buf, 0, count, NULL));
+    dfs_buf_unref(buf);
+}
+
+/* The disk has answered a read or write that somebody waits for. Returns whether it is repeated in memory. */
+static bool parks(struct io *io, enum dfs_status status)
+{
+    struct files_stage *stage = io->stage;
+    struct files_chunk *chunk = &stage->chunks[index_of(io)];
+    const size_t end = io->position % stage->stages->chunk_bytes + io->bytes;
+
+    if (io->verb == DFS_DISK_WRITE && chunk->is_on_disk) {
+        note_result(stage, status);
+        chunk->is_returning |= status != DFS_OK;
+        if (!chunk->is_returning && chunk->count < end)
+            chunk->count = end;
+    }
+    if (!chunk->is_returning)
+        return false;
+    io->is_parked = true;
+    chunk_return(stage, index_of(io));
+    return true;
 }
 
 static void on_made(struct files_stage *stage, enum dfs_status status)
@@ -528,7 +643,7 @@ static void on_made(struct files_stage *stage, enum dfs_status status)
 
     enter(stage, status == DFS_OK ? FILES_STAGE_DISK : FILES_STAGE_MEMORY,
           status == DFS_OK ? "disk" : dfs_status_name(status));
-    stage->is_stuck = stage->is_stuck || status != DFS_OK;
+    note_result(stage, status);
     dfs_list_init(&waiting);
     dfs_list_move_all(&waiting, &stage->waiting);
     while ((at = dfs_list_pop(&waiting)) != NULL) {
@@ -560,6 +675,9 @@ void dfs_files_stage_free(struct files_stage *stage)
     stage->chunks = NULL;
     stage->chunks_count = 0;
     stage->stages->bytes -= stage->held;
+    stage->stages->stuck -= stage->is_stuck;
+    if (stage->place == FILES_STAGE_DISK && !stage->is_stuck && stage->running == 0)
+        stage->stages->logged = DFS_OK;
     stage->is_unwanted = true;
     end_if_unwanted(stage);
 }

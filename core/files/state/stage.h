@@ -6,6 +6,9 @@
  * The row is cut into chunks. Each is in memory or on the disk. When a file has too many in memory, the first ones leave for the disk. If the disk does not take
  * them, they stay in memory, and nothing is lost. When the caller has given back a whole chunk, its positions are given once more.
  *
+ * A failing disk counts as a cache of size 0: a chunk that it cannot update returns to memory, and writers may stage
+ * only what fits there. Each new stage tries the disk again.
+ *
  * Reads and writes see each other in the order in which they were asked for.
  *
  *     MEMORY    there is no file
@@ -50,19 +53,29 @@ struct files_stages {
     struct dfs_map ios;    /* that the disk has */
     struct dfs_list asked; /* all that have not ended */
     uint64_t io_last;
-    uint64_t life;      /* in the names of files, so that those of an earlier life are known */
-    uint64_t file_last; /* the number of the newest file */
+    uint64_t life;          /* in the names of files, so that those of an earlier life are known */
+    uint64_t file_last;     /* the number of the newest file */
+    const char *disk_name;  /* for the log; or NULL */
+    uint32_t stuck;         /* stages for which the disk has failed */
+    enum dfs_status logged; /* the last failure; OK once a stage has used the disk without one */
     bool is_ending;
 };
+
+/* How many positions writers may take now. More may be given already. */
+static inline uint64_t dfs_files_stages_limit(const struct files_stages *stages)
+{
+    return stages->stuck > 0 && stages->memory_max < stages->bytes_max ? stages->memory_max : stages->bytes_max;
+}
 
 struct files_chunk {
     struct dfs_buf *buf; /* in memory */
     size_t offset;       /* in it */
-    size_t count;        /* bytes there */
+    size_t count;        /* bytes there, or on the disk */
     bool is_given;       /* the buffer is that of a write, and is only read */
     bool is_on_disk;     /* then not in memory */
     bool is_leaving;     /* the disk gets it */
     bool is_changed;     /* since it got it */
+    bool is_returning;   /* from the disk, after a failed write; its reads and writes wait */
     uint32_t used;       /* positions that are given */
     uint32_t next_empty; /* stage->empty when this one became empty */
 };
