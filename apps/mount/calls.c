@@ -38,7 +38,9 @@ int mount_errno(struct mount *mount, const struct dfs_files_result *result)
     const int error = dfs_errno(result->status);
 
     if (mount->is_ending && result->status == DFS_ABORTED)
-        return ENOTCONN; /* nobody is to try again */
+        return ENOTCONN;                             /* nobody is to try again */
+    if (result->denial != DFS_FILES_DENIED_BY_SCOPE) /* an ordinary lack of permission is not logged */
+        return result->denial == DFS_FILES_DENIED_NOT_OWNER ? EPERM : EACCES;
     if (result->has_no_handle)
         return ENFILE;
     if (error == EIO || error == ENOSPC || error == EDQUOT || error == EACCES)

@@ -40,6 +40,7 @@ enum {
     CACHED_NAMES,
     XATTRS,
     ACL,
+    ROOT_SQUASH,
     BG,
     FOREGROUND,
     KERNEL,
@@ -88,6 +89,7 @@ static const struct dfs_option list[] = {
     [XATTRS] = {"xattrs", 0, NULL,
                 "support user.*, trusted.* and security.capability attributes; slows down small writes"},
     [ACL] = {"acl", 0, NULL, "enforce POSIX ACLs; implies --xattrs; default: on if the cluster has the feature acls"},
+    [ROOT_SQUASH] = {"root-squash", 0, NULL, "give root only the rights of the user nobody (65534), as NFS does"},
     [BG] = {"bg", 0, NULL, "mount even if the cluster is unreachable, and let programs wait for it; for use at boot"},
     [FOREGROUND] = {"foreground", 0, NULL, "stay in the foreground and log to standard error"},
     [KERNEL] = {"options", 'o', "LIST", "mount(8) options, such as ro,uid=1000,allow_other"},
@@ -120,10 +122,10 @@ static const char *const passed[] = {"allow_other", "allow_root", "default_permi
                                      "auto_unmount"};
 
 /* Those that say something to mount(8), to systemd or to people, or what is so anyway. Also all that begin with "x-". */
-static const char *const ignored[] = {"defaults",   "rw",          "auto",          "noauto",   "user",      "nouser",
-                                      "users",      "owner",       "group",         "_netdev",  "nofail",    "relatime",
-                                      "norelatime", "comment",     "lazytime",      "silent",   "loud",      "mand",
-                                      "nomand",     "strictatime", "nostrictatime", "diratime", "nodiratime"};
+static const char *const ignored[] = {
+    "defaults", "rw",      "auto",   "noauto",      "user",          "nouser",   "users",      "owner",
+    "group",    "_netdev", "nofail", "relatime",    "norelatime",    "comment",  "lazytime",   "silent",
+    "loud",     "mand",    "nomand", "strictatime", "nostrictatime", "diratime", "nodiratime", "no_root_squash"};
 
 /* For a remount, mount(8) adds what the kernel reports of the mount. */
 static const char *const reported[] = {"user_id", "group_id", "max_read", "seclabel"};
@@ -279,6 +281,9 @@ static int take_option(struct mount_options *options, int at, const char *value)
     case ACL:
         options->has_acls = true;
         return -1;
+    case ROOT_SQUASH:
+        options->squashes_root = true;
+        return -1;
     case BG:
         options->mounts_first = true;
         return -1;
@@ -328,6 +333,8 @@ static int take_listed(struct mount_options *options, const char *name, const ch
 {
     if (strcmp(name, "ro") == 0)
         name = "read-only";
+    if (strcmp(name, "root_squash") == 0) /* as NFS spells it */
+        name = "root-squash";
     for (int i = 0; i < KERNEL; i++) {
         if (strcmp(list[i].name, name) != 0)
             continue;

@@ -38,6 +38,7 @@ struct mount_options {
     bool writes_behind;
     uint32_t cached_names; /* 0: the default */
     bool has_xattrs;
+    bool squashes_root;
     bool has_acls;
     bool no_atime;
     bool remounts;

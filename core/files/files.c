@@ -29,6 +29,7 @@
 #include "core/files/cache/session.h"
 #include "core/files/calls/setattr.h"
 #include "core/files/calls/space.h"
+#include "core/files/calls/squash.h"
 #include "core/files/calls/write.h"
 #include "core/files/behind/write_leases.h"
 #include "core/files/commit/writeback.h"
@@ -88,6 +89,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     files->adapter.recall = on_recall;
     dfs_files_stages_init(&files->stages, &files->env, config->stage_bytes, config->memory_bytes,
                           files->config.bounds.memory_file);
+    files->stages.disk_name = config->cache_name;
     dfs_files_nodes_init(&files->nodes, files->root, files->config.bounds.nodes, files->seed);
     dfs_map_init(&files->handles, offsetof(struct files_handle, number), sizeof(uint64_t), 0);
     dfs_list_init(&files->requests);
@@ -274,19 +276,8 @@ static bool is_accepted(const struct dfs_files *files, uint32_t code, const void
            (code == DFS_FILES_WRITE && dfs_files_is_writeback(files, argument));
 }
 
-static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, const void *argument)
+static void dispatch(struct dfs_files *files, uint64_t id, uint32_t code, const void *argument)
 {
-    if (is_told(files, code, argument))
-        return;
-    if (!is_accepted(files, code, argument)) {
-        dfs_files_answer_status(files, id, DFS_ABORTED, FILES_STOPPING_WORDS);
-        return;
-    }
-    dfs_files_predecessor_ask(files);
-    if (dfs_files_changes_snapshot(files, code, argument)) {
-        dfs_files_answer_status(files, id, DFS_READ_ONLY, DFS_READ_ONLY_WORDS);
-        return;
-    }
     switch (code) {
     case DFS_FILES_LOOKUP:
         dfs_files_on_lookup(files, id, argument);
@@ -375,6 +366,25 @@ static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, cons
         dfs_files_answer_status(files, id, DFS_BAD_USAGE, "unknown file system command");
         return;
     }
+}
+
+static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, const void *argument)
+{
+    if (is_told(files, code, argument))
+        return;
+    if (!is_accepted(files, code, argument)) {
+        dfs_files_answer_status(files, id, DFS_ABORTED, FILES_STOPPING_WORDS);
+        return;
+    }
+    dfs_files_predecessor_ask(files);
+    if (dfs_files_changes_snapshot(files, code, argument)) {
+        dfs_files_answer_status(files, id, DFS_READ_ONLY, DFS_READ_ONLY_WORDS);
+        return;
+    }
+    if (files->config.squashes_root && files->caller == 0)
+        dfs_files_squash(files, id, code, argument, dispatch);
+    else
+        dispatch(files, id, code, argument);
 }
 
 /* Events --------------------------------------------------------------------------------------------------------------------- */

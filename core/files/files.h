@@ -35,6 +35,9 @@
 /* The same for a hint: the caller should drop the name `text` in the directory `attributes.node`, and FORGET its node. */
 #define DFS_FILES_EVICT (DFS_FILES_INVALIDATE + 1)
 
+/* The user nobody and its group, as in NFS. */
+#define DFS_FILES_SQUASHED_ID 65534
+
 #define DFS_FILES_CACHED_NAMES 500000
 
 /* READ gives at most so many bytes at a time. */
@@ -54,8 +57,9 @@ struct dfs_files_config {
     enum dfs_files_outage outage; /* by mode: hard with `is_posix` */
     /* Written data that waits. When there is more, writes wait while something is being stored, and otherwise end with NO_SPACE. */
     uint64_t stage_bytes;
-    uint64_t memory_bytes; /* written data that waits in memory, and data that is read ahead */
-    uint32_t uid;          /* shown as the owner of files and folders that have none */
+    const char *cache_name; /* of env.disk, for the log; not copied; or NULL */
+    uint64_t memory_bytes;  /* written data that waits in memory, and data that is read ahead */
+    uint32_t uid;           /* shown as the owner of files and folders that have none */
     uint32_t gid;
     dfs_duration_ns keep_ns; /* how long attributes are cached without a lease */
     /* The caller is a kernel, and the process stays responsive (state/front_end.h). Otherwise (libdfs) a node is one
@@ -65,6 +69,7 @@ struct dfs_files_config {
     bool is_posix;            /* one inode has one content on all hosts (state/mode.h); needs `is_mount` */
     bool adopts_mode;         /* ADOPT_DEFAULTS sets `is_posix` from the cluster's mount_mode */
     bool has_acls;            /* the caller enforces ACLs; ADOPT_DEFAULTS sets it if the cluster has the feature */
+    bool squashes_root;       /* root has only the rights of DFS_FILES_SQUASHED_ID (calls/squash.h) */
     bool commits_all_by_time; /* not only appends are committed within seconds, but all writes */
     bool writes_behind;       /* changes of names, and closes of new files, are answered before they are stored */
     bool follows_loss;        /* the previous mount died with unconfirmed changes, which a sync must report */
@@ -301,10 +306,14 @@ struct dfs_files_entry {
     struct dfs_files_attributes attributes; /* node 0: without `looks` */
 };
 
+/* Who has answered DENIED: the cluster, or this machine to a squashed root. */
+enum dfs_files_denial { DFS_FILES_DENIED_BY_SCOPE, DFS_FILES_DENIED_BY_MODE, DFS_FILES_DENIED_NOT_OWNER };
+
 /* Valid during env.local.answer only. */
 struct dfs_files_result {
     enum dfs_status status; /* as dfs_errno in apps/lib maps them for programs */
     const char *words;      /* for the log: what, where, what to do; never NULL */
+    enum dfs_files_denial denial;
     struct dfs_files_attributes attributes;
     uint64_t handle;
     bool keeps_data;     /* OPEN: cached pages of this node are still valid */

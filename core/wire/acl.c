@@ -129,7 +129,10 @@ uint32_t dfs_mode_without_set_id(uint32_t mode)
     return mode & ~(SET_USER | ((mode & GROUP_EXECUTES) != 0 ? DFS_MODE_SET_GROUP : 0));
 }
 
-bool dfs_acl_surely_grants(const struct dfs_xattr *acl, uint32_t file_gid, uint32_t uid, uint32_t gid, uint32_t wanted)
+enum other_groups { IN_NO_OTHER_GROUP, IN_ANY_OTHER_GROUPS };
+
+static bool is_granted(const struct dfs_xattr *acl, uint32_t file_gid, uint32_t uid, uint32_t gid,
+                       enum other_groups groups, uint32_t wanted)
 {
     const uint32_t mode = dfs_acl_mode(acl, 0, false);
     bool grants_all = (mode & wanted) == wanted;
@@ -142,11 +145,24 @@ bool dfs_acl_surely_grants(const struct dfs_xattr *acl, uint32_t file_gid, uint3
             return grants;
         if (entry.tag != TAG_OWNING_GROUP && entry.tag != TAG_GROUP)
             continue;
-        if (grants && (entry.tag == TAG_GROUP ? entry.id : file_gid) == gid)
+        const bool is_member = (entry.tag == TAG_GROUP ? entry.id : file_gid) == gid;
+
+        if (grants && is_member)
             return true;
-        grants_all = grants_all && grants;
+        if (is_member || groups == IN_ANY_OTHER_GROUPS)
+            grants_all = grants_all && grants;
     }
     return grants_all;
+}
+
+bool dfs_acl_surely_grants(const struct dfs_xattr *acl, uint32_t file_gid, uint32_t uid, uint32_t gid, uint32_t wanted)
+{
+    return is_granted(acl, file_gid, uid, gid, IN_ANY_OTHER_GROUPS, wanted);
+}
+
+bool dfs_acl_grants(const struct dfs_xattr *acl, uint32_t file_gid, uint32_t uid, uint32_t gid, uint32_t wanted)
+{
+    return is_granted(acl, file_gid, uid, gid, IN_NO_OTHER_GROUP, wanted);
 }
 
 void dfs_xattrs_select(struct dfs_text all, unsigned classes, uint32_t mode, struct dfs_xattrs_text *ret_selected)

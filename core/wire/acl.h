@@ -40,6 +40,9 @@ uint32_t dfs_mode_without_set_id(uint32_t mode);
  * whatever supplementary groups that user has. `gid`: the user's primary group. */
 bool dfs_acl_surely_grants(const struct dfs_xattr *acl, uint32_t file_gid, uint32_t uid, uint32_t gid, uint32_t wanted);
 
+/* The same for a user without supplementary groups. `wanted` may include 1: execute. */
+bool dfs_acl_grants(const struct dfs_xattr *acl, uint32_t file_gid, uint32_t uid, uint32_t gid, uint32_t wanted);
+
 /* Copies the attributes of these classes (DFS_XATTRS_...), and fills the mode into the access ACL. */
 void dfs_xattrs_select(struct dfs_text all, unsigned classes, uint32_t mode, struct dfs_xattrs_text *ret_selected);
 

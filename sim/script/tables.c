@@ -182,7 +182,7 @@ static const struct dfs_layout files_config =
            NUM(bounds.stream), NUM(bounds.whole), NUM(bounds.fill), NUM(bounds.patches), NUM(bounds.compact),
            NUM(bounds.read_whole), NUM(bounds.folder_page), NUM(bounds.plans), NUM(bounds.ahead_files),
            NUM(bounds.behind), NUM(bounds.repeat_pins), NUM(bounds.clone), NUM(cached_names), NUM(writes_behind),
-           NUM(is_posix), NUM(adopts_mode), NUM(has_acls), PART(client, client_config));
+           NUM(is_posix), NUM(adopts_mode), NUM(has_acls), NUM(squashes_root), PART(client, client_config));
 #undef TYPE
 #define TYPE struct dfs_auth_config
 static const struct dfs_layout auth_config = LAYOUT(
