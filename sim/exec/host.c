@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "sim/workload/kernel.h"
 #include "sim/workload/workload.h"
+#include "sim/world/mounts.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -110,6 +111,8 @@ bool mount_host_is_idle(struct mount *mount)
 {
     if (!owner(mount)->exec->is_running)
         return true;
+    if (sim_mount_is_pausing(owner(mount)->host) && !dfs_list_empty(&owner(mount)->deferred))
+        return false;
     struct pollfd kernel = {.fd = fuse_session_fd(mount->session), .events = POLLIN};
 
     return exec_tape_fact(tape_of(mount), tape_of(mount)->is_live && poll(&kernel, 1, 0) == 0) != 0;
@@ -265,11 +268,23 @@ void exec_mount_request(struct exec_mount *mount, const void *bytes, size_t coun
     defer(mount, (struct deferred){.request = buf});
 }
 
+/* During a replacement, requests stay in the kernel's queue. NULL: nothing can run. */
+static struct deferred *next_deferred(const struct exec_mount *mount)
+{
+    dfs_list_each(at, &mount->deferred)
+    {
+        struct deferred *work = dfs_container_of(at, struct deferred, link);
+
+        if (work->request == NULL || mount->is_down || !sim_mount_is_pausing(mount->host))
+            return work;
+    }
+    return NULL;
+}
+
 static void run_deferred(struct exec_mount *mount)
 {
-    for (struct dfs_list *link; (link = dfs_list_pop(&mount->deferred)) != NULL;) {
-        struct deferred *work = dfs_container_of(link, struct deferred, link);
-
+    for (struct deferred *work; (work = next_deferred(mount)) != NULL;) {
+        dfs_list_remove(&work->link);
         if (work->request != NULL) {
             mount_request_handle(&mount->mount, work->request, 0, work->request->count);
             dfs_buf_unref(work->request);
@@ -303,7 +318,7 @@ void exec_mount_tend(struct exec_mount *mount)
             abort_calls(mount);
         (void)mount_interrupts_tend(&mount->mount);
         (void)mount_invalidations_tend(&mount->mount);
-    } while (!dfs_list_empty(&mount->deferred));
+    } while (next_deferred(mount) != NULL);
 }
 
 /* Opening and closing ---------------------------------------------------------------------------------------------- */

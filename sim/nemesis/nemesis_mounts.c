@@ -2,6 +2,8 @@
 #include "sim/nemesis/nemesis_internal.h"
 #include "sim/world/mounts.h"
 
+#include <string.h>
+
 static void on_replaced(void *arg, struct sim_host *host, enum sim_replacement_end end, const char *words,
                         dfs_duration_ns pause_ns)
 {
@@ -11,10 +13,13 @@ static void on_replaced(void *arg, struct sim_host *host, enum sim_replacement_e
     (void)pause_ns;
     if (end == SIM_REPLACEMENT_REFUSED) {
         dfs_why_set(&injection->plan->error, "the replacement was refused: %s", words);
+        /* Without a fault, only a program can keep a mount from becoming idle. */
+        if (run->fault_last == DFS_NEVER && strstr(words, "timed out") != NULL && strstr(words, "its program") == NULL)
+            sim_run_violation(run, "successors", host, "the replacement of the mount was stuck: %s", words);
         return;
     }
     if (end != (injection->fault->rejected ? SIM_STATE_REJECTED : SIM_REPLACED))
-        sim_run_violation(run, "sessions", host, "the new mount %s%s",
+        sim_run_violation(run, "successors", host, "the new mount %s%s",
                           end == SIM_REPLACED ? "accepted a damaged state" : "rejected a valid state: ", words);
     sim_injection_effect(injection, host);
 }

@@ -208,6 +208,7 @@ static json_t *stats_json(const struct sim_run *run)
         {"trash_read_back", run->audited_trash},
         {"well_restarts", run->well_restarts},
         {"safe_stops", run->safe_stops},
+        {"mounts_replaced", run->events_seen[SIM_EVENT_MOUNT_REPLACED]},
         {"files_lost", run->unread_count},
         {"violations_not_shown", run->violations_more},
     };

@@ -284,6 +284,7 @@ struct sim_cluster_words {
     X(cluster_settings) \
     X(discovery) \
     X(sessions) \
+    X(successors) \
     X(mirror) \
     X(status) \
     X(health) \

@@ -41,6 +41,7 @@ struct totals {
     uint64_t crashes;
     uint64_t seeds_restarted;
     uint64_t seeds_stopped;
+    uint64_t mounts_replaced;
     uint64_t seeds_repaired;
     bool seen[SIM_VERDICT_COUNT];
 };
@@ -193,6 +194,7 @@ static void add_up(struct totals *totals, const json_t *result, enum sim_verdict
     totals->crashes += figure(stats, "crashes");
     totals->seeds_repaired += evictions > 0 && repairs > 0;
     totals->seeds_restarted += figure(stats, "well_restarts") > 0;
+    totals->mounts_replaced += figure(stats, "mounts_replaced");
     totals->seeds_stopped += figure(stats, "safe_stops") > 0;
     totals->seen[verdict] = true;
 }
@@ -497,6 +499,7 @@ static void summarise(const struct state *state)
 
         (void)json_object_set_new(summary, "seeds_restarted", json_integer((json_int_t)totals->seeds_restarted));
         (void)json_object_set_new(summary, "seeds_stopped", json_integer((json_int_t)totals->seeds_stopped));
+        (void)json_object_set_new(summary, "mounts_replaced", json_integer((json_int_t)totals->mounts_replaced));
         (void)json_object_set_new(summary, "causes", causes_json(state));
         (void)json_object_set_new(summary, "exemptions", sim_exemption_counts_json(&state->exemptions));
         (void)json_object_set(summary, "unchecked", state->unchecked);

@@ -6,6 +6,7 @@
 #include "sim/scenario/scenario_write.h"
 #include "sim/swarm/swarm_control.h"
 #include "sim/swarm/swarm_features.h"
+#include "sim/swarm/swarm_handovers.h"
 #include "sim/swarm/swarm_latent.h"
 #include "sim/swarm/swarm_operations.h"
 #include "sim/swarm/swarm_pages.h"
@@ -399,6 +400,7 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
     sim_swarm_rows(&swarm, &sim_scenario_table, 0, scenario);
     cluster(&swarm);
     (is_aimed ? sim_swarm_aimed : broad)(&swarm);
+    sim_swarm_handovers(&swarm);
     allow_for_operator(scenario);
     if (chance(&swarm, DRAW_TOPIC, 2, REBOOTS_PERCENT))
         scenario->admin.reboots = between(&swarm, DRAW_TOPIC, 3, 1, 3);

@@ -54,7 +54,8 @@ enum draw {
     DRAW_S3,
     DRAW_PAGES,
     DRAW_TOPIC,
-    DRAW_TREES
+    DRAW_TREES,
+    DRAW_HANDOVERS
 };
 
 /* Faults beside the main crash. */

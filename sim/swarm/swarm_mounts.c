@@ -2,12 +2,13 @@
 #include "sim/swarm/swarm_mounts.h"
 
 #include "sim/swarm/swarm_features.h"
+#include "sim/swarm/swarm_handovers.h"
 
 #include <stdio.h>
 
 #define SMALL_STAGE_PERCENT 50
 
-enum theme { NO_FAULTS, LOST_SESSIONS, STAGE_ERRORS, PAUSED_ALONE, FULL_CLUSTER };
+enum theme { NO_FAULTS, LOST_SESSIONS, STAGE_ERRORS, PAUSED_ALONE, FULL_CLUSTER, REMOUNT };
 
 static struct sim_work *add_mix(struct swarm *swarm, enum sim_operation_kind kind, int64_t from_ns, int64_t to_ns,
                                 int64_t rate)
@@ -154,6 +155,13 @@ static void rotate_log(struct swarm *swarm)
     }
 }
 
+static void remount(struct swarm *swarm)
+{
+    swarm->scenario->duration_ns = S(14);
+    add_mix(swarm, SIM_OP_CALLS, 0, S(10), 4);
+    sim_swarm_remount(swarm);
+}
+
 static void break_stage(struct swarm *swarm)
 {
     struct sim_fault *fault =
@@ -168,7 +176,7 @@ static void break_stage(struct swarm *swarm)
 void sim_swarm_mounts(struct swarm *swarm)
 {
     static const enum theme themes[] = {NO_FAULTS,    NO_FAULTS,    NO_FAULTS,    LOST_SESSIONS, LOST_SESSIONS,
-                                        STAGE_ERRORS, STAGE_ERRORS, PAUSED_ALONE, FULL_CLUSTER};
+                                        STAGE_ERRORS, STAGE_ERRORS, PAUSED_ALONE, FULL_CLUSTER,  REMOUNT};
     const enum theme theme = themes[between(swarm, DRAW_MOUNTS, 1, 0, COUNT_OF(themes) - 1)];
     struct sim_scenario *scenario = swarm->scenario;
     struct sim_cluster_words *cluster = &scenario->cluster;
@@ -195,6 +203,8 @@ void sim_swarm_mounts(struct swarm *swarm)
         pause_alone(swarm);
     else if (theme == FULL_CLUSTER)
         fill_cluster(swarm);
+    else if (theme == REMOUNT)
+        remount(swarm);
     else
         add_mix(swarm, SIM_OP_CALLS, 0, S(4), between(swarm, DRAW_MOUNTS, 5, 4, 10));
     if (is_brief)

@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/client/text.h"
-#include "core/files/files_internal.h"
+#include "core/files/dirty/upload.h"
 #include "core/files/handover.h"
 #include "net_sim/replace.h"
 
@@ -51,7 +51,8 @@ static void destroy(void *machine)
     const struct dfs_files *files = machine;
     struct sim_node *node = sim_host_user(files->env.ctx);
 
-    node->config.files.predecessor = files->config.is_mount ? dfs_files_session_to_record(files) : 0;
+    if (node->replacement == NULL || node->replacement->state == NULL)
+        node->config.files.predecessor = files->config.is_mount ? dfs_files_session_to_record(files) : 0;
     dfs_files_free(machine);
 }
 
@@ -62,6 +63,22 @@ const struct sim_machine_ops sim_mount_ops = {create, step, destroy};
 bool sim_mount_is_pausing(struct sim_host *host)
 {
     return sim_host_is_up(host) && dfs_files_suspension(sim_host_machine(host)) != DFS_FILES_SERVING;
+}
+
+bool sim_mount_needs_spill(const struct sim_node *node)
+{
+    const struct dfs_files *files = sim_host_machine(node->host);
+
+    if (!node->is_mount)
+        return true;
+    dfs_list_each(at, &files->dirty_files)
+    {
+        const struct files_upload *upload = dfs_container_of(at, struct files_dirty, link)->upload;
+
+        if (upload != NULL && upload->kind == DFS_EDIT_SPILL && !upload->is_optional)
+            return true;
+    }
+    return false;
 }
 
 /* These two do not come through the kernel's queue. */

@@ -33,6 +33,9 @@ bool sim_mount_replace(struct sim_node *node, struct sim_replacement_order order
 /* Whether the mount leaves the kernel's requests in their queue. */
 bool sim_mount_is_pausing(struct sim_host *host);
 
+/* Whether the client is uploading a spill that it would also need without a replacement. */
+bool sim_mount_needs_spill(const struct sim_node *node);
+
 /* Returns whether the answer was to a command of this module. */
 bool sim_mount_answered(struct sim_node *node, uint64_t command, const void *result);
 

@@ -73,6 +73,8 @@ enum files_spill_state {
     FILES_SPILL_MOVABLE,    /* it can be applied to another version */
     FILES_SPILL_CONFLICTED, /* it has to be */
     FILES_SPILL_FIXED,      /* it cannot, because it includes appends */
+    FILES_SPILL_PARKED,     /* movable, and only a handover needed it (commit/unpark.h) */
+    FILES_SPILL_RETURNING,  /* from there into the stage */
 };
 
 /* Changes that are stored as a hidden version, which is then the base. */
@@ -208,6 +210,11 @@ static inline void dfs_files_dirty_note_authors(struct files_dirty *dirty, const
 static inline bool dfs_files_dirty_is_spilled(const struct files_dirty *dirty)
 {
     return dirty->spill.state != FILES_SPILL_NONE;
+}
+
+static inline bool dfs_files_dirty_is_parked(const struct files_dirty *dirty)
+{
+    return dirty->spill.state == FILES_SPILL_PARKED || dirty->spill.state == FILES_SPILL_RETURNING;
 }
 
 static inline bool dfs_files_dirty_is_announced(const struct files_dirty *dirty)
