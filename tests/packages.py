@@ -101,6 +101,10 @@ def test_the_mount_unit() -> None:
     expect("remote-fs.target" in settings(unit, "Before"), "services that need remote files do not wait for the mount")
     expect(not settings(unit, "EnvironmentFile") and "--env-file" in settings(unit, "ExecStart"),
            "root's mount reads a file without checking its owner")
+    expect("--bg" in settings(unit, "ExecStart") and settings(unit, "RestartKillSignal") == ["SIGHUP"],
+           "programs can reach the local directory at boot or during a restart")
+    expect("--replace" in settings(unit, "ExecReload"), "a reload does not replace the mount")
+    expect(all((UNITS / name.replace("%i", "")).exists() for name in settings(unit, "Wants")), "a unit is missing")
 
 
 if __name__ == "__main__":

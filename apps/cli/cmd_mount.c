@@ -85,7 +85,9 @@ static int unmount(const char *place, bool is_lazy, bool writes_behind)
         dfs_why_set(&why, "write-behind has lost changes (%s); the mount's log names the files", strerror(error));
         rc = cli_fail("umount", DFS_IO, why.text);
     }
-    return mount_unmount(place, is_lazy, &why) == DFS_OK ? rc : cli_fail("umount", DFS_IO, why.text);
+    if (mount_unmount(place, is_lazy, &why) != DFS_OK || mount_remove_dead(place, &why) != DFS_OK)
+        return cli_fail("umount", DFS_IO, why.text);
+    return rc;
 }
 
 int cli_umount(int argc, char **argv)

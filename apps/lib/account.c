@@ -258,7 +258,8 @@ struct dfs_client_token lib_account_token(const struct lib_account *account)
 {
     const struct dfs_profile *profile = &account->profile;
     const bool has_password = account->password[0] != '\0';
-    const bool is_over = can_login(account) && !(account->deadline != 0 ? has_late_token(account) : has_token(account));
+    const bool is_over = can_login(account) && !account->continues_login &&
+                         !(account->deadline != 0 ? has_late_token(account) : has_token(account));
     const struct dfs_client_token token = {.token = is_over ? "" : profile->token,
                                            .expires_s = is_over ? 0 : (uint64_t)profile->token_expires_s,
                                            .user = can_login(account) ? profile->user : NULL,

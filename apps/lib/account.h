@@ -22,10 +22,11 @@ struct lib_account {
     struct dfs_learned learned; /* by earlier connections with this profile */
 
     /* Zeros after lib_account_open. */
-    bool no_login;                             /* the connection begins without a token */
-    bool opens_no_files;                       /* dfs_open must not be called */
-    dfs_time_ns deadline;                      /* mono; for a connection that diagnoses the cluster. 0: none */
-    dfs_duration_ns unreached_after_ns;        /* as in dfs_client_config */
+    bool no_login;                      /* the connection begins without a token */
+    bool continues_login;               /* the token was in use a moment ago, so it is kept however soon it expires */
+    bool opens_no_files;                /* dfs_open must not be called */
+    dfs_time_ns deadline;               /* mono; for a connection that diagnoses the cluster. 0: none */
+    dfs_duration_ns unreached_after_ns; /* as in dfs_client_config */
     struct dfs_addr auth_at[DFS_METADATA_MAX]; /* where they were a moment ago; port 0: not known */
     struct dfs_addr meta_at[DFS_METADATA_MAX];
     void (*signal)(void *ctx, int number); /* SIGTERM, SIGINT and SIGHUP come here; NULL: they are the program's */

@@ -18,5 +18,6 @@ dfs_program(mount.dfs SOURCES ${sources} $<TARGET_OBJECTS:dfs_lib> PACKAGE dfs-m
   ABOUT "mount a dfs cluster with FUSE")
 target_link_libraries(mount.dfs PRIVATE dfs_mount_handlers)
 
-install(FILES ${PROJECT_SOURCE_DIR}/apps/packages/dfs-mount@.service DESTINATION lib/systemd/system COMPONENT dfs-mount)
+install(FILES ${PROJECT_SOURCE_DIR}/apps/packages/dfs-mount@.service
+  ${PROJECT_SOURCE_DIR}/apps/packages/dfs-mountpoint@.service DESTINATION lib/systemd/system COMPONENT dfs-mount)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs-mount RENAME copyright COMPONENT dfs-mount)

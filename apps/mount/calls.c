@@ -37,7 +37,7 @@ int mount_errno(struct mount *mount, const struct dfs_files_result *result)
 {
     const int error = dfs_errno(result->status);
 
-    if (mount->is_ending && result->status == DFS_ABORTED)
+    if (mount->phase > MOUNT_SERVING && result->status == DFS_ABORTED)
         return ENOTCONN;                             /* nobody is to try again */
     if (result->denial != DFS_FILES_DENIED_BY_SCOPE) /* an ordinary lack of permission is not logged */
         return result->denial == DFS_FILES_DENIED_NOT_OWNER ? EPERM : EACCES;
@@ -95,7 +95,7 @@ struct mount_call *mount_call_of(fuse_req_t request,
     return mount_call_new(fuse_req_userdata(request), request, reply);
 }
 
-static void enlist(struct mount_call *call, enum dfs_files_command code)
+void mount_call_enlist(struct mount_call *call, enum dfs_files_command code)
 {
     call->code = code;
     dfs_map_insert(&call->mount->calls, call);
@@ -116,13 +116,13 @@ void mount_call_start(struct mount_call *call, enum dfs_files_command code, cons
 {
     if (call->request != NULL)
         set_caller(call->mount, fuse_req_ctx(call->request)->uid);
-    enlist(call, code);
+    mount_call_enlist(call, code);
     mount_host_command(call->mount, call->id, (uint32_t)code, argument);
 }
 
 void mount_call_start_later(struct mount_call *call, enum dfs_files_command code, const void *argument, size_t bytes)
 {
-    enlist(call, code);
+    mount_call_enlist(call, code);
     mount_host_post(call->mount, call->id, (uint32_t)code, memcpy(dfs_alloc(bytes), argument, bytes));
 }
 

@@ -11,12 +11,11 @@
 /* The signal of a thread that cannot be inspected counts as fatal after this time, which outlasts a failover. */
 #define UNSEEN_NS (30 * DFS_SECONDS)
 
-static bool is_being_killed(const struct mount_call *call)
+bool mount_is_being_killed(const struct mount *mount, pid_t thread, dfs_time_ns signalled_at)
 {
-    const enum mount_thread_fate fate = mount_host_thread_fate(call->mount, call->thread);
+    const enum mount_thread_fate fate = mount_host_thread_fate(mount, thread);
 
-    return fate == MOUNT_THREAD_HIDDEN ? mount_host_mono(call->mount) - call->signalled_at >= UNSEEN_NS
-                                       : fate == MOUNT_THREAD_DIES;
+    return fate == MOUNT_THREAD_HIDDEN ? mount_host_mono(mount) - signalled_at >= UNSEEN_NS : fate == MOUNT_THREAD_DIES;
 }
 
 void mount_on_interrupt(fuse_req_t request, void *ctx)
@@ -40,7 +39,8 @@ int mount_interrupts_tend(struct mount *mount)
         dfs_list_each(at, &mount->interrupted)
         {
             struct mount_call *call = dfs_container_of(at, struct mount_call, interrupted);
-            const struct dfs_files_interrupt interrupt = {.command = call->id, .is_fatal = is_being_killed(call)};
+            const struct dfs_files_interrupt interrupt = {
+                .command = call->id, .is_fatal = mount_is_being_killed(mount, call->thread, call->signalled_at)};
 
             if (call->is_lock_wait || interrupt.is_fatal)
                 mount_send_later(mount, DFS_FILES_INTERRUPT, &interrupt, sizeof interrupt);

@@ -69,7 +69,7 @@ static void await_writes(void *ctx)
 {
     struct mount_invalidation *job = ctx;
 
-    if (job->mount->is_over)
+    if (job->mount->phase == MOUNT_OVER)
         dfs_free(job);
     else
         dfs_list_push(&job->mount->invalidated, &job->link);

@@ -103,6 +103,15 @@ void mount_invalidate(struct mount *mount, const struct dfs_files_result *notice
     (void)pthread_cond_signal(&pool->has_work);
 }
 
+bool mount_invalidator_is_busy(struct mount_invalidator *pool)
+{
+    (void)pthread_mutex_lock(&pool->mutex);
+    const bool is_busy = pool->unfinished > 0;
+
+    (void)pthread_mutex_unlock(&pool->mutex);
+    return is_busy;
+}
+
 /* Returns whether a thread is still busy. */
 static bool tell_to_close(struct mount_invalidator *pool)
 {

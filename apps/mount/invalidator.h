@@ -36,6 +36,9 @@ int mount_invalidator_open(struct mount *mount);
 /* Call this after the receiver has stopped, and before the FUSE session is destroyed. Harmless if it is not open. */
 void mount_invalidator_close(struct mount *mount);
 
+/* Whether a job is queued or running. One that has ended has already been posted to the loop. */
+bool mount_invalidator_is_busy(struct mount_invalidator *pool);
+
 /* Does what an answer with the id DFS_FILES_INVALIDATE asks, and then sends DFS_FILES_INVALIDATED to the machine. */
 void mount_invalidate(struct mount *mount, const struct dfs_files_result *notice);
 

@@ -3,9 +3,11 @@
 
 #include "apps/common/log.h"
 #include "apps/mount/thread.h"
+#include "core/base/minmax.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/file.h>
 
 static void reply_lock(struct mount_call *call, const struct dfs_files_result *result);
@@ -16,6 +18,7 @@ static void wait_as_ofd(const struct mount_call *refused)
     struct mount_call *call = mount_call_new(refused->mount, refused->request, reply_lock);
 
     call->lock = refused->lock;
+    memcpy(call->lock_request, refused->lock_request, sizeof call->lock_request);
     call->lock.is_ofd = call->is_lock_wait = true;
     mount_call_start_later(call, DFS_FILES_LOCK, &call->lock, sizeof call->lock);
 }
@@ -75,11 +78,27 @@ static struct dfs_files_lock posix_lock(const struct fuse_file_info *file, const
 
 static void start_lock(fuse_req_t request, const struct dfs_files_lock *lock)
 {
-    struct mount_call *call = mount_call_new(fuse_req_userdata(request), request, reply_lock);
+    struct mount *mount = fuse_req_userdata(request);
+    struct mount_call *call = mount_call_new(mount, request, reply_lock);
 
     call->lock = *lock;
     call->is_lock_wait = lock->waits && lock->range.type != DFS_LOCK_NONE;
-    mount_call_start(call, DFS_FILES_LOCK, lock);
+    memcpy(call->lock_request, mount->request->mem, dfs_min(mount->request->size, sizeof call->lock_request));
+    if (mount->resumed == NULL) {
+        mount_call_start(call, DFS_FILES_LOCK, lock);
+        return;
+    }
+    call->id = mount->resumed->command;
+    call->lock.is_ofd = mount->resumed->is_ofd != 0;
+    mount_call_enlist(call, DFS_FILES_LOCK);
+}
+
+/* libfuse can reply only to requests that it has seen, and matches interrupts against those. */
+void mount_lock_resume(struct mount *mount, const struct mount_lock_wait *wait)
+{
+    mount->resumed = wait;
+    mount_request_replay(mount, wait->request, sizeof wait->request);
+    mount->resumed = NULL;
 }
 
 void mount_on_getlk(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *file, struct flock *lock)

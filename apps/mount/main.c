@@ -1,15 +1,19 @@
 /* mount.dfs: shows the files of a cluster as a folder of this machine. `dfs mount` and mount(8) start it. */
-#include "apps/mount/mount.h"
-
 #include "apps/common/os/file.h"
 #include "apps/common/log.h"
 #include "apps/common/os/output.h"
 #include "apps/common/os/program.h"
+#include "apps/mount/control.h"
 #include "apps/mount/env_file.h"
+#include "apps/mount/handover.h"
+#include "apps/mount/kernel.h"
+#include "apps/mount/loop.h"
 #include "apps/mount/place.h"
 #include "apps/mount/remount.h"
+#include "apps/mount/successor.h"
 #include "core/base/mem.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -36,24 +40,40 @@ static int refuse(const char *what, const char *why)
     return dfs_status_exit_code(DFS_IO);
 }
 
-/* Looks for what people get wrong, so that they need not guess it from an errno. Unmounts what a mount that has died left at the place. */
+static void warn_of_hidden_files(const char *place)
+{
+    DIR *directory = opendir(place);
+    const struct dirent *entry;
+
+    if (directory == NULL)
+        return;
+    do
+        entry = readdir(directory);
+    while (entry != NULL && (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0));
+    if (entry != NULL)
+        (void)fprintf(stderr, "dfs: mount: warning: %s is not empty; the mount hides local files such as \"%s\"\n",
+                      place, dfs_quote_text(entry->d_name).text);
+    (void)closedir(directory);
+}
+
+/* Looks for what people get wrong, so that they need not guess it from an errno. */
 static int check_place(const char *place)
 {
     struct mount_entry entry;
     struct stat found;
-    struct dfs_why why;
 
-    if (mount_is_dead(place) && mount_unmount(place, true, &why) != DFS_OK)
-        return refuse("cannot remove the stale mount that a dead mount process left here", why.text);
+    if (mount_is_dead(place))
+        return 0;
+    if (mount_find(place, &entry) && entry.is_dfs)
+        return refuse(place, "already a dfs mount; unmount it first with: dfs umount MOUNTPOINT");
     if (stat(place, &found) != 0)
         return refuse(place, strerror(errno));
     if (!S_ISDIR(found.st_mode))
         return refuse(place, "the mount point is not a directory");
-    if (mount_find(place, &entry) && entry.is_dfs)
-        return refuse(place, "already a dfs mount; unmount it first with: dfs umount MOUNTPOINT");
     if (access("/dev/fuse", F_OK) != 0)
         return refuse("/dev/fuse", "does not exist; run modprobe fuse, or start the container with --device /dev/fuse "
                                    "--cap-add SYS_ADMIN");
+    warn_of_hidden_files(place);
     return 0;
 }
 
@@ -97,13 +117,13 @@ static bool is_wanted(void)
 }
 
 /* Programs get answers from the mount: lets the one that was typed return. */
-static void leave_terminal(void)
+static void leave_terminal(int code)
 {
-    const char done = 0;
-    const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-
     if (waiting < 0)
         return;
+    const unsigned char done = (unsigned char)code;
+    const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+
     (void)setsid();
     (void)!chdir("/"); /* the folder in which it was typed may be unmounted */
     (void)dup2(null, STDIN_FILENO);
@@ -120,14 +140,14 @@ static void leave_terminal(void)
 static int wait_for(pid_t child, int end)
 {
     ssize_t count;
-    char done;
+    unsigned char done;
     int state = 0;
 
     do
         count = read(end, &done, 1);
     while (count < 0 && errno == EINTR);
     if (count == 1)
-        return 0;
+        return done;
     while (waitpid(child, &state, 0) < 0 && errno == EINTR)
         continue;
     if (WIFEXITED(state) && WEXITSTATUS(state) != 0)
@@ -157,25 +177,40 @@ static void fork_mount(void)
 
 /* -------------------------------------------------------------------------------------------------------------------------- */
 
-static int run(const struct mount_options *options)
+static void prepare_process(void)
+{
+    dfs_log_open("dfs-mount", waiting >= 0 ? DFS_LOG_ERROR : DFS_LOG_INFO, DFS_LOG_TEXT);
+    (void)signal(SIGPIPE, SIG_IGN);
+    (void)signal(SIGXFSZ, SIG_IGN);
+}
+
+static int start_mount(struct mount_options *options, const char *place)
 {
     const struct mount_caller caller = {.is_wanted = is_wanted, .ready = leave_terminal};
+    const int rc = check_place(place);
+
+    if (rc != 0 || options->only_checks)
+        return rc;
+    if (!options->foreground)
+        fork_mount();
+    prepare_process();
+    return mount_run(options, place, &caller);
+}
+
+static int run(struct mount_options *options, int argc)
+{
     struct dfs_why why;
     char *place = mount_place(options->mountpoint, &why);
-    int rc;
 
     if (place == NULL)
         return refuse(why.text, "specify an accessible directory, or create one with mkdir -p");
-    rc = options->remounts ? mount_remount(options, place) : check_place(place);
-    if (rc == 0 && !options->only_checks && !options->remounts) {
-        if (!options->foreground)
-            fork_mount();
-        dfs_log_open("dfs-mount", waiting >= 0 ? DFS_LOG_ERROR : DFS_LOG_INFO, DFS_LOG_TEXT);
-        (void)signal(SIGPIPE, SIG_IGN);
-        (void)signal(SIGXFSZ, SIG_IGN);
-        rc = mount_run(options, place, &caller);
-        dfs_log_flush();
-    }
+    if (options->replaces && argc > 3)
+        (void)fprintf(stderr,
+                      "dfs: mount: warning: --replace keeps the mount's options, and ignores those given here\n");
+    const int rc = options->replaces   ? mount_control_replace(place)
+                   : options->remounts ? mount_remount(options, place)
+                                       : start_mount(options, place);
+
     dfs_free(place);
     return rc;
 }
@@ -199,20 +234,70 @@ static int add_env_file(struct mount_options *options, int argc, char **argv, st
     return rc;
 }
 
-int main(int argc, char **argv)
+static void block(const char *typed)
+{
+    char *place = mount_place(typed, NULL);
+
+    if (place != NULL)
+        mount_kernel_block(place);
+    dfs_free(place);
+}
+
+/* For dfs-mountpoint@.service. Unlike dfs umount, it leaves a live mount alone. */
+static int unblock(const char *typed)
+{
+    char *place = mount_place(typed, NULL);
+    struct dfs_why why;
+    const bool is_done = place == NULL || mount_remove_dead(place, &why) == DFS_OK;
+
+    dfs_free(place);
+    return is_done ? 0 : refuse("cannot remove a dead mount", why.text);
+}
+
+static int run_command_line(int argc, char **argv)
 {
     struct mount_options options;
     struct mount_command_line line = {0};
+    int rc = mount_options_read(&options, argc, argv);
+
+    if (rc < 0 && options.env_file != NULL) {
+        const char *guarded = options.mounts_first && !options.only_checks ? options.mountpoint : NULL;
+
+        rc = add_env_file(&options, argc, argv, &line);
+        if (rc > 0 && guarded != NULL)
+            block(guarded);
+    }
+    if (rc < 0)
+        rc = run(&options, argc);
+    mount_options_close(&options);
+    mount_command_line_close(&line);
+    return rc;
+}
+
+static int resume(const char *descriptor)
+{
+    const int state = (int)strtol(descriptor, NULL, 10);
+
+    (void)unsetenv(MOUNT_STATE_VARIABLE);
+    prepare_process();
+    return mount_handover_resume(state);
+}
+
+int main(int argc, char **argv)
+{
+    const char *state = getenv(MOUNT_STATE_VARIABLE);
     int rc;
 
     dfs_output_begin();
     dfs_program_hide_memory();
-    rc = mount_options_read(&options, argc, argv);
-    if (rc < 0 && options.env_file != NULL)
-        rc = add_env_file(&options, argc, argv, &line);
-    if (rc < 0)
-        rc = run(&options);
-    mount_options_close(&options);
-    mount_command_line_close(&line);
+    if (argc == 2 && strcmp(argv[1], MOUNT_CHECK_STATE) == 0) {
+        prepare_process();
+        mount_handover_check(STDIN_FILENO);
+    }
+    if (argc == 3 && strcmp(argv[1], "--remove-dead") == 0)
+        rc = unblock(argv[2]);
+    else
+        rc = state != NULL ? resume(state) : run_command_line(argc, argv);
+    dfs_log_flush();
     return dfs_output_end("dfs: mount", rc);
 }

@@ -10,11 +10,14 @@
 #define DFS_APPS_MOUNT_MOUNT_H
 
 #include "apps/lib/lib.h"
+#include "apps/mount/connect.h"
 #include "apps/mount/host.h"
 #include "apps/mount/invalidation.h"
 #include "apps/mount/invalidator.h"
 #include "apps/mount/login.h"
 #include "apps/mount/options.h"
+#include "apps/mount/predecessor.h"
+#include "apps/mount/replace.h"
 #include "apps/mount/spin.h"
 #include "apps/mount/stage.h"
 #include "core/base/map.h"
@@ -36,7 +39,28 @@
 /* Requests that may wait between thread and loop. The rest waits in the kernel. */
 #define MOUNT_SLOTS 8
 
+/* The size of a FUSE_SETLKW request, and the most of a FUSE_INIT that is kept. */
+#define MOUNT_LOCK_REQUEST_BYTES 88
+#define MOUNT_INIT_REQUEST_BYTES 512
+
 struct mount;
+
+/* In this order. A mount that never connects goes straight to the last. */
+enum mount_phase {
+    MOUNT_CONNECTING, /* the cluster's features and mode are unknown, so no call is served */
+    MOUNT_SERVING,
+    MOUNT_DRAINING, /* the kernel is asked for its modified pages */
+    MOUNT_DRAINED,  /* it has queued them, and their WRITEs are arriving */
+    MOUNT_STORING,  /* the machine stores what is left */
+    MOUNT_OVER
+};
+
+/* The kernel's first request and its outcome, which are fixed until the file system is unmounted. */
+struct mount_init {
+    uint8_t request[MOUNT_INIT_REQUEST_BYTES];
+    size_t bytes; /* 0: it has not arrived */
+    unsigned capabilities;
+};
 
 /* One request from the kernel. */
 struct mount_slot {
@@ -55,19 +79,25 @@ struct mount_receiver {
     sem_t free_count;
     atomic_uint unhandled;        /* requests that the thread is reading, or has passed to the loop */
     sem_t turn;                   /* tells the thread to read */
-    struct dfs_real_watch *watch; /* while the loop reads; NULL: the thread does, or the loop waits for a free slot */
-    bool is_waiting;              /* the second of these */
-    struct dfs_buf_pool pool;     /* of the loop */
+    struct dfs_real_watch *watch; /* while the loop reads; NULL: the thread does, or nobody */
+    bool is_waiting;              /* nobody reads: there is no free slot, or `is_paused` is set */
+    atomic_bool is_paused;
+    struct dfs_buf_pool pool; /* of the loop */
     struct dfs_buf_waiter waiter;
 };
 
 struct mount {
     const struct mount_options *options;
     const char *place;
+    enum mount_phase phase;
     struct mount_stage stage;
+    struct mount_predecessor predecessor;
     struct dfs_real *real;
     struct dfs_files *files;
     struct fuse_session *session;
+    struct mount_init init;
+    struct mount_connect connect;
+    struct mount_replace replace;
     struct mount_receiver receiver;
     struct mount_spin spin;
     struct mount_invalidator invalidator;
@@ -79,28 +109,28 @@ struct mount {
     struct dfs_list running;      /* the same ones */
     struct dfs_list interrupted;  /* those whose program has received a signal */
     dfs_time_ns interrupts_due;
-    struct dfs_list empty_reads; /* calls beyond the end of a file, which wait for the reads before them */
-    uint32_t caller;             /* the user whom the machine was last told of */
-    struct dfs_list invalidated; /* jobs of the invalidator that wait for the kernel's queued WRITEs */
-    struct dfs_buf *received;    /* of the request that is being handled */
+    struct dfs_list empty_reads;           /* calls beyond the end of a file, which wait for the reads before them */
+    uint32_t caller;                       /* the user whom the machine was last told of */
+    struct dfs_list invalidated;           /* jobs of the invalidator that wait for the kernel's queued WRITEs */
+    struct dfs_buf *received;              /* of the request that is being handled */
+    const struct fuse_buf *request;        /* that request */
+    const struct mount_lock_wait *resumed; /* if the machine already has its command */
 
-    bool is_posix;                    /* from the options or the cluster; final before the kernel is attached */
+    bool is_posix;                    /* from the options or the cluster; final once it is serving */
     bool has_acls;                    /* the same */
     struct dfs_files_attributes root; /* as last seen */
     uint64_t cluster_hash;            /* of its CA certificate; tells its inode numbers from another cluster's */
 
-    char device[24]; /* of the file system, as mount_entry has it; "": nothing is mounted */
+    char device[24];  /* of the file system, as mount_entry has it; "": nothing is mounted */
+    char covered[24]; /* the same for a dead mount beneath it */
     pthread_t detacher;
     bool has_detacher;
     bool has_virtual_time; /* so the kernel, which counts real time, must not cache names or attributes */
     bool has_seen_direct;  /* some program has used O_DIRECT */
     bool ignores_hangup;   /* nohup(1) has started it */
     bool is_signalled;
-    bool is_answering; /* the kernel has said hello: programs get answers */
-    bool is_ending;    /* the machine collects and stores what is left */
-    bool is_drained;   /* the kernel has queued its modified pages; STOP follows their WRITEs */
-    bool is_over;      /* it has */
-    bool is_lost;      /* something of that could not be stored */
+    bool keeps_place; /* the dead mount stays after the exit, so that programs cannot reach the local directory */
+    bool is_lost;     /* some writes could not be stored at the shutdown */
     dfs_time_ns complained;
     enum dfs_status complaint;
     uint64_t complaints; /* that were not logged since then */
@@ -113,6 +143,9 @@ struct fuse_lowlevel_ops mount_requests(const struct mount *mount);
 
 /* Handles the request at `offset`. The machine may keep a reference to the buffer. */
 void mount_request_handle(struct mount *mount, struct dfs_buf *buf, size_t offset, size_t count);
+
+/* The same for a saved request without file data, before the machine holds any buffer. */
+void mount_request_replay(struct mount *mount, const void *request, size_t count);
 
 /* A command on its way, and who waits for it. */
 struct mount_call {
@@ -133,7 +166,8 @@ struct mount_call {
     pid_t thread; /* that has received a signal; 0: it is outside the mount's PID namespace */
     dfs_time_ns signalled_at;
     struct dfs_files_lock lock; /* LOCK */
-    bool is_lock_wait;          /* any signal ends it */
+    uint8_t lock_request[MOUNT_LOCK_REQUEST_BYTES];
+    bool is_lock_wait; /* any signal ends it */
 
     char xattr[DFS_XATTR_NAME_BYTES_MAX + 1]; /* GET_XATTRS: the wanted name */
 };
@@ -146,7 +180,10 @@ struct mount_call *mount_call_new(struct mount *mount, fuse_req_t request,
                                   void (*reply)(struct mount_call *call, const struct dfs_files_result *result));
 void mount_call_start(struct mount_call *take_call, enum dfs_files_command code, const void *argument);
 
-/* The same during a step, for which the argument is copied. */
+/* Only waits for the answer to a command that the machine already has. */
+void mount_call_enlist(struct mount_call *take_call, enum dfs_files_command code);
+
+/* mount_call_start during a step, for which the argument is copied. */
 void mount_call_start_later(struct mount_call *take_call, enum dfs_files_command code, const void *argument,
                             size_t bytes);
 
@@ -170,6 +207,16 @@ int mount_errno(struct mount *mount, const struct dfs_files_result *result);
 
 /* Locks (locks.c) ---------------------------------------------------------------------------------------------------- */
 
+/* A waiting lock call in a saved state. Other releases read this layout. */
+struct mount_lock_wait {
+    uint64_t command;
+    uint64_t is_ofd;
+    uint8_t request[MOUNT_LOCK_REQUEST_BYTES];
+};
+
+/* Recreates the call, whose command is part of the machine's restored state. */
+void mount_lock_resume(struct mount *mount, const struct mount_lock_wait *wait);
+
 void mount_on_getlk(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *file, struct flock *lock);
 void mount_on_setlk(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *file, struct flock *lock, int waits);
 void mount_on_flock(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *file, int operation);
@@ -178,6 +225,9 @@ void mount_on_flock(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *
 
 /* For fuse_req_interrupt_func; `ctx` is the call. */
 void mount_on_interrupt(fuse_req_t request, void *ctx);
+
+/* Whether the signal that a waiting thread received at that time will terminate it. */
+bool mount_is_being_killed(const struct mount *mount, pid_t thread, dfs_time_ns signalled_at);
 
 /* Interrupts the calls that must end. Returns the milliseconds after which to call it again, or -1. */
 int mount_interrupts_tend(struct mount *mount);
@@ -192,21 +242,10 @@ void mount_receiver_close(struct mount *mount); /* after the machine has gone, w
 int mount_receiver_start(struct mount *mount);
 void mount_receiver_stop(struct mount *mount); /* harmless if it does not run */
 
+/* Leaves new requests in the kernel, or reads them again. A pause has taken effect once `is_waiting` is set. */
+void mount_receiver_pause(struct mount *mount, bool is_paused);
+
 /* Whether every request that the kernel has released so far has been handled. */
 bool mount_receiver_is_idle(struct mount *mount);
-
-/* The loop (loop.c) -------------------------------------------------------------------------------------------------- */
-
-struct mount_caller {
-    bool (*is_wanted)(void); /* somebody still waits for the mount */
-    void (*ready)(void);     /* programs get answers */
-};
-
-/* Mounts the cluster at `place`, and answers programs until somebody unmounts it or a signal comes. Returns the exit code, after a message on standard error if
- * something went wrong. */
-int mount_run(const struct mount_options *options, const char *place, const struct mount_caller *caller);
-
-/* Begins the shutdown, unless it has begun. The machine stores what is left, and then mount_run returns. */
-void mount_end(struct mount *mount);
 
 #endif

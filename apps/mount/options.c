@@ -77,7 +77,8 @@ static const struct dfs_option list[] = {
     [HARD] = {"hard", 0, NULL, "let calls wait through outages of any length; the default with --posix"},
     [SOFT] = {"soft", 0, NULL, "let calls fail after two minutes without progress; the default without --posix"},
     [WRITEBACK] = {"writeback", 0, NULL,
-                   "let the kernel batch small writes; safe only if hosts never use the same file at once"},
+                   "let the kernel batch small writes; safe only if hosts never use the same file at once;\n"
+                   "ignored in the posix mode"},
     [TIMED_COMMIT] = {"timed-commit", 0, "appends|all",
                       "which writes become visible to other hosts within 5 s\n"
                       "even if the file stays open; default: appends"},
@@ -233,7 +234,7 @@ static void add_word(struct dfs_conf_text *words, int at, const char *value)
 
 static int take_option(struct mount_options *options, int at, const char *value)
 {
-    if (at < KERNEL && at != PROFILE && at != FOLDER && at != UID && at != GID && at != CACHE)
+    if (at < KERNEL && at != PROFILE && at != FOLDER && at != UID && at != GID && at != CACHE && at != WRITEBACK)
         add_word(&options->given, at, value);
     switch (at) {
     case PROFILE:
@@ -398,6 +399,13 @@ static int take_arguments(struct mount_options *options, const struct dfs_option
     return rc;
 }
 
+void mount_options_drop_writeback(struct mount_options *options, const char *when)
+{
+    if (options->writeback)
+        (void)fprintf(stderr, PROGRAM ": warning: ignoring --writeback, which would lose shared writes %s\n", when);
+    options->writeback = false;
+}
+
 static void take_defaults(struct mount_options *options)
 {
     if (options->profile == NULL) {
@@ -406,6 +414,10 @@ static void take_defaults(struct mount_options *options)
         options->profile = dfs_path_absolute(file);
         dfs_free(file);
     }
+    if (options->is_posix)
+        mount_options_drop_writeback(options, "with --posix");
+    else if (options->mounts_first && !options->has_mode) /* the kernel's cache is fixed before the mode is known */
+        mount_options_drop_writeback(options, "if the cluster selects the posix mode; with --bg, add --no-posix");
     if (options->no_atime)
         dfs_conf_text_add(&options->kernel, ",noatime");
     if (options->uid < 0)
@@ -448,6 +460,8 @@ void mount_options_write(const struct mount_options *options, const char *place,
     dfs_conf_text_add(words, "mount.dfs%c", '\0');
     for (size_t at = 0; at < options->given.count; at += strlen(options->given.bytes + at) + 1)
         dfs_conf_text_add(words, "%s%c", options->given.bytes + at, '\0');
+    if (options->writeback)
+        add_word(words, WRITEBACK, "");
     add_word(words, PROFILE, options->profile);
     dfs_conf_text_add(words, "-ouid=%lld,gid=%lld%s%c", (long long)options->uid, (long long)options->gid,
                       options->kernel.bytes != NULL ? options->kernel.bytes : "", '\0');

@@ -51,6 +51,9 @@ struct mount_options {
 int mount_options_read(struct mount_options *options, int argc, char **argv);
 void mount_options_close(struct mount_options *options);
 
+/* Turns --writeback off, with a warning that ends with `when`. The posix mode cannot keep its guarantees with it. */
+void mount_options_drop_writeback(struct mount_options *options, const char *when);
+
 /* Adds a command line that yields these options regardless of the environment. A NUL follows each word. */
 void mount_options_write(const struct mount_options *options, const char *place, struct dfs_conf_text *words);
 

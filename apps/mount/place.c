@@ -54,6 +54,9 @@ static bool parse(const char *line, struct mount_entry *entry)
     (void)snprintf(entry->folder, sizeof entry->folder, "%.2047s%.2047s",
                    source + (strncmp(source, "dfs:", 4) == 0 ? 4 : 0), root);
     unescape(entry->folder);
+    const char *owner = strstr(strrchr(behind, ' '), ",user_id=");
+
+    entry->owner = owner != NULL ? (uint32_t)strtoul(strchr(owner, '=') + 1, NULL, 10) : 0;
     entry->is_dfs = strcmp(type, "fuse.dfs") == 0;
     entry->writes_behind = strstr(strrchr(behind, ' '), MOUNT_WRITE_BEHIND_MARK) != NULL;
     entry->is_synchronous = strstr(strrchr(behind, ' '), ",sync") != NULL;
@@ -94,6 +97,38 @@ bool mount_is_dead(const char *path)
     struct statvfs space; /* the kernel would answer a stat from its cache */
 
     return mount_find(path, &entry) && entry.is_dfs && statvfs(path, &space) != 0 && errno == ENOTCONN;
+}
+
+bool mount_covers_another(const struct mount_entry *entry)
+{
+    FILE *file = fopen("/proc/self/mountinfo", "re");
+    struct mount_entry other;
+    bool covers = false;
+
+    if (file == NULL)
+        return false;
+    while (!covers && mount_next(file, &other))
+        covers = other.id == entry->parent && other.is_dfs && strcmp(other.place, entry->place) == 0;
+    (void)fclose(file);
+    return covers;
+}
+
+bool mount_contains(const char *place, const char *path)
+{
+    const size_t bytes = strlen(place);
+
+    return strncmp(path, place, bytes) == 0 && (path[bytes] == '/' || path[bytes] == '\0');
+}
+
+enum dfs_status mount_remove_dead(const char *path, struct dfs_why *ret_why)
+{
+    while (mount_is_dead(path)) {
+        const enum dfs_status status = mount_unmount(path, true, ret_why);
+
+        if (status != DFS_OK) /* an exiting mount process may have been faster */
+            return mount_is_dead(path) ? status : DFS_OK;
+    }
+    return DFS_OK;
 }
 
 /* A mount whose program has died has no answer for its own place, so only the folder around it is looked up. */

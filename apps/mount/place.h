@@ -20,6 +20,7 @@ struct mount_entry {
     char place[PATH_MAX];
     char folder[PATH_MAX]; /* of dfs: the directory in the cluster that it shows, possibly with extra slashes */
     char device[24];       /* "0:52", as in /sys/class/bdi */
+    uint32_t owner;        /* of FUSE: the user who mounted it */
     bool is_dfs;
     bool writes_behind;
     bool is_synchronous; /* the option "sync", which a remount can change */
@@ -33,6 +34,15 @@ bool mount_find(const char *path, struct mount_entry *ret_entry);
 
 /* A mount of dfs whose program has died: programs get ENOTCONN there. */
 bool mount_is_dead(const char *path);
+
+/* Whether this mount lies directly on another dfs mount at the same place. */
+bool mount_covers_another(const struct mount_entry *entry);
+
+/* Whether the absolute `path` is `place` or lies below it, judging by the text alone. */
+bool mount_contains(const char *place, const char *path);
+
+/* Detaches dead dfs mounts from this place until something else shows. Fails as mount_unmount does. */
+enum dfs_status mount_remove_dead(const char *path, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 /* The absolute path without links, also of a mount whose program has died. To be freed with dfs_free; NULL: there is none, and ret_why says why. */
 char *mount_place(const char *typed, struct dfs_why *ret_why);

@@ -7,6 +7,8 @@
 #include "apps/mount/mount.h"
 
 #include "apps/common/log.h"
+#include "apps/mount/early.h"
+#include "apps/mount/shutdown.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -24,6 +26,9 @@
 
 /* After so many small ones in a row the loop reads again. */
 #define SMALL_IN_A_ROW 32u
+
+/* So it does after this time without a request, which bounds how long the thread delays a pause. */
+#define IDLE_MS 20
 
 /* Then the loop looks at its connections. */
 #define READS_PER_TURN 16u
@@ -51,7 +56,7 @@ static void fill_slots(void *ctx)
 {
     struct mount_receiver *receiver = ctx;
 
-    for (size_t i = 0; i < MOUNT_SLOTS && !receiver->slots[i].mount->is_over; i++)
+    for (size_t i = 0; i < MOUNT_SLOTS && receiver->slots[i].mount->phase != MOUNT_OVER; i++)
         if (receiver->slots[i].buf == NULL)
             put_slot(receiver, &receiver->slots[i]);
 }
@@ -72,9 +77,12 @@ static void handle(void *ctx)
     struct mount_slot *slot = ctx;
     struct mount *mount = slot->mount;
 
-    if (mount->is_over)
+    if (mount->phase == MOUNT_OVER)
         return;
-    mount_request_handle(mount, slot->buf, REQUEST_OFFSET, slot->count);
+    if (mount->phase == MOUNT_CONNECTING)
+        mount_early_take(mount, slot->buf->bytes + REQUEST_OFFSET, slot->count);
+    else
+        mount_request_handle(mount, slot->buf, REQUEST_OFFSET, slot->count);
     if (slot->buf->references > 1) { /* the machine keeps it: it has data to be written */
         dfs_buf_unref(slot->buf);
         slot->buf = NULL;
@@ -119,7 +127,7 @@ static void on_requests(void *ctx)
     struct mount *mount = ctx;
     struct mount_receiver *receiver = &mount->receiver;
 
-    for (unsigned i = 0; i < READS_PER_TURN && !mount->is_over; i++) {
+    for (unsigned i = 0; i < READS_PER_TURN && mount->phase != MOUNT_OVER; i++) {
         struct mount_slot *slot;
         ssize_t count;
 
@@ -154,7 +162,9 @@ static void watch(struct mount *mount)
 {
     struct mount_receiver *receiver = &mount->receiver;
 
-    receiver->is_waiting = false;
+    receiver->is_waiting = atomic_load(&receiver->is_paused);
+    if (receiver->is_waiting)
+        return;
     receiver->watch = dfs_real_watch(mount->real, fuse_session_fd(mount->session), on_requests, mount);
     if (receiver->watch == NULL)
         (void)sem_post(&receiver->turn);
@@ -207,8 +217,13 @@ static ssize_t await_request(struct mount *mount, struct mount_slot *slot)
 
     while ((count = read_counted(mount, slot)) < 0 && errno == EAGAIN) {
         (void)pthread_setcancelstate(PTHREAD_CANCEL_ENABLE, NULL);
-        (void)poll(&kernel, 1, -1);
+        const int ready = poll(&kernel, 1, IDLE_MS);
+
         (void)pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, NULL);
+        if (ready == 0) {
+            errno = EAGAIN;
+            break;
+        }
     }
     return count;
 }
@@ -224,18 +239,23 @@ static void *receive(void *ctx)
         unsigned small = 0;
 
         wait_for(&receiver->turn);
-        while (small < SMALL_IN_A_ROW) {
+        while (small < SMALL_IN_A_ROW && !atomic_load(&receiver->is_paused)) {
             struct mount_slot *slot;
             ssize_t count;
 
             wait_for(&receiver->free_count);
-            slot = receiver->free[receiver->taken++ % MOUNT_SLOTS];
+            slot = receiver->free[receiver->taken % MOUNT_SLOTS];
             count = await_request(mount, slot);
+            if (count < 0 && errno == EAGAIN) {
+                (void)sem_post(&receiver->free_count);
+                break;
+            }
             if (count <= 0) {
                 say_end(count);
                 dfs_real_call(mount->real, on_unmounted, mount);
                 return NULL;
             }
+            receiver->taken++;
             small = count < LARGE_BYTES ? small + 1 : 0;
             dfs_real_call(mount->real, handle_passed, slot);
         }
@@ -273,6 +293,20 @@ int mount_receiver_start(struct mount *mount)
         watch(mount);
     }
     return error;
+}
+
+void mount_receiver_pause(struct mount *mount, bool is_paused)
+{
+    struct mount_receiver *receiver = &mount->receiver;
+
+    if (atomic_exchange(&receiver->is_paused, is_paused) == is_paused)
+        return;
+    if (is_paused && receiver->watch != NULL) {
+        unwatch(receiver);
+        receiver->is_waiting = true;
+    } else if (!is_paused && receiver->is_waiting) {
+        watch(mount);
+    }
 }
 
 bool mount_receiver_is_idle(struct mount *mount)

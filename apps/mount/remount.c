@@ -20,8 +20,7 @@ static bool is_word(const char *text, size_t bytes, const char *word)
     return bytes == strlen(word) && memcmp(text, word, bytes) == 0;
 }
 
-/* With libfuse's defaults. */
-static unsigned long flags_of(const struct mount_options *options)
+unsigned long mount_flags(const struct mount_options *options)
 {
     unsigned long flags =
         MS_NOSUID | MS_NODEV | (options->read_only ? MS_RDONLY : 0) | (options->no_atime ? MS_NOATIME : MS_RELATIME);
@@ -52,7 +51,7 @@ int mount_remount(const struct mount_options *options, const char *place)
 
     if (!mount_find(place, &entry) || !entry.is_dfs)
         return refuse(place, "it is not a dfs mount; mount it without \"remount\"");
-    if (options->only_checks || mount(NULL, place, NULL, MS_REMOUNT | flags_of(options), NULL) == 0)
+    if (options->only_checks || mount(NULL, place, NULL, MS_REMOUNT | mount_flags(options), NULL) == 0)
         return 0;
     return refuse(place, errno == EBUSY   ? "files are open for writing; list the processes with fuser -vm"
                          : errno == EPERM ? "only root can do that; unmount it and mount it again"

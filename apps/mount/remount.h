@@ -8,4 +8,7 @@
  * if it fails. */
 int mount_remount(const struct mount_options *options, const char *place);
 
+/* The flags of mount(2) that a remount can change, with libfuse's defaults. */
+unsigned long mount_flags(const struct mount_options *options);
+
 #endif

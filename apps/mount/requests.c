@@ -1,6 +1,8 @@
 /* The requests and capabilities that the mount offers to the kernel. */
 #include "apps/mount/requests.h"
 
+#include "core/base/minmax.h"
+
 #include <string.h>
 
 /* From the kernel's protocol. The opcode follows the length of a request. */
@@ -8,13 +10,19 @@
 #define OPCODE_CREATE 35u
 #define OPCODE_TMPFILE 51u
 
+/* With --bg, the kernel asks before the cluster has said whether it has ACLs. */
+static bool may_have_acls(const struct mount *mount)
+{
+    return mount->has_acls || mount->options->mounts_first;
+}
+
 static void on_init(void *ctx, struct fuse_conn_info *kernel)
 {
     struct mount *mount = ctx;
     const unsigned wanted = FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO | FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_READDIRPLUS |
                             FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_CACHE_SYMLINKS |
                             FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS |
-                            (mount->has_acls ? FUSE_CAP_POSIX_ACL | FUSE_CAP_DONT_MASK : 0) |
+                            (may_have_acls(mount) ? FUSE_CAP_POSIX_ACL | FUSE_CAP_DONT_MASK : 0) |
                             (mount->options->writeback ? FUSE_CAP_WRITEBACK_CACHE : 0);
 
     /* Not AUTO_INVAL_DATA: it misses a change that keeps size and time, so the machine invalidates pages itself. */
@@ -25,7 +33,9 @@ static void on_init(void *ctx, struct fuse_conn_info *kernel)
     /* max_readahead stays at the kernel's 128 KiB, which it also reads around every fault of a mapped page. */
     kernel->max_background = MOUNT_BACKGROUND;
     kernel->congestion_threshold = 48;
-    mount->is_answering = true;
+    mount->init.capabilities = kernel->want;
+    mount->init.bytes = dfs_min(mount->request->size, sizeof mount->init.request);
+    memcpy(mount->init.request, mount->request->mem, mount->init.bytes);
 }
 
 /* libfuse answers ENOSYS to the rest, and the kernel does not ask again, as it would for xattrs before each write. */
@@ -38,7 +48,7 @@ struct fuse_lowlevel_ops mount_requests(const struct mount *mount)
     mount_directories_register(&ops);
     mount_handles_register(&ops);
     mount_names_register(&ops);
-    if (mount->options->has_xattrs || mount->has_acls)
+    if (mount->options->has_xattrs || may_have_acls(mount))
         mount_xattrs_register(&ops);
     return ops;
 }
@@ -59,6 +69,18 @@ void mount_request_handle(struct mount *mount, struct dfs_buf *buf, size_t offse
 
     translate_tmpfile(request.mem);
     mount->received = buf;
+    mount->request = &request;
     fuse_session_process_buf(mount->session, &request);
     mount->received = NULL;
+    mount->request = NULL;
+}
+
+void mount_request_replay(struct mount *mount, const void *request, size_t count)
+{
+    struct dfs_buf *buf = dfs_buf_new(&mount->receiver.pool, count);
+
+    DFS_ASSERT(buf != NULL);
+    memcpy(buf->bytes, request, count);
+    mount_request_handle(mount, buf, 0, count);
+    dfs_buf_unref(buf);
 }

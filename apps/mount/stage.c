@@ -59,20 +59,26 @@ static void limit(struct mount_stage *stage, int64_t wanted_bytes)
         stage->bytes = LEAST_BYTES;
 }
 
+static bool has_path(int fd, const char *path)
+{
+    struct stat opened;
+    struct stat named;
+
+    return stat(path, &named) == 0 && fstat(fd, &opened) == 0 && opened.st_dev == named.st_dev &&
+           opened.st_ino == named.st_ino;
+}
+
 /* The disk's flock(2) begins after the directory was chosen and ends before it is removed, so a lock of another kind
  * covers all that time. Only shared ones can be set on a directory, so it is set first and then tested for others. */
 static bool is_sole_user(int fd, const char *path)
 {
     struct flock own = {.l_type = F_RDLCK};
     struct flock other = {.l_type = F_WRLCK};
-    struct stat opened;
-    struct stat named;
 
     if (fcntl(fd, F_OFD_SETLK, &own) == 0 && fcntl(fd, F_OFD_GETLK, &other) == 0 && other.l_type != F_UNLCK)
         return false;
     /* Its last user may have removed it just now. Mounts of earlier releases have only the disk's lock. */
-    return fstat(fd, &opened) == 0 && stat(path, &named) == 0 && opened.st_ino == named.st_ino &&
-           !dfs_directory_is_locked(path);
+    return has_path(fd, path) && !dfs_directory_is_locked(path);
 }
 
 /* Sets stage->folder, unless another mount uses that directory or is removing it. */
@@ -118,6 +124,30 @@ enum dfs_status mount_stage_open(struct mount_stage *stage, const struct mount_o
     }
     dfs_free(parent);
     return status;
+}
+
+void mount_stage_repair(struct mount_stage *stage)
+{
+    if (has_path(stage->claim, stage->folder) || dfs_directory_make(stage->folder, 0700, NULL) != DFS_OK)
+        return;
+    const int fd = open(stage->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd < 0)
+        return;
+    if (is_sole_user(fd, stage->folder))
+        (void)dup3(fd, stage->claim, O_CLOEXEC);
+    (void)close(fd);
+}
+
+char *mount_stage_path(const struct mount_stage *stage)
+{
+    struct dfs_conf_text path = {0};
+
+    if (has_path(stage->claim, stage->folder))
+        dfs_conf_text_add(&path, "%s", stage->folder);
+    else
+        dfs_conf_text_add(&path, "/proc/self/fd/%d", stage->claim);
+    return dfs_conf_text_take(&path);
 }
 
 void mount_stage_mark(struct mount_stage *stage, bool is_wanted)

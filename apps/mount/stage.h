@@ -17,6 +17,13 @@ struct mount_stage {
  * do. Close it also after an error. */
 enum dfs_status mount_stage_open(struct mount_stage *stage, const struct mount_options *options, const char *place,
                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* Creates and claims the directory again if somebody has removed it. If that fails, nothing changes. */
+void mount_stage_repair(struct mount_stage *stage);
+
+/* A path of the claimed directory, even if that was removed or renamed. Free it with dfs_free. */
+char *mount_stage_path(const struct mount_stage *stage);
+
 /* Creates or removes the mark. It is meant to outlast the process, not the host, so it is not synced. */
 void mount_stage_mark(struct mount_stage *stage, bool is_wanted);
 

@@ -303,7 +303,7 @@ static void abort_calls(struct exec_mount *mount)
 {
     const struct dfs_files_result aborted = {.status = DFS_ABORTED, .words = "the client is down"};
 
-    mount->mount.is_ending = true;
+    mount->mount.phase = MOUNT_DRAINING;
     for (struct dfs_list *link; (link = dfs_list_first(&mount->mount.running)) != NULL;)
         (void)take_answer(mount, dfs_container_of(link, struct mount_call, link)->id, &aborted);
 }
@@ -338,7 +338,7 @@ void exec_mount_open(struct exec_mount *mount)
     mount->mount.options = &mount->exec->mount_options;
     mount->mount.numbers |= FIRST_COMMAND;
     mount->mount.caller = 0;
-    mount->mount.is_ending = false;
+    mount->mount.phase = MOUNT_SERVING;
     mount->mount.has_virtual_time = true;
     mount_calls_init(&mount->mount);
     sim_kernel_replace(simulated_kernel(mount), take_answer, mount);

@@ -29,11 +29,15 @@ def skip_without_fuse() -> None:
         sys.exit(harness.SKIPPED)
 
 
-def is_mounted(path: str) -> bool:
+def mounts_at(path: str) -> int:
     """Asks the kernel's list, never the mount itself."""
     listed = path.replace("\\", "\\134").replace(" ", "\\040")
     with open("/proc/self/mountinfo", encoding="utf-8") as file:
-        return any(line.split()[4] == listed for line in file)
+        return sum(line.split()[4] == listed for line in file)
+
+
+def is_mounted(path: str) -> bool:
+    return mounts_at(path) > 0
 
 
 @contextlib.contextmanager
@@ -42,7 +46,7 @@ def unmounts(path: str) -> Iterator[None]:
     try:
         yield
     finally:
-        if is_mounted(path):
+        for _ in range(mounts_at(path)):
             run("fusermount3", "-u", "-z", path)
 
 
@@ -107,7 +111,9 @@ class Mount:
     """The cluster as the folder `path`. The program stays a child of the test, and its log is a file."""
 
     def __init__(self, cluster: Any, *options: object, name: str = "mnt", profile: str | None = None,
-                 folder: str = harness.BIN) -> None:
+                 folder: str = harness.BIN, ready: str = "mounted: ") -> None:
+        """`ready`: the text in the log for which a start waits."""
+        self.ready = ready
         self.cluster = cluster
         self.folder = folder
         self.path = str(cluster.file(name))
@@ -129,17 +135,18 @@ class Mount:
             except subprocess.TimeoutExpired:
                 self.process.kill()
                 self.process.wait(timeout=COMMAND_S)
-        if is_mounted(self.path):
+        for _ in range(mounts_at(self.path)):
             run("fusermount3", "-u", "-z", self.path)
 
     def start(self) -> None:
         command = [program("dfs", self.folder), "mount", self.path, "--foreground",
                    "--cache", self.cluster.file("cache"), *map(str, self.options)]
-        before = self.log().count("mounted: ") if os.path.exists(self.log_file) else 0
+        before = self.log().count(self.ready) if os.path.exists(self.log_file) else 0
         with open(self.log_file, "ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, "DFS_PROFILE": self.profile})
         process = self.process
-        wait_until(lambda: process.poll() is not None or self.log().count("mounted: ") > before, 5, f"{self.path} is mounted")
+        wait_until(lambda: process.poll() is not None or self.log().count(self.ready) > before, 5,
+                   f"{self.path} is mounted")
         expect(process.poll() is None, f"dfs mount: exit {process.returncode}: {self.log()}")
 
     def file(self, *names: str) -> str:
@@ -203,4 +210,4 @@ def run_cases(cluster: Any, mounts: list[Mount], *cases: Callable[[Place], None]
 
 
 __all__ = ["Mount", "Place", "end_silent_sessions", "end_write_leases", "expect_content", "expect_error", "harness",
-           "is_mounted", "read", "run_cases", "skip_without_fuse", "sync_directory", "unmounts", "write"]
+           "is_mounted", "mounts_at", "read", "run_cases", "skip_without_fuse", "sync_directory", "unmounts", "write"]

@@ -18,6 +18,8 @@ static void on_defaults(struct files_call *call, const struct dfs_client_result 
     request->files->lacks_unnamed = result->status == DFS_REFUSED;
     if (result->status == DFS_OK && config->adopts_mode)
         config->is_posix = done->mode == DFS_MOUNT_POSIX;
+    if (config->adopts_mode && config->is_posix) /* the caller turns the kernel's cache off too */
+        config->has_writeback_cache = false;
     if (result->status == DFS_OK && (done->features & DFS_FEATURE_ACLS) != 0)
         config->has_acls = true;
     dfs_files_end(request, &(struct dfs_files_result){.is_posix = config->is_posix, .has_acls = config->has_acls});
