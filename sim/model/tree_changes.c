@@ -485,6 +485,8 @@ static void commit(struct sim_tree_step *step)
         sim_tree_replace(step, old, content_of(step));
     set_modified(step, step->about->inode);
     sim_tree_set(step->about->inode, request->sets, &request->attributes);
+    if ((request->sets & DFS_SETS_WRITE_TIME) != 0) /* a lower bound; sim/posix/times.c judges the rest */
+        step->about->inode->known &= ~DFS_SETS_MODIFIED;
     sim_tree_changed(step, step->about->inode);
     sim_tree_set_exact(step, step->about->inode);
     if (request->verb == SIM_TREE_EDIT) /* a mount sends its own ctime */

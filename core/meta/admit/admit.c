@@ -7,8 +7,10 @@
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/features.h"
+#include "core/meta/sessions/readers.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/sessions/write_lease.h"
+#include "core/meta/sessions/writers.h"
 #include "core/meta/snapshots/take.h"
 #include "core/meta/state/outcomes.h"
 #include "core/meta/tree/read.h"
@@ -224,7 +226,9 @@ static bool recall_leases(struct dfs_meta *meta, struct meta_request *request)
         return true;
     return wait_until(meta, request,
                       meta_recall_for_change(meta, session, changed_path(&intent->target), changed_path(&intent->to)),
-                      "cannot change this directory yet, because a mount still has it cached; try again in 2 s");
+                      "cannot change this directory yet, because a mount still has it cached; try again in 2 s") &&
+           wait_until(meta, request, meta_writers_recall(meta, request),
+                      "another host is storing its writes to this file; try again in 5 s");
 }
 
 static bool check_new_name(struct dfs_meta *meta, const struct meta_request *request, const struct meta_target *target,
@@ -255,13 +259,24 @@ static bool save(struct dfs_meta *meta, const struct meta_target *target, uint32
     return !(target->changes || target->touches) || meta_save(meta, *target->path, budget);
 }
 
-/* This comes last, so that no snapshot can be taken between the rows and the change. */
+/* Nothing waits after this, so that no snapshot can be taken between the rows and the change. */
 static bool save_rows(struct dfs_meta *meta, const struct meta_request *request)
 {
     uint32_t budget = meta->config.bounds.looks;
 
     return (save(meta, &request->intent.target, &budget) && save(meta, &request->intent.to, &budget)) ||
            wait_until(meta, request, meta->now, "saving the file's other names for a snapshot; try again");
+}
+
+static bool note_reader(const struct dfs_meta *meta, const struct meta_request *request)
+{
+    const struct meta_target *const targets[] = {&request->intent.target, &request->intent.to};
+
+    for (size_t i = 0; i < 2 && request->view.tick == 0; i++) {
+        if (targets[i]->path != NULL && !has_file_id(targets[i]) && targets[i]->modes[0] != '\0')
+            meta_readers_note_target(meta, meta_peer_name_of(request->peer), targets[i]);
+    }
+    return true;
 }
 
 bool meta_admit(struct dfs_meta *meta, struct meta_request *request)
@@ -279,7 +294,8 @@ bool meta_admit(struct dfs_meta *meta, struct meta_request *request)
            check_new_name(meta, request, &intent->target,
                           "invalid path: it must be UTF-8 without control characters, and no name in it may be "
                           "empty, \".\" or \"..\"") &&
-           check_new_name(meta, request, &intent->to, "invalid destination path") && save_rows(meta, request);
+           check_new_name(meta, request, &intent->to, "invalid destination path") && save_rows(meta, request) &&
+           note_reader(meta, request);
 }
 
 bool meta_admit_again(struct dfs_meta *meta, struct meta_request *request, const struct meta_intent *intent)
@@ -287,5 +303,5 @@ bool meta_admit_again(struct dfs_meta *meta, struct meta_request *request, const
     DFS_ASSERT(intent->target.file == NULL && !intent->target.adds_name);
     request->intent = *intent;
     return check_scope(meta, request) && check_writable(meta, request) && check_journal(meta, request) &&
-           recall_leases(meta, request) && save_rows(meta, request);
+           recall_leases(meta, request) && save_rows(meta, request) && note_reader(meta, request);
 }

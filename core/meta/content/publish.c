@@ -1,12 +1,14 @@
 #include "core/meta/content/publish.h"
 
 #include "core/meta/content/backup.h"
+#include "core/meta/content/dates.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/copies/replication.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/slices.h"
+#include "core/meta/sessions/readers.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/item.h"
@@ -14,9 +16,6 @@
 #include "core/meta/tree/object.h"
 
 #include <string.h>
-
-/* A writer's ctime is used if its clock is no further off than this. */
-#define CLOCK_SLACK_NS (60 * DFS_SECONDS)
 
 static void blocks_append(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t blocks)
 {
@@ -119,18 +118,18 @@ bool meta_commit_hides_previous(const struct dfs_meta *meta, const struct meta_u
            (commit->previous->trash == 0 && how_it_ends(meta, upload, commit) == META_ENDS_EDITED);
 }
 
-/* A writer has shown its own ctime to programs, and it must not change when the file is closed. */
-static uint64_t created_ms(const struct dfs_meta *meta, const struct meta_commit *commit)
+static struct meta_dates dates_of(const struct dfs_meta *meta, const struct meta_upload *upload,
+                                  const struct meta_commit *commit)
 {
-    const uint64_t said_ns = commit->body->edit.changed_ns;
-    const bool is_near = said_ns < meta->wall + CLOCK_SLACK_NS && said_ns + CLOCK_SLACK_NS > meta->wall;
-    const uint64_t least_ns = commit->previous == NULL || meta_version_is_reserved(commit->previous)
-                                  ? 0
-                                  : meta_version_changed_ns(commit->previous);
+    const struct meta_version *previous = commit->previous;
+    const struct dfs_text path = {upload->path, upload->path_bytes};
 
-    if (commit->body->edit.kind == DFS_EDIT_NONE)
-        return meta->wall / DFS_MILLISECONDS;
-    return dfs_time_max(is_near ? said_ns : meta->wall, least_ns) / DFS_MILLISECONDS;
+    return meta_dates_of(&(struct meta_dating){
+        .body = commit->body,
+        .previous = previous != NULL && !meta_version_is_reserved(previous) ? previous : NULL,
+        .protocol = commit->peer->version,
+        .now = meta->wall,
+        .seen_until = meta_readers_until(meta, meta_peer_name_of(commit->peer), upload->session, path)});
 }
 
 static bool follows_regular(const struct meta_commit *commit)
@@ -156,7 +155,6 @@ enum dfs_status meta_commit_draft(const struct dfs_meta *meta, const struct meta
             ? meta_version_attributes(meta->ns, commit->previous)
             : (struct meta_attributes){.mode = META_MODE_FILE, .uid = META_NOBODY, .gid = META_NOBODY};
 
-    attributes.modified_ns = meta->wall;
     if (upload->is_object)
         attributes = meta_object_attributes(meta, path, DFS_KIND_FILE, &ret_draft->room);
     ret_draft->attributes = meta_attributes_merge(attributes, &body->attributes, body->sets);
@@ -201,10 +199,11 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
     const struct dfs_m_put_commit *body = commit->body;
     const bool is_same = follows_regular(commit) && !upload->is_new_inode;
     const struct meta_attributes attributes = commit->draft->attributes;
+    const struct meta_dates dates = dates_of(meta, upload, commit);
 
     return (struct meta_r_file_2){
         .file = upload->file,
-        .created_ms = created_ms(meta, commit),
+        .created_ms = dates.changed_ms,
         .size_bytes = commit->composition->size_bytes,
         .digest = commit->composition->digest,
         .block_size_bytes = upload->block_size_bytes,
@@ -225,7 +224,7 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
         .mode = attributes.mode,
         .uid = attributes.uid,
         .gid = attributes.gid,
-        .modified_ns = attributes.modified_ns,
+        .modified_ns = dates.modified_ns,
     };
 }
 

@@ -29,7 +29,7 @@ static inline bool meta_edit_is_hidden(const struct dfs_w_edit *edit)
 bool meta_commit_hides_previous(const struct dfs_meta *meta, const struct meta_upload *upload,
                                 const struct meta_commit *commit);
 
-/* The attributes of the new version. Fails as meta_draft_finish does. */
+/* The attributes of the new version, except for its times (dates.h). Fails as meta_draft_finish does. */
 enum dfs_status meta_commit_draft(const struct dfs_meta *meta, const struct meta_upload *upload,
                                   const struct meta_commit *commit, struct meta_draft *ret_draft,
                                   const char **ret_words) DFS_MUST_CHECK;

@@ -47,6 +47,7 @@ struct meta_intent meta_intent_link(struct dfs_m_link *body)
     return (struct meta_intent){
         .operation = &body->operation,
         .appends = META_APPENDS_ALWAYS,
+        .relinks = true,
         .session = &body->session,
         .format = META_FORMAT_SESSIONS,
         .target = {.path = &body->path, .at = &body->at, .modes = "rw", .changes = true, .may_be_file = true},

@@ -88,6 +88,7 @@ struct meta_intent meta_intent_rename(struct dfs_m_rename *body)
 {
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
+                                .relinks = true,
                                 .session = &body->session,
                                 .target = {.path = &body->path, .at = &body->at, .modes = "w", .changes = true},
                                 .to = {.path = &body->to_path,
@@ -139,6 +140,7 @@ struct meta_intent meta_intent_move(struct dfs_m_move *body)
 {
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
+                                .relinks = true,
                                 .target = {.path = &body->path, .modes = "w", .changes = true},
                                 .to = {.path = &body->to_path, .modes = "w", .changes = true, .adds_name = true}};
 }
@@ -185,6 +187,7 @@ struct meta_intent meta_intent_exchange(struct dfs_m_exchange *body)
 {
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
+                                .relinks = true,
                                 .session = &body->session,
                                 .target = {.path = &body->path, .at = &body->at, .modes = "w", .changes = true},
                                 .to = {.path = &body->to_path, .at = &body->to_at, .modes = "w", .changes = true}};

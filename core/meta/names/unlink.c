@@ -45,6 +45,7 @@ struct meta_intent meta_intent_unlink(struct dfs_m_unlink *body)
 {
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
+                                .relinks = true,
                                 .session = &body->session,
                                 .target = {.path = &body->path, .at = &body->at, .modes = "w", .changes = true}};
 }
@@ -89,6 +90,7 @@ struct meta_intent meta_intent_remove(struct dfs_m_remove *body)
 {
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
+                                .relinks = true,
                                 .target = {.path = &body->path, .modes = "w", .changes = true}};
 }
 

@@ -28,7 +28,16 @@
 
 #define REMEMBERED_NS (60 * DFS_SECONDS)
 
-#define ALL_NAMES ((struct dfs_text){.count = 0})
+/* So many existing files, such as logs, may keep changing in a directory while even small leases on it last. */
+#define BUSY_FILES_MAX 16
+
+/* What a change needs from the leases on its directory. */
+struct wanted {
+    struct dfs_text name; /* empty: all */
+    bool is_file;         /* a file has that name already */
+};
+
+#define ALL_NAMES ((struct wanted){.is_file = false})
 
 void meta_lease_drop(struct dfs_meta *meta, struct meta_lease *lease)
 {
@@ -36,6 +45,9 @@ void meta_lease_drop(struct dfs_meta *meta, struct meta_lease *lease)
 
     if (session != NULL)
         session->leases--;
+    if (lease->session != 0)
+        meta_sight_add(meta_sights_slot(&meta->clients->sights, lease->folder, false),
+                       session != NULL ? session->peer : 0, dfs_time_min(meta->now, lease->used_at + LEASE_NS));
     meta_leases_remove(&meta->clients->leases, lease);
 }
 
@@ -188,11 +200,28 @@ dfs_time_ns meta_write_lease_recall(struct dfs_meta *meta, uint64_t folder, uint
     return meta->now + RECALL_AGAIN_NS;
 }
 
-/* Recalls the name, unless that was done. NULL: the whole lease must be recalled. */
-static const struct meta_exclusion *exclude(struct dfs_meta *meta, const struct meta_session *holder,
-                                            struct meta_lease *lease, struct dfs_text name)
+/* Whether the lease may lose another name, beyond the `count` that it has lost lately. */
+static bool afford_exclusion(const struct dfs_meta *meta, const struct meta_session *holder, struct meta_lease *lease,
+                             struct wanted wanted, uint32_t count)
 {
     const struct dfs_meta_bounds *bounds = &meta->config.bounds;
+    const struct meta_peer *peer = meta_peer_find(meta, holder->peer);
+
+    if (count >= bounds->exclusions)
+        return false;
+    if (wanted.is_file && count < BUSY_FILES_MAX && peer != NULL && peer->version >= DFS_SINCE_NAME_RECALLS)
+        return true;
+    if (lease->listed < bounds->names_per_recall)
+        return false;
+    lease->listed -= bounds->names_per_recall;
+    return true;
+}
+
+/* Recalls the name, unless that was done. NULL: the whole lease must be recalled. */
+static const struct meta_exclusion *exclude(struct dfs_meta *meta, const struct meta_session *holder,
+                                            struct meta_lease *lease, struct wanted wanted)
+{
+    const struct dfs_text name = wanted.name;
 
     if (holder == NULL || name.count == 0 || lease->recalled_at != 0)
         return NULL;
@@ -201,19 +230,18 @@ static const struct meta_exclusion *exclude(struct dfs_meta *meta, const struct 
 
     if (exclusion != NULL)
         return exclusion->is_confirmed || meta->now - exclusion->sent_at < RECALL_AGAIN_NS ? exclusion : NULL;
-    if (count >= bounds->exclusions || lease->listed < bounds->names_per_recall)
+    if (!afford_exclusion(meta, holder, lease, wanted, count))
         return NULL;
-    lease->listed -= bounds->names_per_recall;
     exclusion = meta_exclusions_add(&meta->clients->leases, lease, name.at, name.count, meta->now);
     meta_session_recall_name(meta, holder, lease, exclusion);
     return exclusion;
 }
 
 /* Returns when the change may be tried next; 0: this lease does not cover the name. */
-static dfs_time_ns recall_lease(struct dfs_meta *meta, struct meta_lease *lease, struct dfs_text name)
+static dfs_time_ns recall_lease(struct dfs_meta *meta, struct meta_lease *lease, struct wanted wanted)
 {
     const struct meta_session *session = meta_sessions_find(meta->sessions, lease->session);
-    const struct meta_exclusion *exclusion = exclude(meta, session, lease, name);
+    const struct meta_exclusion *exclusion = exclude(meta, session, lease, wanted);
     const dfs_time_ns end = lease->used_at + LEASE_NS;
 
     if (exclusion != NULL)
@@ -222,15 +250,14 @@ static dfs_time_ns recall_lease(struct dfs_meta *meta, struct meta_lease *lease,
         lease->recalled_at = meta->now;
         meta_session_recall(meta, session, lease->folder, lease->id);
     }
-    if (lease->is_large)
-        mark_contended(meta, lease->folder, true);
+    mark_contended(meta, lease->folder, lease->is_large);
     return dfs_time_min(end, meta->now + RECALL_AGAIN_NS);
 }
 
 /* Recalls the leases of others. Returns when the change may be tried next; 0: now.
- * `child`: the subdirectory whose name changes, or NULL. `name`: the only one that must be recalled, or ALL_NAMES. */
+ * `child`: the subdirectory whose name changes, or NULL. */
 static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_t changer,
-                                 const struct meta_folder *child, struct dfs_text name)
+                                 const struct meta_folder *child, struct wanted wanted)
 {
     struct meta_leases *leases = &meta->clients->leases;
     dfs_time_ns until = child != NULL ? moved_name_expiry(meta, child, changer) : 0;
@@ -246,7 +273,7 @@ static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_
         if (meta->now - lease->used_at >= LEASE_NS)
             meta_lease_drop(meta, lease);
         else
-            until = dfs_time_max(until, recall_lease(meta, lease, name));
+            until = dfs_time_max(until, recall_lease(meta, lease, wanted));
     }
     const struct meta_lease *contention = meta_leases_find(leases, folder, 0);
 
@@ -254,8 +281,8 @@ static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_
     if (child != NULL && contention != NULL && contention->recalled_at != 0 &&
         meta->now - contention->recalled_at < DENTRY_NS)
         until = dfs_time_max(until, contention->recalled_at + DENTRY_NS);
-    if (until != 0)
-        mark_contended(meta, folder, name.count == 0);
+    if (until != 0 && !wanted.is_file)
+        mark_contended(meta, folder, wanted.name.count == 0);
     return until;
 }
 
@@ -296,12 +323,12 @@ static dfs_time_ns recall_path(struct dfs_meta *meta, struct dfs_text path, uint
     const struct meta_folder *named = meta_namespace_folder(ns, path.at, path.count);
     /* Kernels cache the names of subdirectories too. A longer path creates an implied one. */
     const bool is_single = named == NULL && memchr(place.name, '/', place.name_bytes) == NULL;
+    const struct wanted single = {{place.name, (uint32_t)place.name_bytes},
+                                  meta_version_is_public(meta_namespace_current(ns, path.at, path.count))};
     /* Links come first, because a lease that is recalled whole needs no exclusion. */
     dfs_time_ns until = recall_links(meta, path, changer);
 
-    until = dfs_time_max(
-        until, recall_folder(meta, folder->entry, changer, named,
-                             is_single ? (struct dfs_text){place.name, (uint32_t)place.name_bytes} : ALL_NAMES));
+    until = dfs_time_max(until, recall_folder(meta, folder->entry, changer, named, is_single ? single : ALL_NAMES));
 
     while (folder->path != 0 && may_appear_or_go(ns, folder)) {
         const struct meta_folder *child = folder;

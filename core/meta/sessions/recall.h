@@ -2,7 +2,8 @@
  * recall.h - directory leases are granted with lookups, and recalled before anybody else changes the directory.
  *
  * A holder that has listed many names has a large lease, and loses only the name that changes. That costs the changer a
- * round trip for each name, so other leases are recalled whole, and are not granted again while the directory is busy.
+ * round trip for each name, so other leases lose only a few existing files in that way. Beyond that they are recalled
+ * whole, and are not granted again while the directory is busy.
  */
 #ifndef DFS_CORE_META_SESSIONS_RECALL_H
 #define DFS_CORE_META_SESSIONS_RECALL_H

@@ -9,6 +9,7 @@
 #include "core/meta/sessions/recall.h"
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/write_lease.h"
+#include "core/meta/sessions/writers.h"
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/save.h"
@@ -88,7 +89,7 @@ static bool may_grant(struct dfs_meta *meta, const struct meta_peer *peer, const
     return dfs_scope_allows(peer->claims.scope, 'r', path.at, path.count) &&
            dfs_scope_allows(peer->claims.scope, 'w', path.at, path.count) &&
            !meta_lease_is_shared(meta, folder->entry, session->id) &&
-           !has_foreign_reservation(meta, folder, session->id);
+           !has_foreign_reservation(meta, folder, session->id) && !meta_writers_use_folder(meta, folder, session->id);
 }
 
 /* They come from the numbers of directories, because those of files are also their version numbers. */
@@ -145,6 +146,7 @@ struct meta_result meta_on_write_lease(struct dfs_meta *meta, struct meta_reques
     if (body->releases == 0) {
         acquire(meta, request->peer, session, body, &reply);
     } else if (hold != NULL && hold->reserves && hold->sequence < body->sequence) {
+        meta_sight_add(meta_sights_slot(&meta->clients->sights, body->entry, false), session->peer, meta->now);
         meta_reservation_leave(meta, hold);
         meta_lease_note_return(meta, body->entry);
     }

@@ -7,6 +7,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/space.h"
+#include "core/meta/sessions/session.h"
 #include "core/meta/sessions/write_lease.h"
 #include "core/meta/tree/save.h"
 
@@ -139,6 +140,7 @@ uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_or
 {
     const bool keeps_folder = order->use != DFS_SNAPSHOT_TEMPORARY;
 
+    meta_sight_add(meta_sights_slot(&meta->clients->sights, order->folder->entry, true), 0, meta->now);
     if (keeps_folder)
         meta_save_implied(meta, order->folder);
     const struct meta_r_snapshot record = {.tick = meta->ns->sequence + 1,
