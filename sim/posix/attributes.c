@@ -94,14 +94,7 @@ static size_t xattr_stores(const struct sim_posix_history *history, const struct
 /* A change of content sets the time when it is committed. */
 static struct store content_store(const struct sim_posix_history *history, const struct sim_posix_call *call)
 {
-    const struct sim_posix_call *commit = sim_posix_next_commit(history, call);
-
-    /* An unlock does not commit a file that was only created. */
-    while (commit != NULL && commit->request.kind == SIM_POSIX_UNLOCK && commit->result == SIM_POSIX_OK)
-        commit = sim_posix_next_commit(history, commit);
-    const bool is_over = call->result == SIM_POSIX_OK && commit != NULL && commit->result == SIM_POSIX_OK;
-
-    return (struct store){call, RECENT, call->began, is_over ? commit->ended : SIM_POSIX_NEVER, false};
+    return (struct store){call, RECENT, call->began, sim_posix_committed_by(history, call), false};
 }
 
 /* The time of a file with uncommitted changes is committed, or lost, with them. */
@@ -129,7 +122,7 @@ static size_t time_stores(const struct sim_posix_history *history, const struct 
             continue;
         if (request->kind == SIM_POSIX_UTIME || request->kind == SIM_POSIX_PUT)
             stores[count++] = store_of(call, request->kind == SIM_POSIX_PUT ? RECENT : sim_posix_time_ns(request));
-        else if (sim_posix_edits(request->kind) || (request->flags & (SIM_POSIX_CREATES | SIM_POSIX_TRUNCATES)) != 0)
+        else if (sim_posix_changes_content(request))
             stores[count++] = content_store(history, call);
     }
     for (size_t i = 1; i < count; i++) {

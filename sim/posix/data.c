@@ -14,7 +14,7 @@
 #define EDIT_APPEARS_NS (1000 * SIM_POSIX_MS)
 #define APPEND_LANDS_NS (5000 * SIM_POSIX_MS)
 #define APPEND_STALL_NS (1000 * SIM_POSIX_MS)
-#define ANNOUNCE_NS (200 * SIM_POSIX_MS) /* the metadata server knows of a truncation by then */
+#define ANNOUNCE_NS (200 * SIM_POSIX_MS) /* the metadata server knows of a truncation or a writer by then */
 #define APPEND_BYTES_MAX 65536u
 
 #define PAGE_BYTES 4096u
@@ -29,7 +29,7 @@ struct change {
     uint32_t to;         /* behind what it writes */
     uint64_t may_at;     /* from then on, other hosts may see it */
     uint64_t certain_at; /* by then it was committed */
-    uint64_t named_at;   /* a rename, link or exchange of its host gave the file a name after it, and by then */
+    uint64_t named_at;   /* a rename, link or exchange gave the file a name after it, and by then */
     bool is_doubtful;    /* it may be lost, or committed at any time */
     bool may_revive;     /* libdfs commits the whole content that it has opened as a replacement */
 };
@@ -279,7 +279,37 @@ static bool may_share_reservation(const struct check *check, const struct sim_po
     return false;
 }
 
-/* A name that a host gives to a file never shows less than that host had written before. */
+/* Whether the step may have met another file than its lookup has found, or one that was only reserved. */
+static bool may_miss_file(const struct check *check, const struct sim_posix_step *step, uint64_t entry)
+{
+    const struct sim_posix_history *history = check->history;
+    const struct sim_posix_call *call = &history->calls[step->call];
+    bool may_be_reserved = false;
+
+    for (const struct sim_posix_step *other = history->steps; other < history->steps + history->steps_count; other++) {
+        if (other == step || other->kind == SIM_POSIX_STAT || other->began > call->ended)
+            continue;
+        if (other->kind != SIM_POSIX_OPEN && other->ended > call->began)
+            return true;
+        may_be_reserved |= other->entry == entry && history->calls[other->call].host == call->host;
+    }
+    for (size_t i = 0; i < check->count; i++)
+        may_be_reserved &= check->file[i]->certain_at > call->began;
+    return may_be_reserved;
+}
+
+/* Whether another host's call must wait for this change, because the timer would commit it. */
+static bool is_recalled(const struct check *check, const struct change *change, const struct sim_posix_call *call)
+{
+    const struct sim_posix_history *history = check->history;
+
+    return change->kind != PUT && call->ended < history->delays_from && !history->has_older_hosts &&
+           history->calls[change->call->open].ended + ANNOUNCE_NS < call->began &&
+           (change->call->is_posix || (change->kind == APPEND && has_only_appends(check, change, call->ended)));
+}
+
+/* A name that a host gives to a file never shows less than that host had written before, nor less than the timed
+ * writes of the others. */
 static void apply_names(struct check *check, uint64_t entry)
 {
     const struct sim_posix_history *history = check->history;
@@ -287,13 +317,16 @@ static void apply_names(struct check *check, uint64_t entry)
     for (const struct sim_posix_step *step = history->steps; step < history->steps + history->steps_count; step++) {
         const struct sim_posix_call *call = &history->calls[step->call];
 
-        if (!gives_name(history, step, entry) || may_share_reservation(check, call, entry))
+        if (!gives_name(history, step, entry))
             continue;
+        const bool has_own = !may_share_reservation(check, call, entry);
+        const bool has_foreign = !may_miss_file(check, step, entry);
+
         for (size_t i = 0; i < check->count; i++) {
             struct change *change = check->file[i];
 
-            if (is_local(change, call) && !change->call->uses_library && change->call->ended < call->began &&
-                call->ended < change->named_at)
+            if (!change->call->uses_library && change->call->ended < call->began && call->ended < change->named_at &&
+                (is_local(change, call) ? has_own : has_foreign && is_recalled(check, change, call)))
                 change->named_at = call->ended;
         }
     }

@@ -29,8 +29,10 @@ static void *grow(void *array, size_t count, size_t size)
 
 void sim_posix_history_init(struct sim_posix_history *history)
 {
-    *history = (struct sim_posix_history){
-        .faults_from = SIM_POSIX_NEVER, .delays_from = SIM_POSIX_NEVER, .losses_from = SIM_POSIX_NEVER};
+    *history = (struct sim_posix_history){.faults_from = SIM_POSIX_NEVER,
+                                          .delays_from = SIM_POSIX_NEVER,
+                                          .losses_from = SIM_POSIX_NEVER,
+                                          .skews_from = SIM_POSIX_NEVER};
 }
 
 void sim_posix_history_close(struct sim_posix_history *history)
@@ -255,6 +257,18 @@ const struct sim_posix_call *sim_posix_next_commit(const struct sim_posix_histor
             return next;
     }
     return NULL;
+}
+
+uint64_t sim_posix_committed_by(const struct sim_posix_history *history, const struct sim_posix_call *call)
+{
+    const struct sim_posix_call *commit = sim_posix_next_commit(history, call);
+
+    /* An unlock does not commit a file that was only created. */
+    while (commit != NULL && commit->request.kind == SIM_POSIX_UNLOCK && commit->result == SIM_POSIX_OK)
+        commit = sim_posix_next_commit(history, commit);
+    const bool is_over = call->result == SIM_POSIX_OK && commit != NULL && commit->result == SIM_POSIX_OK;
+
+    return is_over ? commit->ended : SIM_POSIX_NEVER;
 }
 
 /* Messages --------------------------------------------------------------------------------------------------------- */

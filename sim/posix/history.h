@@ -42,11 +42,15 @@ struct sim_posix_call {
     uint64_t node;           /* the kernel inode; with `host`, it identifies a cache */
     uint32_t size;           /* READ, GETXATTR: the bytes that it got. STAT: the size. SEEK: the offset */
     uint32_t links;          /* STAT */
-    int64_t modified_ns;     /* STAT */
+    int64_t modified_ns;     /* STAT, OPEN */
     bool is_torn;            /* READ: the file changed meanwhile */
     bool has_uploaded_early; /* its host has uploaded large changes before their commit */
     bool uses_library;       /* libdfs: `node` is one version, and all changes but appends are replacements */
     bool is_posix;           /* its mount has --posix */
+    struct {
+        uint64_t changed_ns; /* 0: not known */
+        uint64_t size_bytes;
+    } looked; /* STAT, OPEN: by the lookup of the file */
     struct sim_posix_run *runs;
     size_t runs_count;
 };
@@ -76,6 +80,9 @@ struct sim_posix_history {
     uint64_t faults_from;   /* before this, no host can lose its locks or reservations */
     uint64_t delays_from;   /* before this, the time limits of the contract hold */
     uint64_t losses_from;   /* write-behind has lost changes since then, so later names and data are not judged */
+    uint64_t skews_from;    /* before this, all clocks agree */
+    uint64_t wall_ns;       /* what they showed at time 0 */
+    bool has_older_hosts;   /* their protocol neither announces writers nor marks the times of writes */
     bool has_timed_commits; /* of all writes, not only of appends */
     bool has_write_behind;
     uint64_t clock;
@@ -114,6 +121,7 @@ enum sim_posix_verdict sim_posix_check_names(const struct sim_posix_history *his
 enum sim_posix_verdict sim_posix_check_data(const struct sim_posix_history *history, struct sim_posix_violation *ret);
 enum sim_posix_verdict sim_posix_check_attributes(const struct sim_posix_history *history,
                                                   struct sim_posix_violation *ret);
+enum sim_posix_verdict sim_posix_check_times(const struct sim_posix_history *history, struct sim_posix_violation *ret);
 enum sim_posix_verdict sim_posix_check_locks(const struct sim_posix_history *history, struct sim_posix_violation *ret);
 
 /* For the checks. */
@@ -152,6 +160,14 @@ uint64_t sim_posix_may_commit_at(const struct sim_posix_history *history, uint32
  * first. */
 const struct sim_posix_call *sim_posix_next_commit(const struct sim_posix_history *history,
                                                    const struct sim_posix_call *call);
+
+static inline bool sim_posix_changes_content(const struct sim_posix_request *request)
+{
+    return sim_posix_edits(request->kind) || (request->flags & (SIM_POSIX_CREATES | SIM_POSIX_TRUNCATES)) != 0;
+}
+
+/* When such a change was certainly committed, or SIM_POSIX_NEVER. */
+uint64_t sim_posix_committed_by(const struct sim_posix_history *history, const struct sim_posix_call *call);
 
 /* Whether `change` was made under a lock that has since passed to the descriptor of `read`. */
 bool sim_posix_is_handed_over(const struct sim_posix_history *history, const struct sim_posix_call *change,

@@ -108,6 +108,12 @@ static void note_fault(void *arg, const struct sim_begun_fault *begun)
     *first = dfs_time_min(*first, begun->at);
 }
 
+static void note_skew(void *arg, const struct sim_begun_fault *begun)
+{
+    if (begun->fault->kind == SIM_FAULT_CLOCK)
+        note_fault(arg, begun);
+}
+
 static dfs_time_ns first_fault_at(const struct sim_run *run)
 {
     dfs_time_ns first = DFS_NEVER;
@@ -309,6 +315,23 @@ static void add_unlisted(struct process *process)
     }
 }
 
+static bool is_older(const struct sim_host *host)
+{
+    const struct sim_node *node = sim_host_user(host);
+
+    return node->protocol != 0 && node->protocol < DFS_SINCE_WRITE_TIMES;
+}
+
+static void note_hosts(const struct process *process)
+{
+    const struct sim_run *run = process->calls->run;
+    struct sim_posix_history *history = history_of(process);
+
+    if (history->wall_ns == 0)
+        history->wall_ns = sim_host_wall(host_of(process)) - sim_run_time(run);
+    history->has_older_hosts |= is_older(host_of(process)) || is_older(sim_cluster_meta_host(run->cluster));
+}
+
 static void begin_call(struct process *process)
 {
     const struct sim_posix_request *request = &process->request;
@@ -319,6 +342,7 @@ static void begin_call(struct process *process)
     process->step_began = began;
     process->step_status = DFS_OK;
     process->listed = 0;
+    note_hosts(process);
     if (request->kind == SIM_POSIX_OPEN)
         process->opens[request->descriptor] = process->index;
     *call = (struct sim_posix_call){.request = *request, .host = process->host, .open = process->index, .began = began};
@@ -355,6 +379,7 @@ static void end_call(struct process *process, enum sim_posix_result result, enum
 
     call->ended = stamp(process);
     call->result = result;
+    note_hosts(process);
     if (call->request.kind >= SIM_POSIX_LINK && call->request.kind < SIM_POSIX_PUT)
         call->entry = process->call.found.entry;
     call->has_uploaded_early = client_of(process)->has_spilled || client_of(process)->has_streamed;
@@ -493,6 +518,8 @@ static void on_done(struct sim_call *made, enum dfs_status status)
         call->size = made->kind == SIM_CALL_STAT ? (uint32_t)made->offset : 0;
         call->links = made->found.links;
         call->modified_ns = (int64_t)made->found.modified_ns;
+        call->looked.changed_ns = !call->uses_library && made->found.entry == call->entry ? made->found.changed_ns : 0;
+        call->looked.size_bytes = made->found.size_bytes;
     }
     if (status == DFS_OK && made->kind == SIM_CALL_OPEN)
         process->files[call->request.descriptor] = made->file;
@@ -830,12 +857,14 @@ static void check_directory(struct sim_run *run, struct directory *directory)
     } checkers[] = {{"posix_names", sim_posix_check_names},
                     {"posix_data", sim_posix_check_data},
                     {"posix_data", sim_posix_check_attributes},
+                    {"posix_data", sim_posix_check_times},
                     {"locks", sim_posix_check_locks}};
     struct sim_posix_history *history = &directory->history;
 
     history->has_timed_commits = run->scenario->cluster.mount.timed_commit;
     history->has_write_behind = run->scenario->cluster.mount.write_behind;
     history->faults_from = first_fault_at(run);
+    sim_nemesis_each(run->nemesis, note_skew, &history->skews_from);
     history->delays_from = is_prompt(run->scenario) ? history->faults_from : 0;
     for (size_t i = 0; i < sizeof checkers / sizeof checkers[0]; i++) {
         struct sim_posix_violation violation;

@@ -246,6 +246,17 @@ def rotated_log(place: Place) -> None:
                              f"{len(found) - len(set(found))} are repeated")
 
 
+def rotation_sees_pending_lines(place: Place) -> None:
+    write(place.a("log"), b"")
+    with open(place.a("log"), "ab", 0) as log:
+        time.sleep(0.2)
+        for name in ("d", "e"):  # these requests follow the announcement of the writer
+            os.mkdir(place.a(name))
+        log.write(b"line\n")
+        os.rename(place.b("log"), place.b("log.1"))
+        expect_content(place.b("log.1"), b"line\n")
+
+
 def open_log_is_committed(place: Place) -> None:
     with open(place.a("log"), "ab", 0) as log:
         log.write(b"line\n")
@@ -297,7 +308,7 @@ def lost_commit_reply(place: Place) -> None:
 
 def test_appends() -> None:
     on_two_mounts(many_appenders, rotated_log, open_log_is_committed, reader_sees_edits, appender_follows_truncation,
-                  lost_commit_reply, faults=True)
+                  rotation_sees_pending_lines, lost_commit_reply, faults=True)
 
 
 def overwrites_merge(place: Place) -> None:
@@ -376,8 +387,21 @@ def reader_keeps_unchanged_pages(place: Place) -> None:
         expect(any(keeps_pages(len(content)) for _ in range(20)), "an append has dropped the cached pages")
 
 
+def backup_finds_pending_change(place: Place) -> None:
+    for name, change in (("written", lambda file: file.write(b"new")), ("cut", lambda file: file.truncate(1))):
+        write(place.a(name), b"old")
+        with open(place.a(name), "r+b", 0) as file:
+            change(file)
+            time.sleep(0.01)
+            backup_ns = time.time_ns() - 1_000_000  # a ctime has whole milliseconds
+            expect_content(place.b(name), b"old")
+        for found in (os.stat(place.a(name)), os.stat(place.b(name))):
+            expect(min(found.st_mtime_ns, found.st_ctime_ns) >= backup_ns, f"{name} is older than the backup")
+
+
 def test_content() -> None:
-    on_two_mounts(reader_outlives_trash, overwrites_merge, signal_does_not_interrupt, reader_keeps_unchanged_pages)
+    on_two_mounts(reader_outlives_trash, overwrites_merge, signal_does_not_interrupt, reader_keeps_unchanged_pages,
+                  backup_finds_pending_change)
 
 
 def rewrite_in_two_steps(place: Place, script: str) -> bytes:

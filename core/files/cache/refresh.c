@@ -297,6 +297,13 @@ static void siblings_follow(struct dfs_files *files, const struct files_node *no
     }
 }
 
+/* The server has given a commit later times than programs here have seen, and no newer write hides them. */
+static bool is_redated(const struct files_node *node, const struct dfs_w_item *item)
+{
+    return !dfs_files_has_changes(node) &&
+           (node->attributes.modified_ns != item->attributes.modified_ns || node->changed_ns != item->changed_ns);
+}
+
 void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen,
                               bool has_foreign_part)
 {
@@ -323,7 +330,7 @@ void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, 
     }
     /* The reply may be the first news of another host's unlink or chmod, which the next lock must reveal. */
     if (node->handles > 0 &&
-        ((node->state.is_removed != 0) != (seen->state->is_removed != 0) ||
+        (is_redated(node, seen->item) || (node->state.is_removed != 0) != (seen->state->is_removed != 0) ||
          node->state.other_names != seen->state->other_names || node->attributes.mode != seen->item->attributes.mode))
         dfs_files_pages_stale_attributes(files, node);
     node->is_frozen = false;

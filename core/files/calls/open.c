@@ -14,6 +14,7 @@
 #include "core/files/calls/write.h"
 #include "core/files/commit/compact.h"
 #include "core/files/commit/writeback.h"
+#include "core/files/commit/writers.h"
 #include "core/files/dirty/by_path.h"
 #include "core/files/dirty/origin.h"
 #include "core/files/dirty/pages.h"
@@ -126,11 +127,13 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
         dfs_files_dirty_note_authors(dfs_files_dirty_of(files, node), &(struct files_users){1, {handle->uid}});
     handle->has_overwritten = is_new || open->has_created; /* all earlier versions are its own */
     count_handle(handle, true);
+    dfs_files_writers_open(files, handle);
     node->may_be_mapped = node->may_be_mapped || (access.reads && access.writes);
     if (access.writes || access.truncates || is_new)
         dfs_files_handle_target(files, handle, node);
     if (is_new && !dfs_files_has_changes(node)) {
         dfs_files_dirty_set(dfs_files_dirty_of(files, node), 0, &node->attributes);
+        node->dirty->dated_change = node->dirty->change;
         dfs_files_origin_on_create(node->dirty, access.truncates);
     } else if (access.truncates) {
         truncate_at_open(dfs_files_dirty_of(files, node), &access);
@@ -306,6 +309,7 @@ static void leave_to_kernel(struct files_request *request)
         return;
     }
     dfs_files_dirty_set(dfs_files_dirty_of(request->files, node), 0, &node->attributes);
+    node->dirty->dated_change = node->dirty->change;
     dfs_files_commit(node->dirty, request, node->dirty->change, false);
 }
 
@@ -473,6 +477,7 @@ static void create_here(struct open *open)
     node->attributes.modified_ns = files->clock.wall;
     dfs_files_node_place(&files->nodes, node, &open->name);
     dfs_files_dirty_set(dfs_files_dirty_of(files, node), DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID, &attributes);
+    node->dirty->dated_change = node->dirty->change;
     opened(open, node, true);
 }
 
@@ -702,6 +707,7 @@ void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle
             dfs_files_dirty_due(nodes[i]->dirty);
     }
     drop_refused_pages(files, handle);
+    dfs_files_writers_close(files, handle);
     handle->node->handles--;
     if (handle->node->kind == DFS_KIND_FILE)
         count_handle(handle, false);

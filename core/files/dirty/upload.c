@@ -130,13 +130,21 @@ static struct dfs_w_edit edit_of(const struct files_upload *upload, const struct
     return edit;
 }
 
+/* The mtime is always sent, so that a SYNC of an unchanged file leaves it. */
+static uint32_t sets_of(const struct files_upload *upload)
+{
+    const struct files_dirty *dirty = upload->dirty;
+
+    return upload->edits.sets | DFS_SETS_MODIFIED | (dirty->dated_change > dirty->committed ? DFS_SETS_WRITE_TIME : 0);
+}
+
 static void tell(struct files_upload *upload)
 {
     const struct files_dirty *dirty = upload->dirty;
     const struct dfs_client_put_grew grew = {.command = upload->call.number,
                                              .bytes = bytes_there(upload),
                                              .is_whole = is_kept(upload),
-                                             .sets = upload->edits.sets | DFS_SETS_MODIFIED,
+                                             .sets = sets_of(upload),
                                              .attributes = dirty->node->attributes,
                                              .edit = edit_of(upload, NULL)};
 
@@ -207,24 +215,24 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
     struct dfs_files *files = dirty->files;
     /* A patch that asks for a block size would count as a compaction. */
     const bool is_spread = is_kept(upload) && (upload->is_patch || upload->bytes > files->config.bounds.whole);
-    struct dfs_client_put put = {
-        .path = path,
-        .source = upload->pipe.number,
-        .size_bytes = is_kept(upload) ? upload->bytes : DFS_SIZE_UNKNOWN,
-        .ack = files->config.ack,
-        .durability = upload->is_sync ? DFS_DURABILITY_SYNC : files->config.durability,
-        .rereadable = true,
-        .grows = !is_kept(upload),
-        .block_size_bytes = is_spread ? 0 : DFS_BLOCK_BYTES_MAX, /* the server reduces it to its own limit */
-        .sets = upload->edits.sets | DFS_SETS_MODIFIED,          /* a SYNC of an unchanged file leaves its time */
-        .attributes = dirty->node->attributes,
-        .parts = plan != NULL ? plan->parts : NULL,
-        .parts_count = plan != NULL ? plan->parts_count : 0,
-        .edit = edit_of(upload, plan),
-        .rewrites = upload->rewrites,
-        .is_patch = upload->is_patch,
-        .patches = plan != NULL ? plan->patches : NULL,
-        .patches_count = plan != NULL ? plan->patches_count : 0};
+    struct dfs_client_put put = {.path = path,
+                                 .source = upload->pipe.number,
+                                 .size_bytes = is_kept(upload) ? upload->bytes : DFS_SIZE_UNKNOWN,
+                                 .ack = files->config.ack,
+                                 .durability = upload->is_sync ? DFS_DURABILITY_SYNC : files->config.durability,
+                                 .rereadable = true,
+                                 .grows = !is_kept(upload),
+                                 .block_size_bytes =
+                                     is_spread ? 0 : DFS_BLOCK_BYTES_MAX, /* the server reduces it to its own limit */
+                                 .sets = sets_of(upload),
+                                 .attributes = dirty->node->attributes,
+                                 .parts = plan != NULL ? plan->parts : NULL,
+                                 .parts_count = plan != NULL ? plan->parts_count : 0,
+                                 .edit = edit_of(upload, plan),
+                                 .rewrites = upload->rewrites,
+                                 .is_patch = upload->is_patch,
+                                 .patches = plan != NULL ? plan->patches : NULL,
+                                 .patches_count = plan != NULL ? plan->patches_count : 0};
 
     if (upload->by_entry) {
         put.entry = dirty->node->entry;
