@@ -10,6 +10,7 @@
 #include "sim/workload/library.h"
 #include "sim/workload/outages.h"
 #include "sim/world/listen.h"
+#include "sim/world/mounts.h"
 #include "sim/world/exemptions.h"
 
 #include <stdio.h>
@@ -952,7 +953,8 @@ static void on_sent(struct sim_run *run, void *state, const struct sim_seen *see
     struct client *client = &calls->clients[node - run->cluster->clients];
 
     if (seen->number == DFS_MSG_PUT_COMMIT) {
-        client->has_spilled |= ((const struct dfs_m_put_commit *)seen->body)->edit.kind == DFS_EDIT_SPILL;
+        client->has_spilled |=
+            ((const struct dfs_m_put_commit *)seen->body)->edit.kind == DFS_EDIT_SPILL && sim_mount_needs_spill(node);
     } else if (seen->number == DFS_MSG_PUT_OPEN) {
         const struct dfs_m_put_open *open = seen->body;
 

@@ -12,7 +12,7 @@
 /* How often the process looks at its machine. Further steps may come between the suspension and the save. */
 #define POLL_NS (DFS_MILLISECONDS / 2)
 
-#define CLONES_FIRST 0x30000u
+#define CLONES_FIRST 0xC0000u
 
 struct sim_replacement {
     struct sim_replacement_order order;

@@ -191,6 +191,11 @@ static struct files_node *update(struct dfs_files *files, struct files_node *nod
     } else if (dirty != NULL && dirty->phase == FILES_DIRTY_UPLOADING) {
         node->newest_seen = item->version; /* it may be this very commit */
         take_entry_state(node, seen->state);
+    } else if (dirty != NULL && dirty->upload == NULL && dfs_files_dirty_is_parked(dirty)) {
+        node->newest_seen = item->version;
+        take_entry_state(node, seen->state);
+        dirty->spill.state = FILES_SPILL_RETURNING;
+        dfs_files_dirty_due(dirty);
     } else if (dirty != NULL &&
                (dfs_files_origin_stays_whole(dirty, seen->state->generation) || dfs_files_dirty_overrides(dirty))) {
         node->overridden = item->version;
@@ -480,6 +485,12 @@ static void entry_seen(struct files_request *request, const struct dfs_m_looked 
 
 static void on_idle(struct files_request *request, enum dfs_status status, const char *words);
 
+/* A stream is not, because it lasts until its writer closes. */
+static bool is_idle_soon(const struct files_dirty *dirty)
+{
+    return dirty->phase == FILES_DIRTY_UPLOADING || dirty->spill.state == FILES_SPILL_RETURNING;
+}
+
 static void on_looked(struct files_call *call, const struct dfs_client_result *result)
 {
     struct files_request *request = dfs_container_of(call, struct files_request, call);
@@ -519,7 +530,7 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
     else if (looked->item.entry == node->entry && dfs_id_equal(&looked->item.file, &node->file))
         take(node, &seen);
     if (request->refresh == FILES_REFRESH_CONTENT && dfs_files_node_is_behind(node) && node->dirty != NULL &&
-        node->dirty->phase == FILES_DIRTY_UPLOADING) { /* not a stream, which lasts until its writer closes */
+        is_idle_soon(node->dirty)) {
         request->then = request->go;
         request->go = on_idle;
         dfs_list_push(&node->dirty->idle, &request->waits);
@@ -626,7 +637,9 @@ void dfs_files_refresh_due(struct dfs_files *files)
 
     while ((at = dfs_list_pop(&files->due_nodes)) != NULL) {
         struct files_node *node = dfs_container_of(at, struct files_node, due);
-        const bool is_busy = node->dirty != NULL && dfs_files_dirty_overrides(node->dirty);
+        const bool is_busy = node->dirty != NULL &&
+                             (dfs_files_dirty_is_parked(node->dirty) ? dfs_files_edits_replace(&node->dirty->edits)
+                                                                     : dfs_files_dirty_overrides(node->dirty));
 
         if (node->is_refreshing || is_busy || files->is_over || files->is_stopping) {
             dfs_files_node_leave(&files->nodes, node);

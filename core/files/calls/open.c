@@ -57,7 +57,7 @@ static bool may_open(struct open *open)
     return false;
 }
 
-static void count_handle(const struct files_handle *handle, bool opens)
+void dfs_files_handle_count(const struct files_handle *handle, bool opens)
 {
     const struct dfs_files_access *access = &handle->access;
     struct files_node *node = handle->node;
@@ -126,7 +126,7 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
     if (is_new || access.truncates)
         dfs_files_dirty_note_authors(dfs_files_dirty_of(files, node), &(struct files_users){1, {handle->uid}});
     handle->has_overwritten = is_new || open->has_created; /* all earlier versions are its own */
-    count_handle(handle, true);
+    dfs_files_handle_count(handle, true);
     dfs_files_writers_open(files, handle);
     node->may_be_mapped = node->may_be_mapped || (access.reads && access.writes);
     if (access.writes || access.truncates || is_new)
@@ -710,7 +710,7 @@ void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle
     dfs_files_writers_close(files, handle);
     handle->node->handles--;
     if (handle->node->kind == DFS_KIND_FILE)
-        count_handle(handle, false);
+        dfs_files_handle_count(handle, false);
     if (handle->access.writes)
         recount_openers(files, handle->node);
     if (handle->node->handles == 0)

@@ -15,4 +15,7 @@ void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle
 void dfs_files_released_free(struct dfs_files *files);
 void dfs_files_handles_release(struct dfs_files *files); /* all: the machine ends */
 
+/* Adds the handle of a file to its node's counts of readers, viewers and followers, or removes it. */
+void dfs_files_handle_count(const struct files_handle *handle, bool opens);
+
 #endif

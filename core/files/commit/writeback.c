@@ -9,6 +9,7 @@
 #include "core/files/commit/patch.h"
 #include "core/files/commit/rebase.h"
 #include "core/files/commit/truncation.h"
+#include "core/files/commit/unpark.h"
 #include "core/files/dirty/appends.h"
 #include "core/files/dirty/backpressure.h"
 #include "core/files/dirty/by_path.h"
@@ -133,11 +134,8 @@ bool dfs_files_writeback_is_timed(const struct files_dirty *dirty)
 
 bool dfs_files_writeback_may_store(const struct files_dirty *dirty)
 {
-    if (dfs_files_writeback_is_timed(dirty) || dirty->node->is_scratch || dirty->spill.state == FILES_SPILL_FIXED)
-        return true;
-    if (dirty->files->config.has_writeback_cache) /* it announces no truncation, so a replacement cannot conflict */
-        return dfs_files_edits_replace(&dirty->edits);
-    return dfs_files_dirty_may_rebase(dirty) && dirty->size_bytes == dirty->edits.append_from;
+    return dfs_files_writeback_is_timed(dirty) || dirty->node->is_scratch || dirty->spill.state == FILES_SPILL_FIXED ||
+           dirty->size_bytes == dirty->edits.append_from;
 }
 
 bool dfs_files_writeback_must_store(const struct files_dirty *dirty)
@@ -192,9 +190,24 @@ static bool is_unused(const struct files_dirty *dirty)
     return dirty->node->writers == 0 && (!dirty->node->is_scratch || !is_reachable(dirty));
 }
 
+/* A new spill would keep the reply from being applied. */
+static bool is_catching_up(const struct files_dirty *dirty)
+{
+    if (!dfs_files_node_is_behind(dirty->node))
+        return false;
+    dfs_list_each(at, &dirty->files->requests)
+    {
+        const struct files_request *request = dfs_container_of(at, struct files_request, link);
+
+        if (request->node == dirty->node && dfs_files_call_runs(&request->call))
+            return true;
+    }
+    return false;
+}
+
 static bool spills_for_handover(const struct files_dirty *dirty)
 {
-    return dfs_files_writeback_must_store(dirty) && !wants_commit(dirty) && !is_unused(dirty);
+    return dfs_files_writeback_must_store(dirty) && !wants_commit(dirty) && !is_unused(dirty) && !is_catching_up(dirty);
 }
 
 static bool wants_upload(const struct files_dirty *dirty)
@@ -358,8 +371,11 @@ static void spilled(struct files_upload *upload, const struct dfs_m_put_done *do
 {
     struct files_dirty *dirty = upload->dirty;
     const uint64_t size_bytes = upload->size_bytes;
+    const bool parks = upload->is_optional && (!dfs_files_dirty_is_spilled(dirty) || dfs_files_dirty_is_parked(dirty));
 
     dfs_files_dirty_note_spill(dirty, &upload->edits, size_bytes);
+    if (parks && dirty->spill.state == FILES_SPILL_MOVABLE)
+        dirty->spill.state = FILES_SPILL_PARKED;
     dirty->spill.change = upload->change;
     dfs_files_edits_drop_content(&upload->edits);
     dfs_files_dirty_restore(dirty, &upload->edits);
@@ -435,6 +451,11 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
     }
     if (is_conflict && !dfs_files_by_path_may_race(dirty, status))
         return false;
+    if (is_conflict && dfs_files_dirty_is_parked(dirty) && dirty->sent_to == 0) {
+        dirty->spill.state = FILES_SPILL_RETURNING;
+        dirty->is_behind = true;
+        return true;
+    }
     if (is_conflict) {
         if (upload->reuses_blocks || ++dirty->conflicts >= CONFLICTS_MAX)
             dirty->tail_merge = FILES_TAIL_MERGE_SKIPPED;
@@ -1040,6 +1061,12 @@ static void advance_idle(struct files_dirty *dirty)
 void dfs_files_writeback_advance(struct files_dirty *dirty)
 {
     dfs_files_dirty_assert_valid(dirty);
+    /* Clients of 0.1 must be able to read a small file, so it must not consist of a spill's blocks. */
+    if (dirty->spill.state == FILES_SPILL_PARKED && dirty->upload == NULL && dirty->files->lacks_extents &&
+        wants_commit(dirty) && dirty->size_bytes <= dirty->files->config.bounds.whole)
+        dirty->spill.state = FILES_SPILL_RETURNING;
+    if (dirty->spill.state == FILES_SPILL_RETURNING && dirty->upload == NULL && !dfs_files_unpark(dirty))
+        return;
     if (dirty->upload == NULL && !dfs_list_empty(&dirty->idle)) {
         dfs_files_dirty_due(dirty);
         dfs_files_wake(&dirty->idle, DFS_OK, NULL);

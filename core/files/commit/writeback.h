@@ -52,8 +52,8 @@ bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request 
 /* Whether the timer commits the file's changes, and retries after a failure. */
 bool dfs_files_writeback_is_timed(const struct files_dirty *dirty);
 
-/* Whether a handover can move the file's changes out of the stage: by an early timed commit, or by a spill that a
- * conflict cannot destroy. And whether it is waiting for that. */
+/* Whether a handover can move the file's changes out of the stage: by an early timed commit, or by a spill that
+ * fixes no appends. And whether it is waiting for that. */
 bool dfs_files_writeback_may_store(const struct files_dirty *dirty);
 bool dfs_files_writeback_must_store(const struct files_dirty *dirty);
 

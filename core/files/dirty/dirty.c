@@ -416,6 +416,8 @@ void dfs_files_dirty_note_spill(struct files_dirty *dirty, const struct files_ed
         dfs_files_edits_init(&spill->edits, UINT64_MAX);
         spill->state = FILES_SPILL_MOVABLE;
     }
+    if (dfs_files_dirty_is_parked(dirty))
+        spill->state = FILES_SPILL_MOVABLE;
     dfs_files_edits_add(&spill->edits, edits);
     dfs_files_edits_drop_appends(&spill->edits);
     if (size_bytes > edits->append_from)

@@ -36,7 +36,7 @@ static void carry_edits(struct files_codec *codec, struct files_edits *edits)
 
 static void carry_spill(struct files_codec *codec, struct files_spill *spill)
 {
-    CARRY_UP_TO(codec, spill->state, FILES_SPILL_FIXED);
+    CARRY_UP_TO(codec, spill->state, FILES_SPILL_RETURNING);
     carry_edits(codec, &spill->edits);
     CARRY(codec, spill->blocks);
     CARRY(codec, spill->change);
@@ -76,6 +76,7 @@ static void carry_dirty(struct files_codec *codec, struct files_dirty *dirty)
     CARRY_UP_TO(codec, dirty->committed, dirty->change);
     CARRY(codec, dirty->mapped_change);
     CARRY(codec, dirty->timed_change);
+    CARRY(codec, dirty->dated_change);
     CARRY(codec, dirty->failed);
     dfs_files_carry_users(codec, &dirty->authors);
     CARRY(codec, dirty->unreserved_at);
@@ -114,6 +115,7 @@ static void load_dirty(struct files_codec *codec)
     }
     struct files_dirty *dirty = dfs_files_dirty_of(codec->files, node);
 
+    dfs_list_remove(&dirty->due); /* until the machine takes over */
     carry_dirty(codec, dirty);
     if (dfs_files_codec_expect(codec, is_consistent(dirty), "written file")) /* only holes are left */
         dfs_files_extents_copy(&dirty->extents, &dirty->edits.written, 0, UINT64_MAX, 0);

@@ -1,6 +1,7 @@
 /* Carries the open files and directories. */
 #include "core/base/mem.h"
 #include "core/files/calls/listing.h"
+#include "core/files/calls/open.h"
 #include "core/files/commit/writers.h"
 #include "core/files/handover/sections.h"
 
@@ -76,9 +77,7 @@ static void load_handle(struct files_codec *codec)
     carry_handle(codec, handle);
     if (node->kind != DFS_KIND_FILE)
         return;
-    node->readers += handle->access.reads;
-    node->viewers += !handle->access.writes;
-    node->followers += handle->access.reads && handle->access.writes && handle->access.appends;
+    dfs_files_handle_count(handle, true);
     dfs_files_writers_open(files, handle);
 }
 

@@ -8,16 +8,13 @@
 
 /* Omitted from dfs_files_config:
  *   options, which the caller passes again: client root ack durability outage stage_bytes memory_bytes uid gid keep_ns
- *     is_mount adopts_mode commits_all_by_time writes_behind cached_names host bounds
+ *     is_mount adopts_mode commits_all_by_time writes_behind cached_names host bounds cache_name squashes_root
  *   only read at the start: follows_loss predecessor */
 static void carry_config(struct files_codec *codec, struct dfs_files_config *config)
 {
-    const bool has_writeback_cache = config->has_writeback_cache;
-
     CARRY(codec, config->is_posix);
     CARRY(codec, config->has_acls);
     CARRY(codec, config->has_writeback_cache);
-    (void)dfs_files_codec_expect(codec, config->has_writeback_cache == has_writeback_cache, "option --writeback");
 }
 
 static void carry_stamp(struct files_codec *codec, struct files_stamp *stamp)

@@ -243,7 +243,7 @@ static void carry_siblings(struct files_codec *codec, struct files_node *node)
 
 /* Omitted from files_nodes:
  *   rebuilt: by_number root_path most wanted excess
- *   the cache starts empty: leased turn xattrs_bytes has_listed */
+ *   the cache starts empty: leased turn xattrs_bytes has_listed root_checked_at */
 void dfs_files_carry_linked_nodes(struct files_codec *codec)
 {
     struct files_nodes *nodes = &codec->files->nodes;

@@ -133,7 +133,6 @@ static struct obstacle obstacle_to_saving(const struct dfs_files *files)
 
 static void store_changes(struct dfs_files *files)
 {
-    files->suspension->store_to = files->change_last;
     dfs_list_each(at, &files->dirty_files)
     {
         struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
@@ -163,9 +162,8 @@ void dfs_files_on_suspend(struct dfs_files *files, uint64_t id)
     files->suspension->id = id;
     files->suspension->begun_at = files->clock.now;
     dfs_client_timer_init(&files->suspension->timer, &files->clock, on_timer);
-    if (obstacle_for_good(files).words != NULL)
-        return;
-    store_changes(files);
+    if (obstacle_for_good(files).words == NULL)
+        files->suspension->store_to = files->change_last;
 }
 
 void dfs_files_suspension_end(struct dfs_files *files)
@@ -209,11 +207,12 @@ void dfs_files_suspension_advance(struct dfs_files *files)
         dfs_files_session_renew_now(files);
     watch_invalidations(files);
     suspension->phase = obstacle_to_pause(files).words != NULL ? DFS_FILES_SERVING : DFS_FILES_PAUSING;
-    if (suspension->phase == DFS_FILES_SERVING)
-        return;
+    if (suspension->phase == DFS_FILES_PAUSING) {
+        suspension->store_to = files->change_last;
+        dfs_files_compaction_stop(files);
+        dfs_files_write_leases_advance(files);
+    }
     store_changes(files);
-    dfs_files_compaction_stop(files);
-    dfs_files_write_leases_advance(files);
 }
 
 static void time_out(struct dfs_files *files)
@@ -254,6 +253,7 @@ void dfs_files_take_over(struct dfs_files *files)
     {
         struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
 
+        dfs_files_dirty_due(dirty);
         if (dfs_files_has_changes(dirty->node))
             dfs_files_dirty_schedule_commit(dirty);
     }

@@ -13,7 +13,8 @@ void dfs_files_suspension_refuse(struct dfs_files *files, const struct files_nod
 
     if (suspension == NULL || suspension->refusal[0] != '\0')
         return;
-    const size_t bytes = node != NULL ? strlen(dfs_files_path_said(&files->nodes, node, path)) : 0;
+    const bool has_path = strncmp(reason, "put ", strlen("put ")) == 0; /* the error of an upload */
+    const size_t bytes = node != NULL && !has_path ? strlen(dfs_files_path_said(&files->nodes, node, path)) : 0;
     const char *shown = bytes > PATH_BYTES ? path + bytes - PATH_BYTES : path;
 
     while (((uint8_t)*shown & 0xC0) == 0x80) /* within a UTF-8 sequence */
