@@ -140,6 +140,20 @@ static void unmount_while_writing(struct exercise_mount *mount)
     exercise_status(mount, "closing a locked file", exercise_close(mount, handle), DFS_OK);
 }
 
+/* The cache's disk refuses a share of its files or writes, which no program may notice. */
+static void write_with_failing_cache(struct exercise_mount *mount)
+{
+    struct sim_disk *disk = mount->exercise->run->cluster->clients[mount->client].disk;
+    struct sim_disk_rule rule = {.fault = SIM_DISK_ERROR, .status = DFS_NO_SPACE};
+
+    rule.verb = exercise_draw(mount, 4) == 0 ? DFS_DISK_CREATE : DFS_DISK_WRITE;
+    rule.ppb = 100000000 * exercise_draw(mount, 5);
+    const sim_rule_id id = sim_disk_rule_add(disk, &rule);
+
+    exercise_data(mount);
+    (void)sim_disk_rule_remove(disk, id);
+}
+
 /* Starts the unmounted host again, as a program that uses libdfs or as a mount with other options. */
 static void run_other_mode(struct exercise_mount *mount)
 {
@@ -164,6 +178,8 @@ static void run_other_mode(struct exercise_mount *mount)
     sim_host_stop(exercise_host(mount));
     exercise_restart(mount);
     run_round(mount, exercise_data);
+    if (mode != LIBRARY)
+        run_round(mount, write_with_failing_cache);
     run_round(mount, mode == LIBRARY ? exercise_races : exercise_names);
     if (mode == LIBRARY && exercise_draw(mount, 2) == 0)
         exercise_status(mount, "LEAVE", exercise_call(mount, DFS_FILES_LEAVE, NULL, 0), DFS_OK);

@@ -539,6 +539,12 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
     request->go(request, DFS_OK, NULL);
 }
 
+/* A file is at the mounted path. */
+static void on_root_beside_file(struct files_call *call, const struct dfs_client_result *result)
+{
+    on_looked(call, result->status == DFS_NOT_FOUND ? &(struct dfs_client_result){.status = DFS_NOT_A_FOLDER} : result);
+}
+
 /* While no directory is at the mounted path, the root stays the one that was there last. */
 static void on_root_path(struct files_call *call, const struct dfs_client_result *result)
 {
@@ -548,7 +554,8 @@ static void on_root_path(struct files_call *call, const struct dfs_client_result
         result->status == DFS_NOT_FOUND || result->status == DFS_NOT_A_FOLDER || result->status == DFS_DENIED;
 
     if (result->status == DFS_OK ? result->item->kind != DFS_KIND_FOLDER : is_vacant)
-        dfs_files_call_start(&request->files->adapter, call, DFS_CLIENT_LOOK, &look, on_looked);
+        dfs_files_call_start(&request->files->adapter, call, DFS_CLIENT_LOOK, &look,
+                             is_vacant ? on_looked : on_root_beside_file);
     else
         on_looked(call, result);
 }

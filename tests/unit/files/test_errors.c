@@ -239,6 +239,10 @@ static void a_failed_write_is_repaired_by_writing_all_of_it_again(void **state)
     files_rig_start(&r);
     bytes_make(content, 3000, 2);
     assert_ok(host_open(ann, "file", RIG_WRITES | RIG_CREATES, &file));
+    assert_ok(host_write(&file, 0, content, 1)); /* a chunk that cannot be read cannot return to memory */
+    (void)sim_disk_rule_add(
+        ann->disk,
+        &(struct sim_disk_rule){.fault = SIM_DISK_ERROR, .verb = DFS_DISK_READ, .count = 1, .status = DFS_IO});
     id = sim_disk_rule_add(ann->disk, &rule);
     assert_status(host_write(&file, 0, content, 3000), DFS_IO);
     (void)sim_disk_rule_remove(ann->disk, id);

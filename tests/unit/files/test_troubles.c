@@ -132,33 +132,34 @@ static void what_does_not_fit_into_memory_waits_on_the_disk(void **state)
     assert_int_equal(sim_disk_usage(ann->disk).files, 0);
 }
 
-static void a_full_disk_is_told_and_the_old_version_stands(void **state)
+/* A mount makes room by itself. libdfs asks its program to sync. */
+static void a_full_disk_is_like_a_small_cache(void **state)
 {
     struct host_file file;
-    enum dfs_status status = DFS_OK;
-    size_t at = 0;
-    size_t got;
+    unsigned refusals = 0;
 
     (void)state;
     r.config.bounds.stream = 1000000;
     r.config.memory_bytes = 150000;
     files_rig_start(&r);
+    bytes_make(content, LONG_BYTES, 4);
     assert_ok(host_put(ann, "film", "old"));
     assert_ok(host_open(ann, "film", RIG_WRITES | RIG_TRUNCATES, &file));
     sim_disk_full(ann->disk, true);
-    for (; at < LONG_BYTES && status == DFS_OK; at += 10000)
-        status = host_write(&file, at, content + at, 10000);
-    assert_int_equal(status, DFS_NO_SPACE);
-    assert_in_range(at, 110000, LONG_BYTES); /* memory was used */
-    assert_status(host_read(&file, at - 10000, found, 10000, &got), DFS_IO);
-    assert_ok(host_read(&file, 0, found, 10000, &got));
-    assert_memory_equal(found, content, 10000);
-    assert_status(host_close(&file), DFS_NO_SPACE);
-    assert_string_equal(host_get(ann, "film"), "old");
-    assert_string_equal(host_get(bob, "film"), "old");
-    sim_disk_full(ann->disk, false);
-    bytes_make(content, LONG_BYTES, 4);
-    put_bytes(ann, "film", content, LONG_BYTES);
+    for (size_t at = 0; at < LONG_BYTES; at += 10000) {
+        const enum dfs_status status = host_write(&file, at, content + at, 10000);
+
+        if (status == DFS_OK)
+            continue;
+        assert_status(status, DFS_NO_SPACE);
+        refusals++;
+        assert_ok(host_sync(&file));
+        assert_ok(host_write(&file, at, content + at, 10000));
+    }
+    assert_int_equal(refusals == 0, r.config.is_mount);
+    if (r.config.is_mount)
+        assert_string_equal(host_get(bob, "film"), "old");
+    assert_ok(host_close(&file));
     assert_stored(bob, "film", content, LONG_BYTES);
 }
 
@@ -383,7 +384,7 @@ int main(void)
         test_both(a_host_without_a_network_is_told_at_the_close),
         test_both(a_close_at_the_end_of_a_long_outage_waits_for_the_servers),
         test_both_unstarted(what_does_not_fit_into_memory_waits_on_the_disk),
-        test_both_unstarted(a_full_disk_is_told_and_the_old_version_stands),
+        test_both_unstarted(a_full_disk_is_like_a_small_cache),
         test_both_unstarted(what_the_disk_refuses_stays_in_memory),
         test_both_unstarted(a_disk_that_cannot_be_read_fails_the_close_once),
         library_test_unstarted(staged_data_has_a_limit),
