@@ -71,6 +71,11 @@ static bool owns(const struct squash *squash, const struct files_node *node)
     return node != NULL && attributes_of(squash, node).uid == nobody;
 }
 
+static bool is_sticky(const struct files_node *node)
+{
+    return node != NULL && node->kind == DFS_KIND_FOLDER && (node->attributes.mode & STICKY) != 0;
+}
+
 static void require_ownership(struct squash *squash, bool is_met)
 {
     if (squash->verdict == ALLOWED && !is_met)
@@ -131,7 +136,7 @@ static void check_lookup(struct squash *squash, const struct dfs_files_name *nam
 static void check_removal(struct squash *squash, struct files_node *parent, const struct files_node *child)
 {
     require(squash, parent, WRITE | SEARCH);
-    if (parent != NULL && (parent->attributes.mode & STICKY) != 0)
+    if (is_sticky(parent))
         require_ownership(squash, owns(squash, parent) || owns(squash, child));
 }
 
@@ -179,7 +184,7 @@ static void check_set_xattr(struct squash *squash, const struct dfs_files_xattr 
     const unsigned class = dfs_xattr_class(xattr->name);
 
     require(squash, node, class == DFS_XATTRS_ACL ? 0 : WRITE);
-    if (class == DFS_XATTRS_ACL)
+    if (class == DFS_XATTRS_ACL || (class == DFS_XATTRS_USER && is_sticky(node)))
         require_ownership(squash, owns(squash, node));
     else if (class != DFS_XATTRS_USER) /* the kernel removes a capability before each write */
         require_ownership(squash, class == DFS_XATTRS_CAPABILITY && xattr->action == DFS_XATTR_REMOVE);
