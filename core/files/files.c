@@ -12,6 +12,7 @@
 #include "core/files/drain.h"
 #include "core/files/cache/evict.h"
 #include "core/files/fence.h"
+#include "core/files/handover/leaves.h"
 #include "core/files/handover/suspend.h"
 #include "core/files/cache/predecessor.h"
 #include "core/files/calls/folder.h"
@@ -127,6 +128,7 @@ void dfs_files_free(struct dfs_files *files)
     files->is_stopping = true;
     dfs_files_suspension_end(files);
     dfs_files_predecessor_stop(files);
+    dfs_files_leaves_free(files);
     dfs_files_stages_abort(&files->stages);
     dfs_files_compaction_stop(files);
     dfs_files_ahead_drop(files);

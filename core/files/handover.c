@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
+#include "core/files/handover/leaves.h"
 #include "core/files/handover/sections.h"
 
 #include <stdio.h>
@@ -25,7 +26,6 @@ static void carry_sections(struct files_codec *codec)
     dfs_files_carry_handles(codec);
     dfs_files_carry_dirty_files(codec);
     dfs_files_carry_locks(codec);
-    dfs_files_carry_leaf_nodes(codec);
 }
 
 uint8_t *dfs_files_save(struct dfs_files *files, size_t *ret_bytes)
@@ -36,6 +36,7 @@ uint8_t *dfs_files_save(struct dfs_files *files, size_t *ret_bytes)
     DFS_ASSERT(dfs_files_suspension(files) == DFS_FILES_SUSPENDED);
     dfs_wr_be(&codec.out, MAGIC, 4);
     dfs_wr_be(&codec.out, codec.version, 4);
+    dfs_files_leaves_save(&codec);
     carry_sections(&codec);
     dfs_files_codec_reserve(&codec, CHECKSUM_BYTES);
     dfs_wr_be(&codec.out, dfs_crc32c(0, codec.out.begin, dfs_wr_count(&codec.out)), CHECKSUM_BYTES);
@@ -70,7 +71,10 @@ static struct dfs_files *load(struct files_codec *codec, struct dfs_files_config
     config.follows_loss = false;
     codec->files = dfs_files_new(&config, env);
     codec->files->is_dormant = true;
+    const struct dfs_rd leaves = dfs_files_leaves_skip(codec);
+
     carry_sections(codec);
+    dfs_files_leaves_load(codec, leaves);
     const bool is_valid = dfs_files_codec_expect(codec, dfs_rd_done(&codec->in), "length");
 
     /* This frees the directories that only cached names were using. */

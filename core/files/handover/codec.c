@@ -14,6 +14,12 @@ void dfs_files_codec_reserve(struct files_codec *codec, size_t bytes)
     codec->out.at += used;
 }
 
+void dfs_files_codec_link(struct files_codec *codec, struct files_node *node)
+{
+    codec->linked = dfs_grow_array(codec->linked, codec->linked_count, sizeof(struct files_node *));
+    codec->linked[codec->linked_count++] = codec->loads ? dfs_files_node_use(node) : node;
+}
+
 static void save_number(struct files_codec *codec, uint64_t value)
 {
     dfs_files_codec_reserve(codec, FILES_NUMBER_BYTES_MAX);

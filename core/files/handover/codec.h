@@ -21,7 +21,7 @@ struct files_codec {
     struct dfs_rd in;
     struct dfs_wr out; /* grows */
 
-    /* The nodes that others can refer to. A load has a use of each. */
+    /* The nodes that are no leaves (leaves.h). A load has a use of each. */
     struct files_node **linked;
     size_t linked_count;
 };
@@ -42,6 +42,7 @@ static inline bool dfs_files_codec_expect(struct files_codec *codec, bool holds,
 }
 
 void dfs_files_codec_reserve(struct files_codec *codec, size_t bytes);
+void dfs_files_codec_link(struct files_codec *codec, struct files_node *node);
 
 /* Each of these takes what is saved, and returns that or what is loaded. */
 uint64_t dfs_files_carry_long(struct files_codec *codec, uint64_t value, uint64_t most, const char *what);

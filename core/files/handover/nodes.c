@@ -1,5 +1,4 @@
 /* Carries the table of nodes. The successor trusts no cached name, but keeps the kernel's pages. */
-#include "core/base/mem.h"
 #include "core/files/handover/sections.h"
 
 /* The bits above are the alias. */
@@ -76,10 +75,6 @@ static void carry_version(struct files_codec *codec, struct files_node *node)
 static void carry_kernel_view(struct files_codec *codec, struct files_node *node)
 {
     CARRY(codec, node->looks);
-    CARRY(codec, node->seen_at);
-    CARRY(codec, node->looked_at);
-    CARRY(codec, node->offered_at);
-    CARRY(codec, node->refused_at);
     CARRY(codec, node->was_behind);
     CARRY(codec, node->has_stale_acl);
     CARRY(codec, node->may_be_mapped);
@@ -135,80 +130,82 @@ static void carry_name(struct files_codec *codec, struct files_node *node)
 
 /* Indexes ---------------------------------------------------------------------------------------------------------- */
 
-/* A check cannot find duplicates among the leaves, so a load must tolerate them. The first node wins. */
-static void index_entry(struct files_nodes *nodes, struct files_node *node)
+static void index_entry(struct files_codec *codec, struct files_node *node)
 {
-    node->is_primary = node->is_primary && dfs_files_node_primary(nodes, node->entry) == NULL;
-    if (node->is_primary)
+    struct files_nodes *nodes = &codec->files->nodes;
+
+    if (node->is_primary && dfs_files_codec_expect(codec, dfs_files_node_primary(nodes, node->entry) == NULL, "entry"))
         dfs_map_insert(&nodes->by_entry, node);
+    else
+        node->is_primary = false;
 }
 
-static void index_name(struct files_nodes *nodes, struct files_node *node)
+static void index_name(struct files_codec *codec, struct files_node *node)
 {
+    struct files_nodes *nodes = &codec->files->nodes;
+
     if (node->parent != NULL)
         (void)dfs_files_node_use(node->parent);
-    node->is_named = node->is_named && dfs_avl_insert(&nodes->by_name, &node->at) == NULL;
+    if (node->is_named && dfs_avl_insert(&nodes->by_name, &node->at) != NULL)
+        node->is_named = dfs_files_codec_expect(codec, false, "name");
 }
 
-/* NULL: the number is taken. */
+/* NULL: the number is invalid or taken. The kernel has the node already, so no limit applies. */
 static struct files_node *node_with_number(struct files_nodes *nodes, uint64_t number)
 {
     const uint64_t last = nodes->number_last;
+    const uint32_t most = nodes->most;
 
-    if (number == 0 || dfs_files_node_find(nodes, number) != NULL)
+    if (number == 0 || number > last || dfs_files_node_find(nodes, number) != NULL)
         return NULL;
     nodes->number_last = number - 1;
+    nodes->most = UINT32_MAX;
     struct files_node *node = dfs_files_node_new(nodes, DFS_KIND_FILE);
 
     nodes->number_last = last;
+    nodes->most = most;
     return node;
 }
 
 /* Linked nodes ----------------------------------------------------------------------------------------------------- */
 
-static bool is_linked(const struct files_node *node)
+/* These matter for at most a second, so leaves do without them. */
+static void carry_recent_use(struct files_codec *codec, struct files_node *node)
 {
-    return node->uses > 0 || !dfs_list_empty(&node->siblings) || node->number == DFS_NODE_ROOT;
+    CARRY(codec, node->seen_at);
+    CARRY(codec, node->looked_at);
+    CARRY(codec, node->offered_at);
+    CARRY(codec, node->refused_at);
 }
 
-static void add_linked(struct files_codec *codec, struct files_node *node)
-{
-    codec->linked = dfs_grow_array(codec->linked, codec->linked_count, sizeof(struct files_node *));
-    codec->linked[codec->linked_count++] = codec->loads ? dfs_files_node_use(node) : node;
-}
-
-/* Each list of nodes ends with the number 0. */
+/* The list ends with the number 0. */
 static uint64_t carry_number(struct files_codec *codec, uint64_t number)
 {
     return dfs_files_carry(codec, number, codec->files->nodes.number_last, "inode number");
 }
 
-static void save_linked(struct files_codec *codec, struct files_nodes *nodes)
+static void save_linked(struct files_codec *codec)
 {
-    dfs_list_each(at, &nodes->all)
-    {
-        struct files_node *node = dfs_container_of(at, struct files_node, link);
+    for (size_t i = 0; i < codec->linked_count; i++) {
+        struct files_node *node = codec->linked[i];
 
-        if (is_linked(node) && node != nodes->root) {
-            (void)carry_number(codec, node->number);
-            carry_fields(codec, node);
-            add_linked(codec, node);
-        }
+        (void)carry_number(codec, node->number);
+        carry_fields(codec, node);
     }
     (void)carry_number(codec, 0);
 }
 
 static void load_linked(struct files_codec *codec, struct files_nodes *nodes)
 {
-    index_entry(nodes, nodes->root);
+    index_entry(codec, nodes->root);
     for (uint64_t number; (number = carry_number(codec, 0)) != 0;) {
         struct files_node *node = node_with_number(nodes, number);
 
         if (!dfs_files_codec_expect(codec, node != NULL, "inode number") || node == NULL)
             return;
         carry_fields(codec, node);
-        index_entry(nodes, node);
-        add_linked(codec, node);
+        index_entry(codec, node);
+        dfs_files_codec_link(codec, node);
     }
 }
 
@@ -242,7 +239,7 @@ static void carry_siblings(struct files_codec *codec, struct files_node *node)
 }
 
 /* Omitted from files_nodes:
- *   rebuilt: by_number root_path most wanted excess
+ *   rebuilt: undecoded by_number all root_path wanted excess
  *   the cache starts empty: leased turn xattrs_bytes has_listed root_checked_at */
 void dfs_files_carry_linked_nodes(struct files_codec *codec)
 {
@@ -250,63 +247,42 @@ void dfs_files_carry_linked_nodes(struct files_codec *codec)
 
     CARRY_UP_TO(codec, nodes->number_last, NUMBER_MAX);
     carry_fields(codec, nodes->root);
-    add_linked(codec, nodes->root);
     (void)dfs_files_codec_expect(
         codec, nodes->root->kind == DFS_KIND_FOLDER && nodes->root->looks > 0 && nodes->number_last > 0, "root");
     if (codec->loads)
         load_linked(codec, nodes);
     else
-        save_linked(codec, nodes);
+        save_linked(codec);
+    dfs_files_codec_link(codec, nodes->root);
     for (size_t i = 0; i < codec->linked_count; i++) {
+        carry_recent_use(codec, codec->linked[i]);
         carry_name(codec, codec->linked[i]);
         if (codec->loads)
-            index_name(nodes, codec->linked[i]);
+            index_name(codec, codec->linked[i]);
         carry_siblings(codec, codec->linked[i]);
     }
 }
 
 /* Leaves ----------------------------------------------------------------------------------------------------------- */
 
-static void save_leaves(struct files_codec *codec, struct files_nodes *nodes)
+void dfs_files_carry_leaf(struct files_codec *codec, struct files_node *node)
 {
-    dfs_list_each(at, &nodes->all)
-    {
-        struct files_node *node = dfs_container_of(at, struct files_node, link);
-
-        if (!is_linked(node) && node->looks > 0) {
-            (void)carry_number(codec, node->number);
-            carry_fields(codec, node);
-            carry_name(codec, node);
-        }
-    }
-    (void)carry_number(codec, 0);
+    carry_fields(codec, node);
+    carry_name(codec, node);
 }
 
-static void load_leaves(struct files_codec *codec, struct files_nodes *nodes)
+bool dfs_files_load_leaf(struct files_codec *codec, uint64_t number)
 {
-    struct files_node skipped = {.number = 0};
+    struct files_nodes *nodes = &codec->files->nodes;
+    struct files_node *node = node_with_number(nodes, number);
 
-    for (uint64_t count = nodes->by_number.count, number; (number = carry_number(codec, 0)) != 0; count++) {
-        struct files_node *node = codec->only_checks ? NULL : node_with_number(nodes, number);
-
-        (void)dfs_files_codec_expect(codec, count < nodes->most, "number of inodes");
-        carry_fields(codec, node != NULL ? node : &skipped);
-        carry_name(codec, node != NULL ? node : &skipped);
-        if (node != NULL) {
-            index_entry(nodes, node);
-            index_name(nodes, node);
-        } else {
-            dfs_free(skipped.name);
-            dfs_free(skipped.target);
-            skipped.name = skipped.target = NULL;
-        }
-    }
-}
-
-void dfs_files_carry_leaf_nodes(struct files_codec *codec)
-{
-    if (codec->loads)
-        load_leaves(codec, &codec->files->nodes);
-    else
-        save_leaves(codec, &codec->files->nodes);
+    if (node == NULL)
+        return false;
+    dfs_files_carry_leaf(codec, node);
+    node->is_named = false; /* the name may have changed since the handover */
+    index_entry(codec, node);
+    index_name(codec, node);
+    if (!dfs_files_codec_expect(codec, dfs_rd_done(&codec->in) && node->looks > 0, "inode"))
+        dfs_files_node_forget(nodes, node, node->looks);
+    return codec->error == NULL;
 }

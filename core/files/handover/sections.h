@@ -13,7 +13,8 @@ void dfs_files_carry_handles(struct files_codec *codec);
 void dfs_files_carry_dirty_files(struct files_codec *codec);
 void dfs_files_carry_locks(struct files_codec *codec);
 
-/* The nodes that only the kernel refers to, which are nearly all. A check decodes them without keeping them. */
-void dfs_files_carry_leaf_nodes(struct files_codec *codec);
+/* The record of one leaf (leaves.h). The second adds a node for all of codec->in, or returns false. */
+void dfs_files_carry_leaf(struct files_codec *codec, struct files_node *node);
+bool dfs_files_load_leaf(struct files_codec *codec, uint64_t number);
 
 #endif

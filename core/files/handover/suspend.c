@@ -6,6 +6,7 @@
 #include "core/files/cache/session.h"
 #include "core/files/commit/compact.h"
 #include "core/files/commit/writeback.h"
+#include "core/files/handover/leaves.h"
 #include "core/files/locks/grants.h"
 #include "core/files/locks/locks.h"
 
@@ -16,6 +17,9 @@
 
 /* As long as a timed commit waits for an append that is certainly complete. */
 #define GATHER_NS (500 * DFS_MILLISECONDS)
+
+/* The requests that have waited during the pause go first. */
+#define CATCH_UP_NS (100 * DFS_MILLISECONDS)
 
 #define SERVERS_WORDS "the servers have not responded; see dfs status"
 
@@ -90,6 +94,8 @@ static struct obstacle obstacle_to_preparation(const struct dfs_files *files)
 {
     if (files->session.id != 0 && files->session.alive_at < files->suspension->begun_at)
         return (struct obstacle){.words = SERVERS_WORDS};
+    if (files->nodes.undecoded != NULL)
+        return (struct obstacle){.words = "the previous replacement is still being completed"};
     return find_dirty(files, why_unstored);
 }
 
@@ -162,6 +168,7 @@ void dfs_files_on_suspend(struct dfs_files *files, uint64_t id)
     files->suspension->id = id;
     files->suspension->begun_at = files->clock.now;
     dfs_client_timer_init(&files->suspension->timer, &files->clock, on_timer);
+    dfs_files_leaves_schedule(files, 0);
     if (obstacle_for_good(files).words == NULL)
         files->suspension->store_to = files->change_last;
 }
@@ -243,6 +250,7 @@ void dfs_files_suspension_conclude(struct dfs_files *files)
 void dfs_files_take_over(struct dfs_files *files)
 {
     files->is_dormant = false;
+    dfs_files_leaves_schedule(files, CATCH_UP_NS);
     /* The server sends recalls to the connection that the session has used last. */
     dfs_files_session_renew_now(files);
     dfs_files_predecessor_ask(files);

@@ -83,6 +83,8 @@ struct files_node *dfs_files_node_find(const struct files_nodes *nodes, uint64_t
 {
     const uint64_t plain = number & NUMBER_MASK;
 
+    if (nodes->undecoded != NULL)
+        nodes->undecoded->decode(nodes->undecoded, plain, false);
     return dfs_map_find(&nodes->by_number, &plain);
 }
 
@@ -118,6 +120,8 @@ void dfs_files_node_offer(struct files_node *node, const struct files_node *pare
 
 struct files_node *dfs_files_node_primary(const struct files_nodes *nodes, uint64_t entry)
 {
+    if (nodes->undecoded != NULL)
+        nodes->undecoded->decode(nodes->undecoded, entry, true);
     return dfs_map_find(&nodes->by_entry, &entry);
 }
 

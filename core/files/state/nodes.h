@@ -163,7 +163,14 @@ struct files_node {
     bool is_moving;    /* a lookup has returned it in another parent, and no request has used it since */
 };
 
+/* The nodes of a handover that are not in the table yet (handover/leaves.h). */
+struct files_undecoded {
+    /* Adds the one with this number or entry, if there is one. */
+    void (*decode)(struct files_undecoded *undecoded, uint64_t key, bool is_entry);
+};
+
 struct files_nodes {
+    struct files_undecoded *undecoded; /* NULL: none */
     struct dfs_map by_number;
     struct dfs_map by_entry; /* the primary ones */
     struct dfs_avl by_name;

@@ -461,7 +461,8 @@ static void check_nodes(struct recount *recount, const struct dfs_files *files)
     EQUAL(files->nodes.by_entry.count, primary);
     EQUAL(files->prefetch.running, fetching);
     EQUAL(LENGTH(files->dirty_files), dirty);
-    if (dfs_list_empty(&files->requests) && dfs_list_empty(&files->released) && files->compaction.rewrite == NULL)
+    if (dfs_list_empty(&files->requests) && dfs_list_empty(&files->released) && files->compaction.rewrite == NULL &&
+        files->nodes.undecoded == NULL)
         check_node_uses(recount, files);
 }
 

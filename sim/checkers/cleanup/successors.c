@@ -108,8 +108,10 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     (void)arg;
     for (uint32_t i = 0; i < run->cluster->options.mounts; i++) {
         const struct sim_node *node = &run->cluster->clients[i];
+        const struct dfs_files *files = sim_host_machine(node->host);
 
-        if (node->replacement != NULL && !sim_host_is_paused(node->host)) {
+        if (files != NULL && (node->replacement != NULL || files->nodes.undecoded != NULL) &&
+            !sim_host_is_paused(node->host)) {
             (void)snprintf(why, room, "the mount of %s is being replaced", sim_host_name(node->host));
             return false;
         }
