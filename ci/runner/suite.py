@@ -143,6 +143,7 @@ def gates(base: str) -> list[Test]:
     """`base`: where the change starts; "": unknown."""
     return [
         Test("lint/layers", "ci/check_layers.py"),
+        Test("lint/handover", "ci/check_handover.py"),
         Test("lint/text", "ci/check_text.sh"),
         Test("lint/links", "ci/check_links.py"),
         Test("lint/width", "ci/check_lint.py width"),

@@ -7,6 +7,7 @@
 #include "core/files/dirty/dirty.h"
 #include "core/files/handover/leaves.h"
 #include "core/files/locks/owners.h"
+#include "net_sim/replace.h"
 #include "tests/support/offline_mount.h"
 
 #include <stdio.h>
@@ -177,6 +178,32 @@ static void what_passes_the_check_is_restored(void **state)
     }
 }
 
+static bool is_invalidated(struct sim_host *host, uint32_t code)
+{
+    (void)host;
+    return code == DFS_FILES_INVALIDATED;
+}
+
+static void requests_are_served_while_an_invalidation_is_blocked(void **state)
+{
+    const struct dfs_files *files = sim_host_machine(ann->host);
+    struct host_file reader, writer;
+
+    (void)state;
+    assert_ok(host_put(bob, "file", "old"));
+    assert_ok(host_open(ann, "file", RIG_READS, &reader));
+    (void)suspend();
+    sim_host_defer_commands(ann->host, is_invalidated);
+    assert_ok(host_open(bob, "file", RIG_WRITES, &writer));
+    assert_ok(host_write(&writer, 0, "new", 3));
+    assert_ok(host_close(&writer));
+    files_rig_pass(&r, DFS_SECONDS);
+    assert_int_equal(dfs_files_suspension(files), DFS_FILES_SERVING);
+    assert_has_text(&reader, "new");
+    sim_host_deliver_deferred(ann->host);
+    assert_int_equal(dfs_files_suspension(files), DFS_FILES_SUSPENDED);
+}
+
 static void add_nodes(struct dfs_files *files, uint64_t count)
 {
     struct files_name name = {.parent = files->nodes.root};
@@ -243,6 +270,7 @@ int main(void)
         cmocka_unit_test(format_1_is_restored),
         cmocka_unit_test(an_unsuitable_state_is_rejected),
         cmocka_unit_test(what_passes_the_check_is_restored),
+        test(requests_are_served_while_an_invalidation_is_blocked),
         test(many_inodes_are_restored),
     };
 
