@@ -17,6 +17,7 @@ struct shrink_options {
     bool write_behind;
     bool s3;
     bool trees;
+    bool mounts;
 };
 
 #define AT(member) offsetof(struct shrink_options, shrink.member)
@@ -29,6 +30,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_WRITE_BEHIND(offsetof(struct shrink_options, write_behind)),
     SIM_OPTION_S3(offsetof(struct shrink_options, s3)),
     SIM_OPTION_TREES(offsetof(struct shrink_options, trees)),
+    SIM_OPTION_MOUNTS(offsetof(struct shrink_options, mounts)),
     {.name = "output",
      .letter = 'o',
      .argument = "FILE",
@@ -66,6 +68,7 @@ static int command_shrink(const struct sim_command *command, const char *program
     source.write_behind = wanted.write_behind;
     source.s3 = wanted.s3;
     source.trees = wanted.trees;
+    source.mounts = wanted.mounts;
     if (!wanted.seed_given)
         (void)sim_own_seed(&source, &shrink->seed);
     const enum dfs_status status = sim_shrink_run(shrink, &why);
@@ -85,7 +88,7 @@ static int command_shrink(const struct sim_command *command, const char *program
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
     .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--features] [--sealed] [--write-behind] [--s3] "
-            "[--trees] [-j N] [--time 50s]",
+            "[--trees] [--mounts] [-j N] [--time 50s]",
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"

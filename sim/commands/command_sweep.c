@@ -18,6 +18,7 @@ struct sweep_options {
     bool write_behind;
     bool s3;
     bool trees;
+    bool mounts;
     uint64_t timeout_ns;
 };
 
@@ -79,6 +80,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_WRITE_BEHIND(offsetof(struct sweep_options, write_behind)),
     SIM_OPTION_S3(offsetof(struct sweep_options, s3)),
     SIM_OPTION_TREES(offsetof(struct sweep_options, trees)),
+    SIM_OPTION_MOUNTS(offsetof(struct sweep_options, mounts)),
     SIM_OPTION_JOBS(AT(workers), SIM_WORKERS_MAX),
     SIM_OPTION_TIME(AT(time_ns), 0, "60s", "start no more seeds"),
     SIM_OPTION_TIMEOUT(offsetof(struct sweep_options, timeout_ns)),
@@ -173,7 +175,8 @@ static int command_sweep(const struct sim_command *command, const char *program,
                                          .sealed = wanted.sealed,
                                          .write_behind = wanted.write_behind,
                                          .s3 = wanted.s3,
-                                         .trees = wanted.trees};
+                                         .trees = wanted.trees,
+                                         .mounts = wanted.mounts};
     wanted.sweep.seconds_max = sim_command_seconds(wanted.timeout_ns);
     wanted.sweep.sources = sources;
     wanted.sweep.sources_count = given > 0 ? given : 1;
@@ -189,7 +192,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
 const struct sim_command sim_command_sweep = {
     .name = "sweep",
     .line = "sweep [SCENARIO...] --seeds A..B [--metadata N] [--features] [--sealed] [--write-behind] [--s3] [--trees] "
-            "[-j N] [--time 60s] [--first] [--shard I/N] "
+            "[--mounts] [-j N] [--time 60s] [--first] [--shard I/N] "
             "[--json] [--junit FILE]",
     .run = command_sweep,
     SIM_OPTIONS(options),
@@ -203,5 +206,5 @@ const struct sim_command sim_command_sweep = {
     .after = "The exit code is that of the worst run. From worst to best: 6 aborted, 5 nondeterministic, 1 failed,\n"
              "4 no progress, 3 vacuous, 0 passed (see dfs-sim run --help). A sweep without a scenario also exits\n"
              "with 3 if it tested too little: fewer than 15% of its runs had a data server failure and a\n"
-             "completed repair (5% with --write-behind, --s3 or --trees).\n",
+             "completed repair (5% with --write-behind, --s3, --trees or --mounts).\n",
 };

@@ -21,6 +21,7 @@ struct sim_source {
     bool write_behind; /* the same for mounts, which every seed of the swarm then has (--write-behind) */
     bool s3;           /* every seed of the swarm has gateways and mounts (--s3) */
     bool trees;        /* every seed of the swarm runs tree commands (--trees) */
+    bool mounts;       /* every seed of the swarm has mounts (--mounts) */
 };
 
 /* The options that repeat this, for commands that are shown: " --metadata 2 --sealed" or "". */

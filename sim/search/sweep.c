@@ -624,8 +624,8 @@ int sim_sweep_run(const struct sim_sweep *sweep)
         return code;
     code = exit_code(&state.totals);
     /* Few aimed seeds have both, and most clusters with mounts or gateways are those of aimed seeds. */
-    const bool is_aimed =
-        is_swarm(sweep) && (sweep->sources[0].write_behind || sweep->sources[0].s3 || sweep->sources[0].trees);
+    const bool is_aimed = is_swarm(sweep) && (sweep->sources[0].write_behind || sweep->sources[0].s3 ||
+                                              sweep->sources[0].trees || sweep->sources[0].mounts);
     const unsigned percent = is_aimed ? 5 : 15;
 
     if (code == 0 && is_swarm(sweep) && state.totals.seeds_repaired * 100 < state.totals.seeds * percent) {

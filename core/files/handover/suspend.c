@@ -79,7 +79,7 @@ static const char *why_busy(const struct files_dirty *dirty)
 }
 
 /* No waiting removes these. */
-static struct obstacle obstacle_for_good(const struct dfs_files *files)
+static struct obstacle permanent_obstacle(const struct dfs_files *files)
 {
     if (dfs_files_is_ending(files))
         return (struct obstacle){.words = FILES_STOPPING_WORDS};
@@ -169,7 +169,7 @@ void dfs_files_on_suspend(struct dfs_files *files, uint64_t id)
     files->suspension->begun_at = files->clock.now;
     dfs_client_timer_init(&files->suspension->timer, &files->clock, on_timer);
     dfs_files_leaves_schedule(files, 0);
-    if (obstacle_for_good(files).words == NULL)
+    if (permanent_obstacle(files).words == NULL)
         files->suspension->store_to = files->change_last;
 }
 
@@ -202,7 +202,7 @@ static void watch_invalidations(struct dfs_files *files)
 void dfs_files_suspension_advance(struct dfs_files *files)
 {
     struct files_suspension *suspension = files->suspension;
-    const struct obstacle obstacle = obstacle_for_good(files);
+    const struct obstacle obstacle = permanent_obstacle(files);
 
     if (obstacle.words != NULL)
         dfs_files_suspension_refuse(files, obstacle.node, obstacle.words);
