@@ -21,6 +21,7 @@ struct mount_connect {
     char words[DFS_WORDS_BYTES_MAX];
     dfs_time_ns logged_at;
     struct dfs_list early; /* requests that wait for the connection (early.h) */
+    bool has_sent_placeholder;
     dfs_duration_ns soft_timeout_ns;
 };
 

@@ -30,7 +30,7 @@ static void reply(const struct mount *mount, uint64_t unique, int error, void *b
 
 /* mount(8), umount(8) and systemd inspect the mount point, and must not wait. The kernel checks permissions against
  * these attributes, so they expire at once, and only the user who holds the mount's credentials gets them. */
-static bool answer_probe(const struct mount *mount, const struct fuse_in_header *header)
+static bool answer_probe(struct mount *mount, const struct fuse_in_header *header)
 {
     struct fuse_attr_out root = {
         .attr = {.ino = FUSE_ROOT_ID, .mode = S_IFDIR | 0700, .nlink = 1, .uid = geteuid(), .gid = getegid()}};
@@ -38,6 +38,7 @@ static bool answer_probe(const struct mount *mount, const struct fuse_in_header 
 
     if (header->uid != geteuid())
         return false;
+    mount->connect.has_sent_placeholder |= header->opcode == FUSE_GETATTR;
     if (header->opcode == FUSE_GETATTR)
         reply(mount, header->unique, 0, &root, sizeof root);
     else if (header->opcode == FUSE_STATFS)
@@ -88,9 +89,18 @@ static bool is_soft(const struct mount_options *options)
                                                        : options->outage == DFS_FILES_OUTAGE_SOFT;
 }
 
-/* 0: it keeps waiting. */
+/* The kernel ignores attributes that it requested before it received others, so it would check the caller's permissions
+ * against a placeholder. After ESTALE, it resolves the path again. */
+static bool is_overtaken(const struct mount *mount, const struct early_request *early)
+{
+    return early->header.opcode == FUSE_GETATTR && mount->connect.has_sent_placeholder;
+}
+
+/* For a request that cannot be passed on. 0: it keeps waiting. */
 static int error_of(const struct mount *mount, const struct early_request *early)
 {
+    if (mount->phase == MOUNT_SERVING)
+        return ESTALE;
     if (mount->phase != MOUNT_CONNECTING)
         return ENOTCONN;
     if (mount_connect_is_refused(mount))
@@ -103,7 +113,7 @@ static int error_of(const struct mount *mount, const struct early_request *early
 /* Returns false if it keeps waiting. */
 static bool settle(struct mount *mount, const struct early_request *early)
 {
-    if (mount->phase == MOUNT_SERVING) {
+    if (mount->phase == MOUNT_SERVING && !is_overtaken(mount, early)) {
         if (early->signalled_at != 0) /* libfuse keeps it for the next request; the kernel does not repeat it */
             mount_request_replay(mount, early->interrupt, sizeof early->interrupt);
         mount_request_replay(mount, early->bytes, early->count);

@@ -69,8 +69,8 @@ def test_before_the_cluster() -> None:
         cluster.kill("auth")
         cluster.kill("meta")
         with Mount(cluster, "--bg", "--path", "top", profile=hasty, ready=UNCONNECTED) as mount:
-            expect(os.path.ismount(mount.path), "root cannot inspect the mount point")
             denied, allowed, killed = (waiting_cat(mount.file("f"), user) for user in (DENIED, ALLOWED, ALLOWED))
+            expect(os.path.ismount(mount.path), "root cannot inspect the mount point")
             killed.terminate()
             expect(killed.wait(COMMAND_S) == -signal.SIGTERM, "a waiting program cannot be killed")
             cluster.bad(3, "has not connected", "mount", "--replace", mount.path)

@@ -26,7 +26,9 @@ HANG_S = 3 * 3600
 
 # The quick tests of the mount, and those whose outcome depends on the kernel.
 TESTS = ("mount_kernel.py", "mount_outages.py test_submount_stays", "mount.py test_two_hosts test_ends",
-         "mount_durability.py", "mount_locks.py test_locks", "mount_sharing.py test_appends")
+         "mount_durability.py", "mount_locks.py test_locks", "mount_sharing.py test_appends",
+         "mount_boot.py test_before_the_cluster test_without_acls test_crashes",
+         "mount_replace.py test_programs_continue")
 
 # In the order of their dependencies. Those that are built in have no file.
 MODULES = ("virtio_ring", "virtio", "virtio_pci_legacy_dev", "virtio_pci_modern_dev", "virtio_pci", "netfs", "fscache",
