@@ -98,6 +98,14 @@ def test_two_mounts():
         execute(0, faults(calls), f'"$TESTS/exec/{name}.sh" job', "--check", f'"$TESTS/exec/{name}.sh" check')
 
 
+def test_replaced_mounts():
+    """Each call starts another replacement, unless one is in progress."""
+    file = scenario(duration="1h", cluster={**HARD, "mount": {"hard": True, "posix": 1}},
+                    faults=[at_call(1, replace_mount="clients", every=True)])
+    result, _ = execute(0, file, '"$TESTS/../sim/exec/examples/counter.sh" locked')
+    expect(result["stats"]["mounts_replaced"] >= 40 and not result["job"]["io_errors"], result)
+
+
 def test_unprivileged_user():
     execute(0, CALM, '[ $UID = 1000 -a -O "$DFS_MOUNT" ]; "$TESTS/exec/sharing.py"',
             "--check", 'test -s "$DFS_MOUNT/file"', prefix=AS_USER)

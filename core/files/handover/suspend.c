@@ -130,6 +130,8 @@ static struct obstacle obstacle_to_saving(const struct dfs_files *files)
     }
     if (files->invalidations.begun != files->invalidations.ended)
         return (struct obstacle){.words = "the kernel has not finished dropping cached pages"};
+    if (files->stages.ios.count > 0)
+        return (struct obstacle){.words = "the disk of the cache directory has not responded"};
     if (opens_session || has_untracked_commands)
         return (struct obstacle){.words = SERVERS_WORDS};
     return find_dirty(files, why_busy);
