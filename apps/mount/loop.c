@@ -25,6 +25,8 @@
 /* With --bg, the start waits this long for the cluster, so that it can report a refusal. */
 #define GRACE_NS (5 * DFS_SECONDS)
 
+#define INTERRUPTED "interrupted by a signal before the cluster responded"
+
 static int fail(enum dfs_status status, const char *words)
 {
     (void)fprintf(stderr, "dfs: mount: %s: %s\n", dfs_status_name(status), words);
@@ -120,17 +122,22 @@ static void report_ready(const struct mount_caller *caller, int code)
     dfs_notify("READY=1");
 }
 
+static void await_first_attempt(struct mount *mount, dfs_time_ns deadline)
+{
+    while (mount->phase == MOUNT_CONNECTING && mount->connect.status == DFS_OK && dfs_real_mono() < deadline)
+        poll_once(mount);
+}
+
 /* Without --bg, the first failure is final. */
 static int connect_then_mount(struct mount *mount, struct mount_options *options, const struct mount_caller *caller)
 {
     struct dfs_waiting *waiting =
         dfs_waiting_start("dfs: mount: waiting for the auth or metadata server; see dfs status");
 
-    while (mount->phase == MOUNT_CONNECTING && mount->connect.status == DFS_OK)
-        poll_once(mount);
+    await_first_attempt(mount, DFS_NEVER);
     dfs_waiting_stop(waiting);
     if (mount->phase == MOUNT_OVER)
-        return fail(DFS_ABORTED, "interrupted by a signal before the cluster responded");
+        return fail(DFS_ABORTED, INTERRUPTED);
     if (mount->is_posix)
         mount_options_drop_writeback(options, "in the cluster's posix mode; to use it, add --no-posix");
     const int rc =
@@ -144,10 +151,15 @@ static int connect_then_mount(struct mount *mount, struct mount_options *options
 static int mount_then_connect(struct mount *mount, const struct mount_caller *caller)
 {
     const dfs_time_ns deadline = dfs_real_mono() + GRACE_NS;
-    int rc = attach(mount, caller);
 
-    while (rc == 0 && mount->phase == MOUNT_CONNECTING && mount->connect.status == DFS_OK && dfs_real_mono() < deadline)
-        poll_once(mount);
+    /* Until mount(8) returns and records _netdev, systemd takes the mount for a local one. If local-fs.target starts to
+     * wait for it meanwhile, systemd 252 never finishes the boot. So the command must return right after mounting. */
+    if (!mount->options->foreground)
+        await_first_attempt(mount, deadline);
+    int rc = mount->phase != MOUNT_OVER ? attach(mount, caller) : fail(DFS_ABORTED, INTERRUPTED);
+
+    if (rc == 0)
+        await_first_attempt(mount, deadline);
     if (rc != 0 || mount->phase == MOUNT_OVER)
         return rc;
     if (mount_connect_is_refused(mount)) {
@@ -220,9 +232,11 @@ int mount_run(struct mount_options *options, const char *place, const struct mou
         log_start(mount, follows_loss);
     if (rc == 0)
         return mount_serve(mount);
-    mount->keeps_place = options->mounts_first || mount->covered[0] != '\0';
+    const bool blocks = options->mounts_first && !mount->is_signalled && caller->is_wanted();
+
+    mount->keeps_place = blocks || mount->covered[0] != '\0';
     mount_free(mount);
-    if (options->mounts_first)
+    if (blocks)
         mount_kernel_block(place);
     return rc;
 }
