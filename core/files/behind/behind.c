@@ -184,7 +184,7 @@ static void describe(const struct dfs_files *files, const struct files_change *c
     const struct dfs_m_set_attributes *set = change->message;
     /* As precisely as the server keeps it. */
     const uint64_t changed_ns =
-        files->clock.wall - (node->kind == DFS_KIND_FOLDER ? 0 : files->clock.wall % DFS_SECONDS);
+        files->clock.wall - (node->kind == DFS_KIND_FOLDER ? 0 : files->clock.wall % DFS_MILLISECONDS);
 
     made->state = node->state;
     made->item = (struct dfs_w_item){.kind = (uint8_t)node->kind,

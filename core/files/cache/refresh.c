@@ -26,6 +26,8 @@ static void take(struct files_node *node, const struct files_sighting *seen)
     node->must_follow = false;
     if (node->unready > 0) /* the server does not have them yet */
         node->attributes = own;
+    if (node->queued > 0)
+        node->changed_ns = dfs_max(node->changed_ns, changed_ns);
     if (!dfs_files_has_changes(node))
         return;
     /* A commit in flight has taken its attributes along. */
