@@ -30,7 +30,7 @@ int cli_mount(int argc, char **argv)
         }
     argv[0] = name; /* for ps */
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        char *program = dfs_program_path(places[i]);
+        char *program = dfs_program_installed_path(places[i]);
 
         (void)execv(program, argv);
         dfs_free(program);

@@ -73,15 +73,13 @@ static void avoid_place(const struct mount_login *login, struct lib_account *acc
                         const char *place)
 {
     char *source = account->password_source;
-    char *real = source != NULL ? realpath(source, NULL) : NULL;
 
-    if (real != NULL && (mount_contains(place, real) || mount_contains(place, source))) {
+    if (source != NULL && mount_would_hide(place, source)) {
         const bool is_beside = strncmp(source, folder, strlen(folder)) == 0;
 
         account->password_source = is_beside ? path_in_folder(login, source + strlen(folder)) : NULL;
         dfs_free(source);
     }
-    free(real);
 }
 
 void mount_login_open(struct mount_login *login, struct lib_account *account, const char *file, const char *place)

@@ -3,7 +3,6 @@
 #include "apps/common/log.h"
 #include "apps/mount/early.h"
 #include "apps/mount/kernel.h"
-#include "apps/mount/place.h"
 #include "apps/mount/shutdown.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
@@ -112,7 +111,7 @@ enum dfs_status mount_machine_prepare(struct mount *mount, const struct lib_acco
     (void)gethostname(config->host, sizeof config->host - 1);
     config->memory_bytes = config->client.pool_bytes;
     /* The loop would wait for itself if it wrote the record through its own mount. */
-    if (directory != NULL && !mount_contains(mount->place, mount->stage.folder))
+    if (directory != NULL && !mount->stage.is_hidden)
         config->predecessor = mount_predecessor_open(&mount->predecessor, mount->stage.folder);
     mount->cluster_hash = dfs_hash64(0, account->map_key.cluster, strlen(account->map_key.cluster));
     mount->connect.soft_timeout_ns = config->client.give_up_after_ns;

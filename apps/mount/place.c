@@ -113,11 +113,20 @@ bool mount_covers_another(const struct mount_entry *entry)
     return covers;
 }
 
-bool mount_contains(const char *place, const char *path)
+static bool contains(const char *place, const char *path)
 {
     const size_t bytes = strlen(place);
 
     return strncmp(path, place, bytes) == 0 && (path[bytes] == '/' || path[bytes] == '\0');
+}
+
+bool mount_would_hide(const char *place, const char *path)
+{
+    char *target = realpath(path, NULL);
+    const bool hides = contains(place, path) || (target != NULL && contains(place, target));
+
+    free(target);
+    return hides;
 }
 
 enum dfs_status mount_remove_dead(const char *path, struct dfs_why *ret_why)

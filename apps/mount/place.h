@@ -38,8 +38,9 @@ bool mount_is_dead(const char *path);
 /* Whether this mount lies directly on another dfs mount at the same place. */
 bool mount_covers_another(const struct mount_entry *entry);
 
-/* Whether the absolute `path` is `place` or lies below it, judging by the text alone. */
-bool mount_contains(const char *place, const char *path);
+/* Before mounting: whether the absolute `path`, or its target, lies at or below `place`. The loop must not use such a
+ * path, because it would wait for itself. */
+bool mount_would_hide(const char *place, const char *path);
 
 /* Detaches dead dfs mounts from this place until something else shows. Fails as mount_unmount does. */
 enum dfs_status mount_remove_dead(const char *path, struct dfs_why *ret_why) DFS_MUST_CHECK;

@@ -2,6 +2,7 @@
 
 #include "apps/common/log.h"
 #include "apps/common/os/file.h"
+#include "apps/common/os/program.h"
 #include "apps/mount/control.h"
 #include "apps/mount/handover.h"
 #include "apps/mount/place.h"
@@ -19,7 +20,11 @@
 
 void mount_replace_find_program(struct mount *mount)
 {
-    (void)!readlink("/proc/self/exe", mount->replace.program, sizeof mount->replace.program - 1);
+    char *path = dfs_program_installed_path("mount.dfs");
+
+    (void)snprintf(mount->replace.program, sizeof mount->replace.program, "%s", path);
+    mount->replace.hides_program = mount_would_hide(mount->place, path);
+    dfs_free(path);
 }
 
 static void refuse(int take_connection, const char *reason)
@@ -59,7 +64,7 @@ static const char *obstacle_of(const struct mount *mount)
         return STOPPING;
     if (mount->replace.attempt != NULL)
         return "another replacement is in progress";
-    if (mount_contains(mount->place, mount->replace.program) || mount_contains(mount->place, mount->stage.folder))
+    if (mount->replace.hides_program || mount->stage.is_hidden)
         return "it hides its own program or cache directory; unmount it and mount it again";
     return NULL;
 }
@@ -113,7 +118,8 @@ static void pause_if_possible(struct mount *mount, struct mount_attempt *attempt
     mount_receiver_pause(mount, pauses);
 }
 
-/* Whether every request that was read has been answered, except for undisturbed lock waits. */
+/* Whether every request that was read has been answered, except for undisturbed lock waits. A call is in `running`
+ * until its reply is written, also by an I/O thread. */
 static bool is_quiet(struct mount *mount)
 {
     if (mount->replace.attempt->paused_at == 0 || dfs_files_suspension(mount->files) != DFS_FILES_SUSPENDED ||

@@ -21,6 +21,7 @@ struct mount_attempt {
 /* Ready for mount_replace_close when zeroed. */
 struct mount_replace {
     char program[PATH_MAX]; /* the path from which the first process of this mount was started */
+    bool hides_program;
     int listener;
     struct dfs_real_watch *watch; /* NULL: there is no listener */
     struct mount_attempt *attempt;

@@ -2,6 +2,7 @@
 
 #include "apps/common/os/file.h"
 #include "apps/lib/open.h"
+#include "apps/mount/place.h"
 #include "core/base/mem.h"
 
 #include <errno.h>
@@ -118,6 +119,7 @@ enum dfs_status mount_stage_open(struct mount_stage *stage, const struct mount_o
     }
     if (stage->folder != NULL) {
         limit(stage, options->cache_bytes);
+        stage->is_hidden = mount_would_hide(place, stage->folder);
     } else if (status == DFS_OK) {
         dfs_why_set(ret_why, "%s: %d earlier mounts at this mount point still use it", parent, TRIES);
         status = DFS_IO;

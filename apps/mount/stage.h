@@ -10,6 +10,7 @@ struct mount_stage {
     int claim;      /* a descriptor of it, whose lock keeps other mounts away */
     uint64_t bytes; /* may be used */
     char *mark;     /* a file beside the folder, which exists while write-behind has unconfirmed changes */
+    bool is_hidden; /* by the mount itself */
     bool is_marked; /* at first: an earlier mount has left it */
 };
 

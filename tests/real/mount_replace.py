@@ -55,7 +55,8 @@ def install(directory: str, content: bytes) -> None:
 
 def installation(cluster: Cluster) -> str:
     directory = str(cluster.file("bin"))
-    os.mkdir(directory)
+    os.mkdir(f"{directory}.1")
+    os.symlink("bin.1", directory)
     for name in "dfs", "mount.dfs":
         shutil.copy(program(name), directory)
     return directory
@@ -157,19 +158,34 @@ def test_programs_continue() -> None:
     with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, name="other") as other:
         # This client generates its certificate, so only the process has it.
         profile = profile_with(cluster, "own.json", certificate="", key="", token="")
-        with Mount(cluster, "-o", "posix,xattrs,uid=77", folder=installation(cluster), profile=profile) as mount:
+        with Mount(cluster, "-oposix,writeback,xattrs,uid=77", folder=installation(cluster), profile=profile) as mount:
             with programs_continue(mount, other), pending_write(mount, "pending"):
                 replace(mount)
+                shutil.copytree(mount.folder, f"{mount.folder}.2")  # an upgrade that redirects a link
+                os.unlink(mount.folder)
+                os.symlink("bin.2", mount.folder)
                 os.unlink(profile)
                 shutil.rmtree(cluster.file("cache"))
                 replace(mount)
             expect(any(name.endswith("-mnt") for name in os.listdir(cluster.file("cache"))), "the cache is missing")
+            appends_merge(mount, other)
             os.setxattr(mount.file("pending"), "user.x", b"1")
             cluster.good("put", "-", "implied/f", stdin=b"")
             expect(os.stat(mount.file("implied")).st_uid == 77, "--uid is lost")
             mount.send(signal.SIGTERM)
             expect(mount.wait() == 0 and not is_mounted(mount.path), f"SIGTERM: {mount.log()}")
         in_background(cluster)
+
+
+def appends_merge(mount: Mount, other: Mount) -> None:
+    """They would not if the kernel's writeback cache were on."""
+    expect(mount.log().count("ignoring --writeback") == 1, f"--posix with --writeback: {mount.log()}")
+    with open(mount.file("appended"), "ab", buffering=0) as log:
+        log.write(b"1")
+        os.fsync(log)
+        write(other.file("appended"), b"2", "ab")
+        log.write(b"3")
+    expect_content(other.file("appended"), b"123")
 
 
 def in_background(cluster: Cluster) -> None:

@@ -1,5 +1,7 @@
 #include "apps/common/os/program.h"
 
+#include "apps/common/os/file.h"
+#include "core/base/mem.h"
 #include "core/conf/text.h"
 
 #include <errno.h>
@@ -7,8 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 char *dfs_program_path(const char *name)
@@ -22,6 +26,21 @@ char *dfs_program_path(const char *name)
         own[strlen(own) - 1] = '\0';
     dfs_conf_text_add(&text, "%s%s", own, name);
     return dfs_conf_text_take(&text);
+}
+
+char *dfs_program_installed_path(const char *name)
+{
+    char *started = dfs_path_absolute((const char *)getauxval(AT_EXECFN));
+    char *linked = dfs_path_beside(started, name);
+    char *resolved = dfs_program_path(name);
+    struct stat one;
+    struct stat other;
+    const bool is_same = stat(linked, &one) == 0 && stat(resolved, &other) == 0 && one.st_dev == other.st_dev &&
+                         one.st_ino == other.st_ino;
+
+    dfs_free(started);
+    dfs_free(is_same ? resolved : linked);
+    return is_same ? linked : resolved;
 }
 
 _Noreturn void dfs_program_become(const char *program, const char *log, char *const argv[])

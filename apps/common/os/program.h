@@ -5,6 +5,10 @@
 /* Returns the path of a program of dfs, which is in the directory of this one. To be freed with dfs_free. */
 char *dfs_program_path(const char *name);
 
+/* Returns `name` beside the path by which this process was started, if that is the same file as dfs_program_path(name),
+ * and otherwise the latter. An upgrade may redirect the links in it. Call it before chdir; free it with dfs_free. */
+char *dfs_program_installed_path(const char *name);
+
 /* Runs in a child process: becomes the program, with no input and with the file `log` as output (NULL: that of this
  * process). Never returns. */
 _Noreturn void dfs_program_become(const char *program, const char *log, char *const argv[]);
