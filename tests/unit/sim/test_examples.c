@@ -36,6 +36,8 @@ static const struct context {
     {"workload", "", "'workload':[" PUT ",%s]", NULL},
     {"faults", "\"restart\"", "'workload':[" BUSY "],'faults':[{'at':'5s','crash':'d3'},%s]", NULL},
     {"faults", "\"in_turn\"", "'duration':'2m','workload':[" BUSY "],'faults':[%s]", NULL},
+    {"faults", "_mount\"", "'workload':[{'at':'1s','client':'c1','calls':'d','script':'open a wc'}],'faults':[%s]",
+     NULL},
     {"faults", "", "'cluster':{'metadata':2,'auth':2},'workload':[" BUSY "],'faults':[%s]", NULL},
     {"expect", "\"balanced\"",
      "'workload':[{'from':'0s','to':'45s','rate':20,'paths':1000,'size':'2KB','mix':{'put':1}}],'expect':[%s]", NULL},
