@@ -12,6 +12,9 @@
 /* After a failover, the announcements of many files must leave room for the requests of programs. */
 #define CALLS_MAX 32
 
+/* A recall also commits what is written during its commit, because the program cannot know of the rename yet. */
+#define ROUNDS_MAX 3
+
 /* It exists while the file is open for writing, or the server may think so. It sends one message at a time. */
 struct writer {
     uint64_t entry;
@@ -24,7 +27,8 @@ struct writer {
     uint64_t session; /* in which it was last announced; 0: none */
     bool is_known;    /* to the present leader */
     uint64_t serial;  /* of the recall that it has yet to answer; 0: none */
-    uint64_t change;  /* the last one before that recall */
+    uint64_t change;  /* the last one before the present round */
+    uint32_t rounds;  /* of that recall so far */
 };
 
 struct files_writers {
@@ -149,9 +153,10 @@ static bool hasten(struct files_dirty *dirty, uint64_t change)
     return true;
 }
 
-static void advance_recalled(struct writer *writer)
+/* Returns whether a commit of the changes up to `writer->change` is still to come. */
+static bool hasten_all(const struct writer *writer)
 {
-    bool waits = dfs_files_call_runs(&writer->call);
+    bool waits = false;
 
     dfs_list_each(at, &writer->files->dirty_files)
     {
@@ -160,10 +165,32 @@ static void advance_recalled(struct writer *writer)
         if (dirty->node->entry == writer->entry)
             waits |= hasten(dirty, writer->change);
     }
-    if (waits)
-        return;
-    dfs_list_remove(&writer->due);
-    send(writer);
+    return waits;
+}
+
+static void begin_round(struct writer *writer)
+{
+    writer->rounds++;
+    writer->change = 0;
+    dfs_list_each(at, &writer->files->dirty_files)
+    {
+        const struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
+
+        if (dirty->node->entry == writer->entry)
+            writer->change = dfs_max(writer->change, dirty->change);
+    }
+}
+
+static void advance_recalled(struct writer *writer)
+{
+    while (!hasten_all(writer) && !dfs_files_call_runs(&writer->call)) {
+        if (writer->rounds == ROUNDS_MAX) {
+            dfs_list_remove(&writer->due);
+            send(writer);
+            return;
+        }
+        begin_round(writer);
+    }
 }
 
 void dfs_files_writers_recall(struct dfs_files *files, const struct dfs_m_recall *recall)
@@ -172,14 +199,8 @@ void dfs_files_writers_recall(struct dfs_files *files, const struct dfs_m_recall
 
     if (writer->serial != recall->serial) {
         writer->serial = recall->serial;
-        writer->change = 0;
-        dfs_list_each(at, &files->dirty_files)
-        {
-            const struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
-
-            if (dirty->node->entry == writer->entry)
-                writer->change = dfs_max(writer->change, dirty->change);
-        }
+        writer->rounds = 0;
+        begin_round(writer);
     }
     make_due(writer);
 }
