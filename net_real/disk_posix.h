@@ -14,7 +14,8 @@
  * PUBLISH   renameat2(RENAME_NOREPLACE), or link and unlink where the file system lacks it. Then close.
  * SYNC_DIR  fsync of the directory. Requests that arrive while one runs share the next one. With contents: syncfs, which
  *           reports failed write-backs since Linux 5.8.
- * READ      pread from a limited set of open files. A file that was removed or moved is not read through an old descriptor.
+ * READ      pread from a limited set of open files. A file that was removed or moved is not read through an old descriptor,
+ *           unless it was created with `never_sync` and is still open.
  * REMOVE    unlinkat
  * LIST      readdir and fstatat
  * SPACE     statvfs
