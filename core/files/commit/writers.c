@@ -14,6 +14,8 @@
 
 /* A recall also commits what is written during its commit, because the program cannot know of the rename yet. */
 #define ROUNDS_MAX 3
+/* A program may check the name before each write. The commit delays that lookup, so the write comes just after it. */
+#define LINGER_NS (10 * DFS_MILLISECONDS)
 
 /* It exists while the file is open for writing, or the server may think so. It sends one message at a time. */
 struct writer {
@@ -29,6 +31,7 @@ struct writer {
     uint64_t serial;  /* of the recall that it has yet to answer; 0: none */
     uint64_t change;  /* the last one before the present round */
     uint32_t rounds;  /* of that recall so far */
+    bool is_committing;
 };
 
 struct files_writers {
@@ -183,7 +186,14 @@ static void begin_round(struct writer *writer)
 
 static void advance_recalled(struct writer *writer)
 {
-    while (!hasten_all(writer) && !dfs_files_call_runs(&writer->call)) {
+    for (;;) {
+        const bool was_committing = writer->is_committing;
+
+        writer->is_committing = hasten_all(writer);
+        if (was_committing && !writer->is_committing)
+            dfs_client_timer_set_after(&writer->timer, LINGER_NS);
+        if (writer->is_committing || dfs_files_call_runs(&writer->call) || dfs_heap_has(&writer->timer.item))
+            return;
         if (writer->rounds == ROUNDS_MAX) {
             dfs_list_remove(&writer->due);
             send(writer);
