@@ -640,7 +640,9 @@ static void dfs_command(struct process *process)
 static void command_answered(struct process *process, const struct dfs_client_result *answer)
 {
     const enum sim_posix_kind kind = process->request.kind;
-    const bool may_be_repeated = client_of(process)->repeated_at >= running_call(process)->began; /* after a success */
+    /* After a success. Without a fault, only refused requests are repeated. */
+    const bool may_be_repeated = client_of(process)->repeated_at >= running_call(process)->began &&
+                                 first_fault_at(process->calls->run) != DFS_NEVER;
     enum sim_posix_result result = answer->status == DFS_OK ? SIM_POSIX_OK : SIM_POSIX_FAILED;
 
     if (answer->status == DFS_NOT_FOUND && kind != SIM_POSIX_PUT && (kind == SIM_POSIX_PURGE || !may_be_repeated))

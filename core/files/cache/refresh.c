@@ -66,6 +66,11 @@ static void rebase(struct files_dirty *dirty)
     }
 }
 
+static bool may_change_base(const struct files_dirty *dirty)
+{
+    return dirty->upload == NULL && !dfs_files_dirty_is_parked(dirty);
+}
+
 static void follow(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
 {
     const uint64_t size_before = dfs_files_visible_size(node);
@@ -295,7 +300,7 @@ static void siblings_follow(struct dfs_files *files, const struct files_node *no
          other = dfs_files_node_sibling(other)) {
         other->newest_seen = other->is_frozen ? 0 : seen->item->version;
         if (!dfs_files_has_kernel(files) || files->config.has_writeback_cache || !dfs_files_node_is_behind(other) ||
-            (other->dirty != NULL && (other->dirty->upload != NULL || dfs_files_dirty_overrides(other->dirty))))
+            (other->dirty != NULL && (!may_change_base(other->dirty) || dfs_files_dirty_overrides(other->dirty))))
             continue;
         /* A replacement freezes a node only if another host has made it. */
         if (!must_freeze(files, other, seen) ||
@@ -431,7 +436,7 @@ static void leave_old_content(struct files_request *request, struct files_node *
     if (request->refresh == FILES_REFRESH_PRIMARY) {
         dfs_files_node_leave(&files->nodes, request->other);
         request->other = dfs_files_node_use(primary);
-    } else if (request->refresh == FILES_REFRESH_THAW && (node->dirty == NULL || node->dirty->upload == NULL)) {
+    } else if (request->refresh == FILES_REFRESH_THAW && (node->dirty == NULL || may_change_base(node->dirty))) {
         node->is_frozen = false;
         follow(files, node, seen);
         node->newest_seen = dfs_max(primary->version, primary->newest_seen);
@@ -646,9 +651,7 @@ void dfs_files_refresh_due(struct dfs_files *files)
 
     while ((at = dfs_list_pop(&files->due_nodes)) != NULL) {
         struct files_node *node = dfs_container_of(at, struct files_node, due);
-        const bool is_busy = node->dirty != NULL &&
-                             (dfs_files_dirty_is_parked(node->dirty) ? dfs_files_edits_replace(&node->dirty->edits)
-                                                                     : dfs_files_dirty_overrides(node->dirty));
+        const bool is_busy = node->dirty != NULL && dfs_files_dirty_overrides(node->dirty);
 
         if (node->is_refreshing || is_busy || files->is_over || files->is_stopping) {
             dfs_files_node_leave(&files->nodes, node);

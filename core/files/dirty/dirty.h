@@ -225,7 +225,8 @@ static inline bool dfs_files_dirty_is_announced(const struct files_dirty *dirty)
 /* Its commit will not depend on the newest version, or cannot be applied to another one. */
 static inline bool dfs_files_dirty_overrides(const struct files_dirty *dirty)
 {
-    return dfs_files_edits_replace(&dirty->edits) || dfs_files_dirty_is_spilled(dirty) ||
+    return dfs_files_edits_replace(&dirty->edits) ||
+           (dfs_files_dirty_is_spilled(dirty) && !dfs_files_dirty_is_parked(dirty)) ||
            dirty->phase == FILES_DIRTY_STREAMING;
 }
 
