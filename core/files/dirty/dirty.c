@@ -34,8 +34,6 @@ const struct dfs_gate dfs_files_dirty_gate = {
 
 /* Appends are committed within 5 s. */
 #define COMMIT_AFTER_NS (4 * DFS_SECONDS)
-/* Until then, other hosts do not find a new log, so they cannot recall its writes either. */
-#define FIRST_COMMIT_AFTER_NS DFS_SECONDS
 
 /* This share of the stage is reserved for old bytes that reads and commits have to fetch. */
 #define FILL_SHARE 4
@@ -183,10 +181,8 @@ void dfs_files_dirty_due(struct files_dirty *dirty)
 
 void dfs_files_dirty_schedule_commit(struct files_dirty *dirty)
 {
-    const bool is_new = dirty->node->state.is_reserved != 0 && dirty->failed == 0;
-
     if (dfs_files_runs_always(dirty->files) && !dfs_heap_has(&dirty->commit_timer.item))
-        dfs_client_timer_set_after(&dirty->commit_timer, is_new ? FIRST_COMMIT_AFTER_NS : COMMIT_AFTER_NS);
+        dfs_client_timer_set_after(&dirty->commit_timer, COMMIT_AFTER_NS);
 }
 
 static void changed(struct files_dirty *dirty)
