@@ -221,7 +221,7 @@ static enum dfs_status refusal_of(const struct write *write, struct files_dirty 
     const struct dfs_files *files = dirty->files;
 
     if (files->clock.now < dirty->refuses_until) {
-        if (!dfs_files_writeback_is_timed(dirty) || dirty->lost != DFS_OK)
+        if (!dfs_files_policy_is_timed(dirty) || dirty->lost != DFS_OK)
             dirty->refuses_until = dfs_time_min(dirty->refuses_until, files->clock.now + REFUSE_NS);
         return dirty->refusal;
     }
@@ -282,7 +282,7 @@ static void try_write(struct files_request *request, enum dfs_status status, con
     }
     /* A file that the timer commits appears in parts anyway, so its accepted writes must still be stored. */
     if ((status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED) && dfs_files_runs_always(files) &&
-        dfs_files_edits_have_offsets(&dirty->edits) && !dfs_files_writeback_is_timed(dirty))
+        dfs_files_edits_have_offsets(&dirty->edits) && !dfs_files_policy_is_timed(dirty))
         dirty->has_refused_write = true;
     if (status == DFS_OK &&
         (placed.offset > SIZE_MAX_BYTES - placed.bytes || !dfs_files_dirty_fits(dirty, placed.offset + placed.bytes)))

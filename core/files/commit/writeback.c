@@ -18,7 +18,6 @@
 #include "core/files/dirty/origin.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/dirty/upload.h"
-#include "core/files/state/mode.h"
 #include "core/files/state/suspension.h"
 
 #include <stdio.h>
@@ -28,9 +27,6 @@
 
 /* After one conflict the server gives this host the next turn, so a second one is rare. */
 #define CONFLICTS_MAX 2
-
-/* While the stage is only short, files with less than this share of it are not worth a spill. */
-#define SPILL_SHARE 16
 
 /* A timed commit waits this long for an append that is certainly complete. */
 #define GATHER_NS (500 * DFS_MILLISECONDS)
@@ -69,179 +65,6 @@ static void enter(struct files_dirty *dirty, enum files_dirty_phase next, const 
 void dfs_files_writeback_enter(struct files_dirty *dirty, enum files_dirty_phase next, const char *why)
 {
     enter(dirty, next, why);
-}
-
-/* What is wanted --------------------------------------------------------------------------------------------------- */
-
-bool dfs_files_is_durable(const struct dfs_files *files, const struct files_node *node)
-{
-    if (dfs_files_node_is_past(node))
-        return true;
-    /* Storing it again creates a version, which a host that only reads must not do. */
-    if (node->state.is_async != 0 && node->writers > 0)
-        return node->is_synced;
-    /* The server tells a mount how a version with blocks was stored. */
-    if (dfs_files_names_entries(files) && node->blocks > 0 && node->state.is_async == 0 && !node->is_unsynced)
-        return true;
-    return node->is_synced || node->size_bytes == 0 ||
-           (!files->stores_async && files->config.durability != DFS_DURABILITY_ASYNC);
-}
-
-static bool wants_sync(const struct files_dirty *dirty)
-{
-    dfs_list_each(at, &dirty->flushes)
-    {
-        if (dfs_container_of(at, struct files_request, waits)->is_sync)
-            return true;
-    }
-    return false;
-}
-
-static bool only_appends(const struct files_dirty *dirty)
-{
-    return !dfs_files_edits_have_offsets(&dirty->edits) && !dfs_files_dirty_is_spilled(dirty) &&
-           dirty->size_bytes > dirty->edits.append_from;
-}
-
-static bool is_heavy(const struct files_dirty *dirty)
-{
-    const struct dfs_files *files = dirty->files;
-    const uint64_t bytes = dirty->edits.written.bytes;
-
-    if (!dfs_files_runs_always(files) || dirty->failed == dirty->change)
-        return false;
-    if (!files->lacks_extents && dirty->edits.written.all.count >= files->config.bounds.patches / 2)
-        return true;
-    if (bytes == 0)
-        return false;
-    /* A commit that reuses blocks can name only so many new ones. */
-    if (files->lacks_extents && dirty->base_bytes > 0 && files->session.id != 0 &&
-        bytes / files->session.block_bytes >= DFS_RUNS_PAGE_MAX / 4)
-        return true;
-    return dfs_files_stage_is_short(files) &&
-           (bytes >= dfs_files_stages_limit(&files->stages) / SPILL_SHARE || !dfs_list_empty(&files->blocked));
-}
-
-static bool is_timed(const struct files_dirty *dirty)
-{
-    return dfs_files_mode_times_all(dirty->files) || dirty->timed_change > dirty->committed;
-}
-
-bool dfs_files_writeback_is_timed(const struct files_dirty *dirty)
-{
-    return dfs_files_runs_always(dirty->files) && !dirty->node->is_scratch && (only_appends(dirty) || is_timed(dirty));
-}
-
-bool dfs_files_writeback_may_store(const struct files_dirty *dirty)
-{
-    return dfs_files_writeback_is_timed(dirty) || dirty->node->is_scratch || dirty->spill.state == FILES_SPILL_FIXED ||
-           dirty->size_bytes == dirty->edits.append_from;
-}
-
-bool dfs_files_writeback_must_store(const struct files_dirty *dirty)
-{
-    const struct files_suspension *suspension = dirty->files->suspension;
-    const struct files_node *node = dirty->node;
-
-    if (suspension == NULL || !dfs_files_has_changes(node) || dirty->committed >= suspension->store_to)
-        return false;
-    if (dfs_files_writeback_is_timed(dirty))
-        return true;
-    return dirty->spill.change < suspension->store_to &&
-           (dirty->phase == FILES_DIRTY_UPLOADING ||
-            (dirty->edits.written.bytes > 0 && dfs_files_writeback_may_store(dirty)));
-}
-
-/* There is too much to wait for the timer, and nothing says that it must appear all at once. */
-static bool is_large(const struct files_dirty *dirty)
-{
-    return dirty->edits.written.bytes >= dirty->files->config.bounds.stream && dirty->failed == 0;
-}
-
-static bool wants_commit(const struct files_dirty *dirty)
-{
-    const struct files_node *node = dirty->node;
-
-    if (!dfs_list_empty(&dirty->flushes))
-        return true;
-    if (!dfs_files_has_changes(node) || node->is_scratch)
-        return false;
-    if (node->writers == 0) /* nobody will come back to close it */
-        return dirty->failed != dirty->change;
-    if (dfs_files_writeback_must_store(dirty) && dfs_files_writeback_is_timed(dirty))
-        return true;
-    if (dfs_files_runs_always(dirty->files) && (only_appends(dirty) || !dfs_files_mode_uploads_privately(dirty->files)))
-        return dirty->is_commit_due || is_heavy(dirty) || is_large(dirty);
-    if (dirty->timed_change > dirty->committed && dirty->base_bytes > 0 && is_large(dirty)) /* too late for a stream */
-        return true;
-    return dirty->is_commit_due && is_timed(dirty);
-}
-
-/* An O_PATH descriptor has no handle, and is enough to link an unnamed file. */
-static bool is_reachable(const struct files_dirty *dirty)
-{
-    const struct files_node *node = dirty->node;
-
-    return node->handles > 0 || (node->is_unnamed && node->looks > 0 && !dirty->files->is_stopping);
-}
-
-static bool is_unused(const struct files_dirty *dirty)
-{
-    return dirty->node->writers == 0 && (!dirty->node->is_scratch || !is_reachable(dirty));
-}
-
-/* A new spill would keep the reply from being applied. */
-static bool is_catching_up(const struct files_dirty *dirty)
-{
-    if (!dfs_files_node_is_behind(dirty->node))
-        return false;
-    dfs_list_each(at, &dirty->files->requests)
-    {
-        const struct files_request *request = dfs_container_of(at, struct files_request, link);
-
-        if (request->node == dirty->node && dfs_files_call_runs(&request->call))
-            return true;
-    }
-    return false;
-}
-
-static bool spills_for_handover(const struct files_dirty *dirty)
-{
-    return dfs_files_writeback_must_store(dirty) && !wants_commit(dirty) && !is_unused(dirty) && !is_catching_up(dirty);
-}
-
-static bool wants_upload(const struct files_dirty *dirty)
-{
-    return wants_commit(dirty) || is_heavy(dirty) || spills_for_handover(dirty);
-}
-
-/* It is written from its beginning, and there is enough to begin with. */
-static bool wants_stream(const struct files_dirty *dirty)
-{
-    const struct dfs_files *files = dirty->files;
-    const struct files_extent *first = dfs_files_extents_find(&dirty->extents, 0);
-
-    if (dfs_files_runs_always(files) && (only_appends(dirty) || dirty->node->is_scratch || dirty->node->unready > 0))
-        return false;
-    if (!dfs_files_mode_uploads_privately(files) || (dfs_files_by_entry(dirty) && !dfs_files_session_is_usable(files)))
-        return false;
-    if (dirty->failed == dirty->change) /* after a failed close, nothing would end the stream */
-        return false;
-    return dirty->base_bytes == 0 && dirty->node->writers > 0 && dfs_files_has_changes(dirty->node) &&
-           dirty->lost == DFS_OK && first != NULL && !dfs_files_extent_is_zeros(first) && first->from == 0 &&
-           first->to == dirty->size_bytes && first->to >= files->config.bounds.stream &&
-           first->to >= dirty->stream_from;
-}
-
-/* The kind of an upload that sends all changes. */
-static enum dfs_edit kind_of(const struct files_dirty *dirty)
-{
-    if (!wants_commit(dirty))
-        return DFS_EDIT_SPILL;
-    /* A node that does not follow other hosts' edits cannot merge with them. */
-    if (!dfs_files_merges_edits(dirty->files) && dfs_files_edits_have_offsets(&dirty->edits))
-        return DFS_EDIT_REPLACE;
-    return dfs_files_edits_replace(&dirty->edits) ? DFS_EDIT_REPLACE : DFS_EDIT_CHANGE;
 }
 
 /* Failures --------------------------------------------------------------------------------------------------------- */
@@ -285,8 +108,8 @@ static void fail(struct files_dirty *dirty, enum dfs_status status, const char *
     dirty->is_commit_due = false;
     dfs_files_by_path_end(dirty);
     /* The next write reports it. A log is also closed by its writer's child processes, which ignore the result. */
-    if (is_refused &&
-        (dfs_list_empty(&dirty->flushes) || (dfs_files_writeback_is_timed(dirty) && !wants_sync(dirty)))) {
+    if (is_refused && (dfs_list_empty(&dirty->flushes) ||
+                       (dfs_files_policy_is_timed(dirty) && !dfs_files_policy_wants_sync(dirty)))) {
         dirty->refuses_until = DFS_NEVER;
         dfs_files_dirty_schedule_commit(dirty);
     }
@@ -383,7 +206,7 @@ static void spilled(struct files_upload *upload, const struct dfs_m_put_done *do
     upload_end(upload);
     dirty->spill.blocks = done->blocks;
     dfs_files_dirty_rebase(dirty, &done->file, size_bytes, false);
-    dirty->is_commit_due |= is_timed(dirty); /* the upload has stopped the commit timer */
+    dirty->is_commit_due |= dfs_files_policy_times_all(dirty); /* the upload has stopped the commit timer */
 }
 
 static void committed(struct files_upload *upload, const struct dfs_m_put_done *done)
@@ -697,7 +520,7 @@ static void on_layout(struct files_layout *layout, enum dfs_status status, const
         dirty->fill_status = status;
         (void)snprintf(dirty->fill_words, sizeof dirty->fill_words, "%s", words);
     } else if (!dfs_id_equal(&layout->file, &dirty->base)) {
-        if (!only_appends(dirty) || !dfs_files_by_entry(dirty))
+        if (!dfs_files_policy_only_appends(dirty) || !dfs_files_by_entry(dirty))
             dirty->reuse = FILES_REUSE_NONE;
         dirty->tail_merge = FILES_TAIL_MERGE_SKIPPED;
     }
@@ -743,8 +566,8 @@ static bool is_small(const struct files_dirty *dirty)
 /* Clients of 0.1 cannot read appended blocks, and they are supported until the cluster's features are enabled. */
 static bool appends_by_rewriting(const struct files_dirty *dirty)
 {
-    return dirty->files->lacks_extents && dirty->base_bytes > 0 && is_small(dirty) && only_appends(dirty) &&
-           dirty->tail_merge != FILES_TAIL_MERGE_SKIPPED;
+    return dirty->files->lacks_extents && dirty->base_bytes > 0 && is_small(dirty) &&
+           dfs_files_policy_only_appends(dirty) && dirty->tail_merge != FILES_TAIL_MERGE_SKIPPED;
 }
 
 /* Returns NONE while the layout is being fetched; otherwise there is a plan, which the caller closes. */
@@ -754,10 +577,11 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
     const struct files_plan_input input = plan_input(dirty);
     /* Old blocks can be reused only if they are as durable as somebody wants the file to be. */
     const bool may_reuse =
-        dirty->reuse == FILES_REUSE_ALL &&
-        (dfs_files_dirty_is_spilled(dirty) || !wants_sync(dirty) || dfs_files_is_durable(files, dirty->node));
+        dirty->reuse == FILES_REUSE_ALL && (dfs_files_dirty_is_spilled(dirty) || !dfs_files_policy_wants_sync(dirty) ||
+                                            dfs_files_is_durable(files, dirty->node));
 
-    if (dfs_files_by_entry(dirty) && may_reuse && only_appends(dirty) && wants_commit(dirty)) {
+    if (dfs_files_by_entry(dirty) && may_reuse && dfs_files_policy_only_appends(dirty) &&
+        dfs_files_policy_wants_commit(dirty)) {
         const bool compacts = dirty->node->blocks % COMPACT_EVERY == COMPACT_EVERY - 1 &&
                               dirty->tail_merge != FILES_TAIL_MERGE_SKIPPED && dirty->node->state.is_sliced == 0 &&
                               !dfs_files_stage_is_short(files);
@@ -779,8 +603,8 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
             return DFS_EDIT_NONE;
         if (dirty->unsynced.bytes > 0)
             dirty->reuse = FILES_REUSE_SYNCED;
-        dfs_files_patch_plan(dirty, kind_of(dirty), ret_plan);
-        return kind_of(dirty);
+        dfs_files_patch_plan(dirty, dfs_files_policy_upload_kind(dirty), ret_plan);
+        return dfs_files_policy_upload_kind(dirty);
     }
     if (!may_reuse || is_small(dirty) || dirty->base_bytes == 0 || dirty->node->state.is_sliced != 0)
         dfs_files_plan_range(ret_plan, 0, dirty->size_bytes);
@@ -788,7 +612,7 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
         dfs_files_plan_changes(ret_plan, &input);
     else
         return DFS_EDIT_NONE;
-    return kind_of(dirty);
+    return dfs_files_policy_upload_kind(dirty);
 }
 
 /* false: the first missing part is being fetched. If the stage has no room for all of them, the upload relays them. */
@@ -818,13 +642,13 @@ static void upload_begin(struct files_dirty *dirty)
 
     if (kind == DFS_EDIT_NONE)
         return;
-    set_tail_merge(dirty, kind == DFS_EDIT_CHANGE && only_appends(dirty) &&
+    set_tail_merge(dirty, kind == DFS_EDIT_CHANGE && dfs_files_policy_only_appends(dirty) &&
                               (plan.appended > 0 || appends_by_rewriting(dirty)));
     if (has_bytes(dirty, &plan)) {
-        const bool is_optional = kind == DFS_EDIT_SPILL && !is_heavy(dirty);
+        const bool is_optional = kind == DFS_EDIT_SPILL && !dfs_files_policy_is_heavy(dirty);
         /* What a spill drops from the stage cannot be sent again for an fsync. */
-        const enum dfs_status status =
-            dfs_files_upload_start(dirty, &plan, kind, wants_sync(dirty) || kind == DFS_EDIT_SPILL, on_uploaded);
+        const enum dfs_status status = dfs_files_upload_start(
+            dirty, &plan, kind, dfs_files_policy_wants_sync(dirty) || kind == DFS_EDIT_SPILL, on_uploaded);
 
         if (status == DFS_OK)
             dirty->upload->is_optional = is_optional;
@@ -846,7 +670,8 @@ static bool preparation_has_failed(struct files_dirty *dirty)
         dirty->tail_merge = FILES_TAIL_MERGE_SKIPPED; /* an append does not depend on the old blocks */
         return false;
     }
-    if (fetch_status == DFS_OK && dirty->lost == DFS_OK && !(dirty->has_refused_write && wants_commit(dirty)))
+    if (fetch_status == DFS_OK && dirty->lost == DFS_OK &&
+        !(dirty->has_refused_write && dfs_files_policy_wants_commit(dirty)))
         return false;
     enter(dirty, FILES_DIRTY_IDLE, "failed");
     if (fetch_status != DFS_OK) {
@@ -862,7 +687,8 @@ static bool preparation_has_failed(struct files_dirty *dirty)
 /* Returns whether the commit waits, because the last append may be only a part of what its program wrote. */
 static bool awaits_whole_append(struct files_dirty *dirty)
 {
-    if (!dirty->may_be_gathered || dirty->has_gathered || !dfs_list_empty(&dirty->flushes) || is_heavy(dirty))
+    if (!dirty->may_be_gathered || dirty->has_gathered || !dfs_list_empty(&dirty->flushes) ||
+        dfs_files_policy_is_heavy(dirty))
         return false;
     if (dfs_files_is_pausing(dirty->files)) /* the handover has waited already */
         return false;
@@ -880,7 +706,7 @@ static void advance_preparing(struct files_dirty *dirty)
         preparation_has_failed(dirty))
         return;
     answer_flushes(dirty);
-    if (!wants_upload(dirty)) {
+    if (!dfs_files_policy_wants_upload(dirty)) {
         enter(dirty, FILES_DIRTY_IDLE, "aborted");
     } else if (dfs_files_by_entry(dirty) && !dfs_files_session_is_usable(files)) {
         dfs_files_session_await(preparation_new(dirty));
@@ -907,9 +733,10 @@ static bool may_keep_stream(const struct files_dirty *dirty)
 
 static void stream_close(struct files_dirty *dirty)
 {
-    const bool appends = !dfs_files_runs_always(dirty->files) && only_appends(dirty); /* a mount streams none */
+    const bool appends =
+        !dfs_files_runs_always(dirty->files) && dfs_files_policy_only_appends(dirty); /* a mount streams none */
 
-    const enum dfs_edit kind = appends ? DFS_EDIT_APPEND : kind_of(dirty);
+    const enum dfs_edit kind = appends ? DFS_EDIT_APPEND : dfs_files_policy_upload_kind(dirty);
     /* What has left the stage survives a conflict only in a spill. */
     const bool spills = dirty->sent_to > 0 && dfs_files_dirty_may_rebase(dirty) &&
                         (kind == DFS_EDIT_CHANGE || dfs_files_dirty_is_announced(dirty));
@@ -929,15 +756,15 @@ static void stream_abort(struct files_dirty *dirty)
 static void advance_streaming(struct files_dirty *dirty)
 {
     const bool is_short = dfs_files_stage_is_short(dirty->files);
-    const bool is_unwanted = dirty->node->is_scratch && !is_reachable(dirty);
+    const bool is_unwanted = dirty->node->is_scratch && !dfs_files_policy_is_reachable(dirty);
     const bool syncs = dfs_files_upload_syncs(dirty->upload);
 
-    if (dirty->lost != DFS_OK || is_unwanted || (dirty->has_refused_write && wants_commit(dirty)) ||
-        (!syncs && (wants_sync(dirty) || spills_for_handover(dirty)))) {
+    if (dirty->lost != DFS_OK || is_unwanted || (dirty->has_refused_write && dfs_files_policy_wants_commit(dirty)) ||
+        (!syncs && (dfs_files_policy_wants_sync(dirty) || dfs_files_policy_spills_for_handover(dirty)))) {
         stream_abort(dirty);
-    } else if (wants_commit(dirty) || dirty->wants_sent) {
+    } else if (dfs_files_policy_wants_commit(dirty) || dirty->wants_sent) {
         stream_close(dirty);
-    } else if (spills_for_handover(dirty)) {
+    } else if (dfs_files_policy_spills_for_handover(dirty)) {
         dirty->upload->is_optional = dirty->sent_to == 0;
         stream_close(dirty);
     } else if (is_short && !syncs) {
@@ -1001,7 +828,7 @@ void dfs_files_writeback_retract(struct files_handle *handle)
     if (dirty == NULL || handle->change <= dirty->committed || dirty->phase == FILES_DIRTY_UPLOADING)
         return;
     handle->change = 0;
-    if (only_appends(dirty) && dirty->upload == NULL && dirty->lost == DFS_OK) {
+    if (dfs_files_policy_only_appends(dirty) && dirty->upload == NULL && dirty->lost == DFS_OK) {
         dfs_files_appends_retract(dirty, handle->number);
         dirty->node->seen_at = 0;
         dfs_files_pages_stale(dirty->files, dirty->node);
@@ -1043,13 +870,14 @@ static void advance_idle(struct files_dirty *dirty)
     if (is_quiet && (dfs_files_stage_is_short(files) || is_bloated))
         dfs_files_dirty_evict(dirty);
     answer_flushes(dirty);
-    if (!wants_commit(dirty) && !spills_for_handover(dirty) && wants_stream(dirty) &&
+    if (!dfs_files_policy_wants_commit(dirty) && !dfs_files_policy_spills_for_handover(dirty) &&
+        dfs_files_policy_wants_stream(dirty) &&
         dfs_files_upload_start(dirty, NULL, DFS_EDIT_NONE, dirty->is_long, on_uploaded) == DFS_OK) {
         enter(dirty, FILES_DIRTY_STREAMING, "command");
-    } else if (wants_upload(dirty)) {
+    } else if (dfs_files_policy_wants_upload(dirty)) {
         dirty->fill_status = DFS_OK;
         enter(dirty, FILES_DIRTY_PREPARING, "command");
-    } else if (is_quiet && is_unused(dirty)) {
+    } else if (is_quiet && dfs_files_policy_is_unused(dirty)) {
         end(dirty);
     } else if (!dfs_files_has_changes(node)) {
         dfs_files_stage_rest(dirty->stage);
@@ -1063,7 +891,7 @@ void dfs_files_writeback_advance(struct files_dirty *dirty)
     dfs_files_dirty_assert_valid(dirty);
     /* Clients of 0.1 must be able to read a small file, so it must not consist of a spill's blocks. */
     if (dirty->spill.state == FILES_SPILL_PARKED && dirty->upload == NULL && dirty->files->lacks_extents &&
-        wants_commit(dirty) && dirty->size_bytes <= dirty->files->config.bounds.whole)
+        dfs_files_policy_wants_commit(dirty) && dirty->size_bytes <= dirty->files->config.bounds.whole)
         dirty->spill.state = FILES_SPILL_RETURNING;
     if (dirty->spill.state == FILES_SPILL_RETURNING && dirty->upload == NULL && !dfs_files_unpark(dirty))
         return;
@@ -1075,7 +903,7 @@ void dfs_files_writeback_advance(struct files_dirty *dirty)
     if (dirty->must_yield && dirty->phase == FILES_DIRTY_IDLE)
         give_up(dirty);
     dirty->must_yield = false;
-    if (dirty->phase != FILES_DIRTY_UPLOADING && !wants_commit(dirty))
+    if (dirty->phase != FILES_DIRTY_UPLOADING && !dfs_files_policy_wants_commit(dirty))
         dfs_files_truncation_announce(dirty);
     switch (dirty->phase) {
     case FILES_DIRTY_IDLE:

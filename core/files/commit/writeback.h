@@ -1,21 +1,13 @@
 /*
- * writeback.h - the state machine of a dirty file (dirty.h): when and how its changes are committed.
- *
- * A file is committed at close, fsync and unlock, and by a timer if it was only appended to, if it grows through a
- * handle that has committed it before, or if the mode says so (state/mode.h). A long new file is
- * streamed while it is written. When the stage runs short, a mount spills into a hidden version, which publishes
- * nothing.
+ * writeback.h - the state machine of a dirty file (dirty.h): uploads its changes when policy.h wants that.
  */
 #ifndef DFS_CORE_FILES_COMMIT_WRITEBACK_H
 #define DFS_CORE_FILES_COMMIT_WRITEBACK_H
 
-#include "core/files/dirty/dirty.h"
+#include "core/files/commit/policy.h"
 
 /* Commits at least the changes up to this one, and then calls request->go. `is_sync`: to stable storage. */
 void dfs_files_commit(struct files_dirty *dirty, struct files_request *request, uint64_t change, bool is_sync);
-
-/* Whether the committed version is on stable storage. Other hosts are assumed to store as this one does. */
-bool dfs_files_is_durable(const struct dfs_files *files, const struct files_node *node);
 
 /* Call this before the bytes from..to are changed. A truncation changes all up to UINT64_MAX. */
 void dfs_files_writeback_before_change(struct files_dirty *dirty, uint64_t from, uint64_t to);
@@ -48,14 +40,6 @@ void dfs_files_writeback_before_hole(struct files_dirty *dirty, uint64_t to);
 /* Whether the request may change another range. Otherwise request->go is called when the current upload has ended.
  * With more ranges than a commit can name, the next upload would have to send all that lies between them. */
 bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request *request);
-
-/* Whether the timer commits the file's changes, and retries after a failure. */
-bool dfs_files_writeback_is_timed(const struct files_dirty *dirty);
-
-/* Whether a handover can move the file's changes out of the stage: by an early timed commit, or by a spill that
- * fixes no appends. And whether it is waiting for that. */
-bool dfs_files_writeback_may_store(const struct files_dirty *dirty);
-bool dfs_files_writeback_must_store(const struct files_dirty *dirty);
 
 /* The explanation of NO_SPACE or QUOTA_EXCEEDED from the cluster, for a writer. */
 const char *dfs_files_refusal_words(enum dfs_status refusal);

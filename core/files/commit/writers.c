@@ -148,7 +148,7 @@ static bool hasten(struct files_dirty *dirty, uint64_t change)
         return false;
     if (dirty->phase == FILES_DIRTY_UPLOADING)
         return true;
-    if (!dfs_files_writeback_is_timed(dirty))
+    if (!dfs_files_policy_is_timed(dirty))
         return false;
     if (!dirty->is_commit_due)
         dfs_files_dirty_due(dirty);

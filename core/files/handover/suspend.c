@@ -56,7 +56,7 @@ static const char *why_lost(const struct files_dirty *dirty)
 
 static const char *why_unstored(const struct files_dirty *dirty)
 {
-    return dfs_files_writeback_must_store(dirty) ? "its changes are still being uploaded; see dfs status" : NULL;
+    return dfs_files_policy_must_store(dirty) ? "its changes are still being uploaded; see dfs status" : NULL;
 }
 
 static const char *why_writer_is_needed(const struct files_dirty *dirty)
@@ -65,7 +65,7 @@ static const char *why_writer_is_needed(const struct files_dirty *dirty)
     const bool may_be_partial = dirty->may_be_gathered && dirty->size_bytes > dirty->edits.append_from &&
                                 files->clock.now < files->suspension->prepared_at + GATHER_NS;
 
-    if (dirty->edits.written.bytes > 0 && !dfs_files_writeback_may_store(dirty))
+    if (dirty->edits.written.bytes > 0 && !dfs_files_policy_may_store(dirty))
         return "the file is partly written, and cannot be handed over until its program closes or syncs it";
     return dirty->split_handle != 0 || may_be_partial ? "an append to the file is incomplete" : NULL;
 }
@@ -145,7 +145,7 @@ static void store_changes(struct dfs_files *files)
     {
         struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
 
-        if (dirty->phase != FILES_DIRTY_UPLOADING && dfs_files_writeback_must_store(dirty))
+        if (dirty->phase != FILES_DIRTY_UPLOADING && dfs_files_policy_must_store(dirty))
             dfs_files_dirty_due(dirty);
     }
     if (files->queue.count > 0)
