@@ -5,6 +5,9 @@
 #define DURATION_NS S(70)
 #define MTU_BYTES 576
 
+/* A lasting small MTU stops every large batch of deletions, so those of the workload must end before it. */
+#define SETTLE_NS S(120)
+
 /* Numbers within DRAW_PARTIAL. */
 enum { WANTED = 100, PASSING, KIND, AT, DATA, META, WHOM, DIRECTION };
 
@@ -55,6 +58,8 @@ bool sim_swarm_latent(struct swarm *swarm)
         return false;
     scenario->cluster.metadata = swarm->metadata;
     scenario->admin.commands = scenario->admin.quotas = scenario->admin.lifecycle = scenario->admin.lifecycle_acls = 0;
+    if (latent == LARGE_FRAMES)
+        scenario->duration_ns += SETTLE_NS;
     if (latent < NEW_CONNECTIONS)
         damage(swarm, latent, between(swarm, DRAW_PARTIAL, AT, 10, 19) * (scenario->duration_ns / 20));
     else
