@@ -8,6 +8,7 @@
 #define ACCOUNTS 4 /* the others are gateways */
 #define KEYS 3
 #define SCOPES 4
+#define LOAD_POLLS_MAX 50 /* a slow disk reads the accounts in many small pieces */
 #define STEPS 40
 
 static const char *const names[ACCOUNTS] = {"reg-a", "reg-ab", "reg-g", "reg-gh"};
@@ -177,7 +178,13 @@ static void restart(struct registry *self, uint32_t i)
     (void)i;
     sim_host_crash(host_of(self), SIM_UNSYNCED_LOSE, SIM_STREAMS_RESET);
     sim_host_restart(host_of(self));
-    sim_console_sleep(self->console, 100 * DFS_MILLISECONDS);
+    for (unsigned polls = 0; polls < LOAD_POLLS_MAX; polls++) {
+        sim_console_sleep(self->console, 100 * DFS_MILLISECONDS);
+        const struct dfs_auth *auth = sim_host_machine(host_of(self));
+
+        if (auth != NULL && dfs_auth_is_ready(auth))
+            return;
+    }
 }
 
 static void check_listings(struct registry *self)
