@@ -51,16 +51,17 @@ def at_call(nth, **fault):
 
 
 def faults(calls):
-    """Five faults, anywhere in a job of at least this many calls. None lasts long enough to end a session."""
+    """Six faults, anywhere in a job of at least this many calls. None lasts long enough to end a session."""
     def fault(shortest, longest, **keys):
         return at_call({"between": [1, calls]}, **keys, **{"for": {"between": [f"{shortest}s", f"{longest}s"]}})
 
+    replacement = at_call({"between": [1, calls]}, replace_mount=["c1", "c2"])
     partition = fault(11, 15, partition=["c1", "rest"])
     partition["on"] |= {"host": "c1", "nth": {"between": [1, calls // 3]}}
     return scenario(duration="1h", settle="10m",
                     cluster={**HARD, "data": 4, "metadata": 2, "mount": {"hard": True, "posix": {"between": [0, 2]}}},
                     faults=[fault(1, 20, crash="leader"), fault(1, 40, crash="d1"), fault(1, 10, pause="d2"),
-                            fault(1, 10, pause="c2"), partition])
+                            fault(1, 10, pause="c2"), partition, replacement])
 
 
 def expect_replay(result, code):
