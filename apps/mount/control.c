@@ -90,6 +90,11 @@ int mount_control_accept(int listener)
     return -1;
 }
 
+bool mount_control_is_closed(int connection)
+{
+    return poll(&(struct pollfd){.fd = connection}, 1, 0) > 0;
+}
+
 void mount_control_reply(int connection, bool is_done, const char *message)
 {
     char reply[MESSAGE_BYTES];
@@ -164,7 +169,10 @@ int mount_control_replace(const char *place)
     receive(connection, REPLY_MS, reply);
     (void)close(connection);
     if (reply[0] != '+')
-        return refuse(DFS_REFUSED, place, reply[0] != '\0' ? reply + 1 : "its process did not reply; see its log");
+        return refuse(DFS_REFUSED, place,
+                      reply[0] != '\0'
+                          ? reply + 1
+                          : "its process did not reply, perhaps because of another replacement; see its log");
     (void)printf("%s: %s\n", place, reply + 1);
     return 0;
 }

@@ -16,6 +16,9 @@ int mount_control_listen(const char *device);
 /* Returns the connection of a valid request, or -1. */
 int mount_control_accept(int listener);
 
+/* Whether the command has exited. */
+bool mount_control_is_closed(int connection);
+
 void mount_control_reply(int take_connection, bool is_done, const char *message);
 
 /* The command. Prints the outcome, and returns the exit code. */

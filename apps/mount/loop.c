@@ -183,7 +183,7 @@ static void log_mode(const struct mount *mount)
 {
     const char *option = mount->is_posix ? "--posix" : "--no-posix";
 
-    dfs_log(DFS_LOG_INFO, "mode", "%s, from %s%s", mount->is_posix ? "posix" : "default",
+    dfs_log(DFS_LOG_INFO, "mode", "%s, from %s%s", mount->is_posix ? "posix" : "private",
             mount->options->has_mode ? option : "the cluster's setting mount_mode",
             mount->has_acls ? "; ACLs are enforced" : "");
 }

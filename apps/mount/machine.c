@@ -125,7 +125,7 @@ static dfs_time_ns step(void *ctx, const struct dfs_event *event)
     const dfs_time_ns due = dfs_files_step(mount->files, event);
 
     mount_stage_mark(&mount->stage, dfs_files_has_unconfirmed(mount->files));
-    mount_predecessor_record(&mount->predecessor, dfs_files_session_to_record(mount->files));
+    mount_predecessor_record(&mount->predecessor, dfs_files_session_to_record(mount->files), event->mono);
     return due;
 }
 

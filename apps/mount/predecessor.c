@@ -15,6 +15,9 @@
 /* A decimal number and a newline. Session IDs are random, so a damaged one names no other session. */
 #define RECORD_BYTES 24
 
+/* Users clear their caches, so the record is written again if it is missing. */
+#define CHECK_NS (5 * DFS_SECONDS)
+
 static uint64_t read_session(const char *path)
 {
     char *text;
@@ -30,26 +33,29 @@ static uint64_t read_session(const char *path)
 }
 
 /* The new name must survive a power failure too. */
-static enum dfs_status sync_directory_of(const char *path, struct dfs_why *ret_why)
+static enum dfs_status sync_directory(const char *directory, struct dfs_why *ret_why)
 {
-    char *directory = dfs_path_beside(path, ".");
     const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     const enum dfs_status status = fd >= 0 && fsync(fd) == 0 ? DFS_OK : dfs_file_failed(directory, errno, ret_why);
 
     if (fd >= 0)
         (void)close(fd);
-    dfs_free(directory);
     return status;
 }
 
 static enum dfs_status write_session(const char *path, uint64_t session, struct dfs_why *ret_why)
 {
+    char *directory = dfs_path_beside(path, ".");
+    enum dfs_status status = dfs_directory_make(directory, 0700, ret_why);
     char text[RECORD_BYTES];
 
     (void)snprintf(text, sizeof text, "%" PRIu64 "\n", session);
-    const enum dfs_status status = dfs_file_write(path, text, strlen(text), 0600, ret_why);
-
-    return status == DFS_OK ? sync_directory_of(path, ret_why) : status;
+    if (status == DFS_OK)
+        status = dfs_file_write(path, text, strlen(text), 0600, ret_why);
+    if (status == DFS_OK)
+        status = sync_directory(directory, ret_why);
+    dfs_free(directory);
+    return status;
 }
 
 uint64_t mount_predecessor_open(struct mount_predecessor *predecessor, const char *stage_folder)
@@ -65,13 +71,16 @@ uint64_t mount_predecessor_open(struct mount_predecessor *predecessor, const cha
     return predecessor->session;
 }
 
-void mount_predecessor_record(struct mount_predecessor *predecessor, uint64_t session)
+void mount_predecessor_record(struct mount_predecessor *predecessor, uint64_t session, dfs_time_ns now)
 {
-    const bool is_new = session != 0 && session != predecessor->session;
+    const bool is_new = session != predecessor->session;
     struct dfs_why why;
 
     predecessor->session = session;
-    if (!is_new || predecessor->path == NULL)
+    if (session == 0 || predecessor->path == NULL || (!is_new && now - predecessor->checked_at < CHECK_NS))
+        return;
+    predecessor->checked_at = now;
+    if (!is_new && dfs_file_exists(predecessor->path))
         return;
     if (write_session(predecessor->path, session, &why) == DFS_OK || predecessor->has_warned)
         return;

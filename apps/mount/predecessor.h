@@ -5,6 +5,8 @@
 #ifndef DFS_APPS_MOUNT_PREDECESSOR_H
 #define DFS_APPS_MOUNT_PREDECESSOR_H
 
+#include "core/base/time.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -12,6 +14,7 @@
 struct mount_predecessor {
     char *path;
     uint64_t session; /* as last reported; 0: it has ended */
+    dfs_time_ns checked_at;
     bool has_warned;
 };
 
@@ -20,7 +23,7 @@ uint64_t mount_predecessor_open(struct mount_predecessor *predecessor, const cha
 
 /* Takes dfs_files_session_to_record after each step. A new session is on stable storage when this returns. A failure is
  * only logged, because the session also ends by its timeout. */
-void mount_predecessor_record(struct mount_predecessor *predecessor, uint64_t session);
+void mount_predecessor_record(struct mount_predecessor *predecessor, uint64_t session, dfs_time_ns now);
 
 /* Removes the record, unless its session is still open. */
 void mount_predecessor_close(struct mount_predecessor *predecessor);

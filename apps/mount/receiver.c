@@ -92,7 +92,10 @@ static void handle(void *ctx)
 
 static void on_unmounted(void *ctx)
 {
-    mount_end(ctx);
+    struct mount *mount = ctx;
+
+    fuse_session_exit(mount->session); /* otherwise libfuse logs each notification that the kernel now rejects */
+    mount_end(mount);
 }
 
 /* Returns the size of the request; -1: there is none now, or errno says why there will be none. */

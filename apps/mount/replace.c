@@ -166,6 +166,10 @@ void mount_replace_tend(struct mount *mount)
         abandon(mount, attempt->refusal[0] != '\0' ? attempt->refusal : STOPPING);
         return;
     }
+    if (mount_control_is_closed(attempt->connection)) {
+        abandon(mount, "the command was interrupted");
+        return;
+    }
     pause_if_possible(mount, attempt);
     if (!attempt->has_polled) { /* the loop may have caught a signal just before */
         attempt->has_polled = true;

@@ -56,7 +56,7 @@ static void on_replaced(void *arg, struct sim_host *host, enum sim_replacement_e
     script_put_number(call->result, "pause_ns", pause_ns);
 }
 
-/* replace [rejected=1] -> pause_ns: as `dfs mount --replace`. */
+/* replace [rejected=1] [background=1] -> pause_ns: as `dfs mount --replace`. */
 static void replace(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
     struct script_call *call = script_alloc(script, sizeof *call);
@@ -66,10 +66,11 @@ static void replace(struct sim_script *script, struct sim_host *host, const stru
                                  .node = sim_host_user(host),
                                  .id = script->calls != NULL ? script->calls->id + 1 : SIM_SCRIPT_COMMANDS};
     script->calls = call;
-    if (sim_mount_replace(call->node, (struct sim_replacement_order){is_rejected, on_replaced, call}))
-        script_await(script, call);
-    else
+    call->is_background = script_number(script, script_option(words, "background", "0")) != 0;
+    if (!sim_mount_replace(call->node, (struct sim_replacement_order){is_rejected, on_replaced, call}))
         script_fail(script, "the host has no mount");
+    else if (!call->is_background)
+        script_await(script, call);
 }
 
 /* journal local|etcd: that setting of a stopped metadata server. */

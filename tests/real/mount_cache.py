@@ -4,16 +4,18 @@
 from __future__ import annotations
 
 import contextlib
+import glob
 import os
 import random
 import shutil
+import signal
 import subprocess
 import sys
 from collections.abc import Iterator
 
 import harness
 from harness import Cluster, expect, run, wait_until
-from mount_rig import Mount, skip_without_fuse
+from mount_rig import Mount, skip_without_fuse, write
 
 COVERS = ["core/files/state/stage.c", "apps/mount/submounts.c"]
 
@@ -50,9 +52,14 @@ def test_removed_while_in_use() -> None:
         with written_backward(mount.file("first"), 100):
             wait_until(lambda: any(name.startswith("stage-") for _, _, names in os.walk(cache) for name in names), 5,
                        "the cache has a file")
+            mount.send(signal.SIGSTOP)
             shutil.rmtree(cache)
+            write(cache, b"a file keeps the mount from creating the directory again")
+            mount.send(signal.SIGCONT)
         with written_backward(mount.file("second"), 300):
             wait_until(lambda: f"cache directory {cache}" in mount.log(), 5, "the log names the directory")
+            os.unlink(cache)
+            wait_until(lambda: glob.glob(f"{cache}/.*.session"), 10, "the session is recorded again")
 
 
 def test_full() -> None:

@@ -294,10 +294,10 @@ def test_mount_mode() -> None:
     """The cluster's setting decides the mode of a new mount, unless an option does."""
     setting = "the cluster's setting mount_mode"
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
-        for value, options, line in (("default", (), f"default, from {setting}"),
+        for value, options, line in (("default", (), f"private, from {setting}"),
                                      ("default", ("--posix",), "posix, from --posix"),
                                      ("posix", (), f"posix, from {setting}"),
-                                     ("posix", ("-o", "no-posix"), "default, from --no-posix")):
+                                     ("posix", ("-o", "no-posix"), "private, from --no-posix")):
             cluster.good("config", "set", "mount_mode", value)
             with Mount(cluster, *options, name=f"{value}{len(options)}") as mount:
                 expect(line in mount.log(), f"{line!r} is missing from the log: {mount.log()}")

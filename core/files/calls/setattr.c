@@ -106,7 +106,7 @@ static bool is_ready(struct set *set, struct files_dirty *dirty, bool commits)
         dfs_files_commit(dirty, &set->base, dirty->change, false);
         return false;
     }
-    return set->wanted.zeros.to == 0 || dfs_files_writeback_admits(dirty, &set->base);
+    return set->wanted.zeros.to == 0 || dfs_files_writeback_admits(dirty, &set->base, FILES_EDITS_AT_OFFSETS);
 }
 
 static void truncate_go(struct files_request *request, enum dfs_status status, const char *words)

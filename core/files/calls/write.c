@@ -291,7 +291,7 @@ static void try_write(struct files_request *request, enum dfs_status status, con
         answer(request, status, words);
         return;
     }
-    if (!write->wanted.appends && !dfs_files_writeback_admits(dirty, request)) {
+    if (!dfs_files_writeback_admits(dirty, request, placed.appends ? FILES_EDITS_APPENDS : FILES_EDITS_AT_OFFSETS)) {
         note_waiting_for_room(write);
         return;
     }

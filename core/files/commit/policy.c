@@ -182,3 +182,16 @@ enum dfs_edit dfs_files_policy_upload_kind(const struct files_dirty *dirty)
         return DFS_EDIT_REPLACE;
     return dfs_files_edits_replace(&dirty->edits) ? DFS_EDIT_REPLACE : DFS_EDIT_CHANGE;
 }
+
+bool dfs_files_policy_throttles(const struct files_dirty *dirty, enum files_edits_kind kind)
+{
+    const struct dfs_files *files = dirty->files;
+    const struct files_extents *written = &dirty->edits.written;
+
+    /* All programs would wait for the backlog of a fast writer during the pause of a handover. */
+    if (files->suspension != NULL && written->bytes >= files->config.bounds.stream && dirty->split_handle == 0)
+        return true;
+    /* With more ranges than a commit can name, the next upload would have to send all that lies between them. */
+    return kind != FILES_EDITS_APPENDS && dfs_files_runs_always(files) && !files->lacks_extents &&
+           written->all.count > files->config.bounds.patches / 2;
+}

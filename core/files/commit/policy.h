@@ -53,4 +53,7 @@ bool dfs_files_policy_is_timed(const struct files_dirty *dirty);
 bool dfs_files_policy_may_store(const struct files_dirty *dirty);
 bool dfs_files_policy_must_store(const struct files_dirty *dirty);
 
+/* Whether another change of this kind must wait until the running upload has ended. */
+bool dfs_files_policy_throttles(const struct files_dirty *dirty, enum files_edits_kind kind);
+
 #endif

@@ -942,12 +942,9 @@ static uint64_t progress_of(const struct files_request *request)
     return done + dirty->extents.bytes;
 }
 
-bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request *request)
+bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request *request, enum files_edits_kind kind)
 {
-    const struct dfs_files *files = dirty->files;
-
-    if (!dfs_files_runs_always(files) || files->lacks_extents || dirty->phase != FILES_DIRTY_UPLOADING ||
-        dirty->edits.written.all.count <= files->config.bounds.patches / 2)
+    if (dirty->phase != FILES_DIRTY_UPLOADING || !dfs_files_policy_throttles(dirty, kind))
         return true;
     request->progress = progress_of;
     dfs_list_push(&dirty->idle, &request->waits);

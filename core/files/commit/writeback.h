@@ -37,9 +37,8 @@ static inline bool dfs_files_writes_through(const struct dfs_files *files, const
 /* Call this before a change that leaves a hole from the end of the file to `to`. A stream would send it as zeros. */
 void dfs_files_writeback_before_hole(struct files_dirty *dirty, uint64_t to);
 
-/* Whether the request may change another range. Otherwise request->go is called when the current upload has ended.
- * With more ranges than a commit can name, the next upload would have to send all that lies between them. */
-bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request *request);
+/* Whether the request may make a change of this kind. Otherwise request->go is called when the upload has ended. */
+bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request *request, enum files_edits_kind kind);
 
 /* The explanation of NO_SPACE or QUOTA_EXCEEDED from the cluster, for a writer. */
 const char *dfs_files_refusal_words(enum dfs_status refusal);

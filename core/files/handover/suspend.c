@@ -21,6 +21,10 @@
 /* The requests that have waited during the pause go first. */
 #define CATCH_UP_NS (100 * DFS_MILLISECONDS)
 
+/* It doubles with each attempt, for mounts with very many files that are written all the time. */
+#define FIRST_PAUSE_MAX_NS (2 * DFS_SECONDS)
+
+#define CALL_WORDS "a call is still in progress; see dfs status"
 #define SERVERS_WORDS "the servers have not responded; see dfs status"
 
 /* Why the suspension cannot proceed yet. */
@@ -56,7 +60,8 @@ static const char *why_lost(const struct files_dirty *dirty)
 
 static const char *why_unstored(const struct files_dirty *dirty)
 {
-    return dfs_files_policy_must_store(dirty) ? "its changes are still being uploaded; see dfs status" : NULL;
+    return dfs_files_policy_must_store(dirty) ? "its changes are still being uploaded; try again, or see dfs status"
+                                              : NULL;
 }
 
 static const char *why_writer_is_needed(const struct files_dirty *dirty)
@@ -75,7 +80,7 @@ static const char *why_busy(const struct files_dirty *dirty)
     const bool is_quiet = dirty->phase == FILES_DIRTY_IDLE && dirty->edits.written.bytes == 0 && dirty->pins == 0 &&
                           dfs_list_empty(&dirty->fills) && !dfs_files_call_runs(&dirty->truncation.call);
 
-    return is_quiet ? NULL : "its changes are still being uploaded; see dfs status";
+    return is_quiet ? NULL : "its changes are still being uploaded; try again, or see dfs status";
 }
 
 /* No waiting removes these. */
@@ -92,10 +97,18 @@ static struct obstacle permanent_obstacle(const struct dfs_files *files)
 /* Programs keep running during the bulk of the upload, and throughout an outage. */
 static struct obstacle obstacle_to_preparation(const struct dfs_files *files)
 {
-    if (files->session.id != 0 && files->session.alive_at < files->suspension->begun_at)
+    if (files->session.id != 0 && files->session.alive_at < files->suspension->attempt_at)
         return (struct obstacle){.words = SERVERS_WORDS};
     if (files->nodes.undecoded != NULL)
         return (struct obstacle){.words = "the previous replacement is still being completed"};
+    dfs_list_each(at, &files->requests)
+    {
+        const struct files_request *request = dfs_container_of(at, struct files_request, link);
+        const bool is_call = request->id != 0 || request->is_interrupted;
+
+        if (is_call && request->asked_at < files->suspension->attempt_at && !dfs_files_is_lock_wait(request))
+            return (struct obstacle){CALL_WORDS, request->node};
+    }
     return find_dirty(files, why_unstored);
 }
 
@@ -126,7 +139,7 @@ static struct obstacle obstacle_to_saving(const struct dfs_files *files)
         const struct files_request *request = dfs_container_of(at, struct files_request, link);
 
         if (!dfs_files_is_lock_wait(request) || request->handle->is_released)
-            return (struct obstacle){"a call is still in progress; see dfs status", request->node};
+            return (struct obstacle){CALL_WORDS, request->node};
     }
     if (files->invalidations.begun != files->invalidations.ended)
         return (struct obstacle){.words = "the kernel has not finished dropping cached pages"};
@@ -158,6 +171,16 @@ static void on_timer(struct client_timer *timer)
     (void)timer;
 }
 
+static void begin_attempt(struct dfs_files *files, dfs_duration_ns pause_max_ns)
+{
+    struct files_suspension *suspension = files->suspension;
+
+    suspension->attempt_at = files->clock.now;
+    suspension->prepared_at = suspension->paused_at = 0;
+    suspension->pause_max_ns = pause_max_ns;
+    suspension->store_to = files->change_last;
+}
+
 void dfs_files_on_suspend(struct dfs_files *files, uint64_t id)
 {
     if (!dfs_files_has_kernel(files) || files->suspension != NULL) {
@@ -172,7 +195,7 @@ void dfs_files_on_suspend(struct dfs_files *files, uint64_t id)
     dfs_client_timer_init(&files->suspension->timer, &files->clock, on_timer);
     dfs_files_leaves_schedule(files, 0);
     if (permanent_obstacle(files).words == NULL)
-        files->suspension->store_to = files->change_last;
+        begin_attempt(files, FIRST_PAUSE_MAX_NS);
 }
 
 void dfs_files_suspension_end(struct dfs_files *files)
@@ -210,13 +233,19 @@ void dfs_files_suspension_advance(struct dfs_files *files)
         dfs_files_suspension_refuse(files, obstacle.node, obstacle.words);
     if (suspension->refusal[0] != '\0')
         return;
+    if (suspension->phase == DFS_FILES_PAUSING && files->clock.now - suspension->paused_at >= suspension->pause_max_ns)
+        begin_attempt(files, 2 * suspension->pause_max_ns);
     if (suspension->prepared_at == 0 && obstacle_to_preparation(files).words == NULL)
         suspension->prepared_at = files->clock.now;
-    if (suspension->prepared_at == 0 && files->session.sent_at < suspension->begun_at)
+    if (suspension->prepared_at == 0 && files->session.sent_at < suspension->attempt_at)
         dfs_files_session_renew_now(files);
     watch_invalidations(files);
     suspension->phase = obstacle_to_pause(files).words != NULL ? DFS_FILES_SERVING : DFS_FILES_PAUSING;
-    if (suspension->phase == DFS_FILES_PAUSING) {
+    if (suspension->phase == DFS_FILES_SERVING) {
+        suspension->paused_at = 0;
+    } else {
+        if (suspension->paused_at == 0)
+            suspension->paused_at = files->clock.now;
         suspension->store_to = files->change_last;
         dfs_files_compaction_stop(files);
         dfs_files_write_leases_advance(files);

@@ -12,10 +12,13 @@ struct files_suspension {
     enum dfs_files_suspension phase;
     struct client_timer timer;
     dfs_time_ns begun_at;
-    dfs_time_ns prepared_at;           /* when the changes from before `begun_at` were stored; 0: not yet */
-    uint64_t store_to;                 /* the changes up to this one must leave the stage */
-    uint64_t invalidated;              /* files->invalidations.ended at the last step */
-    dfs_time_ns stalls_since;          /* invalidations have run since then, and none has ended; 0: none runs */
+    dfs_time_ns attempt_at;       /* a pause that takes too long is abandoned, and another attempt begins */
+    dfs_time_ns prepared_at;      /* when the changes and calls from before `attempt_at` were complete; 0: not yet */
+    dfs_time_ns paused_at;        /* 0: it is serving */
+    dfs_duration_ns pause_max_ns; /* of this attempt */
+    uint64_t store_to;            /* the changes up to this one must leave the stage */
+    uint64_t invalidated;         /* files->invalidations.ended at the last step */
+    dfs_time_ns stalls_since;     /* invalidations have run since then, and none has ended; 0: none runs */
     char refusal[DFS_WORDS_BYTES_MAX]; /* "": none */
 };
 
