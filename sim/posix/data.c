@@ -373,11 +373,15 @@ static bool is_committed_with(const struct check *check, const struct change *ch
 
 static bool may_be_hole(const struct check *check, const struct sim_posix_call *read, uint32_t end)
 {
+    /* The zeros may continue beyond what was read. */
+    const uint32_t read_end = read->request.offset + read->request.count;
+    const uint32_t boundary = end == read_end ? (end + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES : end;
+
     for (size_t i = 0; i < check->count; i++) {
         const struct change *change = check->file[i];
 
         /* The kernel splits a write at a page boundary, and another host may truncate between the parts. */
-        const bool is_split_here = change->kind == OVERWRITE && end % PAGE_BYTES == 0 && change->to > end;
+        const bool is_split_here = change->kind == OVERWRITE && boundary % PAGE_BYTES == 0 && change->to > boundary;
 
         if (change->kind == PUNCH && change->to >= end && may_be_seen(change, read))
             return true;
