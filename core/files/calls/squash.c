@@ -112,12 +112,18 @@ static void require_here(struct squash *squash, struct files_node *node, uint32_
     }
 }
 
+/* The cached name of a file with hard links need not be the one that the caller has used. */
+static bool has_one_name(const struct files_node *node)
+{
+    return node->state.other_names == 0;
+}
+
 /* Also checks the directories above the node, because not every lookup can be refused. */
 static void require(struct squash *squash, struct files_node *node, uint32_t wanted)
 {
     for (unsigned depth = 0; node != NULL && squash->verdict == ALLOWED && depth <= DEPTH_MAX; depth++) {
         require_here(squash, node, depth == 0 ? wanted : SEARCH);
-        node = node->parent;
+        node = has_one_name(node) ? node->parent : NULL;
     }
 }
 
@@ -129,7 +135,7 @@ static void check_lookup(struct squash *squash, const struct dfs_files_name *nam
     struct files_node *parent = node_of(squash, name->parent);
     const struct files_node *known = child_of(squash, parent, name->name);
 
-    if (known == NULL || known->looks == 0)
+    if (known == NULL || known->looks == 0 || !has_one_name(known))
         require(squash, parent, SEARCH);
 }
 
