@@ -52,21 +52,11 @@ static bool is_public(const struct dfs_w_edit *edit)
     return edit->kind != DFS_EDIT_SPILL && edit->kind != DFS_EDIT_REBASE && edit->kind != DFS_EDIT_COMPACT;
 }
 
-/* For an older mount, an mtime that equals its ctime is that of a write. */
-static uint32_t sets_of(const struct meta_observed *message, const struct dfs_m_put_commit *commit)
-{
-    const bool is_implied =
-        message->peer->version < DFS_SINCE_WRITE_TIMES && commit->edit.kind != DFS_EDIT_NONE &&
-        commit->attributes.modified_ns / DFS_MILLISECONDS == commit->edit.changed_ns / DFS_MILLISECONDS;
-
-    return commit->sets | (is_implied ? DFS_SETS_WRITE_TIME : 0);
-}
-
 bool sim_history_request_of(const struct meta_observed *message, struct sim_tree_request *ret)
 {
     switch (message->number) {
         TRANSLATE(PUT_COMMIT, put_commit, m->last && is_public(&m->edit), .verb = SIM_TREE_COMMIT, .operation = m->file,
-                  EXACT, .sets = sets_of(message, m), .attributes = m->attributes, .size_bytes = m->size_bytes,
+                  EXACT, .sets = m->sets, .attributes = m->attributes, .size_bytes = m->size_bytes,
                   .is_composed = m->edit.kind > DFS_EDIT_REPLACE,
                   .expected =
                       m->edit.kind == DFS_EDIT_CHANGE || m->edit.merges ? m->edit.expected : (struct dfs_id){{0}})

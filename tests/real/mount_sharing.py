@@ -392,11 +392,13 @@ def backup_finds_pending_change(place: Place) -> None:
         write(place.a(name), b"old")
         with open(place.a(name), "r+b", 0) as file:
             change(file)
+            own = os.fstat(file.fileno())
             time.sleep(0.01)
             backup_ns = time.time_ns() - 1_000_000  # a ctime has whole milliseconds
             expect_content(place.b(name), b"old")
-        for found in (os.stat(place.a(name)), os.stat(place.b(name))):
-            expect(min(found.st_mtime_ns, found.st_ctime_ns) >= backup_ns, f"{name} is older than the backup")
+        here, there = os.stat(place.a(name)), os.stat(place.b(name))
+        expect(min(there.st_mtime_ns, there.st_ctime_ns) >= backup_ns, f"{name} is older than the backup")
+        expect((here.st_mtime_ns, here.st_ctime_ns) == (own.st_mtime_ns, own.st_ctime_ns), f"{name}: its times moved")
 
 
 def test_content() -> None:

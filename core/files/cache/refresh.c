@@ -309,11 +309,14 @@ static void siblings_follow(struct dfs_files *files, const struct files_node *no
     }
 }
 
-/* The server has given a commit later times than programs here have seen, and no newer write hides them. */
-static bool is_redated(const struct files_node *node, const struct dfs_w_item *item)
+/* A commit of this host alone changes nothing that its programs have seen. */
+static void take_own(struct files_node *node, const struct files_sighting *seen)
 {
-    return !dfs_files_has_changes(node) &&
-           (node->attributes.modified_ns != item->attributes.modified_ns || node->changed_ns != item->changed_ns);
+    const struct files_times before = dfs_files_node_times(node);
+
+    take(node, seen);
+    if (node->dirty->shown_change == node->dirty->change && dfs_files_has_kernel(node->dirty->files))
+        dfs_files_node_show_times(node, &before);
 }
 
 void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen,
@@ -342,11 +345,11 @@ void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, 
     }
     /* The reply may be the first news of another host's unlink or chmod, which the next lock must reveal. */
     if (node->handles > 0 &&
-        (is_redated(node, seen->item) || (node->state.is_removed != 0) != (seen->state->is_removed != 0) ||
+        ((node->state.is_removed != 0) != (seen->state->is_removed != 0) ||
          node->state.other_names != seen->state->other_names || node->attributes.mode != seen->item->attributes.mode))
         dfs_files_pages_stale_attributes(files, node);
     node->is_frozen = false;
-    take(node, seen);
+    take_own(node, seen);
     dfs_files_dirty_rebase(dirty, &node->file, node->size_bytes, false);
 }
 

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/escape.h"
 #include "core/base/mem.h"
+#include "core/files/dirty/dirty.h"
 #include "core/files/state/barrier.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/calls/listing.h"
@@ -245,6 +246,7 @@ static void entry_fill(struct reading *reading, const struct files_listed *entry
         !dfs_files_node_has_moved(node, folder)) {
         dfs_files_node_show(node, folder);
         dfs_files_attributes(files, node, &ret_entry->attributes);
+        dfs_files_note_shown(node);
         node->looks++;
     }
 }

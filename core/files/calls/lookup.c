@@ -61,6 +61,7 @@ uint64_t dfs_files_inode_number(const struct files_node *node)
 void dfs_files_attributes(const struct dfs_files *files, const struct files_node *node,
                           struct dfs_files_attributes *ret_attributes)
 {
+    const struct files_times times = dfs_files_node_times(node);
     const dfs_duration_ns leased_ns = node->kind == DFS_KIND_FOLDER ? dfs_files_dircache_left(files, node) : 0;
     /* The kernel does not know that a write to one sibling changes the others. A GETATTR confirms a move. */
     const bool may_keep = dfs_list_empty(&node->siblings) && !node->is_moving && node->seen_at != 0 &&
@@ -76,8 +77,8 @@ void dfs_files_attributes(const struct dfs_files *files, const struct files_node
         .size_bytes = dfs_files_visible_size(node),
         .data_bytes = data_bytes(node),
         .links = node->state.is_removed != 0 ? 0 : node->state.other_names + 1u,
-        .modified_ns = node->attributes.modified_ns,
-        .changed_ns = node->changed_ns,
+        .modified_ns = times.modified_ns,
+        .changed_ns = times.changed_ns,
         .keep_ns = may_keep ? attributes_left(files, node) : 0,
         .name_keep_ns = leased_ns < DFS_DENTRY_NS ? leased_ns : DFS_DENTRY_NS,
         .is_removed = node->state.is_removed != 0,
@@ -105,6 +106,7 @@ static void end_with(struct files_request *request, struct files_node *node, boo
     if (looks && request->id != 0 && dfs_files_has_kernel(files))
         dfs_files_node_offer(node, request->node, dfs_files_node_has_moved(node, request->node) && is_renaming(files));
     dfs_files_attributes(files, node, &result.attributes);
+    dfs_files_note_shown(node);
     if (is_presumed)
         result.attributes.keep_ns = result.attributes.name_keep_ns = 0;
     (void)dfs_files_node_use(node);

@@ -94,6 +94,7 @@ static void answer_handle(struct open *open, struct files_handle *handle)
         node->offered_at = files->clock.now;
     }
     dfs_files_attributes(files, node, &result.attributes);
+    dfs_files_note_shown(node);
     dfs_files_end(&open->base, &result);
 }
 

@@ -197,6 +197,7 @@ static void changed(struct files_dirty *dirty)
 
 static void content_changed(struct files_dirty *dirty)
 {
+    dfs_files_node_show_times(dirty->node, NULL);
     dirty->node->attributes.modified_ns = dirty->files->clock.wall;
     dirty->edits.sets |= DFS_SETS_MODIFIED;
     dirty->has_refused_write = false;

@@ -132,6 +132,7 @@ struct files_dirty {
     uint64_t committed;         /* the last change that other hosts can see */
     uint64_t mapped_change;     /* the last one that came through mmap */
     uint64_t dated_change;      /* the one whose time is the mtime; 0: a program has chosen another */
+    uint64_t shown_change;      /* the last one whose times a program may have seen */
     uint64_t failed;            /* this change could not be committed or spilled; 0: none */
     struct files_users authors; /* of the changes since it last had none */
     dfs_time_ns unreserved_at;  /* when the server was asked and said that its reservation is gone; or 0 */
@@ -197,6 +198,12 @@ void dfs_files_dirty_schedule_commit(struct files_dirty *dirty);
 static inline bool dfs_files_has_changes(const struct files_node *node)
 {
     return node->dirty != NULL && node->dirty->change != node->dirty->committed;
+}
+
+static inline void dfs_files_note_shown(const struct files_node *node)
+{
+    if (node->dirty != NULL)
+        node->dirty->shown_change = node->dirty->change;
 }
 
 /* Call this before a change, so that a fence can tell whose it is. */

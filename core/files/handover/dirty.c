@@ -77,6 +77,7 @@ static void carry_dirty(struct files_codec *codec, struct files_dirty *dirty)
     CARRY(codec, dirty->mapped_change);
     CARRY(codec, dirty->timed_change);
     CARRY(codec, dirty->dated_change);
+    CARRY(codec, dirty->shown_change);
     CARRY(codec, dirty->failed);
     dfs_files_carry_users(codec, &dirty->authors);
     CARRY(codec, dirty->unreserved_at);

@@ -1,4 +1,5 @@
 /* Carries the table of nodes. The successor trusts no cached name, but keeps the kernel's pages. */
+#include "core/base/mem.h"
 #include "core/files/handover/sections.h"
 
 /* The bits above are the alias. */
@@ -46,6 +47,22 @@ static void carry_folder(struct files_codec *codec, struct files_node *node)
     CARRY(codec, node->is_moving);
 }
 
+static void carry_times(struct files_codec *codec, struct files_times *times)
+{
+    CARRY(codec, times->modified_ns);
+    CARRY(codec, times->changed_ns);
+}
+
+static void carry_own_times(struct files_codec *codec, struct files_node *node)
+{
+    if (dfs_files_carry(codec, node->own_times != NULL, 1, "times") == 0)
+        return;
+    if (node->own_times == NULL)
+        node->own_times = dfs_alloc_zero(sizeof *node->own_times);
+    carry_times(codec, &node->own_times->stored);
+    carry_times(codec, &node->own_times->shown);
+}
+
 static void carry_version(struct files_codec *codec, struct files_node *node)
 {
     dfs_files_carry_id(codec, &node->file);
@@ -55,6 +72,7 @@ static void carry_version(struct files_codec *codec, struct files_node *node)
     carry_state(codec, &node->state);
     carry_attributes(codec, &node->attributes);
     CARRY(codec, node->changed_ns);
+    carry_own_times(codec, node);
     node->target = dfs_files_carry_text(codec, node->target, UINT16_MAX, "target of a link");
     CARRY(codec, node->past.tick);
     CARRY(codec, node->past.folder);

@@ -66,6 +66,7 @@ static void node_free(struct files_nodes *nodes, struct files_node *node)
     dfs_files_node_drop_xattrs(nodes, node);
     dfs_free(node->name);
     dfs_free(node->target);
+    dfs_free(node->own_times);
     dfs_free(node);
 }
 
@@ -452,4 +453,29 @@ void dfs_files_node_take(struct files_node *node, const struct dfs_w_item *item,
     }
     if (node->target != NULL)
         node->size_bytes = strlen(node->target);
+}
+
+struct files_times dfs_files_node_times(const struct files_node *node)
+{
+    const struct files_own_times *own = node->own_times;
+    struct files_times times = {node->attributes.modified_ns, node->changed_ns};
+
+    if (own == NULL || times.modified_ns != own->stored.modified_ns)
+        return times;
+    times.modified_ns = own->shown.modified_ns;
+    if (times.changed_ns == own->stored.changed_ns)
+        times.changed_ns = own->shown.changed_ns;
+    return times;
+}
+
+void dfs_files_node_show_times(struct files_node *node, const struct files_times *shown)
+{
+    const struct files_times stored = {node->attributes.modified_ns, node->changed_ns};
+
+    dfs_free(node->own_times);
+    node->own_times = NULL;
+    if (shown == NULL || memcmp(shown, &stored, sizeof stored) == 0)
+        return;
+    node->own_times = dfs_alloc(sizeof *node->own_times);
+    *node->own_times = (struct files_own_times){stored, *shown};
 }

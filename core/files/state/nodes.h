@@ -60,6 +60,18 @@ struct files_xattrs {
     char text[];
 };
 
+struct files_times {
+    uint64_t modified_ns;
+    uint64_t changed_ns;
+};
+
+/* The server has given a commit later times, for the sake of other hosts' backups. Programs here had already seen the
+ * earlier ones, and git or tar would take a difference for a change. So this host keeps showing those. */
+struct files_own_times {
+    struct files_times stored;
+    struct files_times shown;
+};
+
 struct files_node {
     uint64_t number;
     struct dfs_list link;     /* nodes->all, least recently used first */
@@ -102,6 +114,7 @@ struct files_node {
     struct dfs_w_state state;
     struct dfs_w_attributes attributes;
     uint64_t changed_ns;
+    struct files_own_times *own_times; /* or NULL */
     char *target;
     uint64_t turn;          /* all of this is at least as new as that turn */
     dfs_time_ns seen_at;    /* and as that time; 0: the attributes are stale */
@@ -243,6 +256,11 @@ static inline bool dfs_files_node_is_behind(const struct files_node *node)
 {
     return node->newest_seen > node->version;
 }
+
+/* The times that programs on this host see. */
+struct files_times dfs_files_node_times(const struct files_node *node);
+/* They see these in place of the node's present ones, for as long as each of those lasts; NULL: the real ones. */
+void dfs_files_node_show_times(struct files_node *node, const struct files_times *shown);
 
 /* Takes over all that the metadata server says, except the entry and the name. */
 void dfs_files_node_take(struct files_node *node, const struct dfs_w_item *item, const struct dfs_w_state *state);

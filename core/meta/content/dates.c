@@ -6,16 +6,6 @@
 /* A writer's ctime is used if its clock is no further off than this. */
 #define CLOCK_SLACK_NS (60 * DFS_SECONDS)
 
-/* Older mounts do not say so, but a write gives them both times at once. */
-static bool has_write_time(const struct meta_dating *dating)
-{
-    const struct dfs_m_put_commit *body = dating->body;
-
-    if (dating->protocol >= DFS_SINCE_WRITE_TIMES)
-        return (body->sets & DFS_SETS_WRITE_TIME) != 0;
-    return body->edit.changed_ns != 0 && body->attributes.modified_ns - body->edit.changed_ns < DFS_MILLISECONDS;
-}
-
 static uint64_t modified_ns(const struct meta_dating *dating)
 {
     const struct meta_version *previous = dating->previous;
@@ -23,7 +13,7 @@ static uint64_t modified_ns(const struct meta_dating *dating)
 
     if ((dating->body->sets & DFS_SETS_MODIFIED) == 0)
         return dating->now;
-    if (!has_write_time(dating))
+    if ((dating->body->sets & DFS_SETS_WRITE_TIME) == 0)
         return said_ns;
     const uint64_t dated_ns = said_ns < dating->seen_until ? dating->now : said_ns;
 
@@ -44,10 +34,11 @@ static uint64_t changed_ms(const struct meta_dating *dating, bool is_redated)
         dating->previous != NULL ? meta_version_changed_ns(dating->previous) / DFS_MILLISECONDS : 0;
     const bool is_near =
         edit->changed_ns < dating->now + CLOCK_SLACK_NS && edit->changed_ns + CLOCK_SLACK_NS > dating->now;
+    const bool was_seen = dating->protocol >= DFS_SINCE_WRITE_TIMES && said_ms < dating->seen_until / DFS_MILLISECONDS;
 
     if (edit->kind == DFS_EDIT_NONE)
         return now_ms;
-    if (is_near && !is_redated && said_ms >= dating->seen_until / DFS_MILLISECONDS)
+    if (is_near && !is_redated && !was_seen)
         return dfs_max(said_ms, last_ms);
     return dfs_max(is_near ? said_ms : 0, last_ms > now_ms ? last_ms + 1 : now_ms);
 }

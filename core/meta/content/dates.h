@@ -3,7 +3,8 @@
  *
  * A writer has shown the time of its last write to its own programs, so a commit keeps that time if it can. But an
  * incremental backup that has seen the old content since then would never copy the new one. Such a commit gets the
- * server's time instead. An mtime that a program has chosen always stays.
+ * server's time instead. An mtime that a program has chosen always stays. So do the times of older mounts, which
+ * would show the difference to the programs that have written the file.
  */
 #ifndef DFS_CORE_META_CONTENT_DATES_H
 #define DFS_CORE_META_CONTENT_DATES_H
