@@ -17,7 +17,7 @@
 
 /* As PUT_OPEN. With in_folder the file is stored in the folder that is there now, even if that is moved during the
  * upload. composed: the upload has only the new blocks of a file, of any lengths up to block_size_bytes; size_bytes
- * is unknown, and the commit says which blocks the file consists of. Answered by PUT_PLAN. file: go on with this
+ * is unknown, and the commit says which blocks the file consists of. Answered by PUT_PLAN. file: continue this
  * upload, which an earlier start of metadata began; `placed`: the first block that was not placed then. Zeros: a new
  * upload. secret: as PUT_PLAN_2 said it of that upload. at: the file that the upload edits or replaces, wherever it
  * is at the commit; `path` and the precondition are then not used. is_patch: see the part EDIT; REFUSED without

@@ -20,7 +20,7 @@
 #define DFS_FIELDS_M_RESTORE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, version)
 
-/* Removes a version in the trash of a path for good, before its time; version 0: the one that was removed last.
+/* Permanently removes a version from the trash of a path; version 0: the one that was removed last.
  * Answered by CHANGED. */
 #define DFS_FIELDS_M_PURGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, version)

@@ -332,7 +332,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     DFS_U32(NUM, S, nodes)
 #define DFS_FIELDS_BACKUP_FILE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, name, DFS_FILE_NAME_BYTES_MAX) DFS_U64(NUM, S, size_bytes)
-/* A removed or replaced version. due_ms: wall time at which metadata removes it for good. replaced: the path has a
+/* A removed or replaced version. due_ms: wall time at which it expires. replaced: the path has a
  * current version. */
 #define DFS_FIELDS_TRASHED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, version) DFS_U64(NUM, S, size_bytes) DFS_U64(NUM, S, removed_ms) \

@@ -25,7 +25,7 @@
 #define DFS_FIELDS_M_DRAIN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) ID(S, node) DFS_BOOL(NUM, S, on)
 
-/* A data server that is gone for good leaves the list. force: also if the last copies of blocks may be there.
+/* A data server that is permanently gone leaves the list. force: also if the last copies of blocks may be there.
  * revoke: it may be a member still; it is none from now on, and never again. Answered by CHANGED. */
 #define DFS_FIELDS_M_FORGET(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) ID(S, node) DFS_BOOL(NUM, S, force) DFS_BOOL(NUM, S, revoke) \
