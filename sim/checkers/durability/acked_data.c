@@ -8,6 +8,8 @@
  */
 #include "core/base/mem.h"
 #include "core/data/data.h"
+#include "core/meta/server/server.h"
+#include "core/meta/state/namespace.h"
 #include "sim/checkers/checkers.h"
 #include "sim/history/history.h"
 #include "sim/replicas/copies.h"
@@ -396,6 +398,24 @@ static struct sim_host_set holders_of(struct sim_run *run, const struct state *s
     return holders;
 }
 
+static bool is_retained(const struct sim_run *run, const struct sim_version *version)
+{
+    const struct dfs_meta *leader = sim_cluster_meta(run->cluster);
+
+    return !version->removed || version->snapshots > 0 || leader == NULL ||
+           meta_namespace_file(leader->ns, &version->file) != NULL;
+}
+
+/* While its acknowledgement waits for repair, a version may be replaced and freed. Its blocks then need no replicas,
+ * unless another version shares them. */
+static bool is_freed(const struct sim_run *run, const struct upload *upload, uint32_t index)
+{
+    const struct sim_version *version = sim_copies_version_of(run->copies, &upload->file);
+    const struct dfs_block_id block = {upload->file, index, upload->blocks[index].generation};
+
+    return version != NULL && !is_retained(run, version) && sim_copies_owner(run, &block, is_retained) == NULL;
+}
+
 /* With ack "available", a stream is no exception, and fewer than all replicas must be on two hosts. */
 static void check_available(struct sim_run *run, const struct state *state, const struct upload *upload, uint32_t index)
 {
@@ -436,7 +456,8 @@ static void check_rule(struct sim_run *run, const struct state *state, const str
         uint32_t made = 0; /* copies that were stored, be they there or not */
 
         if (upload->ack == DFS_ACK_AVAILABLE && stored != NULL) {
-            check_available(run, state, upload, i);
+            if (!is_freed(run, upload, i))
+                check_available(run, state, upload, i);
             continue;
         }
         for (uint32_t k = 0; stored != NULL && k < stored->nodes_count; k++) {
