@@ -11,6 +11,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 
 import harness
@@ -76,9 +77,12 @@ def test_eviction_spares_the_source_of_a_bind() -> None:
             os.makedirs(mount.file(name))
         unbound = os.open(mount.file("volumes", "unbound"), os.O_PATH)
         with mounted("--bind", mount.file("volumes", "bound"), cluster.file("bind")):
-            for number in range(3000):
-                os.mkdir(mount.file("many", str(number)))
-            wait_until(lambda: "deleted" in os.readlink(f"/proc/self/fd/{unbound}"), 5, "directories are evicted")
+            def evicts() -> bool:
+                for _ in range(3000):  # only new names cause evictions
+                    tempfile.mkdtemp(dir=mount.file("many"))
+                return "deleted" in os.readlink(f"/proc/self/fd/{unbound}")
+
+            wait_until(evicts, 5, "directories are evicted")
             os.close(unbound)
             with mounted("--bind", cluster.file("bind"), cluster.file("again")):
                 expect(os.listdir(cluster.file("again")) == [], "the second bind shows another directory")
