@@ -23,7 +23,7 @@ static char *session_options(const struct mount_options *options)
     dfs_conf_text_add(&text, "fsname=%s", options->source);
     (void)fuse_opt_add_opt_escaped(&list, text.bytes);
     dfs_conf_text_close(&text);
-    /* Whoever lets others in wants the modes of files to hold for them. */
+    /* If other users have access, the kernel must enforce file permissions. */
     dfs_conf_text_add(&text, "subtype=dfs%s%s%s%s", options->read_only ? ",ro" : "",
                       geteuid() == 0 ? ",allow_other" : "",
                       geteuid() == 0 || strstr(kernel, "allow_") != NULL ? ",default_permissions" : "", kernel);

@@ -1,11 +1,11 @@
 /*
  * writers.h - before a file gains or loses a name, other mounts commit their timed writes to it.
  *
- * Whoever rotates a log reads it next, and then removes it. Mounts announce the files that they have open for writing
+ * After rotation, a log is usually read and then removed. Mounts announce the files that they have open for writing
  * (WRITING), because a service that only writes has no lease that could be recalled.
  *
- * A truncation recalls nothing. It would erase those writes, although whoever has just copied the file has not seen
- * them. They follow the truncation instead.
+ * A truncation recalls nothing. It would erase those writes, which are missing from a copy made just before it.
+ * They follow the truncation instead.
  */
 #ifndef DFS_CORE_META_SESSIONS_WRITERS_H
 #define DFS_CORE_META_SESSIONS_WRITERS_H
