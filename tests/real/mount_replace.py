@@ -34,7 +34,7 @@ os.fsync(fd)
 os.close(fd)
 """
 
-# Stands in for the installed program, and passes a damaged state to the real one.
+# A fake installed program, which passes a damaged state to the real one.
 DAMAGER = """#!{python}
 import os, sys
 state = os.pread(0, 1 << 30, 0)
@@ -219,7 +219,7 @@ def test_refusals() -> None:
         full_quota(mount)
         replace(mount)
         install(mount.folder, b"#!/bin/sh\nkill $PPID\n")
-        refused(mount, "rejected")
+        refused(mount, "exited without a message")
         expect(mount.wait() == 0, f"a signal during a replacement: {mount.log()}")
 
 
