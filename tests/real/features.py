@@ -25,7 +25,7 @@ COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/transfer/*", "apps/lib/file
 def old_server(cluster: Cluster, source: Path) -> None:
     cluster.bad(3, "too old", "features")
     code, _, err = cluster.dfs("put", "-r", source, "before")
-    for words in (b"stored as zeros", b"stored as separate files", b"attributes were not copied", b"fifo: not stored"):
+    for words in (b"stored as zeros", b"stored as separate files", b"attributes were not copied", b"FIFOs or sockets"):
         expect(code == 1 and err.count(words) == 1, f"put -r: exit {code}, expected {words!r} once in {err!r}")
     cluster.bad(3, "too old", "ln", "before/a", "link")
     cluster.good("get", "-r", "before", cluster.file("before"))

@@ -7,6 +7,7 @@
 #include "core/meta/failover/writable.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/members/fitness.h"
+#include "core/meta/members/rejoin.h"
 
 #include <stdio.h>
 
@@ -173,21 +174,26 @@ static const char *restart_obstacle(const struct dfs_meta *meta, const struct me
     return obstacle;
 }
 
-/* Any running standby may win the election. */
-static bool risks_unfit_leader(const struct dfs_meta *meta, const struct meta_stop *stop)
+/* Any running standby may win the election. NULL: the leader stays, or all of them are fit. */
+static const char *failover_objection(const struct dfs_meta *meta, const struct meta_stop *stop)
 {
+    const char *objection = NULL;
     bool stops_leader = false;
-    bool leaves_unfit = false;
 
     for (uint32_t i = 0; i < stop->machines->duties_count; i++) {
         const struct meta_duty *duty = &stop->machines->duties[i];
 
-        if (duty->kind == META_DUTY_METADATA && has_host(stop, duty->machine))
+        if (duty->kind != META_DUTY_METADATA || !duty->is_running)
+            continue;
+        if (has_host(stop, duty->machine))
             stops_leader |= dfs_id_equal(&duty->id, &meta->config.node);
-        else if (duty->kind == META_DUTY_METADATA)
-            leaves_unfit |= duty->is_running && !duty->is_able;
+        else if (!duty->is_able)
+            objection = "a standby with a problem could become the leader; see dfs status, and fix or stop it first";
+        else if (objection == NULL && meta_rejoin_last_stranded(meta, &duty->id) != NULL)
+            objection = "a data server that is down could not reach a standby when it last ran; start that data "
+                        "server, or run dfs node forget";
     }
-    return stops_leader && leaves_unfit;
+    return stops_leader ? objection : NULL;
 }
 
 const char *meta_outlook_objection(const struct dfs_meta *meta, const struct meta_stop *stop,
@@ -200,8 +206,9 @@ const char *meta_outlook_objection(const struct dfs_meta *meta, const struct met
         (void)snprintf(room, DFS_WORDS_BYTES_MAX, "a server there would not start again: %s", obstacle);
         return room;
     }
-    if (risks_unfit_leader(meta, stop))
-        return "a standby with a problem could become the leader; see dfs status, and fix or stop it first";
+    obstacle = failover_objection(meta, stop);
+    if (obstacle != NULL)
+        return obstacle;
     if (!meta->nodes->warm || meta_scans_are_running(meta))
         return "the replicas are still being counted; try again shortly";
     if (degraded + stop->machines->thin_uploads == 0 || find_node(meta, stop, is_relied_on) == NULL)

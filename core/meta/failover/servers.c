@@ -411,10 +411,22 @@ static uint64_t first_needed(const struct dfs_meta *meta)
     return first == UINT64_MAX ? 0 : first;
 }
 
+/* Keeps the batches that no standby has read yet. With checkpoint_copies 1, none could otherwise become the leader. */
+static uint64_t first_unread(const struct dfs_meta *meta)
+{
+    uint64_t next = 0;
+
+    for (const struct meta_server *at = meta->servers->at; at < meta->servers->at + meta->servers->count; at++) {
+        if (meta_server_is_heard(meta, at) && !dfs_id_equal(&at->id, &meta->config.node))
+            next = dfs_max(next, at->told.applied + 1);
+    }
+    return next > 0 && next >= meta->servers->first ? next : UINT64_MAX;
+}
+
 static void trim(struct dfs_meta *meta)
 {
     struct meta_servers *servers = meta->servers;
-    const uint64_t first = first_needed(meta);
+    const uint64_t first = dfs_min(first_needed(meta), first_unread(meta));
 
     if (servers->trimming || !meta_is_serving(meta) || first <= servers->first)
         return;

@@ -230,6 +230,15 @@ static bool is_other_ahead(struct dfs_meta *meta)
     return false;
 }
 
+/* Another server has led since this one recovered the journal, so a later failover to this one is an ordinary one. */
+static void forget_restore(struct dfs_meta *meta)
+{
+    if (meta->lead->term.epoch != meta->epoch || dfs_id_equal(&meta->lead->term.node, &meta->config.node))
+        return;
+    meta_boot_served(meta);
+    meta->restored = false;
+}
+
 /* All batches that the log has are applied. */
 static void on_end(struct dfs_meta *meta)
 {
@@ -251,6 +260,7 @@ static void on_end(struct dfs_meta *meta)
         take_over(meta);
         return;
     }
+    forget_restore(meta);
     const bool is_closed = meta_standby_is_log_closed(meta);
 
     if (is_closed && !meta->standby->was_closed)

@@ -20,6 +20,7 @@ struct path {
 };
 
 struct meta_rejoin {
+    struct dfs_id node;
     struct dfs_id boot; /* of the process that all this describes */
     struct dfs_obstacle obstacle;
     struct path paths[LEADER_SLOT + 1];
@@ -46,8 +47,16 @@ static struct meta_rejoin *find_or_add(struct dfs_meta *meta, const struct meta_
     }
     struct meta_rejoin *rejoin = &rehearsal->rejoins[node->index];
 
-    if (!dfs_id_equal(&rejoin->boot, &node->boot))
-        *rejoin = (struct meta_rejoin){.boot = node->boot};
+    if (dfs_id_equal(&rejoin->boot, &node->boot))
+        return rejoin;
+    const struct meta_rejoin old = *rejoin;
+
+    *rejoin = (struct meta_rejoin){.node = node->id, .boot = node->boot};
+    for (int slot = 0; slot < LEADER_SLOT && dfs_id_equal(&old.node, &node->id); slot++) {
+        if (dfs_reach_is_broken(&old.paths[slot].reach)) /* a firewall outlasts a restart */
+            rejoin->paths[slot] =
+                (struct path){.generation = old.paths[slot].generation, .reach = old.paths[slot].reach};
+    }
     return rejoin;
 }
 
@@ -155,6 +164,22 @@ const struct meta_node *meta_rejoin_stranded(const struct dfs_meta *meta, const 
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         if (dfs_reach_is_broken(meta_rejoin_reach(meta, meta->nodes->by_index[i], standby)))
             return meta->nodes->by_index[i];
+    }
+    return NULL;
+}
+
+const struct meta_node *meta_rejoin_last_stranded(const struct dfs_meta *meta, const struct dfs_id *standby)
+{
+    const int slot = slot_of(meta, standby);
+
+    for (uint32_t i = 0; slot >= 0 && i < meta->rehearsal->rejoins_count; i++) {
+        const struct meta_rejoin *rejoin = &meta->rehearsal->rejoins[i];
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        if (!node->forgotten && dfs_id_equal(&rejoin->node, &node->id) &&
+            rejoin->paths[slot].generation == generation_of(meta, slot) &&
+            dfs_reach_is_broken(&rejoin->paths[slot].reach))
+            return node;
     }
     return NULL;
 }

@@ -24,6 +24,9 @@ const char *meta_rejoin_obstacle(const struct dfs_meta *meta, const struct meta_
 /* A member that would find no leader after a failover to this standby, or NULL. */
 const struct meta_node *meta_rejoin_stranded(const struct dfs_meta *meta, const struct dfs_id *standby);
 
+/* The same, but a server that is down counts too, by its last probes. */
+const struct meta_node *meta_rejoin_last_stranded(const struct dfs_meta *meta, const struct dfs_id *standby);
+
 /* Most members fail to reach this leader, and have reached the standby since that began. */
 bool meta_rejoin_prefers(const struct dfs_meta *meta, const struct dfs_id *standby);
 
