@@ -13,6 +13,10 @@
 #include <time.h>
 #include <unistd.h>
 
+/* After a write, lines are collected for so long, or until there are so many, so that not each one wakes the thread. */
+#define GATHER_MS 20
+#define GATHER_LINES (DFS_LOG_LINES_MAX / 8)
+
 struct line {
     struct dfs_list link;
     size_t count;
@@ -25,14 +29,15 @@ static struct {
     struct dfs_list lines;
     size_t waiting;       /* lines in the list */
     bool writing;         /* the thread has taken a line and not written it yet */
+    bool gathers;         /* the thread will wake by itself */
     uint64_t dropped;     /* since the last notice */
     size_t before_notice; /* lines that were put before the first of these was dropped, and still wait */
     uint64_t dropped_total;
 } writer = {.lines = {&writer.lines, &writer.lines}};
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t work = PTHREAD_COND_INITIALIZER;
-static pthread_cond_t idle; /* made at the start, with the monotonic clock */
+static pthread_cond_t work; /* both are made at the start, with the monotonic clock */
+static pthread_cond_t idle;
 
 /* false: the system refuses the line, as on a full disk. */
 static bool write_line(const char *bytes, size_t count)
@@ -97,6 +102,32 @@ static void write_next(void)
     dfs_free(line);
 }
 
+static struct timespec time_after(unsigned ms)
+{
+    struct timespec until = {0};
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &until);
+    until.tv_sec += ms / 1000;
+    until.tv_nsec += (long)(ms % 1000) * 1000000;
+    if (until.tv_nsec >= 1000000000) {
+        until.tv_nsec -= 1000000000;
+        until.tv_sec++;
+    }
+    return until;
+}
+
+static void wait_for_lines(void)
+{
+    const struct timespec until = time_after(GATHER_MS);
+
+    pthread_cond_broadcast(&idle);
+    writer.gathers = true;
+    (void)pthread_cond_timedwait(&work, &mutex, &until);
+    writer.gathers = false;
+    if (writer.waiting == 0)
+        pthread_cond_wait(&work, &mutex);
+}
+
 static void *run(void *unused)
 {
     (void)unused;
@@ -106,10 +137,8 @@ static void *run(void *unused)
             write_next();
         if (writer.dropped > 0 && writer.before_notice == 0)
             write_notice();
-        if (writer.waiting == 0) {
-            pthread_cond_broadcast(&idle);
-            pthread_cond_wait(&work, &mutex);
-        }
+        if (writer.waiting == 0)
+            wait_for_lines();
     }
     return NULL;
 }
@@ -128,6 +157,7 @@ void dfs_log_writer_start(dfs_log_notice notice)
     writer.notice = notice;
     pthread_condattr_init(&monotonic);
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&work, &monotonic);
     pthread_cond_init(&idle, &monotonic);
     pthread_condattr_destroy(&monotonic);
     (void)sigfillset(&all);
@@ -153,23 +183,19 @@ void dfs_log_writer_put(const char *bytes, size_t count)
     } else {
         count_dropped(writer.waiting);
     }
-    pthread_cond_signal(&work);
+    if (writer.started && (!writer.gathers || writer.waiting >= GATHER_LINES))
+        pthread_cond_signal(&work);
     pthread_mutex_unlock(&mutex);
     dfs_free(line);
 }
 
 void dfs_log_writer_flush(unsigned ms)
 {
-    struct timespec until = {0};
+    const struct timespec until = time_after(ms);
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += ms / 1000;
-    until.tv_nsec += (long)(ms % 1000) * 1000000;
-    if (until.tv_nsec >= 1000000000) {
-        until.tv_nsec -= 1000000000;
-        until.tv_sec++;
-    }
     pthread_mutex_lock(&mutex);
+    if (writer.gathers)
+        pthread_cond_signal(&work);
     while (writer.started && (writer.waiting > 0 || writer.writing) &&
            pthread_cond_timedwait(&idle, &mutex, &until) == 0) {
         /* woken up: check again */
