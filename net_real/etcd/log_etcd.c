@@ -154,6 +154,13 @@ static void end_checks(struct log *log, struct dfs_etcd_verb *tell)
     dfs_etcd_membership_report(&log->membership, tell);
     if (was_active && log->membership.at[log->server].use != DFS_ETCD_ACTIVE)
         log->server = dfs_etcd_membership_next(&log->membership, log->server, false);
+    for (unsigned i = 0; i < DFS_ETCD_ENDPOINTS_MAX; i++) {
+        const struct dfs_etcd_endpoint *endpoint = &log->membership.at[i];
+
+        if (endpoint->use == DFS_ETCD_ACTIVE && endpoint->member.is_present && endpoint->member.is_leader &&
+            endpoint->member.cluster == log->membership.at[log->server].member.cluster)
+            log->server = i; /* a follower would forward each request to it */
+    }
 }
 
 static void end_verb(struct log *log, struct lane *lane)

@@ -47,8 +47,10 @@ static uint32_t first_placed(const struct dfs_meta *meta, const struct meta_uplo
     return count;
 }
 
-/* Not held for the journal: an upload is in memory only, and a plan says nothing about journaled state. */
-static void plan_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct meta_upload *upload)
+/* Not held for the journal: an upload is in memory only, and a plan says nothing about journaled state.
+ * That of a spare needs no check of the term either: no other leader knows its file ID, and its commit is fenced. */
+static void plan_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct meta_upload *upload,
+                      bool is_spare)
 {
     const struct dfs_m_put_placed placed = meta_upload_grants(meta, peer, upload, 0, first_placed(meta, upload));
     struct dfs_m_put_plan plan = {
@@ -69,13 +71,11 @@ static void plan_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     };
     struct dfs_key key;
 
-    if (upload->secret == 0) {
-        meta_send(meta, peer, request, DFS_MSG_PUT_PLAN, &plan);
-        return;
+    if (upload->secret != 0) {
+        meta_seal_file_key(meta, upload->secret, &upload->file, &key);
+        memcpy(plan.key, key.bytes, sizeof plan.key);
     }
-    meta_seal_file_key(meta, upload->secret, &upload->file, &key);
-    memcpy(plan.key, key.bytes, sizeof plan.key);
-    meta_send(meta, peer, request, DFS_MSG_PUT_PLAN, &plan);
+    (is_spare ? meta_send_unconfirmed : meta_send)(meta, peer, request, DFS_MSG_PUT_PLAN, &plan);
     dfs_wipe(&key, sizeof key);
     dfs_wipe(plan.key, sizeof plan.key);
 }
@@ -113,7 +113,7 @@ static void open_again(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
         return;
     }
     meta_upload_heard(meta, upload, peer);
-    plan_send(meta, peer, request, upload);
+    plan_send(meta, peer, request, upload, false);
 }
 
 /* Tested here to fail early; what counts is the test at the commit. */
@@ -411,7 +411,7 @@ static void use_spare(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     dfs_list_remove(&spare->all); /* its commit must overtake all uploads that were opened until now */
     dfs_list_push(&meta->uploads->all, &spare->all);
     meta_upload_heard(meta, spare, peer);
-    plan_send(meta, peer, request, spare);
+    plan_send(meta, peer, request, spare, true);
 }
 
 struct meta_intent meta_intent_put_open(struct dfs_m_put_open *body)
@@ -493,7 +493,7 @@ struct meta_result meta_on_put_open(struct dfs_meta *meta, struct meta_request *
         meta_uploads_end(meta->uploads, upload); /* no client has learned of any block */
         return meta_status(status, words);
     }
-    plan_send(meta, request->peer, request->id, upload);
+    plan_send(meta, request->peer, request->id, upload, upload->is_spare);
     if (upload->durability == DFS_DURABILITY_ASYNC)
         meta_numbers_reserve(meta); /* after the answer, which need not wait for that */
     return META_ANSWERED;

@@ -210,6 +210,17 @@ void meta_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, 
         (void)answer_hold(meta, peer, request, number, value, peer->kind == META_PEER_CLIENT);
 }
 
+void meta_send_unconfirmed(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number,
+                           const void *value)
+{
+    if (meta->answers->confirmed_epoch != meta->epoch || peer->phase == META_PEER_CLOSED) {
+        meta_send(meta, peer, request, number, value);
+        return;
+    }
+    META_OBSERVE(meta, replied, &(struct meta_observed){peer, request, number, value});
+    dfs_link_send(&peer->link, request, number, value);
+}
+
 void meta_send_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
                       const char *words)
 {
@@ -293,6 +304,7 @@ static void answer_leave(struct dfs_meta *meta, struct meta_answer *answer)
         answer->fn(meta, &answer->after);
     } else {
         note_time(meta, answer->number, meta->now - answer->asked);
+        meta->answers->confirmed_epoch = meta->epoch;
         answer_send(meta, answer);
     }
     answer_free(answer);
@@ -335,6 +347,8 @@ bool meta_answers_wait(const struct dfs_meta *meta, uint64_t *ret_asked)
 
     if (dfs_list_empty(&meta->answers->waiting))
         return false;
-    *ret_asked = dfs_container_of_const(last, struct meta_answer, link)->operations;
-    return true;
+    const struct meta_answer *newest = dfs_container_of_const(last, struct meta_answer, link);
+
+    *ret_asked = newest->operations;
+    return newest->batch <= meta->journal->synced + 1; /* otherwise the append of its batch will confirm the term */
 }

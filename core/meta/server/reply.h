@@ -7,7 +7,7 @@
  *
  * With a journal that several servers share, another server may have taken over without this one knowing. So whatever leaves also waits until the journal has
  * shown that this server still led when it was decided (journal/lead.h). Nothing in core/meta sends to a peer but by this module. Exceptions say nothing
- * about the state: HELLO, and refusals by a server that does not serve.
+ * about the state: HELLO, refusals by a server that does not serve, and meta_send_unconfirmed.
  */
 #ifndef DFS_CORE_META_SERVER_REPLY_H
 #define DFS_CORE_META_SERVER_REPLY_H
@@ -20,9 +20,10 @@
 struct meta_answers {
     struct dfs_list waiting; /* oldest first */
     uint64_t count;
-    uint64_t unsynced;    /* of these, answers of meta_reply_written */
-    uint64_t calls;       /* of these, those of meta_after_sync */
-    uint64_t other_batch; /* the newest batch that does more than add files */
+    uint64_t unsynced;        /* of these, answers of meta_reply_written */
+    uint64_t calls;           /* of these, those of meta_after_sync */
+    uint64_t other_batch;     /* the newest batch that does more than add files */
+    uint64_t confirmed_epoch; /* an answer has waited and left in it, so the journal has recorded it */
     /* All files of metadata are being written anew: answers to changes wait for that, and those of readers may overtake them. */
     bool files_are_missing;
     /* How long answers waited for the journal. */
@@ -58,6 +59,10 @@ void meta_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, 
 void meta_send_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
                       const char *words);
 
+/* The same without confirming the term, for a message that does no harm if this server has been deposed. */
+void meta_send_unconfirmed(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number,
+                           const void *value);
+
 /* Calls `fn` when everything appended so far is synced (at once if it is). Not called when the journal
  * fails or the machine is freed: the words hold no memory. */
 struct meta_after {
@@ -78,7 +83,7 @@ void meta_answers_release_written(struct dfs_meta *meta);
 bool meta_answers_need_sync(const struct dfs_meta *meta);
 /* Forgets them: nobody is answered. */
 void meta_answers_drop(struct dfs_meta *meta);
-/* true: answers wait, and the newest was decided when *ret_asked operations of this term had been submitted. */
+/* true: answers may need a check of the term. The newest was decided after *ret_asked operations of this term. */
 bool meta_answers_wait(const struct dfs_meta *meta, uint64_t *ret_asked);
 
 #endif
