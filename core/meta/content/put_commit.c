@@ -503,8 +503,9 @@ static void take(struct dfs_meta *meta, const struct asker *asker, const struct 
     upload = meta_upload_of(meta, asker->peer, asker->request->id, &body->file, body->epoch);
     if (upload == NULL)
         return;
-    /* DFS_ACK_AVAILABLE waits for a server that has stopped with the last leader only if a block needs it. */
-    if (upload->resumed && upload->ack != DFS_ACK_AVAILABLE && !meta_nodes_have_reported(meta)) {
+    /* DFS_ACK_AVAILABLE, and a commit of one page, wait for a server that has stopped with the last leader only if a
+     * block needs it. */
+    if (body->last == 0 && upload->resumed && upload->ack != DFS_ACK_AVAILABLE && !meta_nodes_have_reported(meta)) {
         done_send(meta, asker, &(struct dfs_m_put_done){.status = DFS_UNAVAILABLE, .file = upload->file});
         return;
     }

@@ -144,6 +144,7 @@ struct meta_receipts_verdict meta_receipts_judge(const struct dfs_meta *meta, co
                                                  bool once, uint32_t blocks, struct dfs_w_number *ret_lost)
 {
     struct meta_receipts_verdict verdict = {.durable = blocks == 0 ? upload->copies_wanted : UINT8_MAX};
+    const bool awaits_reports = upload->resumed && !meta_nodes_have_reported(meta);
 
     DFS_ASSERT(blocks <= upload->placed_count);
     for (uint32_t i = 0; i < blocks && verdict.lost < meta->config.bounds.lost; i++) {
@@ -155,10 +156,9 @@ struct meta_receipts_verdict meta_receipts_judge(const struct dfs_meta *meta, co
             verdict.durable = (uint8_t)tally.durable;
         if (satisfies_ack(meta, upload, i, &tally))
             continue;
-        if (is_left_to_repair && tally.counted > 0) {
+        if (is_left_to_repair && tally.counted > 0 && (!awaits_reports || upload->ack == DFS_ACK_AVAILABLE)) {
             verdict.needs_repair = true;
-        } else if ((tally.listed > 0 && tally.counted + tally.listed >= needed) ||
-                   (upload->resumed && !meta_nodes_have_reported(meta))) {
+        } else if ((tally.listed > 0 && tally.counted + tally.listed >= needed) || awaits_reports) {
             verdict.must_wait = true;
         } else {
             upload->placed[i].lost |= has_receipt(upload, i);
