@@ -133,9 +133,11 @@ static bool may_be_spilled(const struct check *check, const struct sim_posix_cal
 static enum change_kind kind_of(const struct sim_posix_history *history, const struct sim_posix_call *call)
 {
     switch ((int)call->request.kind) {
-    case SIM_POSIX_OPEN:
-        return call->result == SIM_POSIX_OK && (call->request.flags & SIM_POSIX_TRUNCATES) != 0 ? TRUNCATION
-                                                                                                : NO_CHANGE;
+    case SIM_POSIX_OPEN: /* one that a crash has cut short may have truncated already */
+        return (call->result == SIM_POSIX_OK || call->result == SIM_POSIX_CRASHED) &&
+                       (call->request.flags & SIM_POSIX_TRUNCATES) != 0
+                   ? TRUNCATION
+                   : NO_CHANGE;
     case SIM_POSIX_WRITE:
         return (sim_posix_open_flags(history, call) & SIM_POSIX_APPENDS) != 0 ? APPEND : OVERWRITE;
     case SIM_POSIX_TRUNCATE:
