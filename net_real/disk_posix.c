@@ -195,14 +195,16 @@ static bool has_room(int directory, uint64_t bytes)
 /* Returns whether the name now leads to another file or to none. When that cannot be found out, it returns false. */
 static bool is_displaced(int directory, const char *name, int fd)
 {
-    struct stat ours;
-    struct stat named;
+    struct statx ours;
+    struct statx named;
 
-    if (fstat(fd, &ours) != 0)
+    /* Asking for the times would make the next write change them, and its sync write the inode too. */
+    if (statx(fd, "", AT_EMPTY_PATH, STATX_INO, &ours) != 0)
         return false;
-    if (fstatat(directory, name, &named, AT_SYMLINK_NOFOLLOW) != 0)
+    if (statx(directory, name, AT_SYMLINK_NOFOLLOW, STATX_INO, &named) != 0)
         return errno == ENOENT;
-    return ours.st_ino != named.st_ino || ours.st_dev != named.st_dev;
+    return ours.stx_ino != named.stx_ino || ours.stx_dev_major != named.stx_dev_major ||
+           ours.stx_dev_minor != named.stx_dev_minor;
 }
 
 static bool is_removed(int fd)
@@ -282,6 +284,24 @@ static void run_create(struct dfs_pool_job *job)
     file->never_sync = op->never_sync;
     file->early_from = 0;
     file->early_to = 0;
+}
+
+/* Pages that a failed sync has left in the cache are clean, so they are dropped too. */
+static void run_reopen(struct dfs_pool_job *job)
+{
+    struct operation *op = operation_of(job);
+    struct file *file = op->file;
+
+    if (file->write_fd < 0)
+        file->write_fd = openat(op->disk->directory, file->name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+    if (file->write_fd < 0 || fdatasync(file->write_fd) != 0) {
+        set_failed(op, errno);
+        close_if_open(&file->write_fd);
+        return;
+    }
+    (void)posix_fadvise(file->write_fd, 0, 0, POSIX_FADV_DONTNEED);
+    file->lost = file->is_synced = file->never_sync = false;
+    file->early_from = file->early_to = 0;
 }
 
 /* WRITE and SYNC need an open file. false: there is none, and the status is set. */
@@ -481,11 +501,11 @@ static int take_reading(struct operation *op, bool *ret_own)
     return fd;
 }
 
-/* Drops these bytes from the kernel's cache. It drops whole pages only, so the range grows to whole pages.
+/* Drops these bytes from the kernel's cache. It drops whole folios only, so the range grows to the largest ones.
  * From offset 0 it drops the whole file, so that a sequential reader need not drop what the kernel has read ahead. */
 static void forget_cached(int fd, uint64_t offset, uint64_t length)
 {
-    const uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
+    const uint64_t page = UINT64_C(2) << 20;
     const uint64_t from = offset / page * page;
     const uint64_t bytes = offset == 0 ? 0 : (offset + length - from + page - 1) / page * page;
 
@@ -786,7 +806,7 @@ static void (*const runs[DFS_DISK_VERB_COUNT])(struct dfs_pool_job *job) = {
 
 static bool is_brief(const struct dfs_disk_op *what)
 {
-    return what->verb == DFS_DISK_CREATE || what->verb == DFS_DISK_PUBLISH ||
+    return (what->verb == DFS_DISK_CREATE && !what->reopens) || what->verb == DFS_DISK_PUBLISH ||
            (what->verb == DFS_DISK_WRITE && what->length < DFS_DISK_BRIEF_BYTES);
 }
 
@@ -908,10 +928,10 @@ void dfs_disk_posix_submit(struct dfs_disk_posix *disk, const struct dfs_disk_op
         return;
     }
     op->job.shared = what->verb == DFS_DISK_READ;
-    op->job.slow = op->syncs_ahead || what->verb == DFS_DISK_SYNC || what->verb == DFS_DISK_SYNC_DIR ||
+    op->job.slow = op->syncs_ahead || what->reopens || what->verb == DFS_DISK_SYNC || what->verb == DFS_DISK_SYNC_DIR ||
                    what->verb == DFS_DISK_LIST;
     op->job.brief = is_brief(what);
-    op->job.run = runs[what->verb];
+    op->job.run = what->reopens ? run_reopen : runs[what->verb];
     dfs_pool_submit(disk->pool, &op->job, op->file == NULL ? NULL : &op->file->strand,
                     op->file2 == NULL ? NULL : &op->file2->strand);
 }

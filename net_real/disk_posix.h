@@ -4,12 +4,12 @@
  * CREATE    openat(O_CREAT | O_EXCL | O_NOFOLLOW), then fallocate(KEEP_SIZE). It reserves the room, but the size still
  *           tells how much was written. For a small file that costs more than it saves: its WRITE finds out whether there is
  *           room. If the directory itself was removed, it is made anew first. The flag `suspect` is the sticky bit, which
- *           has no other meaning on a regular file.
+ *           has no other meaning on a regular file. With `reopens`: openat, fdatasync and POSIX_FADV_DONTNEED.
  * WRITE     pwrite. Every DFS_DISK_EARLY_BYTES, sync_file_range starts the write-back, so that the sync is short. Not for
  *           a file that will not be synced: its write-back would only slow down the writes that follow.
  * SYNC      fdatasync. It covers all that is needed to read the file back; only the times are left out. A failure is
  *           final: Linux marks the pages clean and forgets the error, so a second sync would report success (Rebello et
- *           al., "Can applications recover from fsync failures?", ATC 2020). Then fstat and fstatat check that the name
+ *           al., "Can applications recover from fsync failures?", ATC 2020). Then statx checks that the name
  *           still belongs to this file.
  * PUBLISH   renameat2(RENAME_NOREPLACE), or link and unlink where the file system lacks it. Then close.
  * SYNC_DIR  fsync of the directory. Requests that arrive while one runs share the next one. With contents: syncfs, which

@@ -289,6 +289,25 @@ static void files_store(struct sim_disk *disk, uint64_t versions_until, bool by_
     }
 }
 
+void sim_file_reopen(struct sim_disk *disk, struct sim_file *file)
+{
+    while (file->dirty_count > 0) {
+        const struct sim_dirty *dirty = &file->dirty[file->dirty_count - 1];
+        struct sim_page **page = &sim_file_pages(file)[dirty->place];
+
+        if (dirty->lost) {
+            sim_page_unref(&disk->world->store, *page);
+            *page = sim_page_ref(dirty->stored);
+        }
+        sim_file_dirty_remove(disk, file, file->dirty_count - 1);
+    }
+    file->durable_bytes = file->bytes;
+    file->version = ++disk->version_last;
+    file->open = file->reopened = true;
+    file->settled = file->broken = false;
+    sim_file_settle(disk, file);
+}
+
 void sim_files_sync(struct sim_disk *disk, uint64_t versions_until)
 {
     files_store(disk, versions_until, false);
@@ -496,6 +515,45 @@ uint64_t sim_file_fingerprint(const struct sim_file *file, enum sim_view view)
     return hash;
 }
 
+uint64_t sim_file_stamp(const struct sim_file *file, enum sim_view view)
+{
+    return view == SIM_NOW ? file->version : sim_mix(sim_mix(file->version, file->dirty_count), file->durable_bytes);
+}
+
+uint64_t sim_disk_stamp(const struct sim_disk *disk)
+{
+    return sim_mix(sim_mix(disk->version_last, disk->change_number), sim_mix(disk->change_count, disk->unsynced_pages));
+}
+
+struct sim_file *sim_excerpt_new(const struct sim_disk *disk, const struct sim_file *file, enum sim_view view,
+                                 uint64_t offset, size_t count)
+{
+    struct sim_file *excerpt = dfs_alloc_zero(sizeof *excerpt);
+    uint8_t bytes[SIM_PAGE_BYTES];
+
+    pages_reach(excerpt, (uint32_t)((count + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES));
+    for (size_t at = 0; at < count; at += SIM_PAGE_BYTES) {
+        const size_t part =
+            sim_file_read(file, view, offset + at, bytes, count - at < sizeof bytes ? count - at : sizeof bytes);
+        struct sim_page *page = sim_page_new(&disk->world->store, part);
+
+        page_fill(page, 0, bytes, part);
+        sim_file_pages(excerpt)[at / SIM_PAGE_BYTES] = page;
+    }
+    excerpt->bytes = excerpt->durable_bytes = count;
+    excerpt->number = excerpt->version = SIM_EXCERPT_BIT | sim_file_fingerprint(excerpt, SIM_NOW);
+    return excerpt;
+}
+
+void sim_excerpt_free(const struct sim_disk *disk, struct sim_file *excerpt)
+{
+    for (uint32_t i = 0; excerpt != NULL && i < excerpt->page_count; i++)
+        sim_page_unref(&disk->world->store, sim_file_pages(excerpt)[i]);
+    if (excerpt != NULL && excerpt->is_outside)
+        dfs_free(excerpt->pages.outside);
+    dfs_free(excerpt);
+}
+
 struct seen {
     const struct sim_name *name;
     const struct sim_file *file;
@@ -538,10 +596,20 @@ static size_t seen_gather(const struct sim_disk *disk, enum sim_view view, struc
 void sim_disk_each(const struct sim_disk *disk, enum sim_view view,
                    bool (*each)(void *arg, const char *name, const struct sim_file *file), void *arg)
 {
-    const size_t count = seen_gather(disk, view, NULL);
-    struct seen *seen = dfs_alloc_zero_array(count, sizeof *seen);
+    sim_disk_each_from(disk, view, '\0', each, arg);
+}
 
-    (void)seen_gather(disk, view, seen);
+void sim_disk_each_from(const struct sim_disk *disk, enum sim_view view, char initial,
+                        bool (*each)(void *arg, const char *name, const struct sim_file *file), void *arg)
+{
+    struct seen *seen = dfs_alloc_zero_array(seen_gather(disk, view, NULL), sizeof *seen);
+    const size_t all = seen_gather(disk, view, seen);
+    size_t count = 0;
+
+    for (size_t i = 0; i < all; i++) {
+        if ((uint8_t)seen[i].name->text[0] >= (uint8_t)initial)
+            seen[count++] = seen[i];
+    }
     qsort(seen, count, sizeof *seen, seen_compare);
     for (size_t i = 0; i < count; i++)
         if (!each(arg, seen[i].name->text, seen[i].file))
@@ -571,7 +639,7 @@ size_t sim_disk_open_files(const struct sim_disk *disk)
     {
         const struct sim_file *file = dfs_container_of(at, struct sim_file, of_disk);
 
-        count += file->open && file->name != NULL && !file->broken;
+        count += file->open && file->name != NULL && !file->broken && !file->reopened;
     }
     return count;
 }

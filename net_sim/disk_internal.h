@@ -35,10 +35,11 @@ struct sim_file {
     uint32_t changes;    /* changes of its name that are not durable */
     uint32_t references; /* pending syncs */
     bool open;
-    bool suspect : 1; /* the flag of core/env/env.h */
-    bool broken : 1;  /* was open when the disk vanished */
-    bool settled;     /* closed and wholly on stable storage; it stays so, because no operation opens a file again */
-    bool is_outside;  /* pages.outside, marks.capacity */
+    bool suspect : 1;  /* the flag of core/env/env.h */
+    bool broken : 1;   /* was open when the disk vanished */
+    bool reopened : 1; /* so it is read through another descriptor, which does not break */
+    bool settled;      /* closed and wholly on stable storage */
+    bool is_outside;   /* pages.outside, marks.capacity */
 
     uint64_t durable_bytes;
     union {
@@ -96,6 +97,7 @@ struct sim_disk_pending {
     uint64_t changes_until;     /* SYNC_DIR: makes changes up to this number durable */
     uint64_t versions_until;    /* SYNC_DIR with contents: and closed files up to this version; 0: none */
     enum dfs_disk_flag suspect; /* CREATE, FORGET */
+    bool reopens;               /* CREATE */
     bool carried_out;
     bool cancelled; /* the host went down */
     bool stale;
@@ -108,6 +110,9 @@ struct sim_disk_active {
     struct sim_rule base;
     struct sim_disk_rule rule;
 };
+
+/* Set in the number of an excerpt, which is otherwise its fingerprint. */
+#define SIM_EXCERPT_BIT (UINT64_C(1) << 63)
 
 /* A file in which a fault has flipped a bit. */
 struct sim_rotted {
@@ -151,6 +156,7 @@ struct sim_disk {
     uint64_t crashes;
     struct dfs_disk_entry *entries; /* of the LIST being answered */
     size_t entry_capacity;
+    struct sim_disk_memo *memo;
 };
 
 /* disk_file.c ------------------------------------------------------------------------------------------------------ */
@@ -204,6 +210,9 @@ void sim_file_dirty_remove(struct sim_disk *disk, struct sim_file *file, uint32_
  * it. */
 void sim_file_settle(struct sim_disk *disk, struct sim_file *file);
 void sim_file_close(struct sim_disk *disk, struct sim_file *file); /* frees in any state */
+
+/* Opens the file, stores its dirty pages, and reverts those that a failed sync has lost. */
+void sim_file_reopen(struct sim_disk *disk, struct sim_file *file);
 
 void sim_change_free(struct sim_disk *disk, struct sim_change *change); /* and drops its name */
 

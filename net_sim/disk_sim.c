@@ -20,6 +20,7 @@ struct sim_disk *sim_disk_new(struct sim_world *world, const char *name, const s
     struct sim_disk *disk = dfs_alloc_zero(sizeof *disk);
 
     disk->world = world;
+    disk->memo = dfs_alloc_zero(sizeof *disk->memo);
     disk->label = dfs_alloc(name_bytes);
     memcpy(disk->label, name, name_bytes);
     disk->key = sim_prf(world->seed, SIM_DRAW_DISK, dfs_hash64(0, name, name_bytes - 1));
@@ -59,6 +60,9 @@ void sim_disk_free(struct sim_disk *disk)
     while (*at != disk)
         at = &(*at)->next;
     *at = disk->next;
+    if (disk->memo->value != NULL)
+        disk->memo->close(disk->memo->value);
+    dfs_free(disk->memo);
     while (disk->changes != NULL) {
         struct sim_change *change = disk->changes;
 
@@ -82,10 +86,20 @@ void sim_disks_suffix(struct sim_world *world, uint64_t suffix)
         disk->key = sim_prf(disk->key, SIM_DRAW_SUFFIX, suffix);
 }
 
-static void rotted_add(struct sim_disk *disk, const struct sim_file *file, dfs_time_ns at)
+static void rotted_add(struct sim_disk *disk, uint64_t number, dfs_time_ns at)
 {
     disk->rotted = dfs_realloc_array(disk->rotted, disk->rotted_count + 1, sizeof *disk->rotted);
-    disk->rotted[disk->rotted_count++] = (struct sim_rotted){.file = file->number, .at = at};
+    disk->rotted[disk->rotted_count++] = (struct sim_rotted){.file = number, .at = at};
+}
+
+void sim_excerpt_note_rot(struct sim_disk *disk, const struct sim_file *excerpt)
+{
+    rotted_add(disk, excerpt->number, disk->world->now);
+}
+
+struct sim_disk_memo *sim_disk_memo(const struct sim_disk *disk)
+{
+    return disk->memo;
 }
 
 struct clone {
@@ -107,7 +121,7 @@ static bool clone_add(void *arg, const char *text, const struct sim_file *from)
     file->bytes = from->durable_bytes;
     file->suspect = from->suspect;
     if (rotted_at != DFS_NEVER)
-        rotted_add(disk, file, rotted_at);
+        rotted_add(disk, file->number, rotted_at);
     sim_file_charge(disk, file);
     return true;
 }
@@ -116,6 +130,10 @@ void sim_disk_clone_synced(struct sim_disk *disk, const struct sim_disk *source)
 {
     DFS_ASSERT(disk->file_count == 0 && disk->world == source->world);
     sim_disk_each(source, SIM_DURABLE, clone_add, &(struct clone){.disk = disk, .source = source});
+    for (size_t i = 0; i < source->rotted_count; i++) {
+        if ((source->rotted[i].file & SIM_EXCERPT_BIT) != 0)
+            rotted_add(disk, source->rotted[i].file, source->rotted[i].at);
+    }
     sim_disk_settle(disk);
 }
 
@@ -548,6 +566,7 @@ static struct sim_disk_pending *pending_new(struct sim_host *host, const struct 
     pending->changes_until = disk->change_number;
     pending->versions_until = op->with_contents ? disk->version_last : 0;
     pending->suspect = op->never_sync ? DFS_DISK_FLAG_SET : op->suspect;
+    pending->reopens = op->reopens;
     pending->carried_out = false;
     pending->cancelled = false;
     pending->stale = false;
@@ -607,6 +626,10 @@ static enum dfs_status do_create(struct sim_disk *disk, const struct sim_disk_pe
 
     if (disk->gone)
         return DFS_IO;
+    if (pending->reopens && pending->name->file != NULL)
+        sim_file_reopen(disk, pending->name->file);
+    if (pending->reopens)
+        return pending->name->file != NULL ? DFS_OK : DFS_NOT_FOUND;
     if (pending->name->file != NULL)
         return DFS_EXISTS;
     if (sim_disk_is_full(disk) || pending->length > SIM_FILE_BYTES_MAX ||
@@ -814,7 +837,7 @@ static enum dfs_status do_read(struct sim_disk *disk, struct sim_disk_pending *p
 
     if (disk->gone || file == NULL)
         return DFS_NOT_FOUND;
-    if (file->open && file->broken)
+    if (file->open && file->broken && !file->reopened)
         return DFS_IO;
     pending->count = sim_file_read(file, SIM_NOW, pending->offset, bytes, (size_t)pending->length);
     if (pending->count > 0 && (pending->stale || pending->misdirected)) {
@@ -988,7 +1011,7 @@ static void flip(struct sim_disk *disk, struct sim_file *file, uint64_t offset, 
     page->bytes[offset % SIM_PAGE_BYTES] ^= (uint8_t)(1u << bit);
     sim_file_page_rot(disk, file, place, page);
     file->version = ++disk->version_last;
-    rotted_add(disk, file, disk->world->now);
+    rotted_add(disk, file->number, disk->world->now);
 }
 
 dfs_time_ns sim_disk_rotted_at(const struct sim_disk *disk, const struct sim_file *file)

@@ -134,6 +134,9 @@ struct sim_file;
 /* Calls `each` in ascending order of names, until it returns false. */
 void sim_disk_each(const struct sim_disk *disk, enum sim_view view,
                    bool (*each)(void *arg, const char *name, const struct sim_file *file), void *arg);
+/* The same for names that begin with this character or a later one. */
+void sim_disk_each_from(const struct sim_disk *disk, enum sim_view view, char initial,
+                        bool (*each)(void *arg, const char *name, const struct sim_file *file), void *arg);
 const struct sim_file *sim_disk_find(const struct sim_disk *disk, enum sim_view view, const char *name);
 uint64_t sim_file_bytes(const struct sim_file *file, enum sim_view view);
 size_t sim_file_read(const struct sim_file *file, enum sim_view view, uint64_t offset, void *bytes, size_t count);
@@ -144,10 +147,28 @@ uint64_t sim_file_fingerprint(const struct sim_file *file, enum sim_view view);
 /* A number that grows with every change of the file's content. No two versions of files on one disk share it. */
 uint64_t sim_file_version(const struct sim_file *file);
 
+/* These change whenever the content of the file in this view does, or any name or content of the disk in either. */
+uint64_t sim_file_stamp(const struct sim_file *file, enum sim_view view);
+uint64_t sim_disk_stamp(const struct sim_disk *disk);
+
+/* A copy of a range of a file, which is on no disk but can be read like a file. Excerpts with equal content have the same
+ * version, and share the time of sim_excerpt_note_rot. */
+struct sim_file *sim_excerpt_new(const struct sim_disk *disk, const struct sim_file *file, enum sim_view view,
+                                 uint64_t offset, size_t count);
+void sim_excerpt_free(const struct sim_disk *disk, struct sim_file *excerpt);
+void sim_excerpt_note_rot(struct sim_disk *disk, const struct sim_file *excerpt);
+
+/* What a checker has derived from the disk's content; zeros at first. close() is called when the disk is freed. */
+struct sim_disk_memo {
+    void *value;
+    void (*close)(void *value);
+};
+struct sim_disk_memo *sim_disk_memo(const struct sim_disk *disk);
+
 /* When a fault last flipped a bit of this file; DFS_NEVER: never. */
 dfs_time_ns sim_disk_rotted_at(const struct sim_disk *disk, const struct sim_file *file);
 
-/* The number of files that were created and not yet published, removed or forgotten. */
+/* The number of files that were created and not yet published, removed, forgotten or reopened. */
 size_t sim_disk_open_files(const struct sim_disk *disk);
 
 /* When the disk vanished; DFS_NEVER: it has not. */

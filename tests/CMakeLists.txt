@@ -109,7 +109,7 @@ if(DFS_FUZZ)
     add_executable(${target} ${file})
     target_link_libraries(${target} PRIVATE dfs_outside)
     # Archives give only what is asked for, so each target may name what it likes of them.
-    foreach(library dfs_sim_lib dfs_net_sim dfs_apps_common dfs_log_etcd dfs_net_real dfs_core)
+    foreach(library dfs_test_support dfs_sim_lib dfs_net_sim dfs_apps_common dfs_log_etcd dfs_net_real dfs_core)
       if(TARGET ${library})
         target_link_libraries(${target} PRIVATE ${library})
       endif()

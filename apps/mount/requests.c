@@ -20,8 +20,8 @@ static void on_init(void *ctx, struct fuse_conn_info *kernel)
 {
     struct mount *mount = ctx;
     const unsigned wanted = FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO | FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_READDIRPLUS |
-                            FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_CACHE_SYMLINKS |
-                            FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS |
+                            FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_CACHE_SYMLINKS | FUSE_CAP_POSIX_LOCKS |
+                            FUSE_CAP_FLOCK_LOCKS |
                             (may_have_acls(mount) ? FUSE_CAP_POSIX_ACL | FUSE_CAP_DONT_MASK : 0) |
                             (mount->options->writeback ? FUSE_CAP_WRITEBACK_CACHE : 0);
 

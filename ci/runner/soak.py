@@ -118,6 +118,9 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "failback": ("50,000 files are imported, mirrored, changed on the second site, and moved back",
                      [dataclasses.replace(test, command=f"DFS_FAILBACK_FILES=50000 {test.command}")
                       for test in suite.real("trees_failback", prefix="soak/")]),
+        "packs": ("50 power cuts on ext4 and XFS, the space of 300,000 small files, and swarm seeds for TIME",
+                  [*suite.real("packs_soak", prefix="soak/"),
+                   *one("packs-swarm", f"{SIM} sweep --packs {seeds} --time {seconds}s")]),
         "troubles": ("every fault that dfs status must name", real("troubles", "troubles.py --all")),
         "upgrade": ("upgrades in every order",
                     [dataclasses.replace(test, command=f"DFS_ALL_ORDERS=1 {test.command}")

@@ -23,7 +23,7 @@
       "Maximum number of frames (pieces of a block) that a data server keeps in memory while it forwards a block " \
       "to the next data server. Frames beyond this limit are reread from disk. The setting `frame` sets the frame " \
       "size.") \
-    X(copies, 16, 1, \
+    X(copies, 64, 1, \
       "Maximum concurrent re-replication transfers on a data server. Additional transfers are rejected, and the " \
       "metadata server retries them later.") \
     X(verifies, 8, 1, \
@@ -36,6 +36,9 @@
     X(inventory_window, 8, 1, \
       "Maximum number of unacknowledged messages (28 KB each) while a data server sends its full block list to the " \
       "metadata server.") \
+    X(log_bytes, 8388608, 16384, \
+      "Maximum size of each of a data server's two logs for small blocks, and of the packs that it merges. It is " \
+      "rounded down to a power of two.") \
     X(peers_out, 256, 1, "Maximum number of connections that a data server opens to other data servers.")
 
 struct dfs_data_bounds {

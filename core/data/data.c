@@ -25,6 +25,14 @@ static void data_on_position_and_rejected(struct data_control *control, struct d
     }
 }
 
+static void data_on_packing(struct data_packs *packs, struct data_peer *peer, const struct dfs_incoming *in)
+{
+    const struct dfs_m_packing *message = in->body;
+
+    (void)peer;
+    data_packs_enable(packs, message->urgent_ms * DFS_MILLISECONDS);
+}
+
 #define FROM_IN (1u << DATA_PEER_IN)
 #define FROM_OUT (1u << DATA_PEER_OUT)
 #define FROM_PROBED (1u << DATA_PEER_PROBE)
@@ -46,6 +54,7 @@ static void data_on_position_and_rejected(struct data_control *control, struct d
     X(PROBE, probe, FROM_META, control) \
     X(ECHO, echo, FROM_PROBED, control) \
     X(SCRUB, scrub, FROM_META, condition) \
+    X(PACKING, packing, FROM_META, store.packs) \
     X(BLOCK_WRITE, block_write, FROM_IN, writes) \
     X(BLOCK_DATA, block_data, FROM_IN, writes) \
     X(BLOCK_COPY, block_copy, FROM_IN, writes) \
@@ -212,6 +221,7 @@ struct dfs_data *dfs_data_new(const struct dfs_data_config *config, const struct
     data_server_init(server, config, env);
     data_store_init(store, server, &store_events, data);
     data_peers_init(peers, server);
+    peers->sending.index = &store->index;
     data_control_init(control, server, store, peers);
     data_leave_init(&data->leave, server, store, control);
     data_doubts_init(doubts, server, store, &peers->sending, control);
@@ -381,6 +391,8 @@ bool dfs_data_is_joined(const struct dfs_data *data)
 
 bool dfs_data_has_store(const struct dfs_data *data)
 {
+    if (data->server.config.unpacks)
+        return data->store.start.has_unpacked;
     return data->store.marker.found && !data->store.marker.foreign;
 }
 
@@ -414,6 +426,9 @@ void dfs_data_metrics(const struct dfs_data *data,
          server->incarnation);
     emit(ctx, "dfs_data_blocks", "Blocks stored", store->index.blocks.count);
     emit(ctx, "dfs_data_blocks_bytes", "Total size of the block files", store->index.bytes);
+    emit(ctx, "dfs_data_packed_bytes", "Total size of the blocks that are stored in logs and packs",
+         store->index.packed_bytes);
+    emit(ctx, "dfs_data_packs_bytes", "Total size of the logs and packs, including deleted blocks", store->packs.bytes);
     emit(ctx, "dfs_data_capacity_bytes", "Capacity of the disk, or the configured capacity",
          store->room.capacity_bytes);
     emit(ctx, "dfs_data_free_bytes", "Free space for blocks", store->room.free_bytes);

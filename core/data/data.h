@@ -45,6 +45,7 @@ struct dfs_data_config {
     struct dfs_data_bounds bounds;
     bool fresh_store;          /* first start by an operator's word: a missing marker is written, not lost */
     bool accept_older_journal; /* --accept-older-journal */
+    bool unpacks;              /* --unpack: it never joins, and dfs_data_has_store becomes true when it has finished */
 };
 
 struct dfs_data;

@@ -168,6 +168,8 @@ struct dfs_net_ops {
  *   CREATE    makes a new empty file, or fails with EXISTS. It reserves `length` bytes if that is not 0 (NO_SPACE).
  *             The file stays open under its name for WRITE and SYNC until PUBLISH, REMOVE or FORGET. With `never_sync` it
  *             carries the flag `suspect`, which survives whenever its name does.
+ *             With `reopens` it opens an existing file instead (NOT_FOUND), and syncs it. READs then show only what is
+ *             on stable storage, even after an earlier sync has failed.
  *   WRITE     writes `length` bytes of `buf` from `buf_offset` to `offset` of the file. The machine keeps a reference
  * to
  *             buf until the answer. Only a SYNC submitted after this answer makes the bytes durable.
@@ -222,6 +224,7 @@ struct dfs_disk_op {
     uint64_t offset;
     uint64_t length;
     bool again;      /* READ */
+    bool reopens;    /* CREATE */
     bool never_sync; /* CREATE: no SYNC will follow, so the disk may keep the file in memory for as long as it likes */
     /* A hint for WRITE and PUBLISH: SYNC or SYNC_DIR will follow the answer at once, so the disk may do that work now.
      * It guarantees nothing. */

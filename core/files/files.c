@@ -35,6 +35,7 @@
 #include "core/files/behind/write_leases.h"
 #include "core/files/commit/writeback.h"
 #include "core/files/calls/xattrs.h"
+#include "core/files/cache/listed.h"
 
 #include <stdio.h>
 
@@ -103,6 +104,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     dfs_list_init(&files->due);
     dfs_list_init(&files->ahead);
     dfs_files_compaction_init(files);
+    dfs_files_listed_init(files);
     dfs_files_lost_names_init(&files->lost_names);
     dfs_files_space_init(&files->space);
     dfs_files_session_init(files);
@@ -135,6 +137,7 @@ void dfs_files_free(struct dfs_files *files)
     dfs_files_locks_close(files);
     dfs_files_write_leases_close(files);
     dfs_client_timer_stop(&files->queue.timer);
+    dfs_client_timer_stop(&files->listed.timer);
     dfs_files_requests_drop(files);
     dfs_files_session_free(files);
     dfs_client_timer_stop(&files->closing_timer);

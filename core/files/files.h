@@ -292,7 +292,7 @@ struct dfs_files_attributes {
     uint64_t modified_ns; /* an int64_t */
     uint64_t changed_ns;
     dfs_duration_ns keep_ns;      /* how long these may be cached */
-    dfs_duration_ns name_keep_ns; /* how long the name may be cached; 0 except for directories under a lease */
+    dfs_duration_ns name_keep_ns; /* how long the name may be cached; 0 except for directories, and in listings */
     bool is_removed;              /* unlinked, but open handles keep working */
 };
 struct dfs_files_piece {

@@ -88,12 +88,29 @@ struct files_predecessor {
     struct dfs_list waiting; /* requests */
 };
 
+/* cache/listed.h */
+struct files_listed_names {
+    dfs_time_ns until; /* the kernel may have such names */
+    dfs_time_ns paused_until;
+    struct dfs_list waiting; /* requests */
+    struct client_timer timer;
+};
+
+#define FILES_BUSY_MAX 64
+
+struct files_busy {
+    uint64_t node;    /* 0: a free slot */
+    uint64_t version; /* when it was last checked; 0: it has not been */
+};
+
 struct files_compaction {
     struct dfs_list queue;         /* nodes, each in use while it is here */
     struct files_rewrite *rewrite; /* NULL: none runs */
     struct dfs_id file;            /* the version that it reads, which the session pins; or zeros */
     struct dfs_list deferred;      /* nodes, each in use, that are refreshed and queued when `gather` fires */
     struct client_timer gather;
+    struct files_busy busy[FILES_BUSY_MAX]; /* files that get a thorough compaction once they are idle */
+    struct client_timer idle;
 
     /* Of libdfs, whose program may exit as soon as it has closed a file. */
     uint64_t owed_bytes; /* closes wait until so many more are rewritten */
@@ -161,6 +178,7 @@ struct dfs_files {
     struct files_nodes nodes;
     struct files_session session;
     struct files_predecessor predecessor;
+    struct files_listed_names listed;
     struct files_compaction compaction;
     struct files_queue queue;
     struct files_write_leases write_leases;
@@ -185,10 +203,11 @@ struct dfs_files {
     struct dfs_list blocked; /* requests that wait because the stage is full */
     uint64_t blocked_bytes;  /* in the stage when one of them was last tried */
     bool lacks_extents;      /* the cluster has said that it does not accept patches */
-    bool stores_acls;        /* or that it accepts these */
-    bool lacks_unnamed;      /* the metadata server was too old for unnamed files when the mount started */
-    bool has_short_blocks;   /* the cluster has refused a long one */
-    bool stores_async;       /* some commit was not on stable storage when it ended */
+    bool has_packs;
+    bool stores_acls;      /* or that it accepts these */
+    bool lacks_unnamed;    /* the metadata server was too old for unnamed files when the mount started */
+    bool has_short_blocks; /* the cluster has refused a long one */
+    bool stores_async;     /* some commit was not on stable storage when it ended */
 
     struct dfs_map locks; /* files_locks by entry */
     struct dfs_list locks_all;

@@ -21,8 +21,11 @@ static void add_servers(const struct dfs_meta *meta, struct dfs_meta_status *sta
         const struct meta_node *node = meta->nodes->by_index[i];
 
         if (!node->forgotten)
-            status->servers[status->servers_count++] = (struct dfs_status_server){
-                .server = meta_node_describe(meta, node), .host = node->host, .release = node->release};
+            status->servers[status->servers_count++] =
+                (struct dfs_status_server){.server = meta_node_describe(meta, node),
+                                           .overhead_bytes = meta_node_overhead(meta, node),
+                                           .host = node->host,
+                                           .release = node->release};
     }
 }
 

@@ -15,6 +15,7 @@
 
 struct dfs_status_server {
     struct dfs_w_server server;
+    uint64_t overhead_bytes;
     const char *host; /* "": its IP address names the host */
     uint32_t release; /* core/wire/release.h */
 };

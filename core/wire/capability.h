@@ -48,6 +48,7 @@ enum dfs_capability {
     DFS_SINCE_FORMAT_7 = DFS_PROTOCOL_8,      /* the feature of that name, with holds and temporary snapshots */
     DFS_SINCE_ACK_AVAILABLE = DFS_PROTOCOL_8, /* that value of enum dfs_ack */
     DFS_SINCE_OUTLOOK = DFS_PROTOCOL_8,       /* WITHOUT judges whole hosts */
+    DFS_SINCE_PACKS = DFS_PROTOCOL_8,         /* PACKING */
 };
 
 /* The version that a request needs, by its column in schema.h. 0: it can be sent before the version is known. */

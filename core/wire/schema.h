@@ -386,7 +386,9 @@
             SESSION_RECLAIMED, INTENT, DFS_QUIET, "end the previous mount's session") \
     REPLY(264, SESSION_RECLAIMED, session_reclaimed, V8, "That session has ended, or must stay silent for longer.") \
     REQUEST(265, WRITING, writing, V8, "A mount reports that it writes a file, or has committed it after a RECALL.", \
-            STATUS, INTENT, DFS_QUIET, "announce writer")
+            STATUS, INTENT, DFS_QUIET, "announce writer") \
+    /* Version 8: small blocks */ \
+    MESSAGE(266, PACKING, packing, V8, "The metadata server lets a data server store small blocks in packs.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

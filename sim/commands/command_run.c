@@ -29,6 +29,7 @@ struct run_options {
     bool s3;
     bool trees;
     bool mounts;
+    bool packs;
     uint64_t time_ns;
     uint64_t timeout_ns;
     struct sim_job job;
@@ -155,6 +156,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_S3(AT(s3)),
     SIM_OPTION_TREES(AT(trees)),
     SIM_OPTION_MOUNTS(AT(mounts)),
+    SIM_OPTION_PACKS(AT(packs)),
     SIM_OPTION_JSON(AT(json), "print the result as a JSON object"),
     SIM_OPTION_TRACE(AT(job.trace_file), ""),
     SIM_OPTION_HTML(AT(job.html_file), ""),
@@ -242,6 +244,7 @@ static int command_run(const struct sim_command *command, const char *program, i
     source.s3 = run.s3;
     source.trees = run.trees;
     source.mounts = run.mounts;
+    source.packs = run.packs;
     run.job.seconds_max = sim_command_seconds(run.timeout_ns);
     run.job.progress = isatty(STDERR_FILENO) == 1;
     if (!run.seed_given)
@@ -254,7 +257,7 @@ static int command_run(const struct sim_command *command, const char *program, i
 const struct sim_command sim_command_run = {
     .name = "run",
     .line = "run SCENARIO [--seed N] [--metadata N] [--features] [--sealed] [--write-behind] [--s3] "
-            "[--trees] [--mounts] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] "
+            "[--trees] [--mounts] [--packs] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] "
             "[--history FILE] [--record FILE] [--twice] [--real] [--why]",
     .run = command_run,
     SIM_OPTIONS(options),

@@ -18,6 +18,7 @@ struct shrink_options {
     bool s3;
     bool trees;
     bool mounts;
+    bool packs;
 };
 
 #define AT(member) offsetof(struct shrink_options, shrink.member)
@@ -31,6 +32,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_S3(offsetof(struct shrink_options, s3)),
     SIM_OPTION_TREES(offsetof(struct shrink_options, trees)),
     SIM_OPTION_MOUNTS(offsetof(struct shrink_options, mounts)),
+    SIM_OPTION_PACKS(offsetof(struct shrink_options, packs)),
     {.name = "output",
      .letter = 'o',
      .argument = "FILE",
@@ -69,6 +71,7 @@ static int command_shrink(const struct sim_command *command, const char *program
     source.s3 = wanted.s3;
     source.trees = wanted.trees;
     source.mounts = wanted.mounts;
+    source.packs = wanted.packs;
     if (!wanted.seed_given)
         (void)sim_own_seed(&source, &shrink->seed);
     const enum dfs_status status = sim_shrink_run(shrink, &why);
@@ -88,7 +91,7 @@ static int command_shrink(const struct sim_command *command, const char *program
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
     .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--features] [--sealed] [--write-behind] [--s3] "
-            "[--trees] [--mounts] [-j N] [--time 50s]",
+            "[--trees] [--mounts] [--packs] [-j N] [--time 50s]",
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"

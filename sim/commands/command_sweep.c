@@ -19,6 +19,7 @@ struct sweep_options {
     bool s3;
     bool trees;
     bool mounts;
+    bool packs;
     uint64_t timeout_ns;
 };
 
@@ -81,6 +82,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_S3(offsetof(struct sweep_options, s3)),
     SIM_OPTION_TREES(offsetof(struct sweep_options, trees)),
     SIM_OPTION_MOUNTS(offsetof(struct sweep_options, mounts)),
+    SIM_OPTION_PACKS(offsetof(struct sweep_options, packs)),
     SIM_OPTION_JOBS(AT(workers), SIM_WORKERS_MAX),
     SIM_OPTION_TIME(AT(time_ns), 0, "60s", "start no more seeds"),
     SIM_OPTION_TIMEOUT(offsetof(struct sweep_options, timeout_ns)),
@@ -176,7 +178,8 @@ static int command_sweep(const struct sim_command *command, const char *program,
                                          .write_behind = wanted.write_behind,
                                          .s3 = wanted.s3,
                                          .trees = wanted.trees,
-                                         .mounts = wanted.mounts};
+                                         .mounts = wanted.mounts,
+                                         .packs = wanted.packs};
     wanted.sweep.seconds_max = sim_command_seconds(wanted.timeout_ns);
     wanted.sweep.sources = sources;
     wanted.sweep.sources_count = given > 0 ? given : 1;
@@ -192,7 +195,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
 const struct sim_command sim_command_sweep = {
     .name = "sweep",
     .line = "sweep [SCENARIO...] --seeds A..B [--metadata N] [--features] [--sealed] [--write-behind] [--s3] [--trees] "
-            "[--mounts] [-j N] [--time 60s] [--first] [--shard I/N] "
+            "[--mounts] [--packs] [-j N] [--time 60s] [--first] [--shard I/N] "
             "[--json] [--junit FILE]",
     .run = command_sweep,
     SIM_OPTIONS(options),

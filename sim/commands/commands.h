@@ -66,6 +66,12 @@
         .help = "the swarm generates only clusters with S3 gateways, and mounts that use the same paths" \
     }
 
+#define SIM_OPTION_PACKS(at) \
+    { \
+        .name = "packs", .type = SIM_OPTION_FLAG, .offset = (at), \
+        .help = "the swarm generates only clusters with the feature packs, and tiny logs" \
+    }
+
 #define SIM_OPTION_MOUNTS(at) \
     { \
         .name = "mounts", .type = SIM_OPTION_FLAG, .offset = (at), \

@@ -22,10 +22,11 @@ struct sim_source {
     bool s3;           /* every seed of the swarm has gateways and mounts (--s3) */
     bool trees;        /* every seed of the swarm runs tree commands (--trees) */
     bool mounts;       /* every seed of the swarm has mounts (--mounts) */
+    bool packs;        /* every seed of the swarm has that feature (--packs) */
 };
 
 /* The options that repeat this, for commands that are shown: " --metadata 2 --sealed" or "". */
-#define SIM_SOURCE_WORDS_BYTES 80
+#define SIM_SOURCE_WORDS_BYTES 96
 void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WORDS_BYTES]);
 
 /* Loads a file; "swarm" where no file of this name is there is the swarm. IO: ret_why. */

@@ -11,6 +11,7 @@
 #include "sim/world/listen.h"
 #include "sim/world/others.h"
 #include "sim/world/settings.h"
+#include "sim/replicas/packed.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -517,7 +518,7 @@ static bool is_block(void *arg, const char *name)
 static void checksums_follow(void *arg, const char *name, uint64_t offset)
 {
     struct sim_disk *disk = arg;
-    const struct sim_file *file = sim_disk_find(disk, SIM_NOW, name);
+    const struct sim_file *file = sim_store_find(disk, SIM_NOW, name);
     const size_t count = (size_t)sim_file_bytes(file, SIM_NOW);
     const uint32_t length = data_length_of_file(count);
     struct dfs_block_id block;
@@ -525,7 +526,8 @@ static void checksums_follow(void *arg, const char *name, uint64_t offset)
     if (length == 0 || !dfs_block_name_parse(name, &block))
         return;
     if (offset >= length) /* it hit a checksum, which is about to be put right */
-        (void)sim_disk_flip(disk, name, offset % length, 0);
+        (void)sim_store_flip(disk, name, offset % length, 0);
+    file = sim_store_find(disk, SIM_NOW, name);
     uint8_t *const bytes = dfs_alloc(2 * count);
     uint8_t *const wanted = bytes + count;
 
@@ -535,8 +537,27 @@ static void checksums_follow(void *arg, const char *name, uint64_t offset)
     for (size_t at = length; at < count; at++)
         for (unsigned bit = 0; bit < 8; bit++)
             if (((bytes[at] ^ wanted[at]) >> bit & 1) != 0)
-                (void)sim_disk_flip(disk, name, at, bit);
+                (void)sim_store_flip(disk, name, at, bit);
     dfs_free(bytes);
+}
+
+/* Packed blocks come first. */
+static uint64_t rot(const struct sim_node *node, uint64_t count, uint64_t salt, bool fixes_checksums)
+{
+    const size_t packed = sim_packed_count(node->disk);
+    char name[DFS_FILE_NAME_BYTES_MAX];
+    uint64_t done = 0;
+
+    for (; done < count && done < packed; done++) {
+        sim_packed_name(node->disk, (salt % packed + done) % packed, name);
+        const uint64_t offset =
+            sim_below(sim_mix(salt, done), sim_file_bytes(sim_store_find(node->disk, SIM_NOW, name), SIM_NOW));
+
+        if (sim_store_flip(node->disk, name, offset, salt % 8) && fixes_checksums)
+            checksums_follow(node->disk, name, offset);
+    }
+    return done + sim_disk_rot(node->disk, count - done, salt, node->role == DFS_ROLE_DATA ? is_block : NULL,
+                               fixes_checksums ? checksums_follow : NULL, node->disk);
 }
 
 static void bit_rot(struct sim_injection *injection, uint32_t number, struct sim_host *host)
@@ -551,8 +572,7 @@ static void bit_rot(struct sim_injection *injection, uint32_t number, struct sim
     const uint64_t changed = injection->fault->startup ? sim_damage_startup(node->disk, salt)
                              : injection->fault->undetectable
                                  ? sim_forge(nemesis->run, node->disk, injection->fault->prefix, count, salt)
-                                 : sim_disk_rot(node->disk, count, salt, node->role == DFS_ROLE_DATA ? is_block : NULL,
-                                                injection->fault->checksums ? checksums_follow : NULL, node->disk);
+                                 : rot(node, count, salt, injection->fault->checksums);
 
     if (changed == 0)
         return;

@@ -55,7 +55,7 @@ static bool is_half_upgraded(struct sim_cluster *cluster)
 
 static void enable_features(void *arg, struct sim_world *world)
 {
-    static const struct dfs_m_features all = {.enable = DFS_FEATURES_DEFAULT};
+    const struct dfs_m_features all = {.enable = sim_scenario_features(((struct sim_console *)arg)->run->scenario)};
     struct sim_console *console = arg;
 
     if (console->run->over)

@@ -10,6 +10,7 @@
 #include "sim/replicas/copies.h"
 #include "sim/world/figures.h"
 #include "sim/world/settings.h"
+#include "sim/replicas/packed.h"
 
 #include <string.h>
 
@@ -94,7 +95,7 @@ static void census_take(struct census *census, struct sim_run *run)
         if (!sim_host_is_up(node->host))
             continue;
         census->up |= UINT64_C(1) << census->current;
-        sim_disk_each(node->disk, SIM_NOW, count_file, census);
+        sim_store_each(node->disk, count_file, census);
     }
     census->is_damaged |= sim_copies_has_forged(run);
     sim_nemesis_each(run->nemesis, note_vanished, census);

@@ -32,14 +32,14 @@ static void enable(struct file *file)
     const struct dfs_m_features_done *done = SIM_REQUEST(console, DFS_OK, FEATURES, features, 0);
 
     if (done != NULL && scenario->admin.features_ns == 0)
-        SIM_EQUAL(console, done->features, scenario->cluster.features ? DFS_FEATURES_DEFAULT : 0);
+        SIM_EQUAL(console, done->features, scenario->cluster.features ? sim_scenario_features(scenario) : 0);
     if (done != NULL && done->features == 0) {
         (void)sim_console_expect(console, DFS_REFUSED, "PUT", DFS_CLIENT_PUT, &file->put, sizeof file->put);
         SIM_TRUE(console, !console->file.was_read);
     }
     (void)SIM_REQUEST(console, DFS_REFUSED, FEATURES, features, .enable = DFS_FEATURES_ALL + 1);
-    done = SIM_REQUEST(console, DFS_OK, FEATURES, features, .enable = DFS_FEATURES_DEFAULT);
-    SIM_TRUE(console, done != NULL && done->features == DFS_FEATURES_DEFAULT);
+    done = SIM_REQUEST(console, DFS_OK, FEATURES, features, .enable = sim_scenario_features(scenario));
+    SIM_TRUE(console, done != NULL && done->features == sim_scenario_features(scenario));
 }
 
 static uint64_t data_bytes(const struct file *file, uint64_t from, uint64_t to)

@@ -235,6 +235,10 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
         dfs_why_set(ret_why, "--real does not support the key \"auth_handover\"");
         return DFS_BAD_CONFIG;
     }
+    if (scenario->cluster.packs) {
+        dfs_why_set(ret_why, "--real does not support the key \"packs\"");
+        return DFS_BAD_CONFIG;
+    }
     if (scenario->cluster.colocated) {
         dfs_why_set(ret_why, "--real does not support the key \"colocated\"");
         return DFS_BAD_CONFIG;

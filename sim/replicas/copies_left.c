@@ -5,6 +5,7 @@
 
 #include "core/data/store/probe.h"
 #include "sim/world/settings.h"
+#include "sim/replicas/packed.h"
 
 #include <string.h>
 
@@ -20,7 +21,7 @@ const struct sim_file *sim_block_file(const struct sim_disk *disk, enum sim_view
     char name[DFS_FILE_NAME_BYTES_MAX];
 
     dfs_block_name(&block->id, name);
-    return sim_disk_find(disk, view, name);
+    return sim_store_find(disk, view, name);
 }
 
 /* Members ------------------------------------------------------------------------------------------------------------------ */
@@ -138,7 +139,7 @@ bool sim_copies_is_replaced(struct sim_run *run, const struct sim_disk *disk, co
     struct replacement wanted = {.copies = run->copies, .block = block};
 
     dfs_block_name(&block->id, wanted.name);
-    sim_disk_each(disk, SIM_NOW, replacement_look, &wanted);
+    sim_store_each(disk, replacement_look, &wanted);
     return wanted.found;
 }
 
@@ -203,6 +204,8 @@ bool sim_copies_was_taken(struct sim_run *run, const struct sim_block *block)
         const struct sim_file *file = sim_block_file(disk, SIM_NOW, block);
 
         if (block->is_async && (!sim_host_is_up(host) || sim_host_lives(host) > 1))
+            return true;
+        if (file == NULL && sim_packed_was_damaged(disk, &block->id))
             return true;
         if (file != NULL && (sim_disk_vanished_at(disk) != DFS_NEVER || sim_disk_rotted_at(disk, file) != DFS_NEVER))
             return true;

@@ -6,6 +6,7 @@
 #include "sim/replicas/copies_internal.h"
 
 #include "core/base/assert.h"
+#include "sim/replicas/packed.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -239,7 +240,7 @@ void sim_servers_on_joined(struct sim_run *run, void *state, const struct sim_se
 
     (void)when;
     copies->hosts[found.data] = host;
-    sim_disk_each(sim_host_disk(host), SIM_NOW, block_found_new, &found);
+    sim_store_each(sim_host_disk(host), block_found_new, &found);
 }
 
 /* A data server has started again. Copies that it was publishing at its crash may be complete, though it could not
@@ -252,7 +253,7 @@ static void copies_left_by_crash(struct sim_run *run, struct sim_copies *copies,
         return;
     found.data = data_index(run, host);
     sim_copies_disk_change(copies, found.data, sim_host_disk(host));
-    sim_disk_each(sim_host_disk(host), SIM_NOW, block_found, &found);
+    sim_store_each(sim_host_disk(host), block_found, &found);
     sim_risk_inspect(copies->risks, run, found.data, true);
 }
 

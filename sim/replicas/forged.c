@@ -4,6 +4,7 @@
 #include "core/data/store/block_file.h"
 #include "core/meta/copies/copymap.h"
 #include "sim/replicas/copies_internal.h"
+#include "sim/replicas/packed.h"
 
 #include <string.h>
 
@@ -66,7 +67,7 @@ void sim_forge_file(struct sim_disk *disk, const char *name)
 {
     for (unsigned bit = 0; bit < 8 * sizeof polynomial; bit++) {
         if ((polynomial[bit / 8] >> bit % 8 & 1) != 0)
-            (void)sim_disk_flip(disk, name, bit / 8, bit % 8);
+            (void)sim_store_flip(disk, name, bit / 8, bit % 8);
     }
 }
 
@@ -78,8 +79,10 @@ static void forge(struct sim_forged *forged, struct sim_disk *disk, struct sim_b
     sim_forge_file(disk, name);
     block->is_forged = true;
     forged->files = dfs_realloc_array(forged->files, forged->files_count + 1, sizeof *forged->files);
-    forged->files[forged->files_count++] = (struct sim_forged_file){
-        .block = block, .disk = disk, .fingerprint = sim_file_fingerprint(sim_disk_find(disk, SIM_NOW, name), SIM_NOW)};
+    forged->files[forged->files_count++] =
+        (struct sim_forged_file){.block = block,
+                                 .disk = disk,
+                                 .fingerprint = sim_file_fingerprint(sim_store_find(disk, SIM_NOW, name), SIM_NOW)};
 }
 
 uint64_t sim_forge(struct sim_run *run, struct sim_disk *disk, const char *prefix, uint64_t count, uint64_t salt)
@@ -87,10 +90,11 @@ uint64_t sim_forge(struct sim_run *run, struct sim_disk *disk, const char *prefi
     struct candidates candidates = {
         .copies = run->copies,
         .prefix = prefix,
-        .blocks = dfs_alloc_zero_array(sim_disk_usage(disk).files + 1, sizeof(struct sim_block *))};
+        .blocks =
+            dfs_alloc_zero_array(sim_disk_usage(disk).files + sim_packed_count(disk) + 1, sizeof(struct sim_block *))};
     uint64_t done = 0;
 
-    sim_disk_each(disk, SIM_NOW, candidate_add, &candidates);
+    sim_store_each(disk, candidate_add, &candidates);
     for (; done < count && done < candidates.count; done++)
         forge(&run->copies->forged, disk, candidates.blocks[(salt % candidates.count + done) % candidates.count]);
     dfs_free(candidates.blocks);

@@ -10,6 +10,7 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/trees.h"
 #include "sim/replicas/copies_internal.h"
+#include "sim/replicas/packed.h"
 
 #include <string.h>
 
@@ -40,7 +41,7 @@ static bool read_slice(struct sim_run *run, const struct dfs_meta *meta, const s
     dfs_block_name(&block->id, name);
     for (uint32_t i = 0; i < block->holders_count && !is_read; i++) {
         const struct sim_disk *disk = sim_host_disk(sim_copies_host(run, block->holders[i].data));
-        const struct sim_file *file = sim_disk_find(disk, SIM_NOW, name);
+        const struct sim_file *file = sim_store_find(disk, SIM_NOW, name);
 
         is_read = file != NULL && sim_block_is_file(run->copies, block, file) &&
                   sim_file_read(file, SIM_NOW, 0, bytes, block->length_bytes) == block->length_bytes &&

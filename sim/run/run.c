@@ -25,6 +25,7 @@
 #include "sim/scenario/scale.h"
 #include "sim/checkers/checkers.h"
 #include "sim/world/exemptions.h"
+#include "sim/replicas/packed.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -370,7 +371,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
         .has_auth2 = scenario->cluster.auth > 1,
         .is_colocated = scenario->cluster.colocated,
         .one_address = scenario->cluster.one_address,
-        .features = scenario->cluster.features ? DFS_FEATURES_DEFAULT : 0,
+        .features = scenario->cluster.features ? sim_scenario_features(scenario) : 0,
         .clients = (uint32_t)scenario->cluster.clients,
         .gateways = (uint32_t)scenario->s3.gateways,
         .mounts = sim_scenario_mounts(scenario),
@@ -512,7 +513,8 @@ static bool has_work_shrunk(struct sim_run *run, uint64_t least[WORK_COUNT])
     uint64_t work[WORK_COUNT] = {[WORK_OPERATIONS] = sim_workload_running(run->workload), [WORK_REPAIRS] = count.under};
 
     for (uint32_t i = 0; i < run->cluster->options.data; i++)
-        work[WORK_DELETIONS] += sim_disk_usage(sim_host_disk(sim_copies_host(run, i))).files;
+        work[WORK_DELETIONS] += sim_disk_usage(sim_host_disk(sim_copies_host(run, i))).files +
+                                sim_packed_count(sim_host_disk(sim_copies_host(run, i)));
     for (enum work kind = 0; kind < WORK_COUNT; kind++) {
         has_shrunk |= work[kind] < least[kind];
         if (has_shrunk)

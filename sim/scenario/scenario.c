@@ -404,6 +404,12 @@ static const struct dfs_conf_key cluster_rows[] = {
      .default_text = "false",
      .help = "Start with all features enabled, like a new cluster. Without this, the cluster behaves like an upgraded "
              "one before `dfs features enable`."},
+    {.name = "packs",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(packs),
+     .default_text = "false",
+     .help =
+         "Add the feature packs to `features`, as `--recommended` does. Lower `data_log_bytes` to make the logs wrap."},
     {.name = "auth_handover",
      .type = DFS_KEY_FLAG,
      .offset = AT(auth_handover),
@@ -895,6 +901,9 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
         scenario->cluster.metadata = reading->overrides.metadata;
     if (reading->overrides.features && !decides_features(reader->doc, object, scenario))
         scenario->cluster.features = true;
+    if (scenario->cluster.packs && !scenario->cluster.features && scenario->admin.features_ns == 0)
+        return dfs_key_refuse(reader, dfs_json_get(reader->doc, object, "cluster"),
+                              "\"packs\" needs the other features; set \"features\" to true");
     if (!has_cluster)
         scenario->cluster.settings.scrypt_n = SCRYPT_N_IN_SCENARIOS;
     if (check_tokens(reader, object, scenario) != DFS_OK && !dfs_key_keep(reader))
@@ -1251,4 +1260,9 @@ enum dfs_status sim_file_load(const char *name, char **ret_bytes, size_t *ret_co
     *ret_bytes = bytes;
     *ret_count = count;
     return DFS_OK;
+}
+
+uint32_t sim_scenario_features(const struct sim_scenario *scenario)
+{
+    return DFS_FEATURES_DEFAULT | (scenario->cluster.packs ? DFS_FEATURE_PACKS : 0);
 }

@@ -243,6 +243,7 @@ struct sim_cluster_words {
     int64_t scale;
     struct sim_holds_words holds;
     bool features;
+    bool packs;
     bool one_address;
     bool colocated;
     bool auth_handover;
@@ -526,5 +527,8 @@ int64_t sim_holds_block_max(const struct sim_scenario *scenario);
 
 /* Turns the keys into options for the simulated network. `base` has the values of keys that were not given. */
 struct sim_link_options sim_network_options(const struct sim_network *network, const struct sim_link_options *base);
+
+/* The DFS_FEATURE_... that the cluster starts with, or that the operator enables. */
+uint32_t sim_scenario_features(const struct sim_scenario *scenario);
 
 #endif

@@ -1,6 +1,7 @@
 /* Actions on a host's data directory. A PATTERN is that of a shell. */
 #include "sim/replicas/forged.h"
 #include "sim/script/script_internal.h"
+#include "sim/replicas/packed.h"
 
 #include <fnmatch.h>
 
@@ -33,7 +34,7 @@ static struct matches find(struct sim_host *host, const char *pattern)
 {
     struct matches matches = {.pattern = pattern};
 
-    sim_disk_each(sim_host_disk(host), SIM_NOW, on_file, &matches);
+    sim_store_each(sim_host_disk(host), on_file, &matches);
     return matches;
 }
 
@@ -60,8 +61,14 @@ static void delete_files(struct sim_script *script, struct sim_host *host, const
 
     if (matches.count == 0)
         script_fail(script, "no such file");
-    for (; matches.count > 0; matches = find(host, words->at[0]))
+    for (; matches.count > 0; matches = find(host, words->at[0])) {
+        if (sim_disk_find(sim_host_disk(host), SIM_NOW, matches.last) == NULL) {
+            script_fail(script, "this block is packed; delete its pack instead");
+            return;
+        }
         sim_disk_delete(sim_host_disk(host), matches.last);
+        sim_packed_changes(sim_host_disk(host), sim_host_lives(host), NULL, NULL); /* the server is not to blame */
+    }
 }
 
 /* damage PATTERN OFFSET: flips a bit in the last match. A negative offset counts from the end. */
@@ -70,7 +77,7 @@ static void damage(struct sim_script *script, struct sim_host *host, const struc
     const struct matches matches = find(host, words->at[0]);
     const uint64_t offset = script_number(script, words->at[1]) + (words->at[1][0] == '-' ? matches.bytes : 0);
 
-    if (matches.count == 0 || !sim_disk_flip(sim_host_disk(host), matches.last, offset, 0))
+    if (matches.count == 0 || !sim_store_flip(sim_host_disk(host), matches.last, offset, 0))
         script_fail(script, "no such file or offset");
 }
 

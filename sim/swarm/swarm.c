@@ -12,6 +12,7 @@
 #include "sim/swarm/swarm_pages.h"
 #include "sim/swarm/swarm_partial.h"
 #include "sim/swarm/swarm_s3.h"
+#include "sim/swarm/swarm_packs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -350,7 +351,7 @@ static void broad(struct swarm *swarm)
     if (admin->lifecycle == 0)
         admin->lifecycle_acls = 0;
     workload(swarm);
-    if (sim_swarm_disputes(swarm)) {
+    if (sim_swarm_disputes(swarm) || sim_swarm_power_cuts(swarm)) {
         unlike_hosts(swarm);
         return;
     }
@@ -401,6 +402,7 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
     cluster(&swarm);
     (is_aimed ? sim_swarm_aimed : broad)(&swarm);
     sim_swarm_handovers(&swarm);
+    sim_swarm_packs(&swarm);
     allow_for_operator(scenario);
     if (chance(&swarm, DRAW_TOPIC, 2, REBOOTS_PERCENT))
         scenario->admin.reboots = between(&swarm, DRAW_TOPIC, 3, 1, 3);

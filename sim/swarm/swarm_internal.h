@@ -55,7 +55,8 @@ enum draw {
     DRAW_PAGES,
     DRAW_TOPIC,
     DRAW_TREES,
-    DRAW_HANDOVERS
+    DRAW_HANDOVERS,
+    DRAW_PACKS
 };
 
 /* Faults beside the main crash. */

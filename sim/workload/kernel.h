@@ -75,7 +75,7 @@ struct sim_name_step {
     enum dfs_status status; /* ABORTED if the host went down first */
     uint64_t entry;         /* what was found or made */
     enum dfs_kind kind;
-    bool is_cached; /* the name cache answered it */
+    bool is_cached; /* the name cache answered it with a directory; a file's name must be current */
 };
 
 /* The progress of a call along one of its paths. */

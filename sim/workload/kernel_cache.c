@@ -148,6 +148,7 @@ void sim_inode_refresh(struct sim_kernel *kernel, const struct dfs_files_attribu
     if (inode->size_bytes != attributes->size_bytes)
         sim_pages_drop(kernel, inode);
     inode->size_bytes = attributes->size_bytes;
+    inode->attributes = *attributes;
     inode->attributes_clock = ++kernel->clock;
     inode->valid_until = now_of(kernel) + attributes->keep_ns;
 }
@@ -159,6 +160,7 @@ struct inode *sim_inode_found(struct sim_kernel *kernel, const struct dfs_files_
     if (inode == NULL)
         inode = inode_add(kernel, attributes->node, attributes->entry);
     inode->entry = attributes->entry;
+    inode->attributes.kind = attributes->kind;
     inode->lookups++;
     sim_inode_refresh(kernel, attributes, clock);
     return inode;

@@ -23,7 +23,8 @@ struct inode {
     uint64_t lookups; /* for FORGET */
     uint32_t opens;   /* until RELEASE */
     uint64_t size_bytes;
-    dfs_time_ns valid_until;        /* of the attributes */
+    struct dfs_files_attributes attributes; /* of the last answer that was not outdated */
+    dfs_time_ns valid_until;                /* of the attributes */
     uint64_t attributes_clock;      /* answers to requests from before this are outdated; attr_version in Linux */
     uint64_t changed_clock;         /* the last change of cached data or size, or of a name in this directory */
     bool is_resizing;               /* by a running write or truncation; FUSE_I_SIZE_UNSTABLE in Linux */

@@ -82,6 +82,14 @@ static bool look_up(struct sim_kernel *kernel, struct sim_call *call, struct sim
         send_step(kernel, call, DFS_FILES_LOOKUP, &name, sizeof name);
         return false;
     }
+    const struct inode *inode = sim_inode_get(kernel, dentry->node);
+    const bool is_folder = inode->attributes.kind == DFS_KIND_FOLDER;
+
+    if (!is_folder && walk == call->state.walks && walk->rest[0] == '\0')
+        call->found = inode->valid_until > now_of(kernel)
+                          ? inode->attributes
+                          : (struct dfs_files_attributes){
+                                .node = inode->node, .entry = inode->entry, .kind = inode->attributes.kind};
     walk->node = dentry->node;
     walk->is_looked_up = true;
     call->state.code = DFS_FILES_LOOKUP;
@@ -90,9 +98,9 @@ static bool look_up(struct sim_kernel *kernel, struct sim_call *call, struct sim
         call->step_ends(call, &(struct sim_name_step){.code = DFS_FILES_LOOKUP,
                                                       .parent = sim_inode_get(kernel, walk->parent)->entry,
                                                       .name = walk->name,
-                                                      .entry = sim_inode_get(kernel, walk->node)->entry,
-                                                      .kind = DFS_KIND_FOLDER,
-                                                      .is_cached = true});
+                                                      .entry = inode->entry,
+                                                      .kind = inode->attributes.kind,
+                                                      .is_cached = is_folder});
     return true;
 }
 
@@ -290,11 +298,8 @@ static void read_directory(struct sim_kernel *kernel, struct sim_call *call)
     if (!walk_to_node(kernel, call))
         return;
     const struct dfs_files_node node = {.node = call->state.walks[0].node};
-    /* As with READDIRPLUS_AUTO, only the first request looks the names up. */
-    const struct dfs_files_read_folder read = {.handle = call->file.handle,
-                                               .cookie = call->state.position,
-                                               .most = READDIR_ENTRIES,
-                                               .looks = call->state.position == 0};
+    const struct dfs_files_read_folder read = {
+        .handle = call->file.handle, .cookie = call->state.position, .most = READDIR_ENTRIES, .looks = true};
 
     if (!call->state.has_begun)
         send_step(kernel, call, DFS_FILES_OPEN_FOLDER, &node, sizeof node);

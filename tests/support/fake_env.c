@@ -552,7 +552,11 @@ static void carry_out(struct fake_env *f, const struct fake_op *o, struct dfs_di
         return;
     switch (o->op.verb) {
     case DFS_DISK_CREATE:
-        if (file != NULL)
+        if (o->op.reopens && file != NULL)
+            file->is_open = true;
+        else if (o->op.reopens)
+            done->status = DFS_NOT_FOUND;
+        else if (file != NULL)
             done->status = DFS_EXISTS;
         else if (o->op.length > f->disk_free_bytes)
             done->status = DFS_NO_SPACE;

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FEATURES "extents|acls|snapshots|format7"
+#define FEATURES "extents|acls|snapshots|format7|packs"
 
 json_t *cli_old_client_json(const struct dfs_w_old_client *client)
 {
@@ -35,12 +35,13 @@ static void take_report(void *ctx, const struct dfs_client_result *result)
     if (result->status != DFS_OK || result->number != DFS_MSG_FEATURES_DONE)
         return;
     (void)json_object_update_new(
-        ctx, json_pack("{s:{s:b, s:b, s:b, s:b}, s:o, s:o, s:b, s:o, s:b}", "features", "extents",
+        ctx, json_pack("{s:{s:b, s:b, s:b, s:b, s:b}, s:o, s:o, s:b, s:o, s:b}", "features", "extents",
                        (done->features & DFS_FEATURE_EXTENTS) != 0, "acls", (done->features & DFS_FEATURE_ACLS) != 0,
                        "snapshots", (done->features & DFS_FEATURE_SNAPSHOTS) != 0, "format7",
-                       (done->features & DFS_FEATURE_FORMAT_7) != 0, "since_ms", cli_json_number(done->since_ms),
-                       "old_clients", clients_json(done->clients, done->clients_count), "more_old_clients",
-                       done->more != 0, "mounts_without_acls", clients_json(done->mounts, done->mounts_count),
+                       (done->features & DFS_FEATURE_FORMAT_7) != 0, "packs", (done->features & DFS_FEATURE_PACKS) != 0,
+                       "since_ms", cli_json_number(done->since_ms), "old_clients",
+                       clients_json(done->clients, done->clients_count), "more_old_clients", done->more != 0,
+                       "mounts_without_acls", clients_json(done->mounts, done->mounts_count),
                        "more_mounts_without_acls", done->more_mounts != 0));
 }
 
@@ -106,8 +107,10 @@ static void print_report(json_t *report)
                  is_enabled(report, "acls") ? "enabled" : "disabled");
     (void)printf("snapshots: %s (snapshots of directories; includes extents)\n",
                  is_enabled(report, "snapshots") ? "enabled" : "disabled");
-    (void)printf("format7: %s (journal format 7: holds on snapshots, and whole trees in the trash)\n\n",
+    (void)printf("format7: %s (journal format 7: holds on snapshots, and whole trees in the trash)\n",
                  is_enabled(report, "format7") ? "enabled" : "disabled");
+    (void)printf("packs: %s (small blocks share files and syncs on data servers; includes format7)\n\n",
+                 is_enabled(report, "packs") ? "enabled" : "disabled");
     print_clients(stdout, report);
     print_mounts(stdout, report);
     if (!is_enabled(report, "extents"))
@@ -140,6 +143,8 @@ static int enable(const struct cli_options *cli, const char *feature, bool yes, 
 {
     if (strcmp(feature, "format7") == 0)
         return request(cli, DFS_FEATURE_FORMAT_7, report);
+    if (strcmp(feature, "packs") == 0)
+        return request(cli, DFS_FEATURE_PACKS, report);
     if (strcmp(feature, "acls") == 0)
         return enable_acls(cli, yes, report);
     return enable_extents(cli, strcmp(feature, "extents") == 0 ? DFS_FEATURE_EXTENTS : DFS_FEATURE_SNAPSHOTS, yes,

@@ -205,7 +205,7 @@ static void print_domains(json_t *domains, const char *condition)
 static void print_room(json_t *room)
 {
     const uint64_t capacity = cli_number_of(room, "capacity_bytes");
-    const uint64_t own = cli_number_of(room, "own_bytes");
+    const uint64_t own = cli_number_of(room, "own_bytes") + cli_number_of(room, "overhead_bytes");
     const uint64_t left = cli_number_of(room, "free_bytes");
     const uint64_t known = own + left + cli_number_of(room, "unwritable_bytes");
     char sizes[4][CLI_SIZE_BYTES];

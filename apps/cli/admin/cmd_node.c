@@ -51,7 +51,7 @@ static void print_address_and_version(json_t *server)
 static void print_server(json_t *labels, json_t *server)
 {
     const uint64_t capacity = cli_number_of(server, "capacity_bytes");
-    const uint64_t own = cli_number_of(server, "own_bytes");
+    const uint64_t own = cli_number_of(server, "own_bytes") + cli_number_of(server, "overhead_bytes");
     const uint64_t left = cli_number_of(server, "free_bytes");
     char sizes[4][CLI_SIZE_BYTES];
     char heartbeat[CLI_SIZE_BYTES];

@@ -89,14 +89,15 @@ static void take_features(void *ctx, const struct dfs_client_result *result)
     for (size_t i = 0; i < dfs_recommendations_count; i++) {
         const uint32_t feature = dfs_recommendations[i].feature;
         const bool is_enabled = (done->features & feature) != 0;
+        const bool is_of_servers = (feature & (DFS_FEATURE_FORMAT_7 | DFS_FEATURE_PACKS)) != 0; /* no client notices */
         json_t *row = json_array_get(ctx, i);
 
-        if (feature == 0 || (feature == DFS_FEATURE_FORMAT_7 && result->protocol < DFS_SINCE_FORMAT_7))
+        if (feature == 0 || (is_of_servers && result->protocol < DFS_SINCE_FORMAT_7))
             continue;
         (void)json_object_update_new(row, json_pack("{s:s, s:s, s:s}", "value", is_enabled ? ENABLED : "disabled",
                                                     "source", is_enabled ? "cluster" : "default", "state",
                                                     is_enabled ? MATCHES : DIFFERS));
-        if (!is_enabled && feature != DFS_FEATURE_FORMAT_7) /* which no client notices */
+        if (!is_enabled && !is_of_servers)
             add_clients(row, done->clients, done->clients_count);
         if (!is_enabled && feature == DFS_FEATURE_ACLS)
             add_clients(row, done->mounts, done->mounts_count);

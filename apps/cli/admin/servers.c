@@ -106,8 +106,12 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
 
         for (uint32_t i = 0; i < message->servers_count; i++) {
             const uint32_t release = dfs_release_at(message->releases, message->releases_count, i);
+            json_t *server = server_json(page->session, &message->servers[i], release);
 
-            (void)json_array_append_new(page->servers, server_json(page->session, &message->servers[i], release));
+            if (i < message->overheads_count)
+                (void)json_object_set_new(server, "overhead_bytes",
+                                          cli_json_number(message->overheads[i].value * DFS_OVERHEAD_UNIT_BYTES));
+            (void)json_array_append_new(page->servers, server);
             page->after = message->servers[i].node;
         }
         page->more = message->more != 0 && message->servers_count > 0;

@@ -53,6 +53,7 @@ struct daemon {
     bool force;
     bool no_features;
     bool recommended;
+    bool unpacks;
     struct dfs_held_ports parent_ports; /* with is_child */
 
     struct dfs_daemon_start *start; /* of the running machine, and for the one that follows a failover */
@@ -123,6 +124,8 @@ static void on_answer(void *ctx, uint64_t command, const void *result)
             strcmp(daemon->move_journal, DFS_JOURNAL_RECOVER) != 0)
             dfs_log(DFS_LOG_INFO, "note", "the journal was moved to %s",
                     strcmp(daemon->move_journal, "etcd") == 0 ? "etcd" : "the data directory");
+        if (daemon->unpacks && daemon->failure == DFS_OK)
+            daemon->failure = status;
         dfs_real_stop(daemon->real);
     } else if (command == COMMAND_RELOAD || status != DFS_OK) {
         dfs_log(status == DFS_OK ? DFS_LOG_INFO : DFS_LOG_ERROR, "reloaded", "%s%s%s", dfs_status_name(status),
@@ -783,6 +786,7 @@ static int serve(struct daemon *daemon)
                                      .accept_older_journal = daemon->accept_older_journal,
                                      .move_journal = daemon->move_journal,
                                      .force = daemon->force,
+                                     .unpacks = daemon->unpacks,
                                      .no_features = daemon->no_features,
                                      .recommended = daemon->recommended};
     struct dfs_why why;
@@ -875,8 +879,8 @@ enum option {
     OPTION_VERSION,
     OPTION_FRESH_STORE,
     OPTION_MAKE_STORE,
-    OPTION_OWN, /* of the role */
-    OPTION_RECOVER,
+    OPTION_OWN,     /* of the role */
+    OPTION_RECOVER, /* or --unpack */
     OPTION_FORCE,
     OPTION_NO_FEATURES,
     OPTION_RECOMMENDED,
@@ -905,7 +909,9 @@ static const struct dfs_option option_list[] = {
 static const struct dfs_option own_options[DFS_ROLE_COUNT][OPTION_COUNT - OPTION_OWN] = {
     [DFS_ROLE_DATA] = {{"accept-older-journal", 0, NULL,
                         "join the cluster even if the cluster's metadata has been rolled back to an earlier state,\n"
-                        "for example by restoring a backup"}},
+                        "for example by restoring a backup"},
+                       {"unpack", 0, NULL,
+                        "store each packed block in a file of its own, as release 0.4 requires, then exit"}},
     [DFS_ROLE_META] = {{"move-journal", 0, "etcd|local",
                         "move the journal from the data directory to etcd, or back, then exit;\n"
                         "all other metadata servers must be stopped"},
@@ -972,6 +978,8 @@ static int take_recovery(struct daemon *daemon, bool recovers)
     else if (recovers && (daemon->move_journal != NULL || daemon->fresh_store || daemon->rehearses))
         mistake =
             "--recover-journal cannot be combined with options that select another action, such as --move-journal";
+    else if (daemon->unpacks && (daemon->fresh_store || daemon->rehearses))
+        mistake = "--unpack cannot be combined with options that select another action";
     else if (daemon->no_features && !daemon->fresh_store)
         mistake = "--no-features requires --make-store or --fresh-store, because features cannot be turned off later";
     else if (daemon->recommended && !daemon->fresh_store)
@@ -1039,7 +1047,9 @@ static int take_options(struct daemon *daemon, int argc, char **argv)
                 return rc;
             break;
         case OPTION_RECOVER:
-            recovers = true;
+            recovers = role->role == DFS_ROLE_META;
+            daemon->unpacks = !recovers;
+            daemon->make_store |= daemon->unpacks;
             break;
         case OPTION_FORCE:
             daemon->force = true;

@@ -50,6 +50,7 @@ struct dfs_daemon_start {
     bool force;       /* with move_journal */
     bool no_features; /* metadata, with fresh_store */
     bool recommended; /* likewise */
+    bool unpacks;     /* --unpack */
 };
 
 typedef void (*dfs_daemon_emit)(void *ctx, const char *name, const char *help, uint64_t value);

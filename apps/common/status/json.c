@@ -88,9 +88,10 @@ static void add_notes(json_t *health, const struct dfs_m_health_done *done)
     (void)json_object_set_new(health, "checks", checks);
     (void)json_object_set_new(
         health, "room",
-        json_pack("{s:o, s:o, s:o, s:o, s:o}", "capacity_bytes", dfs_json_number(done->capacity_bytes), "own_bytes",
-                  dfs_json_number(done->own_bytes), "free_bytes", dfs_json_number(done->free_bytes), "usable_bytes",
-                  dfs_json_number(done->usable_bytes), "unwritable_bytes", dfs_json_number(done->unwritable_bytes)));
+        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "capacity_bytes", dfs_json_number(done->capacity_bytes),
+                  "own_bytes", dfs_json_number(done->own_bytes), "free_bytes", dfs_json_number(done->free_bytes),
+                  "usable_bytes", dfs_json_number(done->usable_bytes), "unwritable_bytes",
+                  dfs_json_number(done->unwritable_bytes), "overhead_bytes", dfs_json_number(done->overhead_bytes)));
     (void)json_object_set_new(
         health, "rebalance",
         json_pack("{s:b, s:o}", "runs", (int)done->rebalances, "left_bytes", dfs_json_number(done->rebalance_bytes)));

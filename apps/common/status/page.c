@@ -61,14 +61,15 @@ static json_t *server_json(const struct dfs_status_server *entry)
     json_t *host = entry->host[0] == '\0' && port != NULL ? json_stringn(address, (size_t)(port - address))
                                                           : string_json(entry->host);
 
-    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "node",
+    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "node",
                      dfs_json_id(&server->node), "name", dfs_json_text(&server->name), "state",
                      dfs_node_state_name(server->state), "zone", dfs_json_text(&server->zone), "host", host, "address",
                      address, "capacity_bytes", dfs_json_number(server->capacity_bytes), "own_bytes",
                      dfs_json_number(server->own_bytes), "free_bytes",
                      dfs_json_number(server->free_bytes == DFS_ROOM_FULL ? 0 : server->free_bytes), "unwritable_bytes",
                      dfs_json_number(unwritable_bytes(server)), "blocks", dfs_json_number(server->blocks), "gone_ms",
-                     dfs_json_number(server->gone_ms), "version", dfs_version_json(entry->release));
+                     dfs_json_number(server->gone_ms), "version", dfs_version_json(entry->release), "overhead_bytes",
+                     dfs_json_number(entry->overhead_bytes));
 }
 
 static json_t *limit_json(uint64_t limit)

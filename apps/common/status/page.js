@@ -62,7 +62,8 @@ const muted = text => el("p.muted", text);
 const withCommands = text => text.split(COMMAND).map((part, i) => i % 2 ? el("code", part) : part);
 const version = server => server.version && [" ", el("small", `dfs ${server.version}`)];
 const byName = list => [...list].sort((a, b) => compare(a.name, b.name));
-const otherBytes = disk => Math.max(0, disk.capacity_bytes - disk.own_bytes - disk.free_bytes - disk.unwritable_bytes);
+const ownBytes = disk => disk.own_bytes + (disk.overhead_bytes ?? 0);
+const otherBytes = disk => Math.max(0, disk.capacity_bytes - ownBytes(disk) - disk.free_bytes - disk.unwritable_bytes);
 
 function bar(total, ...parts) {
   return el(".bar", parts.map(([tone, value]) => {
@@ -72,7 +73,7 @@ function bar(total, ...parts) {
   }));
 }
 
-const diskBar = (disk, tone) => bar(disk.capacity_bytes, [tone, disk.own_bytes], ["other", otherBytes(disk)]);
+const diskBar = (disk, tone) => bar(disk.capacity_bytes, [tone, ownBytes(disk)], ["other", otherBytes(disk)]);
 
 // Sections
 
@@ -124,7 +125,7 @@ function figures({status, metrics, now_ms}) {
   const tone = status.checks.find(check => check.name.startsWith("CLUSTER_"))?.severity ?? "s0";
   return el(".grid",
     card("Capacity", figure(size(room.usable_bytes), "left for files"), diskBar(room, tone),
-      pair(key(tone, "Replicas"), `${size(room.own_bytes)} of ${size(room.capacity_bytes)}`),
+      pair(key(tone, "Replicas"), `${size(ownBytes(room))} of ${size(room.capacity_bytes)}`),
       pair(key("other", "Other use"), size(otherBytes(room)))),
     card("Files", figure(count(metrics.dfs_meta_files_current)),
       pair("Trash", `${size(metrics.dfs_meta_trash_bytes)}, ${plural(metrics.dfs_meta_files_in_trash, "version")}`),
@@ -199,7 +200,7 @@ function dataServer(server, checks, now_ms) {
     badge(check ? check.severity : STATE_TONES[state] ?? "neutral", state.toLowerCase()),
     server.gone_ms > 0 && muted(`Down for ${duration((now_ms - server.gone_ms) / 1000)}`),
     hasDisk && [diskBar(server, check ? check.severity : "s0"),
-      pair(muted(`${size(server.own_bytes)}, ${plural(server.blocks, "block")}`),
+      pair(muted(`${size(ownBytes(server))}, ${plural(server.blocks, "block")}`),
         muted(`${size(server.free_bytes)} free`))]);
 }
 

@@ -9,11 +9,17 @@
 #define STARVED_NS (30 * DFS_SECONDS)      /* no load explains that writes wait so long */
 #define READERS_KEPT_NS (15 * DFS_SECONDS) /* about as long as the figure for syncs remembers them */
 
+/* The overhead changes with every block. */
+static bool is_close(uint64_t a_bytes, uint64_t b_bytes)
+{
+    return (a_bytes > b_bytes ? a_bytes - b_bytes : b_bytes - a_bytes) < 1000000 + a_bytes / 256;
+}
+
 static bool is_equal(const struct dfs_m_condition *a, const struct dfs_m_condition *b)
 {
     return a->inodes == b->inodes && a->sync_ms == b->sync_ms && a->has_read_errors == b->has_read_errors &&
            a->wants_scrub == b->wants_scrub && a->has_many_readers == b->has_many_readers &&
-           a->scrubbed_s == b->scrubbed_s;
+           a->scrubbed_s == b->scrubbed_s && is_close(a->overhead_bytes, b->overhead_bytes);
 }
 
 static bool serves_much(struct data_condition *condition)
@@ -48,6 +54,7 @@ void data_condition_step(struct data_condition *condition)
                                         .sync_ms = data_speed_ms(&condition->speed),
                                         .has_read_errors = data_doubts_are_many(condition->doubts) || is_unreadable,
                                         .wants_scrub = condition->doubts->has_news && condition->scrub->begun,
+                                        .overhead_bytes = data_index_overhead(&store->index),
                                         .scrubbed_s = store->listing.scrubbed.ended_s,
                                         .has_many_readers = control->server->now_fair < condition->readers_until};
     /* The last report may have been lost with its connection. */

@@ -55,7 +55,9 @@ static void flag_file(struct data_doubts *doubts, const struct data_block *block
 {
     char name[DFS_FILE_NAME_BYTES_MAX];
 
-    dfs_block_name(&block->id, name);
+    if (data_pack_is_log(block->place.pack)) /* which every start verifies */
+        return;
+    data_block_file_name(block, name);
     data_io_submit(doubts->server, NULL, NULL, NULL, 0,
                    (struct dfs_disk_op){.verb = DFS_DISK_FORGET, .name = name, .suspect = DFS_DISK_FLAG_SET});
 }

@@ -6,6 +6,12 @@
 /* Blocks of one order that are with the disk at a time: an order that grows old takes no more than these. */
 #define AT_ONCE 16
 
+/* The deletion of a packed block. */
+struct deletion {
+    struct data_append append;
+    struct removal *removal;
+};
+
 /* One order under way. */
 struct removal {
     struct dfs_list at;
@@ -18,6 +24,8 @@ struct removal {
     uint32_t next;      /* the first block that was not looked at */
     bool removed;       /* the disk was asked: the directory has to be synced */
     uint32_t count;
+    uint32_t logging;           /* deletions that are with the log, which asks whether the order has grown old */
+    struct deletion *deletions; /* by place, or NULL */
     struct dfs_list ios;
     struct dfs_w_removed *results; /* behind the listings, in the same memory */
     uint8_t *reasons;              /* enum dfs_remove_reason; behind the results */
@@ -27,6 +35,7 @@ _Static_assert(_Alignof(struct dfs_w_removed) <= _Alignof(uint32_t), "results st
 
 static void on_named(struct data_dir_wait *wait, enum dfs_status status);
 static void removal_continue(struct removal *removal);
+static bool is_old(const struct removal *removal);
 
 static struct removal *removal_new(struct data_removals *removals, uint32_t request, uint32_t count)
 {
@@ -53,6 +62,7 @@ static void removal_free(struct removal *removal)
     dfs_list_remove(&removal->naming.link);
     dfs_list_remove(&removal->at);
     removal->removals->store->work.removals_count--;
+    dfs_free(removal->deletions);
     dfs_free(removal);
 }
 
@@ -61,8 +71,11 @@ static void removal_answer(struct removal *removal)
     struct data_removals *removals = removal->removals;
     const struct dfs_m_remove_done message = {.blocks = removal->results, .blocks_count = removal->count};
 
-    if (data_control_obeys(removals->control, removal->connection))
+    if (data_control_obeys(removals->control, removal->connection)) {
+        if (removal->deletions != NULL) /* after the reply, their events would count as those of orphans */
+            data_control_tell(removals->control);
         dfs_link_send(&removals->control->peer->link, removal->request, DFS_MSG_REMOVE_DONE, &message);
+    }
     removal_free(removal);
 }
 
@@ -137,6 +150,40 @@ static void on_removed(const struct data_io *io, const struct dfs_disk_done *don
     dfs_buf_unref(buf);
 }
 
+static bool is_cancelled(const struct data_append *append)
+{
+    return is_old(dfs_container_of_const(append, struct deletion, append)->removal);
+}
+
+/* Even a deletion whose write has failed may be on the disk, so the replica must not count any more. One that
+ * finds no space takes effect too, or no pack could ever become empty. A restart may undo either. */
+static void on_logged(struct data_append *append, enum dfs_status status)
+{
+    const struct deletion *deletion = dfs_container_of(append, struct deletion, append);
+    struct removal *removal = deletion->removal;
+    const uint32_t place = (uint32_t)(deletion - removal->deletions);
+    struct data_block *block = block_removed(removal, place);
+
+    if (block != NULL && (append->place.pack != 0 || (status == DFS_NO_SPACE && !is_old(removal))))
+        data_block_removed(&removal->removals->store->index, block);
+    else if (block != NULL)
+        block->removing = false;
+    removal->removals->server->counters.removes_done += status == DFS_OK;
+    removal->results[place].status = (uint8_t)status;
+    removal->logging--;
+    removal_continue(removal);
+}
+
+static void log_deletion(struct removal *removal, uint32_t place, const struct dfs_block_id *id)
+{
+    if (removal->deletions == NULL)
+        removal->deletions = dfs_alloc_zero_array(removal->count, sizeof *removal->deletions);
+    removal->deletions[place] = (struct deletion){
+        {.entry.block = *id, .syncs = true, .is_cancelled = is_cancelled, .done = on_logged}, removal};
+    removal->logging++;
+    data_log_append(&removal->removals->store->log, &removal->deletions[place].append);
+}
+
 /* OK: REMOVE is under way, or there is nothing to remove. */
 static enum dfs_status remove_one(struct data_removals *removals, struct removal *removal, uint32_t place)
 {
@@ -159,6 +206,10 @@ static enum dfs_status remove_one(struct data_removals *removals, struct removal
     if (block != NULL) {
         block->removing = true;
         removal->listings[place] = removals->store->index.listing;
+    }
+    if (block != NULL && block->place.pack != 0) {
+        log_deletion(removal, place, &id);
+        return DFS_OK;
     }
     removal->pending++;
     dfs_block_name(&id, name);
@@ -193,7 +244,7 @@ static void removal_continue(struct removal *removal)
         removal->results[place].status = (uint8_t)status;
         removals->server->counters.removes_refused += status != DFS_OK;
     }
-    if (removal->pending > 0)
+    if (removal->pending + removal->logging > 0)
         return;
     if (removal->removed)
         data_dir_sync(&removals->store->dir, &removal->naming, on_named);

@@ -80,9 +80,12 @@ static void clear_next(struct data_unsynced *unsynced)
         char name[DFS_FILE_NAME_BYTES_MAX];
 
         dfs_mark_set(&unsynced->cleared, &block->order);
-        if (block->durable || !block->proved || !data_block_is_good(block) || block->removing)
+        if (block->durable || !block->proved || !data_block_is_good(block) || block->removing ||
+            data_pack_is_log(block->place.pack))
             continue;
         block->durable = true;
+        if (block->place.pack != 0) /* its flag is for another block */
+            continue;
         dfs_block_name(&block->id, name);
         unsynced->pending++;
         data_io_submit(unsynced->server, &unsynced->ios, on_cleared, unsynced, 0,

@@ -15,18 +15,19 @@ static const char *const write_names[] = {
 #define TO(phase) (1u << DATA_WRITE_##phase)
 static const uint32_t write_edges[DATA_WRITE_COUNT] = {
     [DATA_WRITE_RECEIVING] = TO(SYNCING) | TO(PUBLISHING) | TO(COMPARING) | TO(ENDED),
-    [DATA_WRITE_SYNCING] = TO(PUBLISHING) | TO(ENDED),
+    [DATA_WRITE_SYNCING] = TO(PUBLISHING) | TO(COMPARING) | TO(CHAINING) | TO(ENDED),
     [DATA_WRITE_PUBLISHING] = TO(NAMING) | TO(COMPARING) | TO(CHAINING) | TO(ENDED),
     [DATA_WRITE_COMPARING] = TO(NAMING) | TO(CHAINING) | TO(ENDED),
     [DATA_WRITE_NAMING] = TO(CHAINING) | TO(ENDED),
     [DATA_WRITE_CHAINING] = TO(ENDED),
 };
 static const struct dfs_path paths[] = {
-    /* A sync waits until the last frame is written, so it begins with "disk". */
-    {DATA_WRITE_RECEIVING, "block_data", TO(RECEIVING) | TO(PUBLISHING) | TO(COMPARING) | TO(ENDED)},
+    /* The sync of a file waits until the last frame is written, so it begins with "disk". */
+    {DATA_WRITE_RECEIVING, "block_data", TO(RECEIVING) | TO(SYNCING) | TO(PUBLISHING) | TO(COMPARING) | TO(ENDED)},
     {DATA_WRITE_RECEIVING, "disk", TO(RECEIVING) | TO(SYNCING) | TO(COMPARING) | TO(ENDED)},
     {DATA_WRITE_RECEIVING, "block_write closed timeout", TO(ENDED)},
-    {DATA_WRITE_SYNCING, "disk", TO(PUBLISHING) | TO(ENDED)},
+    {DATA_WRITE_SYNCING, "disk", TO(PUBLISHING) | TO(CHAINING) | TO(ENDED)},
+    {DATA_WRITE_SYNCING, "exists", TO(COMPARING)},
     {DATA_WRITE_PUBLISHING, "disk", TO(NAMING) | TO(CHAINING) | TO(ENDED)},
     {DATA_WRITE_PUBLISHING, "exists", TO(COMPARING)},
     {DATA_WRITE_COMPARING, "disk", TO(NAMING) | TO(CHAINING)},
@@ -84,6 +85,7 @@ static void write_free(struct data_write *write)
     data_tags_close(&write->tags);
     if (write->crcs != write->crcs_inline)
         dfs_free(write->crcs);
+    dfs_free(write->image);
     dfs_free(write);
 }
 
@@ -323,6 +325,13 @@ static void write_advance(struct data_write *write, const char *why)
             data_write_prove(write);
         return;
     }
+    if (write->image != NULL) {
+        data_write_enter(write, DATA_WRITE_SYNCING, why);
+        data_footer_encode(&write->busy.block, write->length_bytes, write->crc, write->crcs,
+                           write->image + write->length_bytes);
+        data_write_log(write);
+        return;
+    }
     if (!write->sync) {
         data_write_publish(write, why);
         return;
@@ -442,8 +451,12 @@ static void take_frame(struct data_write *write, const struct dfs_m_block_data *
         }
     }
     if (!write->matching) {
-        write_frame(write, bulk, message->offset);
-        write->chain.forward.stream.available = write->received;
+        if (write->image != NULL) { /* a frame that cannot be forwarded now is read back once the block is logged */
+            memcpy(write->image + message->offset, bulk->bytes, count);
+        } else {
+            write_frame(write, bulk, message->offset);
+            write->chain.forward.stream.available = write->received;
+        }
         if (data_forward_runs(&write->chain.forward) &&
             !data_stream_forward(&write->chain.forward.stream, bulk, message->offset, count))
             write->writes->server->counters.frames_lagged++;
@@ -524,6 +537,22 @@ enum dfs_status data_write_contest(struct data_writes *writes, const struct dfs_
     return DFS_OK;
 }
 
+/* Whether the block is, or is about to be, packed, although this length is too large for that. */
+static bool has_other_form(struct data_writes *writes, const struct dfs_block_id *id, const struct data_block *block,
+                           uint32_t length_bytes)
+{
+    if (length_bytes < DFS_BLOCK_BYTES_MIN)
+        return false;
+    dfs_list_each(at, &writes->store->work.writes.items)
+    {
+        const struct data_write *write = dfs_container_of(at, struct data_write, busy.at);
+
+        if (write->image != NULL && data_block_compare(&write->busy.block, id) == 0)
+            return true;
+    }
+    return block != NULL && block->place.pack != 0;
+}
+
 enum dfs_status data_write_prepare(struct data_writes *writes, const struct dfs_block_id *id, uint32_t length_bytes,
                                    bool *ret_matching)
 {
@@ -534,6 +563,9 @@ enum dfs_status data_write_prepare(struct data_writes *writes, const struct dfs_
         return DFS_UNAVAILABLE;
     if (*ret_matching)
         return block->length_bytes == length_bytes ? DFS_OK : DFS_EXISTS;
+    /* One of the two would be a file and the other a record, and neither would notice the other. */
+    if (writes->store->packs.is_enabled && has_other_form(writes, id, block, length_bytes))
+        return DFS_EXISTS;
     if (writes->store->probe.refused)
         return DFS_IO;
     if (data_room_take(&writes->store->room, (uint64_t)length_bytes + data_footer_bytes(length_bytes)))
@@ -589,6 +621,30 @@ static void temp_name(const char *name, uint64_t number, char ret_name[DFS_FILE_
     *at = '\0';
 }
 
+/* A block has one form at a time, so a write follows the other writes of it, and the replica that it replaces. */
+static bool goes_to_log(const struct data_write *write)
+{
+    const struct data_block *block = data_write_index_block(write);
+
+    if (write->length_bytes >= DFS_BLOCK_BYTES_MIN)
+        return false;
+    if (block != NULL)
+        return block->place.pack != 0;
+    const struct data_write *rival = write->writes->store->packs.is_enabled ? find_rival(write) : NULL;
+
+    return rival != NULL ? rival->image != NULL : data_log_accepts(&write->writes->store->log, write->length_bytes);
+}
+
+static void create_temp(struct data_write *write)
+{
+    temp_name(write->name, write->writes->store->listing.temp_next++, write->temp);
+    write->temp_made = true;
+    data_io_submit(
+        write->writes->server, &write->ios, on_created, write, 0,
+        (struct dfs_disk_op){
+            .verb = DFS_DISK_CREATE, .name = write->temp, .length = write->file_bytes, .never_sync = !write->sync});
+}
+
 void data_write_begin(struct data_write *write)
 {
     struct data_writes *writes = write->writes;
@@ -600,13 +656,11 @@ void data_write_begin(struct data_write *write)
                           false, on_matched);
         return;
     }
-    temp_name(write->name, writes->store->listing.temp_next++, write->temp);
-    write->temp_made = true;
-    data_io_submit(
-        writes->server, &write->ios, on_created, write, 0,
-        (struct dfs_disk_op){
-            .verb = DFS_DISK_CREATE, .name = write->temp, .length = write->file_bytes, .never_sync = !write->sync});
-    write->chain.forward.stream.name = write->temp;
+    if (goes_to_log(write))
+        write->image = dfs_alloc(write->file_bytes);
+    else
+        create_temp(write);
+    write->chain.forward.stream.name = write->image != NULL ? write->name : write->temp;
     write->chain.forward.stream.crcs = write->crcs;
     data_chain_begin(&write->chain); /* cannot finish the write: it is not CHAINING yet */
 }

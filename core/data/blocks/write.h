@@ -8,6 +8,8 @@
  *     NAMING       the directory is being synced
  *     CHAINING     our copy is stored; the answer waits for the replicas behind us
  *
+ * A small block that goes to the log (store/packs/log.h) is received into memory, and is stored after SYNCING.
+ *
  * With a grant for a quorum, the sender hears of stored copies before the slowest replica has answered (data_write_check_done).
  *
  * A block that is published already is not written again: the frames are compared with what is stored (`matching`), and what is forwarded comes from our own
@@ -51,7 +53,7 @@ struct data_write {
     bool matching;  /* the block is published: bytes are compared, not written */
     bool matched;   /* its checksums are known (footer) */
     bool published; /* the file is ours to account for: it stands under its name, and no index has it */
-    bool waits;     /* the name is taken: waits for the PUBLISH of another write of the block */
+    bool waits;     /* the name is taken: waits for the PUBLISH or the append of another write of the block */
     bool room_taken;
     enum dfs_status broken; /* PUBLISHING: a status with which it ends once PUBLISH has answered; OK: it goes on */
     bool is_renamed;        /* PUBLISH has answered `renamed` before a WRITE that went ahead of it */
@@ -67,6 +69,8 @@ struct data_write {
     uint32_t *crcs;
     struct data_tags tags;
     struct dfs_list ios;
+    uint8_t *image; /* of the block file, for the log; NULL: the block gets a file of its own */
+    struct data_append append;
     struct data_dir_wait naming;
     struct data_footer footer; /* of the published block, when comparing */
     struct data_check proof;   /* the copy that is here is being read whole */
@@ -115,6 +119,9 @@ void data_write_refuse(struct data_writes *writes, struct data_peer *peer, uint3
 
 /* All bytes are on the disk under the temporary name: gives the file its own name, then receipts. */
 void data_write_publish(struct data_write *write, const char *why);
+
+/* `image` is complete: appends it to the log, then receipts. */
+void data_write_log(struct data_write *write);
 
 /* PUBLISH has answered, and so has each WRITE before it. */
 void data_write_renamed(struct data_write *write, enum dfs_status status);

@@ -20,14 +20,19 @@ static bool stands_bad(const struct data_write *write)
 
 static void write_stored(struct data_write *write, const char *why)
 {
-    if (stands_bad(write)) {
+    if (stands_bad(write) || (write->image != NULL && !write->published && data_write_index_block(write) == NULL)) {
         data_write_fail(write, DFS_UNAVAILABLE, why);
         return;
     }
     DFS_ASSERT(!write->temp_made); /* the file has its name, or another one stands for it */
     write->room_taken = write->room_taken && !write->published; /* a copy that was here before used its own room */
     write->published = false;                                   /* the index has it */
-    data_block_added(&write->writes->store->index, &write->busy.block, write->length_bytes, write->crc, write->sync);
+    data_block_added(&write->writes->store->index, &write->busy.block, write->length_bytes, write->crc, write->sync,
+                     write->append.place);
+    if (write->image != NULL)
+        write->chain.forward.stream.available = write->length_bytes;
+    if (write->image != NULL && data_forward_runs(&write->chain.forward))
+        data_stream_pump(&write->chain.forward.stream); /* submits a read at most */
     data_write_enter(write, DATA_WRITE_CHAINING, why);
     data_write_check_done(write);
 }
@@ -121,6 +126,13 @@ static void on_compared(struct data_footer *footer, enum dfs_status status)
     data_write_prove(write);
 }
 
+static void compare(struct data_write *write)
+{
+    data_write_enter(write, DATA_WRITE_COMPARING, "exists");
+    data_footer_begin(&write->footer, &write->writes->peers->sending, NULL, &write->busy.block, write->length_bytes,
+                      false, on_compared);
+}
+
 /* Publish ------------------------------------------------------------------------------------------------ */
 
 static void submit_publish(struct data_write *write);
@@ -173,9 +185,7 @@ static void write_exists(struct data_write *write)
     }
     write->waits = !is_published && is_publishing;
     if (is_published) {
-        data_write_enter(write, DATA_WRITE_COMPARING, "exists");
-        data_footer_begin(&write->footer, &write->writes->peers->sending, NULL, &write->busy.block, write->length_bytes,
-                          false, on_compared);
+        compare(write);
     } else if (!is_publishing) {
         submit_replace(write);
     }
@@ -189,7 +199,7 @@ static void wake_waiting(struct data_writes *writes, const struct dfs_block_id *
         struct data_write *write = dfs_container_of(at, struct data_write, busy.at);
 
         if (write->waits && data_block_compare(&write->busy.block, id) == 0)
-            write_exists(write);
+            (write->image != NULL ? data_write_log : write_exists)(write);
     }
 }
 
@@ -264,4 +274,51 @@ void data_write_publish(struct data_write *write, const char *why)
         submit_replace(write);
     else
         submit_publish(write);
+}
+
+/* Log ---------------------------------------------------------------------------------------------------- */
+
+static void on_logged(struct data_append *append, enum dfs_status status)
+{
+    struct data_write *write = dfs_container_of(append, struct data_write, append);
+    struct data_writes *writes = write->writes;
+    const struct dfs_block_id id = write->busy.block;
+
+    write->published = status == DFS_OK;
+    if (status == DFS_OK)
+        write_stored(write, "disk");
+    else
+        data_write_disk_failed(write, status);
+    wake_waiting(writes, &id);
+}
+
+static bool is_logged_by_other(const struct data_write *write)
+{
+    dfs_list_each(at, &write->writes->store->work.writes.items)
+    {
+        const struct data_write *other = dfs_container_of(at, struct data_write, busy.at);
+
+        if (other->phase == DATA_WRITE_SYNCING && other->append.done != NULL &&
+            data_block_compare(&other->busy.block, &write->busy.block) == 0)
+            return true;
+    }
+    return false;
+}
+
+void data_write_log(struct data_write *write)
+{
+    const struct data_block *block = data_write_index_block(write);
+
+    write->waits = is_logged_by_other(write);
+    if (write->waits)
+        return;
+    if (block != NULL && data_block_is_good(block)) {
+        compare(write);
+        return;
+    }
+    write->append = (struct data_append){.entry = {.block = write->busy.block, .length_bytes = write->length_bytes},
+                                         .image = write->image,
+                                         .syncs = write->sync || block != NULL, /* a bad replica must not return */
+                                         .done = on_logged};
+    data_log_append(&write->writes->store->log, &write->append);
 }

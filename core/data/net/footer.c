@@ -64,13 +64,13 @@ static void footer_read(struct data_footer *footer)
     if (buf == NULL)
         return;
     dfs_block_name(&footer->block, name);
-    data_io_submit(footer->sending->server, &footer->ios, on_read, footer, 0,
-                   (struct dfs_disk_op){.verb = DFS_DISK_READ,
-                                        .name = name,
-                                        .buf = buf,
-                                        .offset = footer->length_bytes - data_bytes,
-                                        .length = (uint64_t)data_bytes + footer_bytes,
-                                        .again = footer->is_uncached || footer->vain.wrong > 0});
+    data_block_read(footer->sending->index, &footer->ios, on_read, footer, 0,
+                    (struct dfs_disk_op){.verb = DFS_DISK_READ,
+                                         .name = name,
+                                         .buf = buf,
+                                         .offset = footer->length_bytes - data_bytes,
+                                         .length = (uint64_t)data_bytes + footer_bytes,
+                                         .again = footer->is_uncached || footer->vain.wrong > 0});
 }
 
 static void run(struct data_buf_wait *wait)

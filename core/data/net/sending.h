@@ -14,6 +14,7 @@
 #include "core/base/list.h"
 #include "core/base/map.h"
 #include "core/data/server/server.h"
+#include "core/data/store/index.h"
 
 /* Waits for a buffer. Part of the struct that needs one, which takes `link` out of its list before it goes. */
 struct data_buf_wait {
@@ -32,10 +33,11 @@ struct data_share {
 
 struct data_sending {
     struct data_server *server;
-    size_t bytes;            /* held by frames that wait to leave, or are being read for that */
-    struct dfs_map users;    /* struct data_user */
-    struct dfs_list waiting; /* struct data_buf_wait */
-    bool in_vain;            /* the wait that was run just now found nothing again */
+    const struct data_index *index; /* through which blocks are read */
+    size_t bytes;                   /* held by frames that wait to leave, or are being read for that */
+    struct dfs_map users;           /* struct data_user */
+    struct dfs_list waiting;        /* struct data_buf_wait */
+    bool in_vain;                   /* the wait that was run just now found nothing again */
 };
 
 void data_sending_init(struct data_sending *sending, struct data_server *server);

@@ -197,13 +197,13 @@ void data_stream_pump(struct data_stream *stream)
         if (buf == NULL)
             return;
         stream->reading = true;
-        data_io_submit(stream->sending->server, &stream->ios, on_read, stream, end - stream->offset,
-                       (struct dfs_disk_op){.verb = DFS_DISK_READ,
-                                            .name = stream->name,
-                                            .buf = buf,
-                                            .offset = stream->offset,
-                                            .length = end - stream->offset,
-                                            .again = drops_cache(stream) || stream->vain.wrong > 0});
+        data_block_read(stream->sending->index, &stream->ios, on_read, stream, end - stream->offset,
+                        (struct dfs_disk_op){.verb = DFS_DISK_READ,
+                                             .name = stream->name,
+                                             .buf = buf,
+                                             .offset = stream->offset,
+                                             .length = end - stream->offset,
+                                             .again = drops_cache(stream) || stream->vain.wrong > 0});
         return;
     }
     if (!stream->done && !stream->reading && stream->lent == NULL && stream->offset == stream->end) {

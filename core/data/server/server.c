@@ -14,6 +14,9 @@ static uint32_t whole_chunks(uint32_t frame_bytes)
     return frame_bytes / DFS_CHUNK_BYTES * DFS_CHUNK_BYTES;
 }
 
+/* What it keeps for reuse. */
+#define STORE_POOL_BYTES ((size_t)640 * 1024)
+
 void data_server_init(struct data_server *server, const struct dfs_data_config *config, const struct dfs_env *env)
 {
     *server = (struct data_server){.env = *env, .config = *config};
@@ -23,6 +26,7 @@ void data_server_init(struct data_server *server, const struct dfs_data_config *
     dfs_heap_init(&server->timers);
     dfs_heap_init(&server->timeouts);
     dfs_buf_pool_init(&server->pool, config->pool_bytes);
+    dfs_buf_pool_init(&server->store_pool, STORE_POOL_BYTES);
 }
 
 void data_server_close(struct data_server *server)
@@ -30,6 +34,7 @@ void data_server_close(struct data_server *server)
     DFS_ASSERT(server->ending);
     data_io_close(server);
     dfs_buf_pool_close(&server->pool);
+    dfs_buf_pool_close(&server->store_pool);
     dfs_tagger_close(&server->tagger);
     dfs_heap_close(&server->timers);
     dfs_heap_close(&server->timeouts);

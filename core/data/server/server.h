@@ -55,6 +55,8 @@
       "Blocks whose checksums were verified at startup because they had not been synced or were marked corrupt") \
     X(scrub_blocks, "Blocks whose checksums were verified by the periodic scrub") \
     X(scrub_passes, "Completed scrubs (checksum verifications of all blocks)") \
+    X(log_syncs, "Syncs of the log for small blocks, each of which covers all waiting blocks and deletions") \
+    X(packs_written_bytes, "Bytes written to packs of small blocks, from the log or from older packs") \
     X(disk_errors, "Disk operations that failed with an I/O error")
 
 struct data_counters {
@@ -77,6 +79,7 @@ struct data_server {
 
     struct data_disk disk;
     struct dfs_buf_pool pool;
+    struct dfs_buf_pool store_pool; /* for the few buffers of logs and packs, which must never wait for clients */
     struct dfs_tagger tagger;
 
     uint64_t incarnation; /* given by metadata at the last JOIN; 0: never joined */

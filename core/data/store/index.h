@@ -13,7 +13,7 @@
 #include "core/base/map.h"
 #include "core/base/order.h"
 #include "core/data/store/changes.h"
-#include "core/data/store/room.h"
+#include "core/data/store/packs/table.h"
 
 enum data_doubt_state {
     DATA_DOUBT_NONE,
@@ -24,8 +24,9 @@ enum data_doubt_state {
 struct data_block {
     struct dfs_list order; /* in index->blocks */
     struct dfs_block_id id;
-    uint64_t file_bytes;
+    struct data_place place;
     uint64_t change;       /* the number under which this incarnation reported it; 0: in the inventory */
+    uint32_t file_bytes;   /* data and footer, also if it is packed */
     uint32_t length_bytes; /* 0: the file is invalid, no copy of the block */
     uint32_t crc;          /* if `published` */
     bool published : 1;    /* by this process */
@@ -41,10 +42,14 @@ struct data_index {
     struct data_server *server;
     struct data_changes *changes;
     struct data_room *room;
+    struct data_packs *packs;
     struct dfs_order blocks; /* invalid ones, then blocks as they came */
     struct dfs_map by_id;
-    uint64_t bytes;      /* of all files */
-    uint64_t good_count; /* blocks that count in inventory and digest: all but the invalid ones */
+    uint64_t bytes;           /* file_bytes of all blocks */
+    uint64_t packed_bytes;    /* the same of those in logs and packs */
+    uint64_t data_bytes;      /* length_bytes of all blocks */
+    uint64_t allocated_bytes; /* the whole pages of the block files */
+    uint64_t good_count;      /* blocks that count in inventory and digest: all but the invalid ones */
     uint64_t digest;
     uint32_t invalid_count;
     bool has_unsynced; /* a block that is not durable has come since the last sync began */
@@ -52,9 +57,12 @@ struct data_index {
 };
 
 void data_index_init(struct data_index *index, struct data_server *server, struct data_changes *changes,
-                     struct data_room *room);
+                     struct data_packs *packs);
 void data_index_close(struct data_index *index);
 void data_index_forget(struct data_index *index); /* the store has gone, or is listed anew: no blocks, without a word */
+
+/* Forgets its blocks, and takes all of another index, which has no marks. */
+void data_index_take(struct data_index *index, struct data_index *from);
 
 struct data_block *data_block_find(const struct data_index *index, const struct dfs_block_id *id);
 
@@ -69,8 +77,25 @@ static inline bool data_block_is_good(const struct data_block *block)
     return !block->bad && !block->rejected && block->doubt == DATA_DOUBT_NONE;
 }
 
-/* The disk has listed a file under the block's name. It is invalid if no block can have its size. */
-void data_block_listed(struct data_index *index, const struct dfs_block_id *id, uint64_t file_bytes, bool unsynced);
+/* The disk has listed a file under the block's name, or has its record. It is invalid if no block can have its size. */
+void data_block_listed(struct data_index *index, const struct dfs_block_id *id, uint64_t file_bytes, bool unsynced,
+                       struct data_place place);
+/* A later record overrides it. Frees the block without a report. */
+void data_block_unlist(struct data_index *index, struct data_block *block);
+/* Its record was copied to a pack that is durable. */
+void data_block_move(struct data_index *index, struct data_block *block, struct data_place place);
+
+/* Submits a READ of a file as data_io_submit does. If the name is that of a packed block, it reads the record. The disk
+ * keeps the order of operations on a name, so a later rewrite cannot take the bytes away. */
+void data_block_read(const struct data_index *index, struct dfs_list *owner_list, data_io_done *done, void *owner,
+                     uint64_t tag, struct dfs_disk_op op);
+/* The file that holds the block. */
+void data_block_file_name(const struct data_block *block, char ret_name[DFS_FILE_NAME_BYTES_MAX]);
+
+/* The disk has answered SPACE. */
+void data_index_measured(const struct data_index *index, const struct dfs_disk_done *done);
+/* An estimate of what the store takes on the disk beyond the data of its blocks. */
+uint64_t data_index_overhead(const struct data_index *index);
 
 /* A file under the block's name is no copy of it, and keeps its room until it has gone. The block is not in the index. */
 void data_block_invalid(struct data_index *index, const struct dfs_block_id *id, uint64_t file_bytes);
@@ -78,7 +103,7 @@ void data_block_invalid(struct data_index *index, const struct dfs_block_id *id,
 /* This process has published the block, which is reported and traced. A good block that is in the index already stays as it is, and any other is
  * replaced. */
 void data_block_added(struct data_index *index, const struct dfs_block_id *id, uint32_t length_bytes, uint32_t crc,
-                      bool durable);
+                      bool durable, struct data_place place);
 
 /* Reports a `published` block as replaced, unless this incarnation has reported it already. An inventory does not tell
  * metadata that a corrupt replica was overwritten. */

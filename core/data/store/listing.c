@@ -12,11 +12,13 @@
 void data_listing_close(struct data_listing *listing)
 {
     dfs_free(listing->temporaries);
+    dfs_free(listing->rejected);
     listing->temporaries = NULL;
-    listing->temporaries_count = 0;
+    listing->rejected = NULL;
+    listing->temporaries_count = listing->rejected_count = 0;
 }
 
-/* "NAME.tmp-N" of a block, the marker or a probe: the number, so that ours will be others. */
+/* "NAME.tmp-N" of a block, a pack, the marker or a probe: the number, so that ours will be others. */
 static bool temp_parse(const char *name, uint64_t *ret_number)
 {
     const char *mark = strstr(name, ".tmp-");
@@ -27,7 +29,8 @@ static bool temp_parse(const char *name, uint64_t *ret_number)
         return false;
     memcpy(base, name, (size_t)(mark - name));
     base[mark - name] = '\0';
-    if (!dfs_block_name_parse(base, &block) && strcmp(base, DATA_MARKER_NAME) != 0 && strcmp(base, "probe") != 0)
+    if (!dfs_block_name_parse(base, &block) && data_pack_id(base) == 0 && strcmp(base, DATA_MARKER_NAME) != 0 &&
+        strcmp(base, "probe") != 0)
         return false;
     *ret_number = strtoull(mark + strlen(".tmp-"), NULL, 16);
     return true;
@@ -36,18 +39,6 @@ static bool temp_parse(const char *name, uint64_t *ret_number)
 static void remove_later(struct data_listing *listing, const struct dfs_disk_entry *entry)
 {
     (void)snprintf(listing->temporaries[listing->temporaries_count++], sizeof *listing->temporaries, "%s", entry->name);
-}
-
-/* Names are listed in ascending order, so the block is in the index by now if it exists. */
-static void take_rejected(struct data_listing *listing, const struct dfs_disk_entry *entry,
-                          const struct dfs_block_id *id)
-{
-    struct data_block *block = data_block_find(listing->index, id);
-
-    if (block != NULL)
-        block->rejected = true;
-    else
-        remove_later(listing, entry);
 }
 
 static void take_entry(struct data_listing *listing, const struct dfs_disk_entry *entry)
@@ -60,9 +51,15 @@ static void take_entry(struct data_listing *listing, const struct dfs_disk_entry
             listing->temp_next = number + 1;
         remove_later(listing, entry);
     } else if (dfs_block_name_parse(entry->name, &block)) {
-        data_block_listed(listing->index, &block, entry->bytes, entry->suspect);
+        data_block_listed(&listing->found, &block, entry->bytes, entry->suspect, (struct data_place){0});
+    } else if (data_pack_id(entry->name) != 0 && entry->bytes <= DATA_PACK_BYTES_MAX) {
+        data_pack_add(listing->index->packs, data_pack_id(entry->name), (uint32_t)entry->bytes)->is_suspect =
+            entry->suspect;
+    } else if (strcmp(entry->name, DATA_RESERVE_NAME) == 0) {
+        listing->index->packs->has_reserve = true;
     } else if (data_rejected_parse(entry->name, &block)) {
-        take_rejected(listing, entry, &block);
+        listing->rejected = dfs_grow_array(listing->rejected, listing->rejected_count, sizeof *listing->rejected);
+        listing->rejected[listing->rejected_count++] = block;
     } else if (data_scrubbed_parse(entry->name, &number)) {
         if (listing->scrubbed.stored_s == 0)
             listing->scrubbed = (struct data_scrubbed){.ended_s = number, .stored_s = number};
@@ -86,7 +83,8 @@ static void say_whose(struct data_listing *listing, enum dfs_role role)
 void data_listing_take(struct data_listing *listing, const struct dfs_disk_done *done)
 {
     DFS_ASSERT(done->status == DFS_OK);
-    data_index_forget(listing->index);
+    data_index_forget(&listing->found);
+    data_packs_forget(listing->index->packs);
     data_listing_close(listing);
     listing->temporaries = dfs_alloc_zero_array((size_t)done->count, sizeof *listing->temporaries);
     listing->foreign_count = 0;
@@ -105,4 +103,19 @@ void data_listing_clean(struct data_listing *listing)
         data_io_submit(server, NULL, NULL, NULL, 0,
                        (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .name = listing->temporaries[i]});
     listing->temporaries_count = 0;
+}
+
+void data_listing_finish(struct data_listing *listing)
+{
+    data_index_take(listing->index, &listing->found);
+    for (size_t i = 0; i < listing->rejected_count; i++) {
+        struct data_block *block = data_block_find(listing->index, &listing->rejected[i]);
+
+        if (block != NULL)
+            block->rejected = true;
+        else
+            data_rejected_remove(listing->index->server, &listing->rejected[i]);
+    }
+    listing->foreign_count += listing->load.skipped;
+    data_listing_close(listing);
 }

@@ -8,16 +8,15 @@
 
 #define TEMP_NAME "marker.tmp-0" /* published whole, so a marker is either there or not */
 #define MAGIC 0x4446534du        /* "DFSM" */
-#define VERSION 1
 #define IDS_OFFSET (4 + 2)
-#define MARKER_BYTES (IDS_OFFSET + 2 * DFS_ID_BYTES + 4)
 
-static void encode(const struct data_marker *marker, uint8_t ret_bytes[MARKER_BYTES])
+static void encode(const struct data_marker *marker, enum data_marker_format format,
+                   uint8_t ret_bytes[DATA_MARKER_BYTES])
 {
-    struct dfs_wr w = dfs_wr_make(ret_bytes, MARKER_BYTES);
+    struct dfs_wr w = dfs_wr_make(ret_bytes, DATA_MARKER_BYTES);
 
     dfs_wr_be(&w, MAGIC, 4);
-    dfs_wr_be(&w, VERSION, 2);
+    dfs_wr_be(&w, format, 2);
     dfs_wr_bytes(&w, marker->server->config.cluster.bytes, DFS_ID_BYTES);
     dfs_wr_bytes(&w, marker->server->config.node.bytes, DFS_ID_BYTES);
     dfs_wr_be(&w, dfs_crc32c(0, ret_bytes, dfs_wr_count(&w)), 4);
@@ -28,10 +27,10 @@ bool data_marker_parse(const uint8_t *bytes, size_t count, struct dfs_id *ret_cl
 {
     struct dfs_rd r = dfs_rd_make(bytes, count);
 
-    if (count != MARKER_BYTES || dfs_rd_be(&r, 4) != MAGIC)
+    if (count != DATA_MARKER_BYTES || dfs_rd_be(&r, 4) != MAGIC)
         return false;
-    r = dfs_rd_make(bytes + MARKER_BYTES - 4, 4);
-    if (dfs_rd_be(&r, 4) != dfs_crc32c(0, bytes, MARKER_BYTES - 4))
+    r = dfs_rd_make(bytes + DATA_MARKER_BYTES - 4, 4);
+    if (dfs_rd_be(&r, 4) != dfs_crc32c(0, bytes, DATA_MARKER_BYTES - 4))
         return false;
     memcpy(ret_cluster->bytes, bytes + IDS_OFFSET, DFS_ID_BYTES);
     memcpy(ret_node->bytes, bytes + IDS_OFFSET + DFS_ID_BYTES, DFS_ID_BYTES);
@@ -40,29 +39,31 @@ bool data_marker_parse(const uint8_t *bytes, size_t count, struct dfs_id *ret_cl
 
 bool data_marker_decode(const struct data_marker *marker, const uint8_t *bytes, size_t count, bool *ret_ours)
 {
-    uint8_t ours[MARKER_BYTES];
+    uint8_t ours[DATA_MARKER_BYTES];
     struct dfs_id cluster;
     struct dfs_id node;
 
     if (!data_marker_parse(bytes, count, &cluster, &node))
         return false;
-    encode(marker, ours);
-    *ret_ours = memcmp(ours, bytes, MARKER_BYTES) == 0;
+    encode(marker, dfs_load_be16(bytes + 4) == DATA_MARKER_PACKS ? DATA_MARKER_PACKS : DATA_MARKER_FILES, ours);
+    *ret_ours = memcmp(ours, bytes, DATA_MARKER_BYTES) == 0;
     return true;
 }
 
 bool data_marker_read(struct data_marker *marker, data_io_done *done, void *owner)
 {
     struct data_server *server = marker->server;
-    struct dfs_buf *buf = dfs_buf_new(&server->pool, MARKER_BYTES + 1);
+    struct dfs_buf *buf = dfs_buf_new(&server->pool, DATA_MARKER_BYTES + 1);
 
     if (buf == NULL)
         return false;
     /* One byte more than a marker has: a longer file is none. */
-    data_io_submit(
-        server, &server->disk.store_ios, done, owner, 0,
-        (struct dfs_disk_op){
-            .verb = DFS_DISK_READ, .name = DATA_MARKER_NAME, .buf = buf, .length = MARKER_BYTES + 1, .again = true});
+    data_io_submit(server, &server->disk.store_ios, done, owner, 0,
+                   (struct dfs_disk_op){.verb = DFS_DISK_READ,
+                                        .name = DATA_MARKER_NAME,
+                                        .buf = buf,
+                                        .length = DATA_MARKER_BYTES + 1,
+                                        .again = true});
     dfs_buf_unref(buf);
     return true;
 }
@@ -111,13 +112,13 @@ static void write_step(struct data_marker *marker, enum step step)
         break;
     case STEP_WRITE:
         op.verb = DFS_DISK_WRITE;
-        op.buf = dfs_buf_new(&server->pool, MARKER_BYTES);
-        op.length = MARKER_BYTES;
+        op.buf = dfs_buf_new(&server->pool, DATA_MARKER_BYTES);
+        op.length = DATA_MARKER_BYTES;
         if (op.buf == NULL) {
             write_failed(marker, DFS_UNAVAILABLE);
             return;
         }
-        encode(marker, op.buf->bytes);
+        encode(marker, marker->format, op.buf->bytes);
         break;
     case STEP_SYNC:
         op.verb = DFS_DISK_SYNC;
@@ -137,12 +138,47 @@ static void write_step(struct data_marker *marker, enum step step)
     dfs_buf_unref(op.buf);
 }
 
-void data_marker_write(struct data_marker *marker, void (*written)(void *owner, enum dfs_status status), void *owner)
+void data_marker_write(struct data_marker *marker, enum data_marker_format format,
+                       void (*written)(void *owner, enum dfs_status status), void *owner)
 {
     /* Only the start may do that: later, the directory may be the one below a mount point. */
     DFS_ASSERT(marker->loading && !marker->writing && !marker->foreign);
     marker->writing = true;
+    marker->format = format;
     marker->written = written;
     marker->owner = owner;
     write_step(marker, STEP_CREATE);
+}
+
+static void convert_next(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    struct data_marker *marker = io->owner;
+    struct dfs_disk_op op = {.verb = DFS_DISK_SYNC, .name = DATA_MARKER_NAME};
+
+    if (done->status != DFS_OK || done->verb == DFS_DISK_SYNC) {
+        op.verb = DFS_DISK_FORGET;
+        data_io_submit(marker->server, NULL, NULL, NULL, 0, op);
+        marker->written(marker->owner, done->status);
+        return;
+    }
+    if (done->verb == DFS_DISK_CREATE) {
+        op.verb = DFS_DISK_WRITE;
+        op.buf = dfs_buf_new_forced(&marker->server->store_pool, DATA_MARKER_BYTES);
+        op.length = DATA_MARKER_BYTES;
+        encode(marker, marker->format, op.buf->bytes);
+    }
+    data_io_submit(marker->server, marker->ios, convert_next, marker, 0, op);
+    dfs_buf_unref(op.buf);
+}
+
+void data_marker_convert(struct data_marker *marker, enum data_marker_format format, struct dfs_list *ios,
+                         void (*written)(void *owner, enum dfs_status status), void *owner)
+{
+    DFS_ASSERT(marker->found && !marker->writing && !marker->foreign);
+    marker->format = format;
+    marker->ios = ios;
+    marker->written = written;
+    marker->owner = owner;
+    data_io_submit(marker->server, ios, convert_next, marker, 0,
+                   (struct dfs_disk_op){.verb = DFS_DISK_CREATE, .name = DATA_MARKER_NAME, .reopens = true});
 }

@@ -32,7 +32,7 @@ static bool has_file(const struct dfs_disk_done *listing, const char *name)
            bsearch(name, listing->entries, (size_t)listing->count, sizeof *listing->entries, compare_name) != NULL;
 }
 
-static void drop_unlisted(struct data_missing *missing, const struct dfs_disk_done *listing)
+static void drop_unlisted(struct data_missing *missing, const struct dfs_disk_done *listing, dfs_time_ns began)
 {
     char name[DFS_FILE_NAME_BYTES_MAX];
     char words[DFS_WORDS_BYTES_MAX];
@@ -41,8 +41,9 @@ static void drop_unlisted(struct data_missing *missing, const struct dfs_disk_do
 
     while ((block = data_block_before(&missing->listed)) != NULL) {
         dfs_mark_set(&missing->listed, block->order.prev);
-        dfs_block_name(&block->id, name);
-        if (has_file(listing, name) || is_changing(missing, block))
+        data_block_file_name(block, name);
+        if (has_file(listing, name) || is_changing(missing, block) ||
+            (block->place.pack != 0 && data_pack_get(missing->index->packs, block->place.pack)->since >= began))
             continue;
         data_block_say_bad(missing->probe->server, &block->id, DFS_BLOCK_MISSING);
         data_block_removed(missing->index, block);
@@ -66,7 +67,7 @@ static void on_listed(const struct data_io *io, const struct dfs_disk_done *done
     missing->search_from = dfs_time_add(now, PAUSE_FACTOR * (now - io->submitted_at));
     /* Without the marker, the disk is unmounted and may still have the files. */
     if (done->status == DFS_OK && has_file(done, DATA_MARKER_NAME))
-        drop_unlisted(missing, done);
+        drop_unlisted(missing, done, io->submitted_at);
     missing->probe->events->searched(missing->probe->owner);
 }
 
@@ -123,8 +124,8 @@ static void sample_next(struct data_missing *missing)
     missing->sample = block->id;
     missing->is_sampling = true;
     dfs_block_name(&block->id, name);
-    data_io_submit(server, &server->disk.store_ios, on_sampled, missing, repeats,
-                   (struct dfs_disk_op){.verb = DFS_DISK_READ, .name = name, .buf = buf, .length = 1, .again = true});
+    data_block_read(missing->index, &server->disk.store_ios, on_sampled, missing, repeats,
+                    (struct dfs_disk_op){.verb = DFS_DISK_READ, .name = name, .buf = buf, .length = 1, .again = true});
     dfs_buf_unref(buf);
 }
 

@@ -130,14 +130,14 @@ static void on_room(const struct data_io *io, const struct dfs_disk_done *done)
     probe->room_asked = false;
     if (done->status != DFS_OK)
         return;
-    data_room_measured(probe->room, done, probe->index->bytes);
+    data_index_measured(probe->index, done);
     if (!data_room_suffices(probe->room, probe->room->free_bytes))
         data_room_short(probe);
     else
         data_room_back(probe);
 }
 
-static void ask_for_room(struct data_probe *probe)
+void data_room_ask(struct data_probe *probe)
 {
     struct data_server *server = probe->server;
 
@@ -173,7 +173,7 @@ void data_write_failed(struct data_probe *probe, enum dfs_status status)
     if (probe->marker->loading || probe->marker->away)
         return; /* not known yet, or known for worse */
     if (status == DFS_NO_SPACE)
-        ask_for_room(probe);
+        data_room_ask(probe);
     else if (status == DFS_IO && !probe->refused)
         data_probe_run(probe);
 }

@@ -59,4 +59,7 @@ void data_room_back(struct data_probe *probe);  /* SPACE was answered: is there 
 void data_room_short(struct data_probe *probe); /* a write was refused: metadata may think that there is room */
 void data_room_short_over(struct data_probe *probe); /* a heartbeat comes by itself: the next shortage is news again */
 
+/* Measures the free space now. */
+void data_room_ask(struct data_probe *probe);
+
 #endif

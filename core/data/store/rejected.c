@@ -15,7 +15,7 @@ static void name_of(const struct dfs_block_id *block, char ret_name[DFS_FILE_NAM
     memcpy(ret_name + bytes, suffix, sizeof suffix);
 }
 
-static void on_closed(const struct data_io *io, const struct dfs_disk_done *done)
+static void sync_name(const struct data_io *io, const struct dfs_disk_done *done)
 {
     if (done->status == DFS_OK)
         data_io_submit(io->owner, NULL, NULL, NULL, 0, (struct dfs_disk_op){.verb = DFS_DISK_SYNC_DIR});
@@ -27,7 +27,7 @@ void data_rejected_store(struct data_server *server, const struct dfs_block_id *
 
     name_of(block, name);
     data_io_submit(server, NULL, NULL, NULL, 0, (struct dfs_disk_op){.verb = DFS_DISK_CREATE, .name = name});
-    data_io_submit(server, &server->disk.store_ios, on_closed, server, 0,
+    data_io_submit(server, &server->disk.store_ios, sync_name, server, 0,
                    (struct dfs_disk_op){.verb = DFS_DISK_FORGET, .name = name});
 }
 
@@ -36,7 +36,8 @@ void data_rejected_remove(struct data_server *server, const struct dfs_block_id 
     char name[DFS_FILE_NAME_BYTES_MAX];
 
     name_of(block, name);
-    data_io_submit(server, NULL, NULL, NULL, 0, (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .name = name});
+    data_io_submit(server, &server->disk.store_ios, sync_name, server, 0,
+                   (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .name = name});
 }
 
 bool data_rejected_parse(const char *name, struct dfs_block_id *ret_block)

@@ -4,14 +4,7 @@
 
 /* A disk that fails at the start is tried again. */
 #define RETRY_NS DFS_SECONDS
-
-static void start_ready(struct data_start *start)
-{
-    start->failed = false;
-    start->marker->loading = false;
-    data_watch_begin(start->watch);
-    start->events->ready(start->owner);
-}
+#define UNREADABLE_WORDS "cannot read the data directory; check the disk and the permissions (retrying)"
 
 static void start_unusable(struct data_start *start, enum dfs_status status, const char *words)
 {
@@ -26,12 +19,42 @@ static void start_retry(struct data_start *start, enum dfs_status status, const 
     data_timer_set(start->server, &start->timer, dfs_time_add(start->server->now, RETRY_NS));
 }
 
+static void on_unpacked(void *owner, enum dfs_status status)
+{
+    struct data_start *start = owner;
+
+    start->has_unpacked = status == DFS_OK;
+    if (status != DFS_OK)
+        start_unusable(start, status == DFS_NO_SPACE ? status : DFS_IO,
+                       "cannot unpack the data directory, and no block was lost; check the disk, which needs space and "
+                       "an inode for each small block, and try again");
+}
+
+static void on_loaded(void *owner, enum dfs_status status)
+{
+    struct data_start *start = owner;
+
+    if (start->server->config.unpacks && (status != DFS_OK || start->listing->load.skipped > 0)) {
+        on_unpacked(start, DFS_IO);
+    } else if (start->server->config.unpacks) {
+        data_unpack_begin(&start->unpack, on_unpacked, start);
+    } else if (status != DFS_OK) {
+        start_retry(start, DFS_IO, UNREADABLE_WORDS);
+    } else {
+        start->failed = false;
+        start->marker->loading = false;
+        data_listing_finish(start->listing);
+        data_watch_begin(start->watch);
+        start->events->ready(start->owner);
+    }
+}
+
 static void on_marker_written(void *owner, enum dfs_status status)
 {
     struct data_start *start = owner;
 
     if (status == DFS_OK)
-        start_ready(start);
+        data_load_begin(&start->listing->load, on_loaded, start);
     else
         start_retry(start, status,
                     "cannot write the file \"marker\", which identifies the data directory; check the disk (retrying)");
@@ -41,24 +64,25 @@ static void on_marker_written(void *owner, enum dfs_status status)
 static void start_judge(struct data_start *start)
 {
     const struct data_marker *marker = start->marker;
-    const size_t blocks_count = start->listing->index->blocks.count;
+    const bool has_packs = start->listing->index->packs->bytes > 0;
+    const bool has_blocks = has_packs || start->listing->found.blocks.count > 0;
 
     DFS_ASSERT(marker->loading);
     if (start->failed || (marker->found && !start->has_names_synced)) {
-        start_retry(start, DFS_IO, "cannot read the data directory; check the disk and the permissions (retrying)");
+        start_retry(start, DFS_IO, UNREADABLE_WORDS);
     } else if (marker->foreign) {
         start_unusable(start, DFS_WRONG_CLUSTER,
                        "the data directory belongs to another data server or cluster; check \"data_dir\"");
     } else if (marker->found) {
         data_listing_clean(start->listing);
-        start_ready(start);
-    } else if (start->listing->foreign_count > 0 && blocks_count == 0) {
+        data_load_begin(&start->listing->load, on_loaded, start);
+    } else if (start->listing->foreign_count > 0 && !has_blocks) {
         start_unusable(start, DFS_WRONG_CLUSTER, start->listing->foreign_words);
     } else if (start->server->config.fresh_store) {
         /* Blocks that are there stay: each is verified when it is read. */
         data_listing_clean(start->listing);
-        data_marker_write(start->marker, on_marker_written, start);
-    } else if (blocks_count > 0) {
+        data_marker_write(start->marker, has_packs ? DATA_MARKER_PACKS : DATA_MARKER_FILES, on_marker_written, start);
+    } else if (has_blocks) {
         start_unusable(start, DFS_STORE_LOST,
                        "the data directory has blocks, but its identity file (\"marker\") is missing or invalid; if "
                        "this is the right disk, start once with --fresh-store, which keeps the blocks");
@@ -101,7 +125,7 @@ static void on_space(const struct data_io *io, const struct dfs_disk_done *done)
     struct data_start *start = io->owner;
 
     if (done->status == DFS_OK)
-        data_room_measured(start->room, done, start->listing->index->bytes);
+        data_index_measured(&start->listing->found, done);
     else
         start->failed = true;
     answered(start);
@@ -150,4 +174,5 @@ static void on_timer(struct data_timer *timer)
 void data_start_init(struct data_start *start)
 {
     data_timer_init(&start->timer, on_timer);
+    data_unpack_init(&start->unpack, &start->listing->found, start->marker);
 }

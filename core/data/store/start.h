@@ -8,24 +8,26 @@
 #define DFS_CORE_DATA_STORE_START_H
 
 #include "core/data/store/watch.h"
+#include "core/data/store/packs/unpack.h"
 
 struct data_start {
     struct data_server *server;
     struct data_marker *marker;
     struct data_listing *listing;
-    struct data_room *room;
     struct data_watch *watch;
     const struct data_store_events *events;
     void *owner;      /* of the events */
     uint32_t pending; /* answers to come */
     bool failed;
     bool has_names_synced;
+    bool has_unpacked;
     struct data_timer timer;
+    struct data_unpack unpack;
 };
 
 void data_start_init(struct data_start *start); /* after its pointers were set */
 
-/* Ends by events->ready or events->unusable, in a later step. */
+/* Ends by events->ready or events->unusable, in a later step. With `unpacks`, no event follows a success. */
 void data_start_run(struct data_start *start);
 
 #endif

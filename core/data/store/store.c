@@ -8,11 +8,15 @@ void data_store_init(struct data_store *store, struct data_server *server, const
     data_work_init(&store->work);
     data_changes_init(&store->changes, server);
     store->room = (struct data_room){.config = &server->config};
-    data_index_init(&store->index, server, &store->changes, &store->room);
+    data_packs_init(&store->packs, server, &store->room);
+    data_index_init(&store->index, server, &store->changes, &store->packs);
+    data_log_init(&store->log, &store->packs);
     data_dir_init(&store->dir, server);
     store->marker = (struct data_marker){.server = server, .loading = true};
     data_seen_init(&store->seen, server, &store->marker, &store->dir);
     store->listing = (struct data_listing){.index = &store->index, .seen = &store->seen};
+    data_index_init(&store->listing.found, server, &store->changes, &store->packs);
+    data_load_init(&store->listing.load, &store->listing.found, &store->marker);
     store->probe = (struct data_probe){.server = server,
                                        .index = &store->index,
                                        .marker = &store->marker,
@@ -21,17 +25,18 @@ void data_store_init(struct data_store *store, struct data_server *server, const
                                        .owner = owner};
     store->invalid = (struct data_invalid){.index = &store->index, .work = &store->work};
     data_missing_init(&store->missing, &store->index, &store->probe, &store->work);
+    data_upkeep_init(&store->upkeep, &store->log, &store->missing, &store->marker);
     store->watch = (struct data_watch){.server = server,
                                        .marker = &store->marker,
                                        .listing = &store->listing,
                                        .probe = &store->probe,
                                        .missing = &store->missing,
+                                       .upkeep = &store->upkeep,
                                        .invalid = &store->invalid};
     data_watch_init(&store->watch);
     store->start = (struct data_start){.server = server,
                                        .marker = &store->marker,
                                        .listing = &store->listing,
-                                       .room = &store->room,
                                        .watch = &store->watch,
                                        .events = events,
                                        .owner = owner};
@@ -41,6 +46,10 @@ void data_store_init(struct data_store *store, struct data_server *server, const
 void data_store_stop(struct data_store *store)
 {
     store->marker.loading = false;
+    data_load_stop(&store->listing.load);
+    data_window_close(&store->start.unpack.window);
+    data_upkeep_stop(&store->upkeep);
+    data_log_stop(&store->log);
     data_io_forget(&store->index.server->disk.store_ios);
 }
 
@@ -51,4 +60,6 @@ void data_store_close(struct data_store *store)
     data_listing_close(&store->listing);
     data_changes_close(&store->changes);
     data_index_close(&store->index);
+    data_index_close(&store->listing.found);
+    data_packs_close(&store->packs);
 }

@@ -11,6 +11,7 @@
  *   seen        the journal that this server follows
  *   rejected    replicas that readers cannot decrypt
  *   scrubbed    when the last scrub ended
+ *   packs/      the logs and packs that hold small blocks
  */
 #ifndef DFS_CORE_DATA_STORE_STORE_H
 #define DFS_CORE_DATA_STORE_STORE_H
@@ -22,7 +23,9 @@ struct data_store {
     struct data_work work;
     struct data_changes changes;
     struct data_room room;
+    struct data_packs packs;
     struct data_index index;
+    struct data_log log;
     struct data_dir dir;
     struct data_marker marker;
     struct data_seen seen;
@@ -30,6 +33,7 @@ struct data_store {
     struct data_probe probe;
     struct data_invalid invalid;
     struct data_missing missing;
+    struct data_upkeep upkeep;
     struct data_watch watch;
     struct data_start start;
 };

@@ -22,6 +22,8 @@ static void store_vanished(struct data_watch *watch, const char *words)
     DFS_ASSERT(marker->found && !marker->away);
     marker->found = false;
     marker->away = true;
+    data_upkeep_stop(watch->upkeep);
+    data_log_abort(watch->upkeep->log);
     data_index_forget(watch->listing->index);
     dfs_trace_note(&watch->server->env, DFS_STORE_LOST, words);
     watch->probe->events->gone(watch->probe->owner);
@@ -33,19 +35,19 @@ static void look_later(struct data_watch *watch)
                    dfs_time_add(watch->server->now, watch->marker->away ? AWAY_LOOK_NS : MARKER_PAUSE_NS));
 }
 
-static void on_list_back(const struct data_io *io, const struct dfs_disk_done *done)
+static void on_loaded(void *owner, enum dfs_status status)
 {
-    struct data_watch *watch = io->owner;
+    struct data_watch *watch = owner;
     struct data_marker *marker = watch->marker;
 
     DFS_ASSERT(marker->away && !marker->found);
     watch->looking = false;
-    if (done->status != DFS_OK) {
+    if (status != DFS_OK) {
         look_later(watch);
         return;
     }
-    data_listing_take(watch->listing, done);
-    data_listing_clean(watch->listing);
+    data_listing_finish(watch->listing);
+    data_upkeep_begin(watch->upkeep);
     marker->found = true;
     marker->foreign = false;
     marker->misses = 0;
@@ -53,6 +55,19 @@ static void on_list_back(const struct data_io *io, const struct dfs_disk_done *d
     watch->failures = watch->errors = 0;
     dfs_trace_note(&watch->server->env, DFS_OK, "the data directory and its blocks are available again");
     watch->probe->events->back(watch->probe->owner);
+}
+
+static void on_list_back(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    struct data_watch *watch = io->owner;
+
+    if (done->status != DFS_OK) {
+        on_loaded(watch, done->status);
+        return;
+    }
+    data_listing_take(watch->listing, done);
+    data_listing_clean(watch->listing);
+    data_load_begin(&watch->listing->load, on_loaded, watch);
 }
 
 static void check_failed(struct data_watch *watch)
@@ -101,8 +116,8 @@ static void read_sample(struct data_watch *watch)
     }
     dfs_mark_set(&watch->sampled, &block->order);
     dfs_block_name(&block->id, name);
-    data_io_submit(server, &server->disk.store_ios, on_sample, watch, 0,
-                   (struct dfs_disk_op){.verb = DFS_DISK_READ, .name = name, .buf = buf, .length = 1, .again = true});
+    data_block_read(watch->listing->index, &server->disk.store_ios, on_sample, watch, 0,
+                    (struct dfs_disk_op){.verb = DFS_DISK_READ, .name = name, .buf = buf, .length = 1, .again = true});
     dfs_buf_unref(buf);
 }
 
@@ -163,7 +178,7 @@ static void on_space(const struct data_io *io, const struct dfs_disk_done *done)
 
     if (done->status != DFS_OK)
         return;
-    data_room_measured(watch->probe->room, done, watch->probe->index->bytes);
+    data_index_measured(watch->probe->index, done);
     data_room_back(watch->probe);
 }
 
@@ -196,5 +211,6 @@ void data_watch_init(struct data_watch *watch)
 void data_watch_begin(struct data_watch *watch)
 {
     DFS_ASSERT(watch->marker->found && !watch->marker->loading);
+    data_upkeep_begin(watch->upkeep);
     data_timer_set(watch->server, &watch->check_timer, dfs_time_add(watch->server->now, DATA_STORE_CHECK_NS));
 }

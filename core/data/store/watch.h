@@ -14,6 +14,7 @@
 #include "core/data/store/listing.h"
 #include "core/data/store/missing.h"
 #include "core/data/store/probe.h"
+#include "core/data/store/packs/upkeep.h"
 
 struct data_watch {
     struct data_server *server;
@@ -22,6 +23,7 @@ struct data_watch {
     struct data_probe *probe;
     struct data_invalid *invalid;
     struct data_missing *missing;
+    struct data_upkeep *upkeep;
     bool looking;              /* the marker or a block is being read, or the store that is back is being listed */
     uint32_t failures;         /* consecutive checks that could read nothing */
     uint32_t errors;           /* those of them that ended with an I/O error, and did not just hang */

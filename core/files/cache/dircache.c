@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
 #include "core/wire/snapshot.h"
+#include "core/files/cache/listed.h"
 
 #include <string.h>
 
@@ -172,6 +173,18 @@ static bool give_up_name(struct dfs_files *files, struct files_node *folder, con
     return true;
 }
 
+struct lease_return {
+    struct files_request base;
+    struct dfs_m_lease_return message;
+};
+
+static void return_lease(struct files_request *request, enum dfs_status status, const char *words)
+{
+    dfs_files_tell(&request->files->adapter, DFS_CLIENT_LEASE_RETURN,
+                   &dfs_container_of(request, struct lease_return, base)->message);
+    dfs_files_end_status(request, status, words);
+}
+
 void dfs_files_dircache_recall(struct dfs_files *files, const struct dfs_m_recall *recall)
 {
     struct dfs_m_lease_return answer = {.session = recall->session, .entry = recall->entry, .lease = recall->lease};
@@ -186,5 +199,10 @@ void dfs_files_dircache_recall(struct dfs_files *files, const struct dfs_m_recal
         if (recall->lease > folder->lease.recalled)
             folder->lease.recalled = recall->lease;
     }
-    dfs_files_tell(&files->adapter, DFS_CLIENT_LEASE_RETURN, &answer);
+    struct lease_return *request = dfs_files_request_new(files, 0, DFS_FILES_LOOKUP, sizeof *request);
+
+    request->message = answer;
+    request->base.go = return_lease;
+    if (dfs_files_listed_have_expired(&request->base))
+        return_lease(&request->base, DFS_OK, NULL);
 }

@@ -6,6 +6,7 @@
 #include "core/files/cache/predecessor.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/dirty/upload.h"
+#include "core/files/cache/listed.h"
 
 #include <string.h>
 
@@ -219,6 +220,7 @@ static void renew(struct dfs_files *files, const char *event)
 static void note_features(struct dfs_files *files, uint32_t features)
 {
     files->lacks_extents = (features & DFS_FEATURE_EXTENTS) == 0;
+    files->has_packs = (features & DFS_FEATURE_PACKS) != 0;
     files->stores_acls = (features & DFS_FEATURE_ACLS) != 0;
 }
 
@@ -478,7 +480,7 @@ bool dfs_files_session_admits(struct files_request *request)
         request->go(request, DFS_SESSION_ENDED, dfs_files_fenced_words);
         return false;
     }
-    if (!dfs_files_predecessor_admits(request))
+    if (!dfs_files_predecessor_admits(request) || !dfs_files_listed_have_expired(request))
         return false;
     if (!dfs_files_holds_leases(files) || dfs_files_session_is_usable(files))
         return true;

@@ -11,9 +11,13 @@
 #include "core/files/cache/prefetch.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
+#include "core/files/cache/listed.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+/* Each entry with attributes costs the kernel an inode, and find reads a huge directory before it uses any of them. */
+#define LOOKED_UP_MAX 10000
 
 /* A name in the page. Those of directories end in '/', as the metadata server orders them. */
 struct files_listed {
@@ -246,6 +250,9 @@ static void entry_fill(struct reading *reading, const struct files_listed *entry
         !dfs_files_node_has_moved(node, folder)) {
         dfs_files_node_show(node, folder);
         dfs_files_attributes(files, node, &ret_entry->attributes);
+        if (node->kind != DFS_KIND_FOLDER)
+            ret_entry->attributes.name_keep_ns =
+                dfs_files_listed_grant(files, node, dfs_files_dircache_left(files, node));
         dfs_files_note_shown(node);
         node->looks++;
     }
@@ -479,7 +486,7 @@ void dfs_files_on_read_folder(struct dfs_files *files, uint64_t id, const struct
     reading->base.go = take_turn;
     reading->cookie = wanted->cookie;
     reading->most = wanted->most;
-    reading->looks = wanted->looks;
+    reading->looks = wanted->looks && wanted->cookie < LOOKED_UP_MAX;
     if (wanted->cookie == 0 && dfs_files_root_needs_check(&reading->base, 0))
         dfs_files_refresh(&reading->base, FILES_REFRESH_ATTRIBUTES);
     else

@@ -298,6 +298,19 @@ static bool commit_would_undo_chmod(const struct set *set)
            dfs_files_will_clear_set_id(node) && node->state.is_reserved == 0;
 }
 
+/* tar and cp -p set the owner that a new file has already. Its commit will set the ctime. */
+static bool changes_nothing(const struct dfs_files *files, const struct files_node *node,
+                            const struct dfs_m_set_attributes *there)
+{
+    struct dfs_w_attributes after = node->attributes;
+
+    dfs_files_attributes_take(&after, there->sets, &there->attributes);
+    return dfs_files_dircache_left(files, node) > 0 && (node->dirty->edits.sets & ~DFS_SETS_MODIFIED) == 0 &&
+           dfs_mode_without_set_id(after.mode) == after.mode && !dfs_files_will_clear_set_id(node) &&
+           node->state.has_xattrs == 0 && after.mode == node->attributes.mode && after.uid == node->attributes.uid &&
+           after.gid == node->attributes.gid;
+}
+
 static void set_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct set *set = dfs_container_of(request, struct set, base);
@@ -333,7 +346,7 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
         dfs_files_dirty_note_authors(node->dirty, &(struct files_users){1, {request->uid}});
         dfs_files_dirty_set(node->dirty, there.sets & later, &there.attributes);
         request->change = node->dirty->change;
-        there.sets &= node->state.is_reserved != 0 ? 0 : ~DFS_SETS_MODIFIED;
+        there.sets &= node->state.is_reserved != 0 || changes_nothing(files, node, &there) ? 0 : ~DFS_SETS_MODIFIED;
     }
     if (there.sets == 0 && (dfs_files_has_changes(node) || !dfs_files_has_kernel(files))) { /* or it sets the ctime */
         set_end(request, DFS_OK, NULL);

@@ -15,6 +15,8 @@
 
 /* Hosts that write parts of one file close it at about the same time. */
 #define GATHER_NS (500 * DFS_MILLISECONDS)
+/* A file is idle if this host has seen no new version between two checks. */
+#define IDLE_CHECK_NS (15 * DFS_SECONDS)
 
 enum { REWRITE_IDLE, REWRITE_LISTING, REWRITE_READING, REWRITE_WRITING, REWRITE_STATE_COUNT };
 
@@ -91,6 +93,8 @@ static void note_stored(struct files_compaction *compaction, uint64_t bytes)
 
 static void on_refreshed(struct files_request *request, enum dfs_status status, const char *words)
 {
+    if (status == DFS_OK && !request->files->is_stopping && !dfs_files_session_admits(request))
+        return; /* an idle mount has no session */
     if (status == DFS_OK && !request->files->is_over)
         dfs_files_compact(request->files, request->node);
     dfs_files_end_status(request, status, words);
@@ -121,6 +125,46 @@ static void compact_newest(struct dfs_files *files, struct files_node *node, dfs
         if (dfs_list_empty(&compaction->deferred))
             dfs_client_timer_set_after(&compaction->gather, after_ns);
         dfs_list_push(&compaction->deferred, &dfs_files_node_use(node)->compacts);
+    }
+}
+
+static struct files_busy *busy_slot(struct dfs_files *files, uint64_t node)
+{
+    for (size_t i = 0; i < FILES_BUSY_MAX; i++) {
+        if (files->compaction.busy[i].node == node)
+            return &files->compaction.busy[i];
+    }
+    return NULL;
+}
+
+/* With packs, small blocks are cheap enough to leave more of them until the file is idle. */
+static void note_busy(struct dfs_files *files, const struct files_node *node)
+{
+    struct files_busy *slot = busy_slot(files, 0);
+
+    if (!files->has_packs || !dfs_files_runs_always(files) || files->is_stopping || slot == NULL ||
+        busy_slot(files, node->number) != NULL)
+        return;
+    *slot = (struct files_busy){.node = node->number};
+    if (!dfs_heap_has(&files->compaction.idle.item))
+        dfs_client_timer_set_after(&files->compaction.idle, IDLE_CHECK_NS);
+}
+
+static void on_idle_check(struct client_timer *timer)
+{
+    struct dfs_files *files = dfs_container_of(timer, struct dfs_files, compaction.idle);
+
+    for (struct files_busy *slot = files->compaction.busy; slot < files->compaction.busy + FILES_BUSY_MAX; slot++) {
+        struct files_node *node = dfs_files_node_find(&files->nodes, slot->node);
+
+        if (node != NULL && node->version != slot->version) {
+            slot->version = node->version;
+            dfs_client_timer_set_after(timer, IDLE_CHECK_NS);
+            continue;
+        }
+        slot->node = 0;
+        if (node != NULL)
+            compact_newest(files, node, 0);
     }
 }
 
@@ -260,6 +304,14 @@ static void store(struct files_rewrite *rewrite, const char *path)
     start_call(rewrite, DFS_CLIENT_PUT, &put);
 }
 
+static void list(struct files_rewrite *rewrite, struct dfs_id file)
+{
+    const bool is_busy = busy_slot(rewrite->files, rewrite->node->number) != NULL;
+
+    start_call(rewrite, DFS_CLIENT_EXTENTS,
+               &(struct dfs_m_extents){file, is_busy ? DFS_SPANS_BUSY : DFS_SPANS_FRAGMENTED, rewrite->next});
+}
+
 static void advance(struct files_rewrite *rewrite)
 {
     struct dfs_files *files = rewrite->files;
@@ -280,8 +332,7 @@ static void advance(struct files_rewrite *rewrite)
     else if (rewrite->count > 0)
         store(rewrite, path);
     else
-        start_call(rewrite, DFS_CLIENT_EXTENTS,
-                   &(struct dfs_m_extents){files->compaction.file, DFS_SPANS_FRAGMENTED, rewrite->next});
+        list(rewrite, files->compaction.file);
 }
 
 static void begin(struct dfs_files *files)
@@ -296,7 +347,7 @@ static void begin(struct dfs_files *files)
     rewrite->node = dfs_container_of(at, struct files_node, compacts);
     files->compaction.rewrite = rewrite;
     dfs_files_pipe_open(&files->adapter, &rewrite->pipe, &pipe_ops);
-    start_call(rewrite, DFS_CLIENT_EXTENTS, &(struct dfs_m_extents){rewrite->node->file, DFS_SPANS_FRAGMENTED, 0});
+    list(rewrite, rewrite->node->file);
 }
 
 void dfs_files_compaction_init(struct dfs_files *files)
@@ -305,6 +356,7 @@ void dfs_files_compaction_init(struct dfs_files *files)
     dfs_list_init(&files->compaction.closes);
     dfs_list_init(&files->compaction.deferred);
     dfs_client_timer_init(&files->compaction.gather, &files->clock, on_gathered);
+    dfs_client_timer_init(&files->compaction.idle, &files->clock, on_idle_check);
     dfs_client_timer_init(&files->compaction.stall, &files->clock, on_stall);
 }
 
@@ -318,6 +370,7 @@ void dfs_files_compact(struct dfs_files *files, struct files_node *node)
 
 void dfs_files_compact_after_commit(struct dfs_files *files, struct files_node *node)
 {
+    note_busy(files, node);
     if (node->state.hole_bytes > 0)
         compact_newest(files, node, GATHER_NS);
     else
@@ -353,6 +406,8 @@ void dfs_files_compaction_stop(struct dfs_files *files)
     struct dfs_list *at;
 
     dfs_client_timer_stop(&files->compaction.gather);
+    dfs_client_timer_stop(&files->compaction.idle);
+    memset(files->compaction.busy, 0, sizeof files->compaction.busy);
     while ((at = dfs_list_pop(&files->compaction.queue)) != NULL ||
            (at = dfs_list_pop(&files->compaction.deferred)) != NULL)
         dfs_files_node_leave(&files->nodes, dfs_container_of(at, struct files_node, compacts));

@@ -3,6 +3,7 @@
 #include "core/client/experience.h"
 #include "core/files/cache/session.h"
 #include "core/files/handover/sections.h"
+#include "core/files/cache/listed.h"
 
 #include <stdio.h>
 
@@ -133,6 +134,7 @@ static void carry_experience(struct files_codec *codec, struct dfs_client_experi
  *   of one process: env clock stages seed suspension is_dormant invalidations
  *   idle: fences lost_names discards awaiting_discards blocked blocked_bytes due due_locks due_nodes released is_over
  *     drain is_stopping closing closing_timer stop
+ *   assumed, or learned again: listed has_packs
  *   abandoned: compaction prefetch lock_parked ahead_bytes ahead readers guesses scans */
 static void carry_files(struct files_codec *codec, struct dfs_files *files)
 {
@@ -163,6 +165,7 @@ static void carry_files(struct files_codec *codec, struct dfs_files *files)
     (void)snprintf(files->stop_words, sizeof files->stop_words, "%s", stop_words != NULL ? stop_words : "");
     dfs_client_inherit(files->adapter.client, &experience);
     dfs_files_session_inherit(files);
+    dfs_files_listed_inherit(files);
     dfs_free(stop_words);
     dfs_free(root);
 }

@@ -28,6 +28,7 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/services.h"
+#include "core/meta/admin/nodes_page.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -441,6 +442,7 @@ static void add_room(const struct dfs_meta *meta, struct dfs_m_health_done *done
         const uint64_t own_bytes = meta_blockmap_node(meta->map, node->index).bytes + meta_lost_bytes(node);
 
         done->own_bytes += own_bytes;
+        done->overhead_bytes += meta_node_overhead(meta, node);
         unwritable_own += is_writable[first] ? 0 : own_bytes;
         if (is_counted[first] || (is_writable[first] && node->free_bytes == DFS_ROOM_NONE))
             continue;

@@ -9,6 +9,7 @@
 #include "core/meta/server/reply.h"
 #include "core/meta/state/blockmap.h"
 #include "core/meta/tree/read.h"
+#include "core/base/minmax.h"
 
 static uint64_t silent_ms(const struct dfs_meta *meta, const struct meta_node *node)
 {
@@ -83,6 +84,15 @@ static void fill_facts(const struct dfs_meta *meta, const struct meta_node *node
     server->gone_ms = node->gone_ms;
 }
 
+uint64_t meta_node_overhead(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    const uint64_t known = node->free_bytes + meta_blockmap_node(meta->map, node->index).bytes + meta_lost_bytes(node);
+
+    if (node->free_bytes == DFS_ROOM_NONE || known > node->capacity_bytes)
+        return 0;
+    return dfs_min(node->evidence.disk.overhead_bytes, node->capacity_bytes - known);
+}
+
 struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct meta_node *node)
 {
     struct dfs_w_server server;
@@ -96,7 +106,8 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
 {
     const struct meta_nodes *nodes = meta->nodes;
     struct dfs_w_number releases[DFS_SERVERS_PAGE_MAX];
-    struct dfs_m_nodes_2_page page = {.releases = releases};
+    struct dfs_w_number overheads[DFS_SERVERS_PAGE_MAX];
+    struct dfs_m_nodes_2_page page = {.releases = releases, .overheads = overheads};
     size_t bytes = 0;
     uint32_t at = 0;
 
@@ -116,12 +127,15 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
         fill_server(node, server);
         if (all)
             fill_facts(meta, node, server);
-        bytes += dfs_encoded_bytes(&dfs_layout_server, server) + sizeof releases[0].value;
+        bytes += dfs_encoded_bytes(&dfs_layout_server, server) + sizeof releases[0].value + sizeof overheads[0].value;
         if (bytes > META_PAGE_BYTES_MAX)
             break;
         page.servers_count++;
-        if (all)
+        if (all) {
             releases[page.releases_count++].value = node->release;
+            overheads[page.overheads_count++].value =
+                (uint32_t)dfs_min(meta_node_overhead(meta, node) / DFS_OVERHEAD_UNIT_BYTES, UINT32_MAX);
+        }
     }
     page.more = at < nodes->count;
     return meta_answer(meta, request, &page);

@@ -8,4 +8,7 @@
 
 struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct meta_node *node);
 
+/* The part of its used space that it has reported as overhead, in bytes. */
+uint64_t meta_node_overhead(const struct dfs_meta *meta, const struct meta_node *node);
+
 #endif

@@ -35,6 +35,7 @@ struct search {
     const struct meta_version *version;
     struct dfs_m_extents_page *page;
     bool is_whole;
+    bool is_busy;     /* further writes would soon split what is rewritten now */
     bool is_tidy;     /* it is not whole, but uses all bytes of its blocks */
     struct use *dead; /* blocks of which the version uses less than half, in ascending order */
     uint32_t dead_count;
@@ -176,7 +177,9 @@ static uint64_t mean_min_of(const struct search *search, const struct run *run)
 {
     const bool is_mostly_kept = 2 * run->kept_bytes > run->data_bytes;
 
-    return meta_fragment_bytes(search->meta) / (is_mostly_kept ? KEPT_FACTOR : search->is_tidy ? TIDY_FACTOR : 1);
+    return meta_fragment_bytes(search->meta) / (is_mostly_kept                       ? KEPT_FACTOR
+                                                : search->is_tidy || search->is_busy ? TIDY_FACTOR
+                                                                                     : 1);
 }
 
 static bool add_run(const struct search *search, const struct run *run)
@@ -250,8 +253,8 @@ static void note_last_page(const struct dfs_meta *meta, uint64_t entry, const st
         tree->debt.end = page->spans[page->spans_count - 1].to;
 }
 
-void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version *version, uint64_t offset,
-                         struct dfs_m_extents_page *page)
+void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version *version,
+                         const struct dfs_m_extents *wanted, struct dfs_m_extents_page *page)
 {
     struct search search = {.meta = meta, .version = version, .page = page};
 
@@ -261,11 +264,12 @@ void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version 
     const struct meta_sums sums = meta_version_sums(meta, version);
     const struct meta_version *newest = meta_namespace_entry(meta->ns, version->entry);
 
+    search.is_busy = wanted->which == DFS_SPANS_BUSY && sums.slices < meta->config.bounds.kept_fragments;
     if (!search.is_whole)
         find_dead_blocks(&search, sums);
     if (newest != NULL && sums.slices < meta->config.bounds.kept_fragments)
         search.kept_before = newest_snapshot(meta->ns, newest);
-    for (struct run run = run_from(&search, offset); run.slices > 0 && judge(&search, &run);)
+    for (struct run run = run_from(&search, wanted->offset); run.slices > 0 && judge(&search, &run);)
         run = run_from(&search, run.to);
     dfs_free(search.dead);
     if (page->next == UINT64_MAX)

@@ -2,8 +2,8 @@
  * fragments.h - which ranges of a sliced version are worth rewriting, and when to look for them.
  *
  * A run of slices is rewritten when their mean length falls below meta_fragment_bytes(), or below a quarter of that if
- * the version wastes nothing. A write adds at most two slices, so compaction costs it at most twice that length. Blocks
- * that are mostly dead are rewritten once the version wastes three quarters of its size.
+ * the version wastes nothing or is busy. A write adds at most two slices, so compaction costs it at most twice that
+ * length. Blocks that are mostly dead are rewritten once the version wastes three quarters of its size.
  *
  * If a snapshot keeps most of a run, a rewrite would store it twice. Its slices may then be a sixteenth as long, until
  * the file has half of the extents that it may have. Snapshots and mirrors so cost about as much as the writes.
@@ -28,8 +28,8 @@ bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_versi
                             const struct meta_upload *upload, bool is_compaction);
 
 /* Fills the page, which has room for DFS_SPANS_PAGE_MAX spans. O(slices log slices). */
-void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version *version, uint64_t offset,
-                         struct dfs_m_extents_page *page);
+void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version *version,
+                         const struct dfs_m_extents *wanted, struct dfs_m_extents_page *page);
 
 /* Adds a range, joining it to the last one across a gap of up to `gap_bytes`. false: the page is full. */
 bool meta_spans_add(struct dfs_m_extents_page *page, uint64_t from, uint64_t to, uint64_t gap_bytes);

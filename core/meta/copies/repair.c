@@ -475,7 +475,7 @@ bool meta_repair_next(struct meta_repair *repair, dfs_time_ns now, uint32_t *loo
         if (next_clear(repair, ret_action))
             return true;
     }
-    while (repair->running < repair->policy.total) {
+    while (meta_repair_load(repair->running, repair->small) < repair->policy.total) {
         const meta_block_no number = next_block(repair, now);
 
         if (number == 0 || !has_looks(looks))

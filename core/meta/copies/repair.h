@@ -116,15 +116,20 @@ struct meta_queue {
     uint32_t count;
 };
 
+/* Copies of small blocks between servers with packs share syncs, so this many count as one in the limits. */
+#define META_SMALL_COPIES 16
+
 /* A data server as a source, or as a target. */
 struct meta_repair_side {
     uint32_t running;
+    uint32_t small;         /* those of them that are small */
     dfs_time_ns free_at;    /* by the bandwidth */
     struct dfs_list copies; /* struct meta_copying_end.of_node */
     struct meta_queue parked[META_PARK_LEVELS];
 };
 
 struct meta_repair_node {
+    bool has_packs;
     uint16_t index;
     uint32_t flaps; /* how often it went lately: its copies are the first to be trimmed */
     uint32_t vital; /* blocks for which it is meta_margin.vital */
@@ -144,6 +149,7 @@ struct meta_copying {
     uint32_t generation;
     meta_block_no block; /* 0: free */
     uint32_t length_bytes;
+    bool is_small;
     struct meta_copying_end source;
     struct meta_copying_end target;
     struct dfs_list all; /* or in `free` */
@@ -214,6 +220,7 @@ struct meta_repair {
     uint32_t copyings_room;
     uint32_t copyings_used;
     uint32_t running;
+    uint32_t small;      /* those of them that are small */
     struct dfs_list all; /* running, oldest first */
     struct dfs_list free;
     struct dfs_heap deadlines; /* struct meta_copying.timer */
@@ -374,5 +381,8 @@ uint64_t meta_repair_position(const struct meta_repair *repair, meta_block_no nu
 
 /* For tests: queues, counters and copies agree with the blocks. O(n). */
 bool meta_repair_is_sound(const struct meta_repair *repair);
+
+/* Whether the server stores small blocks in packs. */
+void meta_repair_packs(struct meta_repair *repair, uint16_t index, bool has_packs);
 
 #endif

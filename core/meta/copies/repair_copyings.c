@@ -60,6 +60,15 @@ static void end_end(struct meta_repair *repair, struct meta_copying_end *end, en
     meta_repair_node_wake(repair, node, now);
 }
 
+static void count_small(struct meta_repair *repair, const struct meta_copying *copying, uint32_t change)
+{
+    if (!copying->is_small)
+        return;
+    repair->small += change;
+    repair->nodes[copying->source.node]->sides[META_SOURCE].small += change;
+    repair->nodes[copying->target.node]->sides[META_TARGET].small += change;
+}
+
 const struct meta_copying *meta_copying_begin(struct meta_repair *repair, meta_block_no number, uint16_t source,
                                               uint16_t target, dfs_time_ns now)
 {
@@ -75,6 +84,9 @@ const struct meta_copying *meta_copying_begin(struct meta_repair *repair, meta_b
     repair->running++;
     end_begin(repair, &copying->source, META_SOURCE, source, block->length_bytes, now);
     end_begin(repair, &copying->target, META_TARGET, target, block->length_bytes, now);
+    copying->is_small = block->length_bytes < DFS_BLOCK_BYTES_MIN && repair->nodes[source]->has_packs &&
+                        repair->nodes[target]->has_packs;
+    count_small(repair, copying, 1);
     meta_room_reserve(repair->rooms, target, block->length_bytes);
     dfs_heap_set(&repair->deadlines, &copying->timer,
                  now + repair->policy.timeout_ns + transfer_ns(block->length_bytes, META_COPY_SLOWEST_BYTES_PER_S));
@@ -90,6 +102,7 @@ void meta_copying_end(struct meta_repair *repair, struct meta_copying *copying, 
     repair->ended(repair->ctx, copying, status);
     block->mark--;
     repair->running--;
+    count_small(repair, copying, (uint32_t)-1);
     meta_room_release(repair->rooms, copying->target.node, copying->length_bytes);
     dfs_heap_remove(&repair->deadlines, &copying->timer);
     dfs_list_remove(&copying->all);

@@ -125,4 +125,10 @@ uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_
 /* A bad copy (its removal not yet ordered) on a server with these rights; 0: none. `unread`: also one that may be good. */
 meta_copy_no meta_repair_bad_copy(const struct meta_repair *repair, meta_block_no number, uint8_t rights, bool unread);
 
+/* What running copies count in the limits. */
+static inline uint32_t meta_repair_load(uint32_t running, uint32_t small)
+{
+    return running - small + small / META_SMALL_COPIES;
+}
+
 #endif

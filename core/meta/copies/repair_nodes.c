@@ -6,6 +6,8 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
+#define COPIES_MAX 64 /* that a data server sends at a time */
+
 struct meta_repair_node *meta_repair_node_need(struct meta_repair *repair, uint16_t index)
 {
     uint32_t room = repair->nodes_room == 0 ? 16 : repair->nodes_room;
@@ -40,12 +42,19 @@ static uint32_t side_limit(const struct meta_repair *repair, enum meta_side side
     return side == META_SOURCE ? repair->policy.per_source : repair->policy.per_target;
 }
 
+static bool is_below_limit(const struct meta_repair *repair, const struct meta_repair_node *node, enum meta_side side)
+{
+    const struct meta_repair_side *of = &node->sides[side];
+
+    return meta_repair_load(of->running, of->small) < side_limit(repair, side) && of->running < COPIES_MAX;
+}
+
 bool meta_repair_side_is_free(const struct meta_repair *repair, const struct meta_repair_node *node,
                               enum meta_side side, dfs_time_ns now)
 {
     if ((meta_room_rights(repair->rooms, node->index) & meta_side_right(side)) == 0)
         return true;
-    return node->sides[side].running < side_limit(repair, side) && now >= node->sides[side].free_at;
+    return is_below_limit(repair, node, side) && now >= node->sides[side].free_at;
 }
 
 /* Does a block wait for this side of the server that could be copied now? */
@@ -68,7 +77,7 @@ void meta_repair_node_wake(struct meta_repair *repair, struct meta_repair_node *
         if (meta_repair_side_is_free(repair, node, side, now)) {
             if (!dfs_list_linked(&node->wake))
                 dfs_list_push(&repair->wakes, &node->wake);
-        } else if (node->sides[side].running < side_limit(repair, side)) {
+        } else if (is_below_limit(repair, node, side)) {
             if (!dfs_heap_has(&node->timer) || dfs_heap_time(&repair->frees, &node->timer) > node->sides[side].free_at)
                 dfs_heap_set(&repair->frees, &node->timer, node->sides[side].free_at);
         }
@@ -125,6 +134,11 @@ void meta_repair_fitness(struct meta_repair *repair, uint16_t index, enum meta_v
 void meta_repair_flaps(struct meta_repair *repair, uint16_t index, uint32_t flaps)
 {
     meta_repair_node_need(repair, index)->flaps = flaps;
+}
+
+void meta_repair_packs(struct meta_repair *repair, uint16_t index, bool has_packs)
+{
+    meta_repair_node_need(repair, index)->has_packs = has_packs;
 }
 
 void meta_repair_configure(struct meta_repair *repair, const struct meta_repair_policy *policy, dfs_time_ns now)

@@ -23,6 +23,7 @@
 #include "core/meta/server/reply.h"
 #include "core/wire/release.h"
 #include "core/wire/version.h"
+#include "core/meta/copies/packing.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -153,6 +154,7 @@ static void send_joined(struct dfs_meta *meta, const struct meta_after *after)
         joined.journal = meta_journal_position(meta->journal);
     meta_discovery_send(meta, peer);
     meta_send(meta, peer, (uint32_t)after->words[3], DFS_MSG_JOINED, &joined);
+    meta_packing_tell(meta, node);
     dfs_wipe(&key, sizeof key);
     dfs_wipe(keys, sizeof keys);
     dfs_wipe(&joined.heartbeat_key, sizeof joined.heartbeat_key);

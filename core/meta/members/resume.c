@@ -8,6 +8,7 @@
 #include "core/meta/persist/position.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/copies/packing.h"
 
 static enum dfs_status test(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_node *node,
                             const struct dfs_m_resume *resume)
@@ -53,6 +54,7 @@ void meta_on_resume(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     meta_node_send_keys(meta, node); /* it may have missed new ones */
     meta_discovery_send(meta, peer);
     meta_position_tell_clock(meta, peer);
+    meta_packing_tell(meta, node);
     meta_removals_resend(meta, node);
     meta_member_refresh(meta, node, "resume");
 }

@@ -34,8 +34,8 @@ struct meta_result meta_on_extents(struct dfs_meta *meta, struct meta_request *r
     struct dfs_w_span spans[DFS_SPANS_PAGE_MAX];
     struct dfs_m_extents_page page = {.next = UINT64_MAX, .spans = spans};
 
-    if (body->which == DFS_SPANS_FRAGMENTED)
-        meta_fragments_find(meta, version, body->offset, &page);
+    if (body->which == DFS_SPANS_FRAGMENTED || body->which == DFS_SPANS_BUSY)
+        meta_fragments_find(meta, version, body, &page);
     else
         list(meta, version, body, &page);
     return meta_answer(meta, request, &page);

@@ -11,6 +11,7 @@
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/read.h"
+#include "core/meta/copies/packing.h"
 
 #include <string.h>
 
@@ -168,6 +169,7 @@ struct meta_result meta_on_purge(struct dfs_meta *meta, struct meta_request *req
     const uint64_t number = version->version;
 
     meta_version_purge(meta, version, META_PURGE_REQUESTED);
+    meta_packing_hurry(meta);
     return (struct meta_result){.is_applied = true, .audit = "version purged from the trash", .version = number};
 }
 

@@ -102,8 +102,9 @@ struct meta_node {
 struct meta_nodes {
     uint32_t count;
     uint32_t states[DFS_NODE_STATE_COUNT];
-    uint32_t forgotten;   /* of EVICTED, in no list */
-    uint64_t incarnation; /* the newest given */
+    uint32_t forgotten;      /* of EVICTED, in no list */
+    dfs_time_ns erase_until; /* copies/packing.h; mono */
+    uint64_t incarnation;    /* the newest given */
     struct dfs_keyring ring;
     struct meta_rooms rooms;
     struct dfs_heap timers; /* meta_node.timer */

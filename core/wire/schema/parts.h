@@ -156,8 +156,15 @@ enum dfs_patch_source {
     DFS_PATCH_CLONE,
     DFS_PATCH_LAST = DFS_PATCH_CLONE
 };
-/* Which ranges EXTENTS lists: all but holes, those that were stored without a sync, or those worth compacting. */
-enum dfs_spans { DFS_SPANS_DATA, DFS_SPANS_UNSYNCED, DFS_SPANS_FRAGMENTED, DFS_SPANS_LAST = DFS_SPANS_FRAGMENTED };
+/* Which ranges EXTENTS lists: all but holes, those that were stored without a sync, or those worth compacting.
+ * BUSY, which needs the feature packs, lists those worth compacting while the file is still being written. */
+enum dfs_spans {
+    DFS_SPANS_DATA,
+    DFS_SPANS_UNSYNCED,
+    DFS_SPANS_FRAGMENTED,
+    DFS_SPANS_BUSY,
+    DFS_SPANS_LAST = DFS_SPANS_BUSY
+};
 /* CREATE and REPLACE are the flags of setxattr(2). */
 enum dfs_xattr_action {
     DFS_XATTR_SET,
@@ -175,7 +182,8 @@ enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
 #define DFS_FEATURE_ACLS 2u
 #define DFS_FEATURE_SNAPSHOTS 4u
 #define DFS_FEATURE_FORMAT_7 8u /* all that needs this format of the journal (core/meta/journal/record.h) */
-#define DFS_FEATURES_ALL (DFS_FEATURE_EXTENTS | DFS_FEATURE_ACLS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7)
+#define DFS_FEATURE_PACKS 16u   /* data servers store small blocks in packs; it implies FORMAT_7 */
+#define DFS_FEATURES_ALL (DFS_FEATURES_DEFAULT | DFS_FEATURE_ACLS | DFS_FEATURE_PACKS)
 #define DFS_FEATURES_DEFAULT (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7) /* of a new cluster */
 
 /* Flags of a control host. WITNESS: it runs only etcd. PRIMARY: its auth server is the primary. JOINING: it has not

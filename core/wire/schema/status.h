@@ -31,6 +31,7 @@
  * `metadata`.
  * unwritable_bytes: the part of capacity_bytes, beside own_bytes, on disks that accept no writes and so report no
  * free space.
+ * overhead_bytes: the sum of that field of CONDITION, for the other disks.
  * snapshot_ms: wall time of the newest snapshot. retained_bytes: the sizes of the versions that only snapshots keep.
  * scrubbed, unscrubbed: count the members that have reported a complete scrub, and the others. scrub_oldest_ms: the age
  * of the oldest such scrub.
@@ -61,7 +62,7 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
     DFS_U64(NUM, S, degraded) DFS_U64(NUM, S, unreadable) DFS_U8(NUM, S, stops) DFS_U64(NUM, S, explained) \
     DFS_U32(NUM, S, machines_total) LIST(S, machines, machine, DFS_MACHINES_SHOWN_MAX) \
     PART(S, trash, trash_state) DFS_U32(NUM, S, services) \
-    DFS_U32(NUM, S, scrubbed) DFS_U32(NUM, S, unscrubbed)
+    DFS_U32(NUM, S, scrubbed) DFS_U32(NUM, S, unscrubbed) DFS_U64(NUM, S, overhead_bytes)
 #define DFS_FIELDS_M_NODES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, after)
 #define DFS_FIELDS_M_NODES_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, nodes, node, 256)
@@ -70,11 +71,12 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
  * only ids, names and states. */
 #define DFS_FIELDS_M_NODES_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, after)
 
-/* releases: one for each server (core/wire/release.h), or none. */
+/* releases: one for each server (core/wire/release.h), or none. overheads: the same for that field of CONDITION. */
+#define DFS_OVERHEAD_UNIT_BYTES UINT64_C(4096)
 #define DFS_SERVERS_PAGE_MAX 256
 #define DFS_FIELDS_M_NODES_2_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, servers, server, DFS_SERVERS_PAGE_MAX) \
-    LIST(S, releases, number, DFS_SERVERS_PAGE_MAX)
+    LIST(S, releases, number, DFS_SERVERS_PAGE_MAX) LIST(S, overheads, number, DFS_SERVERS_PAGE_MAX)
 
 /* Asks what the cluster would be without these data servers. Metadata goes through all blocks, from number `next` on; 0
  * begins. Needs mode 'a' on the whole cluster.

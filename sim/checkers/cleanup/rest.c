@@ -23,6 +23,7 @@
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/exemptions.h"
+#include "sim/replicas/packed.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -443,7 +444,7 @@ static uint64_t orphans_count(struct sim_run *run, struct state *state, bool str
         if (!sim_host_set_has(&active, i + 2))
             continue;
         scan.may_keep = sim_kept_blocks(run, i);
-        sim_disk_each(sim_host_disk(sim_copies_host(run, i)), SIM_NOW, check_block, &scan);
+        sim_store_each(sim_host_disk(sim_copies_host(run, i)), check_block, &scan);
         if (scan.orphans == 0)
             continue;
         if (count == 0)

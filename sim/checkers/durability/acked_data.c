@@ -15,6 +15,7 @@
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/loss.h"
 #include "sim/world/exemptions.h"
+#include "sim/replicas/packed.h"
 
 #include <string.h>
 
@@ -371,7 +372,7 @@ static bool counts(struct sim_run *run, const struct state *state, const struct 
         return true;
     dfs_block_name(&block, name);
     return (member->store_lost_at == 0 || member->store_lost_at > upload->commit_at) &&
-           (sim_disk_find(disk, SIM_NOW, name) != NULL ||
+           (sim_store_find(disk, SIM_NOW, name) != NULL ||
             SIM_EXEMPT(run, ACKED_DISK_SWAPPED, is_listed(upload, &block, stored->nodes[which], member->incarnation)));
 }
 
@@ -483,11 +484,11 @@ static bool is_unsynced(struct sim_run *run, const struct sim_block *block)
     dfs_block_name(&block->id, name);
     for (uint32_t i = 0; i < block->holders_count; i++) {
         const struct sim_disk *disk = sim_host_disk(sim_copies_host(run, block->holders[i].data));
-        const struct sim_file *file = sim_disk_find(disk, SIM_DURABLE, name);
+        const struct sim_file *file = sim_store_find(disk, SIM_DURABLE, name);
 
         if (file != NULL && sim_file_bytes(file, SIM_DURABLE) > block->length_bytes)
             return false;
-        is_stored = is_stored || sim_disk_find(disk, SIM_NOW, name) != NULL;
+        is_stored = is_stored || sim_store_find(disk, SIM_NOW, name) != NULL;
     }
     return is_stored;
 }
@@ -558,7 +559,7 @@ static void on_inventory(struct sim_run *run, void *arg, const struct sim_seen *
         if (upload == NULL || upload->acknowledged)
             continue;
         dfs_block_name(&(struct dfs_block_id){block->file, block->index, block->generation}, name);
-        if (sim_disk_find(sim_host_disk(seen->message->from), SIM_NOW, name) == NULL)
+        if (sim_store_find(sim_host_disk(seen->message->from), SIM_NOW, name) == NULL)
             continue;
         upload->listed_copies =
             dfs_realloc_array(upload->listed_copies, upload->listed_copies_count + 1, sizeof *upload->listed_copies);
@@ -651,7 +652,7 @@ static void on_block_written(struct sim_run *run, void *arg, const struct sim_se
         if (!dfs_id_equal(&receipt->node, &node->id) || !receipt->durable)
             continue;
         dfs_block_name(&block, name);
-        const struct sim_file *file = sim_disk_find(node->disk, SIM_DURABLE, name);
+        const struct sim_file *file = sim_store_find(node->disk, SIM_DURABLE, name);
 
         if (file == NULL || sim_file_bytes(file, SIM_DURABLE) <= receipt->length_bytes)
             sim_run_violation(run, "acked_data", seen->message->from,

@@ -2,7 +2,8 @@
  * copies: a data server sends, and makes visible, only bytes that match their checksums. It removes a good copy of a
  * file, in the trash or not, only while as many others as wanted are on the disks of members. It never removes the last
  * good copy. At the end of a run, every block of a live file has min(replication, active servers) good copies on disks
- * of active servers. A surplus replica is trimmed only if those that stay have the same content.
+ * of active servers. A surplus replica is trimmed only if those that stay have the same content. Rewriting logs and
+ * packs keeps every synced replica synced, and brings no deleted one back.
  */
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
@@ -14,6 +15,7 @@
 #include "sim/replicas/forged.h"
 #include "sim/world/exemptions.h"
 #include "sim/world/settings.h"
+#include "sim/replicas/packed.h"
 
 static void on_block_data(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
@@ -47,15 +49,10 @@ static void on_block_data(struct sim_run *run, void *arg, const struct sim_seen 
 
 /* A good copy of a file may leave a disk only while as many others as wanted are on members. There are two exceptions:
  * its server has read it and found it damaged, or has written another copy in its place. */
-static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_event *event)
+static void check_removal(struct sim_run *run, const struct sim_disk_event *event, struct dfs_block_id id)
 {
     const struct sim_node *node = sim_cluster_node(run->cluster, event->host);
     struct sim_copies_left left;
-    struct dfs_block_id id;
-
-    (void)arg;
-    if (event->done->status != DFS_OK || !dfs_block_name_parse(event->name, &id))
-        return;
     const uint32_t wanted = sim_copies_least(run, &id);
     const struct sim_block *block = sim_copies_block(run->copies, &id);
     const struct sim_version *version = block == NULL ? NULL : sim_copies_owner(run, &id, sim_copies_are_kept);
@@ -81,6 +78,45 @@ static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_e
                           id.index, version->path, left.members, wanted);
 }
 
+struct packed_look {
+    struct sim_run *run;
+    const struct sim_disk_event *event;
+    bool has_failed_writes;
+};
+
+static void on_packed_change(void *arg, const struct dfs_block_id *block, enum sim_packed_change change)
+{
+    const struct packed_look *look = arg;
+
+    if (change == SIM_PACKED_GONE)
+        check_removal(look->run, look->event, *block);
+    else if (change == SIM_PACKED_UNSYNCED)
+        sim_run_violation(look->run, "acked_data", look->event->host,
+                          "gave up the synced record of block %u before its new pack was on stable storage",
+                          block->index);
+    else if (!SIM_EXEMPT(look->run, COPIES_DELETION_FAILED, look->has_failed_writes))
+        sim_run_violation(look->run, "copies", look->event->host,
+                          "forgot the deletion of block %u, which a restart would find in a pack", block->index);
+}
+
+/* `arg` is the set of data servers on which a write or sync has failed. */
+static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_event *event)
+{
+    const bool is_done = event->done->status == DFS_OK;
+    struct dfs_block_id id;
+
+    if (is_done && event->done->verb == DFS_DISK_REMOVE && dfs_block_name_parse(event->name, &id))
+        check_removal(run, event, id);
+    if (!run->scenario->cluster.packs)
+        return;
+    const uint32_t data = sim_checker_data_index(run, &sim_cluster_node(run->cluster, event->host)->id);
+
+    if (event->done->status == DFS_IO)
+        sim_host_set_add(arg, data);
+    sim_packed_changes(event->disk, sim_host_lives(event->host), is_done ? on_packed_change : NULL,
+                       &(struct packed_look){run, event, sim_host_set_has(arg, data)});
+}
+
 /* A copy may rot while it is published. If it rotted earlier than this, the server must notice and not publish it. */
 #define PUBLISHING_NS (10 * DFS_SECONDS)
 
@@ -99,7 +135,7 @@ static void on_published(struct sim_run *run, struct sim_host *host, const struc
     if (disk == NULL)
         return;
     dfs_block_name(&trace->block, name);
-    const struct sim_file *file = sim_disk_find(disk, SIM_NOW, name);
+    const struct sim_file *file = sim_store_find(disk, SIM_NOW, name);
 
     if (file == NULL)
         sim_run_violation(run, "copies", host, "reported block %u as stored, but its file is not on the disk",
@@ -212,9 +248,10 @@ static const struct sim_message_hook messages[] = {
 };
 
 const struct sim_checker sim_checker_copies = {.name = "copies",
+                                               .state_bytes = sizeof(struct sim_host_set),
                                                .hooks = {.traces = 1u << DFS_TRACE_PUBLISHED | 1u << DFS_TRACE_TRIMMED,
                                                          .trace = on_trace,
-                                                         .disk_done_verbs = 1u << DFS_DISK_REMOVE,
+                                                         .disk_done_verbs = ~(1u << DFS_DISK_READ),
                                                          .disk_done_of = 1u << DFS_ROLE_DATA,
                                                          .disk_done = on_disk_done,
                                                          .messages = messages,

@@ -1,14 +1,18 @@
 /*
  * limits: copies of repair under way stay within repair_per_source, repair_per_target and repair_total. The checker
- * `cluster_settings` verifies the values that the leader has for them.
+ * `cluster_settings` verifies the values that the leader has for them. With packs, 16 small blocks count as one.
  */
 #include "core/base/mem.h"
 #include "sim/checkers/checkers.h"
+#include "core/meta/copies/copymap.h"
+#include "core/base/minmax.h"
 
 #include <string.h>
 
+#define WHOLE 16
+
 struct state {
-    uint32_t *sources; /* running copies, by data server */
+    uint32_t *sources; /* running copies, by data server, in sixteenths */
     uint32_t *targets;
     uint32_t total;
 };
@@ -37,28 +41,39 @@ static void over(struct sim_run *run, const char *what, uint32_t node, uint32_t 
                       (long long)limit);
 }
 
+static uint32_t weight_of(const struct sim_run *run, const struct dfs_meta *meta, const struct dfs_block_id *id)
+{
+    const meta_block_no block = run->scenario->cluster.packs ? meta_block_find(meta, id) : 0;
+
+    return block != 0 && meta_blockmap_block(meta->map, block)->length_bytes < DFS_BLOCK_BYTES_MIN ? 1 : WHOLE;
+}
+
 static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
 {
     struct state *state = arg;
     const uint32_t target = sim_checker_data_index(run, &trace->node);
     const uint32_t source = sim_checker_data_index(run, &trace->node2);
     const struct dfs_meta_config *config = dfs_meta_config_of(sim_host_machine(host));
+    const uint32_t weight = weight_of(run, sim_host_machine(host), &trace->block);
 
     if (target == UINT32_MAX || source == UINT32_MAX)
         return;
     if (trace->kind == DFS_TRACE_REPAIR_DONE) {
-        state->total -= state->total > 0;
-        state->sources[source] -= state->sources[source] > 0;
-        state->targets[target] -= state->targets[target] > 0;
+        state->total -= (uint32_t)dfs_min(state->total, weight);
+        state->sources[source] -= (uint32_t)dfs_min(state->sources[source], weight);
+        state->targets[target] -= (uint32_t)dfs_min(state->targets[target], weight);
         return;
     }
-    if (++state->sources[source] > config->repair_per_source)
-        over(run, "from", source, state->sources[source], config->repair_per_source);
-    if (++state->targets[target] > config->repair_per_target)
-        over(run, "to", target, state->targets[target], config->repair_per_target);
-    if (++state->total > config->repair_total)
+    state->sources[source] += weight;
+    if (state->sources[source] / WHOLE > config->repair_per_source)
+        over(run, "from", source, state->sources[source] / WHOLE, config->repair_per_source);
+    state->targets[target] += weight;
+    if (state->targets[target] / WHOLE > config->repair_per_target)
+        over(run, "to", target, state->targets[target] / WHOLE, config->repair_per_target);
+    state->total += weight;
+    if (state->total / WHOLE > config->repair_total)
         sim_run_violation(run, "limits", sim_cluster_meta_host(run->cluster),
-                          "%u block transfers are running in total; the limit is %lld", state->total,
+                          "%u block transfers are running in total; the limit is %lld", state->total / WHOLE,
                           (long long)config->repair_total);
 }
 

@@ -222,7 +222,7 @@ static void test_source_runs_a_limited_number_of_copies(void **state)
     unsigned refused = 0;
 
     (void)state;
-    for (unsigned i = 0; i < 20; i++) {
+    for (unsigned i = 0; i < 68; i++) {
         struct fake_message m;
 
         s->operation.bytes[3] = (uint8_t)i;
@@ -234,7 +234,7 @@ static void test_source_runs_a_limited_number_of_copies(void **state)
         }
     }
     assert_int_equal(refused, 4);
-    assert_int_equal(rig_metric(&s->r, "copies_running"), 16);
+    assert_int_equal(rig_metric(&s->r, "copies_running"), 64);
     rig_close(&s->r);
     free(s);
 }

@@ -121,7 +121,7 @@ static void a_sync_does_not_cover_a_block_that_comes_during_it(void **state)
     assert_true(file_of(0)->suspect);
     const struct dfs_block_id late = rig_block(1);
 
-    data_block_added(&r.data->store.index, &late, COUNT, 0, false);
+    data_block_added(&r.data->store.index, &late, COUNT, 0, false, (struct data_place){0});
     fake_disk_run(&r.f);
     assert_false(file_of(0)->suspect);
     assert_false(data_block_find(&r.data->store.index, &late)->durable);

@@ -1,0 +1,93 @@
+#include "core/data/store/packs/choice.h"
+
+/* A pack is small below this part of the unit, and so many small ones are merged. */
+#define SMALL_PART 8
+/* Space is short if dead bytes exceed this part of what new blocks may still take. */
+#define FREE_PART 8
+/* Even then, a rewrite must free this part of what it copies. */
+#define GAIN_PART 64
+#define SPACE_CHECK_NS (10 * DFS_SECONDS)
+
+struct survey {
+    const struct data_packs *packs;
+    uint32_t horizon;
+    uint32_t unit_bytes;
+    bool is_short;
+};
+
+static struct data_pack *next_candidate(const struct survey *survey, struct data_pack *pack)
+{
+    do
+        pack = data_pack_next(survey->packs, pack);
+    while (pack != NULL && (data_pack_is_log(pack->id) || pack->state != DATA_PACK_CLOSED ||
+                            pack->retry_at > survey->packs->server->now));
+    return pack;
+}
+
+static uint32_t needed_bytes(const struct survey *survey, const struct data_pack *pack)
+{
+    return pack->block_bytes + (pack->last_deletion >= survey->horizon ? pack->deletion_bytes : 0);
+}
+
+static uint32_t dead_bytes(const struct survey *survey, const struct data_pack *pack)
+{
+    const uint32_t rewritten = needed_bytes(survey, pack) + 2 * DATA_HEADER_BYTES;
+
+    return pack->bytes > rewritten ? pack->bytes - rewritten : 0;
+}
+
+static bool is_due(const struct survey *survey, const struct data_pack *pack)
+{
+    return dfs_time_max(pack->erase_at, survey->packs->erase_from) <= survey->packs->server->now ||
+           dead_bytes(survey, pack) >= (survey->is_short ? (needed_bytes(survey, pack) + GAIN_PART - 1) / GAIN_PART
+                                                         : needed_bytes(survey, pack));
+}
+
+static bool is_small(const struct survey *survey, const struct data_pack *pack)
+{
+    return needed_bytes(survey, pack) < survey->unit_bytes / SMALL_PART;
+}
+
+static struct data_pack *find_first(const struct survey *survey)
+{
+    struct data_pack *emptiest = NULL;
+    struct data_pack *small = NULL;
+    uint32_t small_count = 0;
+
+    for (struct data_pack *pack = NULL; (pack = next_candidate(survey, pack)) != NULL;) {
+        if (is_small(survey, pack) && ++small_count == SMALL_PART)
+            small = pack;
+        if (is_due(survey, pack) && (emptiest == NULL || (uint64_t)needed_bytes(survey, pack) * emptiest->bytes <
+                                                             (uint64_t)needed_bytes(survey, emptiest) * pack->bytes))
+            emptiest = pack;
+    }
+    return emptiest != NULL ? emptiest : small;
+}
+
+uint32_t data_packs_choose(const struct data_packs *packs, struct data_pack **ret_sources, uint32_t most,
+                           dfs_time_ns *ret_again)
+{
+    struct survey survey = {packs, data_packs_horizon(packs, NULL), data_packs_unit(packs), false};
+    uint64_t dead = 0;
+    uint32_t count = 1;
+
+    for (struct data_pack *pack = NULL; (pack = next_candidate(&survey, pack)) != NULL;)
+        dead += dead_bytes(&survey, pack);
+    survey.is_short = dead > data_room_usable(packs->room) / FREE_PART;
+    *ret_again = dead > 0 ? dfs_time_add(packs->server->now, SPACE_CHECK_NS) : DFS_NEVER;
+    ret_sources[0] = find_first(&survey);
+    if (ret_sources[0] == NULL)
+        return 0;
+    uint64_t bytes = needed_bytes(&survey, ret_sources[0]);
+    const bool is_frugal = bytes == 0 || (survey.is_short && is_due(&survey, ret_sources[0]));
+    const uint64_t bytes_max = is_frugal ? bytes : survey.unit_bytes;
+
+    for (struct data_pack *pack = NULL; count < most && (pack = next_candidate(&survey, pack)) != NULL;) {
+        if (pack == ret_sources[0] || bytes + needed_bytes(&survey, pack) > bytes_max ||
+            !(is_due(&survey, pack) || is_small(&survey, pack)))
+            continue;
+        bytes += needed_bytes(&survey, pack);
+        ret_sources[count++] = pack;
+    }
+    return count;
+}

@@ -1,0 +1,224 @@
+#include "core/data/store/packs/upkeep.h"
+
+#include "core/base/minmax.h"
+#include "core/data/store/packs/choice.h"
+
+#define RETRY_NS (250 * DFS_MILLISECONDS)
+#define RETRY_DOUBLINGS 5
+#define UNREADABLE_RETRY_NS (60 * DFS_SECONDS)
+/* Scattered deletions can make every pack due, so erasing takes at most a quarter of the time. */
+#define REST_FACTOR 3
+#define REST_MAX_NS (10 * DFS_SECONDS)
+
+static void submit(struct data_upkeep *upkeep, data_io_done *done, uint64_t tag, struct dfs_disk_op op)
+{
+    data_io_submit(upkeep->packs->server, &upkeep->ios, done, upkeep, tag, op);
+}
+
+static void end_task(struct data_upkeep *upkeep, enum dfs_status status);
+
+static void on_reserve_removed(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    struct data_upkeep *upkeep = io->owner;
+
+    upkeep->packs->has_reserve = done->status != DFS_OK && done->status != DFS_NOT_FOUND;
+    end_task(upkeep, upkeep->packs->has_reserve ? DFS_IO : DFS_OK);
+}
+
+static void end_task(struct data_upkeep *upkeep, enum dfs_status status)
+{
+    struct data_packs *packs = upkeep->packs;
+    const dfs_time_ns now = packs->server->now;
+    const dfs_time_ns retry_at =
+        status == DFS_OK ? 0 : dfs_time_add(now, RETRY_NS << dfs_min(upkeep->failures, RETRY_DOUBLINGS));
+
+    if (status == DFS_NO_SPACE && packs->has_reserve) {
+        submit(upkeep, on_reserve_removed, 0, (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .name = DATA_RESERVE_NAME});
+        return;
+    }
+    if (status != DFS_OK && status != DFS_NO_SPACE && status != DFS_UNAVAILABLE)
+        status = DFS_IO;
+    *(upkeep->subject != NULL ? &upkeep->subject->failure : &upkeep->failure) = status;
+    *(upkeep->subject != NULL ? &upkeep->subject->retry_at : &upkeep->retry_at) = retry_at;
+    upkeep->failures = status == DFS_OK ? 0 : upkeep->failures + 1;
+    upkeep->subject = NULL;
+    upkeep->is_busy = false;
+    data_log_wake(upkeep->log);
+    data_packs_review_by(packs, now);
+}
+
+static void on_reset(struct data_reset *reset, enum dfs_status status)
+{
+    end_task(dfs_container_of(reset, struct data_upkeep, reset), status);
+}
+
+static void on_rewritten(struct data_rewrite *rewrite, enum dfs_status status)
+{
+    struct data_upkeep *upkeep = dfs_container_of(rewrite, struct data_upkeep, rewrite);
+    const dfs_time_ns now = upkeep->packs->server->now;
+
+    if (upkeep->subject == NULL && rewrite->sources[0]->erase_at <= upkeep->begun_at)
+        upkeep->packs->erase_from = now + dfs_time_min(REST_FACTOR * (now - upkeep->begun_at), REST_MAX_NS);
+    if (rewrite->unreadable != NULL)
+        rewrite->unreadable->retry_at = dfs_time_add(now, UNREADABLE_RETRY_NS);
+    if (status == DFS_NOT_FOUND)
+        data_missing_search(upkeep->missing);
+    end_task(upkeep, status);
+}
+
+/* Until this sync, the deletions that refer to the pack are still needed. */
+static void on_removal_synced(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    struct data_upkeep *upkeep = io->owner;
+
+    if (done->status == DFS_OK) {
+        data_pack_drop(upkeep->packs, data_pack_get(upkeep->packs, (uint32_t)io->tag));
+        data_room_ask(upkeep->missing->probe);
+    }
+    end_task(upkeep, done->status == DFS_OK ? DFS_OK : DFS_IO);
+}
+
+static void on_removed(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    if (done->status == DFS_OK || done->status == DFS_NOT_FOUND)
+        submit(io->owner, on_removal_synced, io->tag, (struct dfs_disk_op){.verb = DFS_DISK_SYNC_DIR});
+    else
+        end_task(io->owner, DFS_IO);
+}
+
+static void on_reserved(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    struct data_upkeep *upkeep = io->owner;
+
+    upkeep->has_made_reserve = true;
+    upkeep->packs->has_reserve = done->status == DFS_OK || done->status == DFS_EXISTS;
+    data_room_ask(upkeep->missing->probe);
+    end_task(upkeep, upkeep->packs->has_reserve ? DFS_OK : done->status);
+}
+
+/* Whether that time has come. If not, it arranges a review for then. */
+static bool is_time(struct data_upkeep *upkeep, dfs_time_ns at)
+{
+    if (at > upkeep->packs->server->now)
+        data_packs_review_by(upkeep->packs, at);
+    return at <= upkeep->packs->server->now;
+}
+
+static bool begin_reset(struct data_upkeep *upkeep)
+{
+    for (struct data_pack *log = upkeep->packs->logs; log < upkeep->packs->logs + DATA_LOGS; log++) {
+        if (log->state == DATA_PACK_OPEN && is_time(upkeep, log->erase_at) && log != upkeep->log->target)
+            data_log_close(upkeep->log, log);
+        if (log->state == DATA_PACK_SPENT && is_time(upkeep, log->retry_at)) {
+            upkeep->subject = log;
+            data_reset_begin(&upkeep->reset, log);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* No pack is written until this one is gone, or a failing disk would fill up with them. */
+static bool begin_removal(struct data_upkeep *upkeep, const struct data_pack *pack)
+{
+    struct data_pack *log = data_packs_oldest_log(upkeep->packs, DATA_PACK_CLOSED);
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    if (upkeep->failure != DFS_IO || is_time(upkeep, upkeep->retry_at)) {
+        submit(upkeep, on_removed, pack->id,
+               (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .name = data_pack_name(pack->id, name)});
+        return true;
+    }
+    if (log != NULL)
+        log->failure = upkeep->failure;
+    data_log_wake(upkeep->log);
+    return false;
+}
+
+static bool begin_rewrite(struct data_upkeep *upkeep)
+{
+    struct data_rewrite *rewrite = &upkeep->rewrite;
+    struct data_pack *log = data_packs_oldest_log(upkeep->packs, DATA_PACK_CLOSED);
+    const struct data_pack *spent = data_packs_oldest_log(upkeep->packs, DATA_PACK_SPENT);
+    dfs_time_ns again = DFS_NEVER;
+
+    upkeep->begun_at = upkeep->packs->server->now;
+    rewrite->sources_count = 0;
+    /* After a restart, the records of a spent log would override those of a later pass in a pack. */
+    if (log != NULL && (spent == NULL || spent->first_death == DATA_PASS_NONE) && is_time(upkeep, log->retry_at))
+        rewrite->sources[rewrite->sources_count++] = upkeep->subject = log;
+    else if (is_time(upkeep, upkeep->retry_at))
+        rewrite->sources_count = data_packs_choose(upkeep->packs, rewrite->sources, DATA_SOURCES_MAX, &again);
+    data_packs_review_by(upkeep->packs, again);
+    if (rewrite->sources_count > 0)
+        data_rewrite_begin(rewrite);
+    return rewrite->sources_count > 0;
+}
+
+static bool begin_reserve(struct data_upkeep *upkeep)
+{
+    struct data_packs *packs = upkeep->packs;
+
+    if ((packs->has_reserve && upkeep->has_made_reserve) || packs->logs[0].state != DATA_PACK_OPEN ||
+        packs->logs[1].state != DATA_PACK_OPEN ||
+        !is_time(upkeep, packs->room->free_bytes > 0 ? upkeep->retry_at
+                                                     : dfs_time_add(packs->server->now, DATA_STORE_CHECK_NS)))
+        return false;
+    submit(upkeep, NULL, 0, (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .name = DATA_RESERVE_NAME});
+    submit(upkeep, on_reserved, 0,
+           (struct dfs_disk_op){
+               .verb = DFS_DISK_CREATE, .name = DATA_RESERVE_NAME, .length = data_packs_reserve_bytes(packs)});
+    submit(upkeep, NULL, 0, (struct dfs_disk_op){.verb = DFS_DISK_FORGET, .name = DATA_RESERVE_NAME});
+    return true;
+}
+
+static bool begin_task(struct data_upkeep *upkeep)
+{
+    if (begin_reset(upkeep))
+        return true;
+    for (struct data_pack *pack = &upkeep->packs->logs[DATA_LOGS - 1];
+         (pack = data_pack_next(upkeep->packs, pack)) != NULL;) {
+        if (pack->state == DATA_PACK_SPENT)
+            return begin_removal(upkeep, pack);
+        if (is_time(upkeep, pack->retry_at))
+            (void)is_time(upkeep, dfs_time_max(pack->erase_at, upkeep->packs->erase_from));
+    }
+    return begin_rewrite(upkeep) || begin_reserve(upkeep);
+}
+
+static void on_review(struct data_timer *timer)
+{
+    struct data_upkeep *upkeep = dfs_container_of(timer, struct data_upkeep, review);
+
+    upkeep->is_busy = upkeep->is_busy || begin_task(upkeep);
+}
+
+void data_upkeep_init(struct data_upkeep *upkeep, struct data_log *log, struct data_missing *missing,
+                      struct data_marker *marker)
+{
+    *upkeep = (struct data_upkeep){.packs = log->packs,
+                                   .log = log,
+                                   .missing = missing,
+                                   .reset = {.packs = log->packs, .marker = marker, .done = on_reset}};
+    dfs_list_init(&upkeep->ios);
+    dfs_list_init(&upkeep->reset.ios);
+    data_rewrite_init(&upkeep->rewrite, missing->index, missing->probe, marker, on_rewritten);
+    data_timer_init(&upkeep->review, on_review);
+    log->packs->review = &upkeep->review;
+}
+
+void data_upkeep_begin(struct data_upkeep *upkeep)
+{
+    upkeep->packs->is_loaded = true;
+    data_packs_review_by(upkeep->packs, upkeep->packs->server->now);
+}
+
+void data_upkeep_stop(struct data_upkeep *upkeep)
+{
+    upkeep->packs->is_loaded = upkeep->is_busy = upkeep->has_made_reserve = false;
+    upkeep->subject = NULL;
+    data_timer_stop(upkeep->packs->server, &upkeep->review);
+    data_io_forget(&upkeep->ios);
+    data_reset_stop(&upkeep->reset);
+    data_rewrite_stop(&upkeep->rewrite);
+}

@@ -1,0 +1,15 @@
+/* packing.h - tells data servers to store small blocks in packs, and when to erase deleted ones promptly. */
+#ifndef DFS_CORE_META_COPIES_PACKING_H
+#define DFS_CORE_META_COPIES_PACKING_H
+
+#include "core/meta/nodes/table.h"
+
+bool meta_has_packs(const struct dfs_meta *meta);
+
+/* These do nothing without the feature. */
+void meta_packing_tell(struct dfs_meta *meta, const struct meta_node *node);
+void meta_packing_tell_all(struct dfs_meta *meta);
+/* A user has purged a file from the trash. */
+void meta_packing_hurry(struct dfs_meta *meta);
+
+#endif

@@ -1,0 +1,352 @@
+#include "sim/replicas/packed.h"
+
+#include "core/base/mem.h"
+#include "core/data/data.h"
+#include "core/data/store/packs/format.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct record {
+    struct data_entry entry;
+    struct container *container;
+    struct sim_file *excerpt; /* NULL until it is needed */
+};
+
+/* A log or pack. */
+struct container {
+    struct container *next;
+    uint32_t id;
+    const struct sim_file *file;
+    uint64_t stamp;
+    struct data_header header;
+    struct record *records;
+    size_t count;
+};
+
+struct view {
+    const struct sim_disk *disk;
+    enum sim_view which;
+    uint64_t stamp;
+    struct container *containers;
+    struct container *previous; /* during a refresh: those not seen again yet */
+    bool has_new;
+    struct record **live; /* by block */
+    size_t count;
+    bool has_changed; /* since `reported` */
+    struct dfs_block_id *reported;
+    size_t reported_count;
+};
+
+struct store {
+    struct view views[2];
+    uint64_t life;
+    struct dfs_block_id *damaged;
+    size_t damaged_count;
+};
+
+static const struct sim_file *excerpt_of(const struct view *view, struct record *record)
+{
+    if (record->excerpt == NULL)
+        record->excerpt =
+            sim_excerpt_new(view->disk, record->container->file, view->which, record->entry.offset + DATA_ENTRY_BYTES,
+                            data_record_bytes(record->entry.length_bytes) - DATA_ENTRY_BYTES);
+    return record->excerpt;
+}
+
+/* A torn record of a log never was a replica, whereas one with bit rot is a damaged replica. */
+static void parse(const struct view *view, struct container *container)
+{
+    const uint32_t size = (uint32_t)sim_file_bytes(container->file, view->which);
+    uint8_t *bytes = dfs_alloc(size);
+    struct record record = {.container = container};
+    const bool is_valid = sim_file_read(container->file, view->which, 0, bytes, size) >= DATA_HEADER_BYTES &&
+                          (data_header_decode(bytes + size - DATA_HEADER_BYTES, container->id, &container->header) ||
+                           data_header_decode(bytes, container->id, &container->header));
+
+    for (uint32_t at = 0;
+         is_valid && data_entry_find(bytes + at, size - at, at, container->header.salt, &record.entry);) {
+        at = record.entry.offset + data_record_bytes(record.entry.length_bytes);
+        record.excerpt = NULL;
+        if (at > size)
+            break;
+        if (data_pack_is_log(container->id) && !data_record_verifies(&record.entry, bytes + record.entry.offset) &&
+            sim_disk_rotted_at(view->disk, excerpt_of(view, &record)) == DFS_NEVER) {
+            sim_excerpt_free(view->disk, record.excerpt);
+            continue;
+        }
+        container->records = dfs_grow_array(container->records, container->count, sizeof record);
+        container->records[container->count++] = record;
+    }
+    dfs_free(bytes);
+}
+
+static void free_containers(const struct view *view, struct container *container)
+{
+    while (container != NULL) {
+        struct container *next = container->next;
+
+        for (size_t i = 0; i < container->count; i++)
+            sim_excerpt_free(view->disk, container->records[i].excerpt);
+        dfs_free(container->records);
+        dfs_free(container);
+        container = next;
+    }
+}
+
+static bool on_file(void *arg, const char *name, const struct sim_file *file)
+{
+    struct view *view = arg;
+    const struct container wanted = {
+        .id = data_pack_id(name), .file = file, .stamp = sim_file_stamp(file, view->which)};
+    struct container **at = &view->previous;
+
+    if (wanted.id == 0)
+        return true;
+    while (*at != NULL && (*at)->stamp != wanted.stamp)
+        at = &(*at)->next;
+    struct container *container = *at;
+
+    if (container != NULL) {
+        *at = container->next;
+    } else {
+        container = dfs_alloc(sizeof *container);
+        *container = wanted;
+        parse(view, container);
+        view->has_new = true;
+    }
+    container->next = view->containers;
+    view->containers = container;
+    return true;
+}
+
+static uint64_t age_of(const struct record *record)
+{
+    return (uint64_t)data_pack_is_log(record->container->id) << 63 | (uint64_t)record->container->header.number << 31 |
+           record->entry.offset;
+}
+
+static int compare_key(const void *block, const void *record)
+{
+    return data_block_compare(block, &(*(struct record *const *)record)->entry.block);
+}
+
+static int compare_records(const void *a, const void *b)
+{
+    const struct record *left = *(struct record *const *)a;
+    const int by_block = compare_key(&left->entry.block, b);
+
+    return by_block != 0 ? by_block : age_of(left) < age_of(*(struct record *const *)b) ? -1 : 1;
+}
+
+static void resolve(struct view *view)
+{
+    uint32_t covered = 0;
+    size_t count = 0;
+
+    for (const struct container *at = view->containers; at != NULL; at = at->next) {
+        covered = at->header.covers > covered ? at->header.covers : covered;
+        count += at->count;
+    }
+    view->live = dfs_realloc_array(view->live, count + 1, sizeof(struct record *));
+    count = view->count = 0;
+    for (const struct container *at = view->containers; at != NULL; at = at->next) {
+        for (size_t i = 0; i < at->count && (!data_pack_is_log(at->id) || at->header.number > covered); i++)
+            view->live[count++] = &at->records[i];
+    }
+    qsort(view->live, count, sizeof(struct record *), compare_records);
+    for (size_t i = 0; i < count; i++) {
+        const struct data_entry *entry = &view->live[i]->entry;
+
+        if (entry->length_bytes > 0 && (i + 1 == count || compare_key(&entry->block, &view->live[i + 1]) != 0))
+            view->live[view->count++] = view->live[i];
+    }
+    view->has_changed = true;
+}
+
+static void store_free(void *value)
+{
+    struct store *store = value;
+
+    for (struct view *view = store->views; view < store->views + 2; view++) {
+        free_containers(view, view->containers);
+        dfs_free(view->live);
+        dfs_free(view->reported);
+    }
+    dfs_free(store->damaged);
+    dfs_free(store);
+}
+
+/* NULL: the disk has never had a log. */
+static struct store *store_of(const struct sim_disk *disk)
+{
+    struct sim_disk_memo *memo = sim_disk_memo(disk);
+
+    if (memo->value == NULL &&
+        (sim_disk_find(disk, SIM_NOW, "log-1") != NULL || sim_disk_find(disk, SIM_NOW, "log-2") != NULL)) {
+        struct store *store = dfs_alloc(sizeof *store);
+
+        *store = (struct store){.views = {{.disk = disk, .which = SIM_NOW}, {.disk = disk, .which = SIM_DURABLE}}};
+        *memo = (struct sim_disk_memo){store, store_free};
+    }
+    return memo->value;
+}
+
+static struct view *view_of(const struct sim_disk *disk, enum sim_view which)
+{
+    struct store *store = store_of(disk);
+    struct view *view = store != NULL ? &store->views[which] : NULL;
+
+    if (view == NULL || view->stamp == sim_disk_stamp(disk))
+        return view;
+    view->stamp = sim_disk_stamp(disk);
+    view->previous = view->containers;
+    view->containers = NULL;
+    view->has_new = false;
+    sim_disk_each_from(disk, which, 'l', on_file, view);
+    if (view->has_new || view->previous != NULL)
+        resolve(view);
+    free_containers(view, view->previous);
+    return view;
+}
+
+static struct record *find_block(const struct view *view, const struct dfs_block_id *block)
+{
+    struct record **found =
+        view->count > 0 ? bsearch(block, view->live, view->count, sizeof(struct record *), compare_key) : NULL;
+
+    return found != NULL ? *found : NULL;
+}
+
+static struct record *find_name(const struct view *view, const char *name)
+{
+    struct dfs_block_id block;
+
+    return view != NULL && dfs_block_name_parse(name, &block) ? find_block(view, &block) : NULL;
+}
+
+const struct sim_file *sim_store_find(const struct sim_disk *disk, enum sim_view view, const char *name)
+{
+    const struct view *packed = view_of(disk, view);
+    struct record *record = find_name(packed, name);
+
+    return record != NULL ? excerpt_of(packed, record) : sim_disk_find(disk, view, name);
+}
+
+struct walk {
+    bool (*each)(void *arg, const char *name, const struct sim_file *file);
+    void *arg;
+    bool continues;
+};
+
+static bool walk_file(void *arg, const char *name, const struct sim_file *file)
+{
+    struct walk *walk = arg;
+
+    return walk->continues = walk->each(walk->arg, name, file);
+}
+
+void sim_store_each(const struct sim_disk *disk, bool (*each)(void *arg, const char *name, const struct sim_file *file),
+                    void *arg)
+{
+    const struct view *view = view_of(disk, SIM_NOW);
+    struct walk walk = {each, arg, true};
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    sim_disk_each(disk, SIM_NOW, walk_file, &walk);
+    for (size_t i = 0; view != NULL && i < view->count && walk.continues; i++) {
+        dfs_block_name(&view->live[i]->entry.block, name);
+        (void)walk_file(&walk, name, excerpt_of(view, view->live[i]));
+    }
+}
+
+bool sim_store_flip(struct sim_disk *disk, const char *name, uint64_t offset, unsigned bit)
+{
+    const struct view *view = view_of(disk, SIM_NOW);
+    struct record *record = find_name(view, name);
+    struct store *store = store_of(disk);
+    char holder[DFS_FILE_NAME_BYTES_MAX];
+
+    if (record == NULL)
+        return sim_disk_flip(disk, name, offset, bit);
+    if (offset >= data_record_bytes(record->entry.length_bytes) - DATA_ENTRY_BYTES)
+        return false;
+    (void)sim_disk_flip(disk, data_pack_name(record->container->id, holder),
+                        record->entry.offset + DATA_ENTRY_BYTES + offset, bit);
+    sim_excerpt_free(disk, record->excerpt);
+    record->excerpt = NULL;
+    sim_excerpt_note_rot(disk, excerpt_of(view, record));
+    if (data_pack_is_log(record->container->id)) {
+        store->damaged = dfs_grow_array(store->damaged, store->damaged_count, sizeof *store->damaged);
+        store->damaged[store->damaged_count++] = record->entry.block;
+    }
+    return true;
+}
+
+size_t sim_packed_count(const struct sim_disk *disk)
+{
+    const struct view *view = view_of(disk, SIM_NOW);
+
+    return view != NULL ? view->count : 0;
+}
+
+void sim_packed_name(const struct sim_disk *disk, size_t index, char ret_name[DFS_FILE_NAME_BYTES_MAX])
+{
+    const struct view *view = view_of(disk, SIM_NOW);
+
+    DFS_ASSERT(view != NULL && index < view->count);
+    dfs_block_name(&view->live[index]->entry.block, ret_name);
+}
+
+bool sim_packed_was_damaged(const struct sim_disk *disk, const struct dfs_block_id *block)
+{
+    const struct store *store = store_of(disk);
+
+    for (size_t i = 0; store != NULL && i < store->damaged_count; i++) {
+        if (data_block_compare(&store->damaged[i], block) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void report(const struct view *view, void (*each)(void *, const struct dfs_block_id *, enum sim_packed_change),
+                   void *arg)
+{
+    for (size_t old = 0, now = 0; old < view->reported_count || now < view->count;) {
+        const int order = old == view->reported_count ? 1
+                          : now == view->count        ? -1
+                                                      : compare_key(&view->reported[old], &view->live[now]);
+
+        if (order < 0 && view->which == SIM_NOW)
+            each(arg, &view->reported[old], SIM_PACKED_GONE);
+        else if (order < 0 && find_block(view_of(view->disk, SIM_NOW), &view->reported[old]) != NULL)
+            each(arg, &view->reported[old], SIM_PACKED_UNSYNCED);
+        else if (order > 0 && view->which == SIM_NOW && !data_pack_is_log(view->live[now]->container->id))
+            each(arg, &view->live[now]->entry.block, SIM_PACKED_RETURNED);
+        old += order <= 0;
+        now += order >= 0;
+    }
+}
+
+void sim_packed_changes(const struct sim_disk *disk, uint64_t life,
+                        void (*each)(void *arg, const struct dfs_block_id *block, enum sim_packed_change change),
+                        void *arg)
+{
+    struct store *store = store_of(disk);
+
+    if (store == NULL)
+        return;
+    for (enum sim_view which = SIM_NOW; which <= SIM_DURABLE; which++) {
+        struct view *view = view_of(disk, which);
+
+        if (!view->has_changed)
+            continue;
+        if (life == store->life && each != NULL)
+            report(view, each, arg);
+        view->has_changed = false;
+        view->reported = dfs_realloc_array(view->reported, view->count + 1, sizeof *view->reported);
+        for (view->reported_count = 0; view->reported_count < view->count; view->reported_count++)
+            view->reported[view->reported_count] = view->live[view->reported_count]->entry.block;
+    }
+    store->life = life;
+}

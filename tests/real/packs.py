@@ -1,0 +1,102 @@
+#!/usr/bin/env python3
+"""Small blocks in logs and packs on real disks: damage, drains, a full disk, and the way back to release 0.4."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import sys
+
+import harness
+import releases
+from disk_rig import own_disk
+from harness import NEVER_EVICTS, Cluster, expect, program, run, tree, wait_until
+
+COVERS = ["core/data/store/*", "core/meta/copies/packing.*"]
+
+
+def make_files(cluster: Cluster, name: str, count: int, size: int) -> str:
+    os.mkdir(cluster.file(name))
+    for number in range(count):
+        pathlib.Path(cluster.file(name), f"f{number:06}").write_bytes(os.urandom(size))
+    return cluster.file(name)
+
+
+def enable(cluster: Cluster) -> None:
+    cluster.good("features", "enable", "packs")
+    wait_until(lambda: all(os.path.exists(cluster.path(f"d{number + 1}/pack-reserve"))
+                           for number in range(cluster.data)), 10, "the data servers have their logs")
+
+
+def packs(cluster: Cluster, name: str) -> list[pathlib.Path]:
+    return sorted(pathlib.Path(cluster.path(name)).glob("pack-????????"))
+
+
+def expect_files(cluster: Cluster, name: str) -> None:
+    copy = cluster.file(f"copy-{os.urandom(4).hex()}")
+    cluster.good("get", "-r", name, copy)
+    expect(tree(copy) == tree(cluster.file(name)), f"{name} is unchanged")
+
+
+def test_damage_and_drain() -> None:
+    with Cluster(data=3, config=[NEVER_EVICTS, "replication=2"]) as cluster:
+        enable(cluster)
+        cluster.good("put", "-r", make_files(cluster, "in", 400, 60000), "in")
+        expect(cluster.stored() == [], "no small block has a file")
+        with wait_until(lambda: packs(cluster, "d1"), 10, "d1 has a pack")[0].open("r+b") as pack:
+            pack.seek(1000)
+            pack.write(b"damaged")
+        code, out, _ = cluster.dfs("fsck", "--deep")
+        expect(code != 0, f"fsck finds the damage: {out!r}")
+        wait_until(lambda: cluster.dfs("fsck", "--deep")[0] == 0, 30, "the replica is replaced")
+        cluster.good("node", "drain", "d2", "--wait")
+        cluster.stop("d2")
+        cluster.stop("d3")
+        expect_files(cluster, "in")
+
+
+def test_a_full_disk_can_delete() -> None:
+    config = [NEVER_EVICTS, "replication=1", "trash_keep=1s"]
+    with Cluster(data=1, config=config) as cluster, own_disk(cluster, "d1", "ext4", 128) as disk:
+        cluster.up()
+        enable(cluster)
+        cluster.stop("d1")
+        os.truncate(f"{disk.path}/pack-reserve", 0)  # as in a copy of the directory
+        cluster.up()
+        source = make_files(cluster, "in", 900, 20000)
+        cluster.good("put", "-r", source, "in")
+        run("dd", "if=/dev/zero", f"of={disk.path}/lost+found/filler", "bs=4k", "conv=fsync")
+        expect(os.statvfs(disk.path).f_bavail < 200, "the disk is full")
+        full = disk.used()
+        doomed = sorted(os.listdir(source))[::3]  # no pack becomes half empty
+        cluster.good("rm", *(f"in/{name}" for name in doomed))
+        for name in doomed:
+            os.unlink(f"{source}/{name}")
+        wait_until(lambda: disk.used() < full - 5000000, 60, "the space has returned")
+        expect_files(cluster, "in")
+
+
+def test_release_4_needs_unpacking() -> None:
+    old = releases.old_programs(releases.FOURTH)
+    if old is None:
+        raise harness.Skipped("this clone lacks release 0.4")
+    with Cluster(data=1, config=[NEVER_EVICTS, "replication=1"]) as cluster:
+        cluster.good("put", "-r", make_files(cluster, "before", 20, 1000), "before")
+        enable(cluster)
+        cluster.good("put", "-r", make_files(cluster, "in", 200, 60000), "in")
+        config = ("--config", cluster.path("d1.json"))
+        expect(run(program("dfs-data"), *config, "--unpack")[0] != 0, "a running server is not unpacked")
+        cluster.stop("d1")
+        expect(run(program("dfs-data", old), *config)[0] != 0, "release 0.4 refuses packs")
+        for _ in range(2):
+            code, _, err = run(program("dfs-data"), *config, "--unpack")
+            expect(code == 0 and len(cluster.stored()) == 220 and not packs(cluster, "d1"), f"--unpack: {err!r}")
+        cluster.up_without_waiting("d1", folder=old)
+        cluster.wait_state("d1", "active", 20)
+        cluster.good("put", "-r", make_files(cluster, "after", 20, 1000), "after")
+        for name in ("before", "in", "after"):
+            expect_files(cluster, name)
+
+
+if __name__ == "__main__":
+    sys.exit(harness.main(sys.modules[__name__]))
