@@ -20,7 +20,7 @@ import cliffs
 import report
 import rows
 import systems
-from worker import Worker
+from worker import HANG_S, Worker
 
 
 def arguments() -> argparse.Namespace:
@@ -32,6 +32,8 @@ def arguments() -> argparse.Namespace:
                         help="run the whole comparison N times on new clusters, and report the range of the mean")
     parser.add_argument("--posix", action="store_true", help="also measure dfs mounted with --posix")
     parser.add_argument("--etcd", action="store_true", help="also measure dfs with three metadata servers")
+    parser.add_argument("--baseline", metavar="DIR", help="also measure the programs in DIR, mounted with --posix")
+    parser.add_argument("--ten", action="store_true", help="leave out the four further workloads")
     parser.add_argument("--cliffs", action="store_true",
                         help="instead, count the bytes that dfs and MooseFS move at --size and at ten times that")
     parser.add_argument("--only", action="append", metavar="NAME", help="systems whose names begin so; may be repeated")
@@ -49,11 +51,14 @@ def arguments() -> argparse.Namespace:
         parser.error("counts and sizes must be positive")
     if options.cliffs and (options.delay or options.size % cliffs.SIZE_STEP_MIB):
         parser.error(f"--cliffs needs a --size that is a multiple of {cliffs.SIZE_STEP_MIB}, and no --delay")
+    if options.baseline and not os.access(f"{options.baseline}/mount.dfs", os.X_OK):
+        parser.error(f"--baseline: {options.baseline} has no mount.dfs; name the directory of another build's programs")
     return options
 
 
 def chosen(options: argparse.Namespace) -> list[type[systems.System]]:
-    optional: dict[type[systems.System], bool] = {systems.DfsPosix: options.posix, systems.DfsEtcd: options.etcd}
+    optional: dict[type[systems.System], bool] = {systems.DfsPosix: options.posix, systems.DfsEtcd: options.etcd,
+                                                  systems.DfsBaseline: bool(options.baseline)}
     usual = (systems.Dfs, systems.MooseFs) if options.cliffs and not options.only else tuple(systems.ALL.values())
     prefixes = tuple(only.lower() for only in options.only or [""])
     return [system for name, system in systems.ALL.items()
@@ -110,13 +115,14 @@ def measure(workers: dict[str, Worker], schedule: list[tuple[int, list[rows.Row]
 
 
 def run_once(top: pathlib.Path, names: list[str], schedule: list[tuple[int, list[rows.Row]]],
-             delay_ms: float) -> report.Samples:
+             options: argparse.Namespace) -> report.Samples:
+    hang_s = HANG_S * max(1, options.size / 512, options.files / 1000, options.delay)
     # A fixed name would get the block group in which the last run has just removed files.
     folders = {name: pathlib.Path(tempfile.mkdtemp(dir=top)) for name in names}
     workers: dict[str, Worker] = {}
     try:
         for name in names:
-            workers[name] = Worker(name, folders[name], delay_ms)
+            workers[name] = Worker(name, folders[name], options.delay, hang_s)
         return measure(workers, schedule)
     finally:
         for worker in workers.values():
@@ -132,8 +138,17 @@ def save(name: str, text: str) -> None:
     print(f"wrote reports/{name}")
 
 
-def write_report(runs: list[report.Samples], names: list[str], options: argparse.Namespace) -> None:
-    about = "\n".join([f"{os.cpu_count()} processors, Linux {platform.release()}, three replicas, "
+def describe_disk(top: pathlib.Path) -> str:
+    """A journal makes each sync more expensive."""
+    kind, device = systems.run("findmnt", "-no", "FSTYPE,MAJ:MIN", "-T", top).split()[-2:]
+    if kind in ("ext3", "ext4"):
+        name = pathlib.Path("/sys/dev/block", device).resolve().name
+        return f"{kind} {'with' if any(pathlib.Path('/proc/fs/jbd2').glob(f'{name}-*')) else 'without'} a journal"
+    return {"xfs": "XFS with a journal", "tmpfs": "tmpfs, where a sync is free"}.get(kind, f"{kind} (journal unknown)")
+
+
+def write_report(runs: list[report.Samples], names: list[str], disk: str, options: argparse.Namespace) -> None:
+    about = "\n".join([f"{os.cpu_count()} processors, Linux {platform.release()}, {disk}, three replicas, "
                        f"{options.delay:g} ms of added delay, medians of {options.runs * len(runs)} interleaved rounds.",
                        *(f"- {name} {systems.ALL[name].promise}." for name in names)])
     stem = f"bench-peers{'-delay' if options.delay else ''}"
@@ -149,12 +164,13 @@ def compare_times(top: pathlib.Path, names: list[str], options: argparse.Namespa
     systems.run("cc", "-O2", "-D_GNU_SOURCE", "-o", top / "delay", rows.HERE / "delay.c")
     work = rows.prepare(top, 1 if options.delay else options.size, options.files, 2 * options.files)
     work = [row for row in work if row.with_delay or not options.delay]
-    schedule = turns(work, [] if options.delay else rows.extras(top, options.size, options.files), options.runs)
-    runs = [run_once(top, names, schedule, options.delay) for _ in range(options.repeat)]
+    extras = [] if options.delay or options.ten else rows.extras(top, options.size, options.files)
+    schedule = turns(work, extras, options.runs)
+    runs = [run_once(top, names, schedule, options) for _ in range(options.repeat)]
     samples = report.pooled(runs)
     finished = list(samples[work[0]])
     if finished:
-        write_report(runs, finished, options)
+        write_report(runs, finished, describe_disk(top), options)
     return finished == names and all(name in measured for measured in samples.values()
                                      for name in names if issubclass(systems.ALL[name], systems.Dfs))
 
@@ -176,6 +192,7 @@ def main() -> int:
     programs = os.path.abspath(options.bin or os.environ.get("BUILD_RELEASE", "build/ci/release") + "/bin")
     tools = os.path.abspath("build/tools/usr/bin")  # where ci/setup puts etcd
     os.environ.update(PATH=f"{programs}:{os.environ['PATH']}:/usr/sbin:/sbin:{tools}", LC_ALL="C")
+    os.environ["DFS_BASELINE"] = os.path.abspath(options.baseline or programs)
     names = [system.name for system in wanted if is_available(system)]
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     top = pathlib.Path(tempfile.mkdtemp(prefix="dfs-peers-", dir=options.dir)).resolve()

@@ -11,7 +11,7 @@ from typing import Callable, Iterator
 
 HOST = "10.77.0.1"  # exists only in the private network; MooseFS and GlusterFS refuse the addresses of loopback
 COPIES = 3
-START_S = 120
+START_S = 55
 
 
 class Failed(Exception):
@@ -96,10 +96,11 @@ class Dfs(System):
     address = "127.0.0.1"
     transport = "tls"
     metadata_servers = 1
+    settings: tuple[str, ...] = ()
     options: tuple[str, ...] = ()
 
     def start(self) -> None:
-        run("dfs", "local", "up", "--data", str(COPIES), "--dir", self.top / "cluster",
+        run("dfs", "local", "up", "--data", str(COPIES), "--dir", self.top / "cluster", *self.settings,
             "--metadata", str(self.metadata_servers), "--config", f"data_transport={self.transport}")
         os.environ["DFS_PROFILE"] = str(self.top / "cluster" / "profile.json")
         wait_until(self.attached, "dfs is mounted")
@@ -131,6 +132,32 @@ class DfsEtcd(Dfs):
     program = "etcd"
     promise = "has three metadata servers, whose journal is in etcd"
     metadata_servers = 3
+
+
+class DfsRecommended(Dfs):
+    name = "dfs recommended"
+    promise = "has the recommended settings and the feature packs: it syncs at every close, and encrypts with TLS"
+    settings = ("--recommended",)
+
+    def start(self) -> None:
+        super().start()
+        run("dfs", "features", "enable", "packs")
+
+
+class DfsFailover(DfsRecommended):
+    name = "dfs failover"
+    program = "etcd"
+    promise = "is the same with three metadata servers, whose journal is in etcd"
+    metadata_servers = 3
+
+
+class DfsBaseline(DfsPosix):
+    name = "dfs baseline"
+    promise = "is another build, mounted with --posix"
+
+    def start(self) -> None:
+        os.environ["PATH"] = f"{os.environ['DFS_BASELINE']}:{os.environ['PATH']}"
+        super().start()
 
 
 class MooseFs(System):
@@ -273,4 +300,5 @@ class SeaweedFs(System):
         return sum(content[:64] in file.read_bytes() for file in self.top.glob("volume*/*.dat")) >= COPIES
 
 
-ALL = {system.name: system for system in (Dfs, DfsTuned, DfsPosix, DfsEtcd, MooseFs, GlusterFs, SeaweedFs)}
+ALL = {system.name: system for system in (DfsRecommended, DfsFailover, Dfs, DfsTuned, DfsPosix, DfsEtcd, DfsBaseline,
+                                          MooseFs, GlusterFs, SeaweedFs)}

@@ -15,7 +15,7 @@ from report import Sample
 from rows import Row
 from systems import HOST, Failed, run
 
-HANG_S = 300
+HANG_S = 60  # for one workload of the default size
 QUIET_S = 1
 QUIET_BYTES = 50000  # heartbeats are less
 MADV_POPULATE_WRITE = 23  # of Linux 5.14; Python has no name for it
@@ -24,7 +24,8 @@ MADV_POPULATE_WRITE = 23  # of Linux 5.14; Python has no name for it
 class Worker:
     """The outer side. Each request and reply is a line of JSON."""
 
-    def __init__(self, name: str, top: pathlib.Path, delay_ms: float) -> None:
+    def __init__(self, name: str, top: pathlib.Path, delay_ms: float, hang_s: float = 5 * HANG_S) -> None:
+        self.hang_s = hang_s
         spaces = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child",
                   "--mount-proc", *([] if os.geteuid() == 0 else ["--map-root-user"])]
         self.process = subprocess.Popen([*spaces, sys.executable, __file__, name, top, str(delay_ms)], text=True,
@@ -32,10 +33,10 @@ class Worker:
 
     def reply(self) -> Sample:
         assert self.process.stdout is not None
-        line = self.process.stdout.readline() if select.select([self.process.stdout], [], [], HANG_S)[0] else ""
+        line = self.process.stdout.readline() if select.select([self.process.stdout], [], [], self.hang_s)[0] else ""
         if not line:
             self.end()  # a late reply would be taken for that of the next row
-        reply = json.loads(line) if line else "it has ended or hangs"
+        reply = json.loads(line) if line else f"it has ended, or has not finished within {self.hang_s:.0f} s"
         if isinstance(reply, str):
             raise Failed(reply)
         return Sample(*reply)
