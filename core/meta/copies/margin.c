@@ -57,6 +57,19 @@ static uint16_t vital_of(const struct meta_repair *repair, const struct holders 
     return available->nodes[0];
 }
 
+/* Whether a stopped server has a replica from which the rejected ones are about to be replaced. */
+static bool stops_source(const struct meta_blockmap *map, meta_block_no number, const bool *stopped)
+{
+    for (meta_copy_no no = meta_blockmap_first(map, number); no != 0 && stopped != NULL;
+         no = meta_blockmap_next(map, no)) {
+        const struct meta_copy *copy = meta_blockmap_copy(map, no);
+
+        if (stopped[copy->node] && !copy->stays_closed && (copy->flags & (META_COPY_BAD | META_COPY_EXCESS)) == 0)
+            return true;
+    }
+    return false;
+}
+
 struct meta_margin meta_margin_of(const struct meta_repair *repair, meta_block_no number, const bool *stopped)
 {
     const struct meta_block *block = meta_blockmap_block(repair->map, number);
@@ -80,6 +93,8 @@ struct meta_margin meta_margin_of(const struct meta_repair *repair, meta_block_n
             margin.is_affected |= access > META_ACCESS_ERRORS;
             continue;
         }
+        if (copy->stays_closed && stops_source(repair->map, number, stopped))
+            continue;
         margin.is_lost &= !may_be_intact(copy, rights);
         margin.is_stored |= (copy->flags & META_COPY_BAD) == 0;
         if ((copy->flags & (META_COPY_BAD | META_COPY_EXCESS)) == 0 && (rights & META_RIGHT_STAYS) != 0)
