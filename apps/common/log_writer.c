@@ -13,9 +13,10 @@
 #include <time.h>
 #include <unistd.h>
 
-/* After a write, lines are collected for so long, or until there are so many, so that not each one wakes the thread. */
+/* In a long burst, lines are collected for so long, or up to so many, so that not each one wakes the thread. */
 #define GATHER_MS 20
 #define GATHER_LINES (DFS_LOG_LINES_MAX / 8)
+#define BURST_LINES 100
 
 struct line {
     struct dfs_list link;
@@ -29,6 +30,7 @@ static struct {
     struct dfs_list lines;
     size_t waiting;       /* lines in the list */
     bool writing;         /* the thread has taken a line and not written it yet */
+    uint64_t burst;       /* lines since the last pause of GATHER_MS */
     bool gathers;         /* the thread will wake by itself */
     uint64_t dropped;     /* since the last notice */
     size_t before_notice; /* lines that were put before the first of these was dropped, and still wait */
@@ -95,6 +97,7 @@ static void write_next(void)
     struct line *line = dfs_container_of(dfs_list_pop(&writer.lines), struct line, link);
 
     writer.waiting--;
+    writer.burst++;
     if (writer.before_notice > 0)
         writer.before_notice--;
     if (!write_unlocked(line->bytes, line->count))
@@ -121,11 +124,13 @@ static void wait_for_lines(void)
     const struct timespec until = time_after(GATHER_MS);
 
     pthread_cond_broadcast(&idle);
-    writer.gathers = true;
+    writer.gathers = writer.burst >= BURST_LINES;
     (void)pthread_cond_timedwait(&work, &mutex, &until);
     writer.gathers = false;
-    if (writer.waiting == 0)
+    if (writer.waiting == 0) {
+        writer.burst = 0;
         pthread_cond_wait(&work, &mutex);
+    }
 }
 
 static void *run(void *unused)
