@@ -92,7 +92,7 @@ def test_release_4_needs_unpacking() -> None:
             code, _, err = run(program("dfs-data"), *config, "--unpack")
             expect(code == 0 and len(cluster.stored()) == 220 and not packs(cluster, "d1"), f"--unpack: {err!r}")
         cluster.up_without_waiting("d1", folder=old)
-        cluster.wait_state("d1", "active", 20)
+        cluster.wait_state("d1", "ACTIVE", 20)
         cluster.good("put", "-r", make_files(cluster, "after", 20, 1000), "after")
         for name in ("before", "in", "after"):
             expect_files(cluster, name)
