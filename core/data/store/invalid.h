@@ -15,6 +15,7 @@ struct data_invalid {
     const struct data_work *work;
     struct dfs_block_id block; /* being removed */
     uint32_t listing;          /* of the index, when that began */
+    dfs_time_ns absent_from;   /* from then on, a file that is not found counts as removed; 0: all were found */
     bool removing;
 };
 

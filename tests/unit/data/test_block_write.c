@@ -791,20 +791,21 @@ static void test_name_that_was_not_synced_is_removed_when_possible(void **state)
     (void)state;
     rig_name(&block, name);
     rig_fill(bytes, sizeof bytes, 1);
-    for (unsigned ordered = 0; ordered < 2; ordered++) {
+    for (unsigned variant = 0; variant < 3; variant++) {
         struct data_rig r;
 
         up(&r);
         const dfs_conn conn = rig_client(&r);
 
         fake_disk_fail(&r.f, DFS_DISK_SYNC_DIR, 0, 1, DFS_IO);
-        fake_disk_fail(&r.f, DFS_DISK_REMOVE, 1, 1, DFS_IO); /* the first one belongs to a probe (store/probe.c) */
+        /* The first one belongs to a probe (store/probe.c). NOT_FOUND: the disk has vanished for a moment. */
+        fake_disk_fail(&r.f, DFS_DISK_REMOVE, 1, 1, variant == 2 ? DFS_NOT_FOUND : DFS_IO);
         const uint32_t request = rig_write(&r, conn, &block, bytes, sizeof bytes, 1);
         fake_disk_run(&r.f);
         assert_int_equal(outcome(&r, conn, request, NULL), DFS_IO);
         assert_non_null(fake_disk_file(&r.f, name));
         assert_true(rig_metric(&r, "free_bytes") < 1000000000 - sizeof bytes);
-        if (ordered > 0) {
+        if (variant == 1) {
             fake_receive(&r.f, r.control, 600, DFS_MSG_REMOVE_BLOCK, &remove, NULL, 0);
             fake_disk_run(&r.f);
             assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_REMOVE_DONE).body->remove_done.blocks[0].status,
