@@ -20,6 +20,7 @@ struct set {
     struct files_node *edited; /* while its truncation is committed, the request counts as a writer of it; or NULL */
     uint64_t last_change;      /* the truncation, if it may be discarded with all changes before it; or 0 */
     bool has_committed_others; /* it has tried to commit the file's earlier changes */
+    uint32_t mode_before;      /* of a chmod that is committed with them */
 };
 
 static void set_end(struct files_request *request, enum dfs_status status, const char *words)
@@ -298,6 +299,13 @@ static bool commit_would_undo_chmod(const struct set *set)
            dfs_files_will_clear_set_id(node) && node->state.is_reserved == 0;
 }
 
+/* Whether the server would only store the new values: no set-ID bit, capability or ACL depends on them. */
+static bool is_plain(const struct dfs_files *files, const struct files_node *node, uint32_t new_mode)
+{
+    return dfs_files_dircache_left(files, node) > 0 && (node->dirty->edits.sets & ~DFS_SETS_MODIFIED) == 0 &&
+           dfs_mode_without_set_id(new_mode) == new_mode && node->state.has_xattrs == 0;
+}
+
 /* tar and cp -p set the owner that a new file has already. Its commit will set the ctime. */
 static bool changes_nothing(const struct dfs_files *files, const struct files_node *node,
                             const struct dfs_m_set_attributes *there)
@@ -305,10 +313,48 @@ static bool changes_nothing(const struct dfs_files *files, const struct files_no
     struct dfs_w_attributes after = node->attributes;
 
     dfs_files_attributes_take(&after, there->sets, &there->attributes);
-    return dfs_files_dircache_left(files, node) > 0 && (node->dirty->edits.sets & ~DFS_SETS_MODIFIED) == 0 &&
-           dfs_mode_without_set_id(after.mode) == after.mode && !dfs_files_will_clear_set_id(node) &&
-           node->state.has_xattrs == 0 && after.mode == node->attributes.mode && after.uid == node->attributes.uid &&
-           after.gid == node->attributes.gid;
+    return is_plain(files, node, after.mode) && after.mode == node->attributes.mode &&
+           after.uid == node->attributes.uid && after.gid == node->attributes.gid;
+}
+
+/* tar writes a new file, sets its time and mode, and closes it. One commit can serve both of the last two calls. */
+static bool finishes_new_file(const struct set *set)
+{
+    const struct files_node *node = set->base.node;
+
+    return dfs_files_mode_publishes(set->base.files) && dfs_files_has_changes(node) && node->size_bytes == 0 &&
+           node->dirty->dated_change == 0 && !set->has_committed_others &&
+           is_plain(set->base.files, node, set->wanted.attributes.mode);
+}
+
+static void set_go(struct files_request *request, enum dfs_status status, const char *words);
+
+/* A chmod does not fail because the content was refused. It is then sent alone, and no retry may repeat it. */
+static void mode_committed(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct files_node *node = request->node;
+
+    if (status == DFS_OK) {
+        set_end(request, status, words);
+        return;
+    }
+    if (node->dirty != NULL)
+        node->dirty->edits.sets &= ~DFS_SETS_MODE;
+    node->attributes.mode = dfs_container_of(request, struct set, base)->mode_before;
+    node->cache = 0;
+    request->go = set_go;
+    set_go(request, status == DFS_ABORTED ? status : DFS_OK, words);
+}
+
+static void commit_with_mode(struct set *set)
+{
+    struct files_dirty *dirty = set->base.node->dirty;
+
+    set->has_committed_others = true;
+    set->mode_before = dirty->node->attributes.mode;
+    set->base.go = mode_committed;
+    dfs_files_dirty_set(dirty, DFS_SETS_MODE, &set->wanted.attributes);
+    dfs_files_commit(dirty, &set->base, dirty->change, false);
 }
 
 static void set_go(struct files_request *request, enum dfs_status status, const char *words)
@@ -350,6 +396,10 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
     }
     if (there.sets == 0 && (dfs_files_has_changes(node) || !dfs_files_has_kernel(files))) { /* or it sets the ctime */
         set_end(request, DFS_OK, NULL);
+        return;
+    }
+    if (there.sets == DFS_SETS_MODE && finishes_new_file(set)) {
+        commit_with_mode(set);
         return;
     }
     there.path = dfs_text_of(address.path);
