@@ -84,7 +84,7 @@ void data_index_measured(const struct data_index *index, const struct dfs_disk_d
     const struct data_packs *packs = index->packs;
 
     data_room_measured(index->room, done, index->bytes - index->packed_bytes + packs->bytes,
-                       packs->bytes > 0 && !packs->has_reserve ? data_packs_reserve_bytes(packs) : 0);
+                       packs->bytes > 0 && packs->reserve == DATA_RESERVE_NONE ? data_packs_reserve_bytes(packs) : 0);
 }
 
 uint64_t data_index_overhead(const struct data_index *index)

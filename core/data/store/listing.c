@@ -56,7 +56,7 @@ static void take_entry(struct data_listing *listing, const struct dfs_disk_entry
         data_pack_add(listing->index->packs, data_pack_id(entry->name), (uint32_t)entry->bytes)->is_suspect =
             entry->suspect;
     } else if (strcmp(entry->name, DATA_RESERVE_NAME) == 0) {
-        listing->index->packs->has_reserve = true;
+        listing->index->packs->reserve = DATA_RESERVE_FOUND;
     } else if (data_rejected_parse(entry->name, &block)) {
         listing->rejected = dfs_grow_array(listing->rejected, listing->rejected_count, sizeof *listing->rejected);
         listing->rejected[listing->rejected_count++] = block;

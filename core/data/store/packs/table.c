@@ -42,7 +42,8 @@ void data_packs_forget(struct data_packs *packs)
 {
     dfs_list_each(at, &packs->all) data_pack_drop(packs, dfs_container_of(at, struct data_pack, link));
     DFS_ASSERT(packs->bytes == 0);
-    packs->is_loaded = packs->has_reserve = false;
+    packs->is_loaded = false;
+    packs->reserve = DATA_RESERVE_NONE;
     packs->pass = packs->covered = 0;
 }
 

@@ -49,12 +49,18 @@ struct data_pack {
     uint32_t entries_count;
 };
 
+enum data_reserve {
+    DATA_RESERVE_NONE,
+    DATA_RESERVE_FOUND, /* at the start; it is created again, because a copy of the file has no space allocated */
+    DATA_RESERVE_MADE
+};
+
 struct data_packs {
     struct data_server *server;
     struct data_room *room;
     bool is_enabled; /* the cluster has the feature, or the store has used it */
     bool is_loaded;
-    bool has_reserve;
+    enum data_reserve reserve;
     struct data_pack logs[DATA_LOGS];
     struct dfs_list all; /* the logs, and then the packs in ascending order */
     struct dfs_map by_id;

@@ -20,9 +20,11 @@ static void end_task(struct data_upkeep *upkeep, enum dfs_status status);
 static void on_reserve_removed(const struct data_io *io, const struct dfs_disk_done *done)
 {
     struct data_upkeep *upkeep = io->owner;
+    const bool is_gone = done->status == DFS_OK || done->status == DFS_NOT_FOUND;
 
-    upkeep->packs->has_reserve = done->status != DFS_OK && done->status != DFS_NOT_FOUND;
-    end_task(upkeep, upkeep->packs->has_reserve ? DFS_IO : DFS_OK);
+    if (is_gone)
+        upkeep->packs->reserve = DATA_RESERVE_NONE;
+    end_task(upkeep, is_gone ? DFS_OK : DFS_IO);
 }
 
 static void end_task(struct data_upkeep *upkeep, enum dfs_status status)
@@ -32,7 +34,7 @@ static void end_task(struct data_upkeep *upkeep, enum dfs_status status)
     const dfs_time_ns retry_at =
         status == DFS_OK ? 0 : dfs_time_add(now, RETRY_NS << dfs_min(upkeep->failures, RETRY_DOUBLINGS));
 
-    if (status == DFS_NO_SPACE && packs->has_reserve) {
+    if (status == DFS_NO_SPACE && packs->reserve != DATA_RESERVE_NONE) {
         submit(upkeep, on_reserve_removed, 0, (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .name = DATA_RESERVE_NAME});
         return;
     }
@@ -89,11 +91,11 @@ static void on_removed(const struct data_io *io, const struct dfs_disk_done *don
 static void on_reserved(const struct data_io *io, const struct dfs_disk_done *done)
 {
     struct data_upkeep *upkeep = io->owner;
+    const bool exists = done->status == DFS_OK || done->status == DFS_EXISTS;
 
-    upkeep->has_made_reserve = true;
-    upkeep->packs->has_reserve = done->status == DFS_OK || done->status == DFS_EXISTS;
+    upkeep->packs->reserve = exists ? DATA_RESERVE_MADE : DATA_RESERVE_NONE;
     data_room_ask(upkeep->missing->probe);
-    end_task(upkeep, upkeep->packs->has_reserve ? DFS_OK : done->status);
+    end_task(upkeep, exists ? DFS_OK : done->status);
 }
 
 /* Whether that time has come. If not, it arranges a review for then. */
@@ -159,7 +161,7 @@ static bool begin_reserve(struct data_upkeep *upkeep)
 {
     struct data_packs *packs = upkeep->packs;
 
-    if ((packs->has_reserve && upkeep->has_made_reserve) || packs->logs[0].state != DATA_PACK_OPEN ||
+    if (packs->reserve == DATA_RESERVE_MADE || packs->logs[0].state != DATA_PACK_OPEN ||
         packs->logs[1].state != DATA_PACK_OPEN ||
         !is_time(upkeep, packs->room->free_bytes > 0 ? upkeep->retry_at
                                                      : dfs_time_add(packs->server->now, DATA_STORE_CHECK_NS)))
@@ -215,7 +217,7 @@ void data_upkeep_begin(struct data_upkeep *upkeep)
 
 void data_upkeep_stop(struct data_upkeep *upkeep)
 {
-    upkeep->packs->is_loaded = upkeep->is_busy = upkeep->has_made_reserve = false;
+    upkeep->packs->is_loaded = upkeep->is_busy = false;
     upkeep->subject = NULL;
     data_timer_stop(upkeep->packs->server, &upkeep->review);
     data_io_forget(&upkeep->ios);

@@ -21,7 +21,6 @@ struct data_upkeep {
     struct dfs_list ios;
     struct data_timer review;
     bool is_busy;
-    bool has_made_reserve;     /* since the start; a copy of that file has no space */
     dfs_time_ns begun_at;      /* of the rewrite */
     struct data_pack *subject; /* the log of the task, or NULL */
     dfs_time_ns retry_at;      /* of tasks on packs and the reserve */
