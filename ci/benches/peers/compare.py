@@ -166,7 +166,8 @@ def compare_times(top: pathlib.Path, names: list[str], options: argparse.Namespa
     work = [row for row in work if row.with_delay or not options.delay]
     extras = [] if options.delay or options.ten else rows.extras(top, options.size, options.files)
     schedule = turns(work, extras, options.runs)
-    runs = [run_once(top, names, schedule, options) for _ in range(options.repeat)]
+    firsts = [number * len(names) // options.repeat for number in range(options.repeat)]  # the order affects the times
+    runs = [run_once(top, names[first:] + names[:first], schedule, options) for first in firsts]
     samples = report.pooled(runs)
     finished = list(samples[work[0]])
     if finished:
