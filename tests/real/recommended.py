@@ -19,7 +19,7 @@ from setup import Site
 COVERS = ["apps/cli/admin/recommend.*", "apps/cli/admin/cmd_config.c", "apps/cli/local/*local.*", "apps/dfs_meta.c",
           "apps/cli/setup/cmd_cluster.c", "apps/common/setup/recommended.*", "core/meta/persist/settings.*"]
 
-ALL = {"mount_mode": "posix", "acls": "enabled", "ack": "available", "trash_when_full": "expire"}
+ALL = {"mount_mode": "posix", "acls": "enabled", "ack": "available", "trash_when_full": "expire", "packs": "enabled"}
 HINT = "dfs: hint: this cluster was created without --recommended; to compare, run: dfs config recommend\n"
 
 
@@ -54,13 +54,13 @@ def expect_rows(rows: list[dict[str, Any]], mount_mode: str, acls: str,
     trash = acls.replace("enabled", "expire").replace("disabled", "keep")  # these tests always change them together
     ack = acls.replace("enabled", "available").replace("disabled", "all")
     expect(summary(rows) == {"mount_mode": mount_mode, "acls": acls, "format7": format7, "ack": ack,
-                             "trash_when_full": trash}, f"{summary(rows)}")
+                             "trash_when_full": trash, "packs": acls}, f"{summary(rows)}")
 
 
 def expect_state(cluster: Cluster, mount_mode: str, has_acls: bool) -> None:
     found = cluster.json("config", "get", "mount_mode")["value"], cluster.json("features")["features"]
     expect(found == (mount_mode, {"extents": True, "snapshots": True, "acls": has_acls, "format7": True,
-                                  "packs": False}), f"{found}")
+                                  "packs": has_acls}), f"{found}")
 
 
 def test_new_local_cluster() -> None:

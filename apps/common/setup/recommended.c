@@ -43,6 +43,13 @@ const struct dfs_recommendation dfs_recommendations[] = {
         .risk = "deleted files, and files of the last backup, can expire before trash_keep has passed",
         .needs_format_7 = true,
     },
+    {
+        .name = "packs",
+        .feature = DFS_FEATURE_PACKS,
+        .effect = "small files take less time, space and inodes on data servers, and are repaired faster",
+        .prepare = "upgrade metadata servers to 0.5 or later; data servers begin when they are upgraded",
+        .risk = "cannot be undone; a data server returns to 0.4 only after dfs-data --unpack",
+    },
 };
 
 const size_t dfs_recommendations_count = sizeof dfs_recommendations / sizeof dfs_recommendations[0];

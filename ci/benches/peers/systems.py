@@ -136,12 +136,8 @@ class DfsEtcd(Dfs):
 
 class DfsRecommended(Dfs):
     name = "dfs recommended"
-    promise = "has the recommended settings and the feature packs: it syncs at every close, and encrypts with TLS"
+    promise = "has the recommended settings: it syncs at every close, and encrypts with TLS"
     settings = ("--recommended",)
-
-    def start(self) -> None:
-        super().start()
-        run("dfs", "features", "enable", "packs")
 
 
 class DfsFailover(DfsRecommended):
