@@ -53,7 +53,7 @@ ARROWS = {
                                 *(f"core/files/{lower}" for lower in FILES[:level]))
        for level, folder in enumerate(FILES)},
     "core/s3": ("core/base", "core/env", "core/wire", "core/client", "core/s3"),  # the gateway, on top of clients
-    **{f"core/s3/{folder}": ("core/base", "core/env", "core/wire", "core/client",
+    **{f"core/s3/{folder}": ("core/base", "core/env", "core/wire", "core/conf", "core/client",
                              *(f"core/s3/{lower}" for lower in S3[:level]))
        for level, folder in enumerate(S3)},
     "core/sync": ("core/base", "core/env", "core/wire", "core/client"),  # the tree engine, on top of clients

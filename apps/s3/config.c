@@ -3,8 +3,7 @@
 #include "apps/common/os/file.h"
 #include "core/base/mem.h"
 #include "core/conf/keytable.h"
-#include "core/s3/format/names.h"
-#include "core/s3/format/text.h"
+#include "core/s3/format/lists.h"
 #include "core/s3/s3.h"
 
 #include <stdio.h>
@@ -14,53 +13,10 @@
 #define HTTP_DEFAULT "127.0.0.1:7490"
 #define DOMAIN_DEFAULT "localhost"
 
-#define LOWERCASE "abcdefghijklmnopqrstuvwxyz"
-#define HOST_CHARACTERS LOWERCASE "0123456789-._"
-
 /* Lists ------------------------------------------------------------------------------------------------------------ */
 
-/* Each of these appends a valid item to the list, or returns false. */
-typedef bool (*add_item)(struct s3_text *list, const char *item);
-
-static bool add_domain(struct s3_text *list, const char *item)
-{
-    const size_t count = strlen(item);
-
-    if (count == 0 || strspn(item, HOST_CHARACTERS) != count || item[0] == '.' || item[count - 1] == '.')
-        return false;
-    s3_text_add(list, item);
-    return true;
-}
-
-static bool add_public(struct s3_text *list, const char *item)
-{
-    const size_t count = strcspn(item, "/");
-    struct s3_text bucket = {0};
-
-    s3_text_add_bytes(&bucket, item, count);
-    const bool is_valid = count > 0 && s3_bucket_name_is_usable(s3_text_string(&bucket)) &&
-                          (item[count] == '\0' || s3_prefix_is_possible(item + count + 1));
-
-    s3_text_close(&bucket);
-    if (is_valid)
-        s3_text_add_percent(list, item, true);
-    return is_valid;
-}
-
-/* Browsers send an origin in lowercase and without a path, so anything else would never match. */
-static bool add_origin(struct s3_text *list, const char *item)
-{
-    const char *rest = item + strspn(item, LOWERCASE "0123456789+-.");
-    const char *host = rest > item && s3_starts_with(rest, "://") ? rest + strlen("://") : "";
-
-    if (strcmp(item, "*") != 0 && (host[0] == '\0' || host[strspn(host, HOST_CHARACTERS ":[]")] != '\0'))
-        return false;
-    s3_text_add(list, item);
-    return true;
-}
-
 static enum dfs_status read_list(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
-                                 const struct dfs_json_node *node, add_item add, char *field)
+                                 const struct dfs_json_node *node, s3_list_add add, char *field)
 {
     struct s3_text list = {0};
     enum dfs_status status = DFS_OK;
@@ -86,19 +42,19 @@ static enum dfs_status read_list(struct dfs_key_reader *reader, const struct dfs
 static enum dfs_status read_domains(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
                                     const struct dfs_json_node *node, void *field)
 {
-    return read_list(reader, row, node, add_domain, field);
+    return read_list(reader, row, node, s3_list_add_domain, field);
 }
 
 static enum dfs_status read_public(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
                                    const struct dfs_json_node *node, void *field)
 {
-    return read_list(reader, row, node, add_public, field);
+    return read_list(reader, row, node, s3_list_add_public, field);
 }
 
 static enum dfs_status read_origins(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
                                     const struct dfs_json_node *node, void *field)
 {
-    return read_list(reader, row, node, add_origin, field);
+    return read_list(reader, row, node, s3_list_add_origin, field);
 }
 
 /* The keys --------------------------------------------------------------------------------------------------------- */
@@ -163,7 +119,12 @@ static const struct dfs_conf_key rows[] = {
      .read = read_origins,
      .words = "\"*\" or a lowercase origin without a path, such as \"https://example.org\"",
      .help = "List of origins, such as \"https://example.org\", whose web pages may send requests; "
-             "* allows all."},
+             "* allows all, and \"http://HOST:*\" any port, but both without credentials."},
+    {.name = "sandbox",
+     .type = DFS_KEY_FLAG,
+     AT(sandbox),
+     .default_text = "true",
+     .help = "Keep browsers from running scripts in HTML, SVG and XML files that were not stored through S3."},
     {.name = "access_log",
      .type = DFS_KEY_FLAG,
      AT(access_log),

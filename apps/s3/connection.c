@@ -2,13 +2,12 @@
 
 #include "core/base/assert.h"
 #include "net_real/real.h"
+#include "core/s3/s3.h"
 
 #include <gnutls/gnutls.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <sys/socket.h>
-
-#define RESPONSE_NS (30 * DFS_SECONDS)
 
 /* A connection is expendable in the phases that have a limit. Progress does not extend it. */
 static const dfs_duration_ns limits[PHASE_DROPPED + 1] = {
@@ -23,10 +22,7 @@ static void set_limit(struct connection *connection, dfs_duration_ns limit, bool
     const dfs_time_ns now = limit > 0 ? dfs_real_mono() : 0;
 
     connection->deadline = limit > 0 ? dfs_time_add(now, limit) : DFS_NEVER;
-    connection->expendable_since = now;
-    dfs_list_remove(&connection->link);
-    if (is_expendable)
-        dfs_list_push(&connection->server->expendable, &connection->link);
+    connection->expendable_since = is_expendable ? now : DFS_NEVER;
 }
 
 void connection_enter(struct connection *connection, enum phase phase)
@@ -40,7 +36,7 @@ void connection_enter(struct connection *connection, enum phase phase)
 void connection_limit_response(struct connection *connection, bool is_expendable)
 {
     DFS_ASSERT(connection->phase == PHASE_RESPONSE);
-    set_limit(connection, RESPONSE_NS, is_expendable);
+    set_limit(connection, DFS_S3_LIMITS.unread_ns, is_expendable);
 }
 
 void connection_suspend(struct connection *connection)

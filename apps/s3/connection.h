@@ -25,6 +25,7 @@ struct request {
     char method[16];
     char host[DFS_QUOTED_BYTES];
     dfs_time_ns began;
+    dfs_time_ns sent_at; /* the last time that libmicrohttpd asked for a part of the response */
     bool expects_continue;
     bool lacks_continue; /* the client expects 100 Continue, but libmicrohttpd will not send it */
     bool is_chunked;
@@ -41,9 +42,9 @@ struct connection {
     struct tls_certificate *certificate;
     enum phase phase;
     bool is_suspended;
-    dfs_time_ns deadline; /* DFS_NEVER while the machine's time limits apply */
-    dfs_time_ns expendable_since;
-    struct dfs_list link;         /* in `unused` or `expendable`, or in neither */
+    dfs_time_ns deadline;         /* DFS_NEVER while the machine's time limits apply */
+    dfs_time_ns expendable_since; /* DFS_NEVER: it has an accepted request */
+    struct dfs_list link;         /* in `unused` */
     struct dfs_list changed_link; /* in `changed` */
     struct request request;
 };
@@ -67,8 +68,7 @@ struct server {
     uint64_t expired;
     size_t count; /* of connections */
     struct dfs_list unused;
-    struct dfs_list expendable; /* without an accepted request, oldest first */
-    struct dfs_list changed;    /* their views may show something new */
+    struct dfs_list changed; /* their views may show something new */
     struct connection connections[SERVER_CONNECTIONS_MAX];
 };
 

@@ -59,6 +59,7 @@ static ssize_t read_body(void *ctx, uint64_t position, char *block, size_t room)
     size_t filled = 0;
 
     (void)position;
+    connection->request.sent_at = dfs_real_mono();
     if (connection->phase == PHASE_DROPPED)
         return MHD_CONTENT_READER_END_WITH_ERROR;
     for (; filled < room && view.count > 0 && !view.is_broken; view = view_of(connection)) {
@@ -133,6 +134,7 @@ static enum MHD_Result respond(struct connection *connection, const struct dfs_s
     if (response == NULL)
         return MHD_NO;
     connection_enter(connection, PHASE_RESPONSE);
+    connection->request.sent_at = dfs_real_mono();
     const enum MHD_Result result =
         add_fields(connection, view, response) ? MHD_queue_response(connection->http, view->status, response) : MHD_NO;
 
@@ -344,6 +346,17 @@ void exchange_review(struct connection *connection)
     if (phase == PHASE_RESPONSE ? view.count > 0 || view.is_complete
                                 : view.status != 0 || (phase != PHASE_STATUS && view.room > 0))
         connection_resume(connection);
+}
+
+dfs_time_ns exchange_stalled_at(const struct connection *connection)
+{
+    if (connection->is_suspended || connection->request.exchange == 0)
+        return DFS_NEVER;
+    if (connection->phase == PHASE_RESPONSE)
+        return dfs_time_add(connection->request.sent_at, DFS_S3_LIMITS.silence_ns);
+    /* Anybody can begin a form, whose signature is in its body. */
+    return connection->phase == PHASE_BODY && view_of(connection).account[0] == '\0' ? connection->request.began
+                                                                                     : DFS_NEVER;
 }
 
 /* The end ---------------------------------------------------------------------------------------------------------- */

@@ -20,4 +20,7 @@ void exchange_interrupt(struct connection *connection);
 /* Logs the request and releases it. Harmless if there is none. */
 void exchange_end(struct connection *connection, bool is_complete);
 
+/* From this time on, the request may be dropped to make room for another connection; DFS_NEVER: it may not. */
+dfs_time_ns exchange_stalled_at(const struct connection *connection);
+
 #endif

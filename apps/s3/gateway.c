@@ -277,7 +277,9 @@ static int make_machine(struct gateway *gateway, const struct lib_account *accou
     struct dfs_s3_config machine = {.limits = DFS_S3_LIMITS,
                                     .domains = config->domains[0] != '\0' ? config->domains : NULL,
                                     .public = config->public[0] != '\0' ? config->public : NULL,
-                                    .cors_origins = config->cors_origins[0] != '\0' ? config->cors_origins : NULL};
+                                    .cors_origins = config->cors_origins[0] != '\0' ? config->cors_origins : NULL,
+                                    .is_https = config->tls_certificate[0] != '\0',
+                                    .runs_guessed_types = !config->sandbox};
     char words[DFS_WORDS_BYTES_MAX] = "";
     struct dfs_real_config host;
     struct dfs_fault fault;

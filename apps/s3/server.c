@@ -28,11 +28,19 @@
 /* libmicrohttpd accepts nothing at its limit, so one place is kept free if possible. */
 static void make_room(struct server *server)
 {
-    if (server->count < SERVER_CONNECTIONS_MAX || dfs_list_empty(&server->expendable))
-        return;
-    struct connection *oldest = dfs_container_of(dfs_list_first(&server->expendable), struct connection, link);
+    struct connection *oldest = NULL;
+    dfs_time_ns oldest_since = DFS_NEVER;
 
-    if (dfs_real_mono() - oldest->expendable_since >= EVICTION_AGE_NS) {
+    for (size_t i = 0; i < SERVER_CONNECTIONS_MAX && server->count == SERVER_CONNECTIONS_MAX; i++) {
+        struct connection *connection = &server->connections[i];
+        const dfs_time_ns since = dfs_time_min(connection->expendable_since, exchange_stalled_at(connection));
+
+        if (since < oldest_since) {
+            oldest = connection;
+            oldest_since = since;
+        }
+    }
+    if (oldest != NULL && dfs_real_mono() >= oldest_since + EVICTION_AGE_NS) {
         server->evicted++;
         connection_drop(oldest);
     }
@@ -65,7 +73,6 @@ static void remove_connection(struct connection *connection)
     (void)epoll_ctl(server->hangups, EPOLL_CTL_DEL, connection->fd, NULL);
     tls_release(connection->certificate);
     connection->http = NULL;
-    dfs_list_remove(&connection->link);
     dfs_list_push_front(&server->unused, &connection->link);
     /* Only the next round makes libmicrohttpd listen again. */
     server->has_work = server->has_work || server->count == SERVER_CONNECTIONS_MAX;
@@ -193,6 +200,9 @@ static void on_timer(void *ctx)
     for (size_t i = 0; i < SERVER_CONNECTIONS_MAX && server->count > 0; i++) {
         struct connection *connection = &server->connections[i];
 
+        /* Once its buffer is full, libmicrohttpd 0.9.75 no longer reads the socket, and misses the shutdown. */
+        if (connection->http != NULL && connection->phase == PHASE_DROPPED)
+            (void)MHD_set_connection_option(connection->http, MHD_CONNECTION_OPTION_TIMEOUT, 1u);
         if (connection->http == NULL || now < connection->deadline)
             continue;
         if (connection->phase == PHASE_DISCARD) {
@@ -252,7 +262,6 @@ static struct server *new_server(struct dfs_real *real, const struct dfs_s3 *s3)
     server->s3 = s3;
     server->request_level = DFS_LOG_DEBUG;
     dfs_list_init(&server->unused);
-    dfs_list_init(&server->expendable);
     dfs_list_init(&server->changed);
     for (size_t i = 0; i < SERVER_CONNECTIONS_MAX; i++) {
         server->connections[i].server = server;

@@ -21,7 +21,8 @@ struct dfs_s3 *dfs_s3_new(const struct dfs_s3_config *config, const struct dfs_e
     struct dfs_s3 *s3 = dfs_alloc_zero(sizeof *s3);
     const struct dfs_s3_limits *limits = &config->limits;
 
-    DFS_ASSERT(limits->small_bytes < limits->upload_bytes && limits->piece_bytes < limits->upload_bytes);
+    DFS_ASSERT(limits->small_bytes < limits->upload_min_bytes && limits->piece_bytes < limits->upload_min_bytes &&
+               limits->upload_min_bytes <= limits->upload_bytes);
     s3->env = *env;
     s3->config = *config;
     s3->config.client.least_version = DFS_SINCE_OBJECTS;
@@ -121,9 +122,7 @@ dfs_time_ns dfs_s3_step(struct dfs_s3 *s3, const struct dfs_event *event)
     s3_clients_run(&s3->clients);
     dfs_list_each(at, &s3->streams)
     {
-        struct s3_exchange *exchange = dfs_container_of(at, struct s3_exchange, body.link);
-
-        exchange->body.progress(exchange);
+        s3_body_advance(dfs_container_of(at, struct s3_exchange, body.link));
     }
     DFS_ASSERT(dfs_list_empty(&s3->clients.reports));
     s3->stall.deadline = dfs_time_min(dfs_time_add(dfs_heap_next(&s3->clock.timers), s3->stall.total_ns),

@@ -19,11 +19,13 @@ struct dfs_s3_limits {
     uint32_t exchanges;             /* at a time; more get 503 */
     uint32_t accounts;              /* with requests at a time; each has a client */
     uint32_t piece_bytes;           /* each exchange has a buffer of this size without waiting */
-    uint32_t small_bytes;           /* an upload up to this size is verified before any of it is stored */
-    uint32_t upload_bytes;          /* the buffer of a larger one; at least the cluster's block_max plus two pieces */
+    uint32_t small_bytes;           /* an upload up to this size is buffered whole, unless memory is scarce */
+    uint32_t upload_bytes;          /* the buffer of a larger one */
+    uint32_t upload_min_bytes;      /* what it needs: over small_bytes, and the cluster's block_max plus two pieces */
     uint32_t download_bytes;        /* read ahead of a download */
     uint64_t part_min_bytes;        /* of each part but the last */
-    dfs_duration_ns silence_ns;     /* of a peer that should send or read, and the longest wait for a buffer */
+    dfs_duration_ns silence_ns;     /* of a peer that should send, and the longest wait for a buffer */
+    dfs_duration_ns unread_ns;      /* of a peer that should read; socket buffers hide the progress of a slow one */
     dfs_duration_ns key_check_ns;   /* between two lookups of an access key that is in use */
     dfs_duration_ns sweep_ns;       /* between two searches for leftover parts */
     dfs_duration_ns upload_keep_ns; /* an unfinished multipart upload expires after this time */
@@ -37,9 +39,11 @@ struct dfs_s3_limits {
                             .piece_bytes = 64u << 10, \
                             .small_bytes = 8u << 20, \
                             .upload_bytes = 32u << 20, \
+                            .upload_min_bytes = DFS_BLOCK_BYTES_MAX + (128u << 10), \
                             .download_bytes = 8u << 20, \
                             .part_min_bytes = 5u << 20, \
                             .silence_ns = 30 * DFS_SECONDS, \
+                            .unread_ns = 600 * DFS_SECONDS, \
                             .key_check_ns = 60 * DFS_SECONDS, \
                             .sweep_ns = 3600 * DFS_SECONDS, \
                             .upload_keep_ns = UINT64_C(7) * 24 * 3600 * DFS_SECONDS})
@@ -53,7 +57,9 @@ struct dfs_s3_config {
     struct dfs_s3_limits limits;
     const char *domains;      /* a request for the host BUCKET.DOMAIN names its bucket that way */
     const char *public;       /* BUCKET or BUCKET/PREFIX, percent-encoded: unsigned requests may read these objects */
-    const char *cors_origins; /* such as https://example.org, or * */
+    const char *cors_origins; /* such as https://example.org, http://localhost:* or * */
+    bool is_https;
+    bool runs_guessed_types; /* pages whose type comes from their extension are not sandboxed */
 };
 
 struct dfs_s3;

@@ -7,6 +7,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/minmax.h"
 #include "sim/model/content.h"
+#include "core/base/mac.h"
 
 #include <openssl/evp.h>
 #include <string.h>
@@ -423,6 +424,62 @@ static void list_uploads(struct model *self, struct slot *slot)
     (void)call(self, "DELETE", slot->path, 204);
 }
 
+/* Descriptions ----------------------------------------------------------------------------------------------------- */
+
+/* The directory may have keys, and then outlives its own. */
+static void describe_directory(struct model *self, struct slot *slot)
+{
+    for (size_t left = 1 + roll(self, 2); left > 0; left--) {
+        const char *value = roll(self, 2) == 0 ? slot->path : "";
+
+        if (value[0] != '\0')
+            field(self, "x-amz-meta-note", value);
+        (void)call(self, "PUT", BUCKET "//d/", 200);
+        (void)call(self, "HEAD", BUCKET "/d/", 200);
+        expect_field(self, "x-amz-meta-note", value);
+    }
+    (void)call(self, "DELETE", BUCKET "/d/", 204);
+}
+
+static void copy_with_checksum(struct model *self, struct slot *slot)
+{
+    const struct blob *object = &slot->object;
+    uint8_t digest[32];
+    char text[64];
+
+    field(self, "x-amz-copy-source", sim_s3_encode_path(&self->s3->arena, slot->path));
+    field(self, "x-amz-checksum-algorithm", "SHA256");
+    if (!call(self, "PUT", BUCKET "x/copy", object->etag != NULL ? 200 : 404))
+        return;
+    dfs_sha256(object->bytes, object->size, digest);
+    (void)EVP_EncodeBlock((unsigned char *)text, digest, sizeof digest);
+    query(self, "attributes", "");
+    field(self, "x-amz-object-attributes", "ETag,Checksum,ObjectParts,ObjectSize,StorageClass");
+    (void)call(self, "GET", BUCKET "x/copy", 200);
+    expect(self, "the checksum", sim_s3_element(self->last, "ChecksumSHA256"), text);
+    expect(self, "the size", sim_s3_element(self->last, "ObjectSize"), TEXT("%zu", object->size));
+    expect(self, "the first part", sim_s3_element(self->last, "Size"),
+           object->parts > 0 ? TEXT("%zu", object->starts[1]) : "");
+}
+
+static void use_defaults(struct model *self, struct slot *slot)
+{
+    const bool is_bucket = roll(self, 2) == 0;
+    const char *path = is_bucket ? BUCKET : slot->path;
+
+    query(self, "acl", "");
+    if (call(self, "GET", path, is_bucket || slot->object.etag != NULL ? 200 : 404)) {
+        self->draft.body = self->last->exchange.bytes;
+        self->draft.body_bytes = self->last->exchange.count;
+        query(self, "acl", "");
+        (void)call(self, "PUT", path, 200);
+    }
+    query(self, "website", "");
+    (void)call(self, "DELETE", BUCKET, 204);
+    query(self, is_bucket ? "website" : "logging", "");
+    (void)call(self, "GET", BUCKET, is_bucket ? 404 : 200);
+}
+
 static void leave_to_model(void *arg, const struct sim_s3_name *name)
 {
     (void)arg, (void)name;
@@ -430,9 +487,26 @@ static void leave_to_model(void *arg, const struct sim_s3_name *name)
 
 void sim_s3_commands(struct sim_s3 *s3, uint32_t count)
 {
-    static void (*const commands[])(struct model *, struct slot *) = {
-        put, put,    copy,   copy,   list_objects, list_objects, delete_some, get,         get,
-        get, get_if, upload, upload, complete,     complete,     list_parts,  list_uploads};
+    static void (*const commands[])(struct model *, struct slot *) = {put,
+                                                                      put,
+                                                                      copy,
+                                                                      copy,
+                                                                      list_objects,
+                                                                      list_objects,
+                                                                      delete_some,
+                                                                      get,
+                                                                      get,
+                                                                      get,
+                                                                      get_if,
+                                                                      upload,
+                                                                      upload,
+                                                                      complete,
+                                                                      complete,
+                                                                      list_parts,
+                                                                      list_uploads,
+                                                                      describe_directory,
+                                                                      copy_with_checksum,
+                                                                      use_defaults};
     static const struct paging buckets = {"Name", "max-buckets", {{"continuation-token", "ContinuationToken"}}};
     struct sim_world *world = s3->run->world;
     struct model *self = &(struct model){.s3 = s3, .dice.key = sim_world_draw(world, "s3-commands", 0)};

@@ -228,6 +228,33 @@ static bool is_quiet(const struct sim_s3 *s3)
            words->accounts >= ROOMY_ACCOUNTS && words->spare_buffer_bytes >= ROOMY_BUFFER_BYTES;
 }
 
+/* Memory that is reserved for bytes which a slow sender has yet to send is missing for other uploads. */
+static void judge_memory(const struct sim_s3_request *request)
+{
+    const struct sim_s3 *s3 = request->s3;
+    const uint64_t piece_bytes = (uint64_t)s3->words->piece_bytes;
+    uint64_t allowed_bytes = 0;
+    struct dfs_s3_usage usage;
+
+    if (s3->is_finished || !request->exchange.is_complete || sim_s3_has_fault(s3, SIM_FAULT_COUNT))
+        return;
+    for (size_t i = 0; i < s3->requests_count; i++) {
+        const struct sim_s3_request *other = s3->requests[i];
+        const uint64_t bytes =
+            other->verb == SIM_S3_GET ? (uint64_t)s3->words->download_bytes : other->exchange.own.sent;
+
+        if (other->gateway != request->gateway || (other->outcome != SIM_S3_PENDING && other != request))
+            continue;
+        if (other->verb == SIM_S3_LIST) /* it reserves room for its response */
+            return;
+        allowed_bytes += bytes / piece_bytes * (piece_bytes + DFS_BULK_SLACK_BYTES);
+    }
+    dfs_s3_usage(sim_gateway_machine(request->gateway), &usage);
+    if (usage.reserved_bytes > allowed_bytes)
+        sim_s3_violation(request, "resources", "ended while its gateway had reserved %llu bytes, but needed only %llu",
+                         (unsigned long long)usage.reserved_bytes, (unsigned long long)allowed_bytes);
+}
+
 static void judge_service(const struct sim_s3_request *request)
 {
     struct sim_s3 *s3 = request->s3;
@@ -317,4 +344,5 @@ void sim_s3_judge(struct sim_s3_request *request)
     if (request->upload != NULL)
         sim_s3_judge_upload_response(request);
     judge_service(request);
+    judge_memory(request);
 }

@@ -260,8 +260,11 @@ static void build(struct sim_s3_request *request)
         .secret = sim_access_keys[request->access].secret,
         .now = sim_host_wall(request->gateway->host)};
 
-    draft.encoding = (enum sim_s3_encoding)sim_s3_roll(&request->dice, request->content != NULL ? SIM_S3_ENCODING_COUNT
-                                                                                                : SIM_S3_CHUNKS);
+    draft.encoding =
+        (enum sim_s3_encoding)sim_s3_roll(&request->dice, request->content != NULL ? SIM_S3_FORM : SIM_S3_CHUNKS);
+    if (request->verb == SIM_S3_PUT && request->content != NULL && request->if_match == NULL && !request->if_absent &&
+        request->key[strlen(request->key) - 1] != '/' && sim_s3_chance(&request->dice, 30))
+        draft.encoding = SIM_S3_FORM;
     draft.chunk_bytes = 1 + request->size / 8 + sim_s3_roll(&request->dice, request->size + 1);
     add_operation(&draft, request);
     add_arguments(&draft, request);

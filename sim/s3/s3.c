@@ -19,9 +19,11 @@ struct dfs_s3_limits sim_s3_limits(const struct sim_scenario *scenario, const st
                                    .piece_bytes = (uint32_t)words->piece_bytes,
                                    .small_bytes = (uint32_t)words->small_bytes,
                                    .upload_bytes = (uint32_t)(upload_min + (uint64_t)words->spare_upload_bytes),
+                                   .upload_min_bytes = (uint32_t)upload_min,
                                    .download_bytes = (uint32_t)words->download_bytes,
                                    .part_min_bytes = (uint64_t)words->part_min_bytes,
                                    .silence_ns = (dfs_duration_ns)words->silence_ns,
+                                   .unread_ns = (dfs_duration_ns)words->silence_ns,
                                    .key_check_ns = (dfs_duration_ns)words->key_check_ns,
                                    .sweep_ns = (dfs_duration_ns)words->sweep_ns,
                                    .upload_keep_ns = (dfs_duration_ns)words->upload_keep_ns};

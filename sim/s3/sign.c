@@ -19,6 +19,8 @@
 #define TEXT_BYTES_MAX 4096
 #define FRAMING_BYTES_MAX 256 /* of one chunk, or of the trailer */
 #define TRAILER "x-amz-checksum-crc32c"
+#define BOUNDARY "sim-boundary"
+#define HOST "s3.example.org"
 #define REGION "eu-sim-1"
 
 struct signer {
@@ -238,7 +240,7 @@ static const char *describe_body(struct sim_s3_draft *draft)
         digest[0] ^= draft->has_wrong_digest;
         return digits_of(draft->arena, digest);
     }
-    if (draft->encoding < SIM_S3_CHUNKS) {
+    if (draft->encoding < SIM_S3_CHUNKS || draft->encoding == SIM_S3_FORM) {
         sim_s3_md5(draft->body, draft->body_bytes, digest);
         digest[0] ^= draft->has_wrong_digest;
         if (draft->body_bytes > 0 || draft->has_wrong_digest)
@@ -309,19 +311,80 @@ static void put_chunks(struct signer *signer, struct sim_exchange *exchange)
     exchange->body_bytes = (size_t)(put_text(at, "\r\n") - body);
 }
 
-void sim_s3_sign(struct sim_s3_draft *draft, struct sim_exchange *exchange)
+/* A third of the forms have a digest. Instead of a wrong one, the others have a wrong size. */
+static const char *form_policy(struct sim_s3_draft *draft, const char *bucket)
 {
+    const size_t bytes = draft->body_bytes;
+    const char *text = sim_s3_print(draft->arena, "{\"bucket\":\"%s\"}", bucket);
+
+    if (draft->has_wrong_digest && bytes % 3 != 0)
+        text = sim_s3_print(draft->arena, "%s,[\"content-length-range\",%zu,%zu]", text, bytes % 3 == 1 ? 0 : bytes + 1,
+                            bytes % 3 == 1 ? bytes - 1 : 2 * bytes);
+    else if (bytes % 2 == 0)
+        text = sim_s3_print(draft->arena, "%s,[\"content-length-range\",%zu,%zu]", text, bytes, bytes);
+    if (bytes % 3 == 0)
+        (void)describe_body(draft);
+    for (size_t i = 0; i < draft->fields.count; i++)
+        text =
+            sim_s3_print(draft->arena, "%s,{\"%s\":\"%s\"}", text, draft->fields.at[i].name, draft->fields.at[i].value);
+    text = sim_s3_print(draft->arena, "{\"expiration\":\"2999-01-01T00:00:00Z\",\"conditions\":[%s]}", text);
+    return base64(draft->arena, text, strlen(text));
+}
+
+/* Moves the key and the fields into the body. */
+static void put_form(struct signer *signer, struct sim_exchange *exchange)
+{
+    static const char part[] = "--" BOUNDARY "\r\nContent-Disposition: form-data; name=";
+    struct sim_s3_draft *draft = signer->draft;
+    const char *key = strchr(draft->path + 1, '/');
+    const char *text = "";
+    uint8_t mac[SHA256_BYTES];
+
+    draft->method = "POST";
+    draft->path = sim_s3_print(draft->arena, "%.*s", (int)(key - draft->path), draft->path);
+    sim_s3_pair(&draft->fields, "key", key + 1);
+    sim_s3_pair(&draft->fields, "x-amz-credential", sim_s3_print(draft->arena, "%s/%s", draft->key, signer->scope));
+    const char *policy = form_policy(draft, draft->path + 1);
+
+    hmac(signer->key, sizeof signer->key, policy, mac);
+    sim_s3_pair(&draft->fields, "policy", policy);
+    sim_s3_pair(&draft->fields, "x-amz-signature", digits_of(draft->arena, mac));
+    for (size_t i = 0; i < draft->fields.count; i++)
+        text = sim_s3_print(draft->arena, "%s%s\"%s\"\r\n\r\n%s\r\n", text, part, draft->fields.at[i].name,
+                            draft->fields.at[i].value);
+    text = sim_s3_print(draft->arena, "%s%s\"file\"\r\n\r\n", text, part);
+    uint8_t *body = dfs_arena_take_raw(draft->arena, strlen(text) + draft->body_bytes + FRAMING_BYTES_MAX, 1);
+    uint8_t *end = mempcpy(put_text(body, text), draft->body, draft->body_bytes);
+
+    exchange->body = body;
+    exchange->body_bytes = (size_t)(put_text(end, draft->lacks_end ? "\r\n-" : "\r\n--" BOUNDARY "--\r\n") - body);
+    draft->fields.count = 0;
+    sim_s3_pair(&draft->fields, "content-type", "multipart/form-data; boundary=" BOUNDARY);
+    sim_s3_pair(&draft->fields, "host", HOST);
+}
+
+static void put_request(struct signer *signer, struct sim_exchange *exchange)
+{
+    struct sim_s3_draft *draft = signer->draft;
     const char *path = sim_s3_encode_path(draft->arena, draft->path);
     const char *payload = describe_body(draft);
-    struct signer signer;
 
-    signer_init(&signer, draft);
-    sim_s3_pair(&draft->fields, "host", "s3.example.org");
-    (draft->encoding == SIM_S3_PRESIGNED ? presign : authorize)(&signer, path, payload);
+    sim_s3_pair(&draft->fields, "host", HOST);
+    (draft->encoding == SIM_S3_PRESIGNED ? presign : authorize)(signer, path, payload);
     exchange->body = draft->body;
     exchange->body_bytes = draft->body_bytes;
     if (draft->encoding >= SIM_S3_CHUNKS)
-        put_chunks(&signer, exchange);
+        put_chunks(signer, exchange);
+}
+
+void sim_s3_sign(struct sim_s3_draft *draft, struct sim_exchange *exchange)
+{
+    struct signer signer;
+
+    signer_init(&signer, draft);
+    (draft->encoding == SIM_S3_FORM ? put_form : put_request)(&signer, exchange);
+    const char *path = sim_s3_encode_path(draft->arena, draft->path);
+
     sim_s3_pair(&draft->fields, "content-length", sim_s3_print(draft->arena, "%zu", exchange->body_bytes));
     exchange->head = (struct dfs_s3_head){
         .method = draft->method,

@@ -16,7 +16,7 @@ enum sim_s3_encoding {
     SIM_S3_CHUNKS,
     SIM_S3_CHUNKS_TRAILER,
     SIM_S3_UNSIGNED_TRAILER,
-    SIM_S3_ENCODING_COUNT
+    SIM_S3_FORM, /* a POST, for objects without conditions */
 };
 
 struct sim_s3_pairs {
@@ -35,7 +35,7 @@ struct sim_s3_draft {
     enum sim_s3_encoding encoding;
     size_t chunk_bytes;
     bool has_wrong_digest; /* the last one that the gateway gets */
-    bool lacks_end;        /* of aws-chunked: the last chunk or the trailer */
+    bool lacks_end;        /* the last chunk, the trailer or the final boundary */
     const char *key;
     const char *secret;
     dfs_wall_ns now;

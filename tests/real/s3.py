@@ -21,6 +21,7 @@ import ssl
 import subprocess
 import sys
 import tempfile
+import time
 import unittest.mock
 from collections.abc import Iterator
 from typing import Any
@@ -370,9 +371,14 @@ def test_time_limits() -> None:
             head.expect_closed()
             body.read().expect(400, "RequestTimeout")
             body.close()
-            wait_for_connections(cluster, 0)
-            unread.read_head().expect(200)
-            expect(len(unread.reader.read()) < 40 * MIB, "the gateway buffered the whole object")
+            with client.connect() as endless:  # a chunk header that exceeds the buffer of libmicrohttpd
+                endless.send(client.head("PUT", "/bucket/c", fields={"transfer-encoding": "chunked"}))
+                with contextlib.suppress(ConnectionError):
+                    endless.send(b"1;" + b"a" * 70_000)
+                time.sleep(1)
+            wait_for_connections(cluster, 1)
+            expect(cluster.metrics()["dfs_s3_buffered_bytes"] < 10 * MIB, "the gateway buffers the whole object")
+            expect(len(unread.read().expect(200).body) == 40 * MIB, "a slow reader was cut off")
         expect(keys(client) == ["large"], f"the bucket has {keys(client)}")
 
 

@@ -226,7 +226,7 @@ def test_harmless_parameters() -> None:
                 got = client.request("GET", f"/bucket?{listing}&{extra}").expect(200)
                 expect(got.body == plain.body and got.texts("Key"), f"{listing}&{extra}: {got}")
         for method, target in (("PUT", "/bucket/a?metadata=true"), ("DELETE", "/bucket?metadata"),
-                               ("GET", "/bucket?metadataTable"), ("PUT", "/bucket/a?x-amz-acl=public-read")):
+                               ("GET", "/bucket?metadataTable"), ("PUT", "/bucket/a?x-amz-grant-read=ann")):
             client.request(method, target).expect(501, "NotImplemented")
         expect_object(client, "/bucket/a", b"a")
 

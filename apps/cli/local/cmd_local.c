@@ -12,6 +12,7 @@
 #include "core/conf/units.h"
 #include "core/conf/words.h"
 #include "core/s3/format/names.h"
+#include "apps/cli/local/local_s3_settings.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -642,6 +643,8 @@ static int up(struct local_options *local)
     }
     if (status == DFS_OK && local->wants_recommended && local_is_new(cluster))
         status = local_mark_recommended(cluster, &why);
+    if (status == DFS_OK && local->wants_recommended)
+        status = local_s3_recommend(cluster, &why);
     if (status != DFS_OK)
         return fail(status, &why);
     if (local->pairs_count > 0 && any_runs(cluster))
@@ -659,7 +662,8 @@ static int up(struct local_options *local)
             return fail(status, &why);
     }
     for (size_t i = 0; i < local->pairs_count; i++) {
-        status = local_configure(cluster, local->pairs[i], &why);
+        status = local_s3_has_setting(local->pairs[i]) ? local_s3_configure(cluster, local->pairs[i], &why)
+                                                       : local_configure(cluster, local->pairs[i], &why);
         if (status == DFS_BAD_USAGE)
             return cli_bad_usage(&local->cli, "--config: %s", why.text);
         if (status != DFS_OK)

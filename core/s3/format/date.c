@@ -125,3 +125,18 @@ bool s3_date_parse(const char *text, uint64_t *ret_time_s)
     *ret_time_s = days * DAY_S + (date.hour * 60 + date.minute) * 60 + date.second;
     return true;
 }
+
+bool s3_date_parse_iso(const char *text, uint64_t *ret_time_s)
+{
+    static const char pattern[] = "9999-99-99T99:99:99";
+    char compact[S3_DATE_BYTES];
+
+    if (!matches(text, pattern))
+        return false;
+    const char *zone = text + strlen(pattern);
+
+    if (matches(zone, ".9"))
+        zone += 1 + strspn(zone + 1, "0123456789");
+    (void)snprintf(compact, sizeof compact, "%.4s%.2s%.5s%.2s%.2sZ", text, text + 5, text + 8, text + 14, text + 17);
+    return (strcmp(zone, "Z") == 0 || strcmp(zone, "+00:00") == 0) && s3_date_parse(compact, ret_time_s);
+}

@@ -13,12 +13,15 @@
     X(BAD_DIGEST, "BadDigest", 400, "The body does not match its checksum.") \
     X(BAD_PRESIGNED, "AuthorizationQueryParametersError", 400, "The X-Amz- parameters of the URL are malformed.") \
     X(BAD_SHA256, "XAmzContentSHA256Mismatch", 400, "The body does not match x-amz-content-sha256.") \
+    X(FORM_TOO_LARGE, "MaxPostPreDataLengthExceededError", 400, \
+      "A form has at most 128 fields with 20 KiB in all. The file must be in the field \"file\".") \
     X(HEAD_TOO_LARGE, "RequestHeaderSectionTooLarge", 400, "The URL and headers exceed 16 KiB.") \
     X(INCOMPLETE_BODY, "IncompleteBody", 400, "The body is not as long as the request says.") \
     X(INVALID_ARGUMENT, "InvalidArgument", 400, "An argument is invalid.") \
     X(INVALID_BUCKET_NAME, "InvalidBucketName", 400, \
       "A bucket name has 3 to 63 lowercase letters, digits, dots and hyphens, and follows the rules for host names.") \
     X(INVALID_DIGEST, "InvalidDigest", 400, "Content-MD5 must be 16 bytes in base64.") \
+    X(INVALID_FORM_POLICY, "InvalidPolicyDocument", 400, "The policy of the form is invalid.") \
     X(INVALID_PART, "InvalidPart", 400, "A part does not exist, or has another ETag or checksum.") \
     X(INVALID_PART_ORDER, "InvalidPartOrder", 400, "List the parts in ascending order, each once.") \
     X(INVALID_REQUEST, "InvalidRequest", 400, "The request is invalid.") \
@@ -27,6 +30,7 @@
     X(INVALID_TOKEN, "InvalidToken", 400, "This gateway has no session tokens; unset AWS_SESSION_TOKEN.") \
     X(INVALID_URI, "InvalidURI", 400, "The URL is malformed, or encodes a NUL.") \
     X(KEY_TOO_LONG, "KeyTooLongError", 400, "The gateway's root, the bucket and the key together exceed 1024 bytes.") \
+    X(MALFORMED_FORM, "MalformedPOSTRequest", 400, "The body is not well-formed multipart/form-data.") \
     X(MALFORMED_XML, "MalformedXML", 400, "The XML is not well-formed, or is not what this request needs.") \
     X(METADATA_TOO_LARGE, "MetadataTooLarge", 400, \
       "An object has at most 2 KiB of user metadata, and 4 KiB of headers and tags in all.") \
@@ -41,9 +45,20 @@
     X(NO_BUCKET, "NoSuchBucket", 404, "The bucket does not exist.") \
     X(NO_KEY, "NoSuchKey", 404, "The key does not exist.") \
     X(NO_UPLOAD, "NoSuchUpload", 404, "The upload does not exist; it may have been completed or aborted.") \
+    X(NO_ACCESS_BLOCK, "NoSuchPublicAccessBlockConfiguration", 404, "The bucket has no public access block.") \
+    X(NO_CORS, "NoSuchCORSConfiguration", 404, "The bucket has no CORS rules.") \
+    X(NO_ENCRYPTION, "ServerSideEncryptionConfigurationNotFoundError", 404, "The bucket has no encryption rules.") \
+    X(NO_LIFECYCLE, "NoSuchLifecycleConfiguration", 404, "The bucket has no lifecycle rules.") \
+    X(NO_OBJECT_LOCK, "ObjectLockConfigurationNotFoundError", 404, "The bucket has no object lock.") \
+    X(NO_OWNERSHIP, "OwnershipControlsNotFoundError", 404, "The bucket has no ownership controls.") \
+    X(NO_POLICY, "NoSuchBucketPolicy", 404, "The bucket has no policy.") \
+    X(NO_REPLICATION, "ReplicationConfigurationNotFoundError", 404, "The bucket has no replication rules.") \
+    X(NO_TAGS, "NoSuchTagSet", 404, "The bucket has no tags.") \
+    X(NO_WEBSITE, "NoSuchWebsiteConfiguration", 404, "The bucket has no website configuration.") \
     X(BAD_METHOD, "MethodNotAllowed", 405, "This method is not allowed here.") \
     X(BUCKET_NOT_EMPTY, "BucketNotEmpty", 409, "The bucket still has objects, symbolic links or snapshots.") \
     X(CONFLICT, "ConditionalRequestConflict", 409, "Another request has changed the object meanwhile; try again.") \
+    X(NO_LENGTH, "MissingContentLength", 411, "The request needs a Content-Length header.") \
     X(PRECONDITION_FAILED, "PreconditionFailed", 412, "A condition of the request does not hold.") \
     X(INVALID_RANGE, "InvalidRange", 416, "The range lies beyond the end of the object.") \
     X(INTERNAL, "InternalError", 500, "The request failed; try again.") \

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/s3/format/text.h"
+#include "core/s3/format/names.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -154,9 +155,11 @@ static size_t bucket_bytes_in(const char *host, const char *domains)
     size_t found = SIZE_MAX;
     const char *domain;
     size_t count;
+    char lowercase[DFS_S3_HEAD_BYTES_MAX + 1];
 
+    s3_lowercase(strcpy(lowercase, host));
     while (domains != NULL && s3_list_next(&domains, ' ', &domain, &count)) {
-        if (count > host_bytes || memcmp(host + host_bytes - count, domain, count) != 0)
+        if (count > host_bytes || memcmp(lowercase + host_bytes - count, domain, count) != 0)
             continue;
         if (count == host_bytes)
             return 0;
@@ -166,10 +169,21 @@ static size_t bucket_bytes_in(const char *host, const char *domains)
     return found == SIZE_MAX ? 0 : found;
 }
 
-static struct s3_error read_target(const char *target, const char *domains, struct store *store, struct s3_head *head)
+/* A target in absolute form must name the host that the signature covers. */
+static const char *without_origin(const char *target, const char *host)
 {
-    const size_t path_bytes = strcspn(target, "?");
+    if (host == NULL || !(s3_starts_ignoring_case(target, "http://") || s3_starts_ignoring_case(target, "https://")))
+        return target;
+    const char *authority = strchr(target, '/') + 2;
+
+    return s3_starts_ignoring_case(authority, host) ? authority + strlen(host) : target;
+}
+
+static struct s3_error read_target(const char *raw, const char *domains, struct store *store, struct s3_head *head)
+{
     const char *host = s3_head_field(head, "host");
+    const char *target = without_origin(raw, host);
+    const size_t path_bytes = strcspn(target, "?");
     const size_t in_host = host != NULL ? bucket_bytes_in(host, domains) : 0;
     char *path = keep_bytes(store, target, path_bytes);
 
@@ -188,6 +202,7 @@ static struct s3_error read_target(const char *target, const char *domains, stru
         head->bucket = keep_bytes(store, path + 1, (size_t)(end - path - 1));
         head->key = *end == '/' ? end + 1 : end;
     }
+    head->key = s3_key_trim(head->key);
     return target[path_bytes] == '?' ? read_query(target + path_bytes + 1, store, head) : S3_FINE;
 }
 

@@ -26,7 +26,7 @@ struct s3_head {
     const char *raw_path;
     const char *path;   /* decoded */
     const char *bucket; /* from the host name or the path; "": none */
-    const char *key;    /* decoded; "": none */
+    const char *key;    /* decoded and trimmed; "": none */
     bool has_bucket_in_host;
     /* Names are in lowercase and distinct; the values of a repeated field are joined with commas. */
     struct dfs_s3_field *fields;

@@ -56,6 +56,13 @@ bool s3_prefix_is_possible(const char *prefix)
     return has_valid_characters(prefix);
 }
 
+const char *s3_key_trim(const char *key)
+{
+    const char *rest = key + strspn(key, "/");
+
+    return rest[0] != '\0' ? rest : key;
+}
+
 struct s3_error s3_key_check(const char *key)
 {
     const char *slash = strrchr(key, '/');

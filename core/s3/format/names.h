@@ -20,7 +20,9 @@ bool s3_bucket_name_is_valid(const char *name);
 /* Whether a directory of this name is a bucket, although S3 could not have created it. */
 bool s3_bucket_name_is_usable(const char *name);
 
-/* Keys are never normalized: one that is no path is refused. It may end in '/'. */
+/* Skips leading slashes, unless nothing follows them. */
+const char *s3_key_trim(const char *key);
+/* Keys are not otherwise normalized: one that is no path is refused. It may end in '/'. */
 struct s3_error s3_key_check(const char *key);
 /* Whether some valid key begins with this. */
 bool s3_prefix_is_possible(const char *prefix);

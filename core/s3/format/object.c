@@ -47,6 +47,37 @@ uint32_t s3_object_write(const struct s3_object *object, struct dfs_w_property r
     return count;
 }
 
+void s3_object_read_xattrs(struct s3_object *object, struct dfs_text xattrs)
+{
+    struct dfs_xattr xattr;
+
+    s3_object_read(object, NULL, 0);
+    if (!dfs_xattrs_find(xattrs, S3_XATTR, &xattr))
+        return;
+    const struct dfs_text value = {(const char *)xattr.value, (uint32_t)xattr.value_bytes};
+    const char *feed = memchr(value.at, '\n', value.count);
+
+    if (feed == NULL || memchr(value.at, '\0', value.count) != NULL || !dfs_text_is_utf8(value))
+        return;
+    s3_text_add_bytes(&object->values[S3_HEADERS], value.at, (size_t)(feed - value.at));
+    s3_text_add_bytes(&object->values[S3_TAGS], feed + 1, (size_t)(value.at + value.count - feed - 1));
+}
+
+_Static_assert(DFS_PROPERTIES_BYTES_MAX <= DFS_XATTRS_BYTES_MAX, "a directory holds what a version holds");
+
+bool s3_object_write_xattr(const struct s3_object *object, struct dfs_xattrs_text *ret_xattr)
+{
+    const bool has_value = object->values[S3_HEADERS].count + object->values[S3_TAGS].count > 0;
+    struct s3_text value = {0};
+
+    s3_text_format(&value, "%s\n%s", s3_object_get(object, S3_HEADERS), s3_object_get(object, S3_TAGS));
+    const enum dfs_status status = dfs_xattr_encode(S3_XATTR, value.at, has_value ? value.count : 0, ret_xattr);
+
+    DFS_ASSERT(status == DFS_OK);
+    s3_text_close(&value);
+    return has_value;
+}
+
 const char *s3_object_get(const struct s3_object *object, enum s3_property property)
 {
     return s3_text_string(&object->values[property]);

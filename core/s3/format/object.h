@@ -8,6 +8,8 @@
  *     s3.parts     UPLOAD_ID, and ",SIZE*COUNT" for each run of equal parts if those fit
  *     s3.key       of the file that stands for a multipart upload; its s3.checksum is ALGORITHM:TYPE
  *
+ * A directory has no versions, so its extended attribute S3_XATTR holds s3.headers, a line feed and s3.tags.
+ *
  * Anyone with write access can set properties, so each is validated when it is read.
  */
 #ifndef DFS_CORE_S3_FORMAT_OBJECT_H
@@ -16,10 +18,12 @@
 #include "core/s3/format/checksum.h"
 #include "core/s3/format/conditions.h"
 #include "core/wire/message.h"
+#include "core/wire/xattrs.h"
 
 #define S3_ETAG_BYTES 48 /* with its quotes */
 #define S3_PARTS_MAX 10000
 #define S3_TAGS_MAX 10
+#define S3_XATTR "user.dfs.s3"
 
 enum s3_property { S3_ETAG, S3_CHECKSUM, S3_HEADERS, S3_TAGS, S3_PARTS, S3_KEY, S3_PROPERTY_COUNT };
 
@@ -35,6 +39,9 @@ void s3_object_close(struct s3_object *object);
 void s3_object_read(struct s3_object *object, const struct dfs_w_property *properties, uint32_t count);
 /* Returns how many it wrote. They point into the object. */
 uint32_t s3_object_write(const struct s3_object *object, struct dfs_w_property ret_properties[S3_PROPERTY_COUNT]);
+/* The same for a directory. The object must fit with the attribute's name. false: only that name was encoded. */
+void s3_object_read_xattrs(struct s3_object *object, struct dfs_text xattrs);
+bool s3_object_write_xattr(const struct s3_object *object, struct dfs_xattrs_text *ret_xattr);
 const char *s3_object_get(const struct s3_object *object, enum s3_property property); /* "": none */
 void s3_object_set(struct s3_object *object, enum s3_property property, const char *value);
 /* Whether a version can hold all of it, and `more` bytes. */

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #define ALGORITHM "AWS4-HMAC-SHA256"
-#define EMPTY_SHA256 "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 #define SKEW_S 900
 #define EXPIRES_S_MAX 604800
 #define DAY_DIGITS 8
@@ -98,6 +97,25 @@ static struct s3_error check_coverage(const struct s3_head *head, const struct s
     return required == 0 ? S3_FINE : s3_error(S3_ACCESS_DENIED, "Host and all x-amz- headers must be signed.");
 }
 
+bool s3_signature_lacks_header(const struct s3_signature *signature, const struct s3_head *head,
+                               char ret_name[DFS_S3_HEAD_BYTES_MAX])
+{
+    for (size_t at = 0; signature->headers != NULL && next_signed(signature, &at, ret_name);) {
+        if (s3_head_field(head, ret_name) == NULL)
+            return true;
+    }
+    return false;
+}
+
+/* KEY:SIGNATURE */
+static bool read_authorization_v2(const char *text, struct s3_signature *signature)
+{
+    const char *colon = strrchr(text, ':');
+
+    return colon != NULL && copy_part(signature->key, sizeof signature->key, text, (size_t)(colon - text)) &&
+           copy_part(signature->value, sizeof signature->value, colon + 1, strlen(colon + 1));
+}
+
 static bool read_date(const char *text, struct s3_signature *signature, uint64_t *ret_time_s)
 {
     if (text == NULL || !s3_date_parse(text, ret_time_s))
@@ -110,20 +128,24 @@ static struct s3_error parse_header(const struct s3_head *head, const char *auth
                                     struct s3_signature *signature)
 {
     const char *date = s3_head_field(head, "x-amz-date");
+    const bool is_v2 = s3_starts_with(authorization, "AWS ");
     uint64_t time_s;
 
-    signature->kind = S3_HEADER_V4;
-    if (!s3_starts_with(authorization, ALGORITHM " "))
+    signature->kind = is_v2 ? S3_HEADER_V2 : S3_HEADER_V4;
+    if (!is_v2 && !s3_starts_with(authorization, ALGORITHM " "))
         return s3_error(S3_INVALID_REQUEST, "Please use AWS4-HMAC-SHA256, that is, signature version 4.");
-    if (!read_authorization(authorization + sizeof ALGORITHM, signature))
+    if (is_v2 ? !read_authorization_v2(authorization + strlen("AWS "), signature)
+              : !read_authorization(authorization + sizeof ALGORITHM, signature))
         return s3_error(S3_BAD_AUTHORIZATION, NULL);
     if (!read_date(date != NULL ? date : s3_head_field(head, "date"), signature, &time_s))
         return s3_error(S3_ACCESS_DENIED, "A signed request needs a valid Date or x-amz-date header.");
     if (time_s > now_s + SKEW_S || now_s > time_s + SKEW_S)
         return s3_error(S3_SKEWED, NULL);
+    if (is_v2)
+        return S3_FINE;
     if (memcmp(signature->date, signature->scope, DAY_DIGITS) != 0)
         return s3_error(S3_BAD_AUTHORIZATION, "The date of the credential is not that of the request.");
-    if (s3_head_field(head, "x-amz-content-sha256") == NULL)
+    if (s3_head_field(head, "x-amz-content-sha256") == NULL && head->length != 0)
         return s3_error(S3_INVALID_REQUEST, "The header x-amz-content-sha256 is missing; it may be UNSIGNED-PAYLOAD.");
     return check_coverage(head, signature);
 }
@@ -184,7 +206,7 @@ static struct s3_error parse_query(const struct s3_head *head, uint64_t now_s, s
         return s3_error(S3_ACCESS_DENIED, "The URL is not valid yet.");
     if (overrides_digest(head))
         return s3_error(S3_ACCESS_DENIED, "A header contradicts the digest that the URL has signed.");
-    return now_s > time_s + expires_s ? expired() : check_coverage(head, signature);
+    return now_s > time_s + expires_s || expires_s == 0 ? expired() : check_coverage(head, signature);
 }
 
 static struct s3_error parse_query_v2(const struct s3_head *head, uint64_t now_s, struct s3_signature *signature)
@@ -228,6 +250,28 @@ struct s3_error s3_signature_parse(const struct s3_head *head, uint64_t now_s, s
     return error.code != S3_OK ? error : check_key(ret_signature->key);
 }
 
+struct s3_error s3_signature_parse_form(const struct s3_form *form, struct s3_signature *ret_signature)
+{
+    const char *credential = s3_form_value(form, "x-amz-credential");
+    const char *key = credential != NULL ? credential : s3_form_value(form, "awsaccesskeyid");
+    const char *value = s3_form_value(form, credential != NULL ? "x-amz-signature" : "signature");
+
+    *ret_signature = (struct s3_signature){.kind = S3_UNSIGNED, .policy = s3_form_value(form, "policy")};
+    if (key == NULL && value == NULL && ret_signature->policy == NULL)
+        return S3_FINE;
+    ret_signature->kind = credential != NULL ? S3_FORM_V4 : S3_FORM_V2;
+    if (key == NULL || value == NULL || ret_signature->policy == NULL)
+        return s3_error(S3_INVALID_ARGUMENT,
+                        "The fields policy, x-amz-credential and x-amz-signature must precede the file.");
+    if (credential != NULL && !read_credential(key, strlen(key), ret_signature))
+        return s3_error(S3_INVALID_ARGUMENT, "x-amz-credential must be KEY/DATE/REGION/s3/aws4_request.");
+    if (credential == NULL && !copy_part(ret_signature->key, sizeof ret_signature->key, key, strlen(key)))
+        return s3_error(S3_UNKNOWN_KEY, NULL);
+    if (!copy_part(ret_signature->value, sizeof ret_signature->value, value, strlen(value)))
+        return s3_error(S3_BAD_SIGNATURE, NULL);
+    return check_key(ret_signature->key);
+}
+
 /* Version 4 -------------------------------------------------------------------------------------------------------- */
 
 static void hmac(const char *digest, const void *key, size_t key_bytes, const char *bytes, size_t count,
@@ -265,23 +309,32 @@ static void derive(const char *secret, const char *scope, struct s3_signing_key 
     strcpy(ret_key->scope, scope);
 }
 
+static bool signs_text(const struct s3_signing_key *key, const char *text, const char *claimed)
+{
+    uint8_t mac[S3_SHA256_BYTES];
+    char digits[S3_SIGNATURE_BYTES];
+
+    hmac("SHA256", key->bytes, sizeof key->bytes, text, strlen(text), mac);
+    s3_hex_print(mac, sizeof mac, digits);
+    return is_same(digits, claimed);
+}
+
 /* The string to sign consists of the algorithm, the date, the scope, `middle` and the digest. */
 static bool signs(const struct s3_signing_key *key, const char *algorithm, const char *date, const char *middle,
                   const uint8_t digest[S3_SHA256_BYTES], const char *claimed)
 {
     const char *const lines[] = {algorithm, "\n", date, "\n", key->scope, "\n", middle};
     struct s3_text text = {0};
-    uint8_t mac[S3_SHA256_BYTES];
     char digits[S3_SIGNATURE_BYTES];
 
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++)
         s3_text_add(&text, lines[i]);
     s3_hex_print(digest, S3_SHA256_BYTES, digits);
     s3_text_add(&text, digits);
-    hmac("SHA256", key->bytes, sizeof key->bytes, text.at, text.count, mac);
+    const bool is_valid = signs_text(key, text.at, claimed);
+
     s3_text_close(&text);
-    s3_hex_print(mac, sizeof mac, digits);
-    return is_same(digits, claimed);
+    return is_valid;
 }
 
 static int by_name(const void *a, const void *b)
@@ -344,7 +397,7 @@ static const char *payload_of(const struct s3_signature *signature, const struct
     const char *hash = signature->kind == S3_HEADER_V4 ? s3_head_field(head, "x-amz-content-sha256")
                                                        : s3_head_parameter(head, "X-Amz-Content-Sha256");
 
-    return hash != NULL ? hash : "UNSIGNED-PAYLOAD";
+    return hash != NULL ? hash : signature->kind == S3_HEADER_V4 ? S3_EMPTY_SHA256 : "UNSIGNED-PAYLOAD";
 }
 
 static bool is_valid_v4(const struct s3_signature *signature, const struct s3_head *head, const char *path,
@@ -377,10 +430,10 @@ void s3_chain_init(struct s3_chain *chain, const struct s3_signature *signature,
 bool s3_chain_accepts(struct s3_chain *chain, bool is_trailer, const uint8_t digest[S3_SHA256_BYTES],
                       const char *claimed)
 {
-    char middle[S3_SIGNATURE_BYTES + sizeof EMPTY_SHA256 + 1];
+    char middle[S3_SIGNATURE_BYTES + sizeof S3_EMPTY_SHA256 + 1];
 
     strcpy(middle, chain->previous);
-    strcat(middle, is_trailer ? "\n" : "\n" EMPTY_SHA256 "\n");
+    strcat(middle, is_trailer ? "\n" : "\n" S3_EMPTY_SHA256 "\n");
     if (!signs(&chain->key, is_trailer ? ALGORITHM "-TRAILER" : ALGORITHM "-PAYLOAD", chain->date, middle, digest,
                claimed))
         return false;
@@ -390,7 +443,7 @@ bool s3_chain_accepts(struct s3_chain *chain, bool is_trailer, const uint8_t dig
 
 /* Version 2 -------------------------------------------------------------------------------------------------------- */
 
-/* The parameters that it covers. Every one that selects an operation is among them. */
+/* The parameters that it covers. Any other can only turn a request into one that reads or changes less. */
 static const char subresources[] =
     "accelerate acl analytics cors defaultObjectAcl delete inventory lifecycle location logging metrics notification "
     "object-lock partNumber policy replication requestPayment response-cache-control response-content-disposition "
@@ -445,25 +498,40 @@ static void add_subresources(struct s3_text *text, const struct s3_head *head)
                        sorted[i].value);
 }
 
+static bool signs_text_v2(const char *secret, const char *text, const char *claimed)
+{
+    uint8_t mac[S3_SHA256_BYTES];
+    char calculated[S3_BASE64_BYTES(SHA1_BYTES)];
+
+    hmac("SHA1", secret, strlen(secret), text, strlen(text), mac);
+    s3_base64_print(mac, SHA1_BYTES, calculated);
+    return is_same(calculated, claimed);
+}
+
+static const char *time_line(const struct s3_signature *signature, const struct s3_head *head)
+{
+    if (signature->kind == S3_QUERY_V2)
+        return parameter_or_empty(head, "Expires");
+    return s3_head_field(head, "x-amz-date") != NULL ? "" : s3_head_field(head, "date");
+}
+
 static bool is_valid_v2(const struct s3_signature *signature, const struct s3_head *head, const char *secret,
                         const char *after_path)
 {
     struct s3_text text = {0};
-    uint8_t mac[S3_SHA256_BYTES];
-    char calculated[S3_BASE64_BYTES(SHA1_BYTES)];
 
     s3_text_format(&text, "%s\n%s\n%s\n%s\n", head->method, field_or_parameter(head, "content-md5"),
-                   field_or_parameter(head, "content-type"), parameter_or_empty(head, "Expires"));
+                   field_or_parameter(head, "content-type"), time_line(signature, head));
     const bool is_covered = add_amz_headers(&text, head);
 
     if (head->has_bucket_in_host)
         s3_text_format(&text, "/%s", head->bucket);
     s3_text_format(&text, "%s%s", head->raw_path, after_path);
     add_subresources(&text, head);
-    hmac("SHA1", secret, strlen(secret), text.at, text.count, mac);
+    const bool is_valid = is_covered && signs_text_v2(secret, text.at, signature->value);
+
     s3_text_close(&text);
-    s3_base64_print(mac, SHA1_BYTES, calculated);
-    return is_covered && is_same(calculated, signature->value);
+    return is_valid;
 }
 
 bool s3_signature_is_valid(const struct s3_signature *signature, const struct s3_head *head, const char *secret,
@@ -472,12 +540,16 @@ bool s3_signature_is_valid(const struct s3_signature *signature, const struct s3
     struct s3_text path = {0};
 
     DFS_ASSERT(signature->kind != S3_UNSIGNED);
-    if (signature->kind == S3_QUERY_V2) /* boto3 signs /BUCKET as /BUCKET/ */
+    if (signature->kind == S3_FORM_V2)
+        return signs_text_v2(secret, signature->policy, signature->value);
+    if (signature->kind == S3_QUERY_V2 || signature->kind == S3_HEADER_V2) /* boto3 signs /BUCKET as /BUCKET/ */
         return is_valid_v2(signature, head, secret, "") ||
                (head->key[0] == '\0' && strchr(head->raw_path + 1, '/') == NULL && !head->has_bucket_in_host &&
                 is_valid_v2(signature, head, secret, "/"));
     if (strcmp(cached->scope, signature->scope) != 0)
         derive(secret, signature->scope, cached);
+    if (signature->kind == S3_FORM_V4)
+        return signs_text(cached, signature->policy, signature->value);
     /* Some clients sign the path as they send it, and not in its canonical encoding. Both name the same key. */
     s3_text_add_percent(&path, head->path, true);
     const bool is_valid =

@@ -1,4 +1,4 @@
-/* signature.h - AWS signature version 4 in headers and URLs, and version 2 in URLs. */
+/* signature.h - AWS signature versions 2 and 4, in headers, URLs and forms. */
 #ifndef DFS_CORE_S3_FORMAT_SIGNATURE_H
 #define DFS_CORE_S3_FORMAT_SIGNATURE_H
 
@@ -6,13 +6,15 @@
 #include "core/s3/format/checksum.h"
 #include "core/s3/format/date.h"
 #include "core/s3/format/head.h"
+#include "core/s3/format/form.h"
 
 #define S3_SIGNATURE_BYTES 65 /* in hexadecimal */
 #define S3_SCOPE_BYTES 128    /* DATE/REGION/s3/aws4_request */
+#define S3_EMPTY_SHA256 "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
-enum s3_signing { S3_UNSIGNED, S3_HEADER_V4, S3_QUERY_V4, S3_QUERY_V2 };
+enum s3_signing { S3_UNSIGNED, S3_HEADER_V4, S3_QUERY_V4, S3_FORM_V4, S3_HEADER_V2, S3_QUERY_V2, S3_FORM_V2 };
 
-/* What a request claims. It points into the head. */
+/* What a request claims. It points into the head or form. */
 struct s3_signature {
     enum s3_signing kind;
     char key[DFS_ACCESS_KEY_BYTES_MAX + 1]; /* padded with zeros */
@@ -21,6 +23,7 @@ struct s3_signature {
     char value[S3_SIGNATURE_BYTES];
     const char *headers; /* the names of the signed ones */
     size_t headers_bytes;
+    const char *policy; /* all that the signature of a form covers */
 };
 
 /* The key that version 4 derives from a secret for one day and region. All zeros: none yet. */
@@ -31,6 +34,11 @@ struct s3_signing_key {
 
 /* Reads the signature, and checks all that needs no secret: its form, its time, and that it covers the headers. */
 struct s3_error s3_signature_parse(const struct s3_head *head, uint64_t now_s, struct s3_signature *ret_signature);
+
+struct s3_error s3_signature_parse_form(const struct s3_form *form, struct s3_signature *ret_signature);
+/* Whether a signed header is absent, which is the likely reason for a wrong signature. */
+bool s3_signature_lacks_header(const struct s3_signature *signature, const struct s3_head *head,
+                               char ret_name[DFS_S3_HEAD_BYTES_MAX]);
 
 /* `cached` belongs to this secret; it is that of the signature afterwards. Call it before s3_head_adopt_parameters. */
 bool s3_signature_is_valid(const struct s3_signature *signature, const struct s3_head *head, const char *secret,

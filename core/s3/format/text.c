@@ -228,6 +228,25 @@ bool s3_base64_parse(const char *string, size_t count, uint8_t *ret_bytes)
     return strcmp(again, string) == 0;
 }
 
+bool s3_text_add_from_base64(struct s3_text *text, const char *string)
+{
+    unsigned char *end = (unsigned char *)reserve(text, strlen(string));
+    EVP_ENCODE_CTX *context = EVP_ENCODE_CTX_new();
+    int count = 0;
+    int rest = 0;
+
+    DFS_ASSERT(context != NULL);
+    EVP_DecodeInit(context);
+    const bool is_valid =
+        EVP_DecodeUpdate(context, end, &count, (const unsigned char *)string, (int)strlen(string)) >= 0 &&
+        EVP_DecodeFinal(context, end + count, &rest) == 1;
+
+    EVP_ENCODE_CTX_free(context);
+    text->count += is_valid ? (size_t)(count + rest) : 0;
+    text->at[text->count] = '\0';
+    return is_valid;
+}
+
 const char *s3_digits_parse(const char *string, uint64_t *ret_value)
 {
     const char *at = string;
@@ -262,11 +281,16 @@ void s3_lowercase(char *string)
         *at = (char)lowercase_of(*at);
 }
 
+bool s3_starts_ignoring_case(const char *string, const char *prefix)
+{
+    for (; *prefix != '\0' && lowercase_of(*string) == lowercase_of(*prefix); prefix++)
+        string++;
+    return *prefix == '\0';
+}
+
 bool s3_equal_ignoring_case(const char *a, const char *b)
 {
-    for (; *a != '\0' && lowercase_of(*a) == lowercase_of(*b); a++)
-        b++;
-    return *a == '\0' && *b == '\0';
+    return s3_starts_ignoring_case(a, b) && a[strlen(b)] == '\0';
 }
 
 bool s3_list_next(const char **at, char separator, const char **ret_item, size_t *ret_count)

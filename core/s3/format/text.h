@@ -44,12 +44,16 @@ void s3_base64_print(const uint8_t *bytes, size_t count, char *ret_string);
 /* false: the string is not what s3_base64_print writes for `count` bytes. */
 bool s3_base64_parse(const char *string, size_t count, uint8_t *ret_bytes) DFS_MUST_CHECK;
 
+/* Decodes any amount, which may have line breaks. false: it is malformed. */
+bool s3_text_add_from_base64(struct s3_text *text, const char *string) DFS_MUST_CHECK;
+
 /* Reads decimal digits. Returns what follows them; NULL: there are none. Values beyond INT64_MAX become INT64_MAX. */
 const char *s3_digits_parse(const char *string, uint64_t *ret_value);
 /* The same for a whole string. */
 bool s3_number_parse(const char *string, uint64_t *ret_value) DFS_MUST_CHECK;
 
 bool s3_starts_with(const char *string, const char *prefix);
+bool s3_starts_ignoring_case(const char *string, const char *prefix);
 void s3_lowercase(char *string);
 bool s3_equal_ignoring_case(const char *a, const char *b);
 

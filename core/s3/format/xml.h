@@ -6,6 +6,7 @@
 #include "core/s3/format/text.h"
 
 #define S3_XML_BYTES_MAX (4u << 20)
+#define S3_XML_DECLARATION "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
 
 /* Called at the end of each element but the root. `path` has its name and those around it, without the root and
  * without namespaces, as in "Part/ETag". `text` is what follows its last child. An error ends the parsing. */

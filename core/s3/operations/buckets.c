@@ -74,28 +74,6 @@ void s3_head_bucket(struct s3_exchange *exchange)
     s3_look_bucket(exchange, &exchange->place, respond_head);
 }
 
-static void respond_location(struct s3_exchange *exchange)
-{
-    (void)s3_begin_xml(exchange, "LocationConstraint");
-    s3_respond_xml(exchange, "LocationConstraint");
-}
-
-void s3_get_bucket_location(struct s3_exchange *exchange)
-{
-    s3_look_bucket(exchange, &exchange->place, respond_location);
-}
-
-static void respond_versioning(struct s3_exchange *exchange)
-{
-    (void)s3_begin_xml(exchange, "VersioningConfiguration");
-    s3_respond_xml(exchange, "VersioningConfiguration");
-}
-
-void s3_get_bucket_versioning(struct s3_exchange *exchange)
-{
-    s3_look_bucket(exchange, &exchange->place, respond_versioning);
-}
-
 /* ListBuckets ------------------------------------------------------------------------------------------------------ */
 
 struct listing {

@@ -51,8 +51,11 @@ static void respond(struct s3_exchange *exchange, const struct s3_object *object
 {
     const struct s3_checksum checksum = s3_object_checksum(object);
     struct s3_text *xml = s3_begin_xml(exchange, "CompleteMultipartUploadResult");
+    struct s3_text url = {0};
 
-    s3_text_element(xml, "Location", exchange->head.raw_path);
+    s3_add_url(exchange, &url);
+    s3_text_element(xml, "Location", url.at);
+    s3_text_close(&url);
     s3_text_element(xml, "Bucket", exchange->head.bucket);
     s3_text_element(xml, "Key", exchange->head.key);
     s3_text_element(xml, "ETag", etag);

@@ -3,6 +3,8 @@
 #include "core/s3/operations/operations.h"
 #include "core/s3/operations/upload.h"
 #include "core/s3/operations/walk.h"
+#include "core/s3/operations/directory.h"
+#include "core/base/minmax.h"
 
 struct copy {
     struct s3_work work;
@@ -11,7 +13,11 @@ struct copy {
     struct s3_upload upload;
     bool replaces_headers;
     bool replaces_tags;
-    bool is_conditional; /* on the version of the source, which is also the target */
+    bool is_conditional;         /* on the version of the source, which is also the target */
+    bool reads_plus_as_space;    /* in the name of the source */
+    enum s3_algorithm algorithm; /* that the request asks for */
+    struct s3_hash hash;         /* of the source, if that has another */
+    uint64_t hashed_bytes;
 };
 
 static void begin(struct s3_exchange *exchange);
@@ -60,12 +66,9 @@ static struct s3_error describe_object(struct s3_exchange *exchange, const struc
 {
     const struct s3_object *source = &exchange->found.object;
     struct s3_object *target = &exchange->target.object;
-    const char *algorithm = s3_field(exchange, "x-amz-checksum-algorithm");
 
     for (enum s3_property i = 0; i < S3_PROPERTY_COUNT; i++)
         s3_object_set(target, i, i == S3_KEY ? "" : s3_object_get(source, i));
-    if (algorithm != NULL && s3_algorithm_find(algorithm) != s3_object_checksum(source).algorithm)
-        return s3_error(S3_NOT_IMPLEMENTED, "A copy keeps the checksum of its source, and cannot get another.");
     struct s3_error error = copy->replaces_headers ? s3_object_take_headers(target, &exchange->head) : S3_FINE;
 
     if (error.code == S3_OK && copy->replaces_tags)
@@ -94,17 +97,127 @@ static void keep_inode(struct copy *copy, uint64_t version, struct dfs_client_pu
     }
 }
 
+static void clone_range(struct s3_exchange *exchange, struct copy *copy, struct s3_range range)
+{
+    const struct s3_found *found = &exchange->found;
+    struct dfs_w_property properties[S3_PROPERTY_COUNT];
+    char path[S3_PATH_BYTES];
+    const struct dfs_w_source source = {found->item.file, range.first, range.count};
+    struct dfs_client_clone clone = {
+        .put = copy->part > 0 ? s3_upload_part_put(exchange, &copy->upload, copy->part, path, properties)
+                              : s3_target_put(exchange, path, properties),
+        .sources = &source,
+        .sources_count = range.count > 0};
+
+    clone.put.from = copy->source.path;
+    if (copy->part == 0 && !copy->source.is_directory && strcmp(copy->source.path, exchange->place.path) == 0)
+        keep_inode(copy, found->item.version, &clone.put);
+    s3_ask(exchange, DFS_CLIENT_CLONE, &clone, on_cloned);
+}
+
+static void hash_next(struct s3_exchange *exchange, struct copy *copy);
+
+static void on_read(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    struct copy *copy = (struct copy *)exchange->work;
+    struct s3_spool *spool = &exchange->spool;
+    const uint64_t end = dfs_min(s3_spool_end(spool), spool->length);
+
+    if (result->status != DFS_OK) {
+        on_cloned(exchange, result);
+        return;
+    }
+    for (size_t count; copy->hashed_bytes < end; copy->hashed_bytes += count) {
+        const uint8_t *bytes = s3_spool_at(spool, copy->hashed_bytes, end - copy->hashed_bytes, &count);
+
+        s3_hash_add(&copy->hash, bytes, count);
+    }
+    s3_spool_release(spool, end);
+    hash_next(exchange, copy);
+}
+
+static void hash_next(struct s3_exchange *exchange, struct copy *copy)
+{
+    const struct dfs_w_item *item = &exchange->found.item;
+    struct s3_checksum checksum = {.algorithm = copy->algorithm};
+
+    if (copy->hashed_bytes < item->size_bytes) {
+        exchange->call.spool_offset = copy->hashed_bytes;
+        s3_ask(exchange, DFS_CLIENT_GET,
+               &(struct dfs_client_get){.path = copy->source.path,
+                                        .file = item->file,
+                                        .first = copy->hashed_bytes,
+                                        .last = dfs_min(s3_spool_end(&exchange->spool), item->size_bytes) - 1,
+                                        .use = DFS_GET_OPEN_FILE},
+               on_read);
+        return;
+    }
+    s3_hash_finish(&copy->hash, checksum.digest);
+    s3_object_set_checksum(&exchange->target.object, &checksum);
+    if (s3_object_fits(&exchange->target.object, 0))
+        clone_range(exchange, copy, (struct s3_range){0, item->size_bytes, false});
+    else
+        s3_fail_code(exchange, S3_METADATA_TOO_LARGE);
+}
+
+static void hash_source(struct s3_exchange *exchange, struct copy *copy)
+{
+    struct dfs_s3 *s3 = exchange->s3;
+    const uint64_t size = exchange->found.item.size_bytes;
+
+    s3_hash_close(&copy->hash);
+    s3_hash_init(&copy->hash, s3->hashes, copy->algorithm);
+    copy->hashed_bytes = 0;
+    s3_spool_close(&exchange->spool);
+    s3_spool_init(&exchange->spool, &s3->buffers, &exchange->account->share, size);
+    (void)s3_spool_try_reserve(&exchange->spool, dfs_min(size, s3->config.limits.download_bytes / 4));
+    hash_next(exchange, copy);
+}
+
+/* [/]BUCKET/KEY[?versionId=null], percent-encoded. */
+static struct s3_error read_source(const struct s3_exchange *exchange, struct copy *copy)
+{
+    const char *field = s3_field(exchange, "x-amz-copy-source");
+    char text[DFS_S3_HEAD_BYTES_MAX + 1];
+
+    strcpy(text, field + (field[0] == '/'));
+    char *version = strstr(text, "?versionId=");
+
+    if (version != NULL && strcmp(version, "?versionId=null") != 0)
+        return s3_error(S3_NOT_IMPLEMENTED, "Versioning is not supported; the only version is null.");
+    if (version != NULL)
+        *version = '\0';
+    char *bucket = s3_percent_decode(text, copy->reads_plus_as_space) ? text + (text[0] == '/') : NULL;
+    char *slash = bucket != NULL ? strchr(bucket, '/') : NULL;
+
+    if (slash == NULL || slash[1] == '\0')
+        return s3_error(S3_INVALID_ARGUMENT, "x-amz-copy-source must be BUCKET/KEY, percent-encoded.");
+    *slash = '\0';
+    return s3_place_of(s3_root(exchange), bucket, s3_key_trim(slash + 1), &copy->source);
+}
+
+/* Some clients encode a space as '+', and others leave a '+' as it is. */
+static void on_source_absent(struct s3_exchange *exchange, struct copy *copy)
+{
+    if (copy->reads_plus_as_space || exchange->tries > 0 ||
+        strchr(s3_field(exchange, "x-amz-copy-source"), '+') == NULL) {
+        s3_fail_absent(exchange, &copy->source);
+        return;
+    }
+    copy->reads_plus_as_space = true;
+    if (!s3_failed(exchange, read_source(exchange, copy)))
+        begin(exchange);
+}
+
 static void on_source(struct s3_exchange *exchange)
 {
     struct copy *copy = (struct copy *)exchange->work;
     const struct s3_conditions conditions = s3_conditions_of_source(&exchange->head);
     const struct s3_found *found = &exchange->found;
     struct s3_range range = {0, found->item.size_bytes, false};
-    struct dfs_w_property properties[S3_PROPERTY_COUNT];
-    char path[S3_PATH_BYTES];
 
     if (!found->exists) {
-        s3_fail_absent(exchange, &copy->source);
+        on_source_absent(exchange, copy);
         return;
     }
     if (s3_conditions_check(&conditions, found->etag, found->item.changed_ns / DFS_SECONDS) != S3_OK) {
@@ -121,17 +234,10 @@ static void on_source(struct s3_exchange *exchange)
         s3_make_directory(exchange, respond_directory);
         return;
     }
-    const struct dfs_w_source source = {found->item.file, range.first, range.count};
-    struct dfs_client_clone clone = {
-        .put = copy->part > 0 ? s3_upload_part_put(exchange, &copy->upload, copy->part, path, properties)
-                              : s3_target_put(exchange, path, properties),
-        .sources = &source,
-        .sources_count = range.count > 0};
-
-    clone.put.from = copy->source.path;
-    if (copy->part == 0 && !copy->source.is_directory && strcmp(copy->source.path, exchange->place.path) == 0)
-        keep_inode(copy, found->item.version, &clone.put);
-    s3_ask(exchange, DFS_CLIENT_CLONE, &clone, on_cloned);
+    if (copy->algorithm != S3_NO_ALGORITHM && copy->algorithm != s3_object_checksum(&found->object).algorithm)
+        hash_source(exchange, copy);
+    else
+        clone_range(exchange, copy, range);
 }
 
 static void look_at_source(struct s3_exchange *exchange)
@@ -165,28 +271,6 @@ static void begin(struct s3_exchange *exchange)
         s3_look_bucket(exchange, &exchange->place, on_bucket);
 }
 
-/* [/]BUCKET/KEY[?versionId=null], percent-encoded. */
-static struct s3_error read_source(const struct s3_exchange *exchange, struct s3_place *ret_place)
-{
-    const char *field = s3_field(exchange, "x-amz-copy-source");
-    char text[DFS_S3_HEAD_BYTES_MAX + 1];
-
-    strcpy(text, field + (field[0] == '/'));
-    char *version = strstr(text, "?versionId=");
-
-    if (version != NULL && strcmp(version, "?versionId=null") != 0)
-        return s3_error(S3_NOT_IMPLEMENTED, "Versioning is not supported; the only version is null.");
-    if (version != NULL)
-        *version = '\0';
-    char *bucket = s3_percent_decode(text, false) ? text + (text[0] == '/') : NULL;
-    char *slash = bucket != NULL ? strchr(bucket, '/') : NULL;
-
-    if (slash == NULL || slash[1] == '\0')
-        return s3_error(S3_INVALID_ARGUMENT, "x-amz-copy-source must be BUCKET/KEY, percent-encoded.");
-    *slash = '\0';
-    return s3_place_of(s3_root(exchange), bucket, slash + 1, ret_place);
-}
-
 static struct s3_error read_directive(const struct s3_exchange *exchange, const char *name, bool *ret_replaces)
 {
     const char *value = s3_field(exchange, name);
@@ -197,18 +281,28 @@ static struct s3_error read_directive(const struct s3_exchange *exchange, const 
                : s3_error(S3_INVALID_ARGUMENT, "A directive must be COPY or REPLACE.");
 }
 
+static void release(struct s3_exchange *exchange)
+{
+    s3_hash_close(&((struct copy *)exchange->work)->hash);
+}
+
 void s3_copy_object(struct s3_exchange *exchange)
 {
-    struct copy *copy = s3_work_new(exchange, sizeof *copy, (struct s3_work){0});
+    struct copy *copy = s3_work_new(exchange, sizeof *copy, (struct s3_work){.release = release});
+    const char *algorithm = s3_field(exchange, "x-amz-checksum-algorithm");
 
-    if (s3_failed(exchange, read_source(exchange, &copy->source)) ||
+    copy->algorithm = algorithm != NULL ? s3_algorithm_find(algorithm) : S3_NO_ALGORITHM;
+    if (s3_failed(exchange, read_source(exchange, copy)) ||
         s3_failed(exchange, read_directive(exchange, "x-amz-metadata-directive", &copy->replaces_headers)) ||
         s3_failed(exchange, read_directive(exchange, "x-amz-tagging-directive", &copy->replaces_tags)))
         return;
     if (s3_field(exchange, "x-amz-copy-source-range") != NULL)
         s3_fail(exchange, s3_error(S3_INVALID_ARGUMENT, "Only a part can be a copy of a range."));
-    else if (strcmp(copy->source.path, exchange->place.path) == 0 && !copy->replaces_headers && !copy->replaces_tags &&
-             copy->source.is_directory == exchange->place.is_directory)
+    else if (algorithm != NULL && copy->algorithm == S3_NO_ALGORITHM)
+        s3_fail(exchange,
+                s3_error(S3_NOT_IMPLEMENTED, "The checksum algorithms are CRC32, CRC32C, CRC64NVME, SHA1 and SHA256."));
+    else if (strcmp(copy->source.path, exchange->place.path) == 0 && algorithm == NULL && !copy->replaces_headers &&
+             !copy->replaces_tags && copy->source.is_directory == exchange->place.is_directory)
         s3_fail(exchange, s3_error(S3_INVALID_REQUEST, "A copy onto itself must replace the metadata or the tags."));
     else
         begin(exchange);
@@ -218,6 +312,6 @@ void s3_upload_part_copy(struct s3_exchange *exchange)
 {
     struct copy *copy = s3_work_new(exchange, sizeof *copy, (struct s3_work){0});
 
-    if (s3_read_part_number(exchange, &copy->part) && !s3_failed(exchange, read_source(exchange, &copy->source)))
+    if (s3_read_part_number(exchange, &copy->part) && !s3_failed(exchange, read_source(exchange, copy)))
         begin(exchange);
 }

@@ -85,7 +85,8 @@ static struct s3_error send(struct entry *entry, bool looks, uint64_t if_version
     const struct s3_exchange *exchange = entry->exchange;
     struct s3_client *client = exchange->account->client;
     struct s3_place place;
-    const struct s3_error error = s3_place_of(s3_root(exchange), exchange->head.bucket, entry->key, &place);
+    const struct s3_error error =
+        s3_place_of(s3_root(exchange), exchange->head.bucket, s3_key_trim(entry->key), &place);
 
     if (error.code != S3_OK)
         return error;

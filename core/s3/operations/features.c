@@ -11,14 +11,14 @@ static const char known[] =
     "date content-sha256 decoded-content-length trailer sdk-checksum-algorithm checksum-algorithm checksum-mode "
     "checksum-type tagging tagging-directive metadata-directive mp-object-size copy-source copy-source-range "
     "copy-source-if-match copy-source-if-none-match copy-source-if-modified-since copy-source-if-unmodified-since "
-    "security-token user-agent api-version te request-payer bypass-governance-retention optional-object-attributes";
+    "security-token user-agent api-version te request-payer bypass-governance-retention optional-object-attributes "
+    "acl object-attributes max-parts part-number-marker expected-bucket-owner source-expected-bucket-owner";
 
-/* Clients send these values by default, and they ask for nothing. */
+/* Clients send these values by default, and ignoring them loses nothing. */
 static const struct dfs_s3_field defaults[] = {
-    {"acl", "private bucket-owner-full-control"},
-    {"storage-class", "STANDARD"},
+    {"storage-class", "STANDARD REDUCED_REDUNDANCY"},
     {"bucket-object-lock-enabled", "false False"},
-    {"object-ownership", "BucketOwnerEnforced"},
+    {"object-ownership", "BucketOwnerEnforced BucketOwnerPreferred ObjectWriter"},
     {"server-side-encryption-bucket-key-enabled", "false False"},
 };
 
@@ -36,6 +36,23 @@ bool s3_field_is_supported(const struct dfs_s3_field *field, bool seals)
             return field->value[0] == '\0' || s3_list_has(defaults[i].value, ' ', field->value);
     }
     return seals && strcmp(name, "server-side-encryption") == 0 && strcmp(field->value, "AES256") == 0;
+}
+
+struct s3_error s3_check_access_fields(const struct s3_head *head, const char *account)
+{
+    static const char canned[] = "private public-read public-read-write authenticated-read aws-exec-read "
+                                 "bucket-owner-read bucket-owner-full-control log-delivery-write";
+
+    for (const struct dfs_s3_field *field = head->fields; field < head->fields + head->fields_count; field++) {
+        if (field->value[0] == '\0')
+            continue;
+        if (strcmp(field->name, AMZ "acl") == 0 && !s3_list_has(canned, ' ', field->value))
+            return s3_error(S3_INVALID_ARGUMENT, "x-amz-acl must name a canned ACL, such as private.");
+        if (s3_list_has(AMZ "expected-bucket-owner " AMZ "source-expected-bucket-owner", ' ', field->name) &&
+            strcmp(field->value, account) != 0)
+            return s3_error(S3_ACCESS_DENIED, "The expected bucket owner must be the account of the access key.");
+    }
+    return S3_FINE;
 }
 
 /* Amazon S3 ignores other names that begin with "x-". SDKs add x-id, and applications tag their requests that way. */

@@ -6,6 +6,8 @@
 
 /* An x-amz- header is supported only if it is known. `seals`: every object is stored encrypted. */
 bool s3_field_is_supported(const struct dfs_s3_field *field, bool seals);
+/* Checks the values of the headers for ACLs and owners. Every account sees itself as the owner of all buckets. */
+struct s3_error s3_check_access_fields(const struct s3_head *head, const char *account);
 
 /* Any request may have it, since it belongs to a signature or has no meaning. */
 bool s3_parameter_is_general(const char *name);

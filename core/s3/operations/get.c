@@ -2,6 +2,7 @@
 #include "core/base/minmax.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
+#include "core/s3/format/types.h"
 
 #include <stdio.h>
 
@@ -47,6 +48,17 @@ static bool is_for_caches(const char *name)
     return strcmp(name, "cache-control") == 0 || strcmp(name, "expires") == 0;
 }
 
+/* Whoever wrote the file through a mount has not asked for its scripts to run with the gateway's origin. */
+static void add_default_type(struct s3_exchange *exchange)
+{
+    const bool is_from_s3 = s3_object_get(&exchange->found.object, S3_ETAG)[0] != '\0';
+    const char *type = s3_type_of_name(is_from_s3 ? "" : exchange->head.key);
+
+    s3_add_field(exchange, "Content-Type", exchange->place.is_directory ? "application/x-directory" : type);
+    if (s3_type_is_active(type) && !exchange->s3->config.runs_guessed_types)
+        s3_add_field(exchange, "Content-Security-Policy", "sandbox");
+}
+
 /* A 304 response repeats only the headers that renew a cache's copy. */
 static void add_stored_headers(struct s3_exchange *exchange, bool is_not_modified)
 {
@@ -69,8 +81,7 @@ static void add_stored_headers(struct s3_exchange *exchange, bool is_not_modifie
         has_type |= strcmp(pairs.name, "content-type") == 0;
     }
     if (!has_type)
-        s3_add_field(exchange, "Content-Type",
-                     exchange->place.is_directory ? "application/x-directory" : "application/octet-stream");
+        add_default_type(exchange);
 }
 
 static void add_validators(struct s3_exchange *exchange)

@@ -114,7 +114,7 @@ static void respond(struct s3_exchange *exchange)
 {
     const struct listing *listing = (const struct listing *)exchange->work;
     const char *root = listing->dialect == LIST_VERSIONS ? "ListVersionsResult" : "ListBucketResult";
-    const char *prefix = s3_parameter_or_empty(exchange, "prefix");
+    const char *prefix = s3_listing_prefix(exchange);
     const char *delimiter = s3_parameter_or_empty(exchange, "delimiter");
     struct s3_text *xml = s3_begin_xml(exchange, root);
 
@@ -148,7 +148,7 @@ static void start(struct s3_exchange *exchange, enum dialect dialect, const char
 {
     struct listing *listing = s3_work_new(exchange, sizeof *listing, (struct s3_work){.release = release});
     const char *token = dialect == LIST_V2 ? s3_parameter_or_empty(exchange, "continuation-token") : "";
-    const char *prefix = s3_parameter_or_empty(exchange, "prefix");
+    const char *prefix = s3_listing_prefix(exchange);
     const char *delimiter = s3_parameter_or_empty(exchange, "delimiter");
     struct s3_walk *walk = &listing->walk;
 
@@ -159,6 +159,8 @@ static void start(struct s3_exchange *exchange, enum dialect dialect, const char
     listing->shows_owner =
         dialect != LIST_V2 || s3_equal_ignoring_case(s3_parameter_or_empty(exchange, "fetch-owner"), "true");
     listing->marker = token[0] != '\0' ? listing->token_key : s3_parameter_or_empty(exchange, marker);
+    if (s3_parameter_or_empty(exchange, "prefix")[0] == '/') /* otherwise a slash may be meant as a position */
+        listing->marker = s3_key_trim(listing->marker);
     if (listing->max_keys == 0 || !s3_prefix_is_possible(prefix) ||
         exchange->place.bucket_bytes + 1 + strlen(prefix) > DFS_PATH_BYTES_MAX) {
         on_end(exchange);

@@ -1,5 +1,7 @@
 #include "core/s3/operations/lookup.h"
 
+#include "core/s3/server/body.h"
+
 struct dfs_m_look s3_look_request(const char *path, bool is_directory)
 {
     return (struct dfs_m_look){
@@ -25,12 +27,31 @@ bool s3_found_read(struct s3_found *found, const struct dfs_client_result *resul
     return true;
 }
 
+static void on_xattrs(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    const struct dfs_m_xattrs_done *done = result->message;
+
+    if (result->status != DFS_OK && !s3_is_absent(result->status)) {
+        s3_fail(exchange, s3_error_of(exchange, result));
+        return;
+    }
+    exchange->found.exists = result->status == DFS_OK;
+    if (exchange->found.exists)
+        s3_object_read_xattrs(&exchange->found.object, done->xattrs);
+    exchange->then(exchange);
+}
+
 static void on_looked(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
-    if (s3_found_read(&exchange->found, result))
-        exchange->then(exchange);
-    else
+    const struct dfs_m_looked *looked = result->message;
+
+    if (!s3_found_read(&exchange->found, result))
         s3_fail(exchange, s3_error_of(exchange, result));
+    else if (exchange->found.exists && looked->item.kind == DFS_KIND_FOLDER && looked->state.has_xattrs != 0)
+        s3_ask(exchange, DFS_CLIENT_XATTRS,
+               &(struct dfs_m_xattrs){.path = dfs_text_of(exchange->found.path), .kind = DFS_KIND_FOLDER}, on_xattrs);
+    else
+        exchange->then(exchange);
 }
 
 void s3_look(struct s3_exchange *exchange, const char *path, bool is_directory, s3_then then)
@@ -38,6 +59,7 @@ void s3_look(struct s3_exchange *exchange, const char *path, bool is_directory, 
     const struct dfs_m_look look = s3_look_request(path, is_directory);
 
     exchange->then = then;
+    exchange->found.path = path;
     s3_ask(exchange, DFS_CLIENT_LOOK, &look, on_looked);
 }
 
@@ -136,9 +158,7 @@ void s3_fail_commit(struct s3_exchange *exchange, const struct dfs_client_result
     const struct s3_conditions conditions = s3_conditions_of(&exchange->head);
     const struct s3_error error = s3_error_of(exchange, result);
 
-    exchange->body.is_open = exchange->body.awaits_hashes = false;
-    dfs_list_remove(&exchange->body.link);
-    dfs_client_timer_stop(&exchange->silence);
+    s3_body_stop(exchange);
     if (error.code == S3_NO_KEY && exchange->target.precondition != DFS_IF_VERSION)
         s3_fail_code(exchange, S3_NO_BUCKET);
     else if (error.code == S3_PRECONDITION_FAILED && only_creates(&conditions))
@@ -166,28 +186,4 @@ void s3_target_etag(const struct s3_exchange *exchange, const struct dfs_client_
                                     .file = ((const struct dfs_m_put_done *)result->message)->file};
 
     s3_object_etag(&exchange->target.object, &item, ret_etag);
-}
-
-static void on_made(struct s3_exchange *exchange, const struct dfs_client_result *result)
-{
-    if (result->status == DFS_OK || (result->status == DFS_EXISTS && exchange->target.precondition != DFS_IF_ABSENT))
-        exchange->then(exchange);
-    else if (result->status != DFS_EXISTS && result->status != DFS_NOT_FOUND)
-        s3_fail(exchange, s3_error_of_change(exchange, result));
-    else
-        s3_fail_commit(exchange, result);
-}
-
-void s3_make_directory(struct s3_exchange *exchange, s3_then then)
-{
-    char bucket[S3_PATH_BYTES];
-
-    s3_place_bucket(&exchange->place, true, bucket);
-    exchange->then = then;
-    s3_ask(exchange, DFS_CLIENT_MAKE,
-           &(struct dfs_m_make){.path = dfs_text_of(exchange->place.path),
-                                .kind = DFS_KIND_FOLDER,
-                                .is_object = 1,
-                                .required = dfs_text_of(bucket)},
-           on_made);
 }

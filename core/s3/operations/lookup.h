@@ -13,7 +13,7 @@ struct dfs_m_look s3_look_request(const char *path, bool is_directory);
 bool s3_found_read(struct s3_found *found, const struct dfs_client_result *result) DFS_MUST_CHECK;
 bool s3_is_absent(enum dfs_status status);
 
-/* Sets exchange->found. */
+/* Sets exchange->found. The caller keeps `path`. */
 void s3_look(struct s3_exchange *exchange, const char *path, bool is_directory, s3_then then);
 /* Sets exchange->bucket_entry, or fails with NoSuchBucket. */
 void s3_look_bucket(struct s3_exchange *exchange, const struct s3_place *place, s3_then then);
@@ -32,8 +32,5 @@ bool s3_target_describe(struct s3_exchange *exchange) DFS_MUST_CHECK;
 /* The ETag of the target after its commit. */
 void s3_target_etag(const struct s3_exchange *exchange, const struct dfs_client_result *result,
                     char ret_etag[S3_ETAG_BYTES]);
-
-/* Creates the object `d/` at the exchange's place, if its conditions hold. */
-void s3_make_directory(struct s3_exchange *exchange, s3_then then);
 
 #endif

@@ -161,7 +161,7 @@ static bool visit_upload(struct s3_exchange *exchange, const char *path)
     const char *id_marker = s3_parameter_or_empty(exchange, "upload-id-marker");
 
     if (!s3_upload_id_is_valid(id, strlen(id)) || s3_key_check(key).code != S3_OK ||
-        !s3_starts_with(key, s3_parameter_or_empty(exchange, "prefix")))
+        !s3_starts_with(key, s3_listing_prefix(exchange)))
         return true;
     const size_t common_bytes = s3_common_prefix_bytes(exchange, key);
     const size_t key_bytes = common_bytes > 0 ? common_bytes : strlen(key);
@@ -203,7 +203,7 @@ static void respond_uploads(struct s3_exchange *exchange)
     s3_text_element(xml, "Bucket", exchange->head.bucket);
     s3_key_element(exchange, xml, "KeyMarker", s3_parameter_or_empty(exchange, "key-marker"));
     s3_text_element(xml, "UploadIdMarker", s3_parameter_or_empty(exchange, "upload-id-marker"));
-    s3_key_element(exchange, xml, "Prefix", s3_parameter_or_empty(exchange, "prefix"));
+    s3_key_element(exchange, xml, "Prefix", s3_listing_prefix(exchange));
     if (delimiter[0] != '\0')
         s3_key_element(exchange, xml, "Delimiter", delimiter);
     if (s3_parameter(exchange, "encoding-type") != NULL)

@@ -11,9 +11,22 @@
 void s3_create_bucket(struct s3_exchange *exchange);
 void s3_head_bucket(struct s3_exchange *exchange);
 void s3_delete_bucket(struct s3_exchange *exchange);
-void s3_get_bucket_location(struct s3_exchange *exchange);
-void s3_get_bucket_versioning(struct s3_exchange *exchange);
 void s3_list_buckets(struct s3_exchange *exchange);
+
+/* absent.c, with the parameters that select a setting */
+#define S3_DELETABLE_SETTINGS \
+    "cors encryption lifecycle ownershipControls publicAccessBlock replication tagging website"
+#define S3_ABSENT_SETTINGS \
+    S3_DELETABLE_SETTINGS " accelerate logging notification object-lock policy policyStatus requestPayment"
+void s3_get_absent_setting(struct s3_exchange *exchange);
+void s3_delete_absent_setting(struct s3_exchange *exchange);
+
+/* acls.c, for buckets and objects */
+void s3_get_acl(struct s3_exchange *exchange);
+void s3_put_acl(struct s3_exchange *exchange);
+
+/* attributes.c */
+void s3_get_object_attributes(struct s3_exchange *exchange);
 
 /* list.c */
 void s3_list_objects(struct s3_exchange *exchange);
@@ -26,6 +39,10 @@ void s3_get_object(struct s3_exchange *exchange); /* also HEAD */
 /* put.c */
 void s3_put_object(struct s3_exchange *exchange);
 void s3_upload_part(struct s3_exchange *exchange);
+
+/* post.c. The first replaces the head with the fields of the form, once its signature is verified. */
+struct s3_error s3_post_adopt_fields(struct s3_exchange *exchange);
+void s3_post_object(struct s3_exchange *exchange);
 
 /* copy.c */
 void s3_copy_object(struct s3_exchange *exchange);

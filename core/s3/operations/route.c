@@ -3,6 +3,8 @@
 #include "core/s3/operations/features.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/server/body.h"
+#include "core/s3/format/origins.h"
+#include "core/s3/operations/probe.h"
 
 #include <stdio.h>
 
@@ -18,6 +20,7 @@ enum {
     OWN_SUM = 16, /* x-amz-checksum-* is that of the object */
     CONDITIONAL = 32,
     PUBLIC = 64, /* it may be unsigned, and ignores parameters that select no operation, as browsers add them */
+    FORM = 128,  /* the body is a form, which has the key and the signature */
 };
 
 struct route {
@@ -25,7 +28,7 @@ struct route {
     const char *method;
     enum level level;
     unsigned flags;
-    const char *selector; /* a parameter that it must have; the first row that fits is taken */
+    const char *selector; /* it must have one of these parameters; the first row that fits is taken */
     const char *parameters;
     s3_then start;
 };
@@ -44,13 +47,21 @@ static const struct route routes[] = {
      s3_list_object_versions},
     {"ListMultipartUploads", "GET", BUCKET, 0, "uploads", LISTING "max-uploads key-marker upload-id-marker",
      s3_list_multipart_uploads},
-    {"GetBucketLocation", "GET", BUCKET, 0, "location", NULL, s3_get_bucket_location},
-    {"GetBucketVersioning", "GET", BUCKET, 0, "versioning", NULL, s3_get_bucket_versioning},
+    {"GetBucketLocation", "GET", BUCKET, 0, "location", NULL, s3_get_absent_setting},
+    {"GetBucketVersioning", "GET", BUCKET, 0, "versioning", NULL, s3_get_absent_setting},
+    {"GetBucketSetting", "GET", BUCKET, 0, S3_ABSENT_SETTINGS, NULL, s3_get_absent_setting},
+    {"DeleteBucketSetting", "DELETE", BUCKET, WRITES, S3_DELETABLE_SETTINGS, NULL, s3_delete_absent_setting},
+    {"GetBucketAcl", "GET", BUCKET, 0, "acl", NULL, s3_get_acl},
+    {"PutBucketAcl", "PUT", BUCKET, WRITES | XML_BODY, "acl", NULL, s3_put_acl},
     {"ListObjects", "GET", BUCKET, 0, NULL, LISTING "max-keys marker", s3_list_objects},
     {"HeadBucket", "HEAD", BUCKET, 0, NULL, NULL, s3_head_bucket},
     {"CreateBucket", "PUT", BUCKET, WRITES | XML_BODY, NULL, NULL, s3_create_bucket},
     {"DeleteBucket", "DELETE", BUCKET, WRITES, NULL, NULL, s3_delete_bucket},
     {"DeleteObjects", "POST", BUCKET, XML_BODY, "delete", NULL, s3_delete_objects},
+    {"PostObject", "POST", BUCKET, WRITES | OWN_BODY | FORM, NULL, NULL, s3_post_object},
+    {"GetObjectAcl", "GET", OBJECT, 0, "acl", "versionId", s3_get_acl},
+    {"PutObjectAcl", "PUT", OBJECT, WRITES | XML_BODY, "acl", "versionId", s3_put_acl},
+    {"GetObjectAttributes", "GET", OBJECT, 0, "attributes", "versionId", s3_get_object_attributes},
     {"ListParts", "GET", OBJECT, WRITES, "uploadId", "max-parts part-number-marker encoding-type", s3_list_parts},
     {"GetObjectTagging", "GET", OBJECT, 0, "tagging", "versionId", s3_get_object_tagging},
     {"GetObject", "GET", OBJECT, PUBLIC | CONDITIONAL, NULL, READING, s3_get_object},
@@ -78,6 +89,15 @@ const char *s3_operation_name(uint32_t index)
 
 /* Choosing the operation ------------------------------------------------------------------------------------------- */
 
+static bool is_selected(const struct route *route, const struct s3_head *head)
+{
+    for (size_t i = 0; i < head->parameters_count; i++) {
+        if (s3_list_has(route->selector, ' ', head->parameters[i].name))
+            return true;
+    }
+    return (route->flags & FORM) != 0 ? s3_is_form(s3_head_field(head, "content-type")) : route->selector == NULL;
+}
+
 /* 0: none. */
 static uint32_t find_route(const struct s3_head *head)
 {
@@ -88,8 +108,7 @@ static uint32_t find_route(const struct s3_head *head)
         const struct route *route = &routes[i];
 
         if (route->level == level && strcmp(route->method, head->method) == 0 &&
-            ((route->flags & COPIES) != 0) == copies &&
-            (route->selector == NULL || s3_head_parameter(head, route->selector) != NULL))
+            ((route->flags & COPIES) != 0) == copies && is_selected(route, head))
             return i;
     }
     return 0;
@@ -99,8 +118,8 @@ static bool accepts_parameter(const struct route *route, const struct dfs_s3_fie
 {
     if (strcmp(parameter->name, "versionId") == 0 && strcmp(parameter->value, "null") != 0)
         return false;
-    if ((route->selector != NULL && strcmp(parameter->name, route->selector) == 0) ||
-        s3_list_has(route->parameters, ' ', parameter->name) || s3_parameter_is_general(parameter->name))
+    if (s3_list_has(route->selector, ' ', parameter->name) || s3_list_has(route->parameters, ' ', parameter->name) ||
+        s3_parameter_is_general(parameter->name))
         return true;
     return (route->flags & PUBLIC) != 0 && !s3_parameter_is_subresource(parameter->name);
 }
@@ -168,7 +187,8 @@ static void dispatch(struct s3_exchange *exchange)
 
     if (route->start != NULL && !is_supported(exchange, route))
         return;
-    if (s3_failed(exchange, find_place(exchange, route)))
+    if (s3_failed(exchange, s3_check_access_fields(&exchange->head, exchange->account->name)) ||
+        s3_failed(exchange, find_place(exchange, route)))
         return;
     if ((route->flags & OWN_BODY) != 0)
         route->start(exchange);
@@ -184,19 +204,36 @@ static void choose_route(struct s3_exchange *exchange)
     exchange->operation = routes[exchange->operation_index].name;
 }
 
-static struct s3_error verify(struct s3_exchange *exchange, struct s3_key *key)
+static void fail_signature(struct s3_exchange *exchange)
+{
+    char name[DFS_S3_HEAD_BYTES_MAX];
+    char message[200];
+    const bool lacks_header = s3_signature_lacks_header(&exchange->signature, &exchange->head, name);
+
+    if (lacks_header)
+        (void)snprintf(message, sizeof message,
+                       "The signed header \"%.64s\" is missing. Send it, and check that no proxy removes it.", name);
+    s3_fail(exchange, s3_error(S3_BAD_SIGNATURE, lacks_header ? message : NULL));
+}
+
+/* false: the exchange has failed. */
+static bool verify_signature(struct s3_exchange *exchange, struct s3_key *key)
 {
     const struct s3_signature *signature = &exchange->signature;
+    const bool is_form = exchange->body.form != NULL;
 
-    if (!s3_signature_is_valid(signature, &exchange->head, key->secret, &key->signing))
-        return s3_error(S3_BAD_SIGNATURE, NULL);
+    if (!s3_signature_is_valid(signature, &exchange->head, key->secret, &key->signing)) {
+        fail_signature(exchange);
+        return false;
+    }
     if (signature->kind == S3_HEADER_V4)
         s3_chain_init(&exchange->chain, signature, &key->signing);
-    const struct s3_error error = s3_head_adopt_parameters(&exchange->head);
+    const struct s3_error error = is_form ? s3_post_adopt_fields(exchange) : s3_head_adopt_parameters(&exchange->head);
     const char *token = s3_field(exchange, "x-amz-security-token");
 
-    choose_route(exchange); /* the URL may have had x-amz-copy-source */
-    return token != NULL && token[0] != '\0' ? s3_error(S3_INVALID_TOKEN, NULL) : error;
+    if (!is_form && s3_field(exchange, "x-amz-copy-source") != NULL) /* it may have been in the URL */
+        choose_route(exchange);
+    return !s3_failed(exchange, token != NULL && token[0] != '\0' ? s3_error(S3_INVALID_TOKEN, NULL) : error);
 }
 
 static void on_key(struct s3_key_user *user, struct s3_error error)
@@ -207,7 +244,7 @@ static void on_key(struct s3_key_user *user, struct s3_error error)
         s3_interrupt(exchange, error);
         return;
     }
-    if (exchange->signature.kind != S3_UNSIGNED && s3_failed(exchange, verify(exchange, user->key)))
+    if (exchange->signature.kind != S3_UNSIGNED && !verify_signature(exchange, user->key))
         return;
     exchange->account = s3_account_use(&exchange->s3->accounts, &user->key->grant);
     if (exchange->account == NULL)
@@ -242,7 +279,7 @@ static void answer_preflight(struct s3_exchange *exchange)
 {
     const char *headers = s3_field(exchange, "access-control-request-headers");
 
-    if (s3_allowed_origin(exchange) == NULL) {
+    if (s3_origin_match(exchange->s3->config.cors_origins, s3_field(exchange, "origin")) == S3_ORIGIN_REFUSED) {
         s3_fail(exchange, s3_error(S3_ACCESS_DENIED, "The origin is not in the gateway's setting cors_origins."));
         return;
     }
@@ -251,6 +288,42 @@ static void answer_preflight(struct s3_exchange *exchange)
         s3_add_field(exchange, "Access-Control-Allow-Headers", headers);
     s3_add_number_field(exchange, "Access-Control-Max-Age", PREFLIGHT_MAX_AGE_S);
     s3_respond(exchange, 200);
+}
+
+/* Load balancers and scripts that were set up for MinIO use its paths. */
+static bool is_health_check(const struct s3_exchange *exchange)
+{
+    return (routes[exchange->operation_index].flags & PUBLIC) != 0 && !exchange->head.has_bucket_in_host &&
+           strcmp(exchange->head.bucket, "minio") == 0 &&
+           s3_list_has("health/live health/ready health/cluster health/cluster/read", ' ', exchange->head.key);
+}
+
+static void answer_health_check(struct s3_exchange *exchange)
+{
+    const struct dfs_s3 *s3 = exchange->s3;
+    const bool is_ready = s3->keys.own->is_known && !s3_probe_is_cut_off(s3->probe);
+
+    exchange->operation_index = 0;
+    exchange->operation = routes[0].name;
+    s3_respond(exchange, is_ready || strcmp(exchange->head.key, "health/live") == 0 ? 200 : 503);
+}
+
+static void authenticate(struct s3_exchange *exchange)
+{
+    const struct s3_form *form = exchange->body.form;
+    const uint64_t now_s = exchange->s3->clock.wall / DFS_SECONDS;
+
+    if (s3_failed(exchange, form != NULL ? s3_signature_parse_form(form, &exchange->signature)
+                                         : s3_signature_parse(&exchange->head, now_s, &exchange->signature)))
+        return;
+    if (exchange->signature.kind != S3_UNSIGNED || is_public(exchange))
+        s3_key_use(&exchange->s3->keys, exchange->signature.key, &exchange->key, on_key);
+    else if (is_health_check(exchange))
+        answer_health_check(exchange);
+    else if (form != NULL)
+        s3_fail(exchange, s3_error(S3_ACCESS_DENIED, "The form has no policy and signature before its file."));
+    else
+        s3_fail(exchange, s3_error(S3_ACCESS_DENIED, "The request is not signed, and is not for a public object."));
 }
 
 void s3_route(struct s3_exchange *exchange, const struct dfs_s3_head *head)
@@ -265,11 +338,10 @@ void s3_route(struct s3_exchange *exchange, const struct dfs_s3_head *head)
         s3_fail(exchange, s3_error(S3_SLOW_DOWN, "The gateway has too many requests at once; try again."));
     else if (strcmp(head->method, "OPTIONS") == 0)
         answer_preflight(exchange);
-    else if (s3_failed(exchange,
-                       s3_signature_parse(&exchange->head, s3->clock.wall / DFS_SECONDS, &exchange->signature)))
-        return;
-    else if (exchange->signature.kind == S3_UNSIGNED && !is_public(exchange))
-        s3_fail(exchange, s3_error(S3_ACCESS_DENIED, "The request is not signed, and is not for a public object."));
-    else
-        s3_key_use(&s3->keys, exchange->signature.key, &exchange->key, on_key);
+    else if ((routes[exchange->operation_index].flags & FORM) == 0)
+        authenticate(exchange);
+    else if (s3_field(exchange, "content-length") == NULL)
+        s3_fail_code(exchange, S3_NO_LENGTH);
+    else if (is_supported(exchange, &routes[exchange->operation_index]))
+        s3_body_receive_fields(exchange, authenticate);
 }

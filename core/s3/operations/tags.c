@@ -2,13 +2,7 @@
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/server/body.h"
-
-struct tagging {
-    struct s3_work work;
-    struct s3_text key;
-    struct s3_text value;
-    uint16_t status;
-};
+#include "core/s3/format/tagging.h"
 
 /* Writes the tag with the smallest key after *last, and sets *last to that. false: there is none. */
 static bool add_next_tag(const struct s3_object *object, struct s3_text *last, struct s3_text *xml)
@@ -61,7 +55,7 @@ void s3_get_object_tagging(struct s3_exchange *exchange)
 static void on_set(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
     if (result->status == DFS_OK)
-        s3_respond(exchange, ((const struct tagging *)exchange->work)->status);
+        s3_respond(exchange, strcmp(exchange->head.method, "DELETE") == 0 ? 204 : 200);
     else if (s3_is_absent(result->status))
         s3_fail_absent(exchange, &exchange->place);
     else if (result->status == DFS_TOO_LARGE)
@@ -78,7 +72,8 @@ static void on_found(struct s3_exchange *exchange)
     if (!exchange->found.exists)
         s3_fail_absent(exchange, &exchange->place);
     else if (exchange->place.is_directory)
-        s3_fail(exchange, s3_error(S3_NOT_IMPLEMENTED, "A key that ends in '/' is a directory, and has no tags."));
+        s3_fail(exchange,
+                s3_error(S3_NOT_IMPLEMENTED, "To change the tags of a key that ends in '/', store it again."));
     else if (!s3_object_fits(&exchange->target.object, 0))
         s3_fail_code(exchange, S3_METADATA_TOO_LARGE);
     else
@@ -88,51 +83,16 @@ static void on_found(struct s3_exchange *exchange)
                on_set);
 }
 
-static struct s3_error visit(void *ctx, const char *path, const char *text)
-{
-    struct s3_exchange *exchange = ctx;
-    struct tagging *tagging = (struct tagging *)exchange->work;
-    struct s3_text *field = strcmp(path, "TagSet/Tag/Key") == 0     ? &tagging->key
-                            : strcmp(path, "TagSet/Tag/Value") == 0 ? &tagging->value
-                                                                    : NULL;
-
-    if (field != NULL) {
-        s3_text_set(field, text);
-        return S3_FINE;
-    }
-    if (strcmp(path, "TagSet/Tag") != 0)
-        return strcmp(path, "TagSet") == 0 ? S3_FINE : s3_error(S3_MALFORMED_XML, NULL);
-    const struct s3_error error =
-        s3_object_add_tag(&exchange->target.object, s3_text_string(&tagging->key), s3_text_string(&tagging->value));
-
-    s3_text_cut(&tagging->key, 0);
-    s3_text_cut(&tagging->value, 0);
-    return error;
-}
-
-static void release(struct s3_exchange *exchange)
-{
-    struct tagging *tagging = (struct tagging *)exchange->work;
-
-    s3_text_close(&tagging->key);
-    s3_text_close(&tagging->value);
-}
-
-static void begin(struct s3_exchange *exchange, bool has_body)
-{
-    struct tagging *tagging = s3_work_new(exchange, sizeof *tagging, (struct s3_work){.release = release});
-
-    tagging->status = has_body ? 200 : 204;
-    if (!has_body || s3_body_parse(exchange, "Tagging", visit, exchange))
-        s3_look(exchange, exchange->place.path, exchange->place.is_directory, on_found);
-}
-
 void s3_put_object_tagging(struct s3_exchange *exchange)
 {
-    begin(exchange, true);
+    struct s3_tagging tagging = {.object = &exchange->target.object};
+
+    if (s3_body_parse(exchange, "Tagging", s3_tagging_visit, &tagging))
+        s3_look(exchange, exchange->place.path, exchange->place.is_directory, on_found);
+    s3_tagging_close(&tagging);
 }
 
 void s3_delete_object_tagging(struct s3_exchange *exchange)
 {
-    begin(exchange, false);
+    s3_look(exchange, exchange->place.path, exchange->place.is_directory, on_found);
 }

@@ -118,6 +118,11 @@ const char *s3_parameter_or_empty(const struct s3_exchange *exchange, const char
     return value != NULL ? value : "";
 }
 
+const char *s3_listing_prefix(const struct s3_exchange *exchange)
+{
+    return s3_key_trim(s3_parameter_or_empty(exchange, "prefix"));
+}
+
 size_t s3_listing_room(struct s3_exchange *exchange)
 {
     const struct dfs_s3_limits *limits = &exchange->s3->config.limits;
@@ -129,7 +134,7 @@ size_t s3_listing_room(struct s3_exchange *exchange)
 size_t s3_common_prefix_bytes(const struct s3_exchange *exchange, const char *key)
 {
     const char *delimiter = s3_parameter_or_empty(exchange, "delimiter");
-    const size_t prefix_bytes = strlen(s3_parameter_or_empty(exchange, "prefix"));
+    const size_t prefix_bytes = strlen(s3_listing_prefix(exchange));
     const char *found = delimiter[0] != '\0' ? strstr(key + prefix_bytes, delimiter) : NULL;
 
     return found != NULL ? (size_t)(found - key) + strlen(delimiter) : 0;

@@ -31,6 +31,7 @@ bool s3_read_limit(struct s3_exchange *exchange, const char *name, uint32_t most
 bool s3_check_listing(struct s3_exchange *exchange) DFS_MUST_CHECK;
 /* "" if it is absent. */
 const char *s3_parameter_or_empty(const struct s3_exchange *exchange, const char *name);
+const char *s3_listing_prefix(const struct s3_exchange *exchange); /* trimmed like a key */
 /* How large the entries of a response may become. It is small while memory is scarce. */
 size_t s3_listing_room(struct s3_exchange *exchange);
 /* The length of the common prefix that stands for a key; 0: none. */

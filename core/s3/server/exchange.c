@@ -2,10 +2,11 @@
 
 #include "core/base/mac.h"
 #include "core/base/mem.h"
+#include "core/s3/format/origins.h"
+#include "core/s3/format/xml.h"
 
 #include <stdio.h>
 
-#define XML_DECLARATION "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
 #define KEEPALIVES_PER_SILENCE 3
 
 static void stop(struct s3_exchange *exchange)
@@ -80,6 +81,8 @@ void s3_exchange_free(struct s3_exchange *exchange)
     s3_object_close(&exchange->found.object);
     s3_object_close(&exchange->target.object);
     s3_payload_close(&exchange->body.payload);
+    s3_form_free(exchange->body.form);
+    s3_text_close(&exchange->body.early);
     s3_head_close(&exchange->head);
     dfs_wipe(&exchange->chain, sizeof exchange->chain);
     dfs_free(exchange);
@@ -113,6 +116,18 @@ bool s3_is_head(const struct s3_exchange *exchange)
     return strcmp(exchange->head.method, "HEAD") == 0;
 }
 
+void s3_add_url(const struct s3_exchange *exchange, struct s3_text *url)
+{
+    const char *forwarded = s3_field(exchange, "x-forwarded-proto");
+    const char *host = s3_field(exchange, "host");
+    const bool is_https =
+        forwarded != NULL ? s3_starts_ignoring_case(forwarded, "https") : exchange->s3->config.is_https;
+
+    if (host != NULL)
+        s3_text_format(url, "%s://%s", is_https ? "https" : "http", host);
+    s3_text_add(url, exchange->head.raw_path);
+}
+
 static void on_answered(struct s3_call *call, const struct dfs_client_result *result)
 {
     struct s3_exchange *exchange = dfs_container_of(call, struct s3_exchange, call);
@@ -137,7 +152,8 @@ void s3_wake(struct s3_exchange *exchange, bool waits_for_peer)
     const struct dfs_s3 *s3 = exchange->s3;
 
     if (waits_for_peer)
-        dfs_client_timer_set_after(&exchange->silence, s3->config.limits.silence_ns);
+        dfs_client_timer_set_after(&exchange->silence, exchange->response.status != 0 ? s3->config.limits.unread_ns
+                                                                                      : s3->config.limits.silence_ns);
     else
         dfs_client_timer_stop(&exchange->silence);
     s3->env.local->answer(s3->env.ctx, exchange->id, NULL);
@@ -176,25 +192,37 @@ void s3_add_checksum_fields(struct s3_exchange *exchange, const struct s3_checks
     s3_add_field(exchange, "x-amz-checksum-type", checksum->parts > 0 ? "COMPOSITE" : "FULL_OBJECT");
 }
 
-const char *s3_allowed_origin(const struct s3_exchange *exchange)
+/* With credentials, browsers do not take * for all names. */
+static void expose_by_name(struct s3_exchange *exchange)
 {
-    const char *allowed = exchange->s3->config.cors_origins;
-    const char *origin = s3_field(exchange, "origin");
+    const char *at = exchange->response.header.at;
+    struct s3_text names = {0};
 
-    return origin != NULL && (s3_list_has(allowed, ' ', "*") || s3_list_has(allowed, ' ', origin)) ? origin : NULL;
+    s3_text_add(&names, "*, Date");
+    for (size_t i = 0; i < 2 * exchange->response.fields_count; i++, at += strlen(at) + 1) {
+        if (i % 2 == 0)
+            s3_text_format(&names, ", %s", at);
+    }
+    s3_add_field(exchange, "Access-Control-Expose-Headers", names.at);
+    s3_text_close(&names);
 }
 
 static void add_cors_fields(struct s3_exchange *exchange)
 {
     const char *allowed = exchange->s3->config.cors_origins;
-    const char *origin = s3_allowed_origin(exchange);
+    const char *origin = s3_field(exchange, "origin");
+    const enum s3_origin_match match = s3_origin_match(allowed, origin);
 
+    if (match == S3_ORIGIN_NAMED) {
+        expose_by_name(exchange);
+        s3_add_field(exchange, "Access-Control-Allow-Credentials", "true");
+    } else if (match == S3_ORIGIN_WILDCARD) {
+        s3_add_field(exchange, "Access-Control-Expose-Headers", "*");
+    }
+    if (match != S3_ORIGIN_REFUSED)
+        s3_add_field(exchange, "Access-Control-Allow-Origin", origin);
     if (allowed != NULL && allowed[0] != '\0')
         s3_add_field(exchange, "Vary", "Origin");
-    if (origin == NULL)
-        return;
-    s3_add_field(exchange, "Access-Control-Allow-Origin", origin);
-    s3_add_field(exchange, "Access-Control-Expose-Headers", "*");
 }
 
 static void send_header(struct s3_exchange *exchange, uint16_t status, uint64_t length)
@@ -241,7 +269,7 @@ void s3_respond(struct s3_exchange *exchange, uint16_t status)
 static struct s3_text *begin_document(struct s3_exchange *exchange)
 {
     if (exchange->response.text.count == 0)
-        s3_text_add(&exchange->response.text, XML_DECLARATION);
+        s3_text_add(&exchange->response.text, S3_XML_DECLARATION);
     return &exchange->response.text;
 }
 
@@ -304,7 +332,7 @@ void s3_response_sent(struct s3_exchange *exchange, size_t count)
     if (response->ready == response->sent)
         dfs_client_timer_stop(&exchange->silence);
     else if (s3_spool_has_progressed(&exchange->spool, response->sent - count, response->sent))
-        dfs_client_timer_set_after(&exchange->silence, exchange->s3->config.limits.silence_ns);
+        dfs_client_timer_set_after(&exchange->silence, exchange->s3->config.limits.unread_ns);
     if (response->is_spooled)
         exchange->work->sent(exchange);
 }

@@ -13,10 +13,13 @@
 #include "core/s3/format/payload.h"
 #include "core/s3/server/gateway.h"
 #include "core/s3/server/states.h"
+#include "core/s3/format/form.h"
 
 struct s3_exchange;
 
 typedef void (*s3_then)(struct s3_exchange *exchange);
+/* Returns whether some of the body is being stored, which will make room. */
+typedef bool (*s3_progress)(struct s3_exchange *exchange);
 typedef void (*s3_answered)(struct s3_exchange *exchange, const struct dfs_client_result *result);
 
 /* What an operation keeps beyond the members below. It is the first member of the operation's own struct. */
@@ -28,6 +31,7 @@ struct s3_work {
 
 /* The result of a lookup. */
 struct s3_found {
+    const char *path; /* during s3_look */
     bool exists;
     struct dfs_w_item item;
     struct s3_object object;
@@ -48,8 +52,12 @@ struct s3_request_body {
     bool has_ended;     /* for the host */
     bool awaits_hashes; /* it was received, and `then` is still to be called */
     s3_then then;
-    s3_then progress;     /* NULL: all of it is buffered */
+    s3_progress progress; /* NULL: all of it is buffered */
     struct dfs_list link; /* s3->streams */
+
+    struct s3_form *form; /* NULL: the body is no form. Otherwise its file is the payload */
+    uint64_t form_bytes;  /* its Content-Length */
+    struct s3_text early; /* the start of the file, which has arrived with the fields */
 };
 
 struct s3_response {
@@ -111,8 +119,8 @@ const char *s3_field(const struct s3_exchange *exchange, const char *name);     
 const char *s3_parameter(const struct s3_exchange *exchange, const char *name); /* likewise */
 const char *s3_root(const struct s3_exchange *exchange);
 bool s3_is_head(const struct s3_exchange *exchange);
-/* The request's Origin, if cors_origins has it; otherwise NULL. */
-const char *s3_allowed_origin(const struct s3_exchange *exchange);
+/* Appends the request's URL, without its query. */
+void s3_add_url(const struct s3_exchange *exchange, struct s3_text *url);
 
 /* Sends a command to the account's client. One runs at a time. */
 void s3_ask(struct s3_exchange *exchange, enum dfs_client_command code, const void *argument, s3_answered answered);
@@ -129,7 +137,7 @@ void s3_add_checksum_fields(struct s3_exchange *exchange, const struct s3_checks
 /* Begins the XML body, and returns it. s3_respond_xml ends it. */
 struct s3_text *s3_begin_xml(struct s3_exchange *exchange, const char *root);
 void s3_respond_xml(struct s3_exchange *exchange, const char *root);
-void s3_respond(struct s3_exchange *exchange, uint16_t status); /* without a body */
+void s3_respond(struct s3_exchange *exchange, uint16_t status); /* with response.text as it is */
 /* The body has `length` bytes. For a GET they will be in the spool, up to response.ready. */
 void s3_respond_spooled(struct s3_exchange *exchange, uint16_t status, uint64_t length);
 /* If the XML result takes long, sends the status 200 and white space meanwhile. An error then follows in the body. */

@@ -5,7 +5,7 @@
 #include "core/base/times.h"
 #include "core/s3/server/keys.h"
 
-#define S3_OPERATIONS_MAX 32
+#define S3_OPERATIONS_MAX 40
 
 struct s3_counters {
     uint64_t errors[S3_CODE_COUNT];

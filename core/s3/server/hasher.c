@@ -6,11 +6,11 @@
 /* Further jobs run in the machine's own thread. This bounds the memory that jobs of closed spools hold. */
 #define JOBS_MAX 32
 
-struct s3_hasher *s3_hasher_new(struct s3_spool *spool, uint64_t offset)
+struct s3_hasher *s3_hasher_new(struct s3_spool *spool)
 {
-    DFS_ASSERT(spool->hasher == NULL && offset % spool->buffers->piece_bytes == 0);
+    DFS_ASSERT(spool->hasher == NULL);
     spool->hasher = dfs_alloc(sizeof *spool->hasher);
-    *spool->hasher = (struct s3_hasher){.spool = spool, .offset = offset, .piece_bytes = spool->buffers->piece_bytes};
+    *spool->hasher = (struct s3_hasher){.spool = spool, .piece_bytes = spool->buffers->piece_bytes};
     dfs_list_init(&spool->hasher->link);
     return spool->hasher;
 }

@@ -21,8 +21,8 @@ struct s3_hasher {
     struct dfs_buf *pieces[S3_HASHER_PIECES];
 };
 
-/* Hashes from `offset`, the start of a piece. The caller fills in the hashes; closing the spool closes them. */
-struct s3_hasher *s3_hasher_new(struct s3_spool *spool, uint64_t offset);
+/* The caller fills in the hashes; closing the spool closes them. */
+struct s3_hasher *s3_hasher_new(struct s3_spool *spool);
 /* Called by its spool. A running job frees it later. */
 void s3_hasher_close(struct s3_hasher *hasher);
 /* Hashes up to `end`, or starts a job for a part of that. Unless `is_urgent`, it leaves what does not fill a job. */

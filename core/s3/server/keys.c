@@ -6,7 +6,7 @@
 #include "core/base/minmax.h"
 
 #define KEYS_MAX 2048
-#define UNKNOWN_MAX 16 /* anybody can make up keys */
+#define UNKNOWN_MAX 16 /* lookups at a time, because anybody can make up keys */
 #define IDLE_CHECKS 10 /* an unused key is dropped after so many */
 #define CHECKS_PER_TOKEN 3
 #define RETRY_NS DFS_SECONDS
@@ -26,6 +26,7 @@ static void key_free(struct s3_key *key)
     keys->unknown -= key->is_new;
     (void)dfs_map_remove(&keys->by_id, key->id);
     dfs_list_remove(&key->link);
+    dfs_list_remove(&key->queue_link);
     dfs_wipe(key, sizeof *key);
     dfs_free(key);
 }
@@ -97,6 +98,28 @@ static bool is_refusal(enum dfs_status status)
     return status == DFS_NOT_FOUND || status == DFS_DENIED || status == DFS_LOGIN_FAILED;
 }
 
+static void start_queued(struct s3_keys *keys)
+{
+    for (struct dfs_list *link; keys->unknown < UNKNOWN_MAX && (link = dfs_list_pop(&keys->queued)) != NULL;) {
+        struct s3_key *key = dfs_container_of(link, struct s3_key, queue_link);
+
+        key->is_new = true;
+        keys->unknown++;
+        s3_key_refresh(key);
+    }
+}
+
+/* In an outage, they would otherwise wait for one timeout after another. */
+static void fail_queued(struct s3_keys *keys, struct s3_error error)
+{
+    for (struct dfs_list *link; (link = dfs_list_pop(&keys->queued)) != NULL;) {
+        struct s3_key *key = dfs_container_of(link, struct s3_key, queue_link);
+
+        tell_users(key, true, error);
+        key_free(key);
+    }
+}
+
 static void on_looked_up(struct s3_call *call, const struct dfs_client_result *result)
 {
     struct s3_key *key = dfs_container_of(call, struct s3_key, call);
@@ -124,11 +147,14 @@ static void on_looked_up(struct s3_call *call, const struct dfs_client_result *r
     tell_users(key, true, key->is_known ? S3_FINE : error);
     if (!key->is_known && dfs_list_empty(&key->users) && key != keys->own)
         key_free(key);
+    if (error.code == S3_SLOW_DOWN)
+        fail_queued(keys, error);
+    start_queued(keys);
 }
 
 void s3_key_refresh(struct s3_key *key)
 {
-    if (key->call.id != 0)
+    if (key->call.id != 0 || dfs_list_linked(&key->queue_link))
         return;
     dfs_client_timer_stop(&key->timer);
     s3_call_start(key->keys->accounts->own.client, &key->call, DFS_CLIENT_ACCESS_KEY,
@@ -158,6 +184,7 @@ static struct s3_key *key_new(struct s3_keys *keys, const char *id)
     key->keys = keys;
     key->check_ns = keys->check_ns;
     dfs_list_init(&key->users);
+    dfs_list_init(&key->queue_link);
     dfs_list_push(&keys->all, &key->link);
     dfs_map_insert(&keys->by_id, key);
     dfs_client_timer_init(&key->timer, keys->clock, on_due);
@@ -167,8 +194,6 @@ static struct s3_key *key_new(struct s3_keys *keys, const char *id)
 /* NULL: there is no room. */
 static struct s3_key *admit(struct s3_keys *keys, const char *id)
 {
-    if (keys->unknown >= UNKNOWN_MAX)
-        return NULL;
     for (struct dfs_list *at = keys->all.next; keys->by_id.count >= KEYS_MAX;) {
         struct s3_key *oldest = dfs_container_of(at, struct s3_key, link);
 
@@ -180,8 +205,8 @@ static struct s3_key *admit(struct s3_keys *keys, const char *id)
     }
     struct s3_key *key = key_new(keys, id);
 
-    key->is_new = true;
-    keys->unknown++;
+    dfs_list_push(&keys->queued, &key->queue_link);
+    start_queued(keys);
     return key;
 }
 
@@ -207,9 +232,14 @@ void s3_key_use(struct s3_keys *keys, const char id[DFS_ACCESS_KEY_BYTES_MAX + 1
 
 void s3_key_leave(struct s3_key_user *user)
 {
-    if (user->key != NULL)
-        dfs_list_remove(&user->link);
+    struct s3_key *key = user->key;
+
+    if (key == NULL)
+        return;
+    dfs_list_remove(&user->link);
     user->key = NULL;
+    if (dfs_list_linked(&key->queue_link) && is_unused(key))
+        key_free(key);
 }
 
 void s3_keys_distrust(struct s3_keys *keys)
@@ -228,6 +258,7 @@ void s3_keys_init(struct s3_keys *keys, struct s3_accounts *accounts, struct cli
     *keys = (struct s3_keys){.accounts = accounts, .clock = clock, .check_ns = check_ns};
     dfs_map_init(&keys->by_id, offsetof(struct s3_key, id), DFS_ACCESS_KEY_BYTES_MAX + 1, seed);
     dfs_list_init(&keys->all);
+    dfs_list_init(&keys->queued);
     keys->own = key_new(keys, "");
     keys->own->ends_at = DFS_NEVER;
     (void)dfs_client_say(keys->trouble, "the auth server has not answered yet");

@@ -17,8 +17,9 @@ struct s3_keys {
     struct client_clock *clock;
     dfs_duration_ns check_ns;
     struct dfs_map by_id;
-    struct dfs_list all; /* the least recently used first */
-    uint32_t unknown;    /* keys whose first lookup is running */
+    struct dfs_list all;    /* the least recently used first */
+    uint32_t unknown;       /* keys whose first lookup is running */
+    struct dfs_list queued; /* keys whose first lookup waits for those */
     uint64_t serial;
     struct s3_key *own;
     char trouble[CLIENT_WORDS_BYTES]; /* why `own` is not known */
@@ -28,6 +29,7 @@ struct s3_keys {
 struct s3_key {
     char id[DFS_ACCESS_KEY_BYTES_MAX + 1]; /* padded with zeros */
     struct dfs_list link;
+    struct dfs_list queue_link;
     struct s3_keys *keys;
     bool is_known;
     bool is_new; /* counted in keys->unknown */

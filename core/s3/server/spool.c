@@ -55,44 +55,60 @@ static uint64_t reservation_of(const struct s3_spool *spool, uint32_t window)
     return cost_of(spool->buffers->piece_bytes, window - 1);
 }
 
-static void widen(struct s3_spool *spool, uint32_t window)
+static void resize(struct s3_spool *spool, uint32_t window)
 {
-    DFS_ASSERT(spool->window == 1);
+    const uint64_t before = reservation_of(spool, spool->window);
+
     spool->pieces = dfs_realloc_array(spool->pieces, window, sizeof(struct dfs_buf *));
-    for (uint32_t i = 1; i < window; i++)
+    for (uint32_t i = spool->window; i < window; i++)
         spool->pieces[i] = NULL;
     spool->window = window;
-    spool->share->reserved_bytes += reservation_of(spool, window);
-    spool->buffers->reserved_bytes += reservation_of(spool, window);
+    spool->share->reserved_bytes = spool->share->reserved_bytes - before + reservation_of(spool, window);
+    spool->buffers->reserved_bytes = spool->buffers->reserved_bytes - before + reservation_of(spool, window);
+}
+
+static void grant_if_safe(struct s3_spool *spool)
+{
+    const struct s3_buffers *buffers = spool->buffers;
+    const uint64_t rest = cost_of(buffers->piece_bytes, spool->window_max - spool->window);
+
+    if (spool->share->reserved_bytes + rest > buffers->reservable_bytes / 2 ||
+        buffers->reserved_bytes + rest > buffers->reservable_bytes)
+        return;
+    dfs_list_remove(&spool->link);
+    resize(spool, spool->window + 1);
+    spool->granted(spool);
 }
 
 static void grant(struct s3_buffers *buffers)
 {
-    buffers->round++;
-    dfs_list_each(at, &buffers->waiting)
-    {
-        struct s3_spool *spool = dfs_container_of(at, struct s3_spool, link);
-        const uint64_t bytes = reservation_of(spool, spool->wanted);
-
-        if (spool->share->reserved_bytes + bytes > buffers->reservable_bytes / 2)
-            spool->share->refused_in_round = buffers->round;
-        if (spool->share->refused_in_round == buffers->round)
-            continue;
-        if (buffers->reserved_bytes + bytes > buffers->reservable_bytes)
-            return;
-        dfs_list_remove(at);
-        widen(spool, spool->wanted);
-        spool->granted(spool);
-    }
+    dfs_list_each(at, &buffers->waiting) grant_if_safe(dfs_container_of(at, struct s3_spool, link));
 }
 
-void s3_spool_reserve(struct s3_spool *spool, uint64_t bytes, void (*granted)(struct s3_spool *spool))
+void s3_spool_grow(struct s3_spool *spool, uint64_t bytes_max, void (*granted)(struct s3_spool *spool))
 {
-    DFS_ASSERT(!s3_spool_is_waiting(spool));
-    spool->wanted = pieces_for(spool->buffers->piece_bytes, bytes);
+    spool->window_max = pieces_for(spool->buffers->piece_bytes, bytes_max);
     spool->granted = granted;
+    DFS_ASSERT(!s3_spool_is_waiting(spool) && spool->window < spool->window_max);
     dfs_list_push(&spool->buffers->waiting, &spool->link);
+    grant_if_safe(spool);
+}
+
+void s3_spool_shrink(struct s3_spool *spool, uint64_t offset)
+{
+    const uint64_t window = offset / spool->buffers->piece_bytes - spool->first + 1;
+
+    if (window >= spool->window)
+        return;
+    DFS_ASSERT(spool->pieces[window] == NULL);
+    resize(spool, (uint32_t)window);
     grant(spool->buffers);
+}
+
+bool s3_spool_is_scarce(const struct s3_spool *spool)
+{
+    return spool->share->reserved_bytes > spool->buffers->reservable_bytes / 4 ||
+           spool->buffers->reserved_bytes > spool->buffers->reservable_bytes / 2;
 }
 
 bool s3_spool_try_reserve(struct s3_spool *spool, uint64_t bytes)
@@ -105,7 +121,8 @@ bool s3_spool_try_reserve(struct s3_spool *spool, uint64_t bytes)
         spool->share->reserved_bytes + more > buffers->reservable_bytes / 2 ||
         buffers->reserved_bytes + more > buffers->reservable_bytes / 4 * 3)
         return false;
-    widen(spool, window);
+    DFS_ASSERT(spool->window == 1);
+    resize(spool, window);
     return true;
 }
 
@@ -116,10 +133,8 @@ bool s3_spool_is_waiting(const struct s3_spool *spool)
 
 void s3_spool_stop_waiting(struct s3_spool *spool)
 {
-    if (!s3_spool_is_waiting(spool))
-        return;
-    dfs_list_remove(&spool->link);
-    grant(spool->buffers);
+    if (s3_spool_is_waiting(spool))
+        dfs_list_remove(&spool->link);
 }
 
 void s3_spool_init(struct s3_spool *spool, struct s3_buffers *buffers, struct s3_share *share, uint64_t length)
@@ -136,7 +151,7 @@ void s3_spool_close(struct s3_spool *spool)
 
     if (buffers == NULL)
         return;
-    const bool frees_room = spool->window > 1 || s3_spool_is_waiting(spool);
+    const bool frees_room = spool->window > 1;
 
     if (spool->hasher != NULL)
         s3_hasher_close(spool->hasher);

@@ -1,8 +1,9 @@
 /*
  * spool.h - the buffered part of a body, and the memory that all bodies share.
  *
- * A spool is a window that slides over the body. At first it has room for one piece. For more it reserves its whole
- * window at once, so spools never wait for each other while they hold a reservation.
+ * A spool is a window that slides over the body. At first it has room for one piece. That of an upload then grows a
+ * piece at a time, but only while all that it may still need is free. So some upload can always finish, and the last
+ * free memory goes to small ones.
  */
 #ifndef DFS_CORE_S3_SERVER_SPOOL_H
 #define DFS_CORE_S3_SERVER_SPOOL_H
@@ -15,7 +16,6 @@ struct s3_buffers {
     uint64_t reservable_bytes;
     uint64_t reserved_bytes;
     struct dfs_list waiting; /* s3_spool */
-    uint64_t round;          /* of granting */
     struct dfs_list hashing; /* s3_hasher, with a job in another thread */
     uint32_t hashing_count;
     uint64_t last_token;
@@ -24,16 +24,15 @@ struct s3_buffers {
 /* What one account has reserved. */
 struct s3_share {
     uint64_t reserved_bytes;
-    uint64_t refused_in_round; /* later spools of the account then wait too */
 };
 
 struct s3_spool {
     struct s3_buffers *buffers; /* NULL: not initialized */
     struct s3_share *share;
-    uint64_t length; /* of the body; UINT64_MAX: not known */
-    uint64_t first;  /* the number of pieces[0] */
-    uint32_t window; /* in pieces */
-    uint32_t wanted; /* while it waits */
+    uint64_t length;     /* of the body; UINT64_MAX: not known */
+    uint64_t first;      /* the number of pieces[0] */
+    uint32_t window;     /* in pieces */
+    uint32_t window_max; /* while it waits */
     struct dfs_buf **pieces;
     struct dfs_list link; /* buffers->waiting */
     void (*granted)(struct s3_spool *spool);
@@ -48,8 +47,12 @@ void s3_buffers_close(struct s3_buffers *buffers);
 void s3_spool_init(struct s3_spool *spool, struct s3_buffers *buffers, struct s3_share *share, uint64_t length);
 void s3_spool_close(struct s3_spool *spool); /* harmless if it is all zeros or closed */
 
-/* Calls `granted` when the window has `bytes`, possibly at once. A spool reserves only once. */
-void s3_spool_reserve(struct s3_spool *spool, uint64_t bytes, void (*granted)(struct s3_spool *spool));
+/* Adds a piece to a window whose upload can finish with `bytes_max`, and then calls `granted`, possibly at once. */
+void s3_spool_grow(struct s3_spool *spool, uint64_t bytes_max, void (*granted)(struct s3_spool *spool));
+/* Gives up the pieces after that of `offset`, which must be unwritten. */
+void s3_spool_shrink(struct s3_spool *spool, uint64_t offset);
+/* Half of the gateway's memory, or of the account's share, is in use. */
+bool s3_spool_is_scarce(const struct s3_spool *spool);
 /* For work that can also run with one piece. It fails long before the others have to wait. */
 bool s3_spool_try_reserve(struct s3_spool *spool, uint64_t bytes);
 bool s3_spool_is_waiting(const struct s3_spool *spool);

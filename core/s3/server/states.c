@@ -9,7 +9,7 @@ static const char *const names[S3_STATE_COUNT] = {"NEW",     "AUTHENTICATING", "
 #define TO(state) (1u << S3_IS_##state)
 /* X(state, its successors if all goes well, the events that fail it) */
 #define STEPS(X) \
-    X(AUTHENTICATING, TO(RECEIVING) | TO(ASKING) | TO(DONE), "error closed") \
+    X(AUTHENTICATING, TO(RECEIVING) | TO(ASKING) | TO(DONE), "error closed timeout") \
     X(RECEIVING, TO(ASKING) | TO(STREAMING) | TO(STORING) | TO(DONE), "error closed timeout") \
     X(ASKING, TO(RECEIVING) | TO(STORING) | TO(CLONING) | TO(SENDING) | TO(DONE), "error closed timeout") \
     X(STREAMING, TO(ASKING) | TO(STORING), "error closed timeout") \

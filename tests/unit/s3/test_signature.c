@@ -141,7 +141,9 @@ static void malformed_signatures_are_refused(void **state)
     assert_int_equal(check("GET /\n" HOST AMZ SIGNED("host;host;" NAMES, "0")), S3_BAD_AUTHORIZATION);
     assert_int_equal(check("GET /\n" HOST AMZ SIGNED("host;" NAMES, EMPTY "0")), S3_BAD_AUTHORIZATION);
     assert_int_equal(check("GET /\n" HOST SIGNED("host", "0")), S3_ACCESS_DENIED);
-    assert_int_equal(check("GET /\n" HOST "authorization:AWS key:signature\n"), S3_INVALID_REQUEST);
+    assert_int_equal(check("GET /\n" HOST "authorization:Bearer token\n"), S3_INVALID_REQUEST);
+    assert_int_equal(check("GET /\n" HOST "authorization:AWS key\n"), S3_BAD_AUTHORIZATION);
+    assert_int_equal(check("GET /\n" HOST "authorization:AWS key:signature\n"), S3_ACCESS_DENIED); /* no date */
     assert_int_equal(check(URL SIGNED("host", "0")), S3_INVALID_ARGUMENT);
 }
 

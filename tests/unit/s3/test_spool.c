@@ -10,7 +10,7 @@
 static struct s3_buffers buffers;
 static struct s3_share shares[3];
 static struct s3_spool spools[SPOOLS];
-static char granted[SPOOLS + 1]; /* the numbers of the spools, in order */
+static size_t grants;
 
 /* 20 pieces can be reserved, and 10 by one account. */
 static int set_up(void **state)
@@ -21,7 +21,7 @@ static int set_up(void **state)
                                                       .piece_bytes = PIECE,
                                                       .upload_bytes = 10 * PIECE});
     memset(shares, 0, sizeof shares);
-    memset(granted, 0, sizeof granted);
+    grants = 0;
     return 0;
 }
 
@@ -37,54 +37,69 @@ static int tear_down(void **state)
 
 static void on_granted(struct s3_spool *spool)
 {
-    granted[strlen(granted)] = (char)('0' + (spool - spools));
+    (void)spool;
+    grants++;
 }
 
-/* `pieces` does not count the first, which needs no reservation. */
-static void reserve(size_t spool, size_t account, uint64_t pieces)
+/* Returns whether it got `pieces` of the `most` that it may need. Neither counts the first, which is not reserved. */
+static bool grow(size_t number, size_t account, uint32_t pieces, uint32_t most)
 {
-    s3_spool_init(&spools[spool], &buffers, &shares[account], UINT64_MAX);
-    s3_spool_reserve(&spools[spool], (pieces + 1) * PIECE, on_granted);
+    struct s3_spool *spool = &spools[number];
+
+    if (spool->buffers == NULL)
+        s3_spool_init(spool, &buffers, &shares[account], UINT64_MAX);
+    while (spool->window <= pieces && !s3_spool_is_waiting(spool))
+        s3_spool_grow(spool, (most + 1) * PIECE, on_granted);
+    return spool->window > pieces;
 }
 
 static void an_account_at_its_limit_delays_only_itself(void **state)
 {
     (void)state;
-    reserve(0, 0, 9);
-    reserve(1, 0, 2);
-    reserve(2, 0, 1); /* it would fit, but must not overtake */
-    reserve(3, 1, 9);
-    assert_string_equal(granted, "03");
-    assert_true(s3_spool_is_waiting(&spools[1]));
+    assert_true(grow(0, 0, 9, 9));
+    assert_false(grow(1, 0, 1, 2));
+    assert_true(grow(2, 1, 9, 9));
+    assert_false(grow(3, 2, 1, 3));
     s3_spool_close(&spools[0]);
-    assert_string_equal(granted, "0312");
-    assert_int_equal(buffers.reserved_bytes, 12 * COST);
+    assert_int_equal(grants, 9 + 9 + 2);
+    assert_int_equal(buffers.reserved_bytes, 11 * COST);
 }
 
-static void small_reservations_do_not_starve_a_large_one(void **state)
+static void small_uploads_pass_large_ones(void **state)
 {
     (void)state;
-    reserve(0, 0, 9);
-    reserve(1, 1, 9);
-    reserve(2, 2, 5);
-    reserve(3, 0, 1);
-    assert_string_equal(granted, "01");
-    s3_spool_close(&spools[1]);
-    assert_string_equal(granted, "0123");
+    assert_true(grow(0, 0, 2, 6) && grow(1, 0, 2, 6) && grow(2, 0, 2, 6));
+    assert_false(grow(3, 0, 1, 6));
+    assert_true(grow(4, 0, 3, 3));
+    s3_spool_close(&spools[4]);
+    assert_true(s3_spool_is_waiting(&spools[3]) && s3_spool_is_scarce(&spools[3]));
+    s3_spool_shrink(&spools[0], 0);
+    assert_false(s3_spool_is_waiting(&spools[3]));
 }
 
-static void a_spool_that_stops_waiting_lets_the_next_proceed(void **state)
+static void some_upload_can_always_proceed(void **state)
 {
+    struct sequence sequence = {2};
+    uint32_t needs[SPOOLS] = {0};
+
     (void)state;
-    reserve(0, 0, 8);
-    reserve(1, 0, 5);
-    reserve(2, 0, 1);
-    reserve(3, 0, 5);
-    reserve(4, 0, 1);
-    s3_spool_stop_waiting(&spools[1]);
-    assert_string_equal(granted, "02");
-    s3_spool_close(&spools[3]);
-    assert_string_equal(granted, "024");
+    for (unsigned step = 0; step < 20000; step++) {
+        const size_t number = draw_below(&sequence, SPOOLS);
+        bool may_proceed = false;
+
+        if (spools[number].buffers == NULL)
+            needs[number] = 1 + (uint32_t)draw_below(&sequence, 9);
+        if (spools[number].window > needs[number])
+            s3_spool_close(&spools[number]);
+        else if (spools[number].window > 1 && !s3_spool_is_waiting(&spools[number]) && step % 11 == 0)
+            s3_spool_shrink(&spools[number], PIECE);
+        else
+            (void)grow(number, number % 3, spools[number].window, needs[number]);
+        for (size_t i = 0; i < SPOOLS; i++)
+            may_proceed |= spools[i].window > 1 && !s3_spool_is_waiting(&spools[i]);
+        assert_true(may_proceed || dfs_list_empty(&buffers.waiting));
+        assert_true(buffers.reserved_bytes <= 20 * COST && shares[number % 3].reserved_bytes <= 10 * COST);
+    }
 }
 
 static void optional_reservations_leave_room(void **state)
@@ -100,8 +115,7 @@ static void optional_reservations_leave_room(void **state)
         s3_spool_init(&spools[i], &buffers, &shares[rows[i].account], UINT64_MAX);
         assert_int_equal(s3_spool_try_reserve(&spools[i], (rows[i].pieces + 1) * PIECE), rows[i].succeeds);
     }
-    reserve(7, 2, 5);
-    assert_string_equal(granted, "7");
+    assert_true(grow(7, 2, 5, 5));
 }
 
 static void bytes_pass_through_the_window_unchanged(void **state)
@@ -135,8 +149,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(an_account_at_its_limit_delays_only_itself, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(small_reservations_do_not_starve_a_large_one, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_spool_that_stops_waiting_lets_the_next_proceed, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(small_uploads_pass_large_ones, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(some_upload_can_always_proceed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(optional_reservations_leave_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(bytes_pass_through_the_window_unchanged, set_up, tear_down),
     };

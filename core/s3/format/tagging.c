@@ -1,0 +1,28 @@
+#include "core/s3/format/tagging.h"
+
+struct s3_error s3_tagging_visit(void *ctx, const char *path, const char *text)
+{
+    struct s3_tagging *tagging = ctx;
+    struct s3_text *field = strcmp(path, "TagSet/Tag/Key") == 0     ? &tagging->key
+                            : strcmp(path, "TagSet/Tag/Value") == 0 ? &tagging->value
+                                                                    : NULL;
+
+    if (field != NULL) {
+        s3_text_set(field, text);
+        return S3_FINE;
+    }
+    if (strcmp(path, "TagSet/Tag") != 0)
+        return strcmp(path, "TagSet") == 0 ? S3_FINE : s3_error(S3_MALFORMED_XML, NULL);
+    const struct s3_error error =
+        s3_object_add_tag(tagging->object, s3_text_string(&tagging->key), s3_text_string(&tagging->value));
+
+    s3_text_cut(&tagging->key, 0);
+    s3_text_cut(&tagging->value, 0);
+    return error;
+}
+
+void s3_tagging_close(struct s3_tagging *tagging)
+{
+    s3_text_close(&tagging->key);
+    s3_text_close(&tagging->value);
+}
