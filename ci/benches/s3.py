@@ -5,11 +5,13 @@
 
 Goals, against the best of the others: 1.5 times for 4 KiB requests, 1.0 for uploads and 0.7 for downloads. The
 gateway's memory must stay within its setting `buffers` for a 5 GiB object, and with 1,000 stalled connections.
+200 slow uploads must all finish, and small ones beside them may take three times as long as on an idle gateway.
 """
 
 from __future__ import annotations
 
 import argparse
+import concurrent.futures
 import contextlib
 import hashlib
 import hmac
@@ -214,6 +216,40 @@ def memory(scratch: pathlib.Path, gib: int) -> bool:
     return peak <= BUFFERS
 
 
+def slow_upload(number: int) -> None:
+    """10 MB at 100 KB/s."""
+    def pieces() -> Iterator[bytes]:
+        piece, started = os.urandom(50_000), time.monotonic() + number / 400
+        for count in range(200):
+            time.sleep(max(0, started + count / 2 - time.monotonic()))
+            yield piece
+    request("PUT", f"/bench/video{number}", pieces(), 10_000_000)
+
+
+def photo_ms(pause_s: float) -> float:
+    """The median of 100 uploads of 300 KB."""
+    photo, times = os.urandom(300_000), []
+    for number in range(100):
+        time.sleep(pause_s)
+        started = time.monotonic()
+        request("PUT", f"/bench/photo{number}", photo, len(photo))
+        times.append(1000 * (time.monotonic() - started))
+    return statistics.median(times)
+
+
+def visitors(scratch: pathlib.Path) -> bool:
+    with serving("dfs", scratch) as top, concurrent.futures.ThreadPoolExecutor(200) as pool:
+        idle = photo_ms(0.05)
+        started = time.monotonic()
+        uploads = [pool.submit(slow_upload, number) for number in range(200)]
+        busy = photo_ms(0.8)
+        finished = sum(upload.exception() is None for upload in uploads)
+        peak = peak_bytes(top)
+    print(f"{finished} of 200 slow uploads finished in {time.monotonic() - started:.0f} s, with {peak / MIB:.0f} MiB; "
+          f"small ones took {busy:.1f} ms instead of {idle:.1f} (goal: at most three times)")
+    return finished == 200 and peak <= BUFFERS and busy <= 3 * idle
+
+
 def compare(names: list[str], scratch: pathlib.Path, options: argparse.Namespace) -> bool:
     with open(scratch / "large", "wb") as file:
         for _ in range(options.mib):
@@ -237,9 +273,10 @@ def main() -> int:
     parser.add_argument("--seconds", type=int, default=5, help="of each load of small requests")
     parser.add_argument("--mib", type=int, default=1024, help="of the large file")
     parser.add_argument("--runs", type=int, default=3)
-    parser.add_argument("--only", nargs="+", choices=[*SERVERS, "memory"], default=[*SERVERS, "memory"])
+    parts = [*SERVERS, "memory", "visitors"]
+    parser.add_argument("--only", nargs="+", choices=parts, default=parts)
     options = parser.parse_args()
-    needed = {name: (SERVERS[name][1], "wrk", "s5cmd") for name in options.only if name != "memory"}
+    needed = {name: (SERVERS[name][1], "wrk", "s5cmd") for name in options.only if name in SERVERS}
     missing = {name: [tool for tool in tools if shutil.which(tool) is None] for name, tools in needed.items()}
     for name in filter(missing.__getitem__, missing):
         print(f"{name}: skipped, since {' and '.join(missing[name])} cannot be found")
@@ -247,7 +284,8 @@ def main() -> int:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with tempfile.TemporaryDirectory(prefix="dfs-s3-") as scratch:
         met = [not names or compare(names, pathlib.Path(scratch), options),
-               "memory" not in options.only or memory(pathlib.Path(scratch), 5)]
+               "memory" not in options.only or memory(pathlib.Path(scratch), 5),
+               "visitors" not in options.only or visitors(pathlib.Path(scratch))]
     return 0 if all(met) else 1
 
 
