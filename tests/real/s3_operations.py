@@ -167,7 +167,7 @@ def test_unsupported_headers_change_nothing() -> None:
         client = cluster.client
         defaults = {"x-amz-acl": "private", "x-amz-storage-class": "STANDARD"}
         client.request("PUT", "/bucket/a", b"a", defaults).expect(200)
-        for name, value in (("x-amz-acl", "public-read"), ("x-amz-server-side-encryption", "AES256"),
+        for name, value in (("x-amz-grant-read", "id=ann"), ("x-amz-server-side-encryption", "AES256"),
                             ("x-amz-object-lock-mode", "COMPLIANCE"), ("content-range", "bytes 0-0/2")):
             client.request("PUT", "/bucket/a", b"b", {name: value}).expect(501, "NotImplemented")
         for name in ("if-match", "if-none-match"):

@@ -18,7 +18,7 @@ from s3_clients import Gateway, each_scheme
 from s3_forms import post, signed
 from s3_harness import S3Cluster
 
-COVERS = ["apps/s3/*", "core/s3/*", "docs/s3.md"]
+COVERS = ["apps/s3/*", "core/s3/*"]
 
 
 def require(name):
