@@ -654,7 +654,9 @@ static void on_block_written(struct sim_run *run, void *arg, const struct sim_se
         dfs_block_name(&block, name);
         const struct sim_file *file = sim_store_find(node->disk, SIM_DURABLE, name);
 
-        if (file == NULL || sim_file_bytes(file, SIM_DURABLE) <= receipt->length_bytes)
+        /* A record that a fault has damaged during its sync may look torn. */
+        if (file == NULL ? !sim_packed_was_damaged(node->disk, &block)
+                         : sim_file_bytes(file, SIM_DURABLE) <= receipt->length_bytes)
             sim_run_violation(run, "acked_data", seen->message->from,
                               "reported block %u of a file as synced to disk before it was actually synced",
                               block.index);
