@@ -269,7 +269,7 @@ def check_refusals(client: Client) -> None:
     client.request("PUT", "/bucket/k", b"x", {"content-md5": wrong_md5}).expect(400, "BadDigest")
     client.request("PUT", "/bucket/k", b"x", {"x-amz-content-sha256": "0" * 64}).expect(400,
                                                                                         "XAmzContentSHA256Mismatch")
-    client.request("PUT", "/bucket/k%00.jpg", b"x").expect(400, "InvalidURI")
+    client.request("PUT", "/bucket/k%00.jpg", b"x").expect(400)  # libmicrohttpd 1.0.10 refuses it without an S3 code
     for key in ("a//b", "a/../k", "./k", "%FF", "a%0Ab", "d/"):
         client.request("PUT", f"/bucket/{key}", b"x").expect(400, "InvalidArgument")
     client.request("GET", "/bucket/kept?response-content-type=a%0D%0Ab").expect(400)
@@ -341,14 +341,16 @@ def test_bad_input() -> None:
 # Limits --------------------------------------------------------------------------------------------------------------
 
 def test_stalled_connections() -> None:
-    """First more connections without a request than the gateway takes, then 1,000 uploads without a body."""
+    """More stalled forms and heads than the gateway takes, and then 1,000 uploads without a body."""
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     if hard < 4096:
         raise harness.Skipped("the limit on open files is below 4096")
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     with S3Cluster() as cluster:
         client = cluster.client
-        for count, start in ((1100, b"GET /bucket/"), (1000, client.head("PUT", "/bucket/stalled", b"never sent"))):
+        form = client.anonymous().head("POST", "/bucket", b"never", {"content-type": "multipart/form-data; boundary=b"})
+        for count, start in ((1100, form), (1100, b"GET /bucket/"),
+                             (1000, client.head("PUT", "/bucket/stalled", b"never sent"))):
             with contextlib.ExitStack() as stack:
                 for _ in range(count):
                     stack.enter_context(client.connect()).send(start)
