@@ -2,7 +2,7 @@
 
 #include "core/s3/operations/lookup.h"
 
-/* The directory exists already, so a failure is no refusal. If it is gone, a later request has deleted it. */
+/* A failure gets 500, because the directory was already created. If it is gone, a later request has deleted it. */
 static void on_described(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
     if (result->status == DFS_OK || result->status == DFS_NO_XATTR || s3_is_absent(result->status))

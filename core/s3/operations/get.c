@@ -48,7 +48,7 @@ static bool is_for_caches(const char *name)
     return strcmp(name, "cache-control") == 0 || strcmp(name, "expires") == 0;
 }
 
-/* Whoever wrote the file through a mount has not asked for its scripts to run with the gateway's origin. */
+/* A guessed type must not let a file from a mount run scripts with the gateway's origin. */
 static void add_default_type(struct s3_exchange *exchange)
 {
     const bool is_from_s3 = s3_object_get(&exchange->found.object, S3_ETAG)[0] != '\0';

@@ -15,6 +15,7 @@
 #define PART_BLOCKS 32
 _Static_assert((PART_BLOCKS + 1) * S3_PARTS_MAX <= DFS_COMMIT_EXTENTS_MAX, "an upload can be completed");
 
+/* FRUGAL is streaming while memory is scarce: blocks are small, and each is freed as soon as it is stored. */
 enum flow { FLOW_BUFFERED, FLOW_STREAMED, FLOW_FRUGAL };
 
 struct write {
@@ -152,7 +153,7 @@ static void receive(struct s3_exchange *exchange)
     s3_body_receive(exchange, on_verified, on_progress);
 }
 
-/* HTTP takes such a body for empty, but its sender may have meant to end it by closing the connection. */
+/* HTTP treats a body without a length as empty, but its sender may have meant to end it by closing the connection. */
 static bool lacks_length(const struct s3_exchange *exchange)
 {
     const char *digest = s3_field(exchange, "x-amz-content-sha256");
