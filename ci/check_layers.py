@@ -28,7 +28,7 @@ META = ("journal", "state", "server", "nodes", "persist", "failover", "copies", 
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
 DIRTY_FLAGS_MAX = 15
 FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls", "handover")  # each uses those before it
-S3 = ("format", "server", "operations")  # of core/s3: each uses those before it
+S3 = ("format", "rules", "server", "operations")  # of core/s3: each uses those before it
 SIM = ("posix", "scenario", "model", "world", "history", "replicas", "nemesis", "workload", "s3", "sync", "operator",
        "script", "checkers", "run", "report", "swarm", "job",
        "search", "risk", "drill", "real", "bench", "commands")  # directories of sim: each uses those before it
@@ -77,7 +77,10 @@ ARROWS = {
 EXCEPTIONS = {
     # Everyone checks tokens; the client also logs in.
     "core/auth/token.h": ("core/meta/server", "core/meta/access", "core/data/member", "core/client",
-                          "core/s3/server"),
+                          "core/s3/server", "core/s3/operations"),
+    # The gateway's names for accounts and their scopes are those of the auth server.
+    "core/auth/accounts.h": ("core/s3/rules",),
+    "core/auth/access.h": ("core/s3/server",),
     "core/auth/auth_client.h": ("core/client",),
     # The interface that a host needs of a server, with its settings.
     "core/data/data.h": tuple(f"core/data/{folder}" for folder in DATA),

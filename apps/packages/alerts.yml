@@ -42,6 +42,10 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "dfs: the S3 gateway {{ $labels.instance }} keeps failing requests; run dfs status"}
+      - alert: DfsS3SettingsFail
+        expr: dfs_s3_failed_settings > 0
+        labels: {severity: warning}
+        annotations: {summary: "dfs: the S3 gateway {{ $labels.instance }} cannot apply a bucket's policy or rules; check its log"}
       - alert: DfsHostIsDown
         # The other warnings leave out what only follows from this.
         expr: dfs_meta_hosts_down > 0

@@ -113,6 +113,12 @@ static const struct dfs_conf_key rows[] = {
      .words = "\"BUCKET\" or \"BUCKET/PREFIX\"",
      .help = "List of \"BUCKET\" or \"BUCKET/PREFIX\" whose objects anyone may read without a signature. The "
              "gateway's account needs read permission for them."},
+    {.name = "anonymous",
+     .type = DFS_KEY_CHOICE,
+     AT(anonymous),
+     .words = "none|read|write",
+     .default_text = "none",
+     .help = "The most that bucket policies may grant to everybody."},
     {.name = "cors_origins",
      .type = DFS_KEY_CUSTOM,
      AT(cors_origins),

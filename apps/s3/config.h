@@ -18,6 +18,7 @@ struct gateway_config {
     char domains[GATEWAY_LIST_BYTES];
     char public[GATEWAY_LIST_BYTES];
     char cors_origins[GATEWAY_LIST_BYTES];
+    int anonymous; /* enum dfs_s3_anonymous */
     bool sandbox;
     bool access_log;
     int log_level;

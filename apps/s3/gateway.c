@@ -278,6 +278,7 @@ static int make_machine(struct gateway *gateway, const struct lib_account *accou
                                     .domains = config->domains[0] != '\0' ? config->domains : NULL,
                                     .public = config->public[0] != '\0' ? config->public : NULL,
                                     .cors_origins = config->cors_origins[0] != '\0' ? config->cors_origins : NULL,
+                                    .anonymous = (enum dfs_s3_anonymous)config->anonymous,
                                     .is_https = config->tls_certificate[0] != '\0',
                                     .runs_guessed_types = !config->sandbox};
     char words[DFS_WORDS_BYTES_MAX] = "";

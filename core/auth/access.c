@@ -77,6 +77,22 @@ bool dfs_access_scope(const struct dfs_account *account, const char *root, char 
            append(ret_scope, "rw:" DFS_GATEWAY_DIRECTORY "/user-", account->user, strlen(account->user));
 }
 
+bool dfs_access_author_scope(const struct dfs_account *account, const char *root, const char *bucket, const char *modes,
+                             char ret_scope[DFS_SCOPE_BYTES_MAX + 1])
+{
+    const bool writes = strcmp(modes, "w") == 0 || strcmp(modes, "rw") == 0;
+    char path[DFS_GATEWAY_ROOT_BYTES_MAX + 1 + DFS_USER_BYTES_MAX + 1];
+
+    if (!(writes || strcmp(modes, "r") == 0) || !dfs_user_is_valid(bucket, strlen(bucket)) || bucket[0] == '.')
+        return false;
+    (void)snprintf(path, sizeof path, "%s/%s", root[1] != '\0' ? root : "", bucket);
+    (void)snprintf(ret_scope, DFS_SCOPE_BYTES_MAX + 1,
+                   "%s:%s %s:" DFS_GATEWAY_DIRECTORY "/user-" DFS_ACCESS_PUBLIC "%s", modes, path, writes ? "rw" : "r",
+                   bucket);
+    return dfs_scope_allows(account->scope, 'r', path + 1, strlen(path + 1)) &&
+           dfs_scope_allows(account->scope, 'w', path + 1, strlen(path + 1));
+}
+
 /* Gateways --------------------------------------------------------------------------------------------------------- */
 
 static enum dfs_status with_uploads(const char *extra, char ret_scope[DFS_SCOPE_BYTES_MAX + 1], const char **ret_words)
@@ -170,6 +186,19 @@ const struct dfs_access_key *dfs_access_find(const struct dfs_accounts *accounts
                 *ret_account = &accounts->all[i];
                 return key;
             }
+        }
+    }
+    return NULL;
+}
+
+const struct dfs_account *dfs_access_find_author(const struct dfs_accounts *accounts, uint64_t id, const char *gateway)
+{
+    for (size_t i = 0; i < accounts->count; i++) {
+        const struct dfs_account *account = &accounts->all[i];
+
+        for (size_t k = 0; k < account->access_count; k++) {
+            if (dfs_account_id(account) == id && strcmp(account->access[k].gateway, gateway) == 0)
+                return account;
         }
     }
     return NULL;

@@ -44,6 +44,17 @@ const struct dfs_access_key *dfs_access_find(const struct dfs_accounts *accounts
  * false: it is too long. */
 bool dfs_access_scope(const struct dfs_account *account, const char *root, char ret_scope[DFS_SCOPE_BYTES_MAX + 1]);
 
+/* The account with this ID, if it has a key at the gateway; otherwise NULL. */
+const struct dfs_account *dfs_access_find_author(const struct dfs_accounts *accounts, uint64_t id, const char *gateway);
+
+/* The public of a bucket has this in front of the bucket's name, and an upload directory like an account. */
+#define DFS_ACCESS_PUBLIC "~"
+
+/* The scope of a token that acts for the author of a bucket's setting: `modes` on the bucket, and access to the uploads
+ * of its public. false: the account lacks r or w on the bucket, or an argument is invalid. */
+bool dfs_access_author_scope(const struct dfs_account *account, const char *root, const char *bucket, const char *modes,
+                             char ret_scope[DFS_SCOPE_BYTES_MAX + 1]);
+
 /* The scope to store when an account is given `scope`. A gateway keeps its upload directory. BAD_REQUEST: the scope is
  * invalid. TOO_LARGE: it is too long for the account's access keys. */
 enum dfs_status dfs_access_rescope(const struct dfs_accounts *accounts, const struct dfs_account *account,

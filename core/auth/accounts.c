@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
+#include "core/base/cursor.h"
 
 #include <openssl/crypto.h>
 #include <openssl/err.h>
@@ -60,6 +61,8 @@ bool dfs_account_check(const struct dfs_account *account, const char *password, 
     return is_password(account, password + mark, password_bytes - mark, scrypt_n) ||
            (mark > 0 && is_password(account, password, password_bytes, scrypt_n));
 }
+
+#define ID_MAX (UINT64_C(1) << 52) /* JSON tools keep such numbers exact */
 
 /* The set -------------------------------------------------------------------------------------------------------------- */
 
@@ -206,6 +209,8 @@ enum dfs_status dfs_accounts_set(struct dfs_accounts *accounts, const char *user
     if (scope != NULL && !dfs_scope_is_valid(scope, ret_words))
         return DFS_BAD_REQUEST;
     account = find_mutable(accounts, user);
+    const uint64_t id = account != NULL ? dfs_account_id(account) : 0;
+
     if (account == NULL) {
         struct dfs_account fresh = {.scrypt_n = scrypt_n};
 
@@ -228,6 +233,7 @@ enum dfs_status dfs_accounts_set(struct dfs_accounts *accounts, const char *user
         account->scope = copy_text(scope);
     }
     if (password != NULL) {
+        account->former_id = id;
         account->scrypt_n = scrypt_n;
         account->since_s = since_s;
         account->expires_s = expires_s;
@@ -235,6 +241,13 @@ enum dfs_status dfs_accounts_set(struct dfs_accounts *accounts, const char *user
         scrypt(password, strlen(password), account->salt, scrypt_n, account->hash);
     }
     return DFS_OK;
+}
+
+uint64_t dfs_account_id(const struct dfs_account *account)
+{
+    const uint64_t folded = dfs_load_be64(account->salt) ^ dfs_load_be64(account->salt + sizeof folded);
+
+    return account->former_id != 0 ? account->former_id : 1 + folded % ID_MAX;
 }
 
 bool dfs_account_has_expired(const struct dfs_account *account, uint64_t now_s)
@@ -388,6 +401,8 @@ void dfs_accounts_write(const struct dfs_accounts *accounts, struct dfs_lines *l
         dfs_line_number(lines, "since", account->since_s);
         if (account->expires_s != 0)
             dfs_line_number(lines, "expires", account->expires_s);
+        if (account->former_id != 0)
+            dfs_line_number(lines, "id", account->former_id);
         dfs_line_bool(lines, "disabled", account->disabled);
         if (account->root != NULL)
             dfs_line_text(lines, "s3_root", account->root);
@@ -470,6 +485,8 @@ static bool read_account(char *line, struct dfs_account *ret_account, struct lin
             account.since_s = member.number;
         } else if (strcmp(member.key, "expires") == 0 && number) {
             account.expires_s = member.number;
+        } else if (strcmp(member.key, "id") == 0 && number) {
+            account.former_id = member.number;
         } else if (strcmp(member.key, "disabled") == 0 && member.kind == DFS_MEMBER_BOOL) {
             account.disabled = member.truth;
         } else if (text) {

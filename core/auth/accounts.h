@@ -34,6 +34,7 @@ struct dfs_access_key {
 struct dfs_account {
     char user[DFS_USER_BYTES_MAX + 1];
     char *scope;
+    uint64_t former_id; /* see dfs_account_id; 0: the salt has not changed */
     uint64_t scrypt_n;
     uint8_t salt[DFS_SALT_BYTES];
     uint8_t hash[DFS_SCRYPT_BYTES];
@@ -58,6 +59,9 @@ void dfs_accounts_close(struct dfs_accounts *accounts);
 void dfs_accounts_copy(const struct dfs_accounts *from, struct dfs_accounts *ret_accounts);
 
 const struct dfs_account *dfs_accounts_find(const struct dfs_accounts *accounts, const char *user, size_t user_bytes);
+
+/* Random, not 0, and the same for the account's whole life. It comes from the first salt, so old accounts have one. */
+uint64_t dfs_account_id(const struct dfs_account *account);
 
 /* It then counts as removed. */
 bool dfs_account_has_expired(const struct dfs_account *account, uint64_t now_s);

@@ -9,6 +9,7 @@
 #include "core/base/minmax.h"
 #include "core/env/trace.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* login_rate is per minute. */
@@ -338,6 +339,33 @@ static void refuse_key(const struct dfs_auth_registry *registry, struct dfs_link
         refuse(link, request, DFS_NOT_FOUND, 0, "no such access key for this gateway");
 }
 
+struct grant {
+    const struct dfs_account *gateway;
+    const struct dfs_account *account;
+    const char *scope;
+    const char *secret;
+};
+
+static void send_grant(const struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
+                       const struct grant *grant)
+{
+    struct signed_token token;
+
+    if (!sign(logins, link, request, grant->account, grant->scope, grant->gateway->user, &token))
+        return;
+    const struct dfs_m_access_key_done answer = {.root = dfs_text_of(grant->gateway->root + 1),
+                                                 .account = dfs_text_of(grant->account->user),
+                                                 .secret = dfs_text_of(grant->secret),
+                                                 .scope = dfs_text_of(grant->scope),
+                                                 .expires_s = token.expires_s,
+                                                 .token = {.at = token.text, .count = (uint32_t)token.count},
+                                                 .account_id = dfs_account_id(grant->account)};
+
+    logins->registry->counters->access_keys_served++;
+    dfs_link_send(link, request, DFS_MSG_ACCESS_KEY_DONE, &answer);
+    dfs_wipe(&token, sizeof token);
+}
+
 static void send_access_key(const struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
                             const struct dfs_account *gateway, struct dfs_text id)
 {
@@ -345,7 +373,6 @@ static void send_access_key(const struct dfs_auth_logins *logins, struct dfs_lin
     const struct dfs_account *account = NULL;
     const struct dfs_access_key *key = dfs_access_find(&registry->accounts, id.at, id.count, &account);
     char scope[DFS_SCOPE_BYTES_MAX + 1];
-    struct signed_token token;
 
     if (key == NULL || strcmp(key->gateway, gateway->user) != 0) {
         refuse_key(registry, link, request);
@@ -354,18 +381,27 @@ static void send_access_key(const struct dfs_auth_logins *logins, struct dfs_lin
         refuse(link, request, DFS_NOT_FOUND, 0, "the account of this access key has expired or is disabled");
     } else if (!dfs_access_scope(account, gateway->root, scope)) {
         refuse(link, request, DFS_NOT_FOUND, 0, "the scope of this access key's account is too long; shorten it");
-    } else if (sign(logins, link, request, account, scope, gateway->user, &token)) {
-        const struct dfs_m_access_key_done answer = {.root = dfs_text_of(gateway->root + 1),
-                                                     .account = dfs_text_of(account->user),
-                                                     .secret = dfs_text_of(key->secret),
-                                                     .scope = dfs_text_of(scope),
-                                                     .expires_s = token.expires_s,
-                                                     .token = {.at = token.text, .count = (uint32_t)token.count}};
-
-        registry->counters->access_keys_served++;
-        dfs_link_send(link, request, DFS_MSG_ACCESS_KEY_DONE, &answer);
-        dfs_wipe(&token, sizeof token);
+    } else {
+        send_grant(logins, link, request, &(struct grant){gateway, account, scope, key->secret});
     }
+}
+
+static void send_author(const struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
+                        const struct dfs_account *gateway, const struct dfs_m_access_key *m)
+{
+    const struct dfs_auth_registry *registry = logins->registry;
+    const struct dfs_account *account = dfs_access_find_author(&registry->accounts, m->author, gateway->user);
+    char scope[DFS_SCOPE_BYTES_MAX + 1];
+    char bucket[DFS_BUCKET_BYTES_MAX + 1];
+    char modes[sizeof "rw"];
+
+    (void)snprintf(bucket, sizeof bucket, "%.*s", (int)m->bucket.count, m->bucket.count > 0 ? m->bucket.at : "");
+    (void)snprintf(modes, sizeof modes, "%.*s", (int)m->modes.count, m->modes.count > 0 ? m->modes.at : "");
+    if (account != NULL && dfs_account_is_live(account, dfs_auth_registry_now_s(registry)) &&
+        dfs_access_author_scope(account, gateway->root, bucket, modes, scope))
+        send_grant(logins, link, request, &(struct grant){gateway, account, scope, ""});
+    else
+        refuse_key(registry, link, request);
 }
 
 void dfs_auth_on_access_key(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
@@ -380,8 +416,11 @@ void dfs_auth_on_access_key(struct dfs_auth_logins *logins, struct dfs_link *lin
                "this account is not a gateway; create one with: dfs-auth gateway add NAME --root /s3");
     } else if (m->key.count > 0) {
         send_access_key(logins, link, request, gateway, m->key);
+    } else if (m->author != 0) {
+        send_author(logins, link, request, gateway, m);
     } else {
         const struct dfs_m_access_key_done answer = {.root = dfs_text_of(gateway->root + 1),
+                                                     .account = dfs_text_of(gateway->user),
                                                      .expires_s = dfs_auth_registry_now_s(logins->registry)};
 
         dfs_link_send(link, request, DFS_MSG_ACCESS_KEY_DONE, &answer);

@@ -97,6 +97,9 @@ struct dfs_client_token {
 };
 struct dfs_client_access_key {
     const char *key; /* "": only the gateway's root */
+    uint64_t author; /* as in ACCESS_KEY. If it is not 0, `key` is the bucket */
+    bool reads;
+    bool writes;
 };
 /* A part of a composed file: blocks of an older version, or one new block. */
 struct dfs_client_part {

@@ -163,8 +163,7 @@ static void lookup_start(struct client_identity *identity, struct login *login)
 {
     const dfs_time_ns now = identity->clock->now;
 
-    login->lookup = (struct dfs_m_access_key){.token = {.at = identity->token, .count = identity->token_count},
-                                              .key = dfs_text_of(login->user)};
+    login->lookup.token = (struct dfs_text){.at = identity->token, .count = identity->token_count};
     identity->login_running = true;
     dfs_auth_client_ask(&identity->auth, DFS_MSG_ACCESS_KEY, &login->lookup, now,
                         dfs_time_add(now, identity->config->request_timeout_ns));
@@ -514,7 +513,8 @@ static bool login_has_timeout(struct client_command *command)
 static const struct client_command_kind login_kind = {
     .name = "login", .fail = login_fail, .waits_for_host = login_has_timeout, .drop = login_drop};
 
-static void queue(struct client_identity *identity, uint64_t id, const struct dfs_client_login *wanted, uint32_t ask)
+static struct login *login_new(struct client_identity *identity, uint64_t id, const struct dfs_client_login *wanted,
+                               uint32_t ask)
 {
     struct login *login = dfs_alloc_zero(sizeof *login);
 
@@ -523,8 +523,13 @@ static void queue(struct client_identity *identity, uint64_t id, const struct df
     login->ask = ask;
     login->user = dfs_client_copy_text(wanted->user);
     login->password = dfs_client_copy_text(wanted->password);
-    dfs_list_push(&identity->logins, &login->queue);
-    start_next(identity);
+    return login;
+}
+
+static void queue(struct login *login)
+{
+    dfs_list_push(&login->identity->logins, &login->queue);
+    start_next(login->identity);
 }
 
 void dfs_client_identity_login(struct client_identity *identity, uint64_t id, const struct dfs_client_login *wanted)
@@ -534,14 +539,14 @@ void dfs_client_identity_login(struct client_identity *identity, uint64_t id, co
     if (fault != NULL)
         dfs_client_answer(identity->commands, id, DFS_LOGIN_FAILED, fault);
     else
-        queue(identity, id, wanted, DFS_MSG_LOGIN);
+        queue(login_new(identity, id, wanted, DFS_MSG_LOGIN));
 }
 
 void dfs_client_identity_keep(struct client_identity *identity, uint64_t id)
 {
     static const struct dfs_client_login none = {.user = "", .password = ""};
 
-    queue(identity, id, &none, DFS_MSG_KEEP);
+    queue(login_new(identity, id, &none, DFS_MSG_KEEP));
 }
 
 void dfs_client_identity_access_key(struct client_identity *identity, uint64_t id,
@@ -549,10 +554,19 @@ void dfs_client_identity_access_key(struct client_identity *identity, uint64_t i
 {
     const struct dfs_client_login key = {.user = wanted->key, .password = ""};
 
-    if (strlen(wanted->key) > DFS_ACCESS_KEY_BYTES_MAX)
+    if (strlen(wanted->key) > DFS_ACCESS_KEY_BYTES_MAX) {
         dfs_client_answer(identity->commands, id, DFS_NOT_FOUND, "no access key has an ID of more than 128 bytes");
+        return;
+    }
+    struct login *login = login_new(identity, id, &key, DFS_MSG_ACCESS_KEY);
+    const struct dfs_text modes = dfs_text_of(!wanted->writes ? "r" : wanted->reads ? "rw" : "w");
+
+    if (wanted->author != 0)
+        login->lookup =
+            (struct dfs_m_access_key){.author = wanted->author, .bucket = dfs_text_of(login->user), .modes = modes};
     else
-        queue(identity, id, &key, DFS_MSG_ACCESS_KEY);
+        login->lookup.key = dfs_text_of(login->user);
+    queue(login);
 }
 
 /* SET_TOKEN ------------------------------------------------------------------------------------------------------------------------ */

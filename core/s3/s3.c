@@ -6,6 +6,7 @@
 #include "core/s3/operations/probe.h"
 #include "core/s3/operations/route.h"
 #include "core/s3/server/body.h"
+#include "core/s3/operations/sweeper.h"
 
 #include <stdio.h>
 
@@ -37,6 +38,8 @@ struct dfs_s3 *dfs_s3_new(const struct dfs_s3_config *config, const struct dfs_e
     s3_clients_init(&s3->clients, &s3->env, &s3->config.client);
     s3_accounts_init(&s3->accounts, &s3->clients, limits->accounts);
     s3_keys_init(&s3->keys, &s3->accounts, &s3->clock, limits->key_check_ns, s3->seed);
+    s3->settings = s3_settings_new(s3);
+    s3->sweeper = s3_sweeper_new(s3);
     s3->janitor = s3_janitor_new(s3);
     s3->probe = s3_probe_new(s3);
     dfs_map_init(&s3->exchanges_by_id, offsetof(struct s3_exchange, id), sizeof(uint64_t), 0);
@@ -55,6 +58,8 @@ void dfs_s3_free(struct dfs_s3 *s3)
     {
         s3_exchange_free(dfs_container_of(at, struct s3_exchange, link));
     }
+    s3_sweeper_free(s3->sweeper);
+    s3_settings_free(s3->settings);
     s3_janitor_free(s3->janitor);
     s3_probe_free(s3->probe);
     s3_keys_close(&s3->keys);
@@ -82,6 +87,7 @@ static void on_command(struct dfs_s3 *s3, uint64_t id, enum dfs_s3_command code,
         s3_client_tell(s3->accounts.own.client, DFS_CLIENT_SET_TOKEN, argument);
         s3_key_refresh(s3->keys.own);
         s3_janitor_start(s3->janitor);
+        s3_sweeper_start(s3->sweeper);
         s3_probe_start(s3->probe);
         return;
     case DFS_S3_REPORT:
@@ -173,7 +179,7 @@ void dfs_s3_usage(const struct dfs_s3 *s3, struct dfs_s3_usage *ret_usage)
 {
     *ret_usage = (struct dfs_s3_usage){.exchanges = (uint32_t)s3->exchanges_by_id.count,
                                        .calls = (uint32_t)s3->clients.calls.count,
-                                       .cleanups = s3_janitor_jobs(s3->janitor),
+                                       .cleanups = s3_janitor_jobs(s3->janitor) + s3_sweeper_jobs(s3->sweeper),
                                        .reserved_bytes = s3->buffers.reserved_bytes,
                                        .buffered_bytes = s3->buffers.pool.bytes_out};
 }
@@ -188,6 +194,9 @@ void dfs_s3_metrics(const struct dfs_s3 *s3,
     emit(ctx, "dfs_s3_access_keys", "Access keys in the cache.", s3->keys.by_id.count - 1);
     emit(ctx, "dfs_s3_cleanups", "Removals of multipart leftovers that are running or waiting.",
          s3_janitor_jobs(s3->janitor));
+    emit(ctx, "dfs_s3_failed_settings", "Bucket settings that the last sweep could not apply.",
+         s3_sweeper_failures(s3->sweeper));
+    emit(ctx, "dfs_s3_expired_objects_total", "Objects that lifecycle rules have deleted.", counters->expired);
     emit(ctx, "dfs_s3_buffered_bytes", "Memory that holds bodies.", s3->buffers.pool.bytes_out);
     emit(ctx, "dfs_s3_reserved_bytes", "Memory that large transfers have reserved.", s3->buffers.reserved_bytes);
     emit(ctx, "dfs_s3_received_bytes_total", "Bytes of request bodies.", counters->received_bytes);

@@ -30,6 +30,8 @@ struct dfs_s3_limits {
     dfs_duration_ns sweep_ns;       /* between two searches for leftover parts */
     dfs_duration_ns upload_keep_ns; /* an unfinished multipart upload expires after this time */
     dfs_duration_ns probe_ns;       /* between two checks that the metadata server responds; 0: none */
+    dfs_duration_ns setting_ns;     /* a bucket's setting, or its absence, is cached for this time */
+    dfs_duration_ns day_ns;         /* of lifecycle rules */
 };
 
 #define DFS_S3_LIMITS \
@@ -46,10 +48,15 @@ struct dfs_s3_limits {
                             .unread_ns = 600 * DFS_SECONDS, \
                             .key_check_ns = 60 * DFS_SECONDS, \
                             .sweep_ns = 3600 * DFS_SECONDS, \
+                            .setting_ns = 5 * DFS_SECONDS, \
+                            .day_ns = UINT64_C(24) * 3600 * DFS_SECONDS, \
                             .upload_keep_ns = UINT64_C(7) * 24 * 3600 * DFS_SECONDS})
 
 /* The smallest buffer_bytes with which the largest request can run. */
 uint64_t dfs_s3_buffer_min(const struct dfs_s3_limits *limits);
+
+/* The most that bucket policies may grant. */
+enum dfs_s3_anonymous { DFS_S3_ANONYMOUS_NONE, DFS_S3_ANONYMOUS_READ, DFS_S3_ANONYMOUS_WRITE };
 
 /* The lists are texts with spaces between the items, or NULL. They must outlive the machine. */
 struct dfs_s3_config {
@@ -58,6 +65,7 @@ struct dfs_s3_config {
     const char *domains;      /* a request for the host BUCKET.DOMAIN names its bucket that way */
     const char *public;       /* BUCKET or BUCKET/PREFIX, percent-encoded: unsigned requests may read these objects */
     const char *cors_origins; /* such as https://example.org, http://localhost:* or * */
+    enum dfs_s3_anonymous anonymous;
     bool is_https;
     bool runs_guessed_types; /* pages whose type comes from their extension are not sandboxed */
 };

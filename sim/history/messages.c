@@ -76,7 +76,8 @@ bool sim_history_request_of(const struct meta_observed *message, struct sim_tree
                   .is_unnamed = m->is_unnamed)
         TRANSLATE(EXCHANGE, exchange, true, CHANGE(EXCHANGE), TO)
         TRANSLATE(UNLINK, unlink, true, CHANGE(UNLINK), KIND, .in_folder = m->in_folder, .is_object = m->is_object,
-                  .bucket_bytes = m->bucket_bytes, .number = m->if_version, .discards = m->discards)
+                  .bucket_bytes = m->bucket_bytes, .number = m->if_version, .discards = m->discards,
+                  .if_property = m->if_property_count > 0)
         TRANSLATE(MOVE, move, true, BY_PATH(MOVE), .kind = DFS_KIND_FILE, .to_path = m->to_path,
                   .if_absent = m->precondition == DFS_IF_ABSENT)
         TRANSLATE(REMOVE, remove, true, BY_PATH(REMOVE), .kind = DFS_KIND_FILE, .number = m->if_version)

@@ -162,6 +162,7 @@ struct sim_tree_request {
     bool in_folder;
     bool publishes;
     bool if_absent;
+    bool if_property;
     bool fills_reservation;
     bool discards;
     bool recursive;

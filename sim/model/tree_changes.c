@@ -367,6 +367,9 @@ static enum dfs_status unlink_status(struct sim_tree_step *step)
         return DFS_NOT_FOUND;
     if (node == NULL)
         return other->is_folder ? DFS_IS_A_FOLDER : DFS_NOT_A_FOLDER;
+    /* The model has no properties, so s3_expiry judges this condition. */
+    if (!node->is_folder && request->if_property && step->told == DFS_PRECONDITION_FAILED)
+        return step->told;
     if (!node->is_folder)
         return request->number == 0 || request->number == node->inode->is.version ? DFS_OK : DFS_PRECONDITION_FAILED;
     return node->parent == NULL || (node->children.count > 0 && !request->is_object) || has_snapshots(step, node)

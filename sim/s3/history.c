@@ -76,7 +76,7 @@ static struct sim_s3_name name_of(struct sim_s3_history *history, const struct s
     const struct sim_s3_file *file = dfs_map_find(&history->files, &is->file);
 
     if (node->is_folder)
-        return (struct sim_s3_name){.kind = node->made ? SIM_S3_EXPLICIT : SIM_S3_IMPLIED};
+        return (struct sim_s3_name){.kind = node->made ? SIM_S3_EXPLICIT : SIM_S3_IMPLIED, .entry = is->entry};
     if (version == NULL)
         return (struct sim_s3_name){.kind = node->inode->is_reserved ? SIM_S3_RESERVED : SIM_S3_SPECIAL};
     return (struct sim_s3_name){.kind = SIM_S3_OBJECT,
@@ -161,7 +161,9 @@ static void add_state(struct sim_s3_history *history, struct sim_s3_state state)
 
 static void look(struct sim_s3_history *history, bool is_rolled_back)
 {
-    struct sim_s3_state state = {.is_rolled_back = is_rolled_back};
+    struct sim_s3_state state = {.at = sim_world_now(history->run->world),
+                                 .wall = sim_host_wall(sim_cluster_meta_host(history->run->cluster)),
+                                 .is_rolled_back = is_rolled_back};
 
     add_below(history, &state, SIM_GATEWAY_UPLOADS);
     add_below(history, &state, SIM_GATEWAY_ROOT "/");

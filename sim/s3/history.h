@@ -29,9 +29,9 @@ enum sim_s3_kind { SIM_S3_ABSENT, SIM_S3_OBJECT, SIM_S3_RESERVED, SIM_S3_SPECIAL
 struct sim_s3_name {
     const char *path; /* that of a directory ends in '/' */
     enum sim_s3_kind kind;
+    uint64_t entry;
     /* Of an object. */
     const struct sim_s3_file *file;
-    uint64_t entry;
     uint64_t version;
     uint64_t tag;
 };
@@ -39,6 +39,8 @@ struct sim_s3_name {
 struct sim_s3_state {
     struct sim_s3_name *names; /* ordered by path */
     size_t count;
+    dfs_time_ns at;      /* in the world */
+    dfs_wall_ns wall;    /* of the leader */
     bool is_rolled_back; /* it may lack changes of the previous state */
 };
 

@@ -161,6 +161,7 @@ struct sim_s3 {
     const struct sim_s3_words *words;
     struct dfs_arena arena;
     struct sim_s3_history history;
+    struct sim_site *site;            /* NULL: none */
     struct sim_s3_request **requests; /* those that were sent, by number - 1 */
     size_t requests_count;
     struct sim_s3_effect *effects;
@@ -221,6 +222,8 @@ void sim_s3_violation(const struct sim_s3_request *request, const char *checker,
 bool sim_s3_was(const struct sim_s3_request *request, const char *path, enum sim_s3_kind kind);
 bool sim_s3_was_not(const struct sim_s3_request *request, const char *path, enum sim_s3_kind kind);
 bool sim_s3_has_fault(const struct sim_s3 *s3, enum sim_fault_kind kind); /* SIM_FAULT_COUNT: any that has begun */
+/* Without faults, overload or lowered limits, so sound requests must succeed. */
+bool sim_s3_is_quiet(const struct sim_s3 *s3);
 void sim_s3_judge(struct sim_s3_request *request);
 
 /* judge_changes.c: of the namespace */

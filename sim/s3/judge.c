@@ -2,6 +2,7 @@
 #include "sim/s3/internal.h"
 
 #include "sim/nemesis/nemesis.h"
+#include "sim/s3/site.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -13,6 +14,7 @@
 /* With these limits, the workload never has to wait for a gateway. */
 #define ROOMY_EXCHANGES 64
 #define ROOMY_ACCOUNTS 4
+#define SITE_ACCOUNTS 3 /* the modes of its author */
 #define ROOMY_BUFFER_BYTES 100000000
 
 void sim_s3_violation(const struct sim_s3_request *request, const char *checker, const char *format, ...)
@@ -219,13 +221,14 @@ static bool has_reason(const struct sim_s3_request *request)
     }
 }
 
-static bool is_quiet(const struct sim_s3 *s3)
+bool sim_s3_is_quiet(const struct sim_s3 *s3)
 {
     const struct sim_s3_words *words = s3->words;
 
     return !s3->is_overloaded && !sim_s3_has_fault(s3, SIM_FAULT_COUNT) && s3->run->scenario->network.loss_ppb == 0 &&
            s3->run->scenario->between_sites.loss_ppb == 0 && words->exchanges >= ROOMY_EXCHANGES &&
-           words->accounts >= ROOMY_ACCOUNTS && words->spare_buffer_bytes >= ROOMY_BUFFER_BYTES;
+           words->accounts >= ROOMY_ACCOUNTS + (s3->site != NULL ? SITE_ACCOUNTS : 0) &&
+           words->spare_buffer_bytes >= ROOMY_BUFFER_BYTES;
 }
 
 /* Memory that is reserved for bytes which a slow sender has yet to send is missing for other uploads. */
@@ -236,7 +239,8 @@ static void judge_memory(const struct sim_s3_request *request)
     uint64_t allowed_bytes = 0;
     struct dfs_s3_usage usage;
 
-    if (s3->is_finished || !request->exchange.is_complete || sim_s3_has_fault(s3, SIM_FAULT_COUNT))
+    if (s3->is_finished || !request->exchange.is_complete || sim_s3_has_fault(s3, SIM_FAULT_COUNT) ||
+        (s3->site != NULL && s3->site->pending > 0))
         return;
     for (size_t i = 0; i < s3->requests_count; i++) {
         const struct sim_s3_request *other = s3->requests[i];
@@ -260,7 +264,7 @@ static void judge_service(const struct sim_s3_request *request)
     struct sim_s3 *s3 = request->s3;
     const dfs_duration_ns took = sim_world_now(s3->run->world) - request->sent_at;
 
-    if (request->flaw != SIM_S3_SOUND || s3->is_finished || may_have_lost_key(request) || !is_quiet(s3))
+    if (request->flaw != SIM_S3_SOUND || s3->is_finished || may_have_lost_key(request) || !sim_s3_is_quiet(s3))
         return;
     s3->has_timed = true;
     if (request->status >= 500 || !request->exchange.is_complete)

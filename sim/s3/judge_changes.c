@@ -5,6 +5,7 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 #include "sim/replicas/copies.h"
+#include "sim/s3/site.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -94,6 +95,8 @@ static void on_created(void *arg, const struct sim_s3_name *name)
     struct sim_s3 *s3 = arg;
     struct sim_s3_request *request = request_of(s3, name->tag);
 
+    if (sim_site_judge_creation(s3->site, name))
+        return;
     if (is_below(name->path, SIM_GATEWAY_UPLOADS)) {
         sim_s3_judge_new_part(s3, name);
     } else if (request == NULL) {
@@ -118,6 +121,8 @@ static void on_tagged(void *arg, const struct sim_s3_name *name)
     struct sim_s3 *s3 = arg;
     struct sim_s3_request *request = request_of(s3, name->tag);
 
+    if (is_below(name->path, SITE_PATH)) /* its tags are for lifecycle rules */
+        return;
     if (request == NULL || request->verb != SIM_S3_SET_TAGS ||
         sim_s3_at(&s3->history, sim_s3_now(&s3->history), request->path)->file != name->file)
         sim_run_violation(s3->run, "s3_object", NULL, "no S3 request explains the new tags of %s", name->path);
@@ -129,6 +134,8 @@ static void on_removed(void *arg, const struct sim_s3_name *name)
 {
     struct sim_s3 *s3 = arg;
 
+    if (sim_site_judge_removal(s3->site, name))
+        return;
     if (is_below(name->path, SIM_GATEWAY_UPLOADS)) {
         sim_s3_judge_upload_end(s3, name);
     } else if (!is_shared(name->path)) {

@@ -267,7 +267,7 @@ const char *sim_s3_leftover(const struct sim_s3 *s3)
     for (size_t i = 0; i < in->count && in->names[i].path[0] == '.'; i++) {
         const char *path = in->names[i].path;
 
-        if (in->names[i].file == NULL)
+        if (in->names[i].file == NULL || strstr(path, SIM_GATEWAY_UPLOADS "buckets/") == path)
             continue;
         const bool is_in_use = strstr(path, PARTS) == NULL || is_part_of_open_upload(s3, now, path);
 

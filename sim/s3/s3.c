@@ -6,8 +6,10 @@
 #include "sim/model/service.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/exemptions.h"
+#include "sim/s3/site.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 struct dfs_s3_limits sim_s3_limits(const struct sim_scenario *scenario, const struct dfs_settings *settings)
 {
@@ -26,7 +28,9 @@ struct dfs_s3_limits sim_s3_limits(const struct sim_scenario *scenario, const st
                                    .unread_ns = (dfs_duration_ns)words->silence_ns,
                                    .key_check_ns = (dfs_duration_ns)words->key_check_ns,
                                    .sweep_ns = (dfs_duration_ns)words->sweep_ns,
-                                   .upload_keep_ns = (dfs_duration_ns)words->upload_keep_ns};
+                                   .upload_keep_ns = (dfs_duration_ns)words->upload_keep_ns,
+                                   .setting_ns = (dfs_duration_ns)words->setting_ns,
+                                   .day_ns = (dfs_duration_ns)words->day_ns};
 
     if (words->gateways > 0)
         limits.buffer_bytes = dfs_s3_buffer_min(&limits) + (uint64_t)words->spare_buffer_bytes;
@@ -53,6 +57,25 @@ static bool is_idle(const struct sim_node *gateway, struct dfs_s3_usage *ret_usa
            ret_usage->reserved_bytes + ret_usage->buffered_bytes == 0;
 }
 
+static void note_failures(void *has_failures, const char *name, const char *help, uint64_t value)
+{
+    (void)help;
+    *(bool *)has_failures |= value > 0 && strcmp(name, "dfs_s3_failed_settings") == 0;
+}
+
+/* After a fault, a setting may be unreadable, but a gateway must then report it. */
+static bool may_skip_expiry(const struct sim_s3 *s3)
+{
+    const struct sim_cluster *cluster = s3->run->cluster;
+    bool has_failures = false;
+
+    for (uint32_t i = 0; i < cluster->options.gateways && sim_s3_has_fault(s3, SIM_FAULT_COUNT); i++) {
+        if (can_work(s3->run, &cluster->gateways[i]))
+            dfs_s3_metrics(sim_gateway_machine(&cluster->gateways[i]), note_failures, &has_failures);
+    }
+    return has_failures || sim_s3_has_fault(s3, SIM_FAULT_CLOCK);
+}
+
 /* Returns the checker that misses something, or NULL. Sweeps recur, so a gateway must be idle only once. */
 static const char *find_unfinished(struct sim_s3 *s3, char *why, size_t room)
 {
@@ -74,8 +97,13 @@ static const char *find_unfinished(struct sim_s3 *s3, char *why, size_t room)
                        i + 1, usage.exchanges, usage.calls, usage.cleanups, usage.reserved_bytes, usage.buffered_bytes);
         return "resources";
     }
+    const char *due = sim_site_leftover(s3->site);
     const char *leftover = sim_s3_leftover(s3);
 
+    if (due != NULL && !SIM_EXEMPT(run, S3_EXPIRY_LEFT, !can_sweep || may_skip_expiry(s3))) {
+        (void)snprintf(why, room, "%s has not expired", due);
+        return "s3_expiry";
+    }
     if (leftover == NULL || SIM_EXEMPT(run, S3_UPLOADS_LEFT, !can_sweep))
         return NULL;
     (void)snprintf(why, room, "the gateways have not removed %s", leftover);
@@ -224,6 +252,7 @@ struct sim_s3 *sim_s3_new(struct sim_run *run)
     run->ledger.object_bytes = object_bytes;
     run->ledger.object_arg = &s3->history;
     sim_run_listen(run, "s3", &hooks, s3);
+    s3->site = sim_site_new(s3);
     return s3;
 }
 
@@ -235,6 +264,7 @@ void sim_s3_free(struct sim_s3 *s3)
         dfs_conf_text_close(&s3->requests[i]->exchange.fields);
         dfs_free(s3->requests[i]->exchange.bytes);
     }
+    sim_site_free(s3->site);
     sim_s3_history_close(&s3->history);
     for (size_t i = 0; i < SIM_OP_S3_END - SIM_OP_S3; i++)
         sim_answers_close(&s3->answers[i]);

@@ -370,7 +370,8 @@ static void put_request(struct signer *signer, struct sim_exchange *exchange)
     const char *payload = describe_body(draft);
 
     sim_s3_pair(&draft->fields, "host", HOST);
-    (draft->encoding == SIM_S3_PRESIGNED ? presign : authorize)(signer, path, payload);
+    if (!draft->is_anonymous)
+        (draft->encoding == SIM_S3_PRESIGNED ? presign : authorize)(signer, path, payload);
     exchange->body = draft->body;
     exchange->body_bytes = draft->body_bytes;
     if (draft->encoding >= SIM_S3_CHUNKS)

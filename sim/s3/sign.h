@@ -36,6 +36,7 @@ struct sim_s3_draft {
     size_t chunk_bytes;
     bool has_wrong_digest; /* the last one that the gateway gets */
     bool lacks_end;        /* the last chunk, the trailer or the final boundary */
+    bool is_anonymous;     /* the signature is left out; not for forms */
     const char *key;
     const char *secret;
     dfs_wall_ns now;

@@ -301,6 +301,7 @@ struct sim_cluster_words {
     X(s3_object) \
     X(s3_list) \
     X(s3_uploads) \
+    X(s3_expiry) \
     X(sync_result) \
     X(sync_steps) \
     X(sync_bytes)
@@ -333,6 +334,7 @@ struct sim_operator_words {
 struct sim_s3_words {
     int64_t gateways; /* 0: none, and the rest has no meaning */
     int64_t requests;
+    int64_t site_requests;
     int64_t programs;
     struct dfs_spread size;
     int64_t flaws_ppb;
@@ -351,6 +353,8 @@ struct sim_s3_words {
     int64_t key_check_ns;
     int64_t sweep_ns;
     int64_t upload_keep_ns;
+    int64_t setting_ns;
+    int64_t day_ns;
 };
 
 /* Random tree commands (sim/sync). */

@@ -15,6 +15,8 @@ static const struct dfs_conf_key rows[] = {
     ROW("requests", DFS_KEY_COUNT, requests, 1, 10000, "100", SIM_DRAWN(100, 20, 60),
         .help = "Number of random S3 operations during the scenario. Some, such as a multipart upload, consist of "
                 "several requests."),
+    ROW("site_requests", DFS_KEY_COUNT, site_requests, 0, 10000, "0", SIM_DRAWN(60, 60, 160),
+        .help = "Number of requests for the bucket `site`, whose policy, lifecycle and CORS rules keep changing."),
     ROW("programs", DFS_KEY_COUNT, programs, 0, 10000, "30", SIM_DRAWN(100, 10, 40),
         .help = "Number of programs that use the files of the bucket `shared`, if there are mounts."),
     ROW("size", DFS_KEY_SIZE, size, 0, 10 * SIM_MB, "30KB", .flags = DFS_KEY_SPREAD, SIM_DRAWN(100, 0, 70000),
@@ -51,6 +53,10 @@ static const struct dfs_conf_key rows[] = {
     ROW("upload_keep", DFS_KEY_DURATION, upload_keep_ns, 1000 * SIM_MS, 3600000 * SIM_MS, "6s",
         SIM_DRAWN(50, 2000 * SIM_MS, 10000 * SIM_MS),
         .help = "An unfinished multipart upload expires after this time."),
+    ROW("setting_cache", DFS_KEY_DURATION, setting_ns, 100 * SIM_MS, 60000 * SIM_MS, "500ms",
+        SIM_DRAWN(50, 100 * SIM_MS, 2000 * SIM_MS), .help = "How long a gateway caches a setting of a bucket."),
+    ROW("day", DFS_KEY_DURATION, day_ns, 100 * SIM_MS, 86400000 * SIM_MS, "1s",
+        SIM_DRAWN(50, 300 * SIM_MS, 2000 * SIM_MS), .help = "The length of a day in lifecycle rules."),
 };
 
 static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)

@@ -225,6 +225,7 @@ static void gateways(struct storm *storm)
     (void)add_mix(storm, 1, OP(PUT), 0);
     scenario_of(storm)->cluster.features = true;
     scenario_of(storm)->s3.requests = roll(storm, 40, 100);
+    scenario_of(storm)->s3.site_requests = one_in(storm, 2) ? roll(storm, 60, 160) : 0;
     scenario_of(storm)->s3.size = (struct dfs_spread){.low = 0, .high = 2000 * magnitude(storm, 4)};
     sim_swarm_gateways(storm->swarm);
     sim_swarm_async(storm->swarm);

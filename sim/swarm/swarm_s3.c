@@ -9,6 +9,7 @@
 #define MOUNTS_PERCENT 70
 #define MIX_PERCENT 70
 #define FAULT_PERCENT 45
+#define CLOCK_PERCENT 20
 #define FAULTS_PER_GATEWAY 2
 
 static bool may_have_gateways(const struct sim_scenario *scenario)
@@ -62,6 +63,16 @@ static void add_fault(struct swarm *swarm, uint32_t gateway, uint64_t number)
     }
 }
 
+/* It must not make anything expire early. */
+static void add_fast_clock(struct swarm *swarm)
+{
+    struct sim_fault *fault = sim_swarm_fault(swarm, SIM_FAULT_CLOCK, MS(between(swarm, DRAW_S3, 7, 1000, 8000)), S(8));
+
+    sim_host_refs_add(&fault->hosts, SIM_HOST_GATEWAY, 0);
+    fault->offset_ns = S(between(swarm, DRAW_S3, 8, 5, 1200));
+    fault->offset_seen = true;
+}
+
 static void move_quota(struct swarm *swarm, struct sim_quota *quota)
 {
     if (quota->directory[0] != '\0')
@@ -104,4 +115,6 @@ void sim_swarm_s3(struct swarm *swarm)
         if (chance(swarm, DRAW_S3, 100 + 10 * i, FAULT_PERCENT))
             add_fault(swarm, i / FAULTS_PER_GATEWAY, 100 + 10 * i);
     }
+    if (chance(swarm, DRAW_S3, 6, CLOCK_PERCENT))
+        add_fast_clock(swarm);
 }

@@ -233,7 +233,8 @@ void sim_gateway_down(struct sim_node *node)
 static void *create(void *arg, const struct dfs_env *env)
 {
     struct sim_node *node = arg;
-    struct dfs_s3_config config = {.client = node->config.client, .limits = node->cluster->options.s3_limits};
+    struct dfs_s3_config config = {
+        .client = node->config.client, .limits = node->cluster->options.s3_limits, .anonymous = DFS_S3_ANONYMOUS_WRITE};
 
     config.client.map = *sim_host_map(node->host);
     node->gateway->s3 = dfs_s3_new(&config, env);

@@ -320,6 +320,7 @@ def test_alert_rules() -> None:
                    'dfs_meta_services{kind="gateway",state="ok"}': working})
           for alert, working in (("DfsS3IsDown", "0x60"), ("", "1x60"))),
         ("DfsS3IsNotReady", {"dfs_s3_ready": "0x60"}),
+        ("DfsS3SettingsFail", {"dfs_s3_failed_settings": "1x60"}),
         ("DfsS3RequestsFail", {'dfs_s3_errors_total{status="507"}': "0+1x60"}),
         ("", {'dfs_s3_errors_total{status="404"}': "0+1x60"}),
         ("DfsDiskErrors", {"dfs_host_disk_failures_total": "3+1x60"})]

@@ -12,7 +12,8 @@ import sys
 
 import harness
 from harness import Skipped, expect, run
-from s3_harness import S3Cluster
+from s3 import client_with_scope
+from s3_harness import Recommended
 
 
 def listed():
@@ -25,9 +26,11 @@ def write_configuration(cluster, checkout):
     config = configparser.RawConfigParser()
     config.read(os.path.join(checkout, "s3tests.conf.SAMPLE"))
     config["DEFAULT"].update(zip(("host", "port"), cluster.client.address.split(":")))
-    for section in config.sections():  # none of the listed tests needs a second account
+    for section in config.sections():
         if "access_key" in config[section]:
             config[section].update(access_key=cluster.client.key, secret_key=cluster.client.secret)
+    other = client_with_scope(cluster, "other", "rw:/s3/other")
+    config["s3 alt"].update(access_key=other.key, secret_key=other.secret)
     config["s3 main"].update(display_name="admin", user_id="admin")
     with open(cluster.file("s3tests.conf"), "w", encoding="utf-8") as file:
         config.write(file)
@@ -45,7 +48,7 @@ def test_s3_tests():
         with open(path, encoding="utf-8") as file:
             defined = set(re.findall(r"^def (test_\w+)", file.read(), re.MULTILINE))
         chosen += [f"{path}::{test}" for test in tests if test in defined]
-    with S3Cluster(buckets=()) as cluster:
+    with Recommended(buckets=()) as cluster:
         _, out, err = run(os.environ.get("DFS_S3_PYTHON", sys.executable), "-m", "pytest", "-q", "-rpfE", "--tb=short",
                           "-p", "no:cacheprovider", "-W", "ignore", *chosen, timeout=6 * harness.COMMAND_S,
                           env={**cluster.environment(), "S3TEST_CONF": write_configuration(cluster, checkout),

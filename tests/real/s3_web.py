@@ -12,7 +12,7 @@ import sys
 
 import harness
 from harness import expect
-from s3_harness import UNSIGNED, Client, S3Cluster
+from s3_harness import UNSIGNED, Client, Recommended, S3Cluster
 
 COVERS = ["core/s3/*", "apps/s3/*", "apps/cli/local/local_s3*"]
 
@@ -44,7 +44,7 @@ def test_acls_and_absent_settings():
         for name in "cors encryption lifecycle ownershipControls publicAccessBlock replication tagging website".split():
             request("DELETE", f"/bucket?{name}").expect(204)
             expect(request("GET", f"/bucket?{name}").expect(404).code != "NoSuchBucket", f"{name} deleted the bucket")
-        for name in "object-lock policy policyStatus".split():
+        for name in "object-lock policy".split():
             request("GET", f"/bucket?{name}").expect(404)
         for name in "accelerate logging notification requestPayment versioning".split():
             expect(b"Enabled" not in request("GET", f"/bucket?{name}").expect(200).body, name)
@@ -102,10 +102,6 @@ def test_browsers():
     def answer(key, origin, *names):
         fields = cluster.client.request("GET", f"/bucket/{key}", fields={"origin": origin}).expect(200).fields
         return [fields.get(name) for name in names]
-
-    class Recommended(S3Cluster):
-        def up(self, *options):
-            super().up("--recommended", *options)
 
     types = ("content-type", "content-security-policy")
     cors = ("access-control-allow-origin", "access-control-allow-credentials")

@@ -16,7 +16,8 @@ from harness import Skipped, expect, run, wait_until
 from s3 import begin_upload, make_certificate
 from s3_clients import Gateway, each_scheme
 from s3_forms import post, signed
-from s3_harness import S3Cluster
+from s3_harness import Recommended, S3Cluster
+from s3_settings import allow, put_cors, put_policy
 
 COVERS = ["apps/s3/*", "core/s3/*"]
 
@@ -24,6 +25,12 @@ COVERS = ["apps/s3/*", "core/s3/*"]
 def require(name):
     if shutil.which(name) is None:
         raise Skipped(f"{name} is not installed")
+
+
+def require_mc():
+    require("mc")
+    if b"MinIO" not in run("mc", "--version")[1]:
+        raise Skipped("mc is not MinIO's client")
 
 
 def test_mc():
@@ -43,10 +50,30 @@ def test_mc():
                      CURL_CA_BUNDLE=gateway.cluster.file("tls.pem"))
         expect(json.loads(gateway.good("mc", "stat", "--json", f"{top}/shared"))["size"] == 1000, "the shared upload")
         gateway.good("mc", "rb", "--force", top)
-    require("mc")
-    if b"MinIO" not in run("mc", "--version")[1]:
-        raise Skipped("mc is not MinIO's client")
+    require_mc()
     each_scheme(check, "curl")
+
+
+def test_mc_settings():
+    require_mc()
+    with Recommended(buckets=("http",)) as cluster:
+        gateway, client, public = Gateway(cluster, "http"), cluster.client, cluster.client.anonymous()
+        gateway.good("mc", "alias", "set", "dfs", gateway.endpoint, client.key, client.secret)
+        for target in ("dfs/http", "dfs/http/d/"):
+            for name, writing, reading in (("upload", 200, 403), ("download", 403, 200), ("public", 200, 200),
+                                           ("private", 403, 403)):
+                gateway.good("mc", "anonymous", "set", name, target)
+                expect(name in gateway.good("mc", "anonymous", "get", target), f"{target} is not {name}")
+                public.request("PUT", "/http/d/a", b"a").expect(writing)
+                public.request("GET", "/http/d/a").expect(reading)
+        gateway.good("mc", "ilm", "rule", "add", "--expire-days", "7", "dfs/http")
+        gateway.good("mc", "ilm", "rule", "add", "--expire-days", "1", "--prefix", "tmp/", "--tags", "a=b&c=d",
+                     "--size-gt", "1KiB", "--noncurrent-expire-days", "3", "dfs/http")
+        rules = json.loads(gateway.good("mc", "ilm", "rule", "export", "dfs/http"))["Rules"]
+        expect([rule["Expiration"]["Days"] for rule in rules] == [7, 1], f"{rules}")
+        gateway.good("mc", "ilm", "rule", "rm", "--all", "--force", "dfs/http")
+        gateway.good("mc", "tag", "set", "dfs/http", "team=web")
+        expect("web" in gateway.good("mc", "tag", "list", "dfs/http"), "the tags")
 
 
 def test_s3fs():
@@ -129,10 +156,11 @@ document.body.textContent = [getComputedStyle(document.body).color, send("POST",
 
 def test_chromium():
     require("chromium")
-    with S3Cluster(buckets=("bucket", "site")) as cluster:
+    with Recommended(buckets=("bucket", "site")) as cluster:
         origin = "http://" + cluster.client.address.replace("127.0.0.1", "site.localhost")
-        cluster.reconfigure(public=["site"], cors_origins=[origin])
         client = cluster.client
+        put_policy(client, allow("GetObject", "site/*"), bucket="site").expect(204)
+        put_cors(client, {"AllowedOrigin": origin, "AllowedMethod": "PUT POST", "ExposeHeader": "ETag"}).expect(200)
         page = PAGE % json.dumps([f"http://{client.address}", client.presign("PUT", "/bucket/url"),
                                   signed(client, {"key": "form"})])
         pathlib.Path(cluster.file("css")).write_text("body {color: rgb(1, 2, 3)}")
@@ -154,7 +182,7 @@ def is_listening(port):
 def check_proxy(name, frame, *options):
     """Runs the example of the manual within `frame`."""
     require(name)
-    manual = (pathlib.Path(__file__).parents[2] / "docs/s3.md").read_text()
+    manual = (pathlib.Path(__file__).parents[2] / "docs/minio.md").read_text()
     with S3Cluster() as cluster:
         gateway, context = Gateway(cluster, "http"), make_certificate(cluster, "proxy")
         with open(cluster.path("proxy.pem"), "a") as file:

@@ -645,6 +645,8 @@ static int up(struct local_options *local)
         status = local_mark_recommended(cluster, &why);
     if (status == DFS_OK && local->wants_recommended)
         status = local_s3_recommend(cluster, &why);
+    if (status == DFS_OK && local->has_s3_listen && !dfs_address_is_loopback(&local->s3_listen))
+        status = local_s3_leave_loopback(cluster, &why);
     if (status != DFS_OK)
         return fail(status, &why);
     if (local->pairs_count > 0 && any_runs(cluster))

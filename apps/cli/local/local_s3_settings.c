@@ -33,19 +33,23 @@ static bool add_prefix(struct s3_text *list, const char *item)
 
 static const struct setting {
     const char *key;
-    s3_list_add add; /* NULL: it is a flag */
+    s3_list_add add;   /* NULL: it is no list */
+    const char *words; /* that it may have; NULL: it is a list or a flag */
     const char *example;
 } settings[] = {
-    {"access_log", NULL, "true"},
-    {"cors_origins", s3_list_add_origin, "https://example.org,http://localhost:3000"},
-    {"domains", s3_list_add_domain, "localhost,s3.example.org"},
-    {"public", add_prefix, "photos,site/assets/"},
-    {"sandbox", NULL, "false"},
+    {"access_log", NULL, NULL, "true"},
+    {"anonymous", NULL, "none read write", "read"},
+    {"cors_origins", s3_list_add_origin, NULL, "https://example.org,http://localhost:3000"},
+    {"domains", s3_list_add_domain, NULL, "localhost,s3.example.org"},
+    {"public", add_prefix, NULL, "photos,site/assets/"},
+    {"sandbox", NULL, NULL, "false"},
 };
 
 /* NULL: it is invalid. */
 static json_t *read_value(const struct setting *setting, const char *text)
 {
+    if (setting->words != NULL)
+        return s3_list_has(setting->words, ' ', text) ? json_string(text) : NULL;
     if (setting->add == NULL)
         return strcmp(text, "true") == 0 ? json_true() : strcmp(text, "false") == 0 ? json_false() : NULL;
     json_t *list = read_list(text);
@@ -101,5 +105,22 @@ enum dfs_status local_s3_recommend(const struct local_cluster *cluster, struct d
     const bool exists = dfs_file_exists(path);
 
     dfs_free(path);
-    return exists ? DFS_OK : local_s3_configure(cluster, origins, ret_why);
+    if (exists)
+        return DFS_OK;
+    const enum dfs_status status = local_s3_configure(cluster, origins, ret_why);
+
+    return status != DFS_OK ? status : local_s3_configure(cluster, "anonymous=write", ret_why);
+}
+
+enum dfs_status local_s3_leave_loopback(const struct local_cluster *cluster, struct dfs_why *ret_why)
+{
+    char *path = local_path(cluster, "s3", ".json");
+    json_t *config = json_load_file(path, 0, NULL);
+    const char *anonymous = json_string_value(json_object_get(config, "anonymous"));
+    const bool was_on_loopback = !json_is_true(json_object_get(config, "allow_http"));
+    const bool lowers = was_on_loopback && anonymous != NULL && strcmp(anonymous, "write") == 0;
+
+    json_decref(config);
+    dfs_free(path);
+    return lowers ? local_s3_configure(cluster, "anonymous=read", ret_why) : DFS_OK;
 }

@@ -12,5 +12,7 @@ enum dfs_status local_s3_configure(const struct local_cluster *cluster, const ch
 
 /* Stores the settings of --recommended, unless the gateway has settings already. */
 enum dfs_status local_s3_recommend(const struct local_cluster *cluster, struct dfs_why *ret_why) DFS_MUST_CHECK;
+/* Call it before other hosts can reach the gateway. If that is new, it lowers anonymous=write to read. */
+enum dfs_status local_s3_leave_loopback(const struct local_cluster *cluster, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 #endif

@@ -264,6 +264,7 @@ struct meta_result meta_on_list_objects(struct dfs_meta *meta, struct meta_reque
     listing.page.objects = dfs_arena_take(&meta->scratch, listing.most, sizeof *listing.page.objects);
     DFS_ASSERT(listing.page.objects != NULL);
     list(&listing);
+    listing.page.now_ms = meta->wall / DFS_MILLISECONDS;
     if (listing.page.more == 0)
         listing.page.next = dfs_text_of("");
     else if (listing.page.next.count == 0)

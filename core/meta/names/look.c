@@ -17,20 +17,24 @@
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/usage.h"
+#include "core/meta/persist/versions.h"
 
 #include <string.h>
 
+/* An account that may only write needs to know whether its bucket exists, and with which inode. */
+static bool is_for_bucket(const struct dfs_m_look *body)
+{
+    return body->is_object != 0 && body->kind == DFS_KIND_FOLDER;
+}
+
 struct meta_intent meta_intent_look(struct dfs_m_look *body)
 {
-    /* An account that may only write needs its bucket's inode for an upload. */
-    const bool is_bucket = body->is_object != 0 && body->kind == DFS_KIND_FOLDER;
-
     return (struct meta_intent){.session = &body->session,
                                 .session_rule = META_SESSION_OPTIONAL,
                                 .target = {.path = &body->path,
                                            .at = &body->at,
                                            .modes = "r",
-                                           .admits_writers = is_bucket,
+                                           .admits_writers = is_for_bucket(body),
                                            .past = body->is_object != 0 ? META_LIVE_ONLY : META_ALSO_PAST,
                                            .within = body->within_count > 0 ? body->within : NULL,
                                            .may_be_file = true,
@@ -48,7 +52,8 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
 
     if (body->is_object != 0 && body->within_count > 0)
         return meta_status(DFS_BAD_REQUEST, "snapshots contain no objects");
-    if (found.folder == NULL && !meta_scope_allows(request->peer, "r", body->path))
+    if (found.folder == NULL && !meta_scope_allows(request->peer, "r", body->path) &&
+        !(is_for_bucket(body) && found.version == NULL && meta_scope_allows(request->peer, "w", body->path)))
         return meta_denied(meta); /* only a directory can be passed through */
     if (!meta_found_is_any(&found) ||
         (body->is_object != 0 && found.version != NULL && !meta_version_is_regular(found.version))) {
@@ -60,6 +65,7 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
     if (found.version != NULL) {
         looked.state.is_read_only = !meta_claims_cover(meta, request->peer, 'w', found.version);
         looked.is_async = looked.state.is_async;
+        looked.writer = body->is_object != 0 ? meta_version_account_name(meta, found.version) : dfs_text_of("");
         looked.was_truncated = meta_truncation_is_committed(meta, body->session, found.version->entry);
         found.version->marks |= body->session == 0 ? META_VERSION_SEEN : 0;
     }
@@ -68,6 +74,7 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
     if (body->wants_details != 0)
         details = meta_details_of(meta, &found, meta_scope_allows(request->peer, "r", body->path));
     looked.is_explicit = body->is_object != 0 && found.folder != NULL && found.folder->made;
+    looked.reports_writers = body->is_object;
     const struct meta_path *name = found.folder != NULL && found.folder->path != 0
                                        ? meta_path_at(&meta->ns->paths, found.folder->path)
                                        : found.name;

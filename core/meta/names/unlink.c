@@ -9,6 +9,18 @@
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/object.h"
+#include "core/meta/persist/apply.h"
+
+static bool has_property(const struct dfs_meta *meta, const struct meta_version *version, struct dfs_w_property wanted)
+{
+    struct dfs_w_property all[DFS_PROPERTIES_MAX];
+
+    for (uint32_t i = meta_version_properties(meta, version, all); i-- > 0;) {
+        if (dfs_text_equal(all[i].name, wanted.name))
+            return dfs_text_equal(all[i].value, wanted.value);
+    }
+    return wanted.value.count == 0;
+}
 
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_peer *peer,
                                const struct dfs_m_unlink *body, const struct meta_found *found, const char **ret_words)
@@ -33,6 +45,9 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
     if (*ret_words != NULL)
         return DFS_NOT_EMPTY;
     if (found->version != NULL && body->if_version != 0 && body->if_version != found->version->version)
+        return DFS_PRECONDITION_FAILED;
+    if (found->version != NULL && body->if_property_count > 0 &&
+        !has_property(meta, found->version, *body->if_property))
         return DFS_PRECONDITION_FAILED;
     if (body->is_object != 0 && found->folder != NULL && found->folder->quota != NULL) {
         *ret_words = "the directory has a quota; remove it first with dfs quota unset";

@@ -26,11 +26,12 @@
     X(INVALID_PART_ORDER, "InvalidPartOrder", 400, "List the parts in ascending order, each once.") \
     X(INVALID_REQUEST, "InvalidRequest", 400, "The request is invalid.") \
     X(INVALID_TAG, "InvalidTag", 400, \
-      "An object has at most 10 tags, with distinct keys of 1 to 128 characters and values of up to 256.") \
+      "Objects have up to 10 tags and buckets 50, with distinct keys of 1 to 128 characters and values up to 256.") \
     X(INVALID_TOKEN, "InvalidToken", 400, "This gateway has no session tokens; unset AWS_SESSION_TOKEN.") \
     X(INVALID_URI, "InvalidURI", 400, "The URL is malformed, or encodes a NUL.") \
     X(KEY_TOO_LONG, "KeyTooLongError", 400, "The gateway's root, the bucket and the key together exceed 1024 bytes.") \
     X(MALFORMED_FORM, "MalformedPOSTRequest", 400, "The body is not well-formed multipart/form-data.") \
+    X(MALFORMED_POLICY, "MalformedPolicy", 400, "The policy is invalid.") \
     X(MALFORMED_XML, "MalformedXML", 400, "The XML is not well-formed, or is not what this request needs.") \
     X(METADATA_TOO_LARGE, "MetadataTooLarge", 400, \
       "An object has at most 2 KiB of user metadata, and 4 KiB of headers and tags in all.") \

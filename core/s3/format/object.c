@@ -271,19 +271,24 @@ static size_t count_characters(const char *text)
     return count;
 }
 
-struct s3_error s3_object_add_tag(struct s3_object *object, const char *key, const char *value)
+struct s3_error s3_tags_add(struct s3_text *tags, size_t count_max, const char *key, const char *value)
 {
     struct s3_pairs pairs;
     size_t count = 0;
 
     if (key[0] == '\0' || count_characters(key) > TAG_KEY_MAX || count_characters(value) > TAG_VALUE_MAX)
         return s3_error(S3_INVALID_TAG, NULL);
-    for (s3_pairs_init(&pairs, s3_object_get(object, S3_TAGS)); s3_pairs_next(&pairs);) {
-        if (strcmp(pairs.name, key) == 0 || ++count == S3_TAGS_MAX)
+    for (s3_pairs_init(&pairs, s3_text_string(tags)); s3_pairs_next(&pairs);) {
+        if (strcmp(pairs.name, key) == 0 || ++count == count_max)
             return s3_error(S3_INVALID_TAG, NULL);
     }
-    add_pair(&object->values[S3_TAGS], key, value);
+    add_pair(tags, key, value);
     return S3_FINE;
+}
+
+struct s3_error s3_object_add_tag(struct s3_object *object, const char *key, const char *value)
+{
+    return s3_tags_add(&object->values[S3_TAGS], S3_TAGS_MAX, key, value);
 }
 
 struct s3_error s3_object_take_tags(struct s3_object *object, const struct s3_head *head)

@@ -60,6 +60,8 @@ void s3_object_set_checksum(struct s3_object *object, const struct s3_checksum *
 struct s3_error s3_object_take_headers(struct s3_object *object, const struct s3_head *head);
 struct s3_error s3_object_take_tags(struct s3_object *object, const struct s3_head *head);
 struct s3_error s3_object_add_tag(struct s3_object *object, const char *key, const char *value);
+/* The same for any list with the encoding of s3.tags. */
+struct s3_error s3_tags_add(struct s3_text *tags, size_t count_max, const char *key, const char *value);
 /* Whether a header of this lowercase name is stored with an object. */
 bool s3_header_is_stored(const char *name);
 

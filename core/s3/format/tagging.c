@@ -14,7 +14,7 @@ struct s3_error s3_tagging_visit(void *ctx, const char *path, const char *text)
     if (strcmp(path, "TagSet/Tag") != 0)
         return strcmp(path, "TagSet") == 0 ? S3_FINE : s3_error(S3_MALFORMED_XML, NULL);
     const struct s3_error error =
-        s3_object_add_tag(tagging->object, s3_text_string(&tagging->key), s3_text_string(&tagging->value));
+        s3_tags_add(tagging->tags, tagging->count_max, s3_text_string(&tagging->key), s3_text_string(&tagging->value));
 
     s3_text_cut(&tagging->key, 0);
     s3_text_cut(&tagging->value, 0);

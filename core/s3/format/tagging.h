@@ -4,9 +4,10 @@
 
 #include "core/s3/format/object.h"
 
-/* Starts as zeros, but for `object`, which gets the tags. */
+/* Starts as zeros, but for the first two members, which are for s3_tags_add. */
 struct s3_tagging {
-    struct s3_object *object;
+    struct s3_text *tags;
+    size_t count_max;
     struct s3_text key;
     struct s3_text value;
 };

@@ -112,3 +112,28 @@ struct s3_error s3_xml_add(struct s3_xml *xml, const void *bytes, size_t count, 
         xml->error = s3_error(S3_MALFORMED_XML, NULL);
     return xml->error;
 }
+
+struct s3_error s3_xml_parse(const struct s3_text *document, const char *root, uint64_t salt, s3_xml_visit visit,
+                             void *ctx)
+{
+    struct s3_xml *xml = s3_xml_new(root, salt, visit, ctx);
+    const struct s3_error error = s3_xml_add(xml, s3_text_string(document), document->count, true);
+
+    s3_xml_free(xml);
+    return error;
+}
+
+void s3_xml_copy_add(struct s3_xml_copy *copy, const char *path, const char *text)
+{
+    const char *slash = strrchr(path, '/');
+    const char *name = slash != NULL ? slash + 1 : path;
+
+    if (copy->open_bytes > (size_t)(name - path)) {
+        s3_text_format(&copy->text, "</%s>", name);
+    } else {
+        for (const char *at = path + copy->open_bytes; at < name; at += strcspn(at, "/") + 1)
+            s3_text_format(&copy->text, "<%.*s>", (int)strcspn(at, "/"), at);
+        s3_text_element(&copy->text, name, text);
+    }
+    copy->open_bytes = (size_t)(name - path);
+}

@@ -10,20 +10,15 @@ static const struct setting {
     const char *content;
 } settings[] = {
     {"accelerate", S3_OK, "AccelerateConfiguration", ""},
-    {"cors", .code = S3_NO_CORS},
     {"encryption", .code = S3_NO_ENCRYPTION},
-    {"lifecycle", .code = S3_NO_LIFECYCLE},
     {"location", S3_OK, "LocationConstraint", ""},
     {"logging", S3_OK, "BucketLoggingStatus", ""},
     {"notification", S3_OK, "NotificationConfiguration", ""},
     {"object-lock", .code = S3_NO_OBJECT_LOCK},
     {"ownershipControls", .code = S3_NO_OWNERSHIP},
-    {"policy", .code = S3_NO_POLICY},
-    {"policyStatus", .code = S3_NO_POLICY},
     {"publicAccessBlock", .code = S3_NO_ACCESS_BLOCK},
     {"replication", .code = S3_NO_REPLICATION},
     {"requestPayment", S3_OK, "RequestPaymentConfiguration", "<Payer>BucketOwner</Payer>"},
-    {"tagging", .code = S3_NO_TAGS},
     {"versioning", S3_OK, "VersioningConfiguration", ""},
     {"website", .code = S3_NO_WEBSITE},
 };

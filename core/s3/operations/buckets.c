@@ -4,6 +4,7 @@
 #include "core/s3/operations/operations.h"
 #include "core/s3/operations/walk.h"
 #include "core/s3/server/body.h"
+#include "core/s3/operations/sweeper.h"
 
 #include <stdio.h>
 
@@ -27,7 +28,7 @@ static struct s3_error visit_configuration(void *ctx, const char *path, const ch
     (void)ctx, (void)text;
     if (strcmp(path, "LocationConstraint") == 0 || strcmp(path, "Tags") == 0) /* any region, and no tag */
         return S3_FINE;
-    return s3_error(S3_NOT_IMPLEMENTED, "Buckets have no tags or other configuration.");
+    return s3_error(S3_NOT_IMPLEMENTED, "CreateBucket accepts no configuration; set tags with PutBucketTagging.");
 }
 
 void s3_create_bucket(struct s3_exchange *exchange)
@@ -49,6 +50,7 @@ static void on_deleted(struct s3_exchange *exchange, const struct dfs_client_res
         return;
     }
     s3_janitor_purge_bucket(exchange->s3->janitor, exchange->bucket_entry);
+    s3_sweeper_visit(exchange->s3->sweeper, exchange->head.bucket, exchange->bucket_entry);
     s3_respond(exchange, 204);
 }
 

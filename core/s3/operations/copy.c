@@ -5,6 +5,7 @@
 #include "core/s3/operations/walk.h"
 #include "core/s3/operations/directory.h"
 #include "core/base/minmax.h"
+#include "core/s3/operations/access.h"
 
 struct copy {
     struct s3_work work;
@@ -193,7 +194,10 @@ static struct s3_error read_source(const struct s3_exchange *exchange, struct co
     if (slash == NULL || slash[1] == '\0')
         return s3_error(S3_INVALID_ARGUMENT, "x-amz-copy-source must be BUCKET/KEY, percent-encoded.");
     *slash = '\0';
-    return s3_place_of(s3_root(exchange), bucket, s3_key_trim(slash + 1), &copy->source);
+    const char *key = s3_key_trim(slash + 1);
+    const struct s3_error error = s3_check_policy(exchange, S3_MAY_GET, bucket, key);
+
+    return error.code != S3_OK ? error : s3_place_of(s3_root(exchange), bucket, key, &copy->source);
 }
 
 /* Some clients encode a space as '+', and others leave a '+' as it is. */

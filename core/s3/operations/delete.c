@@ -3,6 +3,7 @@
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/server/body.h"
+#include "core/s3/operations/access.h"
 
 #define KEYS_MAX 1000
 #define AT_A_TIME 32 /* they share the syncs of the journal */
@@ -85,9 +86,10 @@ static struct s3_error send(struct entry *entry, bool looks, uint64_t if_version
     const struct s3_exchange *exchange = entry->exchange;
     struct s3_client *client = exchange->account->client;
     struct s3_place place;
-    const struct s3_error error =
-        s3_place_of(s3_root(exchange), exchange->head.bucket, s3_key_trim(entry->key), &place);
+    struct s3_error error = s3_place_of(s3_root(exchange), exchange->head.bucket, s3_key_trim(entry->key), &place);
 
+    if (error.code == S3_OK)
+        error = s3_check_policy(exchange, S3_MAY_DELETE, exchange->head.bucket, s3_key_trim(entry->key));
     if (error.code != S3_OK)
         return error;
     if (!s3_account_may(exchange->account, 'w', place.path))

@@ -12,7 +12,8 @@ static const char known[] =
     "checksum-type tagging tagging-directive metadata-directive mp-object-size copy-source copy-source-range "
     "copy-source-if-match copy-source-if-none-match copy-source-if-modified-since copy-source-if-unmodified-since "
     "security-token user-agent api-version te request-payer bypass-governance-retention optional-object-attributes "
-    "acl object-attributes max-parts part-number-marker expected-bucket-owner source-expected-bucket-owner";
+    "acl object-attributes max-parts part-number-marker expected-bucket-owner source-expected-bucket-owner "
+    "confirm-remove-self-bucket-access transition-default-minimum-object-size";
 
 /* Clients send these values by default, and ignoring them loses nothing. */
 static const struct dfs_s3_field defaults[] = {

@@ -162,6 +162,14 @@ static const char *below_bucket(const char *path, uint64_t *ret_bucket)
     return at != NULL && *at == '/' && strlen(path) + strlen(S3_UPLOAD_FILES) < S3_UPLOAD_PATH_BYTES ? at + 1 : NULL;
 }
 
+uint64_t s3_upload_file_bucket(const char *path)
+{
+    uint64_t bucket = 0;
+    const char *rest = below_bucket(path, &bucket);
+
+    return rest != NULL && s3_starts_with(rest, S3_UPLOAD_FILES) ? bucket : 0;
+}
+
 enum verdict { KEEP, REMOVE, WAIT };
 
 static enum verdict judge_part(struct s3_janitor *janitor, const char *path, const char *rest)

@@ -11,7 +11,7 @@
 struct s3_janitor *s3_janitor_new(struct dfs_s3 *s3);
 void s3_janitor_free(struct s3_janitor *janitor);
 
-/* Begins the sweeps, once the gateway has its login. */
+/* Sweeps soon, and then periodically. The gateway must have its login. */
 void s3_janitor_start(struct s3_janitor *janitor);
 /* The upload may have ended. */
 void s3_janitor_purge(struct s3_janitor *janitor, const struct s3_upload *upload);
@@ -19,5 +19,8 @@ void s3_janitor_purge(struct s3_janitor *janitor, const struct s3_upload *upload
 void s3_janitor_purge_bucket(struct s3_janitor *janitor, uint64_t bucket);
 /* Jobs that are running or waiting. */
 uint32_t s3_janitor_jobs(const struct s3_janitor *janitor);
+
+/* The inode of the bucket, if this is the path of an upload's file; otherwise 0. */
+uint64_t s3_upload_file_bucket(const char *path);
 
 #endif

@@ -2,17 +2,6 @@
 
 #include "core/s3/server/body.h"
 
-struct dfs_m_look s3_look_request(const char *path, bool is_directory)
-{
-    return (struct dfs_m_look){
-        .path = dfs_text_of(path), .kind = is_directory ? DFS_KIND_FOLDER : DFS_KIND_FILE, .is_object = 1};
-}
-
-bool s3_is_absent(enum dfs_status status)
-{
-    return status == DFS_NOT_FOUND || status == DFS_NOT_A_FOLDER || status == DFS_IS_A_FOLDER;
-}
-
 bool s3_found_read(struct s3_found *found, const struct dfs_client_result *result)
 {
     const struct dfs_m_looked *looked = result->message;
@@ -69,7 +58,10 @@ static void on_bucket(struct s3_exchange *exchange, const struct dfs_client_resu
         s3_fail(exchange, s3_is_absent(result->status) ? s3_error(S3_NO_BUCKET, NULL) : s3_error_of(exchange, result));
         return;
     }
-    exchange->bucket_entry = ((const struct dfs_m_looked *)result->message)->item.entry;
+    const struct dfs_m_looked *looked = result->message;
+
+    exchange->bucket_entry = looked->item.entry;
+    exchange->reports_writers = looked->reports_writers != 0;
     exchange->then(exchange);
 }
 

@@ -7,11 +7,9 @@
 /* An operation starts over at most so often because another request has interfered. */
 #define S3_TRIES_MAX 4
 
-/* The request for a file or directory that may be an object, and what its answer says. Only a regular file or an
- * explicit directory exists. false: the lookup has failed. */
-struct dfs_m_look s3_look_request(const char *path, bool is_directory);
+/* What the answer to an s3_look_request says. Only a regular file or an explicit directory exists. false: the lookup
+ * has failed. */
 bool s3_found_read(struct s3_found *found, const struct dfs_client_result *result) DFS_MUST_CHECK;
-bool s3_is_absent(enum dfs_status status);
 
 /* Sets exchange->found. The caller keeps `path`. */
 void s3_look(struct s3_exchange *exchange, const char *path, bool is_directory, s3_then then);

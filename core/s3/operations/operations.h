@@ -13,11 +13,14 @@ void s3_head_bucket(struct s3_exchange *exchange);
 void s3_delete_bucket(struct s3_exchange *exchange);
 void s3_list_buckets(struct s3_exchange *exchange);
 
+/* bucket_settings.c */
+void s3_get_bucket_setting(struct s3_exchange *exchange);
+void s3_put_bucket_setting(struct s3_exchange *exchange);
+void s3_delete_bucket_setting(struct s3_exchange *exchange);
+
 /* absent.c, with the parameters that select a setting */
-#define S3_DELETABLE_SETTINGS \
-    "cors encryption lifecycle ownershipControls publicAccessBlock replication tagging website"
-#define S3_ABSENT_SETTINGS \
-    S3_DELETABLE_SETTINGS " accelerate logging notification object-lock policy policyStatus requestPayment"
+#define S3_DELETABLE_SETTINGS "encryption ownershipControls publicAccessBlock replication website"
+#define S3_ABSENT_SETTINGS S3_DELETABLE_SETTINGS " accelerate logging notification object-lock requestPayment"
 void s3_get_absent_setting(struct s3_exchange *exchange);
 void s3_delete_absent_setting(struct s3_exchange *exchange);
 
@@ -40,7 +43,7 @@ void s3_get_object(struct s3_exchange *exchange); /* also HEAD */
 void s3_put_object(struct s3_exchange *exchange);
 void s3_upload_part(struct s3_exchange *exchange);
 
-/* post.c. The first replaces the head with the fields of the form, once its signature is verified. */
+/* post.c. The first replaces the head with the fields of the form, once any signature is verified. */
 struct s3_error s3_post_adopt_fields(struct s3_exchange *exchange);
 void s3_post_object(struct s3_exchange *exchange);
 

@@ -21,7 +21,7 @@ static const char *header_of(const char *field)
 
 static struct s3_error read_tags(struct s3_exchange *exchange, const char *document)
 {
-    struct s3_tagging tagging = {.object = &exchange->target.object};
+    struct s3_tagging tagging = {.tags = &exchange->target.object.values[S3_TAGS], .count_max = S3_TAGS_MAX};
     struct s3_xml *xml = s3_xml_new("Tagging", exchange->s3->seed, s3_tagging_visit, &tagging);
     const struct s3_error error = s3_xml_add(xml, document, strlen(document), true);
 
@@ -137,9 +137,10 @@ static void respond(struct s3_exchange *exchange, const char *etag)
 void s3_post_object(struct s3_exchange *exchange)
 {
     const uint64_t now_s = exchange->s3->clock.wall / DFS_SECONDS;
-    struct s3_form_verdict verdict;
+    struct s3_form_verdict verdict = {.bytes_max = UINT64_MAX};
 
-    if (s3_failed(exchange, s3_form_policy_check(exchange->body.form, exchange->head.bucket, now_s, &verdict)))
+    if (exchange->signature.kind != S3_UNSIGNED &&
+        s3_failed(exchange, s3_form_policy_check(exchange->body.form, exchange->head.bucket, now_s, &verdict)))
         return;
     const struct s3_write_rules rules = {verdict.bytes_min, dfs_min(verdict.bytes_max, exchange->body.form_bytes),
                                          respond};

@@ -3,12 +3,10 @@
 #include "core/s3/operations/features.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/server/body.h"
-#include "core/s3/format/origins.h"
-#include "core/s3/operations/probe.h"
+#include "core/s3/operations/access.h"
+#include "core/s3/server/cross_origin.h"
 
 #include <stdio.h>
-
-#define PREFLIGHT_MAX_AGE_S 3600
 
 enum level { SERVICE, BUCKET, OBJECT };
 
@@ -19,7 +17,7 @@ enum {
     OWN_BODY = 8, /* the operation receives it */
     OWN_SUM = 16, /* x-amz-checksum-* is that of the object */
     CONDITIONAL = 32,
-    PUBLIC = 64, /* it may be unsigned, and ignores parameters that select no operation, as browsers add them */
+    LINKED = 64, /* it ignores parameters that select no operation, as browsers add them */
     FORM = 128,  /* the body is a form, which has the key and the signature */
 };
 
@@ -31,6 +29,7 @@ struct route {
     const char *selector; /* it must have one of these parameters; the first row that fits is taken */
     const char *parameters;
     s3_then start;
+    enum s3_action action; /* with which a policy allows it */
 };
 
 /* Two are ignored: metadata, with which mc asks MinIO for more elements, and allow-unordered, with which
@@ -39,44 +38,66 @@ struct route {
 #define READING "partNumber versionId"
 
 static const struct route routes[] = {
-    {"Other", "", SERVICE, 0, NULL, NULL, NULL},
-    {"ListBuckets", "GET", SERVICE, 0, NULL, "prefix max-buckets continuation-token bucket-region", s3_list_buckets},
+    {"Other", "", SERVICE, 0, NULL, NULL, NULL, S3_NO_ACTION},
+    {"ListBuckets", "GET", SERVICE, 0, NULL, "prefix max-buckets continuation-token bucket-region", s3_list_buckets,
+     S3_NO_ACTION},
     {"ListObjectsV2", "GET", BUCKET, 0, "list-type", LISTING "max-keys continuation-token start-after fetch-owner",
-     s3_list_objects_v2},
+     s3_list_objects_v2, S3_MAY_LIST},
     {"ListObjectVersions", "GET", BUCKET, 0, "versions", LISTING "max-keys key-marker version-id-marker",
-     s3_list_object_versions},
+     s3_list_object_versions, S3_MAY_LIST_VERSIONS},
     {"ListMultipartUploads", "GET", BUCKET, 0, "uploads", LISTING "max-uploads key-marker upload-id-marker",
-     s3_list_multipart_uploads},
-    {"GetBucketLocation", "GET", BUCKET, 0, "location", NULL, s3_get_absent_setting},
-    {"GetBucketVersioning", "GET", BUCKET, 0, "versioning", NULL, s3_get_absent_setting},
-    {"GetBucketSetting", "GET", BUCKET, 0, S3_ABSENT_SETTINGS, NULL, s3_get_absent_setting},
-    {"DeleteBucketSetting", "DELETE", BUCKET, WRITES, S3_DELETABLE_SETTINGS, NULL, s3_delete_absent_setting},
-    {"GetBucketAcl", "GET", BUCKET, 0, "acl", NULL, s3_get_acl},
-    {"PutBucketAcl", "PUT", BUCKET, WRITES | XML_BODY, "acl", NULL, s3_put_acl},
-    {"ListObjects", "GET", BUCKET, 0, NULL, LISTING "max-keys marker", s3_list_objects},
-    {"HeadBucket", "HEAD", BUCKET, 0, NULL, NULL, s3_head_bucket},
-    {"CreateBucket", "PUT", BUCKET, WRITES | XML_BODY, NULL, NULL, s3_create_bucket},
-    {"DeleteBucket", "DELETE", BUCKET, WRITES, NULL, NULL, s3_delete_bucket},
-    {"DeleteObjects", "POST", BUCKET, XML_BODY, "delete", NULL, s3_delete_objects},
-    {"PostObject", "POST", BUCKET, WRITES | OWN_BODY | FORM, NULL, NULL, s3_post_object},
-    {"GetObjectAcl", "GET", OBJECT, 0, "acl", "versionId", s3_get_acl},
-    {"PutObjectAcl", "PUT", OBJECT, WRITES | XML_BODY, "acl", "versionId", s3_put_acl},
-    {"GetObjectAttributes", "GET", OBJECT, 0, "attributes", "versionId", s3_get_object_attributes},
-    {"ListParts", "GET", OBJECT, WRITES, "uploadId", "max-parts part-number-marker encoding-type", s3_list_parts},
-    {"GetObjectTagging", "GET", OBJECT, 0, "tagging", "versionId", s3_get_object_tagging},
-    {"GetObject", "GET", OBJECT, PUBLIC | CONDITIONAL, NULL, READING, s3_get_object},
-    {"HeadObject", "HEAD", OBJECT, PUBLIC | CONDITIONAL, NULL, READING, s3_get_object},
-    {"UploadPartCopy", "PUT", OBJECT, WRITES | COPIES, "uploadId", "partNumber", s3_upload_part_copy},
-    {"UploadPart", "PUT", OBJECT, WRITES | OWN_BODY, "uploadId", "partNumber", s3_upload_part},
-    {"PutObjectTagging", "PUT", OBJECT, WRITES | XML_BODY, "tagging", "versionId", s3_put_object_tagging},
-    {"CopyObject", "PUT", OBJECT, WRITES | COPIES | CONDITIONAL, NULL, NULL, s3_copy_object},
-    {"PutObject", "PUT", OBJECT, WRITES | OWN_BODY | CONDITIONAL, NULL, NULL, s3_put_object},
-    {"AbortMultipartUpload", "DELETE", OBJECT, WRITES, "uploadId", NULL, s3_abort_multipart_upload},
-    {"DeleteObjectTagging", "DELETE", OBJECT, WRITES, "tagging", "versionId", s3_delete_object_tagging},
-    {"DeleteObject", "DELETE", OBJECT, WRITES | CONDITIONAL, NULL, "versionId", s3_delete_object},
-    {"CreateMultipartUpload", "POST", OBJECT, WRITES | OWN_SUM, "uploads", NULL, s3_create_multipart_upload},
+     s3_list_multipart_uploads, S3_MAY_LIST_UPLOADS},
+    {"GetBucketLocation", "GET", BUCKET, 0, "location", NULL, s3_get_absent_setting, S3_MAY_LOCATE},
+    {"GetBucketVersioning", "GET", BUCKET, 0, "versioning", NULL, s3_get_absent_setting, S3_NO_ACTION},
+    {"GetBucketCors", "GET", BUCKET, 0, "cors", NULL, s3_get_bucket_setting, S3_NO_ACTION},
+    {"PutBucketCors", "PUT", BUCKET, WRITES | XML_BODY, "cors", NULL, s3_put_bucket_setting, S3_NO_ACTION},
+    {"DeleteBucketCors", "DELETE", BUCKET, WRITES, "cors", NULL, s3_delete_bucket_setting, S3_NO_ACTION},
+    {"GetBucketLifecycleConfiguration", "GET", BUCKET, 0, "lifecycle", "withUpdatedAt", s3_get_bucket_setting,
+     S3_NO_ACTION},
+    {"PutBucketLifecycleConfiguration", "PUT", BUCKET, WRITES | XML_BODY, "lifecycle", NULL, s3_put_bucket_setting,
+     S3_NO_ACTION},
+    {"DeleteBucketLifecycle", "DELETE", BUCKET, WRITES, "lifecycle", NULL, s3_delete_bucket_setting, S3_NO_ACTION},
+    {"GetBucketPolicy", "GET", BUCKET, 0, "policy", NULL, s3_get_bucket_setting, S3_NO_ACTION},
+    {"PutBucketPolicy", "PUT", BUCKET, WRITES | XML_BODY, "policy", NULL, s3_put_bucket_setting, S3_NO_ACTION},
+    {"DeleteBucketPolicy", "DELETE", BUCKET, WRITES, "policy", NULL, s3_delete_bucket_setting, S3_NO_ACTION},
+    {"GetBucketTagging", "GET", BUCKET, 0, "tagging", NULL, s3_get_bucket_setting, S3_NO_ACTION},
+    {"PutBucketTagging", "PUT", BUCKET, WRITES | XML_BODY, "tagging", NULL, s3_put_bucket_setting, S3_NO_ACTION},
+    {"DeleteBucketTagging", "DELETE", BUCKET, WRITES, "tagging", NULL, s3_delete_bucket_setting, S3_NO_ACTION},
+    {"GetBucketPolicyStatus", "GET", BUCKET, 0, "policyStatus", NULL, s3_get_bucket_setting, S3_NO_ACTION},
+    {"GetBucketSetting", "GET", BUCKET, 0, S3_ABSENT_SETTINGS, NULL, s3_get_absent_setting, S3_NO_ACTION},
+    {"DeleteBucketSetting", "DELETE", BUCKET, WRITES, S3_DELETABLE_SETTINGS, NULL, s3_delete_absent_setting,
+     S3_NO_ACTION},
+    {"GetBucketAcl", "GET", BUCKET, 0, "acl", NULL, s3_get_acl, S3_NO_ACTION},
+    {"PutBucketAcl", "PUT", BUCKET, WRITES | XML_BODY, "acl", NULL, s3_put_acl, S3_NO_ACTION},
+    {"ListObjects", "GET", BUCKET, 0, NULL, LISTING "max-keys marker", s3_list_objects, S3_MAY_LIST},
+    {"HeadBucket", "HEAD", BUCKET, 0, NULL, NULL, s3_head_bucket, S3_MAY_LIST},
+    {"CreateBucket", "PUT", BUCKET, WRITES | XML_BODY, NULL, NULL, s3_create_bucket, S3_NO_ACTION},
+    {"DeleteBucket", "DELETE", BUCKET, WRITES, NULL, NULL, s3_delete_bucket, S3_NO_ACTION},
+    {"DeleteObjects", "POST", BUCKET, XML_BODY, "delete", NULL, s3_delete_objects, S3_MAY_DELETE},
+    {"PostObject", "POST", BUCKET, WRITES | OWN_BODY | FORM, NULL, NULL, s3_post_object, S3_MAY_PUT},
+    {"GetObjectAcl", "GET", OBJECT, 0, "acl", "versionId", s3_get_acl, S3_MAY_GET_ACL},
+    {"PutObjectAcl", "PUT", OBJECT, WRITES | XML_BODY, "acl", "versionId", s3_put_acl, S3_MAY_PUT_ACL},
+    {"GetObjectAttributes", "GET", OBJECT, 0, "attributes", "versionId", s3_get_object_attributes,
+     S3_MAY_GET_ATTRIBUTES},
+    {"ListParts", "GET", OBJECT, WRITES, "uploadId", "max-parts part-number-marker encoding-type", s3_list_parts,
+     S3_MAY_LIST_PARTS},
+    {"GetObjectTagging", "GET", OBJECT, 0, "tagging", "versionId", s3_get_object_tagging, S3_MAY_GET_TAGS},
+    {"GetObject", "GET", OBJECT, LINKED | CONDITIONAL, NULL, READING, s3_get_object, S3_MAY_GET},
+    {"HeadObject", "HEAD", OBJECT, LINKED | CONDITIONAL, NULL, READING, s3_get_object, S3_MAY_GET},
+    {"UploadPartCopy", "PUT", OBJECT, WRITES | COPIES, "uploadId", "partNumber", s3_upload_part_copy, S3_MAY_PUT},
+    {"UploadPart", "PUT", OBJECT, WRITES | OWN_BODY, "uploadId", "partNumber", s3_upload_part, S3_MAY_PUT},
+    {"PutObjectTagging", "PUT", OBJECT, WRITES | XML_BODY, "tagging", "versionId", s3_put_object_tagging,
+     S3_MAY_PUT_TAGS},
+    {"CopyObject", "PUT", OBJECT, WRITES | COPIES | CONDITIONAL, NULL, NULL, s3_copy_object, S3_MAY_PUT},
+    {"PutObject", "PUT", OBJECT, WRITES | OWN_BODY | CONDITIONAL, NULL, NULL, s3_put_object, S3_MAY_PUT},
+    {"AbortMultipartUpload", "DELETE", OBJECT, WRITES, "uploadId", NULL, s3_abort_multipart_upload, S3_MAY_ABORT},
+    {"DeleteObjectTagging", "DELETE", OBJECT, WRITES, "tagging", "versionId", s3_delete_object_tagging,
+     S3_MAY_DELETE_TAGS},
+    {"DeleteObject", "DELETE", OBJECT, WRITES | CONDITIONAL, NULL, "versionId", s3_delete_object, S3_MAY_DELETE},
+    {"CreateMultipartUpload", "POST", OBJECT, WRITES | OWN_SUM, "uploads", NULL, s3_create_multipart_upload,
+     S3_MAY_PUT},
     {"CompleteMultipartUpload", "POST", OBJECT, WRITES | XML_BODY | OWN_SUM | CONDITIONAL, "uploadId", NULL,
-     s3_complete_multipart_upload},
+     s3_complete_multipart_upload, S3_MAY_PUT},
 };
 
 #define ROUTES (sizeof routes / sizeof routes[0])
@@ -121,7 +142,7 @@ static bool accepts_parameter(const struct route *route, const struct dfs_s3_fie
     if (s3_list_has(route->selector, ' ', parameter->name) || s3_list_has(route->parameters, ' ', parameter->name) ||
         s3_parameter_is_general(parameter->name))
         return true;
-    return (route->flags & PUBLIC) != 0 && !s3_parameter_is_subresource(parameter->name);
+    return (route->flags & LINKED) != 0 && !s3_parameter_is_subresource(parameter->name);
 }
 
 /* false: the exchange has failed. What is not built must never be taken for a plain PUT or DELETE. */
@@ -202,6 +223,7 @@ static void choose_route(struct s3_exchange *exchange)
 {
     exchange->operation_index = find_route(&exchange->head);
     exchange->operation = routes[exchange->operation_index].name;
+    exchange->action = routes[exchange->operation_index].action;
 }
 
 static void fail_signature(struct s3_exchange *exchange)
@@ -240,68 +262,38 @@ static void on_key(struct s3_key_user *user, struct s3_error error)
 {
     struct s3_exchange *exchange = dfs_container_of(user, struct s3_exchange, key);
 
-    if (error.code != S3_OK) {
+    if (error.code != S3_OK)
         s3_interrupt(exchange, error);
-        return;
-    }
-    if (exchange->signature.kind != S3_UNSIGNED && !verify_signature(exchange, user->key))
-        return;
-    exchange->account = s3_account_use(&exchange->s3->accounts, &user->key->grant);
-    if (exchange->account == NULL)
-        s3_fail(exchange, s3_error(S3_SLOW_DOWN, "Too many accounts are using this gateway at once; try again."));
-    else
-        dispatch(exchange);
-}
-
-static bool is_public(const struct s3_exchange *exchange)
-{
-    const char *list = exchange->s3->config.public;
-    char prefix[3 * S3_PATH_BYTES];
-    const char *item;
-    size_t count;
-
-    while (list != NULL && (routes[exchange->operation_index].flags & PUBLIC) != 0 &&
-           s3_list_next(&list, ' ', &item, &count)) {
-        (void)snprintf(prefix, sizeof prefix, "%.*s", (int)count, item);
-        if (count >= sizeof prefix || !s3_percent_decode(prefix, false))
-            continue;
-        char *key = prefix + strcspn(prefix, "/");
-
-        if (*key == '/')
-            *key++ = '\0';
-        if (strcmp(prefix, exchange->head.bucket) == 0 && s3_starts_with(exchange->head.key, key))
-            return true;
-    }
-    return false;
+    else if (exchange->signature.kind == S3_UNSIGNED || verify_signature(exchange, user->key))
+        s3_authorize(exchange, dispatch);
 }
 
 static void answer_preflight(struct s3_exchange *exchange)
 {
-    const char *headers = s3_field(exchange, "access-control-request-headers");
-
-    if (s3_origin_match(exchange->s3->config.cors_origins, s3_field(exchange, "origin")) == S3_ORIGIN_REFUSED) {
-        s3_fail(exchange, s3_error(S3_ACCESS_DENIED, "The origin is not in the gateway's setting cors_origins."));
-        return;
-    }
-    s3_add_field(exchange, "Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, DELETE");
-    if (headers != NULL)
-        s3_add_field(exchange, "Access-Control-Allow-Headers", headers);
-    s3_add_number_field(exchange, "Access-Control-Max-Age", PREFLIGHT_MAX_AGE_S);
-    s3_respond(exchange, 200);
+    if (s3_field(exchange, "origin") == NULL)
+        s3_fail(exchange, s3_error(S3_INVALID_REQUEST, "OPTIONS needs the header Origin."));
+    else if (s3_origin_is_allowed(exchange))
+        s3_respond(exchange, 200);
+    else
+        s3_fail(exchange,
+                s3_error(S3_ACCESS_DENIED,
+                         exchange->cors != NULL
+                             ? "No CORS rule of the bucket allows this origin, method and headers."
+                             : "The origin is in no CORS rule of the bucket, and not in the gateway's cors_origins."));
 }
 
 /* Load balancers and scripts that were set up for MinIO use its paths. */
 static bool is_health_check(const struct s3_exchange *exchange)
 {
-    return (routes[exchange->operation_index].flags & PUBLIC) != 0 && !exchange->head.has_bucket_in_host &&
+    return exchange->action == S3_MAY_GET && !exchange->head.has_bucket_in_host &&
            strcmp(exchange->head.bucket, "minio") == 0 &&
            s3_list_has("health/live health/ready health/cluster health/cluster/read", ' ', exchange->head.key);
 }
 
 static void answer_health_check(struct s3_exchange *exchange)
 {
-    const struct dfs_s3 *s3 = exchange->s3;
-    const bool is_ready = s3->keys.own->is_known && !s3_probe_is_cut_off(s3->probe);
+    bool is_final;
+    const bool is_ready = dfs_s3_trouble(exchange->s3, &is_final) == NULL;
 
     exchange->operation_index = 0;
     exchange->operation = routes[0].name;
@@ -316,27 +308,17 @@ static void authenticate(struct s3_exchange *exchange)
     if (s3_failed(exchange, form != NULL ? s3_signature_parse_form(form, &exchange->signature)
                                          : s3_signature_parse(&exchange->head, now_s, &exchange->signature)))
         return;
-    if (exchange->signature.kind != S3_UNSIGNED || is_public(exchange))
-        s3_key_use(&exchange->s3->keys, exchange->signature.key, &exchange->key, on_key);
+    if (exchange->signature.kind != S3_UNSIGNED || s3_is_listed_as_public(exchange))
+        s3_key_use(&exchange->s3->keys, s3_key_name_of(exchange->signature.key), &exchange->key, on_key);
     else if (is_health_check(exchange))
         answer_health_check(exchange);
-    else if (form != NULL)
-        s3_fail(exchange, s3_error(S3_ACCESS_DENIED, "The form has no policy and signature before its file."));
-    else
-        s3_fail(exchange, s3_error(S3_ACCESS_DENIED, "The request is not signed, and is not for a public object."));
+    else if (form == NULL || !s3_failed(exchange, s3_post_adopt_fields(exchange)))
+        s3_authorize(exchange, dispatch);
 }
 
-void s3_route(struct s3_exchange *exchange, const struct dfs_s3_head *head)
+static void begin(struct s3_exchange *exchange)
 {
-    struct dfs_s3 *s3 = exchange->s3;
-
-    exchange->operation = routes[0].name;
-    if (s3_failed(exchange, s3_head_parse(head, s3->config.domains, &exchange->head)))
-        return;
-    choose_route(exchange);
-    if (s3->exchanges_by_id.count > s3->config.limits.exchanges)
-        s3_fail(exchange, s3_error(S3_SLOW_DOWN, "The gateway has too many requests at once; try again."));
-    else if (strcmp(head->method, "OPTIONS") == 0)
+    if (strcmp(exchange->head.method, "OPTIONS") == 0)
         answer_preflight(exchange);
     else if ((routes[exchange->operation_index].flags & FORM) == 0)
         authenticate(exchange);
@@ -344,4 +326,33 @@ void s3_route(struct s3_exchange *exchange, const struct dfs_s3_head *head)
         s3_fail_code(exchange, S3_NO_LENGTH);
     else if (is_supported(exchange, &routes[exchange->operation_index]))
         s3_body_receive_fields(exchange, authenticate);
+}
+
+static void on_cors(struct s3_reader *reader, const struct s3_reading *reading)
+{
+    struct s3_exchange *exchange = dfs_container_of(reader, struct s3_exchange, reader);
+
+    if (reading->standing == S3_SETTING_IN_FORCE)
+        s3_setting_assign(&exchange->cors, reading->setting);
+    if (reading->standing == S3_SETTING_UNAVAILABLE)
+        s3_fail(exchange, S3_SETTING_FAILURE);
+    else
+        begin(exchange);
+}
+
+void s3_route(struct s3_exchange *exchange, const struct dfs_s3_head *head)
+{
+    struct dfs_s3 *s3 = exchange->s3;
+    struct s3_setting_name name;
+
+    exchange->operation = routes[0].name;
+    if (s3_failed(exchange, s3_head_parse(head, s3->config.domains, &exchange->head)))
+        return;
+    choose_route(exchange);
+    if (s3->exchanges_by_id.count > s3->config.limits.exchanges)
+        s3_fail(exchange, s3_error(S3_SLOW_DOWN, "The gateway has too many requests at once; try again."));
+    else if (s3_field(exchange, "origin") != NULL && s3_setting_name_init(&name, exchange->head.bucket, S3_CORS))
+        s3_settings_read(s3->settings, &name, &exchange->reader, on_cors);
+    else
+        begin(exchange);
 }

@@ -85,7 +85,7 @@ static void on_found(struct s3_exchange *exchange)
 
 void s3_put_object_tagging(struct s3_exchange *exchange)
 {
-    struct s3_tagging tagging = {.object = &exchange->target.object};
+    struct s3_tagging tagging = {.tags = &exchange->target.object.values[S3_TAGS], .count_max = S3_TAGS_MAX};
 
     if (s3_body_parse(exchange, "Tagging", s3_tagging_visit, &tagging))
         s3_look(exchange, exchange->place.path, exchange->place.is_directory, on_found);

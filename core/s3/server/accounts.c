@@ -19,7 +19,7 @@ void s3_accounts_close(struct s3_accounts *accounts)
 static struct s3_account *find(const struct s3_accounts *accounts, const struct s3_grant *grant)
 {
     for (uint32_t i = 0; i < accounts->count; i++) {
-        if (strcmp(accounts->others[i].name, grant->account) == 0 &&
+        if (strcmp(accounts->others[i].name, grant->account) == 0 && accounts->others[i].id == grant->account_id &&
             strcmp(accounts->others[i].scope, grant->scope) == 0)
             return &accounts->others[i];
     }
@@ -31,6 +31,7 @@ static void install(struct s3_account *account, const struct s3_grant *grant, bo
 {
     strcpy(account->name, grant->account);
     strcpy(account->scope, grant->scope);
+    account->id = grant->account_id;
     account->serial = grant->serial;
     account->renew_at = grant->half_life_at;
     s3_client_tell(account->client, DFS_CLIENT_SET_TOKEN,

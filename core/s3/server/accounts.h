@@ -6,7 +6,8 @@
 
 /* What the auth server has granted for an access key. */
 struct s3_grant {
-    char account[DFS_USER_BYTES_MAX + 1];
+    char account[DFS_USER_BYTES_MAX + 1]; /* for an author, ~BUCKET */
+    uint64_t account_id;                  /* 0: the auth server is too old */
     char scope[DFS_SCOPE_BYTES_MAX + 1];
     char token[DFS_TOKEN_BYTES_MAX + 1];
     uint64_t serial;          /* a later grant has a higher one */
@@ -15,6 +16,7 @@ struct s3_grant {
 
 struct s3_account {
     char name[DFS_USER_BYTES_MAX + 1]; /* "": the gateway's own */
+    uint64_t id;
     char scope[DFS_SCOPE_BYTES_MAX + 1];
     struct s3_client *client;
     struct s3_share share;

@@ -202,7 +202,10 @@ void s3_body_receive_fields(struct s3_exchange *exchange, s3_then then)
         return;
     body->then = then;
     body->is_open = true;
-    s3_wake(exchange, true);
+    if (body->has_ended)
+        end(exchange);
+    else
+        s3_wake(exchange, true);
 }
 
 void s3_body_receive(struct s3_exchange *exchange, s3_then then, s3_progress progress)

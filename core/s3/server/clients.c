@@ -126,11 +126,13 @@ static void on_pull(void *ctx, uint64_t source, uint64_t offset, struct dfs_buf 
     const struct s3_call *call = call_of(ctx, source);
 
     /* A block that was lost after its bytes had left the window fails the upload. */
-    if (call == NULL || offset < s3_spool_begin(call->spool)) {
+    if (call == NULL || (call->text == NULL && offset < s3_spool_begin(call->spool))) {
         (void)owe(ctx, DFS_EV_SOURCE, token, call == NULL ? DFS_ABORTED : DFS_BLOCK_LOST);
         return;
     }
-    for (size_t done = 0, count; done < length; done += count) {
+    if (call->text != NULL)
+        memcpy(buf->bytes + buf_offset, call->text->at + offset, length);
+    for (size_t done = 0, count; call->text == NULL && done < length; done += count) {
         const uint8_t *bytes = s3_spool_at(call->spool, offset + done, length - done, &count);
 
         memcpy(buf->bytes + buf_offset + done, bytes, count);
@@ -143,7 +145,9 @@ static void on_push(void *ctx, uint64_t sink, uint64_t offset, struct dfs_buf *b
 {
     const struct s3_call *call = call_of(ctx, sink);
 
-    if (call != NULL)
+    if (call != NULL && call->text != NULL)
+        s3_text_add_bytes(call->text, buf->bytes + buf_offset, length);
+    else if (call != NULL)
         s3_spool_write(call->spool, call->spool_offset + offset, buf->bytes + buf_offset, length);
     (void)owe(ctx, DFS_EV_SINK, token, call != NULL ? DFS_OK : DFS_ABORTED);
 }
@@ -332,4 +336,15 @@ void s3_call_cancel(struct s3_call *call)
 void s3_client_tell(struct s3_client *client, enum dfs_client_command code, const void *argument)
 {
     command(client, ++client->clients->last_id, code, argument);
+}
+
+struct dfs_m_look s3_look_request(const char *path, bool is_directory)
+{
+    return (struct dfs_m_look){
+        .path = dfs_text_of(path), .kind = is_directory ? DFS_KIND_FOLDER : DFS_KIND_FILE, .is_object = 1};
+}
+
+bool s3_is_absent(enum dfs_status status)
+{
+    return status == DFS_NOT_FOUND || status == DFS_NOT_A_FOLDER || status == DFS_IS_A_FOLDER;
 }

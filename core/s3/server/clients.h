@@ -9,6 +9,7 @@
 
 #include "core/base/map.h"
 #include "core/s3/server/spool.h"
+#include "core/s3/format/text.h"
 
 struct s3_clients {
     const struct dfs_env *env;
@@ -43,6 +44,7 @@ struct s3_call {
     s3_call_done done;
     struct s3_spool *spool; /* the source of a PUT, or the sink of a GET */
     uint64_t spool_offset;  /* where the GET's first byte goes */
+    struct s3_text *text;   /* replaces the spool, unless it is NULL. A GET must be ordered */
 };
 
 /* The caller keeps the arguments. */
@@ -65,5 +67,9 @@ void s3_call_start(struct s3_client *client, struct s3_call *call, enum dfs_clie
 void s3_call_cancel(struct s3_call *call);
 /* A command whose answer does not matter. */
 void s3_client_tell(struct s3_client *client, enum dfs_client_command code, const void *argument);
+
+/* The request for a file or directory that may be an object. */
+struct dfs_m_look s3_look_request(const char *path, bool is_directory);
+bool s3_is_absent(enum dfs_status status);
 
 #endif

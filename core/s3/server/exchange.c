@@ -2,7 +2,7 @@
 
 #include "core/base/mac.h"
 #include "core/base/mem.h"
-#include "core/s3/format/origins.h"
+#include "core/s3/server/cross_origin.h"
 #include "core/s3/format/xml.h"
 
 #include <stdio.h>
@@ -20,6 +20,8 @@ static void stop(struct s3_exchange *exchange)
     dfs_client_timer_stop(&exchange->keepalive);
     s3_spool_close(&exchange->spool);
     s3_key_leave(&exchange->key);
+    s3_reader_cancel(&exchange->reader);
+    s3_author_leave(&exchange->author);
 }
 
 static void break_response(struct s3_exchange *exchange)
@@ -74,6 +76,8 @@ void s3_exchange_free(struct s3_exchange *exchange)
         s3_account_leave(exchange->account);
     (void)dfs_map_remove(&exchange->s3->exchanges_by_id, &exchange->id);
     dfs_list_remove(&exchange->link);
+    s3_setting_assign(&exchange->cors, NULL);
+    s3_setting_assign(&exchange->policy, NULL);
     dfs_free(exchange->work);
     dfs_free(exchange->response.fields);
     s3_text_close(&exchange->response.header);
@@ -106,9 +110,14 @@ const char *s3_parameter(const struct s3_exchange *exchange, const char *name)
     return s3_head_parameter(&exchange->head, name);
 }
 
+static struct s3_key *acting_key(const struct s3_exchange *exchange)
+{
+    return exchange->policy != NULL ? exchange->author.user.key : exchange->key.key;
+}
+
 const char *s3_root(const struct s3_exchange *exchange)
 {
-    return exchange->key.key->root;
+    return acting_key(exchange)->root;
 }
 
 bool s3_is_head(const struct s3_exchange *exchange)
@@ -192,46 +201,13 @@ void s3_add_checksum_fields(struct s3_exchange *exchange, const struct s3_checks
     s3_add_field(exchange, "x-amz-checksum-type", checksum->parts > 0 ? "COMPOSITE" : "FULL_OBJECT");
 }
 
-/* With credentials, browsers do not take * for all names. */
-static void expose_by_name(struct s3_exchange *exchange)
-{
-    const char *at = exchange->response.header.at;
-    struct s3_text names = {0};
-
-    s3_text_add(&names, "*, Date");
-    for (size_t i = 0; i < 2 * exchange->response.fields_count; i++, at += strlen(at) + 1) {
-        if (i % 2 == 0)
-            s3_text_format(&names, ", %s", at);
-    }
-    s3_add_field(exchange, "Access-Control-Expose-Headers", names.at);
-    s3_text_close(&names);
-}
-
-static void add_cors_fields(struct s3_exchange *exchange)
-{
-    const char *allowed = exchange->s3->config.cors_origins;
-    const char *origin = s3_field(exchange, "origin");
-    const enum s3_origin_match match = s3_origin_match(allowed, origin);
-
-    if (match == S3_ORIGIN_NAMED) {
-        expose_by_name(exchange);
-        s3_add_field(exchange, "Access-Control-Allow-Credentials", "true");
-    } else if (match == S3_ORIGIN_WILDCARD) {
-        s3_add_field(exchange, "Access-Control-Expose-Headers", "*");
-    }
-    if (match != S3_ORIGIN_REFUSED)
-        s3_add_field(exchange, "Access-Control-Allow-Origin", origin);
-    if (allowed != NULL && allowed[0] != '\0')
-        s3_add_field(exchange, "Vary", "Origin");
-}
-
 static void send_header(struct s3_exchange *exchange, uint16_t status, uint64_t length)
 {
     struct s3_response *response = &exchange->response;
 
     DFS_ASSERT(response->status == 0);
     s3_add_field(exchange, "x-amz-request-id", exchange->request_id);
-    add_cors_fields(exchange);
+    s3_add_cors_fields(exchange);
     response->status = status;
     response->length = length;
     response->fields = dfs_alloc_zero_array(response->fields_count, sizeof *response->fields);
@@ -251,7 +227,7 @@ static void finish(struct s3_exchange *exchange, uint16_t status)
     struct s3_response *response = &exchange->response;
 
     if (response->status == 0 && response->text.count > 0)
-        s3_add_field(exchange, "Content-Type", "application/xml");
+        s3_add_field(exchange, "Content-Type", response->is_json ? "application/json" : "application/xml");
     if (response->status == 0)
         send_header(exchange, status, response->text.count);
     dfs_client_timer_stop(&exchange->keepalive);
@@ -275,7 +251,7 @@ static struct s3_text *begin_document(struct s3_exchange *exchange)
 
 struct s3_text *s3_begin_xml(struct s3_exchange *exchange, const char *root)
 {
-    s3_text_format(begin_document(exchange), "<%s xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">", root);
+    s3_text_format(begin_document(exchange), "<%s " S3_XML_NAMESPACE ">", root);
     return &exchange->response.text;
 }
 
@@ -409,13 +385,12 @@ static enum s3_code code_of(enum dfs_status status)
 struct s3_error s3_error_of(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
     DFS_ASSERT(result->status != DFS_OK);
-    if (dfs_client_is_about_token(result->status)) {
-        exchange->account->renew_at = 0;
-        s3_key_refresh(exchange->key.key);
-    }
+    s3_key_note_status(acting_key(exchange), exchange->account, result->status);
     /* The cluster's words name its paths and hosts, which are not for the public. */
     return s3_error(result->may_be_committed ? S3_INTERNAL : code_of(result->status),
-                    exchange->signature.kind != S3_UNSIGNED && result->words[0] != '\0' ? result->words : NULL);
+                    exchange->signature.kind != S3_UNSIGNED && exchange->policy == NULL && result->words[0] != '\0'
+                        ? result->words
+                        : NULL);
 }
 
 struct s3_error s3_error_of_change(struct s3_exchange *exchange, const struct dfs_client_result *result)

@@ -68,6 +68,7 @@ struct s3_response {
     size_t fields_count;
     uint64_t length;
     struct s3_text text; /* the body, unless that is in the spool */
+    bool is_json;        /* the text; otherwise it is XML */
     bool is_spooled;
     uint64_t ready; /* bytes of the body */
     uint64_t sent;
@@ -92,11 +93,18 @@ struct s3_exchange {
     struct s3_account *account; /* NULL: not authenticated yet */
     struct s3_place place;
 
+    enum s3_action action;
+    struct s3_reader reader;
+    struct s3_setting *cors;   /* of the bucket, if the request has an Origin; NULL: none */
+    struct s3_setting *policy; /* that allows the request; NULL: it needs none */
+    struct s3_author author;   /* of that policy */
+
     struct s3_call call;
     s3_answered answered;
     s3_then then; /* of the helper that has made the call */
     struct s3_found found;
     uint64_t bucket_entry;
+    bool reports_writers; /* the server that has looked at the bucket */
     struct s3_target target;
     struct s3_upload *upload; /* that s3_upload_find fills in */
     uint32_t tries;

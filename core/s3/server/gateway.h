@@ -3,9 +3,9 @@
 #define DFS_CORE_S3_SERVER_GATEWAY_H
 
 #include "core/base/times.h"
-#include "core/s3/server/keys.h"
+#include "core/s3/server/settings.h"
 
-#define S3_OPERATIONS_MAX 40
+#define S3_OPERATIONS_MAX 48
 
 struct s3_counters {
     uint64_t errors[S3_CODE_COUNT];
@@ -13,6 +13,7 @@ struct s3_counters {
     uint64_t received_bytes;
     uint64_t sent_bytes;
     uint64_t broken;
+    uint64_t expired;
 };
 
 struct dfs_s3 {
@@ -27,6 +28,8 @@ struct dfs_s3 {
     struct s3_clients clients;
     struct s3_accounts accounts;
     struct s3_keys keys;
+    struct s3_settings *settings;
+    struct s3_sweeper *sweeper;
     struct s3_janitor *janitor;
     struct s3_probe *probe;
     struct dfs_map exchanges_by_id;

@@ -4,6 +4,9 @@
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/auth/access.h"
+
+#include <stdio.h>
 
 #define KEYS_MAX 2048
 #define UNKNOWN_MAX 16 /* lookups at a time, because anybody can make up keys */
@@ -24,7 +27,7 @@ static void key_free(struct s3_key *key)
     s3_call_cancel(&key->call);
     dfs_client_timer_stop(&key->timer);
     keys->unknown -= key->is_new;
-    (void)dfs_map_remove(&keys->by_id, key->id);
+    (void)dfs_map_remove(&keys->by_id, &key->name);
     dfs_list_remove(&key->link);
     dfs_list_remove(&key->queue_link);
     dfs_wipe(key, sizeof *key);
@@ -46,12 +49,17 @@ static void learn(struct s3_key *key, const struct dfs_m_access_key_done *done)
     copy_text(key->root, done->root);
     if (key == keys->own) {
         key->auth_time_s = done->expires_s;
+        if (done->account.count > 0)
+            copy_text(keys->gateway, done->account);
         return;
     }
     if (!dfs_text_equal(done->secret, dfs_text_of(key->secret)))
         key->signing = (struct s3_signing_key){0};
     copy_text(key->secret, done->secret);
     copy_text(key->grant.account, done->account);
+    if (dfs_load_be64(key->name.author) != 0) /* the public must see neither the author's name nor its uploads */
+        (void)snprintf(key->grant.account, sizeof key->grant.account, DFS_ACCESS_PUBLIC "%.63s", key->name.id);
+    key->grant.account_id = done->account_id;
     copy_text(key->grant.scope, done->scope);
     copy_text(key->grant.token, done->token);
     const dfs_duration_ns life_ns = dfs_max(dfs_token_life_s(key->grant.token), 1) * DFS_SECONDS;
@@ -124,26 +132,29 @@ static void on_looked_up(struct s3_call *call, const struct dfs_client_result *r
 {
     struct s3_key *key = dfs_container_of(call, struct s3_key, call);
     struct s3_keys *keys = key->keys;
-    const struct s3_error error = result->status == DFS_NOT_FOUND || result->status == DFS_OK
+    const struct dfs_m_access_key_done *done = result->message;
+    /* An older auth server takes the question for an author as that for the root. */
+    const enum dfs_status status =
+        result->status == DFS_OK && key != keys->own && done->token.count == 0 ? DFS_REFUSED : result->status;
+    const struct s3_error error = status == DFS_NOT_FOUND || status == DFS_OK
                                       ? s3_error(S3_UNKNOWN_KEY, NULL)
                                       : s3_error(S3_SLOW_DOWN, "The gateway cannot look up access keys; try again.");
 
     keys->unknown -= key->is_new;
     key->is_new = false;
     if (key == keys->own) {
-        keys->is_refused = is_refusal(result->status);
+        keys->is_refused = is_refusal(status);
         (void)dfs_client_say(keys->trouble, "%s", result->words);
     }
-    if (result->status == DFS_OK ? is_replaced(key, result->message)
-                                 : is_refusal(result->status) || mono_of(keys) >= key->ends_at) {
+    if (status == DFS_OK ? is_replaced(key, done) : is_refusal(status) || mono_of(keys) >= key->ends_at) {
         key->is_known = false;
         tell_users(key, false, error);
-    } else if (result->status == DFS_OK && is_narrowed(key, result->message)) {
+    } else if (status == DFS_OK && is_narrowed(key, done)) {
         tell_users(key, false, s3_error(S3_SLOW_DOWN, "The permissions of this access key have changed; try again."));
     }
-    if (result->status == DFS_OK)
-        learn(key, result->message);
-    dfs_client_timer_set_after(&key->timer, result->status == DFS_OK ? key->check_ns : RETRY_NS);
+    if (status == DFS_OK)
+        learn(key, done);
+    dfs_client_timer_set_after(&key->timer, status == DFS_OK ? key->check_ns : RETRY_NS);
     tell_users(key, true, key->is_known ? S3_FINE : error);
     if (!key->is_known && dfs_list_empty(&key->users) && key != keys->own)
         key_free(key);
@@ -158,7 +169,9 @@ void s3_key_refresh(struct s3_key *key)
         return;
     dfs_client_timer_stop(&key->timer);
     s3_call_start(key->keys->accounts->own.client, &key->call, DFS_CLIENT_ACCESS_KEY,
-                  &(struct dfs_client_access_key){key->id}, on_looked_up);
+                  &(struct dfs_client_access_key){key->name.id, dfs_load_be64(key->name.author), key->name.reads,
+                                                  key->name.writes},
+                  on_looked_up);
 }
 
 static bool is_unused(const struct s3_key *key)
@@ -176,11 +189,19 @@ static void on_due(struct client_timer *timer)
         s3_key_refresh(key);
 }
 
-static struct s3_key *key_new(struct s3_keys *keys, const char *id)
+struct s3_key_name s3_key_name_of(const char *id)
+{
+    struct s3_key_name name = {.id = ""};
+
+    strcpy(name.id, id);
+    return name;
+}
+
+static struct s3_key *key_new(struct s3_keys *keys, struct s3_key_name name)
 {
     struct s3_key *key = dfs_alloc_zero(sizeof *key);
 
-    strcpy(key->id, id);
+    key->name = name;
     key->keys = keys;
     key->check_ns = keys->check_ns;
     dfs_list_init(&key->users);
@@ -192,7 +213,7 @@ static struct s3_key *key_new(struct s3_keys *keys, const char *id)
 }
 
 /* NULL: there is no room. */
-static struct s3_key *admit(struct s3_keys *keys, const char *id)
+static struct s3_key *admit(struct s3_keys *keys, struct s3_key_name name)
 {
     for (struct dfs_list *at = keys->all.next; keys->by_id.count >= KEYS_MAX;) {
         struct s3_key *oldest = dfs_container_of(at, struct s3_key, link);
@@ -203,19 +224,19 @@ static struct s3_key *admit(struct s3_keys *keys, const char *id)
         if (is_unused(oldest))
             key_free(oldest);
     }
-    struct s3_key *key = key_new(keys, id);
+    struct s3_key *key = key_new(keys, name);
 
     dfs_list_push(&keys->queued, &key->queue_link);
     start_queued(keys);
     return key;
 }
 
-void s3_key_use(struct s3_keys *keys, const char id[DFS_ACCESS_KEY_BYTES_MAX + 1], struct s3_key_user *user,
+void s3_key_use(struct s3_keys *keys, struct s3_key_name name, struct s3_key_user *user,
                 void (*notify)(struct s3_key_user *user, struct s3_error error))
 {
-    struct s3_key *key = dfs_map_find(&keys->by_id, id);
+    struct s3_key *key = dfs_map_find(&keys->by_id, &name);
 
-    if (key == NULL && (key = admit(keys, id)) == NULL) {
+    if (key == NULL && (key = admit(keys, name)) == NULL) {
         notify(user, s3_error(S3_SLOW_DOWN, "Too many access keys are being looked up; try again."));
         return;
     }
@@ -242,6 +263,22 @@ void s3_key_leave(struct s3_key_user *user)
         key_free(key);
 }
 
+struct s3_error s3_key_use_account(const struct s3_key *key, struct s3_account **ret_account)
+{
+    *ret_account = s3_account_use(key->keys->accounts, &key->grant);
+    return *ret_account != NULL
+               ? S3_FINE
+               : s3_error(S3_SLOW_DOWN, "Too many accounts are using this gateway at once; try again.");
+}
+
+void s3_key_note_status(struct s3_key *key, struct s3_account *account, enum dfs_status status)
+{
+    if (dfs_client_is_about_token(status)) {
+        account->renew_at = 0;
+        s3_key_refresh(key);
+    }
+}
+
 void s3_keys_distrust(struct s3_keys *keys)
 {
     dfs_list_each(at, &keys->all)
@@ -256,10 +293,10 @@ void s3_keys_init(struct s3_keys *keys, struct s3_accounts *accounts, struct cli
                   dfs_duration_ns check_ns, uint64_t seed)
 {
     *keys = (struct s3_keys){.accounts = accounts, .clock = clock, .check_ns = check_ns};
-    dfs_map_init(&keys->by_id, offsetof(struct s3_key, id), DFS_ACCESS_KEY_BYTES_MAX + 1, seed);
+    dfs_map_init(&keys->by_id, offsetof(struct s3_key, name), sizeof(struct s3_key_name), seed);
     dfs_list_init(&keys->all);
     dfs_list_init(&keys->queued);
-    keys->own = key_new(keys, "");
+    keys->own = key_new(keys, s3_key_name_of(""));
     keys->own->ends_at = DFS_NEVER;
     (void)dfs_client_say(keys->trouble, "the auth server has not answered yet");
 }

@@ -2,7 +2,8 @@
  * keys.h - the cache of access keys. Each is looked up again at every key_check_ns, and dropped when it is refused or
  * has been idle for long. While the auth server is unreachable, it lasts as long as servers accept its token.
  *
- * The empty key stands for the gateway itself: it has only the root, and is never dropped.
+ * The empty key stands for the gateway itself: it has only the root, and is never dropped. The tokens of authors
+ * (author.h) are cached like keys.
  */
 #ifndef DFS_CORE_S3_SERVER_KEYS_H
 #define DFS_CORE_S3_SERVER_KEYS_H
@@ -22,12 +23,23 @@ struct s3_keys {
     struct dfs_list queued; /* keys whose first lookup waits for those */
     uint64_t serial;
     struct s3_key *own;
-    char trouble[CLIENT_WORDS_BYTES]; /* why `own` is not known */
-    bool is_refused;                  /* the auth server does not accept the gateway */
+    char gateway[DFS_USER_BYTES_MAX + 1]; /* its account; "": no auth server has named it */
+    char trouble[CLIENT_WORDS_BYTES];     /* why `own` is not known */
+    bool is_refused;                      /* the auth server does not accept the gateway */
 };
 
+/* As in dfs_client_access_key. It has no padding, and `id` is filled with zeros. */
+struct s3_key_name {
+    char id[DFS_ACCESS_KEY_BYTES_MAX + 1];
+    uint8_t author[sizeof(uint64_t)];
+    bool reads;
+    bool writes;
+};
+
+struct s3_key_name s3_key_name_of(const char *id);
+
 struct s3_key {
-    char id[DFS_ACCESS_KEY_BYTES_MAX + 1]; /* padded with zeros */
+    struct s3_key_name name;
     struct dfs_list link;
     struct dfs_list queue_link;
     struct s3_keys *keys;
@@ -59,9 +71,14 @@ void s3_keys_init(struct s3_keys *keys, struct s3_accounts *accounts, struct cli
 void s3_keys_close(struct s3_keys *keys); /* after all users have left */
 
 /* `notify` may be called at once. */
-void s3_key_use(struct s3_keys *keys, const char id[DFS_ACCESS_KEY_BYTES_MAX + 1], struct s3_key_user *user,
+void s3_key_use(struct s3_keys *keys, struct s3_key_name name, struct s3_key_user *user,
                 void (*notify)(struct s3_key_user *user, struct s3_error error));
 void s3_key_leave(struct s3_key_user *user); /* harmless if it has no key */
+
+/* s3_account_use for a known key. */
+struct s3_error s3_key_use_account(const struct s3_key *key, struct s3_account **ret_account);
+/* Gets the account a new token if a command's status blames the present one. */
+void s3_key_note_status(struct s3_key *key, struct s3_account *account, enum dfs_status status);
 
 /* Looks it up now, unless that is under way. */
 void s3_key_refresh(struct s3_key *key);

@@ -54,12 +54,14 @@
 
 /* is_async: the file has blocks, and was stored with durability "async". lease: on the directory that has the name.
  * is_explicit: the directory stays when it is empty. was_truncated: the truncation that this session has announced for
- * the file counts as committed. */
+ * the file counts as committed. writer: with is_object, the account that committed the file's version.
+ * reports_writers: the server knows that field. */
 #define DFS_FIELDS_M_LOOKED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     PART(S, item, item) DFS_BOOL(NUM, S, is_async) PART(S, state, state) PART(S, lease, lease) \
     LIST(S, pasts, past, 1) LIST(S, properties, property, DFS_PROPERTIES_MAX) DFS_BOOL(NUM, S, is_explicit) \
     DFS_BOOL(NUM, S, was_truncated) \
-    LIST(S, details, details, 1)
+    LIST(S, details, details, 1) \
+    TEXT(S, writer, DFS_USER_BYTES_MAX) DFS_BOOL(NUM, S, reports_writers)
 
 /* What lies in a folder, behind the name `after`; that of a folder ends in '/'. */
 #define DFS_FIELDS_M_READ_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -111,11 +113,13 @@
 
 /* Removes a file or link (kind FILE), which goes to the trash, or an empty folder. in_folder: the folder around it
  * stays, even if it becomes empty.
- * if_version: only this version; 0: any. is_object and the next two: see "the S3 gateway" below. */
+ * if_version: only this version; 0: any. is_object and the next two: see "the S3 gateway" below.
+ * if_property: only a file whose property has this value; an absent one is empty. Ignored before version 8. */
 #define DFS_FIELDS_M_UNLINK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FILE, DFS_KIND_FOLDER) \
     DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, if_version) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
-    DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards) DFS_U16(NUM, S, bucket_bytes)
+    DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards) DFS_U16(NUM, S, bucket_bytes) \
+    LIST(S, if_property, property, 1)
 
 /* Gives the file at `path` the additional name `to_path`. Needs 'r' and 'w' on the first, and 'w' on the second.
  * is_unnamed: the file `at` was created without a name, and may get its first. */
@@ -193,9 +197,11 @@
     LIST(S, names, note, DFS_OBJECT_PROPERTIES_MAX) \
     DFS_BOOL(NUM, S, wants_created) /* changed_ns of a directory is then the time of its creation */
 
-/* With `more`, the next page has `next` as its `after`, and skips_below 0. A page may be empty. */
+/* With `more`, the next page has `next` as its `after`, and skips_below 0. A page may be empty.
+ * now_ms: the server's wall time; 0 before version 8. */
 #define DFS_FIELDS_M_OBJECTS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_BOOL(NUM, S, more) TEXT(S, next, DFS_PATH_BYTES_MAX + 1) LIST(S, objects, object, DFS_LIST_PAGE_MAX)
+    DFS_BOOL(NUM, S, more) TEXT(S, next, DFS_PATH_BYTES_MAX + 1) LIST(S, objects, object, DFS_LIST_PAGE_MAX) \
+    DFS_U64(NUM, S, now_ms)
 
 /* clang-format on */
 

@@ -1,0 +1,250 @@
+#!/usr/bin/env python3
+"""The policy, CORS rules, tags and lifecycle rules of a bucket."""
+
+import json
+import os
+import pathlib
+import sys
+import unittest.mock
+
+import accounts
+import harness
+import releases
+from certificates import FAKETIME, wrong_clock
+from harness import Skipped, expect, wait_until
+from s3 import begin_upload, client_with_scope
+from s3_forms import post
+from s3_harness import Recommended, S3Cluster
+
+COVERS = ["core/s3/*", "core/auth/access.c", "apps/s3/*", "apps/cli/local/local_s3*"]
+PAST = "<Expiration><Date>2001-01-01T00:00:00Z</Date></Expiration>"
+WAIT_S = 120
+
+
+def allow(action, resource="bucket/*", **more):
+    return {"Effect": "Allow", "Principal": "*", "Action": f"s3:{action}", "Resource": f"arn:aws:s3:::{resource}",
+            **more}
+
+
+def put_policy(client, *statements, bucket="bucket"):
+    return client.request("PUT", f"/{bucket}?policy", json.dumps({"Statement": statements}).encode())
+
+
+def put_rules(client, *rules):
+    body = "".join(f"<Rule><Status>Enabled</Status>{rule}</Rule>" for rule in rules)
+    return client.request("PUT", "/bucket?lifecycle",
+                          f"<LifecycleConfiguration>{body}</LifecycleConfiguration>".encode())
+
+
+def put_cors(client, *rules):
+    body = "".join("<CORSRule>" + "".join(f"<{name}>{value}</{name}>" for name, values in rule.items()
+                                          for value in values.split(" ")) + "</CORSRule>" for rule in rules)
+    return client.request("PUT", "/bucket?cors", f"<CORSConfiguration>{body}</CORSConfiguration>".encode())
+
+
+def keys(cluster):
+    return cluster.client.request("GET", "/bucket").expect(200).texts("Key")
+
+
+def test_policy():
+    with Recommended(buckets=("bucket", "other")) as cluster:
+        client, public = cluster.client, cluster.client.anonymous()
+        for path in ("/bucket/pub/a", "/bucket/secret", "/other/pub/a"):
+            client.request("PUT", path, b"a").expect(200)
+        public.request("GET", "/bucket/pub/a").expect(403)
+        put_policy(client, allow("*", "bucket/pub/*"), allow("ListBucketMultipartUploads", "bucket"),
+                   allow("ListBucket", "bucket", Condition={"StringLike": {"s3:prefix": "pub/*"}})).expect(204)
+        stranger = client_with_scope(cluster, "ann", "rw:/s3/other")
+        for visitor in (public, stranger):
+            for target, status in (("/pub/a", 200), ("//pub/a", 200), ("/pub/b", 404), ("/pub/../secret", 400),
+                                   ("/secret", 403), ("", 403), ("?prefix=pub", 403), ("?policy", 403)):
+                visitor.request("GET", f"/bucket{target}").expect(status)
+            listing = visitor.request("GET", "/bucket?prefix=pub%2F").expect(200)
+            expect(listing.texts("Key") == ["pub/a"] and b"admin" not in listing.body, f"{listing.body}")
+        for source, status in (("/bucket/pub/a", 200), ("/bucket/secret", 403), ("/other/pub/a", 403)):
+            public.request("PUT", "/bucket/pub/copy", fields={"x-amz-copy-source": source}).expect(status)
+        post(public, {"key": "pub/form"}).expect(204)
+        post(public, {"key": "form"}).expect(403)
+        signed_upload = begin_upload(client, "/bucket/pub/parts")
+        public.request("POST", *signed_upload).expect(404, "NoSuchUpload")
+        expect(not public.request("GET", "/bucket?uploads").expect(200).texts("Key"), "a signed upload is visible")
+        public.request("POST", *begin_upload(public, "/bucket/pub/parts")).expect(200)
+        batch = b"<Delete><Object><Key>secret</Key></Object><Object><Key>pub/copy</Key></Object></Delete>"
+        expect(public.request("POST", "/bucket?delete", batch).texts("Code") == ["AccessDenied"], "the batch")
+        expect(keys(cluster) == ["pub/a", "pub/form", "pub/parts", "secret"], f"{keys(cluster)}")
+
+        put_policy(client, allow("*", "*")).expect(204)
+        for visitor in (public, stranger, client_with_scope(cluster, "bob", "w:/s3 r:/s3/bucket/pub")):
+            put_policy(visitor).expect(403)
+            visitor.request("DELETE", "/bucket?policy").expect(403)
+        for method, target in (("DELETE", "/bucket"), ("GET", "/"), ("GET", "/other/pub/a")):
+            public.request(method, target).expect(403)
+        for level, status in (("read", 200), ("none", 403)):
+            cluster.reconfigure(anonymous=level)
+            public.request("GET", "/bucket/secret").expect(status)
+            public.request("DELETE", "/bucket/secret").expect(403)
+            expect(b"anonymous=write" in put_policy(client, allow("PutObject")).expect(403).body, "the advice")
+        client.request("DELETE", "/bucket?policy").expect(204)
+        expect(client.request("GET", "/bucket?policyStatus").texts("IsPublic") == ["false"], "the status")
+
+
+def test_author_and_bucket():
+    def auth(*words):
+        code, _, err = accounts.auth(cluster, *words)
+        expect(code == 0, err.decode())
+
+    def expect_public(status):
+        cluster.reconfigure()  # empties the caches
+        cluster.client.anonymous().request("GET", "/bucket").expect(status)
+
+    with Recommended() as cluster:
+        ann = client_with_scope(cluster, "ann", "rw:/s3/bucket")
+        put_policy(ann, allow("ListBucket", "bucket")).expect(204)
+        auth("access", "add", "ann")
+        auth("access", "remove", ann.key)
+        auth("user", "passwd", "ann", "--password-file", accounts.write(cluster, "new", "another password\n"))
+        cluster.stop("auth")
+        expect_public(200)
+        auth("user", "remove", "ann")
+        ann = client_with_scope(cluster, "ann", "rw:/s3/bucket")
+        expect_public(403)
+        wait_until(lambda: cluster.metrics()["dfs_s3_failed_settings"] == 1, WAIT_S, "the gateway reports the policy")
+        expect("author ann" in cluster.log("s3"), "the log does not name the author")
+
+        put_policy(ann, allow("ListBucket", "bucket")).expect(204)
+        path = "/.s3/buckets/user-s3/bucket/policy"
+        cluster.good("get", path, cluster.file("policy"))
+        cluster.good("put", cluster.file("policy"), path)
+        expect_public(403)
+        put_policy(ann, allow("ListBucket", "bucket")).expect(204)
+        cluster.good("mv", "/s3/bucket", "/s3/renamed")
+        expect_public(403)  # a start creates the bucket again
+        cluster.client.anonymous().request("GET", "/renamed").expect(403)
+        wait_until(lambda: cluster.dfs("stat", path)[0] != 0, WAIT_S, "the policy of the old bucket is removed")
+
+
+def test_cors_and_tags():
+    def preflight(origin, method, headers=""):
+        return client.anonymous().request("OPTIONS", "/bucket/a", fields={
+            "origin": origin, "access-control-request-method": method, "access-control-request-headers": headers})
+
+    with Recommended() as cluster:
+        client, named = cluster.client, "https://example.org"
+        put_cors(client, {"AllowedOrigin": named, "AllowedMethod": "PUT", "AllowedHeader": "Content-Type x-amz-*",
+                          "ExposeHeader": "ETag", "MaxAgeSeconds": "7"},
+                 {"AllowedOrigin": "https://*.example.org", "AllowedMethod": "GET"}).expect(200)
+        fields = preflight(named, "PUT", "content-type, x-amz-acl").expect(200).fields
+        expect([fields[f"access-control-{name}"] for name in ("allow-origin", "allow-credentials", "max-age")]
+               == [named, "true", "7"], f"{fields}")
+        fields = preflight("https://a.example.org", "GET").expect(200).fields
+        expect("access-control-allow-credentials" not in fields, "a wildcard allows credentials")
+        for refused in ((named, "GET"), (named, "PUT", "range"), ("https://a.example.org.example", "GET"),
+                        ("http://localhost:3000", "GET")):
+            expect("access-control-allow-origin" not in preflight(*refused).expect(403).fields, f"{refused}")
+        fields = client.request("PUT", "/bucket/a", b"a", {"origin": named}).expect(200).fields
+        expect(fields["access-control-expose-headers"] == "ETag", f"{fields}")
+        client.request("DELETE", "/bucket?cors").expect(204)
+        empty_form = {"origin": named, "content-type": "multipart/form-data; boundary=edge"}
+        client.anonymous().request("POST", "/bucket", fields=empty_form).expect(400)
+        preflight("http://localhost:3000", "GET").expect(200)
+
+        for count, status in ((50, 204), (51, 400)):
+            tags = "".join(f"<Tag><Key>{number}</Key><Value>&lt;</Value></Tag>" for number in range(count))
+            body = f"<Tagging><TagSet>{tags}</TagSet></Tagging>".encode()
+            client.request("PUT", "/bucket?tagging", body).expect(status)
+            expect(len(client.request("GET", "/bucket?tagging").texts("Key")) == 50, "the tags")
+
+
+def test_bad_input():
+    def stored():
+        return [client.request("GET", f"/bucket?{kind}").expect(200).body for kind in ("policy", "lifecycle", "cors")]
+
+    with Recommended() as cluster:
+        client, cors = cluster.client, {"AllowedOrigin": "*", "AllowedMethod": "GET"}
+        put_policy(client, allow("GetObject")).expect(204)
+        put_rules(client, *(f"<Prefix>{number}/</Prefix>{PAST}" for number in range(1000))).expect(200)
+        put_cors(client, cors).expect(200)
+        before = stored()
+        for name, value in (("Effect", "Deny"), ("Principal", {"AWS": ["*", "ann"]}), ("Principal", []),
+                            ("NotResource", "*"), ("Action", "s3:PutBucketPolicy"), ("Action", None),
+                            ("Resource", "arn:aws:s3:::other/*"), ("Resource", "arn:aws:s3:::bucket/*.jpg"),
+                            ("Condition", {"IpAddress": {"aws:SourceIp": "192.0.2.0/24"}}), ("Condition", []),
+                            ("Condition", {"StringLike": {"aws:Referer": "*"}})):
+            response = put_policy(client, allow("GetObject", **{name: value})).expect(400, "MalformedPolicy")
+            expect(name.encode() in response.body, f"{name} is not named: {response.body}")
+        for statement in (allow("GetObject", "bucket"), allow("GetObject", Sid="a" * 21000)):
+            put_policy(client, statement).expect(400, "MalformedPolicy")
+        for status, *rules in ((400,), (400, ""), (400, *[PAST] * 1001), (400, *[f"<ID>a</ID>{PAST}"] * 2),
+                               (400, "<Expiration><Days>0</Days></Expiration>"), (400, PAST.replace("T00", "T01")),
+                               (400, f"<Filter>logs/</Filter>{PAST}"), (400, f"<Filter><Tag/></Filter>{PAST}"),
+                               (400, f"<Prefix>a</Prefix><Filter><Prefix>b</Prefix></Filter>{PAST}"),
+                               (501, f"<Filter><Suffix>.log</Suffix></Filter>{PAST}"),
+                               (501, f"<Transition><Days>1</Days></Transition>{PAST}")):
+            put_rules(client, *rules).expect(status)
+        for change in ({"AllowedMethod": "get"}, {"AllowedOrigin": "*.*"}, {"ExposeHeader": "a&#10;b"}, {"Other": "a"}):
+            put_cors(client, cors | change).expect(400)
+        for kind in ("policy", "lifecycle", "cors", "tagging"):
+            client.request("PUT", f"/bucket?{kind}").expect(400)
+        put_policy(client, bucket="absent").expect(404, "NoSuchBucket")
+        expect(stored() == before, "a refused request has changed a setting")
+
+
+def test_expiry():
+    with Recommended() as cluster:
+        client, logs = cluster.client, pathlib.Path(cluster.file("logs"))
+        logs.mkdir()
+        for number in range(1100):  # more than a page
+            (logs / str(number)).touch()
+        cluster.good("put", "-r", logs, "s3/bucket/logs")
+        for key, size, tags in (("logs/", 0, ""), ("logs2", 1, ""), ("a", 2, "k=v"), ("b", 2, "k=w"), ("c", 1, "k=v")):
+            client.request("PUT", f"/bucket/{key}", b"x" * size, {"x-amz-tagging": tags}).expect(200)
+        put_rules(client, f"<Prefix>logs/</Prefix>{PAST}", f"<Prefix>/</Prefix>{PAST}", PAST.replace("2001", "2999"),
+                  "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration>",
+                  "<Filter><And><Tag><Key>k</Key><Value>v</Value></Tag>"
+                  f"<ObjectSizeGreaterThan>1</ObjectSizeGreaterThan></And></Filter>{PAST}").expect(200)
+        wait_until(lambda: cluster.metrics()["dfs_s3_expired_objects_total"] == 1101, WAIT_S, "the objects expire")
+        expect(keys(cluster) == ["b", "c", "logs/", "logs2"], f"{keys(cluster)}")
+        client.request("DELETE", "/bucket?lifecycle").expect(204)
+        cluster.good("restore", "s3/bucket/a")
+        expect(client.request("GET", "/bucket/a").body == b"xx", "the object from the trash")
+
+
+def test_days():
+    if not FAKETIME:
+        raise Skipped("needs libfaketime")
+    with Recommended() as cluster:
+        for key in ("long/a", "short/a"):
+            cluster.client.request("PUT", f"/bucket/{key}", b"a").expect(200)
+            begin_upload(cluster.client, f"/bucket/{key}")
+        put_rules(cluster.client, *(
+            f"<Prefix>{prefix}</Prefix><Expiration><Days>{days}</Days></Expiration><AbortIncompleteMultipartUpload>"
+            f"<DaysAfterInitiation>{days}</DaysAfterInitiation></AbortIncompleteMultipartUpload>"
+            for prefix, days in (("long/", 3), ("short/", 1)))).expect(200)
+        cluster.stop("s3")
+        with unittest.mock.patch.dict(os.environ, wrong_clock(5)):
+            cluster.up_without_waiting("s3")
+        wait_until(lambda: "clocks of the gateway" in cluster.log("s3"), WAIT_S, "the gateway notices its wrong clock")
+        cluster.good("local", "down", "--dir", cluster.dir)
+        with unittest.mock.patch.dict(os.environ, wrong_clock(2)):
+            cluster.up()
+        for target in ("/bucket", "/bucket?uploads"):
+            wait_until(lambda: cluster.client.request("GET", target, skew_s=2 * 86400).texts("Key") == ["long/a"],
+                       WAIT_S, f"only the short rule applies to {target}")
+
+
+def test_older_servers():
+    old = releases.old_programs(releases.FOURTH)
+    if not old:
+        raise Skipped("this clone lacks release 0.4")
+    with S3Cluster() as cluster:
+        put_policy(cluster.client, allow("GetObject")).expect(403)
+        cluster.stop("auth")
+        cluster.up_without_waiting("auth", folder=old)
+        cluster.reconfigure(anonymous="read")
+        put_policy(cluster.client, allow("GetObject")).expect(501)
+        cluster.client.request("PUT", "/bucket/a", b"a", {"origin": "https://example.org"}).expect(200)
+        cluster.client.anonymous().request("GET", "/bucket/a").expect(403)
+
+
+if __name__ == "__main__":
+    sys.exit(harness.main(sys.modules[__name__]))
