@@ -95,11 +95,12 @@ static bool add_file(void)
     return checkpoint->newest != before;
 }
 
+/* The cost falls by a quarter between two checkpoints, so it is always measured right after one. */
 static uint64_t cost_at(unsigned count)
 {
-    while (files < count)
-        (void)add_file();
-    return written_bytes / count;
+    while (!add_file() || files < count)
+        continue;
+    return written_bytes / files;
 }
 
 /* Checkpoint bytes per file at ten times a scaled million files, in percent of those at one. */
