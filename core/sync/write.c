@@ -168,7 +168,7 @@ void sync_remove(struct sync_job *job)
 
 /* Directories ------------------------------------------------------------------------------------------------------ */
 
-/* It was explicit or implied already, or stays explicit for its snapshots or its quota. */
+/* It was explicit or implied already, or an older server keeps it explicit for its snapshots or its quota. */
 static void on_converted(struct sync_job *job)
 {
     if (job->status == DFS_EXISTS || job->status == DFS_NOT_FOUND || job->status == DFS_NOT_EMPTY ||

@@ -114,8 +114,14 @@ static bool change_of(const struct sim_history *history, uint32_t type, const vo
 
         *ret =
             (struct sim_tree_request){.verb = SIM_TREE_KEEP, .at = record->entry != 0 ? record->entry : record->number};
-        node = record->made != 0 && may_keep ? sim_tree_entry(&history->tree, ret->at) : NULL;
-        return node != NULL && !node->made;
+        ret->is_object = record->is_keyless == 0 && verb != SIM_TREE_SNAPSHOT;
+        node = sim_tree_entry(&history->tree, ret->at);
+        if (node == NULL || node->is_key)
+            return false;
+        if (record->made != 0)
+            return may_keep && (!node->made || ret->is_object);
+        ret->verb = SIM_TREE_IMPLY; /* the checkers `quotas` and `snapshots` know whether it had to stay */
+        return verb == SIM_TREE_UNLINK && cause->is_object && node->made && node->children.count > 0;
     }
     if (type == META_RECORD_SNAPSHOT) {
         const struct meta_r_snapshot *record = any;

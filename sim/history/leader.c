@@ -1,8 +1,10 @@
 /* Reads the identifiers that a leader has chosen, and compares its namespace with the model. */
 #include "core/meta/persist/versions.h"
 #include "core/meta/server/conn.h"
+#include "core/meta/snapshots/take.h"
 #include "core/meta/state/order.h"
 #include "core/meta/tree/item.h"
+#include "core/meta/tree/object.h"
 #include "sim/history/internal.h"
 
 static struct meta_found find(const struct dfs_meta *leader, struct dfs_text path, bool is_folder,
@@ -21,9 +23,15 @@ struct sim_tree_choice sim_leader_choice(const struct dfs_meta *leader, struct d
 {
     struct dfs_w_item item;
     const struct meta_found found = find(leader, path, is_folder, &item);
+    const bool is_anchored = found.folder != NULL &&
+                             (found.folder->quota != NULL || meta_snapshots_keep_folder(leader, found.folder) != NULL);
 
-    return (struct sim_tree_choice){item.entry, found.folder != NULL ? found.folder->number : item.version, item.file,
-                                    item.size_bytes, (enum dfs_kind)item.kind};
+    return (struct sim_tree_choice){item.entry,
+                                    found.folder != NULL ? found.folder->number : item.version,
+                                    item.file,
+                                    item.size_bytes,
+                                    (enum dfs_kind)item.kind,
+                                    is_anchored};
 }
 
 struct dfs_text sim_leader_path(const struct dfs_meta *leader, const struct dfs_id *file, char *ret_text)
@@ -70,10 +78,11 @@ static bool has_node(const struct dfs_meta *leader, struct sim_tree *tree, const
         details.origin = meta_version_origin(leader, found.version);
     }
     const struct sim_tree_answer answer = {.item = &item,
+                                           .date_ns = meta_object_date_ns(leader, &found),
                                            .details = &details,
                                            .state = &state,
                                            .xattrs = {attributes.xattrs, attributes.xattrs_bytes},
-                                           .is_explicit = found.folder != NULL && found.folder->made};
+                                           .is_explicit = found.folder != NULL && meta_folder_is_key(found.folder)};
 
     return sim_tree_node_fits(tree, node, &answer, ret_why);
 }

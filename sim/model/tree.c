@@ -105,7 +105,7 @@ void sim_tree_init(struct sim_tree *tree, const struct sim_tree_owner *owner)
     dfs_map_init(&tree->by_number, offsetof(struct sim_tree_inode, is.version), sizeof(uint64_t), 0);
     dfs_map_init(&tree->ended, 0, sizeof(uint64_t), 0);
     tree->root = sim_tree_node_new(tree, sim_tree_inode_new(tree, root));
-    tree->root->made = true;
+    tree->root->made = tree->root->is_key = true;
     tree->root->inode->xattrs = "";
 }
 

@@ -27,13 +27,20 @@ void sim_tree_names_init(struct sim_tree_names *names);
 void sim_tree_names_close(struct sim_tree_names *names);
 const char *sim_tree_names_keep(struct sim_tree_names *names, const char *text, size_t bytes);
 
-/* What the server has chosen for a file or directory. The last two count only where no request determines them. */
+/* What the server has chosen for a file or directory. Size and kind count only where no request determines them. */
 struct sim_tree_choice {
     uint64_t entry;   /* 0: it has nothing at the path */
     uint64_t version; /* of a directory: the number that uploads into it are bound to */
     struct dfs_id file;
     uint64_t size_bytes;
     enum dfs_kind kind;
+    bool is_anchored; /* a directory has a quota, snapshots or a schedule */
+};
+
+/* The bounds of a time. They differ only if a leader's clock has gone back, or is not known. */
+struct sim_tree_date {
+    uint64_t least_ns;
+    uint64_t most_ns;
 };
 
 struct sim_tree_inode {
@@ -44,9 +51,10 @@ struct sim_tree_inode {
     struct dfs_w_attributes attributes;
     uint64_t modified_least_ns; /* of a directory */
     uint64_t changed_least_ns;
-    const char *xattrs;       /* as on the wire, in any order; NULL: not known */
-    const char *target;       /* of a symbolic link; NULL: not known */
-    const char *exact_xattrs; /* its last change has set these and the mode, whatever ACLs there are; or NULL */
+    struct sim_tree_date stored; /* when it got its content */
+    const char *xattrs;          /* as on the wire, in any order; NULL: not known */
+    const char *target;          /* of a symbolic link; NULL: not known */
+    const char *exact_xattrs;    /* its last change has set these and the mode, whatever ACLs there are; or NULL */
     struct dfs_w_origin origin;
     struct dfs_id origin_of; /* the version whose origin is known */
     struct sim_tree_holder *holders;
@@ -61,8 +69,10 @@ struct sim_tree_node {
     struct sim_tree_inode *inode;
     struct dfs_list of_inode;
     struct dfs_avl children;
+    struct sim_tree_date named; /* when it got this name */
     bool is_folder;
     bool made;
+    bool is_key;             /* it is made, and not only for a quota or snapshots */
     bool may_have_snapshots; /* or a schedule; the checker `snapshots` knows when they go */
 };
 
@@ -82,6 +92,7 @@ struct sim_tree {
     struct dfs_map by_number; /* the inodes of directories */
     struct dfs_map ended;     /* sessions */
     uint64_t newest;          /* new version numbers must be higher */
+    uint64_t latest_ns;       /* of all dates so far */
     bool has_links;
     bool has_acls; /* or other attributes with side effects; the model of inodes.h then judges modes and xattrs */
 };
@@ -110,7 +121,8 @@ enum sim_tree_verb {
     /* changes whose time the server chooses */
     SIM_TREE_LEAVE, /* `session` gives up its reservation of `at`, or ends if that is 0 */
     SIM_TREE_DROP,  /* the reservation `at` goes, unless it has holders */
-    SIM_TREE_KEEP,  /* the directory `at` becomes explicit */
+    SIM_TREE_KEEP,  /* the directory `at` becomes explicit, and with `is_object` a key */
+    SIM_TREE_IMPLY, /* the directory `at`, which is no key, becomes implied */
     SIM_TREE_TRASH, /* the version `operation` is created in the trash of `path` */
     SIM_TREE_TICK,  /* the snapshot `number` is taken or changed, or `discards` it; `to_path`: the requested name */
     /* questions */
@@ -175,6 +187,7 @@ struct sim_tree_answer {
     enum dfs_status status;
     uint64_t version;
     struct dfs_id file;
+    uint64_t date_ns; /* of an object, if the item has the ctime */
     const uint64_t *size_bytes;
     const struct dfs_w_item *item;
     const struct dfs_w_state *state;

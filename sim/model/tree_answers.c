@@ -8,25 +8,30 @@
 
 /* Each function returns what is wrong, or NULL. */
 
-static const char *times_misfit(const struct sim_tree_inode *inode, const struct dfs_w_item *item, bool wants_created)
+static const char *times_misfit(const struct sim_tree_request *request, const struct sim_tree_node *node,
+                                const struct dfs_w_item *item)
 {
+    const struct sim_tree_inode *inode = node->inode;
     const uint64_t modified_ns = item->attributes.modified_ns;
 
     if ((inode->known & DFS_SETS_MODIFIED) != 0
             ? modified_ns != inode->attributes.modified_ns
             : inode->modified_least_ns != 0 && (int64_t)modified_ns < (int64_t)inode->modified_least_ns)
         return "modification time";
-    if (wants_created && inode->is.kind == DFS_KIND_FOLDER)
+    if (request->wants_created && inode->is.kind == DFS_KIND_FOLDER)
         return NULL;
+    if (request->verb == SIM_TREE_LIST_OBJECTS || (request->verb == SIM_TREE_LOOK && request->is_object))
+        return sim_tree_date_misfit(node, item->changed_ns);
     return item->changed_ns < inode->changed_least_ns ? "change time" : NULL;
 }
 
-static const char *attributes_misfit(const struct sim_tree_step *step, struct sim_tree_inode *inode,
+static const char *attributes_misfit(const struct sim_tree_step *step, const struct sim_tree_node *node,
                                      const struct dfs_w_item *item)
 {
+    struct sim_tree_inode *inode = node->inode;
     const struct dfs_w_attributes *told = &item->attributes;
     const bool has_times = !step->request.is_old || told->modified_ns != 0; /* it cannot show those before 1970 */
-    const char *misfit = has_times ? times_misfit(inode, item, step->request.wants_created) : NULL;
+    const char *misfit = has_times ? times_misfit(&step->request, node, item) : NULL;
 
     if ((inode->known & DFS_SETS_MODE) != 0 && inode->attributes.mode != told->mode &&
         (!step->tree->has_acls || inode->exact_xattrs != NULL))
@@ -49,9 +54,10 @@ static const char *content_misfit(const struct sim_tree_inode *inode, uint64_t v
     return size_bytes != NULL && *size_bytes != inode->is.size_bytes ? "size" : NULL;
 }
 
-static const char *item_misfit(const struct sim_tree_step *step, struct sim_tree_inode *inode,
+static const char *item_misfit(const struct sim_tree_step *step, const struct sim_tree_node *node,
                                const struct dfs_w_item *item)
 {
+    const struct sim_tree_inode *inode = node->inode;
     const bool is_old = step->request.is_old;
     const char *misfit = content_misfit(inode, item->version, &item->file, &item->size_bytes);
 
@@ -61,7 +67,7 @@ static const char *item_misfit(const struct sim_tree_step *step, struct sim_tree
         return "inode number";
     if (inode->target != NULL && item->target.count > 0 && !dfs_text_equal(item->target, dfs_text_of(inode->target)))
         return "target";
-    return misfit != NULL ? misfit : attributes_misfit(step, inode, item);
+    return misfit != NULL ? misfit : attributes_misfit(step, node, item);
 }
 
 static const char *state_misfit(const struct sim_tree *tree, const struct sim_tree_inode *inode,
@@ -95,15 +101,17 @@ static const char *answer_misfit(const struct sim_tree_step *step, const struct 
 
     if (step->request.verb == SIM_TREE_XATTRS && !xattrs_fit(step->tree, node->inode, answer->xattrs))
         return "extended attributes";
-    if (step->request.is_object && !sim_tree_changes(step->request.verb) && answer->is_explicit != node->made)
+    if (step->request.is_object && !sim_tree_changes(step->request.verb) && answer->is_explicit != node->is_key)
         return "kind of directory (explicit or implied)";
+    if (misfit == NULL && answer->date_ns != 0)
+        misfit = sim_tree_date_misfit(node, answer->date_ns);
     if (misfit == NULL && answer->details != NULL)
         misfit = sim_tree_details_misfit(step->tree, node->inode, answer->details);
     if (misfit != NULL || item == NULL || item->kind == DFS_KIND_ANY)
         return misfit;
     if (node->inode->names_count == 1 && !dfs_text_equal(item->name, node->name))
         return "name";
-    misfit = item_misfit(step, node->inode, item);
+    misfit = item_misfit(step, node, item);
     return misfit != NULL || answer->state == NULL ? misfit : state_misfit(step->tree, node->inode, answer->state);
 }
 
@@ -161,7 +169,7 @@ static bool is_listed(const struct listing *listing, struct sim_tree_node *node)
     if (!request->recursive && below > 0 && memchr(listing->path.at + listing->prefix.count, '/', below - 1) != NULL)
         return false;
     if (node->is_folder)
-        return (request->verb == SIM_TREE_LIST_OBJECTS && node->made) || (!request->recursive && below > 0);
+        return (request->verb == SIM_TREE_LIST_OBJECTS && node->is_key) || (!request->recursive && below > 0);
     return request->verb == SIM_TREE_LIST_OBJECTS ? sim_tree_is_regular(node)
                                                   : sim_tree_visible(listing->step, node) != NULL;
 }
@@ -205,7 +213,7 @@ static bool listed_fits(struct listing *listing, const struct sim_tree_answer *p
         return false;
     return fits(node,
                 entry != NULL ? content_misfit(node->inode, entry->version, &page->file, &entry->size_bytes)
-                              : item_misfit(listing->step, node->inode, item),
+                              : item_misfit(listing->step, node, item),
                 ret_why);
 }
 

@@ -34,6 +34,11 @@ static void set_modified(const struct sim_tree_step *step, struct sim_tree_inode
         sim_tree_set(inode, DFS_SETS_MODIFIED, &(struct dfs_w_attributes){.modified_ns = step->request.wall_ns});
 }
 
+static void make_explicit(struct sim_tree_node *node)
+{
+    node->made = node->is_key = node->is_folder;
+}
+
 static void remove_name(struct sim_tree_step *step, struct sim_tree_node *node)
 {
     sim_tree_unlink(step, node);
@@ -105,6 +110,8 @@ static enum dfs_status make_status(struct sim_tree_step *step)
 
     if (status != DFS_OK || there == NULL)
         return status != DFS_OK ? status : around_status(step, request->path);
+    if (there->is_folder && !there->is_key && request->is_object)
+        return DFS_OK;
     return there->is_folder && !there->made && request->kind == DFS_KIND_FOLDER && !request->in_folder ? DFS_OK
                                                                                                        : DFS_EXISTS;
 }
@@ -120,7 +127,7 @@ static void make(struct sim_tree_step *step)
         add_empty(step, request->kind);
     struct sim_tree_inode *inode = step->about->inode;
 
-    step->about->made = step->about->is_folder;
+    make_explicit(step->about);
     if (request->is_object) {
         if (is_new)
             sim_tree_inherit(inode, step->about->parent);
@@ -152,7 +159,7 @@ static void create(struct sim_tree_step *step)
         return;
     if (step->about == NULL) {
         add_empty(step, DFS_KIND_FILE);
-        step->about->parent->made |= step->about->inode->is_reserved;
+        make_explicit(step->about->parent);
         sim_tree_set(step->about->inode, SIM_TREE_SETS_OWNER, &step->request.attributes);
     }
     if (!step->about->inode->is_reserved)
@@ -212,7 +219,7 @@ static enum dfs_status set_status(struct sim_tree_step *step)
 
 static void set(struct sim_tree_step *step)
 {
-    step->about->made = step->about->is_folder;
+    make_explicit(step->about);
     sim_tree_set(step->about->inode, step->request.sets, &step->request.attributes);
     sim_tree_changed(step, step->about->inode);
     sim_tree_set_exact(step, step->about->inode);
@@ -307,7 +314,8 @@ static void rename_node(struct sim_tree_step *step)
 
     if (there != NULL && there->inode == node->inode)
         return;
-    from->made |= step->request.in_folder;
+    if (step->request.in_folder)
+        make_explicit(from);
     if (there != NULL)
         sim_tree_unlink(step, there);
     sim_tree_detach(step, node);
@@ -344,7 +352,7 @@ static void exchange(struct sim_tree_step *step)
     if (nodes[0]->inode == nodes[1]->inode)
         return;
     for (size_t i = 0; i < 2; i++) {
-        nodes[i]->parent->made = true;
+        make_explicit(nodes[i]->parent);
         sim_tree_detach(step, nodes[i]);
     }
     for (size_t i = 0; i < 2; i++) {
@@ -361,7 +369,8 @@ static enum dfs_status unlink_status(struct sim_tree_step *step)
     const struct sim_tree_node *node = source_of(step, request->kind);
     const struct sim_tree_node *other = request->verb == SIM_TREE_REMOVE ? NULL : source_of(step, DFS_KIND_ANY);
 
-    if (request->is_object && !sim_tree_is_regular(node) && (node == NULL || !node->made))
+    if (request->is_object && !sim_tree_is_regular(node) &&
+        (node == NULL || !node->made || (!node->is_key && node->children.count > 0)))
         return DFS_NOT_FOUND;
     if (node == NULL && other == NULL)
         return DFS_NOT_FOUND;
@@ -372,7 +381,7 @@ static enum dfs_status unlink_status(struct sim_tree_step *step)
         return step->told;
     if (!node->is_folder)
         return request->number == 0 || request->number == node->inode->is.version ? DFS_OK : DFS_PRECONDITION_FAILED;
-    return node->parent == NULL || (node->children.count > 0 && !request->is_object) || has_snapshots(step, node)
+    return node->parent == NULL || (!request->is_object && (node->children.count > 0 || has_snapshots(step, node)))
                ? DFS_NOT_EMPTY
                : DFS_OK;
 }
@@ -384,9 +393,14 @@ static void unlink_node(struct sim_tree_step *step)
     struct sim_tree_node *bucket =
         sim_tree_find(step->tree, (struct dfs_text){request->path.at, request->bucket_bytes}, DFS_KIND_FOLDER);
 
-    bucket->made = true;
-    node->parent->made |= request->in_folder;
+    make_explicit(bucket);
+    if (request->in_folder)
+        make_explicit(node->parent);
     step->version = request->verb == SIM_TREE_REMOVE ? node->inode->is.version : 0;
+    node->is_key = false;
+    if (node->is_folder && request->is_object &&
+        step->tree->owner.choose(step->tree->owner.arg, request->path, true).is_anchored)
+        return;
     if (node->children.count == 0) {
         remove_name(step, node);
         return;
@@ -415,6 +429,7 @@ static void restore(struct sim_tree_step *step)
     }
     sim_tree_replace(step, there->inode, choice);
     sim_tree_changed(step, there->inode);
+    sim_tree_date_name(step, there, true);
     sim_tree_touch(there->parent, step->request.wall_ns);
     there->inode->known = 0;
     there->inode->modified_least_ns = 0;
@@ -528,7 +543,13 @@ static void keep(struct sim_tree_step *step)
     if (step->request.is_unnamed)
         return;
     directory->made = true;
+    directory->is_key |= step->request.is_object;
     directory->may_have_snapshots |= step->request.verb == SIM_TREE_SNAPSHOT;
+}
+
+static void imply(struct sim_tree_step *step)
+{
+    at_path(step, DFS_KIND_FOLDER)->made = false;
 }
 
 /* It has the attributes that it had when it was removed. The operator judges what is in the trash. */
@@ -548,7 +569,7 @@ static void revive(struct sim_tree_step *step)
         sim_tree_set(node->inode, removed->known & SIM_TREE_SETS_OWNER, &removed->attributes);
         node->inode->xattrs = removed->xattrs;
     }
-    node->made = true;
+    make_explicit(node);
 }
 
 static void leave(struct sim_tree_step *step)
@@ -606,6 +627,7 @@ static const struct {
     [SIM_TREE_LEAVE] = {NULL, leave},
     [SIM_TREE_DROP] = {NULL, drop},
     [SIM_TREE_KEEP] = {directory_status, keep},
+    [SIM_TREE_IMPLY] = {directory_status, imply},
     [SIM_TREE_TRASH] = {NULL, trash},
     [SIM_TREE_OPEN] = {commit_status, NULL},
 };

@@ -65,6 +65,11 @@ void sim_tree_prune(struct sim_tree_step *step, struct sim_tree_node *directory)
 struct sim_tree_node *sim_tree_add(struct sim_tree_step *step, struct dfs_text path, struct sim_tree_choice choice);
 void sim_tree_replace(struct sim_tree_step *step, struct sim_tree_inode *inode, struct sim_tree_choice choice);
 
+/* tree_dates.c */
+void sim_tree_date_content(const struct sim_tree_step *step, struct sim_tree_inode *inode);
+void sim_tree_date_name(const struct sim_tree_step *step, struct sim_tree_node *node, bool is_moved);
+const char *sim_tree_date_misfit(const struct sim_tree_node *node, uint64_t date_ns); /* NULL: it fits */
+
 /* tree_exact.c. The first applies the request's `exact`, after its other effects. The second returns what is wrong. */
 void sim_tree_set_exact(const struct sim_tree_step *step, struct sim_tree_inode *inode);
 const char *sim_tree_details_misfit(struct sim_tree *tree, const struct sim_tree_inode *inode,

@@ -129,11 +129,13 @@ void sim_tree_attach(struct sim_tree_step *step, struct sim_tree_node *node, str
         if (step->request.is_object)
             sim_tree_inherit(implied->inode, parent);
         insert(step, parent, implied, name);
+        sim_tree_date_name(step, implied, false);
         sim_tree_touch(parent, 0);
         parent = implied;
         rest = (struct dfs_text){slash + 1, rest.count - name.count - 1};
     }
     insert(step, parent, node, rest);
+    sim_tree_date_name(step, node, true);
     sim_tree_touch(parent, step->request.wall_ns);
     sim_tree_announce(step, node, true);
 }
@@ -161,6 +163,8 @@ struct sim_tree_node *sim_tree_add(struct sim_tree_step *step, struct dfs_text p
     node->inode->is_reserved = step->request.verb == SIM_TREE_CREATE && !step->request.publishes;
     sim_tree_changed(step, node->inode);
     sim_tree_attach(step, node, path);
+    sim_tree_date_name(step, node, false);
+    sim_tree_date_content(step, node->inode);
     return node;
 }
 
@@ -180,5 +184,6 @@ void sim_tree_replace(struct sim_tree_step *step, struct sim_tree_inode *inode, 
         sim_tree_touch(sim_tree_first_name(inode)->parent, 0);
     inode->is = choice;
     inode->is_reserved = false;
+    sim_tree_date_content(step, inode);
     announce_all(step, inode, true);
 }

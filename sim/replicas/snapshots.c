@@ -75,7 +75,7 @@ static struct sim_facts folder_facts(const struct meta_folder *folder)
                               .entry = folder->entry,
                               .names = 1,
                               .changed_ns = folder->changed_ns,
-                              .is_implied = !folder->made,
+                              .is_implied = meta_folder_is_implied(folder),
                               .kind = DFS_KIND_FOLDER};
 
     sim_facts_attributes(&facts, folder->attributes);

@@ -76,7 +76,7 @@ static struct sim_s3_name name_of(struct sim_s3_history *history, const struct s
     const struct sim_s3_file *file = dfs_map_find(&history->files, &is->file);
 
     if (node->is_folder)
-        return (struct sim_s3_name){.kind = node->made ? SIM_S3_EXPLICIT : SIM_S3_IMPLIED, .entry = is->entry};
+        return (struct sim_s3_name){.kind = node->is_key ? SIM_S3_EXPLICIT : SIM_S3_IMPLIED, .entry = is->entry};
     if (version == NULL)
         return (struct sim_s3_name){.kind = node->inode->is_reserved ? SIM_S3_RESERVED : SIM_S3_SPECIAL};
     return (struct sim_s3_name){.kind = SIM_S3_OBJECT,

@@ -222,7 +222,7 @@ static void add_directory(struct trees_store *store, const struct dfs_meta *meta
     const struct meta_namespace *ns = meta->ns;
     struct trees_inode is = inode_of(store, DFS_KIND_FOLDER, folder->entry, folder->attributes);
 
-    is.is_implied = !folder->made;
+    is.is_implied = meta_folder_is_implied(folder);
     trees_image_add(image, path, &is);
     for (const struct meta_path *at = meta_order_at_least(&ns->paths, folder->first, "", 0); at != NULL;
          at = meta_order_next(&ns->paths, at)) {

@@ -124,9 +124,9 @@ def gateway(cluster: Cluster) -> Iterator[Callable[..., Response]]:
 
 
 def renew_uploads(cluster: Cluster) -> None:
-    """An upload expires seven days after the last change of its entry, and these are years old."""
-    for path in cluster.good("ls", "-r", ".s3").decode().split():
-        cluster.good("chmod", cluster.json("stat", path)["mode"], path)
+    """An upload expires seven days after its entry arrived at its path, and these are years old."""
+    cluster.good("mv", ".s3", "uploads")
+    cluster.good("mv", "uploads", ".s3")
 
 
 def complete(s3: Callable[..., Response], key: str, upload: dict[str, Any]) -> None:

@@ -179,7 +179,8 @@
  * it is there because of what lies in it, and goes with that. number 1, parent 0: the root, of which only the attributes mean something. touched_ns: when
  * a name came or went in the folder `parent`, and in `from` if that is not 0; 0: none did. newest: the highest number that any folder was
  * given. entry: its inode number; 0: the same as `number`. xattrs: see core/wire/xattrs.h.
- * birth: see state/folders.h. The next three: as in struct meta_folder_trash, unless removed_ms is 0 or it is made. */
+ * birth: see state/folders.h. The next three: as in struct meta_folder_trash, unless removed_ms is 0 or it is made.
+ * From created_ns on: as in struct meta_folder. Older readers ignore them. created_ns, keyed_s 0: at changed_ns. */
 #define META_FIELDS_R_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, number) DFS_U64(NUM, S, parent) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, made) \
     NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns) \
@@ -189,10 +190,13 @@
     DFS_BOOL(NUM, S, has_quota) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max) DFS_U64(NUM, S, birth) \
     DFS_U64(NUM, S, removed_ms) DFS_U64(NUM, S, served_ms) DFS_U64(NUM, S, parent_modified_ns) \
     PART(S, trash_limit, trash_limit) \
-    DFS_U64(NUM, S, created_ns) /* 0: at changed_ns */
+    DFS_U64(NUM, S, created_ns) DFS_U64(NUM, S, moved_ns) DFS_U32(NUM, S, keyed_s) DFS_BOOL(NUM, S, is_keyless)
 
 /* The milliseconds to add to changed_s. Older readers ignore them, which only makes a ctime less precise. */
 #define META_CHANGED_MS(NUM, S) NUM(S, changed_ms, uint16_t, 2, 0, 999)
+
+/* As in state/arrival.h. Older readers ignore them. stored_ms 0: both are the ctime. */
+#define META_ARRIVAL(NUM, S) DFS_U64(NUM, S, stored_ms) DFS_U64(NUM, S, named_ms)
 
 /* As FILE, with a name in a folder, and what programs see of the file. entry: its number for them. changed_s 0: nothing since it was made. touched_ns: as in
  * FOLDER. target: of a symbolic link; others have none. runs: of its layout, which RUNS before it have; `blocks` are those that were uploaded for it. 0: these
@@ -213,13 +217,14 @@
     DFS_U32(NUM, S, generation) DFS_BOOL(NUM, S, is_reserved) DFS_BOOL(NUM, S, is_spilled) \
     DFS_BOOL(NUM, S, is_sliced) DFS_U64(NUM, S, root) DFS_BOOL(NUM, S, is_alias) \
     NUM(S, special, uint8_t, 1, 0, DFS_KIND_LAST) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) \
-    TEXT(S, account, DFS_USER_BYTES_MAX) TEXT(S, linker, DFS_USER_BYTES_MAX) META_CHANGED_MS(NUM, S) DFS_U8(NUM, S, choice)
+    TEXT(S, account, DFS_USER_BYTES_MAX) TEXT(S, linker, DFS_USER_BYTES_MAX) META_CHANGED_MS(NUM, S) \
+    DFS_U8(NUM, S, choice) META_ARRIVAL(NUM, S)
 
 /* As PLACE, with a name in a folder. touched_ns and from: as in FOLDER. entry, generation: as in FILE_2; 0: as before. */
 #define META_FIELDS_R_PLACE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, folder) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, current) DFS_U64(NUM, S, version) \
     DFS_U64(NUM, S, removed_ms) DFS_U32(NUM, S, changed_s) DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, entry) DFS_U64(NUM, S, from) \
-    DFS_U32(NUM, S, generation) META_CHANGED_MS(NUM, S)
+    DFS_U32(NUM, S, generation) META_CHANGED_MS(NUM, S) META_ARRIVAL(NUM, S)
 
 /* Runs first, first+1, ... of a composed file whose FILE_2 record follows; without it they mean nothing. */
 #define META_FIELDS_R_RUNS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

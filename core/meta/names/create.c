@@ -56,6 +56,8 @@ static void create(struct dfs_meta *meta, const struct meta_request *request, co
         meta_inode_create_unnamed(meta, body->path, &content);
     else
         meta_inode_create(meta, request, body->path, &content);
+    if (body->is_unnamed == 0 && body->publishes != 0) /* as for a reservation, so that all modes give the same keys */
+        meta_folder_keep(meta, meta_path_shown_above(meta->ns, body->path));
 }
 
 static void hold_reservation(struct dfs_meta *meta, uint64_t session, uint64_t entry)

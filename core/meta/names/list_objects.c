@@ -8,6 +8,7 @@
 #include "core/meta/names/look_past.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/state/order.h"
+#include "core/meta/tree/object.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
 
@@ -95,6 +96,7 @@ static bool add(struct listing *listing, const struct meta_found *found, struct 
     if (listing->bytes > META_PAGE_BYTES_MAX)
         return false;
     meta_item_of(listing->meta, listing->peer, found, &object.item);
+    object.item.changed_ns = meta_object_date_ns(listing->meta, found);
     if (found->folder != NULL && found->folder->created_ns != 0 && listing->body->wants_created != 0)
         object.item.changed_ns = found->folder->created_ns;
     object.item.name = (struct dfs_text){copy(listing->meta, path.at, path.count, 1), path.count};
@@ -121,7 +123,7 @@ static bool may_see(const struct listing *listing, struct dfs_text text)
 
 static bool is_explicit_object(const struct listing *listing, const struct meta_folder *folder, struct dfs_text text)
 {
-    return folder->made && text.count <= DFS_PATH_BYTES_MAX &&
+    return meta_folder_is_key(folder) && text.count <= DFS_PATH_BYTES_MAX &&
            meta_scope_allows(listing->peer, "r", meta_folder_of(text));
 }
 

@@ -14,6 +14,7 @@
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/state/order.h"
+#include "core/meta/tree/object.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/usage.h"
@@ -61,6 +62,8 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
         return META_ANSWERED;
     }
     meta_item_of(meta, request->peer, &found, &looked.item);
+    if (body->is_object != 0)
+        looked.item.changed_ns = meta_object_date_ns(meta, &found);
     looked.state = meta_state_of_found(meta, &found);
     if (found.version != NULL) {
         looked.state.is_read_only = !meta_claims_cover(meta, request->peer, 'w', found.version);
@@ -73,7 +76,7 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
         looked.properties_count = meta_version_properties(meta, found.version, properties);
     if (body->wants_details != 0)
         details = meta_details_of(meta, &found, meta_scope_allows(request->peer, "r", body->path));
-    looked.is_explicit = body->is_object != 0 && found.folder != NULL && found.folder->made;
+    looked.is_explicit = body->is_object != 0 && found.folder != NULL && meta_folder_is_key(found.folder);
     looked.reports_writers = body->is_object;
     const struct meta_path *name = found.folder != NULL && found.folder->path != 0
                                        ? meta_path_at(&meta->ns->paths, found.folder->path)
@@ -132,7 +135,7 @@ static void page_fill(struct dfs_meta *meta, const struct meta_peer *peer, const
         page->states[page->items_count] = meta_state_of_found(meta, &found);
         if (found.version != NULL)
             page->states[page->items_count].is_read_only = !meta_claims_cover(meta, peer, 'w', found.version);
-        const bool is_implied = page->implied != NULL && found.folder != NULL && !found.folder->made;
+        const bool is_implied = page->implied != NULL && found.folder != NULL && meta_folder_is_implied(found.folder);
 
         bytes += META_ITEM_BYTES + item->name.count + item->target.count + is_implied * sizeof *page->implied;
         const bool is_too_costly = page->details != NULL && !meta_details_afford(meta, item, &work);

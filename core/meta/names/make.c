@@ -45,6 +45,8 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_m
     }
     if (found.folder != NULL && !found.folder->made && body->kind == DFS_KIND_FOLDER && body->in_folder == 0)
         return DFS_OK; /* it stays from now on */
+    if (found.folder != NULL && found.folder->is_keyless && body->is_object != 0)
+        return DFS_OK;
     if (meta_found_is_any(&found))
         return DFS_EXISTS;
     return body->in_folder != 0 ? meta_folder_around(meta, body->path, &around) : DFS_OK;
@@ -89,6 +91,7 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body, st
                                          .gid = attributes.gid,
                                          .modified_ns = attributes.modified_ns,
                                          .changed_ns = meta->wall,
+                                         .moved_ns = is_new ? 0 : before->moved_ns,
                                          .touched_ns = meta->wall};
 
     meta_append(meta, META_RECORD_FOLDER, &record);

@@ -9,7 +9,6 @@
 #include "core/meta/persist/folders.h"
 #include "core/meta/snapshots/take.h"
 #include "core/meta/tree/read.h"
-#include "core/meta/tree/save.h"
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/view.h"
 
@@ -283,10 +282,10 @@ struct meta_result meta_on_set_schedule(struct dfs_meta *meta, struct meta_reque
     checked = check_schedule(&meta->ns->snapshots, body, before);
     if (checked.status != DFS_OK)
         return checked;
-    meta_save_implied(meta, folder);
     meta_append_group(meta);
     meta_append_format(meta, META_FORMAT_SNAPSHOTS);
-    meta_folder_keep(meta, folder);
+    if (!folder->made)
+        meta_folder_keep_keyless(meta, folder);
     meta_append(meta, META_RECORD_SCHEDULE, &record);
     checked = applied(meta, request, body->every_ms != 0 ? "schedule set" : "schedule removed", body->name, 0);
     if (scheduled_count(&meta->ns->snapshots, folder->number) > META_PROTECTED_PER_FOLDER_MAX)

@@ -22,6 +22,23 @@ static bool has_property(const struct dfs_meta *meta, const struct meta_version 
     return wanted.value.count == 0;
 }
 
+/* Whether the directory must outlast its key and its contents. */
+static bool is_anchored(const struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    return folder->quota != NULL || meta_snapshots_keep_folder(meta, folder) != NULL;
+}
+
+/* Directories whose quota or snapshots are gone must go with their last object again, as no listing has their keys. */
+static void release_above(struct dfs_meta *meta, struct dfs_text path)
+{
+    const struct meta_folder *folder = meta_path_shown_above(meta->ns, path);
+
+    for (; !meta_folder_is_key(folder); folder = meta_folder_parent(meta->ns, folder)) {
+        if (folder->is_keyless && !is_anchored(meta, folder))
+            meta_folder_unmake(meta, folder, true);
+    }
+}
+
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_peer *peer,
                                const struct dfs_m_unlink *body, const struct meta_found *found, const char **ret_words)
 {
@@ -30,7 +47,8 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
         *ret_words = "the bucket must be a directory above the object";
         return DFS_BAD_REQUEST;
     }
-    if (body->is_object != 0 && (found->folder != NULL ? !found->folder->made : found->version == NULL))
+    if (body->is_object != 0 &&
+        (found->folder != NULL ? meta_folder_is_implied(found->folder) : found->version == NULL))
         return DFS_NOT_FOUND;
     if (!meta_found_is_any(found)) {
         const struct meta_found other = meta_find_for(meta, body->session, 0, body->path, DFS_KIND_ANY);
@@ -41,6 +59,8 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
     }
     if (found->folder != NULL && ((found->folder->first != 0 && body->is_object == 0) || body->path.count == 0))
         return DFS_NOT_EMPTY;
+    if (found->folder != NULL && body->is_object != 0)
+        return DFS_OK; /* an anchored one only loses its key */
     *ret_words = found->folder != NULL ? meta_snapshots_keep_folder(meta, found->folder) : NULL;
     if (*ret_words != NULL)
         return DFS_NOT_EMPTY;
@@ -49,10 +69,6 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
     if (found->version != NULL && body->if_property_count > 0 &&
         !has_property(meta, found->version, *body->if_property))
         return DFS_PRECONDITION_FAILED;
-    if (body->is_object != 0 && found->folder != NULL && found->folder->quota != NULL) {
-        *ret_words = "the directory has a quota; remove it first with dfs quota unset";
-        return DFS_DENIED;
-    }
     return meta_quota_remove(peer, body->path, found->folder, ret_words);
 }
 
@@ -87,7 +103,11 @@ struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *re
         meta_folder_keep(meta, around);
     if (body->bucket_bytes > 0)
         meta_folder_keep(meta, meta_namespace_folder(meta->ns, body->path.at, body->bucket_bytes));
-    if (found.folder != NULL)
+    if (body->is_object != 0)
+        release_above(meta, body->path);
+    if (found.folder != NULL && body->is_object != 0 && is_anchored(meta, found.folder))
+        meta_folder_keep_keyless(meta, found.folder);
+    else if (found.folder != NULL)
         meta_folder_unmake(meta, found.folder, body->discards != 0);
     else
         meta_name_drop(meta, request, body->path);

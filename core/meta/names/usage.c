@@ -168,7 +168,8 @@ static void limit_directory(struct dfs_meta *meta, const struct meta_peer *peer,
     record.files_max = limits.files;
     record.bytes_max = limits.bytes;
     record.trash_limit = meta_trash_limit(limits);
-    record.made |= record.has_quota;
+    if (record.has_quota != 0 && !folder->made)
+        record.made = record.is_keyless = 1;
     meta_append(meta, META_RECORD_FOLDER, &record);
     audit(meta, peer, body, limits, META_UNLIMITED);
 }

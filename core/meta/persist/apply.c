@@ -12,6 +12,7 @@
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/snapshots.h"
 #include "core/meta/persist/trash.h"
+#include "core/meta/state/arrival.h"
 #include "core/meta/state/outcomes.h"
 #include "core/meta/state/properties.h"
 #include "core/meta/state/services.h"
@@ -337,6 +338,7 @@ static enum dfs_status apply_file(struct dfs_meta *meta, const struct meta_r_fil
     version = version_make(meta, &newer);
     if (version == NULL)
         return DFS_BAD_REQUEST;
+    meta_version_arrival_set(version, 0, 0);
     version_assign(meta, version, meta_namespace_make(meta->ns, record->path.at, record->path.count),
                    record->current != 0, record->version, record->removed_ms);
     return DFS_OK;
@@ -390,6 +392,7 @@ static enum dfs_status apply_file_2(struct dfs_meta *meta, const struct meta_r_f
         meta_version_link_set(version, record->target.at, record->target.count);
     meta_version_attributes_set(meta->ns, version, &attributes);
     meta_version_ctime_set(version, (struct meta_ctime){record->changed_s, record->changed_ms});
+    meta_version_arrival_set(version, record->stored_ms, record->named_ms);
     folder_touch(folder, record->touched_ns);
     version_assign(meta, version,
                    (struct meta_place){.folder = folder->no, .name = record->name.at, .name_bytes = record->name.count},
@@ -410,6 +413,7 @@ static enum dfs_status apply_place_2(struct dfs_meta *meta, const struct meta_r_
     if (version == NULL)
         return DFS_OK; /* it has expired since, and the checkpoint knows */
     meta_version_ctime_set(version, (struct meta_ctime){record->changed_s, record->changed_ms});
+    meta_version_arrival_set(version, record->stored_ms, record->named_ms);
     if (record->entry != 0)
         meta_version_entry_set(meta->ns, version, record->entry);
     if (record->generation != 0)
@@ -535,6 +539,9 @@ static enum dfs_status apply_folder(struct dfs_meta *meta, const struct meta_r_f
                                                           .xattrs_bytes = record->xattrs.count});
     folder->changed_ns = record->changed_ns;
     folder->created_ns = record->created_ns != 0 ? record->created_ns : record->changed_ns;
+    folder->moved_ns = record->moved_ns;
+    folder->keyed_s = record->keyed_s != 0 ? record->keyed_s : (uint32_t)(record->changed_ns / DFS_SECONDS);
+    folder->is_keyless = record->made != 0 && record->is_keyless != 0;
     folder->birth = record->birth;
     meta_folders_set_limits(folders, folder, limits_of(record));
     meta_folders_set_entry(folders, folder, record->entry != 0 ? record->entry : record->number);

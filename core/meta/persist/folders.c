@@ -1,5 +1,6 @@
 #include "core/meta/persist/folders.h"
 
+#include "core/base/minmax.h"
 #include "core/meta/persist/append.h"
 #include "core/wire/acl.h"
 
@@ -13,6 +14,7 @@ void meta_folder_record(const struct meta_namespace *ns, const struct meta_folde
 {
     *ret_record = (struct meta_r_folder){.number = folder->number,
                                          .made = folder->made,
+                                         .is_keyless = folder->is_keyless,
                                          .mode = folder->attributes.mode,
                                          .uid = folder->attributes.uid,
                                          .gid = folder->attributes.gid,
@@ -20,6 +22,8 @@ void meta_folder_record(const struct meta_namespace *ns, const struct meta_folde
                                          .modified_ns = folder->attributes.modified_ns,
                                          .changed_ns = folder->changed_ns,
                                          .created_ns = meta_folder_is_shown(folder) ? folder->created_ns : 0,
+                                         .moved_ns = folder->moved_ns,
+                                         .keyed_s = (uint32_t)dfs_max(folder->keyed_s, 1), /* the root has none */
                                          .birth = folder->birth,
                                          .newest = ns->folders.newest,
                                          .has_quota = folder->quota != NULL,
@@ -186,13 +190,30 @@ struct meta_spot meta_spot_make_with(struct dfs_meta *meta, struct dfs_text path
     return imply_folders(meta, path, attributes);
 }
 
+void meta_folder_record_keep(const struct dfs_meta *meta, struct meta_r_folder *record)
+{
+    if (record->made == 0 || record->is_keyless != 0)
+        record->keyed_s = (uint32_t)(meta->wall / DFS_SECONDS);
+    record->made = 1;
+    record->is_keyless = 0;
+}
+
 void meta_folder_keep(struct dfs_meta *meta, const struct meta_folder *folder)
 {
     struct meta_r_folder record;
 
-    if (folder->made)
+    if (meta_folder_is_key(folder))
         return;
     meta_folder_record(meta->ns, folder, &record);
-    record.made = 1;
+    meta_folder_record_keep(meta, &record);
+    meta_append(meta, META_RECORD_FOLDER, &record);
+}
+
+void meta_folder_keep_keyless(struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    struct meta_r_folder record;
+
+    meta_folder_record(meta->ns, folder, &record);
+    record.made = record.is_keyless = 1;
     meta_append(meta, META_RECORD_FOLDER, &record);
 }

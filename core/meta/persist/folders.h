@@ -42,8 +42,13 @@ const struct meta_folder *meta_path_unfit_folder(const struct meta_namespace *ns
 bool meta_path_inherit(const struct meta_namespace *ns, struct dfs_text path, enum dfs_kind kind, uint32_t umasked,
                        uint32_t *mode, struct dfs_xattrs_text *ret_xattrs);
 
-/* Appends: the folder stays when the last name in it goes. */
+/* Appends: the folder stays when the last name in it goes, and is an S3 key. */
 void meta_folder_keep(struct dfs_meta *meta, const struct meta_folder *folder);
+/* The same as part of a record that the caller appends. */
+void meta_folder_record_keep(const struct dfs_meta *meta, struct meta_r_folder *record);
+
+/* Appends: it stays likewise, but is no key. */
+void meta_folder_keep_keyless(struct dfs_meta *meta, const struct meta_folder *folder);
 
 static inline struct dfs_w_trash_limit meta_trash_limit(struct meta_limits limits)
 {

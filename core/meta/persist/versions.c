@@ -1,6 +1,7 @@
 #include "core/meta/persist/versions.h"
 
 #include "core/meta/persist/seal.h"
+#include "core/meta/state/arrival.h"
 #include "core/meta/state/properties.h"
 #include "core/meta/state/trees.h"
 
@@ -65,6 +66,8 @@ void meta_version_record(const struct dfs_meta *meta, const struct meta_version 
         .modified_ns = attributes.modified_ns,
         .changed_s = version->changed_s,
         .changed_ms = version->changed_ms,
+        .stored_ms = meta_version_stored_ms(version),
+        .named_ms = meta_version_named_ms(version),
         .generation = version->generation,
         .is_reserved = (version->marks & META_VERSION_RESERVED) != 0,
         .is_spilled = (version->marks & META_VERSION_SPILLED) != 0,

@@ -291,7 +291,7 @@ static bool may_appear_or_go(const struct meta_namespace *ns, const struct meta_
 {
     const struct meta_path *first = folder->first == 0 ? NULL : meta_path_at(&ns->paths, folder->first);
 
-    return !folder->made && (first == NULL || (first->left == 0 && first->right == 0));
+    return !meta_folder_is_key(folder) && (first == NULL || (first->left == 0 && first->right == 0));
 }
 
 /* A mount may have cached a file with hard links under any of its names. */

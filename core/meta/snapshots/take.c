@@ -9,7 +9,6 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/sessions/write_lease.h"
-#include "core/meta/tree/save.h"
 
 #include <string.h>
 
@@ -141,8 +140,6 @@ uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_or
     const bool keeps_folder = order->use != DFS_SNAPSHOT_TEMPORARY;
 
     meta_sight_add(meta_sights_slot(&meta->clients->sights, order->folder->entry, true), 0, meta->now);
-    if (keeps_folder)
-        meta_save_implied(meta, order->folder);
     const struct meta_r_snapshot record = {.tick = meta->ns->sequence + 1,
                                            .folder = order->folder->number,
                                            .name = order->name,
@@ -156,8 +153,8 @@ uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_or
 
     meta_append_group(meta);
     meta_append_format(meta, META_FORMAT_SNAPSHOTS);
-    if (keeps_folder)
-        meta_folder_keep(meta, order->folder);
+    if (keeps_folder && !order->folder->made)
+        meta_folder_keep_keyless(meta, order->folder);
     meta_append(meta, META_RECORD_SNAPSHOT, &record);
     if (order->operation != NULL ? wait_of(meta->taking, order->operation) != NULL : order->has_waited)
         trace(meta, WAITING, TAKEN, order->has_given_up ? "timeout" : "ready");

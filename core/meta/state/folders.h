@@ -40,6 +40,7 @@ struct meta_folder {
     uint64_t entry;                  /* its inode number: `number`, until it is removed while its trash keeps it */
     uint64_t changed_ns;             /* wall, for programs */
     uint64_t created_ns;             /* wall, for S3 buckets */
+    uint64_t moved_ns;               /* wall: its last rename; 0: none, or only by 0.4 or earlier */
     uint64_t birth;                  /* no snapshot before this tick has it in its present place */
     struct meta_usage usage;         /* of everything below it (tally.h) */
     struct meta_folder_quota *quota; /* NULL: none */
@@ -52,8 +53,10 @@ struct meta_folder {
     meta_path_no path;  /* where it is; 0: the root, or not known yet (during a replay) */
     meta_path_no first; /* root of the order of what is shown in it */
     uint32_t names;     /* records that lie in it, shown or not */
+    uint32_t keyed_s;   /* wall: when it last became an S3 key */
     uint16_t longest;   /* no path below it, seen from here, is longer. Folders count with the '/' behind them */
     bool made;
+    bool is_keyless; /* it is made only for a quota, snapshots or a schedule, so S3 does not list it */
 };
 
 struct meta_folders {
@@ -101,6 +104,17 @@ static inline struct meta_limits meta_folder_limits(const struct meta_folder *fo
 static inline bool meta_folder_is_shown(const struct meta_folder *folder)
 {
     return folder->made || folder->first != 0;
+}
+
+static inline bool meta_folder_is_key(const struct meta_folder *folder)
+{
+    return folder->made && !folder->is_keyless;
+}
+
+/* Whether clients see it only because of its contents. An empty one never counts, or copies would lose it. */
+static inline bool meta_folder_is_implied(const struct meta_folder *folder)
+{
+    return !folder->made || (folder->is_keyless && folder->first != 0);
 }
 
 /* Every folder once, as meta_paths_each: begin with 0; NULL past the end. */

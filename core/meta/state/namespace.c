@@ -41,7 +41,7 @@ bool meta_path_is_valid(const char *path, size_t path_bytes)
 
 /* Init and close ----------------------------------------------------------------------------------------- */
 
-_Static_assert(sizeof(struct meta_version) == 120,
+_Static_assert(sizeof(struct meta_version) == 128,
                "the size of struct meta_version has changed; update the documented memory use");
 _Static_assert(sizeof(struct meta_trash) == 56,
                "the size of struct meta_trash has changed; update the documented memory use");
@@ -591,7 +591,7 @@ struct meta_version *meta_namespace_add(struct meta_namespace *ns, const struct 
     DFS_ASSERT(meta_namespace_file(ns, file) == NULL);
     version->number = number;
     version->file.id = *file;
-    version->serial = serial;
+    version->serial = serial & META_SERIAL_MASK;
     meta_index_add(&ns->files, hash_of(file), number);
     if (serial > ns->sequence)
         ns->sequence = serial;

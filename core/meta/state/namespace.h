@@ -72,9 +72,13 @@ struct meta_version {
     uint64_t size_bytes;   /* of an alias: what its directories count for it */
     /* what clients see; given anew by commit, move and restore, so a path's versions only grow */
     uint64_t version;
-    uint64_t serial;          /* the version it was committed as; never changes */
-    uint64_t created_ms : 54; /* wall, for people */
+    uint64_t serial : 54;     /* the version it was committed as; never changes */
+    uint64_t named_ms : 10;   /* to add to named_s */
+    uint64_t created_ms : 44; /* wall, for people */
     uint64_t changed_ms : 10; /* to add to changed_s */
+    uint64_t stored_ms : 10;  /* to add to stored_s */
+    uint32_t stored_s;        /* this and the next: see arrival.h */
+    uint32_t named_s;
     /* What programs see beside the content. `entry` stays the same when a new version replaces an old one, and when the file gets another path. */
     uint64_t entry;
     uint64_t modified_ns; /* wall */
@@ -92,7 +96,8 @@ struct meta_version {
     uint32_t marks : 8;          /* META_VERSION_... */
 };
 #define META_GENERATION_MASK 0xffffffu
-#define META_CREATED_MASK ((UINT64_C(1) << 54) - 1)
+#define META_SERIAL_MASK ((UINT64_C(1) << 54) - 1) /* real ones are below META_FOLDERS_FIRST */
+#define META_CREATED_MASK ((UINT64_C(1) << 44) - 1)
 
 #define META_VERSION_RESERVED 1u /* CREATE made it; while it is current, only the holders of its reservation see it */
 #define META_VERSION_HIDDEN 2u   /* in the trash only for sessions that pin it: not listed, and not restorable */

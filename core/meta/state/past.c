@@ -47,7 +47,8 @@ bool meta_past_is_implied(const struct meta_namespace *ns, const struct meta_pas
 {
     if (past->row != NULL)
         return past->row->is_implied;
-    return past->is_folder && past->path != NULL && !meta_folder_at(&ns->folders, past->path->current)->made;
+    return past->is_folder && past->path != NULL &&
+           meta_folder_is_implied(meta_folder_at(&ns->folders, past->path->current));
 }
 
 uint32_t meta_past_names(const struct meta_namespace *ns, const struct meta_past *past)

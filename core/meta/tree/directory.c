@@ -43,7 +43,7 @@ void meta_folder_revive(struct dfs_meta *meta, const struct meta_folder *folder)
     struct meta_r_folder record;
 
     meta_folder_record(meta->ns, folder, &record);
-    record.made = 1;
+    meta_folder_record_keep(meta, &record);
     if (!meta_folder_is_shown(folder)) {
         record.birth = meta_birth(meta->ns);
         record.changed_ns = record.touched_ns = meta->wall;
@@ -103,6 +103,7 @@ void meta_folder_place(struct dfs_meta *meta, const struct meta_folder *folder, 
     record.birth = meta_birth(meta->ns);
     record.parent = spot.folder;
     record.name = spot.name;
+    record.moved_ns = meta->wall;
     record.changed_ns = meta->wall;
     record.touched_ns = meta->wall;
     meta_append(meta, META_RECORD_FOLDER, &record);
@@ -185,7 +186,7 @@ void meta_attributes_append(struct dfs_meta *meta, const struct meta_found *foun
         return;
     }
     meta_folder_record(meta->ns, found->folder, &record);
-    record.made = 1; /* a folder of which a client has set something stays */
+    meta_folder_record_keep(meta, &record); /* a folder of which a client has set something stays */
     record.mode = attributes->mode;
     record.uid = attributes->uid;
     record.gid = attributes->gid;

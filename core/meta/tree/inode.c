@@ -4,6 +4,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/replication.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/state/arrival.h"
 #include "core/meta/tree/clone.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/links.h"
@@ -66,6 +67,7 @@ static void append_version(struct dfs_meta *meta, struct meta_spot spot, struct 
     content->folder = spot.folder;
     content->name = spot.name;
     content->version = content->serial = meta->ns->sequence + 1;
+    content->stored_ms = meta->wall / DFS_MILLISECONDS;
     if (content->entry == 0)
         content->entry = meta_entry_of(content->serial);
     meta_append(meta, META_RECORD_FILE_2, content);
@@ -168,6 +170,7 @@ void meta_inode_set_content(struct dfs_meta *meta, const struct meta_request *re
         meta->answers->other_batch = other_batch;
     content->current = 1;
     content->entry = previous->entry;
+    content->named_ms = meta_version_named_ms(previous);
     append_version(meta, spot, content);
     meta_trace_committed(meta, &content->file, path, content->size_bytes, content->version);
 }

@@ -2,6 +2,7 @@
 
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/holds.h"
+#include "core/meta/state/arrival.h"
 #include "core/meta/tree/clone.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/trace.h"
@@ -23,15 +24,21 @@ static struct meta_spot spot_of(const struct dfs_meta *meta, const struct meta_v
     return (struct meta_spot){.folder = folder_of(meta->ns, named)->number, .name = {buffer, path->text_bytes}};
 }
 
-static struct meta_r_place_2 place_at(const struct meta_version *version, struct meta_spot spot)
+/* The version or alias takes the place of `other`, which belongs to the same file. */
+static struct meta_r_place_2 place_at(const struct dfs_meta *meta, const struct meta_version *version,
+                                      const struct meta_version *other, char buffer[DFS_PATH_BYTES_MAX])
 {
+    const struct meta_spot spot = spot_of(meta, other, buffer);
+
     return (struct meta_r_place_2){.file = version->file.id,
                                    .folder = spot.folder,
                                    .name = spot.name,
                                    .current = 1,
                                    .version = version->version,
                                    .changed_s = version->changed_s,
-                                   .changed_ms = version->changed_ms};
+                                   .changed_ms = version->changed_ms,
+                                   .stored_ms = meta_version_stored_ms(version),
+                                   .named_ms = meta_version_named_ms(other)};
 }
 
 static void reservation_end(struct dfs_meta *meta, uint64_t entry)
@@ -61,6 +68,8 @@ void meta_version_discard(struct dfs_meta *meta, struct meta_version *version, e
                                           .removed_ms = meta->wall / DFS_MILLISECONDS,
                                           .changed_s = version->changed_s,
                                           .changed_ms = version->changed_ms,
+                                          .stored_ms = meta_version_stored_ms(version),
+                                          .named_ms = meta_version_named_ms(version),
                                           .touched_ns = ends == META_ENDS_REMOVED ? meta->wall : 0,
                                           .entry = version->entry};
     const bool is_reserved = meta_version_is_reserved(version);
@@ -85,6 +94,7 @@ uint64_t meta_version_show(struct dfs_meta *meta, const struct meta_version *ver
 {
     const uint64_t from = meta_spot_of(meta->ns, meta_version_path(meta->ns, version)).folder;
     const struct meta_ctime ctime = meta_version_next_ctime(version, meta->wall);
+    const uint64_t now_ms = meta->wall / DFS_MILLISECONDS;
     const struct meta_r_place_2 record = {.file = version->file.id,
                                           .folder = spot->folder,
                                           .name = spot->name,
@@ -92,6 +102,8 @@ uint64_t meta_version_show(struct dfs_meta *meta, const struct meta_version *ver
                                           .version = meta->ns->sequence + 1,
                                           .changed_s = ctime.s,
                                           .changed_ms = ctime.ms,
+                                          .stored_ms = version->trash != 0 ? now_ms : meta_version_stored_ms(version),
+                                          .named_ms = now_ms,
                                           .touched_ns = meta->wall,
                                           .entry = entry,
                                           .from = from,
@@ -105,7 +117,7 @@ void meta_name_take(struct dfs_meta *meta, const struct meta_version *version, c
                     uint64_t number)
 {
     char name[DFS_PATH_BYTES_MAX];
-    struct meta_r_place_2 record = place_at(version, spot_of(meta, other, name));
+    struct meta_r_place_2 record = place_at(meta, version, other, name);
     const struct meta_ctime ctime = meta_version_next_ctime(version, meta->wall);
 
     record.version = number;
@@ -125,8 +137,8 @@ void meta_name_prefer(struct dfs_meta *meta, const struct meta_version *version,
     if (alias == version)
         return;
     char names[2][DFS_PATH_BYTES_MAX];
-    const struct meta_r_place_2 there = place_at(version, spot_of(meta, alias, names[0]));
-    const struct meta_r_place_2 back = place_at(alias, spot_of(meta, version, names[1]));
+    const struct meta_r_place_2 there = place_at(meta, version, alias, names[0]);
+    const struct meta_r_place_2 back = place_at(meta, alias, version, names[1]);
 
     meta_append_group(meta);
     meta_folder_keep(meta, folder_of(ns, version)); /* it may be empty between the two records */

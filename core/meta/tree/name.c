@@ -34,6 +34,7 @@ void meta_name_add(struct dfs_meta *meta, const struct meta_request *request, st
     alias.current = 1;
     alias.version = alias.serial = meta->ns->sequence + 1;
     alias.is_alias = 1;
+    alias.stored_ms = alias.named_ms = meta->wall / DFS_MILLISECONDS;
     alias.linker = dfs_text_of(request->peer->claims.subject);
     alias.entry = inode->entry;
     meta_append_format(meta, META_FORMAT_SESSIONS);
@@ -63,6 +64,7 @@ void meta_name_add_first(struct dfs_meta *meta, const struct meta_request *reque
     clone.removed_ms = 0;
     clone.changed_s = ctime.s;
     clone.changed_ms = ctime.ms;
+    clone.stored_ms = clone.named_ms = meta->wall / DFS_MILLISECONDS;
     clone.touched_ns = meta->wall;
     meta_append(meta, META_RECORD_FILE_2, &clone);
     meta_trace_committed(meta, id, to_path, clone.size_bytes, clone.version);

@@ -2,6 +2,7 @@
 
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/versions.h"
+#include "core/meta/state/arrival.h"
 #include "core/meta/tree/read.h"
 #include "core/wire/acl.h"
 
@@ -14,6 +15,20 @@ struct meta_found meta_object_find(const struct dfs_meta *meta, struct dfs_text 
 
     return found.version == NULL || meta_version_is_regular(found.version) ? found
                                                                            : (struct meta_found){.folder = NULL};
+}
+
+uint64_t meta_object_date_ns(const struct dfs_meta *meta, const struct meta_found *found)
+{
+    const struct meta_namespace *ns = meta->ns;
+    const struct meta_folder *folder = found->folder;
+
+    if (folder != NULL)
+        return folder->path != 0 ? meta_arrival_ns(ns, meta_path_at(&ns->paths, folder->path))
+                                 : folder->keyed_s * DFS_SECONDS;
+    /* A file that was found by its inode number may have lost its name. */
+    if (found->name == NULL || meta_path_current(ns, found->name) != found->version)
+        return meta_version_stored_ms(found->version) * DFS_MILLISECONDS;
+    return meta_arrival_ns(ns, found->name);
 }
 
 static struct dfs_text xattrs_of(const struct meta_attributes *attributes)

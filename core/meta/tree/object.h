@@ -10,6 +10,9 @@
 /* The regular file or the directory at the path. Reserved names, symbolic links, FIFOs and sockets are not found. */
 struct meta_found meta_object_find(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind);
 
+/* What replies about objects have in place of the ctime (state/arrival.h). */
+uint64_t meta_object_date_ns(const struct dfs_meta *meta, const struct meta_found *found);
+
 /* Owner, mode and ACLs for a new file or directory at this path, whose parents need not exist yet. The modification
  * time is the present one. The result points into `room`. */
 struct meta_attributes meta_object_attributes(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind,

@@ -132,7 +132,7 @@ void meta_save_implied(struct dfs_meta *meta, const struct meta_folder *folder)
 {
     uint32_t budget = UINT32_MAX;
 
-    if (folder->made || meta->ns->snapshots.by_tick.count == 0)
+    if (!meta_folder_is_implied(folder) || meta->ns->snapshots.by_tick.count == 0)
         return;
     const struct meta_path *name = meta_path_at(&meta->ns->paths, folder->path);
 

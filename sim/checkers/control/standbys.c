@@ -16,6 +16,7 @@
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/snapshots.h"
 #include "core/meta/persist/versions.h"
+#include "core/meta/state/arrival.h"
 #include "core/meta/state/sessions.h"
 #include "core/meta/state/trees.h"
 #include "sim/checkers/checkers.h"
@@ -73,11 +74,14 @@ static uint64_t directories_digest(const struct dfs_meta *meta)
                                    r.parent,
                                    hash_text(r.name),
                                    r.made,
+                                   r.is_keyless,
                                    r.mode,
                                    r.uid,
                                    r.gid,
                                    r.modified_ns,
                                    r.changed_ns,
+                                   r.moved_ns,
+                                   r.keyed_s,
                                    r.newest,
                                    r.birth,
                                    r.removed_ms,
@@ -125,6 +129,8 @@ static uint64_t file_digest(const struct dfs_meta *meta, const struct meta_versi
                                version->size_bytes,
                                version->digest,
                                meta_version_changed_ns(version),
+                               meta_version_stored_ms(version),
+                               meta_version_named_ms(version),
                                version->generation,
                                version->marks & ~UNSHARED_MARKS,
                                version->trash != 0,

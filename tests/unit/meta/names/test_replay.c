@@ -2,6 +2,7 @@
  * After a restart everything is as it was before: folders, names, versions, attributes, links, properties and the trash. Whatever was changed, whichever checkpoint
  * was half written meanwhile, and also when the journal begins with records of older builds.
  */
+#include "core/meta/state/arrival.h"
 #include "tests/support/clients_test.h"
 
 #include "core/base/crc32c.h"
@@ -74,6 +75,8 @@ static size_t say_version(char *text, size_t at, const struct meta_version *vers
     at = say_attributes(text, at, &attributes);
     SAY(text, at, " %llu %llu", (unsigned long long)meta_version_changed_ns(version),
         (unsigned long long)meta_version_removed_ms(r.n.meta->ns, version));
+    SAY(text, at, " stored %llu named %llu", (unsigned long long)meta_version_stored_ms(version),
+        (unsigned long long)meta_version_named_ms(version));
     SAY(text, at, " flags %x regular %d aliases %u", version->file.flags, meta_version_is_regular(version),
         meta_version_aliases(r.n.meta->ns, version));
     if ((version->file.flags & META_FILE_LINK) != 0)

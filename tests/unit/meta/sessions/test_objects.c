@@ -498,17 +498,20 @@ static void a_bucket_outlasts_its_last_object(void **state)
     assert_true(look(ann, "root/bucket", DFS_KIND_FOLDER)->is_explicit);
 }
 
-static void a_directory_with_a_quota_or_snapshots_stays_explicit(void **state)
+static void a_directory_with_a_quota_or_snapshots_outlasts_its_key(void **state)
 {
     (void)state;
     assert_ok(put(OBJECT(.path = T("q/k"))));
     limit_files("q", 5);
     snapshot("dir");
-    assert_status(erase("q", DFS_KIND_FOLDER, false), DFS_DENIED);
-    assert_status(erase("dir", DFS_KIND_FOLDER, false), DFS_NOT_EMPTY);
+    assert_ok(make("q", ""));
+    assert_ok(erase("q", DFS_KIND_FOLDER, false));
+    assert_ok(erase("q/k", DFS_KIND_FILE, false));
+    assert_ok(erase("dir/file", DFS_KIND_FILE, false));
+    assert_ok(erase("dir", DFS_KIND_FOLDER, false));
     assert_status(erase("", DFS_KIND_FOLDER, false), DFS_NOT_EMPTY);
-    assert_true(look(ann, "q", DFS_KIND_FOLDER)->is_explicit);
-    assert_true(look(ann, "dir", DFS_KIND_FOLDER)->is_explicit);
+    assert_false(look(ann, "q", DFS_KIND_FOLDER)->is_explicit);
+    assert_false(look(ann, "dir", DFS_KIND_FOLDER)->is_explicit);
 }
 
 /* Properties --------------------------------------------------------------------------------------------- */
@@ -624,7 +627,7 @@ int main(void)
         object_test(quotas_count_the_net_effect),
         object_test(a_directory_becomes_explicit_and_implied),
         object_test(a_bucket_outlasts_its_last_object),
-        object_test(a_directory_with_a_quota_or_snapshots_stays_explicit),
+        object_test(a_directory_with_a_quota_or_snapshots_outlasts_its_key),
         object_test(properties_survive_changes_of_names_and_attributes),
         object_test(properties_survive_no_edit),
         object_test(properties_survive_compaction),
