@@ -270,7 +270,7 @@ def check_refusals(client: Client) -> None:
     client.request("PUT", "/bucket/k", b"x", {"x-amz-content-sha256": "0" * 64}).expect(400,
                                                                                         "XAmzContentSHA256Mismatch")
     client.request("PUT", "/bucket/k%00.jpg", b"x").expect(400)  # libmicrohttpd 1.0.10 refuses it without an S3 code
-    for key in ("a//b", "a/../k", "./k", "%FF", "a%0Ab", "d/"):
+    for key in ("a//b", "a/../k", "./k", "%FF", "d/"):
         client.request("PUT", f"/bucket/{key}", b"x").expect(400, "InvalidArgument")
     client.request("GET", "/bucket/kept?response-content-type=a%0D%0Ab").expect(400)
     client.request("PUT", "/bucket/k?retention", b"x").expect(501, "NotImplemented")

@@ -1,7 +1,7 @@
 #include "core/s3/format/names.h"
 
 #include "core/base/escape.h"
-#include "core/s3/format/text.h"
+#include "core/s3/format/controls.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -69,14 +69,15 @@ struct s3_error s3_key_check(const char *key)
     const char *last = slash != NULL ? slash + 1 : key;
 
     if (!has_valid_characters(key))
-        return s3_error(S3_INVALID_ARGUMENT, "A key must be UTF-8 without control characters.");
+        return s3_error(S3_INVALID_ARGUMENT, "A key must be UTF-8.");
     if (!s3_prefix_is_possible(key) || ((slash == NULL || *last != '\0') && !is_component(last, strlen(last))))
         return s3_error(S3_INVALID_ARGUMENT,
                         "A key is a path, so none of its components may be empty, '.', '..' or '.snapshots'.");
     return S3_FINE;
 }
 
-struct s3_error s3_place_of(const char *root, const char *bucket, const char *key, struct s3_place *ret_place)
+static struct s3_error place_of_stored(const char *root, const char *bucket, const char *key,
+                                       struct s3_place *ret_place)
 {
     const size_t key_bytes = strlen(key);
     const struct s3_error error = key_bytes > 0 ? s3_key_check(key) : S3_FINE;
@@ -94,6 +95,20 @@ struct s3_error s3_place_of(const char *root, const char *bucket, const char *ke
     (void)snprintf(ret_place->path, sizeof ret_place->path, "%s%s%s/%s", root, root[0] != '\0' ? "/" : "", bucket, key);
     ret_place->path[count - ret_place->is_directory] = '\0';
     return S3_FINE;
+}
+
+struct s3_error s3_place_of(const char *root, const char *bucket, const char *key, struct s3_place *ret_place)
+{
+    struct s3_text stored = {0};
+    const struct s3_error error = place_of_stored(root, bucket, s3_key_escape(&stored, key), ret_place);
+
+    s3_text_close(&stored);
+    return error;
+}
+
+const char *s3_place_key(const struct s3_place *place)
+{
+    return place->path + place->bucket_bytes + 1;
 }
 
 void s3_place_bucket(const struct s3_place *place, bool has_slash, char ret_path[S3_PATH_BYTES])

@@ -22,13 +22,16 @@ bool s3_bucket_name_is_usable(const char *name);
 
 /* Skips leading slashes, unless nothing follows them. */
 const char *s3_key_trim(const char *key);
-/* Keys are not otherwise normalized: one that is no path is refused. It may end in '/'. */
+/* Keys are not otherwise normalized: one that is no path is refused. It may end in '/'. This and the next
+ * take the stored form (controls.h). */
 struct s3_error s3_key_check(const char *key);
 /* Whether some valid key begins with this. */
 bool s3_prefix_is_possible(const char *prefix);
 
-/* `root` may be empty. With an empty key, the place is the bucket's directory. */
+/* `root` may be empty. With an empty key, the place is the bucket's directory. The key may have either form. */
 struct s3_error s3_place_of(const char *root, const char *bucket, const char *key, struct s3_place *ret_place);
+/* The stored form of the key of a file. */
+const char *s3_place_key(const struct s3_place *place);
 /* ROOT/BUCKET, with or without a '/' after it. */
 void s3_place_bucket(const struct s3_place *place, bool has_slash, char ret_path[S3_PATH_BYTES]);
 

@@ -101,6 +101,13 @@ void s3_text_add_percent(struct s3_text *text, const char *string, bool keeps_sl
     text->count = (size_t)(end - text->at);
 }
 
+void s3_text_add_escape(struct s3_text *text, char control)
+{
+    const uint8_t escape[] = {0xf4, 0x8f, (uint8_t)(0xbc | control >> 6), (uint8_t)(0x80 | (control & 0x3f))};
+
+    s3_text_add_bytes(text, escape, sizeof escape);
+}
+
 static const char *entity_of(char c)
 {
     switch (c) {
@@ -118,6 +125,8 @@ static const char *entity_of(char c)
         return "&#xA;";
     case '\r':
         return "&#xD;";
+    case '\x7f':
+        return "&#x7F;";
     default:
         return NULL;
     }
@@ -138,7 +147,10 @@ void s3_text_add_xml(struct s3_text *text, const char *string)
             continue;
         }
         s3_text_add_bytes(text, plain, (size_t)(at - plain));
-        s3_text_add(text, entity != NULL ? entity : "\xef\xbf\xbd");
+        if (entity == NULL && (uint8_t)*at < ' ')
+            s3_text_add_escape(text, *at);
+        else
+            s3_text_add(text, entity != NULL ? entity : "\xef\xbf\xbd");
         at += dfs_max(length, 1);
         plain = at;
     }

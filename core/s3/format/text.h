@@ -18,13 +18,14 @@ void s3_text_close(struct s3_text *text); /* it is empty afterwards */
 void s3_text_cut(struct s3_text *text, size_t count);
 const char *s3_text_string(const struct s3_text *text); /* never NULL */
 
+void s3_text_add_escape(struct s3_text *text, char control); /* see controls.h */
 void s3_text_set(struct s3_text *text, const char *string);
 void s3_text_add(struct s3_text *text, const char *string);
 void s3_text_add_bytes(struct s3_text *text, const void *bytes, size_t count);
 void s3_text_format(struct s3_text *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Encodes all but the unreserved characters of RFC 3986, and optionally '/'. */
 void s3_text_add_percent(struct s3_text *text, const char *string, bool keeps_slashes);
-/* What XML 1.0 cannot represent becomes U+FFFD. */
+/* What XML 1.0 cannot represent becomes U+FFFD, or its escape if it is a control character. */
 void s3_text_add_xml(struct s3_text *text, const char *string);
 /* <name>value</name> */
 void s3_text_element(struct s3_text *text, const char *name, const char *value);

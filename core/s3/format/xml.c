@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/s3/format/controls.h"
 
 #include <expat.h>
 #include <string.h>
@@ -105,11 +106,30 @@ void s3_xml_free(struct s3_xml *xml)
     dfs_free(xml);
 }
 
+/* SDKs put the keys of a listing into a batch deletion as they are, even if XML cannot contain them. */
+static void escape_controls(struct s3_text *text, const char *bytes, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if ((uint8_t)bytes[i] < ' ' && strchr(S3_XML_CONTROLS, bytes[i]) == NULL)
+            s3_text_add_escape(text, bytes[i]);
+        else
+            s3_text_add_bytes(text, &bytes[i], 1);
+    }
+}
+
 struct s3_error s3_xml_add(struct s3_xml *xml, const void *bytes, size_t count, bool is_last)
 {
+    struct s3_text escaped = {0};
+
     DFS_ASSERT(count <= S3_XML_BYTES_MAX);
+    if (strcmp(xml->root, "Delete") == 0) {
+        escape_controls(&escaped, bytes, count);
+        bytes = s3_text_string(&escaped);
+        count = escaped.count;
+    }
     if (XML_Parse(xml->parser, bytes, (int)count, is_last) != XML_STATUS_OK && xml->error.code == S3_OK)
         xml->error = s3_error(S3_MALFORMED_XML, NULL);
+    s3_text_close(&escaped);
     return xml->error;
 }
 

@@ -1,36 +1,58 @@
 /* ListObjects, ListObjectsV2 and ListObjectVersions. */
+#include "core/base/mem.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
+#include "core/s3/operations/selection.h"
 #include "core/s3/operations/walk.h"
+
+/* Of a request that only makes sure that no key with a control character belongs on a full page. */
+#define PROBE_ENTRIES 16
 
 enum dialect { LIST_V1, LIST_V2, LIST_VERSIONS };
 
+/* A key or a common prefix. */
+struct entry {
+    bool is_prefix;
+    const char *xml; /* follows the name */
+    size_t bytes;    /* of the XML */
+    char name[];
+};
+
+/* Keys with control characters arrive out of order, so the page keeps the first entries of those seen so far. */
 struct listing {
     struct s3_walk walk;
+    struct s3_selection selection;
     enum dialect dialect;
     bool shows_owner;
     const char *marker; /* only what comes after it is listed */
     uint32_t max_keys;
     size_t room;
+    size_t bytes;
     uint32_t count;
     bool is_truncated;
     char token_key[S3_PATH_BYTES];
-    char last[S3_PATH_BYTES]; /* the last key or common prefix */
-    struct s3_text contents;
-    struct s3_text prefixes;
+    struct entry **entries;
 };
 
 static void release(struct s3_exchange *exchange)
 {
     struct listing *listing = (struct listing *)exchange->work;
 
-    s3_text_close(&listing->contents);
-    s3_text_close(&listing->prefixes);
+    while (listing->count > 0)
+        dfs_free(listing->entries[--listing->count]);
+    dfs_free(listing->entries);
+    listing->entries = NULL;
+    s3_selection_close(&listing->selection);
 }
 
-static void add_object(const struct s3_exchange *exchange, struct listing *listing, const char *key)
+static const char *last_name(const struct listing *listing)
 {
-    struct s3_text *xml = &listing->contents;
+    return listing->entries[listing->count - 1]->name;
+}
+
+static void add_object(const struct s3_exchange *exchange, struct s3_text *xml, const char *key)
+{
+    const struct listing *listing = (const struct listing *)exchange->work;
     const bool is_version = listing->dialect == LIST_VERSIONS;
 
     s3_text_add(xml, is_version ? "<Version>" : "<Contents>");
@@ -45,12 +67,54 @@ static void add_object(const struct s3_exchange *exchange, struct listing *listi
     s3_text_add(xml, is_version ? "</Version>" : "</Contents>");
 }
 
+static struct entry *entry_new(const struct s3_exchange *exchange, const char *name, bool is_prefix)
+{
+    struct s3_text text = {0};
+
+    s3_text_add_bytes(&text, name, strlen(name) + 1);
+    if (is_prefix) {
+        s3_text_add(&text, "<CommonPrefixes>");
+        s3_key_element(exchange, &text, "Prefix", name);
+        s3_text_add(&text, "</CommonPrefixes>");
+    } else {
+        add_object(exchange, &text, name);
+    }
+    struct entry *entry = dfs_alloc(sizeof *entry + text.count + 1);
+
+    *entry = (struct entry){is_prefix, entry->name + strlen(name) + 1, text.count - strlen(name) - 1};
+    memcpy(entry->name, text.at, text.count + 1);
+    s3_text_close(&text);
+    return entry;
+}
+
+static void insert(const struct s3_exchange *exchange, const char *name, bool is_prefix)
+{
+    struct listing *listing = (struct listing *)exchange->work;
+    struct entry **entries = listing->entries;
+    uint32_t index = listing->count;
+
+    while (index > 0 && strcmp(entries[index - 1]->name, name) > 0)
+        index--;
+    if ((index > 0 && strcmp(entries[index - 1]->name, name) == 0) ||
+        (index == listing->count && listing->is_truncated))
+        return;
+    for (uint32_t i = listing->count++; i > index; i--)
+        entries[i] = entries[i - 1];
+    entries[index] = entry_new(exchange, name, is_prefix);
+    listing->bytes += entries[index]->bytes;
+    while (listing->count > listing->max_keys || listing->bytes - entries[listing->count - 1]->bytes >= listing->room) {
+        listing->bytes -= entries[--listing->count]->bytes;
+        dfs_free(entries[listing->count]);
+        listing->is_truncated = true;
+    }
+}
+
 static bool visit(struct s3_exchange *exchange, const char *path)
 {
     struct listing *listing = (struct listing *)exchange->work;
     const size_t bucket_bytes = exchange->place.bucket_bytes + 1;
     const char *key = path + bucket_bytes;
-    const size_t common_bytes = s3_common_prefix_bytes(exchange, key);
+    const size_t common_bytes = s3_common_prefix_bytes(&listing->selection, key);
     char name[S3_PATH_BYTES];
 
     /* The bucket itself, or a name such as .snapshots that no request could address. */
@@ -61,22 +125,32 @@ static bool visit(struct s3_exchange *exchange, const char *path)
         name[common_bytes] = '\0';
         listing->walk.skipped_bytes = bucket_bytes + common_bytes;
     }
-    if (strcmp(name, listing->count > 0 ? listing->last : listing->marker) <= 0)
-        return true;
-    listing->is_truncated =
-        listing->count == listing->max_keys || listing->contents.count + listing->prefixes.count >= listing->room;
-    if (listing->is_truncated)
-        return false;
-    listing->count++;
-    strcpy(listing->last, name);
-    if (common_bytes == 0) {
-        add_object(exchange, listing, key);
-        return true;
-    }
-    s3_text_add(&listing->prefixes, "<CommonPrefixes>");
-    s3_key_element(exchange, &listing->prefixes, "Prefix", name);
-    s3_text_add(&listing->prefixes, "</CommonPrefixes>");
+    if (strcmp(s3_key_unescape(name, listing->selection.controls), listing->selection.marker.at) > 0)
+        insert(exchange, name, common_bytes > 0);
     return true;
+}
+
+static bool seek(struct s3_exchange *exchange, bool *skips_below)
+{
+    struct listing *listing = (struct listing *)exchange->work;
+    const size_t bucket_bytes = exchange->place.bucket_bytes + 1;
+    const struct s3_key_range range = {listing->selection.controls, listing->selection.marker.at,
+                                       listing->is_truncated ? last_name(listing) : NULL};
+    struct s3_key_cursor cursor = {listing->walk.after + bucket_bytes, S3_PATH_BYTES - 1 - bucket_bytes, *skips_below};
+    const enum s3_key_outlook outlook = s3_key_seek(&range, &cursor);
+
+    *skips_below = cursor.skips_below;
+    /* One more shows whether the listing is truncated, and another may be the marker's common prefix. */
+    listing->walk.limit = outlook == S3_KEYS_LIKELY ? listing->max_keys + 2 : PROBE_ENTRIES;
+    return outlook != S3_KEYS_NONE;
+}
+
+static void add_entries(const struct listing *listing, bool are_prefixes, struct s3_text *xml)
+{
+    for (uint32_t i = 0; i < listing->count; i++) {
+        if (listing->entries[i]->is_prefix == are_prefixes)
+            s3_text_add(xml, listing->entries[i]->xml);
+    }
 }
 
 static void add_position(const struct s3_exchange *exchange, const struct listing *listing, struct s3_text *xml)
@@ -88,7 +162,7 @@ static void add_position(const struct s3_exchange *exchange, const struct listin
     case LIST_V1:
         s3_key_element(exchange, xml, "Marker", listing->marker);
         if (listing->is_truncated)
-            s3_key_element(exchange, xml, "NextMarker", listing->last);
+            s3_key_element(exchange, xml, "NextMarker", last_name(listing));
         return;
     case LIST_V2:
         s3_text_number_element(xml, "KeyCount", listing->count);
@@ -97,13 +171,13 @@ static void add_position(const struct s3_exchange *exchange, const struct listin
         if (start != NULL)
             s3_key_element(exchange, xml, "StartAfter", start);
         if (listing->is_truncated)
-            s3_token_element(xml, "NextContinuationToken", listing->last);
+            s3_token_element(xml, "NextContinuationToken", last_name(listing));
         return;
     case LIST_VERSIONS:
         s3_key_element(exchange, xml, "KeyMarker", listing->marker);
         s3_text_element(xml, "VersionIdMarker", s3_parameter_or_empty(exchange, "version-id-marker"));
         if (listing->is_truncated) {
-            s3_key_element(exchange, xml, "NextKeyMarker", listing->last);
+            s3_key_element(exchange, xml, "NextKeyMarker", last_name(listing));
             s3_text_element(xml, "NextVersionIdMarker", "null");
         }
         return;
@@ -130,8 +204,8 @@ static void respond(struct s3_exchange *exchange)
     if (s3_parameter(exchange, "encoding-type") != NULL)
         s3_text_element(xml, "EncodingType", "url");
     s3_text_element(xml, "IsTruncated", listing->is_truncated ? "true" : "false");
-    s3_text_add_bytes(xml, listing->contents.at, listing->contents.count);
-    s3_text_add_bytes(xml, listing->prefixes.at, listing->prefixes.count);
+    add_entries(listing, false, xml);
+    add_entries(listing, true, xml);
     release(exchange);
     s3_respond_xml(exchange, root);
 }
@@ -148,7 +222,6 @@ static void start(struct s3_exchange *exchange, enum dialect dialect, const char
 {
     struct listing *listing = s3_work_new(exchange, sizeof *listing, (struct s3_work){.release = release});
     const char *token = dialect == LIST_V2 ? s3_parameter_or_empty(exchange, "continuation-token") : "";
-    const char *prefix = s3_listing_prefix(exchange);
     const char *delimiter = s3_parameter_or_empty(exchange, "delimiter");
     struct s3_walk *walk = &listing->walk;
 
@@ -161,20 +234,23 @@ static void start(struct s3_exchange *exchange, enum dialect dialect, const char
     listing->marker = token[0] != '\0' ? listing->token_key : s3_parameter_or_empty(exchange, marker);
     if (s3_parameter_or_empty(exchange, "prefix")[0] == '/') /* otherwise a slash may be meant as a position */
         listing->marker = s3_key_trim(listing->marker);
+    s3_selection_init(&listing->selection, exchange, listing->marker);
+    const char *prefix = listing->selection.prefix.at;
+
     if (listing->max_keys == 0 || !s3_prefix_is_possible(prefix) ||
         exchange->place.bucket_bytes + 1 + strlen(prefix) > DFS_PATH_BYTES_MAX) {
         on_end(exchange);
         return;
     }
+    listing->entries = dfs_alloc_zero_array(listing->max_keys + 1, sizeof(struct entry *));
     listing->room = s3_listing_room(exchange);
     s3_place_bucket(&exchange->place, true, walk->prefix);
-    s3_walk_after(walk, walk->prefix, listing->marker);
+    strcpy(walk->after, walk->prefix);
     strcat(walk->prefix, prefix);
     walk->is_recursive = strcmp(delimiter, "/") != 0;
-    /* One more shows whether the listing is truncated, and another may be the bucket itself. */
-    walk->limit = listing->max_keys + 2;
     walk->properties = 1u << S3_ETAG;
     walk->visit = visit;
+    walk->seek = seek;
     walk->end = on_end;
     s3_walk_start(exchange);
 }

@@ -66,7 +66,7 @@ static void create(struct s3_exchange *exchange)
     if (s3_failed(exchange, read_checksum(exchange, upload)))
         return;
     s3_upload_describe_checksum(upload, object);
-    s3_object_set(object, S3_KEY, exchange->head.key);
+    s3_object_set(object, S3_KEY, s3_place_key(&exchange->place));
     if (!s3_object_fits(object, 0)) {
         s3_fail_code(exchange, S3_METADATA_TOO_LARGE);
         return;

@@ -2,6 +2,7 @@
 #include "core/base/mem.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
+#include "core/s3/operations/selection.h"
 #include "core/s3/operations/upload.h"
 #include "core/s3/operations/walk.h"
 
@@ -110,6 +111,7 @@ struct entry {
 /* The directory is ordered by ID and the response by key, so each page reads all of it and keeps the first entries. */
 struct uploads {
     struct s3_walk walk;
+    struct s3_selection selection;
     uint32_t max_uploads;
     uint32_t count;
     struct entry *entries[S3_PAGE_MAX + 2];
@@ -119,6 +121,7 @@ static void release_uploads(struct s3_exchange *exchange)
 {
     struct uploads *uploads = (struct uploads *)exchange->work;
 
+    s3_selection_close(&uploads->selection);
     while (uploads->count > 0)
         dfs_free(uploads->entries[--uploads->count]);
 }
@@ -157,19 +160,20 @@ static bool visit_upload(struct s3_exchange *exchange, const char *path)
     struct uploads *uploads = (struct uploads *)exchange->work;
     const char *id = path + strlen(uploads->walk.prefix);
     const char *key = s3_object_get(&exchange->found.object, S3_KEY);
-    const char *key_marker = s3_parameter_or_empty(exchange, "key-marker");
+    const char *key_marker = uploads->selection.marker.at;
     const char *id_marker = s3_parameter_or_empty(exchange, "upload-id-marker");
 
     if (!s3_upload_id_is_valid(id, strlen(id)) || s3_key_check(key).code != S3_OK ||
-        !s3_starts_with(key, s3_listing_prefix(exchange)))
+        !s3_starts_with(key, uploads->selection.prefix.at))
         return true;
-    const size_t common_bytes = s3_common_prefix_bytes(exchange, key);
+    const size_t common_bytes = s3_common_prefix_bytes(&uploads->selection, key);
     const size_t key_bytes = common_bytes > 0 ? common_bytes : strlen(key);
     struct entry *entry = dfs_alloc_zero(sizeof *entry + key_bytes + 1);
 
     entry->created_ns = exchange->found.item.changed_ns;
     strcpy(entry->id, common_bytes > 0 ? "" : id);
     memcpy(entry->key, key, key_bytes);
+    (void)s3_key_unescape(entry->key, uploads->selection.controls);
     if (id_marker[0] != '\0' ? compare(entry, key_marker, id_marker) > 0 : strcmp(entry->key, key_marker) > 0)
         insert(uploads, entry);
     else
@@ -240,6 +244,7 @@ void s3_list_multipart_uploads(struct s3_exchange *exchange)
 {
     struct uploads *uploads = s3_work_new(exchange, sizeof *uploads, (struct s3_work){.release = release_uploads});
 
+    s3_selection_init(&uploads->selection, exchange, s3_parameter_or_empty(exchange, "key-marker"));
     if (s3_check_listing(exchange) && s3_read_limit(exchange, "max-uploads", S3_PAGE_MAX, &uploads->max_uploads))
         s3_look_bucket(exchange, &exchange->place, list_uploads);
 }

@@ -38,7 +38,8 @@ static void on_file(struct s3_exchange *exchange)
     const char *checksum = s3_object_get(&found->object, S3_CHECKSUM);
     char name[sizeof "CRC64NVME:"] = "";
 
-    found->exists = found->exists && strcmp(s3_object_get(&found->object, S3_KEY), exchange->head.key) == 0;
+    found->exists = found->exists && !exchange->place.is_directory &&
+                    strcmp(s3_object_get(&found->object, S3_KEY), s3_place_key(&exchange->place)) == 0;
     (void)snprintf(name, sizeof name, "%.*s", (int)sizeof name - 1, checksum);
     name[strcspn(name, ":")] = '\0';
     upload->algorithm = s3_algorithm_find(name);

@@ -12,6 +12,11 @@ static void ask(struct s3_exchange *exchange, bool skips_below)
 {
     const struct s3_walk *walk = (const struct s3_walk *)exchange->work;
     struct dfs_w_note names[DFS_OBJECT_PROPERTIES_MAX];
+
+    if (walk->seek != NULL && !walk->seek(exchange, &skips_below)) {
+        walk->end(exchange);
+        return;
+    }
     struct dfs_m_list_objects list = {.prefix = dfs_text_of(walk->prefix),
                                       .after = dfs_text_of(walk->after),
                                       .skips_below = skips_below,
@@ -129,15 +134,6 @@ size_t s3_listing_room(struct s3_exchange *exchange)
     const size_t wanted = dfs_min(LISTING_BYTES, limits->upload_bytes);
 
     return s3_spool_try_reserve(&exchange->spool, wanted) ? wanted : limits->piece_bytes;
-}
-
-size_t s3_common_prefix_bytes(const struct s3_exchange *exchange, const char *key)
-{
-    const char *delimiter = s3_parameter_or_empty(exchange, "delimiter");
-    const size_t prefix_bytes = strlen(s3_listing_prefix(exchange));
-    const char *found = delimiter[0] != '\0' ? strstr(key + prefix_bytes, delimiter) : NULL;
-
-    return found != NULL ? (size_t)(found - key) + strlen(delimiter) : 0;
 }
 
 /* Elements --------------------------------------------------------------------------------------------------------- */

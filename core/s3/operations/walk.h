@@ -18,6 +18,8 @@ struct s3_walk {
     size_t skipped_bytes; /* `visit` may set it: no more paths that begin with so many bytes of this one are wanted */
     /* Gets each path, with the rest in exchange->found. false: the walk ends, or the exchange has failed. */
     bool (*visit)(struct s3_exchange *exchange, const char *path);
+    /* May be NULL. Before each page, it may advance `after` and change `limit`. false: the walk ends. */
+    bool (*seek)(struct s3_exchange *exchange, bool *skips_below);
     s3_then end;
 };
 
@@ -34,8 +36,6 @@ const char *s3_parameter_or_empty(const struct s3_exchange *exchange, const char
 const char *s3_listing_prefix(const struct s3_exchange *exchange); /* trimmed like a key */
 /* How large the entries of a response may become. It is small while memory is scarce. */
 size_t s3_listing_room(struct s3_exchange *exchange);
-/* The length of the common prefix that stands for a key; 0: none. */
-size_t s3_common_prefix_bytes(const struct s3_exchange *exchange, const char *key);
 /* An element with a key, encoded as the request asks. */
 void s3_key_element(const struct s3_exchange *exchange, struct s3_text *xml, const char *name, const char *key);
 void s3_checksum_element(struct s3_text *xml, const struct s3_checksum *checksum); /* nothing if there is none */

@@ -145,7 +145,7 @@ static void any_text_becomes_well_formed_xml(void **state)
     s3_text_add(&text, "<R>");
     s3_text_element(&text, "a", "]]><&\"\r\n\xc3\xa4\x01\xef\xbf\xbf");
     s3_text_add(&text, "</R>");
-    assert_int_equal(parse(text.at, "a=]]><&\"\r\n\xc3\xa4\xef\xbf\xbd\xef\xbf\xbd;"), S3_OK);
+    assert_int_equal(parse(text.at, "a=]]><&\"\r\n\xc3\xa4\xf4\x8f\xbc\x81\xef\xbf\xbd;"), S3_OK);
     for (unsigned round = 0; round < 2000; round++) {
         draw_bytes(&sequence, bytes, sizeof bytes - 1);
         s3_text_cut(&text, 0);
