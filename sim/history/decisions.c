@@ -152,6 +152,34 @@ static bool change_of(const struct sim_history *history, uint32_t type, const vo
     return true;
 }
 
+/* The server discards all multipart uploads after a restore, and may discard the parts of one that it has completed. */
+static bool discards_part(const struct sim_history *history, const struct dfs_meta *meta,
+                          const struct meta_r_place_2 *record, char buffer[DFS_PATH_BYTES_MAX],
+                          struct sim_tree_request *ret)
+{
+    const struct sim_deciding *now = &history->deciding;
+    const struct dfs_text upload = now->request.consumed;
+    char prefix[2 * DFS_PATH_BYTES_MAX] = ".s3/user-";
+
+    if (record->current != 0 || record->touched_ns == 0 ||
+        !(now->message == NULL ? meta->restored : now->has_outcome && upload.count > 0))
+        return false;
+    if (now->message != NULL) {
+        const char *middle = strstr(upload.at, "/uploads/");
+
+        if (middle == NULL)
+            return false;
+        (void)snprintf(prefix, sizeof prefix, "%.*s/parts%s/", (int)(middle - upload.at), upload.at,
+                       strrchr(middle, '/'));
+    }
+    *ret = (struct sim_tree_request){.verb = SIM_TREE_UNLINK,
+                                     .path = sim_leader_path(meta, &record->file, buffer),
+                                     .kind = DFS_KIND_FILE,
+                                     .is_object = true,
+                                     .discards = true};
+    return ret->path.count > strlen(prefix) && memcmp(ret->path.at, prefix, strlen(prefix)) == 0;
+}
+
 void sim_history_on_appended(void *arg, const struct dfs_meta *meta, uint32_t type, const void *record)
 {
     struct sim_history *history = arg;
@@ -164,7 +192,10 @@ void sim_history_on_appended(void *arg, const struct dfs_meta *meta, uint32_t ty
         if (!history->deciding.is_modeled)
             history->deciding.request.operation = ((const struct meta_r_outcome *)record)->operation;
     }
-    if (!sim_history_is_leader(history, meta) || !change_of(history, type, record, &change.request))
+    if (!sim_history_is_leader(history, meta))
+        return;
+    if (!change_of(history, type, record, &change.request) &&
+        !(type == META_RECORD_PLACE_2 && discards_part(history, meta, record, path, &change.request)))
         return;
     if (change.request.verb == SIM_TREE_TRASH)
         change.request.path = sim_leader_path(meta, &change.request.operation, path);

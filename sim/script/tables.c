@@ -145,7 +145,7 @@ static const struct dfs_layout client_put =
            NUM(block_size_bytes), NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from), NUM(grows),
            NUM(entry), NUM(session), NAMED(edit, dfs_layout_edit), NUM(is_patch), LIST(patches, dfs_layout_patch),
            NUM(is_object), NUM(sets), NAMED(attributes, dfs_layout_attributes), POINTER(exact, dfs_layout_exact),
-           NAMED(revives, dfs_layout_past), NUM(replaces));
+           NAMED(revives, dfs_layout_past), NUM(replaces), STRING(consumed));
 #undef TYPE
 #define TYPE struct dfs_client_clone
 static const struct dfs_layout client_clone =

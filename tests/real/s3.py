@@ -238,7 +238,7 @@ def test_write_only_scope() -> None:
             client.request("PUT", f"/bucket/{name}/large", bytes(MIB)).expect(200)
             complete = begin_upload(client, f"/bucket/{name}/parts")
             client.request("POST", *complete).expect(200)
-            client.request("POST", *complete).expect(404)
+            client.request("POST", *complete).expect(200)
             client.request("DELETE", f"/bucket/{name}/absent").expect(204)
             for method, target in (("GET", f"/{name}/large"), ("HEAD", f"/{name}/large"), ("GET", f"?prefix={name}/")):
                 client.request(method, f"/bucket{target}").expect(403)

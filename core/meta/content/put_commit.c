@@ -9,6 +9,7 @@
 #include "core/meta/content/edit.h"
 #include "core/meta/content/expiry.h"
 #include "core/meta/content/fragments.h"
+#include "core/meta/content/multipart.h"
 #include "core/meta/content/patch.h"
 #include "core/meta/content/publish.h"
 #include "core/meta/content/put.h"
@@ -278,6 +279,14 @@ static bool awaits_first_commit(const struct dfs_meta *meta, const struct meta_u
            meta->wall / DFS_MILLISECONDS - current->created_ms < FIRST_COMMIT_MS;
 }
 
+static bool admit_removal(struct dfs_meta *meta, struct meta_request *request, struct dfs_text path)
+{
+    const struct meta_intent intent = {.appends = META_APPENDS_ALWAYS,
+                                       .target = {.path = &path, .modes = "w", .changes = true}};
+
+    return meta_admit_again(meta, request, &intent);
+}
+
 /* Admits the commit, now that its target is known. false: it was answered or parked. */
 static bool admit_target(struct dfs_meta *meta, const struct asker *asker, struct meta_upload *upload,
                          const struct meta_commit *wanted, struct dfs_text paths[2])
@@ -307,7 +316,8 @@ static bool admit_target(struct dfs_meta *meta, const struct asker *asker, struc
     }
     if (edited != NULL && !is_hidden && meta_turn_must_wait(meta, asker->peer, asker->request->id, upload))
         return false;
-    return meta_admit_again(meta, asker->request, &intent);
+    return meta_multipart_admit(meta, asker->request, upload, admit_removal) &&
+           meta_admit_again(meta, asker->request, &intent);
 }
 
 static bool may_compact(const struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *done)
@@ -407,6 +417,7 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         done.replicas_durable = wanted->durable;
         done.may_compact = may_compact(meta, upload, wanted);
         done_send(meta, asker, &done);
+        meta_multipart_discard_parts(meta, upload);
         meta_upload_end(meta, upload, true);
     }
     wanted->composition = NULL;

@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/meta/content/multipart.h"
 #include "core/meta/content/put.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/persist/slices.h"
@@ -102,12 +103,34 @@ static const struct meta_version *consumed_by(const struct meta_namespace *ns, c
     return upload->consumed.count > 0 ? meta_namespace_current(ns, upload->consumed.at, upload->consumed.count) : NULL;
 }
 
+/* A part may enlarge its multipart upload only if the object would still fit. */
+static void add_object_of_part(struct change *change, const struct meta_upload *part, uint64_t size_bytes)
+{
+    const struct meta_namespace *ns = change->meta->ns;
+    char buffer[DFS_PATH_BYTES_MAX];
+    const struct dfs_text target = meta_multipart_target(change->meta, change->peer, part, buffer);
+
+    if (target.count == 0)
+        return;
+    const meta_total growth =
+        size_bytes - meta_usage_of_name(meta_namespace_current(ns, part->path, part->path_bytes)).bytes;
+    struct meta_usage object = {.files = 1, .bytes = meta_multipart_bytes(change->meta, part) + growth};
+
+    if (growth <= 0)
+        return;
+    meta_usage_add(&object, meta_usage_of_name(meta_namespace_current(ns, target.at, target.count)), -1);
+    add(change, folder_above(ns, target), object, 1);
+    add(change, META_ROOT, object, -1); /* it counts the parts themselves */
+}
+
 static void add_upload(struct change *change, const struct meta_upload *upload, uint64_t size_bytes)
 {
     const struct meta_version *edited = meta_namespace_entry(change->meta->ns, upload->entry);
     const struct meta_version *consumed = consumed_by(change->meta->ns, upload);
     const struct meta_usage usage = {.files = 1, .bytes = size_bytes};
 
+    add_object_of_part(change, upload, size_bytes);
+    add(change, META_ROOT, meta_multipart_credit(change->meta, upload), -1);
     if (consumed != NULL)
         add(change, folder_above(change->meta->ns, upload->consumed), meta_usage_of_name(consumed), -1);
     if (upload->entry == 0)

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/multipart.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/content/truncation.h"
 #include "core/meta/copies/ack.h"
@@ -22,10 +23,21 @@
 
 #include <string.h>
 
-/* An account that may only write needs to know whether its bucket exists, and with which inode. */
-static bool is_for_bucket(const struct dfs_m_look *body)
+/* An account that may only write needs its bucket's inode, and the result of an upload that it completes again. */
+static bool admits_writers(const struct dfs_m_look *body)
 {
-    return body->is_object != 0 && body->kind == DFS_KIND_FOLDER;
+    return body->is_object != 0 &&
+           (body->kind == DFS_KIND_FOLDER || (body->kind == DFS_KIND_FILE && body->upload.count > 0));
+}
+
+/* `version` NULL: nothing is at the path. */
+static bool is_shown_to_writer(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_look *body,
+                               const struct meta_version *version)
+{
+    if (!admits_writers(body) || !meta_scope_allows(peer, "w", body->path))
+        return false;
+    return version != NULL ? meta_multipart_has_stored(meta, peer, body->upload, version)
+                           : body->kind == DFS_KIND_FOLDER;
 }
 
 struct meta_intent meta_intent_look(struct dfs_m_look *body)
@@ -35,7 +47,7 @@ struct meta_intent meta_intent_look(struct dfs_m_look *body)
                                 .target = {.path = &body->path,
                                            .at = &body->at,
                                            .modes = "r",
-                                           .admits_writers = is_for_bucket(body),
+                                           .admits_writers = admits_writers(body),
                                            .past = body->is_object != 0 ? META_LIVE_ONLY : META_ALSO_PAST,
                                            .within = body->within_count > 0 ? body->within : NULL,
                                            .may_be_file = true,
@@ -54,7 +66,7 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
     if (body->is_object != 0 && body->within_count > 0)
         return meta_status(DFS_BAD_REQUEST, "snapshots contain no objects");
     if (found.folder == NULL && !meta_scope_allows(request->peer, "r", body->path) &&
-        !(is_for_bucket(body) && found.version == NULL && meta_scope_allows(request->peer, "w", body->path)))
+        !is_shown_to_writer(meta, request->peer, body, found.version))
         return meta_denied(meta); /* only a directory can be passed through */
     if (!meta_found_is_any(&found) ||
         (body->is_object != 0 && found.version != NULL && !meta_version_is_regular(found.version))) {

@@ -229,11 +229,15 @@ static bool visit_stored(struct s3_exchange *exchange, const char *path)
     return ++completion->matched < completion->count;
 }
 
-static void on_object(struct s3_exchange *exchange)
+static void on_object(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
-    const struct s3_found *found = &exchange->found;
+    struct s3_found *found = &exchange->found;
+    const bool is_hidden =
+        result->status == DFS_DENIED && !s3_account_may(exchange->account, 'r', exchange->place.path);
 
-    if (found->exists && s3_object_is_of_upload(&found->object, exchange->upload->id))
+    if (!s3_found_read(found, result) && !is_hidden)
+        s3_fail(exchange, s3_error_of(exchange, result));
+    else if (found->exists && s3_object_is_of_upload(&found->object, exchange->upload->id))
         respond(exchange, &found->object, found->etag);
     else
         s3_fail_code(exchange, S3_NO_UPLOAD);
@@ -244,11 +248,11 @@ static void on_upload(struct s3_exchange *exchange)
     struct completion *completion = (struct completion *)exchange->work;
     struct s3_walk *walk = &completion->walk;
 
-    if (!exchange->found.exists) { /* the request may be a repetition, which only a reader may learn */
-        if (s3_account_may(exchange->account, 'r', exchange->place.path))
-            s3_look(exchange, exchange->place.path, false, on_object);
-        else
-            s3_fail_code(exchange, S3_NO_UPLOAD);
+    if (!exchange->found.exists) { /* the request may be a repetition */
+        struct dfs_m_look look = s3_look_request(exchange->place.path, false);
+
+        look.upload = dfs_text_of(completion->upload.id);
+        s3_ask(exchange, DFS_CLIENT_LOOK, &look, on_object);
         return;
     }
     for (enum s3_property i = 0; i < S3_PROPERTY_COUNT; i++)

@@ -5,7 +5,7 @@
  *     .s3/user-ACCOUNT/BUCKET_INODE/parts/ID/00001
  *
  * Each part requires the upload's file at its commit, and Complete and Abort remove that file. So an upload ends once,
- * and gains no part afterwards.
+ * and gains no part afterwards. The metadata server knows these paths too (core/meta/content/multipart.h).
  */
 #ifndef DFS_CORE_S3_OPERATIONS_UPLOAD_H
 #define DFS_CORE_S3_OPERATIONS_UPLOAD_H

@@ -45,12 +45,13 @@
  * That is also the answer if a block is lost, or with requires_sealed if one is not sealed.
  */
 
-/* What is at a path; "" is the root. Answered by LOOKED. is_object: the reply also has properties and is_explicit. */
+/* What is at a path; "" is the root. Answered by LOOKED. is_object: the reply also has properties and is_explicit.
+ * upload: write access suffices for an object that the account has stored by the multipart upload with this ID. */
 #define DFS_FIELDS_M_LOOK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     LIST(S, within, past, 1) DFS_BOOL(NUM, S, is_object) \
-    DFS_BOOL(NUM, S, wants_details)
+    DFS_BOOL(NUM, S, wants_details) TEXT(S, upload, 32)
 
 /* is_async: the file has blocks, and was stored with durability "async". lease: on the directory that has the name.
  * is_explicit: the directory stays when it is empty. was_truncated: the truncation that this session has announced for
