@@ -9,7 +9,6 @@
 #include "core/meta/admin/services.h"
 #include "core/meta/content/backup.h"
 #include "core/meta/content/expiry.h"
-#include "core/meta/content/multipart.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/copies/compare.h"
 #include "core/meta/copies/deep.h"
@@ -347,9 +346,7 @@ static void on_serving(struct dfs_meta *meta)
     meta_clients_start(meta);
     meta_replication_start(meta);
     meta_snapshots_start(meta);
-    const bool has_ended_uploads = meta->restored && meta_multipart_end_all(meta); /* their parts become orphans */
-
-    if ((meta->restored && meta_restored_orphan_hidden(meta)) || has_ended_uploads)
+    if (meta->restored && meta_restored_orphan_hidden(meta))
         meta_after_sync(meta, end_restore, &(struct meta_after){.id = {{0}}}); /* a crash until then repeats it */
     else
         end_restore(meta, NULL);

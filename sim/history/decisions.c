@@ -152,26 +152,20 @@ static bool change_of(const struct sim_history *history, uint32_t type, const vo
     return true;
 }
 
-/* The server discards all multipart uploads after a restore, and may discard the parts of one that it has completed. */
+/* The server may discard the parts of a multipart upload that it has completed. */
 static bool discards_part(const struct sim_history *history, const struct dfs_meta *meta,
                           const struct meta_r_place_2 *record, char buffer[DFS_PATH_BYTES_MAX],
                           struct sim_tree_request *ret)
 {
     const struct sim_deciding *now = &history->deciding;
     const struct dfs_text upload = now->request.consumed;
-    char prefix[2 * DFS_PATH_BYTES_MAX] = ".s3/user-";
+    const char *middle =
+        now->message != NULL && now->has_outcome && upload.count > 0 ? strstr(upload.at, "/uploads/") : NULL;
+    char prefix[2 * DFS_PATH_BYTES_MAX];
 
-    if (record->current != 0 || record->touched_ns == 0 ||
-        !(now->message == NULL ? meta->restored : now->has_outcome && upload.count > 0))
+    if (record->current != 0 || record->touched_ns == 0 || middle == NULL)
         return false;
-    if (now->message != NULL) {
-        const char *middle = strstr(upload.at, "/uploads/");
-
-        if (middle == NULL)
-            return false;
-        (void)snprintf(prefix, sizeof prefix, "%.*s/parts%s/", (int)(middle - upload.at), upload.at,
-                       strrchr(middle, '/'));
-    }
+    (void)snprintf(prefix, sizeof prefix, "%.*s/parts%s/", (int)(middle - upload.at), upload.at, strrchr(middle, '/'));
     *ret = (struct sim_tree_request){.verb = SIM_TREE_UNLINK,
                                      .path = sim_leader_path(meta, &record->file, buffer),
                                      .kind = DFS_KIND_FILE,

@@ -90,10 +90,23 @@ static bool allows(const struct site_document *document, const struct site_visit
     return begins(key, document->allows[visit->verb == SITE_DELETE_BATCH ? SITE_DELETE : visit->verb]);
 }
 
+/* A cached policy must not apply to the successor of its bucket. */
+static bool is_for_predecessor(const struct site_visit *visit, size_t state)
+{
+    const struct sim_s3_history *history = &visit->site->s3->history;
+
+    for (size_t during = visit->from; during < history->count; during++) {
+        if (sim_s3_at(history, state, SITE_PATH)->entry == sim_s3_at(history, during, SITE_PATH)->entry)
+            return false;
+    }
+    return visit->verb != SITE_PREFLIGHT;
+}
+
 static bool may_get(const struct site_visit *visit, const char *key, bool is_allowed)
 {
     for (size_t state = visit->oldest; state <= now_of(visit->site); state++) {
-        const struct site_document *document = in_force(visit->site, state, kind_for(visit));
+        const struct site_document *document =
+            is_for_predecessor(visit, state) ? &none : in_force(visit->site, state, kind_for(visit));
 
         if (document == &unknown || allows(document, visit, key) == is_allowed)
             return true;

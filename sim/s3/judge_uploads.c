@@ -1,11 +1,9 @@
 /*
- * s3_uploads: an upload ends once, by Complete, Abort, expiry or a restore. It gets no part after that. Its object
- * consists of the listed parts, and no part remains.
+ * s3_uploads: an upload ends once, by Complete, Abort or expiry. It gets no part after that. Its object consists of the
+ * listed parts, and no part remains.
  */
 #include "sim/s3/internal.h"
 
-#include "core/meta/server/server.h"
-#include "sim/history/history.h"
 #include "sim/world/exemptions.h"
 
 #include <string.h>
@@ -234,15 +232,6 @@ void sim_s3_judge_completion(struct sim_s3_request *creation, const struct sim_s
                          name->file->etag);
 }
 
-/* Whether the newest change is one that the server has made by itself after a restore. */
-static bool is_by_restore(const struct sim_run *run)
-{
-    size_t count;
-    struct sim_change *const *changes = sim_history_changes(run->history, &count);
-
-    return sim_cluster_meta(run->cluster)->restored && !changes[count - 1]->has_outcome;
-}
-
 static bool may_have_ended(const struct sim_s3_request *creation)
 {
     const struct sim_s3 *s3 = creation->s3;
@@ -254,7 +243,7 @@ static bool may_have_ended(const struct sim_s3_request *creation)
     }
     /* An upload's time may be rounded down to a second. */
     return creation->stored != NULL || age + DFS_SECONDS >= (dfs_duration_ns)s3->words->upload_keep_ns ||
-           sim_s3_has_fault(s3, SIM_FAULT_CLOCK) || has_lost_bucket(creation) || is_by_restore(s3->run);
+           sim_s3_has_fault(s3, SIM_FAULT_CLOCK) || has_lost_bucket(creation);
 }
 
 void sim_s3_judge_upload_end(struct sim_s3 *s3, const struct sim_s3_name *name)

@@ -272,6 +272,7 @@ static void clock_fill(struct swarm *swarm, uint64_t number, struct sim_fault *f
 {
     fault->offset_ns = MS(100) * other(swarm, number, -200, 200);
     fault->drift_ppm = other(swarm, number + 64, -200, 200);
+    fault->drift_ppm += fault->offset_ns == 0 && fault->drift_ppm == 0; /* a scenario needs one of them */
 }
 
 static void one_way_fill(struct swarm *swarm, uint64_t number, struct sim_fault *fault)

@@ -58,7 +58,7 @@ def ask(cluster, number, *texts):
 
 
 def token_in(body):
-    return re.search(rb"eyJ[\w.-]+$", body).group()
+    return re.search(rb"eyJ[\w.-]+", body).group()
 
 
 def fetch(cluster, key):

@@ -86,26 +86,22 @@ def test_a_quota_on_the_root_counts_an_upload_once():
         expect(cluster.client.request("GET", "/bucket/a").body == bytes(7 * MB), "the object differs")
 
 
-def test_a_restore_ends_uploads():
+def test_a_backup_keeps_its_parts_and_settings():
     with S3Cluster() as cluster:
-        def restore(name):
-            cluster.stop("meta")
-            os.rename(cluster.path("meta"), cluster.file(f"before-{name}"))
-            cluster.good("meta", "restore", cluster.file(name), "--dir", cluster.path("meta"))
-            cluster.up()
-
-        aborted, completed = uploaded(cluster.client, "/bucket/a", 9), uploaded(cluster.client, "/bucket/b", 9)
-        cluster.good("meta", "backup", cluster.file("older.tar"))
-        cluster.client.request("DELETE", aborted.target).expect(204)
-        completed.complete().expect(200)
-        wait_until(lambda: len(cluster.stored()) == 1, 60, "the aborted part is deleted")
-        cluster.good("meta", "backup", cluster.file("newer.tar"))
-        restore("older.tar")
-        completed.complete(cluster.client).expect(404, "NoSuchUpload")
-        expect(not cluster.client.request("GET", "/bucket?uploads").expect(200).texts("Key"), "an upload is open")
-        cluster.good("fsck")
-        restore("newer.tar")
-        expect(cluster.client.request("GET", "/bucket/b").body == bytes(9), "the newer backup has lost its object")
+        listed = uploaded(cluster.client, "/bucket/a", 9)
+        cluster.client.request("PUT", "/bucket?tagging", b"<Tagging/>").expect(200)
+        cluster.good("meta", "backup", cluster.file("backup.tar"))
+        later = uploaded(cluster.client, "/bucket/b", 9)
+        for target in ("/bucket?tagging", listed.target, later.target):
+            cluster.client.request("DELETE", target).expect(204)
+        wait_until(lambda: len(cluster.stored()) < 3, 60, "the later part is deleted")
+        cluster.stop("meta")
+        os.rename(cluster.path("meta"), cluster.file("before"))
+        cluster.good("meta", "restore", cluster.file("backup.tar"), "--dir", cluster.path("meta"))
+        cluster.up()
+        listed.complete(cluster.client).expect(200)
+        expect(cluster.client.request("GET", "/bucket/a").body == bytes(9), "the part is lost")
+        cluster.client.request("GET", "/bucket?tagging").expect(200)
 
 
 if __name__ == "__main__":

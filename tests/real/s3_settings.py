@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The policy, CORS rules, tags and lifecycle rules of a bucket."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -63,6 +64,8 @@ def test_policy():
             expect(listing.texts("Key") == ["pub/a"] and b"admin" not in listing.body, f"{listing.body}")
         for source, status in (("/bucket/pub/a", 200), ("/bucket/secret", 403), ("/other/pub/a", 403)):
             public.request("PUT", "/bucket/pub/copy", fields={"x-amz-copy-source": source}).expect(status)
+        for override, status in (("disposition=attachment", 200), ("disposition=inline", 400), ("type=a%2Fb", 400)):
+            public.request("GET", f"/bucket/pub/a?response-content-{override}").expect(status)
         post(public, {"key": "pub/form"}).expect(204)
         post(public, {"key": "form"}).expect(403)
         signed_upload = begin_upload(client, "/bucket/pub/parts")
@@ -117,10 +120,27 @@ def test_author_and_bucket():
         cluster.good("put", cluster.file("policy"), path)
         expect_public(403)
         put_policy(ann, allow("ListBucket", "bucket")).expect(204)
+        expect_public(200)
         cluster.good("mv", "/s3/bucket", "/s3/renamed")
-        expect_public(403)  # a start creates the bucket again
-        cluster.client.anonymous().request("GET", "/renamed").expect(403)
+        cluster.good("mkdir", "/s3/bucket")
+        for target in ("/bucket", "/renamed"):
+            cluster.client.anonymous().request("GET", target).expect(403)
+        expect_public(403)
         wait_until(lambda: cluster.dfs("stat", path)[0] != 0, WAIT_S, "the policy of the old bucket is removed")
+
+
+def test_many_public_buckets():
+    with Recommended() as cluster, contextlib.ExitStack() as stack:
+        public, statuses = cluster.client.anonymous(), []
+        for number in range(64):
+            cluster.client.request("PUT", f"/box{number}").expect(200)
+            put_policy(cluster.client, allow("PutObject", "*"), bucket=f"box{number}").expect(204)
+        for number in range(64):
+            visitor = stack.enter_context(public.connect())
+            visitor.send(public.head("PUT", f"/box{number}/a", b"a", {"expect": "100-continue"}))
+            statuses.append(visitor.read_head().status)
+        expect(set(statuses[:48]) == {100}, f"{statuses}")
+        cluster.client.request("GET", "/bucket").expect(200)
 
 
 def test_cors_and_tags():
@@ -148,7 +168,7 @@ def test_cors_and_tags():
         client.anonymous().request("POST", "/bucket", fields=empty_form).expect(400)
         preflight("http://localhost:3000", "GET").expect(200)
 
-        for count, status in ((50, 204), (51, 400)):
+        for count, status in ((50, 200), (51, 400)):
             tags = "".join(f"<Tag><Key>{number}</Key><Value>&lt;</Value></Tag>" for number in range(count))
             body = f"<Tagging><TagSet>{tags}</TagSet></Tagging>".encode()
             client.request("PUT", "/bucket?tagging", body).expect(status)

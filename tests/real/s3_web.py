@@ -57,6 +57,10 @@ def test_request_styles():
         request, anonymous = client.request, client.anonymous()
         request("PUT", "/bucket//d/a%20b", b"old").expect(200)
         request("DELETE", "/bucket//").expect(400)
+        request("PUT", "/bucket/t", fields={"x-amz-meta-snowball-auto-extract": "true"}).expect(501)
+        request("PUT", "/bucket/t").expect(200)
+        for key, status in (("d", 501), ("d/", 501), ("t", 204)):
+            request("DELETE", f"/bucket/{key}", fields={"x-minio-force-delete": "true"}).expect(status)
         for prefix, keys in (("%2Fd%2F", ["d/a b"]), ("%2F", [])):
             expect(request("GET", f"/bucket?prefix={prefix}").texts("Key") == keys, f"the prefix {prefix}")
         request("PUT", "/bucket/c", fields={"x-amz-copy-source": "/bucket//d/a+b"}).expect(200)

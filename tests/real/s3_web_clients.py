@@ -72,6 +72,8 @@ def test_mc_settings():
         rules = json.loads(gateway.good("mc", "ilm", "rule", "export", "dfs/http"))["Rules"]
         expect([rule["Expiration"]["Days"] for rule in rules] == [7, 1], f"{rules}")
         gateway.good("mc", "ilm", "rule", "rm", "--all", "--force", "dfs/http")
+        gateway.good("mc", "tag", "set", "dfs/http/d/a", "k=v")
+        expect("d/a" in gateway.good("mc", "find", "dfs/http", "--tags", "k=v"), "the search by tag")
         gateway.good("mc", "tag", "set", "dfs/http", "team=web")
         expect("web" in gateway.good("mc", "tag", "list", "dfs/http"), "the tags")
 

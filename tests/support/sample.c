@@ -75,7 +75,7 @@ static void fill(const struct dfs_layout *layout, uint8_t *base, struct dfs_aren
         }
         case DFS_FIELD_TEXT:
         case DFS_FIELD_SECRET: {
-            const struct dfs_text text = {.at = words, .count = sizeof words - 1};
+            const struct dfs_text text = {.at = words, .count = field->max < sizeof words - 1 ? 1 : sizeof words - 1};
 
             memcpy(at, &text, sizeof text);
             break;

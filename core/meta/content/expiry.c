@@ -15,6 +15,8 @@
 #include "core/meta/sessions/session.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
+#include "core/meta/content/backup.h"
+#include "core/meta/tree/read.h"
 
 /* What a session keeps is examined again after this time. */
 #define PINNED_AGAIN_NS (2 * DFS_SECONDS)
@@ -209,6 +211,14 @@ void meta_version_purge(struct dfs_meta *meta, struct meta_version *version, enu
     meta_append_group(meta);
     meta_version_hide(meta, version);
     meta_trash_at(meta->ns, version->trash)->purge = purge & 3u;
+}
+
+void meta_name_skip_trash(struct dfs_meta *meta, struct dfs_text path, uint64_t number)
+{
+    const struct meta_version *removed = meta_version_removed(meta, path, number);
+
+    if (removed != NULL && removed->trash != 0 && (removed->size_bytes == 0 || !meta_backup_needs(meta, removed)))
+        meta_version_hide(meta, removed);
 }
 
 static dfs_time_ns expire_trash(struct dfs_meta *meta)

@@ -31,4 +31,8 @@ void meta_upload_heard(const struct dfs_meta *meta, struct meta_upload *upload, 
 /* Ends an upload. All copies that it placed are removed, or, when it was committed, those of blocks that were placed again. */
 void meta_upload_end(struct dfs_meta *meta, struct meta_upload *upload, bool committed);
 
+/* Hides the version with this number, if the path has just lost it. It stays in the trash if a backup lists it, because
+ * a restore would report its blocks as lost. */
+void meta_name_skip_trash(struct dfs_meta *meta, struct dfs_text path, uint64_t number);
+
 #endif

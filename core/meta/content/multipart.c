@@ -1,14 +1,14 @@
 #include "core/meta/content/multipart.h"
 
 #include "core/meta/persist/append.h"
-#include "core/meta/persist/apply.h"
+#include "core/meta/tree/note.h"
 #include "core/meta/persist/versions.h"
 #include "core/meta/state/order.h"
 #include "core/meta/state/tally.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/read.h"
-#include "core/meta/tree/save.h"
 #include "core/meta/tree/scope.h"
+#include "core/meta/content/expiry.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -22,9 +22,9 @@
 
 /* Paths -------------------------------------------------------------------------------------------------- */
 
-/* .s3/user-ACCOUNT/BUCKET/uploads/ID, or .s3/user-ACCOUNT/BUCKET/parts/ID/NUMBER */
+/* .s3/user-ACCOUNT/BUCKET/uploads/ID */
 struct layout {
-    enum role { ROLE_NONE, ROLE_UPLOAD, ROLE_PART } role;
+    bool is_valid;
     uint64_t bucket;      /* its entry */
     struct dfs_text base; /* up to BUCKET */
     const char *id;
@@ -45,7 +45,7 @@ static bool take(struct dfs_text *text, const char *prefix)
 
 static struct layout layout_of(struct dfs_text path)
 {
-    struct layout layout = {.role = ROLE_NONE};
+    struct layout layout = {.is_valid = false};
     struct dfs_text rest = path;
     const char *slash = take(&rest, ACCOUNTS) ? memchr(rest.at, '/', rest.count) : NULL;
 
@@ -55,10 +55,7 @@ static struct layout layout_of(struct dfs_text path)
     for (; rest.count > 0 && rest.at[0] >= '0' && rest.at[0] <= '9'; advance(&rest, 1))
         layout.bucket = 10 * layout.bucket + (uint64_t)(rest.at[0] - '0');
     layout.base = (struct dfs_text){path.at, path.count - rest.count};
-    if (take(&rest, UPLOADS))
-        layout.role = rest.count == ID_DIGITS ? ROLE_UPLOAD : ROLE_NONE;
-    else if (take(&rest, PARTS) && rest.count > ID_DIGITS && rest.at[ID_DIGITS] == '/')
-        layout.role = ROLE_PART;
+    layout.is_valid = take(&rest, UPLOADS) && rest.count == ID_DIGITS;
     layout.id = rest.at;
     return layout;
 }
@@ -69,7 +66,7 @@ static const struct meta_folder *parts_of(const struct meta_namespace *ns, struc
     const struct layout layout = layout_of(file);
     char path[DFS_PATH_BYTES_MAX + 1];
 
-    if (layout.role != ROLE_UPLOAD)
+    if (!layout.is_valid)
         return NULL;
     (void)snprintf(path, sizeof path, "%.*s" PARTS "%.*s", (int)layout.base.count, layout.base.at, ID_DIGITS,
                    layout.id);
@@ -78,31 +75,18 @@ static const struct meta_folder *parts_of(const struct meta_namespace *ns, struc
 
 /* Objects ------------------------------------------------------------------------------------------------ */
 
-static struct dfs_text property_of(const struct dfs_meta *meta, const struct meta_version *version, const char *name)
-{
-    struct dfs_w_property all[DFS_PROPERTIES_MAX];
-    const uint32_t count = version != NULL ? meta_version_properties(meta, version, all) : 0;
-
-    for (uint32_t i = 0; i < count; i++) {
-        if (dfs_text_equal(all[i].name, dfs_text_of(name)))
-            return all[i].value;
-    }
-    return dfs_text_of("");
-}
-
 struct dfs_text meta_multipart_target(const struct dfs_meta *meta, const struct meta_peer *peer,
                                       const struct meta_upload *part, char buffer[DFS_PATH_BYTES_MAX])
 {
     const struct meta_namespace *ns = meta->ns;
     const struct dfs_text none = dfs_text_of("");
     const struct layout layout = layout_of(part->required);
-    const struct meta_folder *bucket =
-        layout.role == ROLE_UPLOAD ? meta_folders_find_entry(&ns->folders, layout.bucket) : NULL;
+    const struct meta_folder *bucket = layout.is_valid ? meta_folders_find_entry(&ns->folders, layout.bucket) : NULL;
 
     if (bucket == NULL || bucket->path == 0 || !meta_folder_is_shown(bucket))
         return none;
-    const struct dfs_text key =
-        property_of(meta, meta_namespace_current(ns, part->required.at, part->required.count), "s3.key");
+    const struct dfs_text key = meta_property_value(
+        meta, meta_namespace_current(ns, part->required.at, part->required.count), dfs_text_of("s3.key"));
     struct dfs_text path = meta_path_text_in(meta, meta_path_at(&ns->paths, bucket->path), buffer);
 
     if (path.count + 1 + key.count > DFS_PATH_BYTES_MAX)
@@ -125,7 +109,7 @@ bool meta_multipart_has_stored(const struct dfs_meta *meta, const struct meta_pe
 {
     if (id.count != ID_DIGITS || version == NULL)
         return false;
-    const struct dfs_text parts = property_of(meta, version, "s3.parts");
+    const struct dfs_text parts = meta_property_value(meta, version, dfs_text_of("s3.parts"));
 
     return parts.count >= ID_DIGITS && memcmp(parts.at, id.at, ID_DIGITS) == 0 &&
            dfs_text_equal(meta_version_account_name(meta, version), dfs_text_of(peer->claims.subject));
@@ -226,43 +210,4 @@ void meta_multipart_discard_parts(struct dfs_meta *meta, const struct meta_uploa
 
     for (const struct meta_path *name; (name = next_part(meta->ns, &cursor)) != NULL;)
         discard(meta, meta_path_text_in(meta, name, buffer));
-}
-
-/* In a walk through the tree of `top`; NULL past its end. */
-static const struct meta_path *next_below(const struct meta_namespace *ns, const struct meta_folder *top,
-                                          const struct meta_path *name)
-{
-    const struct meta_path *next = name->is_folder ? first_in(ns, meta_folder_at(&ns->folders, name->current)) : NULL;
-
-    while (next == NULL && name != meta_path_at(&ns->paths, top->path)) {
-        next = meta_order_next(&ns->paths, name);
-        name = meta_path_at(&ns->paths, meta_folder_at(&ns->folders, name->folder)->path);
-    }
-    return next;
-}
-
-static bool discard_all(struct dfs_meta *meta, enum role role)
-{
-    const struct meta_folder *top = meta_namespace_folder(meta->ns, TOP, strlen(TOP));
-    char buffer[DFS_PATH_BYTES_MAX];
-    bool has_appended = false;
-
-    for (const struct meta_path *name = first_in(meta->ns, top), *next; name != NULL; name = next) {
-        const struct dfs_text path = meta_path_text_in(meta, name, buffer);
-        uint32_t budget = UINT32_MAX;
-
-        next = next_below(meta->ns, top, name);
-        if (layout_of(path).role != role || !is_plain_file(meta->ns, name) || !meta_save(meta, path, &budget))
-            continue;
-        discard(meta, path);
-        has_appended = true;
-    }
-    return has_appended;
-}
-
-bool meta_multipart_end_all(struct dfs_meta *meta)
-{
-    const bool had_uploads = discard_all(meta, ROLE_UPLOAD); /* first, so that no open upload lacks a part */
-
-    return discard_all(meta, ROLE_PART) || had_uploads;
 }

@@ -32,8 +32,4 @@ bool meta_multipart_admit(struct dfs_meta *meta, struct meta_request *request, c
                           meta_removal_admitter admit_removal) DFS_MUST_CHECK;
 void meta_multipart_discard_parts(struct dfs_meta *meta, const struct meta_upload *upload);
 
-/* Ends the uploads of a restored backup, before any request. Parts bypass the trash, so their blocks may be gone.
- * Returns whether it has appended records. */
-bool meta_multipart_end_all(struct dfs_meta *meta);
-
 #endif

@@ -14,6 +14,7 @@
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/object.h"
+#include "core/meta/content/expiry.h"
 
 #include <string.h>
 

@@ -9,18 +9,8 @@
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/object.h"
-#include "core/meta/persist/apply.h"
-
-static bool has_property(const struct dfs_meta *meta, const struct meta_version *version, struct dfs_w_property wanted)
-{
-    struct dfs_w_property all[DFS_PROPERTIES_MAX];
-
-    for (uint32_t i = meta_version_properties(meta, version, all); i-- > 0;) {
-        if (dfs_text_equal(all[i].name, wanted.name))
-            return dfs_text_equal(all[i].value, wanted.value);
-    }
-    return wanted.value.count == 0;
-}
+#include "core/meta/tree/note.h"
+#include "core/meta/content/expiry.h"
 
 /* Whether the directory must outlast its key and its contents. */
 static bool is_anchored(const struct dfs_meta *meta, const struct meta_folder *folder)
@@ -67,7 +57,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
     if (found->version != NULL && body->if_version != 0 && body->if_version != found->version->version)
         return DFS_PRECONDITION_FAILED;
     if (found->version != NULL && body->if_property_count > 0 &&
-        !has_property(meta, found->version, *body->if_property))
+        !dfs_text_equal(meta_property_value(meta, found->version, body->if_property->name), body->if_property->value))
         return DFS_PRECONDITION_FAILED;
     return meta_quota_remove(peer, body->path, found->folder, ret_words);
 }

@@ -104,9 +104,6 @@ void meta_name_add_first(struct dfs_meta *meta, const struct meta_request *reque
 /* The file at `path` loses this name, and the trash of `path` keeps its content. */
 void meta_name_drop(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path);
 
-/* What has just gone to the trash of `path` with this version number is hidden instead. Part of the caller's group. */
-void meta_name_skip_trash(struct dfs_meta *meta, struct dfs_text path, uint64_t number);
-
 /* Renames the file at `path`. Another file at `to_path` loses that name. */
 void meta_name_move(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
                     struct dfs_text to_path);

@@ -75,14 +75,6 @@ void meta_name_drop(struct dfs_meta *meta, const struct meta_request *request, s
     meta_name_remove(meta, inode_at(meta, request, path), path, META_ENDS_REMOVED);
 }
 
-void meta_name_skip_trash(struct dfs_meta *meta, struct dfs_text path, uint64_t number)
-{
-    const struct meta_version *removed = meta_version_removed(meta, path, number);
-
-    if (removed != NULL && removed->trash != 0)
-        meta_version_hide(meta, removed);
-}
-
 void meta_name_move(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
                     struct dfs_text to_path)
 {

@@ -63,3 +63,16 @@ enum dfs_status meta_note(struct dfs_meta *meta, const struct meta_version *vers
         meta_append(meta, META_RECORD_PROPERTIES, &record);
     return status;
 }
+
+struct dfs_text meta_property_value(const struct dfs_meta *meta, const struct meta_version *version,
+                                    struct dfs_text name)
+{
+    struct dfs_w_property all[DFS_PROPERTIES_MAX];
+    const uint32_t count = version != NULL ? meta_version_properties(meta, version, all) : 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (dfs_text_equal(all[i].name, name))
+            return all[i].value;
+    }
+    return dfs_text_of("");
+}

@@ -16,4 +16,8 @@ void meta_note_origin(struct dfs_meta *meta, const struct meta_version *version,
 /* Would that be refused for a new version? */
 enum dfs_status meta_note_check(const struct dfs_w_property *wanted, uint32_t count);
 
+/* It is empty if the version lacks it, or is NULL. */
+struct dfs_text meta_property_value(const struct dfs_meta *meta, const struct meta_version *version,
+                                    struct dfs_text name);
+
 #endif

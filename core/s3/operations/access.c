@@ -90,6 +90,19 @@ static struct s3_error denial(const struct s3_exchange *exchange)
                                           : "The request is not signed, and no bucket policy allows it.");
 }
 
+/* Since the policy was cached, a private directory may have taken the bucket's name. */
+static void on_bucket(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    const struct dfs_m_looked *looked = result->message;
+
+    if (result->status != DFS_OK && !s3_is_absent(result->status))
+        s3_fail(exchange, s3_error_of(exchange, result));
+    else if (result->status != DFS_OK || looked->item.entry != exchange->policy->inode)
+        s3_fail(exchange, s3_error(S3_ACCESS_DENIED, "No bucket policy allows this request."));
+    else
+        exchange->then(exchange);
+}
+
 static void on_author(struct s3_author *author, struct s3_error error)
 {
     struct s3_exchange *exchange = dfs_container_of(author, struct s3_exchange, author);
@@ -100,7 +113,11 @@ static void on_author(struct s3_author *author, struct s3_error error)
     }
     exchange->account = author->account; /* the exchange leaves it when it is freed */
     author->account = NULL;
-    exchange->then(exchange);
+    if (s3_failed(exchange, s3_place_of(s3_root(exchange), exchange->head.bucket, "", &exchange->place)))
+        return;
+    const struct dfs_m_look look = s3_look_request(exchange->place.path, true);
+
+    s3_ask(exchange, DFS_CLIENT_LOOK, &look, on_bucket);
 }
 
 static void on_policy(struct s3_reader *reader, const struct s3_reading *reading)

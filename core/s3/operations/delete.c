@@ -188,11 +188,21 @@ static void add_parsed(struct deletion *deletion)
     deletion->parsed = (struct entry){0};
 }
 
+/* With this header, MinIO deletes everything below a key that is no file. */
+static struct s3_error check_force(const struct s3_exchange *exchange, bool is_file)
+{
+    if (is_file || !s3_list_has(s3_field(exchange, "x-minio-force-delete"), ',', "true"))
+        return S3_FINE;
+    return s3_error(S3_NOT_IMPLEMENTED, "A prefix cannot be deleted by force; list its keys, and delete them.");
+}
+
 static void respond_one(struct s3_exchange *exchange)
 {
-    const struct entry *entry = ((const struct deletion *)exchange->work)->entries;
+    const struct deletion *deletion = (const struct deletion *)exchange->work;
+    const struct entry *entry = deletion->entries;
 
-    if (!s3_failed(exchange, s3_error(entry->code, entry->message)))
+    if (!s3_failed(exchange, s3_error(entry->code, entry->message)) &&
+        !s3_failed(exchange, check_force(exchange, deletion->has_deleted)))
         s3_respond(exchange, 204);
 }
 
@@ -204,6 +214,8 @@ void s3_delete_object(struct s3_exchange *exchange)
         s3_fail(exchange, s3_error(S3_NOT_IMPLEMENTED, "The only condition of a DELETE is If-Match."));
         return;
     }
+    if (s3_failed(exchange, check_force(exchange, !exchange->place.is_directory)))
+        return;
     replace_text(&deletion->parsed.key, exchange->head.key);
     replace_text(&deletion->parsed.etag, s3_conditions_of(&exchange->head).match);
     add_parsed(deletion);

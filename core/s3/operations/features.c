@@ -29,6 +29,8 @@ bool s3_field_is_supported(const struct dfs_s3_field *field, bool seals)
         return true;
     const char *name = field->name + strlen(AMZ);
 
+    if (strcmp(name, "meta-snowball-auto-extract") == 0) /* MinIO's clients expect the archive to be unpacked */
+        return strcmp(field->value, "true") != 0;
     if (s3_starts_with(name, "meta-") || s3_list_has(known, ' ', name) ||
         s3_algorithm_find(field->name) != S3_NO_ALGORITHM)
         return true;

@@ -281,13 +281,22 @@ static void on_found(struct s3_exchange *exchange)
     read_ahead(exchange);
 }
 
+/* Any other override would let a link turn a public object into a page with scripts. */
+static bool asks_for_download(const struct dfs_s3_field *parameter)
+{
+    return strcmp(parameter->name, OVERRIDE "content-disposition") == 0 &&
+           (strcmp(parameter->value, "attachment") == 0 || s3_starts_with(parameter->value, "attachment;"));
+}
+
 static struct s3_error check_overrides(const struct s3_exchange *exchange)
 {
     for (size_t i = 0; i < exchange->head.parameters_count; i++) {
         const struct dfs_s3_field *parameter = &exchange->head.parameters[i];
 
-        if (is_override(parameter->name) && exchange->signature.kind == S3_UNSIGNED)
-            return s3_error(S3_INVALID_REQUEST, "Only a signed request may have response- parameters.");
+        if (is_override(parameter->name) && exchange->signature.kind == S3_UNSIGNED && !asks_for_download(parameter))
+            return s3_error(
+                S3_INVALID_REQUEST,
+                "Without a signature, the only response- parameter is response-content-disposition=attachment.");
         if (is_override(parameter->name) && !s3_field_value_is_valid(parameter->value))
             return s3_error(S3_INVALID_ARGUMENT,
                             "A response- parameter has a line break or another control character.");

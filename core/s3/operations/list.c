@@ -64,6 +64,8 @@ static void add_object(const struct s3_exchange *exchange, struct s3_text *xml, 
     s3_text_add(xml, "<StorageClass>STANDARD</StorageClass>");
     if (listing->shows_owner)
         s3_owner_element(exchange, xml, "Owner");
+    if (exchange->found.object.values[S3_TAGS].count > 0)
+        s3_text_element(xml, "UserTags", s3_object_get(&exchange->found.object, S3_TAGS));
     s3_text_add(xml, is_version ? "</Version>" : "</Contents>");
 }
 
@@ -249,6 +251,8 @@ static void start(struct s3_exchange *exchange, enum dialect dialect, const char
     strcat(walk->prefix, prefix);
     walk->is_recursive = strcmp(delimiter, "/") != 0;
     walk->properties = 1u << S3_ETAG;
+    if (exchange->policy == NULL && strcmp(s3_parameter_or_empty(exchange, "metadata"), "true") == 0)
+        walk->properties |= 1u << S3_TAGS; /* for mc find */
     walk->visit = visit;
     walk->seek = seek;
     walk->end = on_end;

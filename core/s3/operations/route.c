@@ -32,8 +32,7 @@ struct route {
     enum s3_action action; /* with which a policy allows it */
 };
 
-/* Two are ignored: metadata, with which mc asks MinIO for more elements, and allow-unordered, with which
- * s3cmd permits Ceph not to sort. */
+/* With metadata, mc asks MinIO for more elements. With allow-unordered, s3cmd permits Ceph not to sort. */
 #define LISTING "prefix delimiter encoding-type metadata allow-unordered "
 #define READING "partNumber versionId"
 

@@ -124,13 +124,20 @@ static void report_standing(struct s3_sweeper *sweeper, const struct s3_reading 
         report(sweeper, "it cannot be read; see dfs status");
         sweeper->day = sweeper->name.kind == S3_LIFECYCLE && sweeper->applies_rules ? 0 : sweeper->day;
     } else if (reading->standing == S3_SETTING_INVALID) {
-        report(sweeper, "this gateway's account did not write it; store it again, or delete it");
+        report(sweeper, "this gateway's account did not write it; store it again, or use dfs rm");
     } else if (reading->standing == S3_SETTING_DISABLED && sweeper->name.kind != S3_BUCKET_TAGS) {
         (void)snprintf(reason, sizeof reason,
-                       "its author %s is gone, has no key, or lacks rw on the bucket; store it again, or delete it",
+                       "its author %s is gone, has no key, or lacks rw on the bucket; store it again, or use dfs rm",
                        reading->setting->author);
         report(sweeper, reason);
     }
+}
+
+static bool is_leftover(const struct s3_reading *reading, uint64_t deleted_inode)
+{
+    if (reading->standing == S3_SETTING_DISABLED)
+        return reading->setting->inode == deleted_inode;
+    return reading->standing == S3_SETTING_ORPHANED || (reading->standing == S3_SETTING_INVALID && deleted_inode != 0);
 }
 
 static void on_read(struct s3_reader *reader, const struct s3_reading *reading)
@@ -142,8 +149,7 @@ static void on_read(struct s3_reader *reader, const struct s3_reading *reading)
                                         .is_object = 1,
                                         .discards = 1};
 
-    if (reading->standing == S3_SETTING_ORPHANED ||
-        (reading->standing == S3_SETTING_DISABLED && reading->setting->inode == sweeper->jobs[0].deleted_inode)) {
+    if (is_leftover(reading, sweeper->jobs[0].deleted_inode)) {
         s3_call_start(sweeper->s3->accounts.own.client, &sweeper->call, DFS_CLIENT_UNLINK, &unlink, on_removed);
     } else if (reading->standing == S3_SETTING_IN_FORCE && sweeper->name.kind == S3_LIFECYCLE &&
                sweeper->applies_rules) {

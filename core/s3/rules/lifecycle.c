@@ -5,6 +5,7 @@
 #include "core/s3/format/date.h"
 #include "core/s3/format/object.h"
 #include "core/base/hash.h"
+#include "core/s3/format/controls.h"
 
 #include <string.h>
 
@@ -58,7 +59,7 @@ static const char *const paths[UNKNOWN] = {
     [SMALLER] = "Rule/Filter/ObjectSizeLessThan Rule/Filter/And/ObjectSizeLessThan",
     [DAYS] = "Rule/Expiration/Days",
     [DATE] = "Rule/Expiration/Date",
-    [MARKERS] = "Rule/Expiration/ExpiredObjectDeleteMarker",
+    [MARKERS] = "Rule/Expiration/ExpiredObjectDeleteMarker Rule/Expiration/ExpiredObjectAllVersions",
     [UPLOAD_DAYS] = "Rule/AbortIncompleteMultipartUpload/DaysAfterInitiation",
     [OLD_DAYS] = "Rule/NoncurrentVersionExpiration/NoncurrentDays",
     [OLD_COUNT] = "Rule/NoncurrentVersionExpiration/NewerNoncurrentVersions",
@@ -190,7 +191,7 @@ static struct s3_error read_element(struct parser *parser, enum element element,
         *number = strcmp(text, "Enabled") == 0;
         return require(*number != 0 || strcmp(text, "Disabled") == 0, S3_MALFORMED_XML, "must be Enabled or Disabled");
     case PREFIX:
-        s3_text_set(&parser->rule.prefix, text);
+        (void)s3_key_escape(&parser->rule.prefix, text);
         return require(strlen(text) <= DFS_PATH_BYTES_MAX, S3_INVALID_ARGUMENT, "is longer than any key");
     case TAG_KEY:
     case TAG_VALUE:

@@ -23,7 +23,7 @@ void s3_lifecycle_close(struct s3_lifecycle *lifecycle);
 const char *s3_lifecycle_next_prefix(const struct s3_lifecycle *lifecycle, const char *previous);
 
 struct s3_candidate {
-    const char *key;
+    const char *key;  /* as it is stored, like those prefixes */
     const char *tags; /* as in the property s3.tags */
     uint64_t size_bytes;
     dfs_wall_ns arrived_at;

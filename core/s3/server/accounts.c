@@ -2,6 +2,7 @@
 
 #include "core/auth/token.h"
 #include "core/base/mem.h"
+#include "core/auth/access.h"
 
 void s3_accounts_init(struct s3_accounts *accounts, struct s3_clients *clients, uint32_t count_max)
 {
@@ -68,11 +69,24 @@ static struct s3_account *vacancy(struct s3_accounts *accounts)
     return oldest;
 }
 
+/* Unsigned requests to many buckets must leave a quarter of the clients to others. */
+static bool has_room_for_public(const struct s3_accounts *accounts)
+{
+    uint32_t busy = 0;
+
+    for (uint32_t i = 0; i < accounts->count; i++)
+        busy += accounts->others[i].users > 0 && s3_starts_with(accounts->others[i].name, DFS_ACCESS_PUBLIC);
+    return busy < accounts->count_max - accounts->count_max / 4;
+}
+
 struct s3_account *s3_account_use(struct s3_accounts *accounts, const struct s3_grant *grant)
 {
     const bool is_own = grant->account[0] == '\0';
     struct s3_account *account = is_own ? &accounts->own : find(accounts, grant);
 
+    if (s3_starts_with(grant->account, DFS_ACCESS_PUBLIC) && (account == NULL || account->users == 0) &&
+        !has_room_for_public(accounts))
+        return NULL;
     if (!is_own && account == NULL) {
         if ((account = vacancy(accounts)) == NULL)
             return NULL;
