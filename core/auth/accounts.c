@@ -3,9 +3,9 @@
 
 #include "core/auth/token.h"
 #include "core/base/assert.h"
+#include "core/base/cursor.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
-#include "core/base/cursor.h"
 
 #include <openssl/crypto.h>
 #include <openssl/err.h>

@@ -5,8 +5,8 @@
 #include "core/s3/operations/janitor.h"
 #include "core/s3/operations/probe.h"
 #include "core/s3/operations/route.h"
-#include "core/s3/server/body.h"
 #include "core/s3/operations/sweeper.h"
+#include "core/s3/server/body.h"
 
 #include <stdio.h>
 

@@ -5,8 +5,8 @@
 #include "core/base/minmax.h"
 #include "sim/model/service.h"
 #include "sim/nemesis/nemesis.h"
-#include "sim/world/exemptions.h"
 #include "sim/s3/site.h"
+#include "sim/world/exemptions.h"
 
 #include <inttypes.h>
 #include <string.h>

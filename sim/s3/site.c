@@ -45,7 +45,7 @@ static const struct site_document documents[] = {
     {CORS("https://a.example"), .allows[SITE_PREFLIGHT] = "https://a.example"},
     {CORS("https://b.*"), .allows[SITE_PREFLIGHT] = "https://b."},
     {"tagging", "<Tagging><TagSet><Tag><Key>k</Key><Value>v</Value></Tag></TagSet></Tagging>", .expires = NULL},
-    {NULL},
+    {.kind = NULL},
 };
 
 static const char *const keys[] = {"in/a", "private", "pub", "pub/a", "pub/d/b"};

@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/admit/finish.h"
+#include "core/meta/content/backup.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/unfinished.h"
@@ -15,7 +16,6 @@
 #include "core/meta/sessions/session.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
-#include "core/meta/content/backup.h"
 #include "core/meta/tree/read.h"
 
 /* What a session keeps is examined again after this time. */

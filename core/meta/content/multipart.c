@@ -1,14 +1,14 @@
 #include "core/meta/content/multipart.h"
 
+#include "core/meta/content/expiry.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/tree/note.h"
 #include "core/meta/persist/versions.h"
 #include "core/meta/state/order.h"
 #include "core/meta/state/tally.h"
 #include "core/meta/tree/inode.h"
+#include "core/meta/tree/note.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
-#include "core/meta/content/expiry.h"
 
 #include <stdio.h>
 #include <string.h>

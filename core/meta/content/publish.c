@@ -2,6 +2,7 @@
 
 #include "core/meta/content/backup.h"
 #include "core/meta/content/dates.h"
+#include "core/meta/content/expiry.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/copies/replication.h"
 #include "core/meta/persist/append.h"
@@ -14,7 +15,6 @@
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/object.h"
-#include "core/meta/content/expiry.h"
 
 #include <string.h>
 

@@ -12,6 +12,7 @@
 #include "core/meta/names/look_past.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/versions.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/state/order.h"
@@ -19,7 +20,6 @@
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/usage.h"
-#include "core/meta/persist/versions.h"
 
 #include <string.h>
 

@@ -2,15 +2,15 @@
  * UNLINK and REMOVE: a file loses a name, or an empty directory is removed.
  */
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/expiry.h"
 #include "core/meta/content/quota.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/snapshots/take.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
-#include "core/meta/tree/object.h"
 #include "core/meta/tree/note.h"
-#include "core/meta/content/expiry.h"
+#include "core/meta/tree/object.h"
 
 /* Whether the directory must outlast its key and its contents. */
 static bool is_anchored(const struct dfs_meta *meta, const struct meta_folder *folder)

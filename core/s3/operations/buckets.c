@@ -2,9 +2,9 @@
 #include "core/s3/operations/janitor.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
+#include "core/s3/operations/sweeper.h"
 #include "core/s3/operations/walk.h"
 #include "core/s3/server/body.h"
-#include "core/s3/operations/sweeper.h"
 
 #include <stdio.h>
 

@@ -1,11 +1,11 @@
 /* CopyObject and UploadPartCopy. Both are clones, which share the source's blocks. */
+#include "core/base/minmax.h"
+#include "core/s3/operations/access.h"
+#include "core/s3/operations/directory.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/operations/upload.h"
 #include "core/s3/operations/walk.h"
-#include "core/s3/operations/directory.h"
-#include "core/base/minmax.h"
-#include "core/s3/operations/access.h"
 
 struct copy {
     struct s3_work work;

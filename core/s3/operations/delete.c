@@ -1,9 +1,9 @@
 /* DeleteObject and DeleteObjects. A key that does not exist counts as deleted. */
 #include "core/base/mem.h"
+#include "core/s3/operations/access.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/server/body.h"
-#include "core/s3/operations/access.h"
 
 #define KEYS_MAX 1000
 #define AT_A_TIME 32 /* they share the syncs of the journal */

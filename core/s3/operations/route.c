@@ -1,10 +1,11 @@
 #include "core/s3/operations/route.h"
 
+#include "core/s3/operations/access.h"
 #include "core/s3/operations/features.h"
 #include "core/s3/operations/operations.h"
+#include "core/s3/operations/probe.h"
+#include "core/s3/rules/cross_origin.h"
 #include "core/s3/server/body.h"
-#include "core/s3/operations/access.h"
-#include "core/s3/server/cross_origin.h"
 
 #include <stdio.h>
 
@@ -271,7 +272,8 @@ static void answer_preflight(struct s3_exchange *exchange)
 {
     if (s3_field(exchange, "origin") == NULL)
         s3_fail(exchange, s3_error(S3_INVALID_REQUEST, "OPTIONS needs the header Origin."));
-    else if (s3_origin_is_allowed(exchange))
+    else if (s3_origin_is_allowed(
+                 &(struct s3_cors_request){&exchange->head, exchange->cors, exchange->s3->config.cors_origins}))
         s3_respond(exchange, 200);
     else
         s3_fail(exchange,
@@ -291,8 +293,8 @@ static bool is_health_check(const struct s3_exchange *exchange)
 
 static void answer_health_check(struct s3_exchange *exchange)
 {
-    bool is_final;
-    const bool is_ready = dfs_s3_trouble(exchange->s3, &is_final) == NULL;
+    const struct dfs_s3 *s3 = exchange->s3;
+    const bool is_ready = s3->keys.own->is_known && !s3_probe_is_cut_off(s3->probe);
 
     exchange->operation_index = 0;
     exchange->operation = routes[0].name;

@@ -1,11 +1,11 @@
 /* A mistake must never widen a rule, so every element has to be known, and may appear only once. */
 #include "core/s3/rules/lifecycle.h"
 
+#include "core/base/hash.h"
 #include "core/base/mem.h"
+#include "core/s3/format/controls.h"
 #include "core/s3/format/date.h"
 #include "core/s3/format/object.h"
-#include "core/base/hash.h"
-#include "core/s3/format/controls.h"
 
 #include <string.h>
 

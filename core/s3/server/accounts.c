@@ -1,8 +1,8 @@
 #include "core/s3/server/accounts.h"
 
+#include "core/auth/access.h"
 #include "core/auth/token.h"
 #include "core/base/mem.h"
-#include "core/auth/access.h"
 
 void s3_accounts_init(struct s3_accounts *accounts, struct s3_clients *clients, uint32_t count_max)
 {

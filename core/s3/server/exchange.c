@@ -2,8 +2,8 @@
 
 #include "core/base/mac.h"
 #include "core/base/mem.h"
-#include "core/s3/server/cross_origin.h"
 #include "core/s3/format/xml.h"
+#include "core/s3/rules/cross_origin.h"
 
 #include <stdio.h>
 
@@ -207,7 +207,9 @@ static void send_header(struct s3_exchange *exchange, uint16_t status, uint64_t 
 
     DFS_ASSERT(response->status == 0);
     s3_add_field(exchange, "x-amz-request-id", exchange->request_id);
-    s3_add_cors_fields(exchange);
+    response->fields_count += s3_add_cors_fields(
+        &(struct s3_cors_request){&exchange->head, exchange->cors, exchange->s3->config.cors_origins},
+        &response->header);
     response->status = status;
     response->length = length;
     response->fields = dfs_alloc_zero_array(response->fields_count, sizeof *response->fields);

@@ -1,10 +1,10 @@
 #include "core/s3/server/keys.h"
 
+#include "core/auth/access.h"
 #include "core/auth/token.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
-#include "core/auth/access.h"
 
 #include <stdio.h>
 
