@@ -132,8 +132,11 @@ static size_t explaining_state(const struct site_visit *visit)
                                  : visit->verb == SITE_PUT_SETTING
                                      ? document == visit->document
                                      : document != &none && strstr(body_of(visit), document->text) != NULL;
+        /* A setting ends with its bucket. A restored backup replaces that without a state in which it is absent. */
+        const uint64_t bucket = sim_s3_at(history, state, SITE_PATH)->entry;
 
-        if (is_expected || document == &unknown || sim_s3_at(history, state, SITE_PATH)->kind == SIM_S3_ABSENT)
+        if (is_expected || document == &unknown || bucket == 0 ||
+            bucket != sim_s3_at(history, visit->from, SITE_PATH)->entry)
             return state;
     }
     return SIZE_MAX;
