@@ -234,9 +234,9 @@ static bool has_expired(const struct sim_site *site, const struct sim_s3_name *n
     return false;
 }
 
-static void judge_removed_setting(const struct sim_site *site, const char *path)
+static void judge_removed_setting(const struct sim_site *site, const struct sim_s3_name *name)
 {
-    const char *kind = path + strlen(SITE_SETTINGS);
+    const char *kind = name->path + strlen(SITE_SETTINGS);
 
     for (size_t i = 0; i < site->visits_count; i++) {
         const struct site_visit *visit = site->visits[i];
@@ -244,14 +244,19 @@ static void judge_removed_setting(const struct sim_site *site, const char *path)
         if (visit->verb == SITE_DELETE_SETTING && !visit->is_decided && strcmp(visit->document->kind, kind) == 0)
             return;
     }
-    if (in_force(site, now_of(site) - 1, kind)->kind != NULL)
-        violation(site, "s3_expiry", path, "was removed while it was in force");
+    /* Any state counts, because a restored backup can bring back the bucket while the removal is being retried. */
+    for (size_t state = 0; state < now_of(site); state++) {
+        if (sim_s3_at(&site->s3->history, state, name->path)->file == name->file &&
+            in_force(site, state, kind)->kind == NULL)
+            return;
+    }
+    violation(site, "s3_expiry", name->path, "was removed while it was in force");
 }
 
 bool sim_site_judge_removal(const struct sim_site *site, const struct sim_s3_name *name)
 {
     if (site != NULL && begins(name->path, SITE_SETTINGS))
-        judge_removed_setting(site, name->path);
+        judge_removed_setting(site, name);
     if (site == NULL || !begins(name->path, SITE_PATH))
         return false;
     if (!is_requested(site, name->path, SITE_DELETE, SITE_DELETE_BATCH) && !has_expired(site, name))
