@@ -96,22 +96,6 @@ static enum dfs_status read_profile(struct lib_account *account, struct dfs_faul
     return status == DFS_OK ? DFS_OK : lib_fault(ret_fault, status, error.text);
 }
 
-enum dfs_status lib_account_need_login(struct lib_account *account, struct dfs_fault *ret_fault)
-{
-    const struct dfs_profile *profile = &account->profile;
-    struct dfs_why why;
-
-    if (account->password[0] == '\0' && profile->user[0] != '\0' && profile->password_file[0] != '\0') {
-        if (dfs_password_read(profile->password_file, "", false, account->password, &why) == DFS_OK)
-            account->password_source = dfs_path_absolute(profile->password_file);
-        else if (!has_token(account))
-            return refuse(ret_fault, DFS_BAD_CONFIG, account, why.text);
-    }
-    if (profile->token[0] == '\0' && !can_login(account))
-        return refuse(ret_fault, DFS_TOKEN_MISSING, account, "contains no token; log in with: dfs login USER");
-    return DFS_OK;
-}
-
 /* Tokens are bound to the client's certificate, so a connection without one gets its own. */
 static enum dfs_status need_certificate(struct lib_account *account, struct dfs_fault *ret_fault)
 {
@@ -133,6 +117,22 @@ static enum dfs_status need_certificate(struct lib_account *account, struct dfs_
     return DFS_OK;
 }
 
+enum dfs_status lib_account_need_login(struct lib_account *account, struct dfs_fault *ret_fault)
+{
+    const struct dfs_profile *profile = &account->profile;
+    struct dfs_why why;
+
+    if (account->password[0] == '\0' && profile->user[0] != '\0' && profile->password_file[0] != '\0') {
+        if (dfs_password_read(profile->password_file, "", false, account->password, &why) == DFS_OK)
+            account->password_source = dfs_path_absolute(profile->password_file);
+        else if (!has_token(account))
+            return refuse(ret_fault, DFS_BAD_CONFIG, account, why.text);
+    }
+    if (profile->token[0] == '\0' && !can_login(account))
+        return refuse(ret_fault, DFS_TOKEN_MISSING, account, "contains no token; log in with: dfs login USER");
+    return need_certificate(account, ret_fault);
+}
+
 enum dfs_status lib_account_read(struct lib_account *account, const struct dfs_connect_options *options,
                                  struct dfs_fault *ret_fault)
 {
@@ -145,11 +145,9 @@ enum dfs_status lib_account_read(struct lib_account *account, const struct dfs_c
 enum dfs_status lib_account_open(struct lib_account *account, const struct dfs_connect_options *options,
                                  struct dfs_fault *ret_fault)
 {
-    enum dfs_status status = lib_account_read(account, options, ret_fault);
+    const enum dfs_status status = lib_account_read(account, options, ret_fault);
 
-    if (status == DFS_OK)
-        status = lib_account_need_login(account, ret_fault);
-    return status == DFS_OK ? need_certificate(account, ret_fault) : status;
+    return status == DFS_OK ? lib_account_need_login(account, ret_fault) : status;
 }
 
 void lib_account_close(struct lib_account *account)

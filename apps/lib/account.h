@@ -36,7 +36,7 @@ struct lib_account {
 /* Reads the profile or the options, finds a way to log in, and a certificate. The statuses are those of dfs_connect. Close it also after an error. */
 enum dfs_status lib_account_open(struct lib_account *account, const struct dfs_connect_options *options,
                                  struct dfs_fault *ret_fault);
-/* Only the first step of these, and the second. */
+/* Only the first step of these, and the others. */
 enum dfs_status lib_account_read(struct lib_account *account, const struct dfs_connect_options *options,
                                  struct dfs_fault *ret_fault);
 enum dfs_status lib_account_need_login(struct lib_account *account, struct dfs_fault *ret_fault);
