@@ -184,7 +184,7 @@ endforeach()
 # The target "programs" is everything that is installed; "test-programs" is the rest.
 add_custom_target(programs)
 foreach(target dfs-manual dfs-auth-manual dfs-meta-manual dfs-data-manual dfs-control-manual
-    dfs-s3-manual mount.dfs-manual dfs_static dfs-sim-data dfs-sim-exec)
+    dfs-s3-manual dfs-csi mount.dfs-manual dfs_static dfs-sim-data dfs-sim-exec)
   if(TARGET ${target})
     add_dependencies(programs ${target})
   endif()

@@ -62,6 +62,7 @@ set_target_properties(reference-facts PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAK
 
 add_subdirectory(control)
 add_subdirectory(lib)
+add_subdirectory(csi)
 add_subdirectory(mount)
 add_subdirectory(s3)
 

@@ -33,6 +33,7 @@ SIM = ("posix", "scenario", "model", "world", "history", "replicas", "nemesis", 
        "script", "checkers", "run", "report", "swarm", "job",
        "search", "risk", "drill", "real", "bench", "commands")  # directories of sim: each uses those before it
 APPS = {"common": (), "lib": ("common",), "mount": ("common", "lib"), "cli": ("common", "lib"), "control": ("common",),
+        "csi": ("common", "lib"),
         "reference": ("common", "lib"), "s3": ("common", "lib")}  # directories of apps, and those that each uses
 
 # Layer -> what its files may include, beside their own layer. The longest matching path is the layer of a file.
@@ -91,7 +92,7 @@ EXCEPTIONS = {
     "core/meta/meta.h": ("core/meta/server",),
     # `dfs mount` lists the options of mount.dfs, and finds its mounts.
     "apps/mount/options.h": ("apps/cli",),
-    "apps/mount/place.h": ("apps/cli",),
+    "apps/mount/place.h": ("apps/cli", "apps/csi"),
 }
 
 # Files of pure decisions: they may include only these headers and each other.

@@ -40,6 +40,7 @@ static void unescape(char *text)
 static bool parse(const char *line, struct mount_entry *entry)
 {
     char *rest;
+    char mode[sizeof "rw"];
     char type[64] = "";
     char root[PATH_MAX];
     char source[PATH_MAX] = "";
@@ -47,8 +48,9 @@ static bool parse(const char *line, struct mount_entry *entry)
 
     entry->id = strtoull(line, &rest, 10);
     entry->parent = strtoull(rest, &rest, 10);
-    if (behind == NULL || sscanf(rest, "%23s %4095s %4095s", entry->device, root, entry->place) != 3)
+    if (behind == NULL || sscanf(rest, "%23s %4095s %4095s %2s", entry->device, root, entry->place, mode) != 4)
         return false;
+    entry->is_read_only = strcmp(mode, "ro") == 0;
     unescape(entry->place);
     (void)sscanf(behind, " - %63s %4095s", type, source);
     (void)snprintf(entry->folder, sizeof entry->folder, "%.2047s%.2047s",

@@ -22,6 +22,7 @@ struct mount_entry {
     char device[24];       /* "0:52", as in /sys/class/bdi */
     uint32_t owner;        /* of FUSE: the user who mounted it */
     bool is_dfs;
+    bool is_read_only; /* this mount, whatever its file system is */
     bool writes_behind;
     bool is_synchronous; /* the option "sync", which a remount can change */
 };

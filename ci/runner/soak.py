@@ -147,6 +147,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                           *real("write-behind-faults", f"mount_write_behind.py --seconds {seconds} --seed {now}")]),
         "mount-failures": ("programs share files on three mounts while hosts and the leader fail, for TIME",
                            real("mount-failures", f"mount_failures.py --seconds {seconds} --seed {now}")),
+        "containers": ("three hosts run the production image as in the manual", real("containers", "containers.py")),
+        "kubernetes": ("pods use volumes of dfs-csi under a real kubelet", real("kubernetes", "kubernetes.py")),
         "packages": ("the packages in fresh Debian systems", suite.fresh_systems()),
         "hosts": ("the manual's maintenance procedures on six Debian systems, under load",
                   [suite.hosts("soak/hosts", "hosts_daily")]),

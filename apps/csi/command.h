@@ -1,0 +1,10 @@
+/* command.h - runs the dfs command, without a shell. It ends with this process. */
+#ifndef DFS_APPS_CSI_COMMAND_H
+#define DFS_APPS_CSI_COMMAND_H
+
+#include "apps/lib/lib.h"
+
+/* Waits while several others run. `words` ends with NULL. UNAVAILABLE: it has failed, and the fault has its errors. */
+enum dfs_status csi_command(const char *profile, const char *const *words, struct dfs_fault *ret_fault) DFS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,116 @@
+/* dfs-csi: the Kubernetes volume driver. */
+#include "apps/common/log.h"
+#include "apps/common/os/output.h"
+#include "apps/common/os/program.h"
+#include "apps/csi/fields.h"
+#include "apps/csi/server.h"
+#include "apps/lib/lib.h"
+#include "apps/options/options.h"
+
+#include <commit.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ROOT_DEFAULT "/kubernetes"
+#define ROOT_BYTES_MAX 256
+
+enum option { SOCKET, ROOT, PROFILE, NODE, MOUNT, CRASH_AFTER, HELP, VERSION, OPTION_COUNT };
+
+static const struct dfs_option option_list[] = {
+    [SOCKET] = {"socket", 0, "FILE", "the Unix socket to listen on; for a node, in the kubelet's plugins_registry"},
+    [ROOT] = {"root", 0, "DIR", "the cluster's directory for volumes; default: " ROOT_DEFAULT},
+    [PROFILE] = {"profile", 0, "FILE", "controller: client profile of an administrator; default: $DFS_PROFILE"},
+    [NODE] = {"node", 0, "NAME", "node: its name in Kubernetes"},
+    [MOUNT] = {"mount", 0, "DIR", "node: where the top of the cluster is mounted"},
+    [CRASH_AFTER] = {"crash-after", 0, "STEPS", NULL},
+    [HELP] = {"help", 'h', NULL, "show this help"},
+    [VERSION] = {"version", 0, NULL, "show the version"},
+};
+
+static int fail(enum dfs_status status, const char *words)
+{
+    (void)fprintf(stderr, CSI_PROGRAM ": %s%s\n", words, status == DFS_BAD_USAGE ? "; see --help" : "");
+    return dfs_status_exit_code(status);
+}
+
+static int serve(const struct csi_config *config, const struct csi_method *methods)
+{
+    struct dfs_why why;
+    const enum dfs_status status = csi_serve(config, methods, &why);
+
+    dfs_log_flush();
+    _exit(status == DFS_OK ? 0 : fail(status, why.text));
+}
+
+static int run_controller(struct csi_config *config)
+{
+    const struct dfs_connect_options options = {.size = sizeof options, .profile = config->profile};
+    struct dfs_fault fault;
+
+    if (config->node != NULL || config->mount != NULL)
+        return fail(DFS_BAD_USAGE, "--node and --mount are only for a node");
+    if (dfs_connect(&options, &config->dfs, &fault) != DFS_OK)
+        return fail(fault.status, fault.words);
+    return serve(config, csi_controller_methods);
+}
+
+static int run_node(struct csi_config *config)
+{
+    static char mount[PATH_MAX];
+
+    if (config->node == NULL || config->node[0] == '\0' || config->mount == NULL || config->profile != NULL)
+        return fail(DFS_BAD_USAGE, "a node needs --node and --mount, and has no --profile");
+    if (!csi_path_resolve(config->mount, strlen(config->mount), mount))
+        return fail(DFS_BAD_USAGE, "--mount must be an absolute path, without . or .. or a final /");
+    config->mount = mount;
+    return serve(config, csi_node_methods);
+}
+
+static int run(const char *role, const char *const values[OPTION_COUNT])
+{
+    const size_t root_bytes = strlen(values[ROOT]);
+    struct csi_config config = {.socket = values[SOCKET],
+                                .root = values[ROOT] + 1,
+                                .profile = values[PROFILE],
+                                .node = values[NODE],
+                                .mount = values[MOUNT],
+                                .crash_after = strtoull(values[CRASH_AFTER], NULL, 10)};
+
+    if (strcmp(role, "controller") != 0 && strcmp(role, "node") != 0)
+        return fail(DFS_BAD_USAGE, "expected one argument: controller or node");
+    if (config.socket[0] == '\0') /* an abstract socket would have no permissions */
+        return fail(DFS_BAD_USAGE, "missing option --socket FILE");
+    if (root_bytes > ROOT_BYTES_MAX || !csi_path_is_plain(values[ROOT], root_bytes) ||
+        strpbrk(values[ROOT], "*?[\\") != NULL)
+        return fail(DFS_BAD_USAGE, "--root must be a path such as " ROOT_DEFAULT ", of at most 256 bytes");
+    dfs_log_open(CSI_PROGRAM, DFS_LOG_INFO, DFS_LOG_TEXT);
+    return strcmp(role, "node") == 0 ? run_node(&config) : run_controller(&config);
+}
+
+int main(int argc, char **argv)
+{
+    struct dfs_options options = {.program = CSI_PROGRAM, .list = option_list, .count = OPTION_COUNT};
+    const char *values[OPTION_COUNT] = {[SOCKET] = "", [ROOT] = ROOT_DEFAULT, [CRASH_AFTER] = "0"};
+    int rc = 0;
+    int at;
+
+    dfs_output_begin();
+    dfs_program_hide_memory();
+    while ((at = dfs_options_next(&options, argc, argv)) >= 0 && at < HELP)
+        values[at] = options.value;
+    if (at == HELP) {
+        (void)printf(
+            "usage: " CSI_PROGRAM " controller|node --socket FILE [OPTION...]\n"
+            "The Kubernetes volume driver. The controller manages volumes, and a node binds them into pods.\n\n");
+        dfs_options_help(option_list, OPTION_COUNT);
+    } else if (at == VERSION) {
+        (void)printf(CSI_PROGRAM " " DFS_VERSION DFS_COMMIT "\n");
+    } else if (at == DFS_OPTIONS_BAD) {
+        rc = dfs_status_exit_code(DFS_BAD_USAGE);
+    } else {
+        rc = run(options.arguments_count == 1 ? options.arguments[0] : "", values);
+    }
+    return dfs_output_end(CSI_PROGRAM, rc);
+}
