@@ -21,3 +21,5 @@ file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 list(FILTER sources EXCLUDE REGEX "/grpc[.]c$")
 add_executable(dfs-csi ${sources} ../mount/place.c $<TARGET_OBJECTS:dfs_lib>)
 target_link_libraries(dfs-csi PRIVATE dfs_grpc dfs_apps_common dfs_commit dfs_csi_messages)
+# The initializers that protobuf-c generates cast a constant empty string.
+target_compile_options(dfs-csi PRIVATE -Wno-cast-qual)
