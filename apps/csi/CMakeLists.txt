@@ -22,4 +22,4 @@ list(FILTER sources EXCLUDE REGEX "/grpc[.]c$")
 add_executable(dfs-csi ${sources} ../mount/place.c $<TARGET_OBJECTS:dfs_lib>)
 target_link_libraries(dfs-csi PRIVATE dfs_grpc dfs_apps_common dfs_commit dfs_csi_messages)
 # The initializers that protobuf-c generates cast a constant empty string.
-target_compile_options(dfs-csi PRIVATE -Wno-cast-qual)
+set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS -Wno-cast-qual)

@@ -68,6 +68,14 @@ static bool run(char *const *argv, char ret_words[DFS_FAULT_BYTES])
     return child > 0 && waitpid(child, &status, 0) == child && status == 0;
 }
 
+/* The exit code does not tell these from failures that a retry overcomes. */
+static enum dfs_status status_in(const char *words)
+{
+    if (strstr(words, ": QUOTA_EXCEEDED: ") != NULL)
+        return DFS_QUOTA_EXCEEDED;
+    return strstr(words, ": NOT_EMPTY: ") != NULL ? DFS_NOT_EMPTY : DFS_UNAVAILABLE;
+}
+
 enum dfs_status csi_command(const char *profile, const char *const *words, struct dfs_fault *ret_fault)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -84,7 +92,7 @@ enum dfs_status csi_command(const char *profile, const char *const *words, struc
     while (sem_wait(&slots) != 0)
         DFS_ASSERT(errno == EINTR);
     if (!run(line.argv, ret_fault->words))
-        ret_fault->status = DFS_UNAVAILABLE;
+        ret_fault->status = status_in(ret_fault->words);
     (void)sem_post(&slots);
     if (ret_fault->status != DFS_OK && ret_fault->words[0] == '\0')
         (void)snprintf(ret_fault->words, sizeof ret_fault->words, "%s could not start, or was killed", program);

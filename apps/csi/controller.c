@@ -12,13 +12,7 @@
 #define TRASH_PERCENT_MAX 10000
 #define KUBERNETES_PARAMETERS "csi.storage.k8s.io/"
 
-enum {
-    CREATE_DELETE_VOLUME = 1,
-    CREATE_DELETE_SNAPSHOT = 5,
-    CLONE_VOLUME = 7,
-    EXPAND_VOLUME = 9,
-    SINGLE_NODE_MULTI_WRITER = 13
-};
+enum { CREATE_DELETE_VOLUME = 1, CREATE_DELETE_SNAPSHOT = 5, CLONE_VOLUME = 7, EXPAND_VOLUME = 9 };
 
 /* Fields ----------------------------------------------------------------------------------------------------------- */
 
@@ -270,8 +264,7 @@ static bool delete_snapshot(struct csi_call *call, const void *message)
 
 static bool get_capabilities(struct csi_call *call, const void *request)
 {
-    static const int32_t kinds[] = {CREATE_DELETE_VOLUME, CREATE_DELETE_SNAPSHOT, CLONE_VOLUME, EXPAND_VOLUME,
-                                    SINGLE_NODE_MULTI_WRITER};
+    static const int32_t kinds[] = {CREATE_DELETE_VOLUME, CREATE_DELETE_SNAPSHOT, CLONE_VOLUME, EXPAND_VOLUME};
 
     (void)request;
     return csi_reply_features(call, kinds, sizeof kinds / sizeof kinds[0]);

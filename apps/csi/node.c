@@ -12,7 +12,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
-enum { GET_VOLUME_STATS = 2, VOLUME_CONDITION = 4, SINGLE_NODE_MULTI_WRITER = 5 };
+enum { GET_VOLUME_STATS = 2, VOLUME_CONDITION = 4 };
 enum { UNIT_BYTES = 1, UNIT_INODES = 2 };
 
 static bool read_target(struct csi_call *call, ProtobufCBinaryData path, char ret_target[PATH_MAX])
@@ -107,7 +107,8 @@ static bool get_stats(struct csi_call *call, const void *message)
 
 static bool get_capabilities(struct csi_call *call, const void *request)
 {
-    static const int32_t kinds[] = {GET_VOLUME_STATS, VOLUME_CONDITION, SINGLE_NODE_MULTI_WRITER};
+    /* Without SINGLE_NODE_MULTI_WRITER, Kubernetes alone enforces ReadWriteOncePod. */
+    static const int32_t kinds[] = {GET_VOLUME_STATS, VOLUME_CONDITION};
 
     (void)request;
     return csi_reply_features(call, kinds, sizeof kinds / sizeof kinds[0]);

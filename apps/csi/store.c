@@ -89,6 +89,14 @@ bool csi_copy_tree(struct csi_call *call, const char *from, const char *to)
                     DFS_OK, &fault);
 }
 
+static bool has_no_files(const struct csi_call *call, const char *path)
+{
+    struct dfs_usage usage;
+    struct dfs_fault fault;
+
+    return dfs_get_usage(call->config->dfs, DFS_OF_PATH, path, &usage, &fault) == DFS_OK && usage.files == 0;
+}
+
 bool csi_remove_tree(struct csi_call *call, const char *path)
 {
     struct dfs_fault fault;
@@ -96,9 +104,12 @@ bool csi_remove_tree(struct csi_call *call, const char *path)
 
     if (!csi_find_directory(call, path, &inode))
         return false;
-    return inode == 0 ||
-           csi_step(call, csi_command(call->config->profile, (const char *[]){"rm", "-rf", "--", path, NULL}, &fault),
-                    DFS_OK, &fault);
+    if (inode == 0)
+        return true;
+    const enum dfs_status status =
+        csi_command(call->config->profile, (const char *[]){"rm", "-rf", "--", path, NULL}, &fault);
+
+    return (status == DFS_NOT_EMPTY && has_no_files(call, path)) || csi_step(call, status, DFS_OK, &fault);
 }
 
 /* Records ---------------------------------------------------------------------------------------------------------- */

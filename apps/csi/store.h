@@ -22,7 +22,8 @@ bool csi_find_directory(struct csi_call *call, const char *path, uint64_t *ret_i
 bool csi_make_directory(struct csi_call *call, const char *path);  /* with its parents, unless it exists */
 bool csi_remove_if_empty(struct csi_call *call, const char *path); /* one with snapshots is not empty */
 
-/* These run the dfs command, and may take hours. A missing tree counts as removed. */
+/* These run the dfs command, and may take hours. A tree counts as removed if it is missing, or if snapshots and
+ * their schedules keep only directories of it. */
 bool csi_copy_tree(struct csi_call *call, const char *from, const char *to);
 bool csi_remove_tree(struct csi_call *call, const char *path);
 

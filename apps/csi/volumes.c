@@ -63,7 +63,8 @@ bool csi_volume_resize(struct csi_call *call, const struct csi_volume *volume)
 
 /* Removal ---------------------------------------------------------------------------------------------------------- */
 
-/* The rename comes first, so that nobody takes a partly removed tree for a whole one. */
+/* The rename comes first, so that nobody takes a partly removed tree for a whole one. The new name must not be
+ * longer, or paths could exceed their limit. */
 static bool discard(struct csi_call *call, const struct csi_id *id, const char *part, const char *removed_part)
 {
     const struct csi_path removed = part_of(call, id, removed_part);
@@ -77,7 +78,7 @@ static bool discard(struct csi_call *call, const struct csi_id *id, const char *
 
 static bool discard_attempts(struct csi_call *call, const struct csi_id *id)
 {
-    return discard(call, id, "new", "abandoned");
+    return discard(call, id, "new", "old");
 }
 
 static bool forget(struct csi_call *call, const struct csi_id *id)
@@ -110,7 +111,7 @@ bool csi_volume_delete(struct csi_call *call, struct csi_volume *volume)
     if (!csi_volume_find(call, volume) || (volume->exists && !lift_trash_limit(call, id)))
         return false;
     return !volume->record.exists ||
-           (discard_attempts(call, id) && discard(call, id, "data", "deleted") && forget(call, id));
+           (discard_attempts(call, id) && discard(call, id, "data", "gone") && forget(call, id));
 }
 
 /* Creation --------------------------------------------------------------------------------------------------------- */

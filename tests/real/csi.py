@@ -2,6 +2,7 @@
 """The calls of dfs-csi: repeated, concurrent, interrupted and invalid."""
 
 import contextlib
+import datetime
 import itertools
 import os
 import pathlib
@@ -12,6 +13,7 @@ import sys
 import harness
 from csi_harness import MIB, SHARED, driver, require_driver, use_python_with_grpc, volume
 from harness import Skipped, expect, program, run, wait_until
+from sandbox import examples, output
 
 COVERS = ["apps/csi/*"]
 
@@ -65,8 +67,27 @@ def test_repeated_calls():
         expect(client.repeat("GetPluginCapabilities").features and client.repeat("ControllerGetCapabilities").features,
                "the capabilities")
         live(cluster, client.repeat)
-        cluster.good("restore", "-r", "kubernetes/volumes/clone/deleted")
-        expect(cluster.good("get", "kubernetes/volumes/clone/deleted/d/f", "-") == b"new", "the volume from the trash")
+
+
+def test_recovery_by_the_manual():
+    with new_cluster() as cluster, driver(cluster, "controller") as client:
+        for name, has_snapshot in (("a", False), ("b", True)):
+            client.call("CreateVolume", **volume(name.encode()))
+            for path in ("d/f", "earlier", "x" * 200 + "/f", "/".join(["y" * 250] * 4)[:1023 - len(data(name))]):
+                cluster.good("put", "-", f"{data(name)}/{path}", stdin=b"kept")
+            cluster.good("rm", f"{data(name)}/earlier")
+            kept = names(cluster, data(name))
+            if has_snapshot:
+                cluster.good("snapshot", "create", f"{data(name)}/d", "own")
+            env = {"ID": name, "TIME": datetime.datetime.now().isoformat(" ", "milliseconds"),
+                   "PATH": f"{harness.BIN}:{os.environ['PATH']}", "DFS_PROFILE": cluster.path("profile.json")}
+            client.call("DeleteVolume", id=name.encode())
+            expect(f"{name}/gone/d/f".encode() in cluster.good("restore", "-r", "--dry-run", "kubernetes/volumes"),
+                   "the trash does not show the volume")
+            output("sh", "-ec", examples("kubernetes.md", "sh")[2], env=env)
+            expect(names(cluster, data(name)) == kept and cluster.good("get", f"{data(name)}/d/f", "-") == b"kept",
+                   "the restored files")
+            expect(client.call("CreateVolume", **volume(name.encode())).volume.capacity_bytes == 10 << 30, "its size")
 
 
 def test_killed_after_each_step():
@@ -143,6 +164,8 @@ def test_bad_requests():
         cluster.good("quota", "set", data("a"), "--size", "1B")
         call("CreateVolume", "OUT_OF_RANGE", **volume(b"b", 1, volume=b"a"))
         call("CreateVolume", "RESOURCE_EXHAUSTED", **volume(b"b" * MIB))
+        cluster.good("quota", "set", "kubernetes/volumes", "--size", "9B")
+        call("CreateVolume", "RESOURCE_EXHAUSTED", **volume(b"b", volume=b"a"))
         call("NodeGetInfo", "UNIMPLEMENTED")
         for wrong in (b"foreign", b".", b"..", b"*", b"a/", b"a/data", b"../volumes/a", b"a\0", b"s\0", b"/", b"-r",
                       f"/{data('a')}".encode(), b"a" * 5000):
@@ -179,6 +202,11 @@ def mounts_below(path):
     return [place for place in places if place.startswith(str(path))]
 
 
+def require_mounts():
+    if os.getuid() != 0 or not os.access("/dev/fuse", os.W_OK) or run("unshare", "--mount", "true")[0] != 0:
+        raise Skipped("needs root and FUSE")
+
+
 def test_node():
     def publication(name, target, **more):
         return {"volume_id": name, "target_path": bytes(target), "volume_capability": SHARED, **more}
@@ -186,8 +214,7 @@ def test_node():
     def stats():
         return node.repeat("NodeGetVolumeStats", volume_id=b"a", path=bytes(target))
 
-    if os.getuid() != 0 or not os.access("/dev/fuse", os.W_OK) or run("unshare", "--mount", "true")[0] != 0:
-        raise Skipped("needs root and FUSE")
+    require_mounts()
     with new_cluster() as cluster, driver(cluster, "controller") as client, contextlib.ExitStack() as stack:
         top = pathlib.Path(cluster.file(""))
         target, subpath = top / "pod/volumes/kubernetes.io~csi/a/mount", top / "pod/volume-subpaths/a/web/0"
@@ -226,6 +253,23 @@ def test_node():
             node.repeat("NodeUnpublishVolume", volume_id=b"a", path=bytes(target))
             expect(not target.exists(), "the target remains")
             node.call("NodePublishVolume", "UNAVAILABLE", **publication(b"b", target))
+
+
+def test_sanity():
+    sanity = os.environ.get("DFS_CSI_SANITY")
+    if not sanity:
+        raise Skipped("set DFS_CSI_SANITY to the program csi-sanity of kubernetes-csi/csi-test")
+    require_mounts()
+    with new_cluster() as cluster, driver(cluster, "controller"), contextlib.ExitStack() as stack:
+        top = pathlib.Path(cluster.file(""))
+        (top / "mount").mkdir()
+        cluster.good("mkdir", "-p", "kubernetes")
+        stack.callback(lambda: [run("umount", "-l", place) for place in mounts_below(f"{top}/")])
+        with mounted(cluster), driver(cluster, "node", "--node", "n1", "--mount", top / "mount"):
+            subprocess.run([sanity, "--ginkgo.no-color", f"--csi.endpoint=unix://{top}/node.sock",
+                            f"--csi.controllerendpoint=unix://{top}/controller.sock", f"--csi.mountdir={top}/target",
+                            f"--csi.stagingdir={top}/staging"], check=True, timeout=900)
+        expect_nothing_left(cluster)
 
 
 if __name__ == "__main__":
