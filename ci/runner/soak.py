@@ -149,6 +149,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                            real("mount-failures", f"mount_failures.py --seconds {seconds} --seed {now}")),
         "containers": ("three hosts run the production image as in the manual", real("containers", "containers.py")),
         "kubernetes": ("pods use volumes of dfs-csi under a real kubelet", real("kubernetes", "kubernetes.py")),
+        "arm64": ("the programs for arm64 under qemu-user: trace hashes, and stores from x86-64",
+                  one("arm64", "ci/stages/arm64.sh", tools=("aarch64-linux-gnu-gcc", "qemu-aarch64", "mmdebstrap"))),
         "packages": ("the packages in fresh Debian systems", suite.fresh_systems()),
         "hosts": ("the manual's maintenance procedures on six Debian systems, under load",
                   [suite.hosts("soak/hosts", "hosts_daily")]),
