@@ -141,7 +141,7 @@ static int listen_at(const char *path)
     if (lstat(path, &status) == 0 && S_ISSOCK(status.st_mode) && connect(fd, generic, sizeof address) != 0 &&
         errno == ECONNREFUSED)
         (void)unlink(path);
-    (void)umask(S_IRWXG | S_IRWXO); /* whoever can connect can delete volumes */
+    (void)umask(S_IRWXG | S_IRWXO); /* any client of the socket can delete volumes */
     return bind(fd, generic, sizeof address) == 0 && listen(fd, SOMAXCONN) == 0 ? fd : -1;
 }
 
