@@ -54,6 +54,8 @@ if(main)
   install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs-sim RENAME copyright COMPONENT dfs-sim)
 endif()
 
-if(TARGET dfs_mount_handlers)
+if(TARGET dfs_mount_handlers AND FUSE3_VERSION VERSION_LESS 3.14) # for fuse_session_custom_io
+  message(STATUS "dfs-sim-exec is not built: it needs libfuse 3.14")
+elseif(TARGET dfs_mount_handlers)
   add_subdirectory(exec)
 endif()

@@ -1,8 +1,8 @@
 # mount.dfs. `dfs` and all else are built without libfuse.
 
-pkg_check_modules(FUSE3 IMPORTED_TARGET GLOBAL fuse3>=3.14)
+pkg_check_modules(FUSE3 IMPORTED_TARGET GLOBAL fuse3>=3.10)
 if(NOT FUSE3_FOUND)
-  message(STATUS "mount.dfs is not built: libfuse3 3.14 is missing (Debian: libfuse3-dev)")
+  message(STATUS "mount.dfs is not built: libfuse3 3.10 is missing (Debian: libfuse3-dev)")
   return()
 endif()
 

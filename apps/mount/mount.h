@@ -23,7 +23,7 @@
 #include "core/base/map.h"
 #include "core/files/files.h"
 
-#define FUSE_USE_VERSION 314
+#define FUSE_USE_VERSION 310
 #include <fuse3/fuse_lowlevel.h>
 #include <semaphore.h>
 
