@@ -401,6 +401,10 @@ struct dfs_file;
 #define DFS_OPEN_EXCLUSIVE 8u
 #define DFS_OPEN_TRUNCATE 16u /* start with an empty file */
 #define DFS_OPEN_APPEND 32u   /* write at the end of the file, ignoring `offset` */
+/* Commit only the ranges that you have written, so that other programs' changes to the rest of the file survive. The
+ * open file then shows them. Uncommitted writes must fit into `cache`. Descriptors of one connection that write the
+ * same version all follow the first one's choice. Since 0.5. */
+#define DFS_OPEN_MERGE 64u
 
 /*
  * Opens a file, which you must close with dfs_close. `mode` gives the permission bits of a new file.

@@ -19,7 +19,7 @@
 /* Others may replace a file again and again while it is being opened. */
 #define OPEN_TRIES 16
 
-#define DFS_OPEN_ALL 63u
+#define DFS_OPEN_ALL 127u
 
 struct dfs_file {
     struct dfs *dfs;
@@ -114,7 +114,8 @@ static struct dfs_files_access access_of(const struct lib_open *open)
     return (struct dfs_files_access){.reads = true,
                                      .writes = (open->how & DFS_OPEN_WRITE) != 0,
                                      .appends = (open->how & DFS_OPEN_APPEND) != 0,
-                                     .truncates = (open->how & DFS_OPEN_TRUNCATE) != 0};
+                                     .truncates = (open->how & DFS_OPEN_TRUNCATE) != 0,
+                                     .merges = (open->how & DFS_OPEN_MERGE) != 0};
 }
 
 /* Asks what comes next for the name: a folder on the way, or the file. */

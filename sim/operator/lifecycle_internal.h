@@ -34,6 +34,7 @@ struct life_program {
 
     /* Its only open file. */
     enum life_use { LIFE_READS, LIFE_APPENDS, LIFE_OVERWRITES } use;
+    bool merges; /* every other time that libdfs overwrites */
     uint64_t handle;
     uint32_t name;                             /* under which it was opened */
     struct sim_inode_version opened;           /* with its own committed writes */

@@ -439,11 +439,13 @@ static void open_file(struct sim_lifecycle *life, struct life_program *program)
     struct sim_program *calls = &program->calls;
 
     program->use = (enum life_use)life_draw(life, 3);
+    program->merges ^= !program->is_mount && program->use == LIFE_OVERWRITES;
     life_subject(life, "%s opens %s for %s", name_of(program), life->paths[name], uses[program->use]);
     const uint64_t node = life_look_up(life, program, name);
     const struct dfs_files_access access = {.reads = program->use != LIFE_APPENDS || !program->is_mount,
                                             .writes = program->use != LIFE_READS,
-                                            .appends = program->use == LIFE_APPENDS};
+                                            .appends = program->use == LIFE_APPENDS,
+                                            .merges = program->merges};
 
     if (node != 0 && sim_program_expect(calls, "open", SIM_CALL(calls, OPEN, open, node, access))) {
         program->handle = calls->result.handle;
@@ -535,13 +537,14 @@ static void write_file(struct sim_lifecycle *life, struct life_program *program)
     }
 }
 
-/* libdfs replaces a file that it overwrites. By path, appends continue the file that is there, or begin a new one. */
+/* libdfs replaces a file that it overwrites, unless it merges. By path, appends continue the file that is there, or
+ * begin a new one. */
 static struct sim_inodes_change commit_of(struct sim_lifecycle *life, struct life_program *program)
 {
     const struct sim_inode_version *newest = &descriptor_of(life, program)->newest;
     const struct sim_inode_version *at_path = &life->model.names[program->name];
     const bool appends = program->use == LIFE_APPENDS;
-    const bool replaces = !program->is_mount && !appends;
+    const bool replaces = !program->is_mount && !appends && (!program->merges || falls_back(life, program));
     const struct sim_bytes *base = replaces ? program->opened.content : newest->content;
     struct sim_inodes_change change = {.verb = replaces ? SIM_INODES_REPLACE : SIM_INODES_EDIT,
                                        .is_guest = program->is_guest,

@@ -505,7 +505,8 @@ static struct dfs_files_access access_of(unsigned how)
     return (struct dfs_files_access){.reads = (how & RIG_APPENDS) == 0,
                                      .writes = (how & RIG_WRITES) != 0,
                                      .appends = (how & RIG_APPENDS) != 0,
-                                     .truncates = (how & RIG_TRUNCATES) != 0};
+                                     .truncates = (how & RIG_TRUNCATES) != 0,
+                                     .merges = (how & RIG_MERGES) != 0};
 }
 
 static enum dfs_status create(struct rig_host *host, const struct place *place, unsigned how,

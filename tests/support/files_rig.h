@@ -117,7 +117,15 @@ struct host_ask *host_begin_write(struct rig_host *host, uint64_t handle, uint64
 /* What programs do --------------------------------------------------------------------------------------------------- */
 
 /* A file is also open for reading, unless it is for appending. */
-enum rig_how { RIG_READS = 0, RIG_WRITES = 1, RIG_CREATES = 2, RIG_EXCLUSIVE = 4, RIG_TRUNCATES = 8, RIG_APPENDS = 16 };
+enum rig_how {
+    RIG_READS = 0,
+    RIG_WRITES = 1,
+    RIG_CREATES = 2,
+    RIG_EXCLUSIVE = 4,
+    RIG_TRUNCATES = 8,
+    RIG_APPENDS = 16,
+    RIG_MERGES = 32
+};
 
 struct host_file {
     struct rig_host *host;

@@ -381,7 +381,7 @@ void dfs_files_observe_discard(struct dfs_files *files, struct files_node *node)
 
 /* Asking ----------------------------------------------------------------------------------------------------------- */
 
-/* A commit of libdfs has looked at its file, or at its path. Appends go to what it has found. */
+/* A commit of libdfs has looked at its file, or at its path. Appends and merged edits go to what it has found. */
 static void catch_up(struct files_request *request, const struct files_sighting *seen)
 {
     struct dfs_files *files = request->files;
@@ -391,7 +391,7 @@ static void catch_up(struct files_request *request, const struct files_sighting 
     const bool differs = !dfs_id_equal(&seen->item->file, &node->file) || seen->item->version != node->version;
 
     DFS_ASSERT(dirty != NULL);
-    if (!dfs_files_edits_have_offsets(&dirty->edits) && differs) {
+    if (!dfs_files_commits_whole(dirty, &dirty->edits) && differs) {
         dfs_files_node_promote(&files->nodes, node, seen->item->entry);
         follow(files, node, seen);
     }

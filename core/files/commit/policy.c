@@ -165,6 +165,8 @@ bool dfs_files_policy_wants_stream(const struct files_dirty *dirty)
         return false;
     if (!dfs_files_mode_uploads_privately(files) || (dfs_files_by_entry(dirty) && !dfs_files_session_is_usable(files)))
         return false;
+    if (dirty->node->merges) /* a conflict needs the bytes again */
+        return false;
     if (dirty->failed == dirty->change) /* after a failed close, nothing would end the stream */
         return false;
     return dirty->base_bytes == 0 && dirty->node->writers > 0 && dfs_files_has_changes(dirty->node) &&
@@ -177,8 +179,7 @@ enum dfs_edit dfs_files_policy_upload_kind(const struct files_dirty *dirty)
 {
     if (!dfs_files_policy_wants_commit(dirty))
         return DFS_EDIT_SPILL;
-    /* A node that does not follow other hosts' edits cannot merge with them. */
-    if (!dfs_files_merges_edits(dirty->files) && dfs_files_edits_have_offsets(&dirty->edits))
+    if (dfs_files_commits_whole(dirty, &dirty->edits))
         return DFS_EDIT_REPLACE;
     return dfs_files_edits_replace(&dirty->edits) ? DFS_EDIT_REPLACE : DFS_EDIT_CHANGE;
 }

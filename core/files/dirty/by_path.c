@@ -17,6 +17,15 @@ bool dfs_files_by_entry(const struct files_dirty *dirty)
            (dirty->node->entry != 0 && !dirty->by_path.falls_back && !files->session.is_refused);
 }
 
+/* The ranges of a deleted file mean nothing in another file that has its path. */
+bool dfs_files_commits_whole(const struct files_dirty *dirty, const struct files_edits *edits)
+{
+    const bool merges = dirty->node->merges && !dfs_files_edits_replace(edits) && !dirty->by_path.falls_back &&
+                        dirty->by_path.seen != FILES_PATH_OTHER;
+
+    return !dfs_files_merges_edits(dirty->files) && dfs_files_edits_have_offsets(edits) && !merges;
+}
+
 bool dfs_files_by_path_claims_name(const struct files_node *node)
 {
     return node != NULL && dfs_files_has_changes(node) && !dfs_files_by_entry(node->dirty);
@@ -110,10 +119,10 @@ void dfs_files_by_path_address(const struct files_node *node, const struct files
 {
     put->in_folder = true;
     if ((dfs_files_dirty_is_spilled(node->dirty) && node->dirty->by_path.has_spilled_appends) ||
-        (node->entry == 0 && (node->is_exclusive || !dfs_files_edits_have_offsets(edits)))) {
+        (node->entry == 0 && (node->is_exclusive || !dfs_files_commits_whole(node->dirty, edits)))) {
         put->precondition = DFS_IF_ABSENT;
         put->fills_reservation = !node->is_exclusive;
-    } else if (!dfs_files_edits_have_offsets(edits)) {
+    } else if (!dfs_files_commits_whole(node->dirty, edits)) {
         put->precondition = DFS_IF_VERSION;
         put->if_version = node->version;
     } else {

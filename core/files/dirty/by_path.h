@@ -17,6 +17,9 @@
 /* Whether the next upload names the file by its entry, in the session. */
 bool dfs_files_by_entry(const struct files_dirty *dirty);
 
+/* Whether libdfs commits these edits as the whole content, instead of applying them to the newest version. */
+bool dfs_files_commits_whole(const struct files_dirty *dirty, const struct files_edits *edits);
+
 /* Whether the node has changes that will be committed to its path, whatever is there now. `node` may be NULL. */
 bool dfs_files_by_path_claims_name(const struct files_node *node);
 

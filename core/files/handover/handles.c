@@ -5,6 +5,8 @@
 #include "core/files/commit/writers.h"
 #include "core/files/handover/sections.h"
 
+/* Omitted from dfs_files_access:
+ *   only libdfs: merges */
 static void carry_access(struct files_codec *codec, struct dfs_files_access *access)
 {
     CARRY(codec, access->reads);

@@ -136,6 +136,7 @@ struct files_node {
     bool is_synced;     /* this version is on stable storage for certain */
     bool is_unsynced;   /* this host has committed it without a sync */
     bool is_transient;  /* this host has committed to it after its removal, so only sessions keep that content */
+    bool merges;        /* as in the access of the first of its writers */
     uint64_t pin_round;
     struct files_dirty *dirty; /* NULL: nothing is being written */
 

@@ -193,6 +193,8 @@ void dfs_files_handle_target(struct dfs_files *files, struct files_handle *handl
     struct files_node *before = handle->target;
 
     handle->target = node;
+    if (node != NULL && node->writers == 0)
+        node->merges = handle->access.merges;
     if (node != NULL)
         dfs_files_node_use(node)->writers++;
     if (before != NULL)

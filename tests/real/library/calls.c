@@ -485,6 +485,12 @@ static void use_hard_links(const char *folder)
     GOOD(dfs_set_attributes(dfs, b, &early, NULL, &fault));
     GOOD(dfs_stat(dfs, a, 0, &entry, &fault));
     CHECK(entry.size_bytes == 3 && entry.links == 2 && (int64_t)entry.modified_ns == -5);
+    GOOD(dfs_open(dfs, b, DFS_OPEN_WRITE | DFS_OPEN_MERGE, 0, &file, &fault));
+    GOOD(dfs_write_at(file, "x", 1, 0, &fault));
+    GOOD(dfs_put_buffer(dfs, "12345", 5, a, NULL, NULL, &fault));
+    GOOD(dfs_close(file, &fault));
+    GOOD(dfs_stat(dfs, a, 0, &entry, &fault));
+    CHECK(entry.size_bytes == 5);
 
     CHECK(dfs_escape(local, fifo) == DFS_OK);
     CHECK(dfs_make_special(dfs, fifo, DFS_KIND_FILE, NULL, NULL, NULL) == DFS_BAD_USAGE);
