@@ -5,6 +5,7 @@
 #include "core/meta/members/fitness.h"
 #include "core/meta/persist/replication.h"
 #include "core/meta/state/layouts.h"
+#include "core/meta/copies/ack.h"
 
 #include <stdio.h>
 
@@ -59,6 +60,10 @@ void meta_check_blocks(const struct meta_saying *saying)
     if (repair->one_copy > 0)
         meta_say(saying, META_CHECK_ONE_COPY, NULL, "%llu blocks have only one replica left",
                  (unsigned long long)repair->one_copy);
+    /* Only that setting promises two hosts. */
+    if (meta_ack_setting(saying->meta) == DFS_ACK_AVAILABLE && meta_repair_on_one_host(repair) > 0)
+        meta_say(saying, META_CHECK_ONE_HOST, NULL, "%llu blocks have all their replicas on one host",
+                 (unsigned long long)meta_repair_on_one_host(repair));
     if (unplaced > 0)
         meta_say(saying, META_CHECK_FEW_COPIES, NULL,
                  "%u blocks are under-replicated, and no other data server can accept a replica", unplaced);

@@ -29,6 +29,7 @@
 #include "core/meta/server/reply.h"
 #include "core/meta/state/services.h"
 #include "core/meta/admin/nodes_page.h"
+#include "core/meta/sessions/session.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -38,6 +39,8 @@
 
 /* Without large_dir, the index of an ext4 directory is full at about 6.3 million block names. */
 #define MANY_REPLICAS 5000000
+
+#define RECENT_NS (3600 * DFS_SECONDS)
 
 static void *take(struct dfs_arena *arena, size_t count, size_t size)
 {
@@ -83,7 +86,7 @@ static const char *words_of(const struct dfs_meta *meta, uint64_t lost, const bo
     if (fails[META_CHECK_SERVER_UNREACHABLE] || fails[META_CHECK_SERVER_READ_ERRORS] || fails[META_CHECK_SERVER_DISK] ||
         fails[META_CHECK_SERVER_HUNG])
         return "a data server is not working properly";
-    return "well";
+    return fails[META_CHECK_ONE_HOST] ? "some blocks are on only one host" : "well";
 }
 
 /* An unfit server counts as a failure that has already happened, in each kind of domain, until it is written off. */
@@ -381,10 +384,25 @@ static bool note_unrehearsed(const struct dfs_meta *meta, char ret_words[DFS_WOR
     return count > 0;
 }
 
+/* A note, because the feature may be enabled before the last remount. An idle mount has no session, and is not seen. */
+static bool note_without_acls(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const struct meta_old_clients *mounts = &meta->clients->without_acls;
+    bool is_recent = meta->clients->old_mount_at != 0 && meta->now - meta->clients->old_mount_at < RECENT_NS;
+
+    for (uint32_t i = 0; i < mounts->count; i++)
+        is_recent |= mounts->at[i].seen_at + RECENT_NS > meta->wall;
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "mounts that ignore ACLs were used within the last hour, and can grant access that an ACL denies; "
+                   "upgrade and remount those that dfs features lists");
+    return is_recent && (meta->records->features & DFS_FEATURE_ACLS) != 0;
+}
+
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes, note_refusals,     note_lost_trash,  note_orphans,       note_history,      note_stopped,
-    note_ack,        note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,    note_plain,
-    note_joining,    note_availability, note_old_servers, note_many_replicas, note_etcd_release, note_unrehearsed};
+    note_no_changes,    note_refusals,     note_lost_trash,  note_orphans,      note_history,
+    note_stopped,       note_ack,          note_overloaded,  note_drained,      note_few_hosts,
+    note_misplaced,     note_plain,        note_joining,     note_availability, note_old_servers,
+    note_many_replicas, note_etcd_release, note_unrehearsed, note_without_acls};
 #define NOTES (sizeof notes / sizeof notes[0])
 #define NOTES_SHOWN_MAX 16 /* the limit of HEALTH_2_DONE */
 

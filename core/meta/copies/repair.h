@@ -326,6 +326,8 @@ void meta_repair_domains_changed(struct meta_repair *repair);
 
 /* As of its last evaluation: could the block's replicas be in more zones, or on more hosts, of the cluster? */
 bool meta_repair_is_misplaced(const struct meta_repair *repair, meta_block_no number);
+/* The misplaced blocks that would be lost with a single host. */
+uint64_t meta_repair_on_one_host(const struct meta_repair *repair);
 
 /* A server of the block can be read again, or no longer. Only the census changes. */
 void meta_repair_recount(struct meta_repair *repair, meta_block_no number);

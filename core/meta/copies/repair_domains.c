@@ -142,6 +142,16 @@ bool meta_repair_is_misplaced(const struct meta_repair *repair, meta_block_no nu
     return is_misplaced(&repair->census, counted_at(&repair->census, number).kind);
 }
 
+uint64_t meta_repair_on_one_host(const struct meta_repair *repair)
+{
+    const struct meta_census *census = &repair->census;
+    uint64_t count = 0;
+
+    for (uint32_t kind = 1; kind < META_KINDS && census->misplaced > 0 && census->domains.hosts > 1; kind++)
+        count += what_is(kind).servers > 1 && what_is(kind).domains.hosts == 1 ? census->blocks[kind] : 0;
+    return count;
+}
+
 static void least_lower(struct meta_least *least, struct meta_least has)
 {
     least->servers = lesser(least->servers, has.servers);
