@@ -69,7 +69,8 @@ bool sync_has_xattrs(struct dfs_text all, struct dfs_text these, unsigned classe
     struct dfs_xattr xattr;
 
     while (dfs_xattrs_next(&these, &xattr))
-        if ((dfs_xattr_class(xattr.name) & classes) != 0 && !dfs_xattrs_have(all, &xattr))
+        if ((dfs_xattr_class(xattr.name) & classes) != 0 && !dfs_xattrs_have(all, &xattr) &&
+            strcmp(xattr.name, DFS_XATTR_PROPERTIES) != 0)
             return false;
     return true;
 }
@@ -83,6 +84,13 @@ static bool has_same_properties(const struct dfs_w_details *a, const struct dfs_
             found += dfs_text_equal(a->properties[i].name, b->properties[k].name) &&
                      dfs_text_equal(a->properties[i].value, b->properties[k].value);
     return found == a->properties_count && found == b->properties_count;
+}
+
+bool sync_copies_properties(const struct sync_job *job)
+{
+    if (sync_is_local(job, DFS_TARGET))
+        return job->policy->staging != NULL;
+    return !sync_is_local(job, DFS_SOURCE) || job->at[DFS_SOURCE]->details.properties_count > 0;
 }
 
 unsigned sync_classes(const struct sync_job *job)
@@ -110,8 +118,7 @@ unsigned sync_compare_attributes(const struct sync_job *job, const struct dfs_tr
         (a->modified_ns == b->modified_ns || job->is_directory) &&
         sync_has_xattrs(entry->details.xattrs, wanted->details.xattrs, DFS_XATTRS_ALL) &&
         sync_has_xattrs(wanted->details.xattrs, entry->details.xattrs, sync_classes(job));
-    const bool has_properties = sync_is_local(job, DFS_SOURCE) || sync_is_local(job, DFS_TARGET) ||
-                                has_same_properties(&wanted->details, &entry->details);
+    const bool has_properties = !sync_copies_properties(job) || has_same_properties(&wanted->details, &entry->details);
 
     return (is_equal ? 0 : DFS_DIFFERS_ATTRIBUTES) | (has_properties ? 0 : DFS_DIFFERS_PROPERTIES);
 }

@@ -233,7 +233,7 @@ void sync_describe(struct sync_job *job)
     job->at[side]->lacks_details = false;
     job->side = side;
     SYNC_DO(job, sync_describe);
-    if (job->at[side]->item.kind == DFS_KIND_FILE && !sync_is_local(job, DFS_SOURCE) && !sync_is_local(job, DFS_TARGET))
+    if (job->at[side]->item.kind == DFS_KIND_FILE && sync_copies_properties(job))
         SYNC_DO(job, read_properties);
     if (job->at[side]->state.has_xattrs == 0)
         return;

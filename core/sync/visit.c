@@ -373,6 +373,17 @@ static bool is_concerned(const struct sync_job *job)
            (job->is_directory && (pass == SYNC_DIRECTORIES || sync_exists(target) || job->sync->has_moves));
 }
 
+/* A name that has left a live source since the survey may have moved to where the passes missed it. The target then has
+ * its only copy. */
+static bool has_vanished(const struct sync_job *job)
+{
+    struct dfs_sync *sync = job->sync;
+
+    if (sync->view.source_tick != 0 || sync_exists(job->at[DFS_SOURCE]) || !sync_exists(job->parent->at[DFS_SOURCE]))
+        return false;
+    return !sync_filter(sync, job->path, strlen(job->path), sync->pass == SYNC_SURVEY) && sync->pass == SYNC_REMOVE;
+}
+
 static void examine(struct sync_job *job)
 {
     struct dfs_sync *sync = job->sync;
@@ -383,6 +394,10 @@ static void examine(struct sync_job *job)
                          !sync_exists(job->at[DFS_TARGET]);
     if (!sync_follow_move(job) || !is_concerned(job))
         return;
+    if (has_vanished(job)) {
+        sync_fail(job, DFS_NOT_FOUND, "it has left the source during the run, and was kept; run the command again");
+        return;
+    }
     /* A live directory that the copy does not meet again may have moved into a part that it had finished. */
     if (item->kind == DFS_KIND_FOLDER && sync->view.source_tick == 0 && job->policy->mode == DFS_SYNC_COPY) {
         const bool is_old = sync_filter(sync, &item->entry, sizeof item->entry, sync->pass == SYNC_SURVEY);

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/wire/acl.h"
+#include "sim/replicas/snapshots.h"
 
 #define PAGE_ENTRIES_MAX 6
 #define SYNC_ONE_IN 6 /* new files of a mirror */
@@ -175,7 +176,9 @@ static struct dfs_tree_entry entry_of(const struct trees_disk *disk, const struc
                                             .entry = is->number,
                                             .attributes = is->attributes,
                                             .target = dfs_text_of(is->target != NULL ? is->target : "")},
-                                   .details.xattrs = dfs_text_of(is->xattrs),
+                                   .details = {.xattrs = dfs_text_of(is->xattrs),
+                                               .properties = file->properties,
+                                               .properties_count = file->properties_count},
                                    .other_names = file->links - 1};
 
     entry.item.size_bytes = is->content != NULL ? is->content->size : entry.item.target.count;
@@ -380,6 +383,24 @@ static void set_owner(struct trees_disk *disk, struct trees_file *file, const st
         file->origin = entry->details.origin;
 }
 
+static struct dfs_text keep(struct trees_disk *disk, struct dfs_text text)
+{
+    return dfs_text_of(sim_tree_names_keep(&disk->store->texts, text.at, text.count));
+}
+
+static void set_properties(struct trees_disk *disk, struct trees_file *file, const struct dfs_w_details *given)
+{
+    struct sim_facts facts = {.properties = 0};
+
+    file->properties_count = disk->is_mirror ? given->properties_count : 0;
+    file->properties = dfs_arena_take(&disk->store->arena, file->properties_count + 1, sizeof *file->properties);
+    for (uint32_t i = 0; i < file->properties_count; i++)
+        file->properties[i] =
+            (struct dfs_w_property){keep(disk, given->properties[i].name), keep(disk, given->properties[i].value)};
+    sim_facts_properties(&facts, file->properties, file->properties_count);
+    file->is.properties = facts.properties;
+}
+
 static void set_attributes(struct trees_disk *disk, struct trees_file *file, const struct dfs_tree_op *op)
 {
     struct dfs_xattrs_text all;
@@ -394,6 +415,7 @@ static void set_attributes(struct trees_disk *disk, struct trees_file *file, con
     }
     file->is.xattrs = sim_tree_names_keep(&disk->store->texts, all.at, all.count);
     set_owner(disk, file, op->entry);
+    set_properties(disk, file, &op->entry->details);
 }
 
 static enum dfs_status set(struct trees_disk *disk, struct trees_file *file, const struct dfs_tree_op *op)

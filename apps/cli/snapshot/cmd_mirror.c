@@ -9,7 +9,22 @@
 
 #include <stdio.h>
 
-enum { TO_PROFILE, LOCAL, EXISTING, ONLY, KEEP, MAX_AGE, EVERY, BANDWIDTH, VERIFY, ADOPT, REPAIR, DISCARD, DRY_RUN };
+enum {
+    TO_PROFILE,
+    LOCAL,
+    EXISTING,
+    ONLY,
+    KEEP,
+    MAX_AGE,
+    EVERY,
+    BANDWIDTH,
+    VERIFY,
+    STRICT,
+    ADOPT,
+    REPAIR,
+    DISCARD,
+    DRY_RUN
+};
 
 static const struct dfs_option mirror_list[] = {
     [TO_PROFILE] = {"to-profile", 0, "FILE", "TARGET is a directory in the cluster of this profile"},
@@ -21,6 +36,7 @@ static const struct dfs_option mirror_list[] = {
     [EVERY] = {"every", 0, "DURATION", "how often this mirror runs; dfs status then fails if it fails or stops"},
     [BANDWIDTH] = {"bandwidth", 0, "RATE", "read at most this fast from the source, such as 10MB/s"},
     [VERIFY] = {"verify", 0, NULL, "then compare every byte of the newest copy with its snapshot"},
+    [STRICT] = {"strict", 0, NULL, "with --verify: also fail if only attributes differ, instead of warning"},
     [ADOPT] = {"adopt", 0, NULL, "make the ordinary directory TARGET equal to the newest snapshot, as to move back"},
     [REPAIR] = {"repair", 0, NULL, "replace only the lost files of the ordinary directory TARGET"},
     [DISCARD] = {"discard", 0, NULL, "overwrite changes that were made on the target"},
@@ -87,6 +103,9 @@ static int read_command(struct command *command, int argc, char **argv)
          (command->has[REPAIR] && (command->has[ADOPT] || command->has[VERIFY]))))
         return cli_bad_usage(
             cli, "--adopt and --repair exclude each other, --local, --keep and --existing, and --repair also --verify");
+    if (command->has[STRICT] && !command->has[VERIFY])
+        return cli_bad_usage(cli, "--strict requires --verify");
+    command->mirror.is_strict = command->has[STRICT];
     command->mirror.store.path = cli->options.arguments[1];
     if (command->mirror.store.path[0] == '\0' || (!command->has[LOCAL] && command->to_profile[0] == '\0'))
         return cli_bad_usage(cli, "the target or its profile is empty; name a new or empty directory");

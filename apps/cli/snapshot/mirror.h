@@ -17,7 +17,7 @@ struct mirror {
     const char *directory;
     const char *only; /* the prefix of the snapshots' names */
     uint64_t keep_ms; /* 0: forever */
-    bool must_exist, verifies, discards, is_dry;
+    bool must_exist, verifies, is_strict, discards, is_dry;
     struct tree_snapshots snapshots;
 
     struct copies copies;

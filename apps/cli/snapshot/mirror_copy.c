@@ -273,8 +273,15 @@ int mirror_copy(struct mirror *mirror, const struct tree_snapshot *snapshot)
 
 /* Verifying -------------------------------------------------------------------------------------------------------- */
 
+struct verdict {
+    bool is_strict;
+    uint64_t differences;
+    uint64_t tolerated; /* entries that differ only in their attributes */
+};
+
 static void report_difference(struct tree_run *run, const struct dfs_sync_report *report)
 {
+    struct verdict *verdict = run->ctx;
     const char *how = report->news == DFS_SYNC_ADDED                 ? "the copy lacks it"
                       : report->news == DFS_SYNC_REMOVED             ? "only the copy has it"
                       : (report->differs & DFS_DIFFERS_CONTENT) != 0 ? "the copy differs"
@@ -284,9 +291,17 @@ static void report_difference(struct tree_run *run, const struct dfs_sync_report
                                                                     : NULL;
     char shown[CLI_SHOWN_BYTES];
 
-    if (report->news > DFS_SYNC_REMOVED || how == NULL)
+    if (report->news > DFS_SYNC_REMOVED)
         return;
-    *(bool *)run->ctx = true;
+    if (how == NULL && !verdict->is_strict) {
+        verdict->tolerated++;
+        return;
+    }
+    if (how == NULL)
+        how = (report->differs & DFS_DIFFERS_ATTRIBUTES) != 0
+                  ? "the copy differs in its owner, mode, time, ACL or extended attributes"
+                  : "the copy differs in its properties or S3 metadata";
+    verdict->differences++;
     (void)fprintf(stderr, "dfs: mirror: %s: %s\n", cli_shown(report->path[0] != '\0' ? report->path : "./", shown),
                   how);
 }
@@ -295,15 +310,19 @@ int mirror_verify(struct mirror *mirror, const struct tree_snapshot *snapshot, s
                   const char *name)
 {
     struct tree_run run = mirror->how;
-    bool differs = false;
+    struct verdict verdict = {.is_strict = mirror->is_strict};
 
     run.policy.trees[DFS_SOURCE] = tree_snapshot_tree(DFS_SITE_FIRST, mirror->directory, snapshot);
     run.policy.trees[DFS_TARGET] = copy;
     run.policy.mode = DFS_SYNC_VERIFY;
     run.report = report_difference;
-    run.ctx = &differs;
+    run.ctx = &verdict;
     const int rc = tree_run(&run);
+    const bool differs = verdict.differences > 0;
 
+    if (verdict.tolerated > 0)
+        (void)fprintf(stderr, "dfs: mirror: warning: the attributes of %llu entr%s differ; --strict lists them\n",
+                      (unsigned long long)verdict.tolerated, verdict.tolerated == 1 ? "y" : "ies");
     if (rc == 0 && differs)
         (void)fprintf(stderr, "dfs: mirror: the copy \"%s\" is damaged; docs/mirror.md explains how to replace it\n",
                       dfs_quote_text(name).text);

@@ -33,17 +33,22 @@ static bool read_one(const char *path, bool follows, const char *name, struct df
 }
 
 /* ACLs come first, so that other attributes do not crowd them out. A label of SELinux belongs to its host. */
-bool attributes_read(const char *path, bool follows, struct dfs_xattrs_text *ret_text, struct dfs_tree_entry *entry)
+bool attributes_read(const char *path, bool follows, struct dfs_xattrs_text *ret_text,
+                     struct properties *ret_properties, struct dfs_tree_entry *entry)
 {
     char names[XATTR_LIST_MAX];
     const ssize_t count = (follows ? listxattr : llistxattr)(path, names, sizeof names);
     bool is_good = count >= 0 || errno == ENOTSUP;
 
     ret_text->count = 0;
+    ret_properties->value_bytes = -1;
     for (int is_acl = 1; is_acl >= 0; is_acl--)
         for (ssize_t at = 0; is_good && at < count; at += (ssize_t)strlen(names + at) + 1)
             if (dfs_xattr_class(names + at) == 0)
                 entry->foreign_xattrs += is_acl && strcmp(names + at, "security.selinux") != 0;
+            else if (!is_acl && strcmp(names + at, DFS_XATTR_PROPERTIES) == 0)
+                ret_properties->value_bytes =
+                    lgetxattr(path, names + at, ret_properties->value, PROPERTIES_VALUE_BYTES);
             else if ((dfs_xattr_class(names + at) == DFS_XATTRS_ACL) == is_acl)
                 is_good = read_one(path, follows, names + at, ret_text, &entry->has_excess_xattrs);
     entry->details.xattrs = dfs_xattrs_view(ret_text);
@@ -89,19 +94,23 @@ static bool set_owner(struct change *change, uid_t uid, gid_t gid)
 }
 
 /* ext4 also reports ENOSPC when a file's attributes exceed one block. */
-static bool set_xattr(struct change *change, const struct dfs_xattr *xattr)
+static bool was_too_large(const struct change *change)
 {
     struct statvfs disk;
 
+    return errno == E2BIG || errno == ERANGE ||
+           (errno == ENOSPC && fstatvfs(change->fd, &disk) == 0 && disk.f_bavail > ROOM_BLOCKS_MIN);
+}
+
+static bool set_xattr(struct change *change, const struct dfs_xattr *xattr)
+{
     if (setxattr(change->path, xattr->name, xattr->value, xattr->value_bytes, 0) == 0)
         return fstat(change->fd, &change->is) == 0;
     if (strcmp(xattr->name, DFS_XATTR_ACCESS_ACL) == 0 && dfs_acl_is_valid(xattr))
         change->mode = dfs_acl_mode_without(xattr, change->mode);
     return tolerate(change, errno == ENOTSUP || errno == EPERM,
                     "extended attributes or ACLs were not copied; run as root, on a file system that supports them") ||
-           tolerate(change,
-                    errno == E2BIG || errno == ERANGE ||
-                        (errno == ENOSPC && fstatvfs(change->fd, &disk) == 0 && disk.f_bavail > ROOM_BLOCKS_MIN),
+           tolerate(change, was_too_large(change),
                     "large extended attributes or ACLs were not copied; use a file system such as XFS");
 }
 
@@ -110,12 +119,13 @@ static bool set_xattrs(struct change *change, struct dfs_text wanted)
 {
     struct dfs_tree_entry entry = {.error = NULL};
     struct dfs_xattrs_text present;
+    struct properties properties;
     struct dfs_xattr xattr;
     bool is_good = true;
 
     if (wanted.count == 0 && flistxattr(change->fd, NULL, 0) == 0)
         return true;
-    (void)attributes_read(change->path, true, &present, &entry);
+    (void)attributes_read(change->path, true, &present, &properties, &entry);
     for (struct dfs_text rest = entry.details.xattrs; is_good && dfs_xattrs_next(&rest, &xattr);)
         if ((dfs_xattr_class(xattr.name) & change->op->classes) != 0 && !dfs_xattrs_have(wanted, &xattr))
             is_good = set_mode(change, 0700) && removexattr(change->path, xattr.name) == 0;
@@ -127,6 +137,26 @@ static bool set_xattrs(struct change *change, struct dfs_text wanted)
     return is_good;
 }
 
+/* They come after the ACLs, which they must not crowd out. Earlier copies may share the inode, so it is changed only if
+ * necessary. */
+static bool set_properties(struct change *change)
+{
+    char wanted[PROPERTIES_VALUE_BYTES];
+    char present[PROPERTIES_VALUE_BYTES];
+    const size_t bytes = properties_encode(change->op->entry, wanted);
+    const ssize_t had = getxattr(change->path, DFS_XATTR_PROPERTIES, present, sizeof present);
+
+    if (had < 0 ? bytes == 0 : (size_t)had == bytes && memcmp(wanted, present, bytes) == 0)
+        return true;
+    if (set_mode(change, (change->is.st_mode & 07777) | S_IWUSR) &&
+        (bytes > 0 ? setxattr(change->path, DFS_XATTR_PROPERTIES, wanted, bytes, 0)
+                   : removexattr(change->path, DFS_XATTR_PROPERTIES)) == 0)
+        return true;
+    return S_ISDIR(change->is.st_mode) ||
+           tolerate(change, errno == ENOTSUP || errno == EPERM || was_too_large(change),
+                    "properties or S3 metadata were not copied; use a file system such as XFS");
+}
+
 enum dfs_status attributes_write(struct local *local, int fd, const struct dfs_tree_op *op)
 {
     const struct dfs_w_attributes *wanted = &op->entry->item.attributes;
@@ -135,7 +165,8 @@ enum dfs_status attributes_write(struct local *local, int fd, const struct dfs_t
 
     (void)snprintf(change.path, sizeof change.path, "/proc/self/fd/%d", fd);
     if (fstat(fd, &change.is) != 0 || !set_owner(&change, wanted->uid, wanted->gid) ||
-        !set_xattrs(&change, op->entry->details.xattrs) || !set_mode(&change, change.mode))
+        !set_xattrs(&change, op->entry->details.xattrs) || (local->mirror >= 0 && !set_properties(&change)) ||
+        !set_mode(&change, change.mode))
         return fault_errno("cannot set its attributes");
     if (dfs_local_time_ns(&change.is.st_mtim) != wanted->modified_ns && futimens(fd, times) != 0 &&
         utimensat(AT_FDCWD, change.path, times, 0) != 0)

@@ -39,8 +39,21 @@ int place_open_file(struct local *local, const char *root, const char *path, enu
 void place_shadow(int parent, char name[DFS_TREE_PATH_BYTES], bool is_back);
 enum dfs_status place_remove(const char *directory, const char *name); /* with all that is below it, if it exists */
 
+/* properties.c */
+#define PROPERTIES_VALUE_BYTES (DFS_PROPERTIES_BYTES_MAX + 2 * DFS_PROPERTIES_MAX + 64)
+struct properties {
+    char value[PROPERTIES_VALUE_BYTES];
+    ssize_t value_bytes; /* -1: there is none */
+    struct dfs_w_property at[DFS_PROPERTIES_MAX];
+};
+/* Returns the length of the value; 0: the entry needs none. */
+size_t properties_encode(const struct dfs_tree_entry *entry, char ret_value[PROPERTIES_VALUE_BYTES]);
+/* Adds them to an entry that has its `item`, unless they are invalid or outdated. They point into `room`. */
+void properties_decode(struct properties *room, struct dfs_tree_entry *entry);
+
 /* attributes.c. `path` is followed only with `follows`. What this user or file system cannot set is a warning. */
-bool attributes_read(const char *path, bool follows, struct dfs_xattrs_text *ret_text, struct dfs_tree_entry *entry);
+bool attributes_read(const char *path, bool follows, struct dfs_xattrs_text *ret_text,
+                     struct properties *ret_properties, struct dfs_tree_entry *entry);
 enum dfs_status attributes_write(struct local *local, int fd, const struct dfs_tree_op *op);
 
 /* manifest.c: the origins of a mirror's files. What is added counts from the next sync on. */

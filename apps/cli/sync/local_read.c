@@ -44,10 +44,11 @@ static struct dfs_tree_entry *describe(const struct local *local, const struct p
     struct dfs_w_item *item = &entry.item;
     char target[DFS_TARGET_BYTES_MAX + 2] = "";
     struct dfs_xattrs_text xattrs;
+    struct properties properties;
     struct statx is;
 
     if (statx(place->parent, place->name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME, &is) != 0 ||
-        !attributes_read(place->full, strcmp(place->name, ".") == 0, &xattrs, &entry) ||
+        !attributes_read(place->full, strcmp(place->name, ".") == 0, &xattrs, &properties, &entry) ||
         (S_ISLNK(is.stx_mode) && readlinkat(place->parent, place->name, target, sizeof target - 1) < 0)) {
         entry.error = strerror(errno);
         return errno == ENOENT ? NULL : dfs_tree_entry_copy(&entry);
@@ -65,6 +66,7 @@ static struct dfs_tree_entry *describe(const struct local *local, const struct p
     entry.details.origin = manifest_find(local, &is);
     entry.other_names = item->kind != DFS_KIND_FOLDER && is.stx_nlink > 0 ? is.stx_nlink - 1 : 0;
     entry.has_holes = item->kind == DFS_KIND_FILE && is.stx_blocks * 512 < is.stx_size;
+    properties_decode(&properties, &entry);
     return dfs_tree_entry_copy(&entry);
 }
 
