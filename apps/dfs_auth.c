@@ -19,6 +19,7 @@
 #include "core/conf/words.h"
 #include "core/setup/setup.h"
 #include "net_real/real.h"
+#include "apps/common/setup/local_directory.h"
 
 #include <commit.h>
 #include <jansson.h>
@@ -668,6 +669,18 @@ static enum dfs_status get_secret(struct order *order, char ret_secret[DFS_PASSW
     return DFS_OK;
 }
 
+static void advise_config(void)
+{
+    char *local = dfs_local_cluster_file(getenv("DFS_PROFILE"), "auth.json");
+
+    if (local != NULL)
+        (void)fprintf(stderr, PROGRAM ": for your local cluster, add: --config %s\n", local);
+    else
+        (void)fprintf(stderr,
+                      PROGRAM ": run this as root on a control host, or name the server's file with --config\n");
+    dfs_free(local);
+}
+
 static int accounts_main(int argc, char **argv)
 {
     struct order order = {.noun = "user", .verb = "", .config = CONFIG_DEFAULT};
@@ -686,6 +699,8 @@ static int accounts_main(int argc, char **argv)
     wants_password = strcmp(order.verb, "add") == 0 || strcmp(order.verb, "passwd") == 0;
     if (dfs_config_read(order.config, DFS_ROLE_AUTH, config, &error) != DFS_OK) {
         (void)fprintf(stderr, "%s\n", error.text);
+        if (strcmp(order.config, CONFIG_DEFAULT) == 0 && !dfs_file_exists(CONFIG_DEFAULT))
+            advise_config();
         rc = dfs_status_exit_code(DFS_BAD_CONFIG);
     } else if (wants_password && get_secret(&order, password, &key, &why) != DFS_OK) {
         rc = bad_usage("%s", why.text);

@@ -142,6 +142,10 @@ void cli_nearest_path(const char *path, char ret_near[DFS_PATH_BYTES_MAX + 1])
 {
     size_t length = 0;
 
+    if (strncmp(path, "s3://", strlen("s3://")) == 0) { /* the usual root of a gateway */
+        length = (size_t)(stpcpy(ret_near, "s3") - ret_near);
+        path += strlen("s3://");
+    }
     while (*path != '\0') {
         const size_t bytes = strcspn(path, "/");
 

@@ -34,6 +34,7 @@ int cli_whoami(int argc, char **argv);
 int cli_put(int argc, char **argv);
 int cli_get(int argc, char **argv);
 int cli_cp(int argc, char **argv);
+int cli_rewrite(int argc, char **argv);
 int cli_ls(int argc, char **argv);
 int cli_stat(int argc, char **argv);
 int cli_mkdir(int argc, char **argv);
@@ -224,8 +225,12 @@ int cli_session_end(struct cli_session *session, struct cli_job *job, const char
 /* Looks for a folder. OK: it is there. NOT_FOUND: it is not. REFUSED: metadata runs an older version, which knows no folders. */
 struct dfs_fault cli_session_find_folder(struct cli_session *session, const char *path);
 
-/* For a prefix that has matched nothing: warns, unless it names an empty directory. */
-void cli_session_warn_unmatched(struct cli_session *session, const char *prefix);
+/* For a prefix that has matched nothing: warns or fails, unless it names an empty directory. Returns the exit code. */
+int cli_session_unmatched(struct cli_session *session, const char *prefix, bool must_exist);
+#define CLI_OPTION_MUST_EXIST \
+    { \
+        "must-exist", 0, NULL, "fail if nothing matches PREFIX, instead of printing a warning" \
+    }
 
 /* Begins a command for which the library has no function, or no result. `take`, which may be NULL, gets the answer; it must not use the session. */
 void cli_session_start(struct cli_session *session, struct cli_job *job, enum dfs_client_command code,

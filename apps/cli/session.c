@@ -4,6 +4,7 @@
 #include "apps/lib/inside.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
+#include "apps/cli/local/advice.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -173,6 +174,7 @@ static void report_waiting(struct cli_session *session)
         return;
     session->reported_at = now;
     (void)fprintf(stderr, "dfs: %s (retrying)\n", trouble);
+    local_advise_start(session->profile.file);
 }
 
 static void poll_and_warn(const struct cli_session *session, int wait_ms)
@@ -229,7 +231,9 @@ int cli_session_end(struct cli_session *session, struct cli_job *job, const char
 
     cli_session_wait(session, job);
     if (fault->status != DFS_OK && !session->quiet)
-        return cli_fail(what, fault->status, fault->words);
+        (void)cli_fail(what, fault->status, fault->words);
+    if (fault->status == DFS_UNREACHABLE && !session->quiet)
+        local_advise_start(session->profile.file);
     return dfs_status_exit_code(fault->status);
 }
 
@@ -259,20 +263,25 @@ struct dfs_fault cli_session_find_folder(struct cli_session *session, const char
     return job.result.fault;
 }
 
-void cli_session_warn_unmatched(struct cli_session *session, const char *prefix)
+int cli_session_unmatched(struct cli_session *session, const char *prefix, bool must_exist)
 {
     const char *command = cli_running()->command->name;
     const size_t bytes = strlen(prefix);
     char near[DFS_PATH_BYTES_MAX + 1];
+    struct dfs_why why;
 
     if (bytes == 0 || bytes > DFS_PATH_BYTES_MAX || session->interrupts > 0)
-        return;
+        return 0;
     cli_nearest_path(prefix, near);
     if (strlen(near) + (prefix[bytes - 1] == '/') != bytes)
-        (void)fprintf(stderr, "dfs: %s: warning: nothing matches \"%s\"; did you mean \"%s\"?\n", command,
-                      dfs_quote_text(prefix).text, near[0] != '\0' ? dfs_quote_text(near).text : "/");
+        dfs_why_set(&why, "nothing matches \"%s\"; did you mean \"%s\"?", dfs_quote_text(prefix).text,
+                    near[0] != '\0' ? dfs_quote_text(near).text : "/");
     else if (cli_session_find_folder(session, near).status != DFS_OK)
-        (void)fprintf(stderr, "dfs: %s: warning: nothing matches \"%s\"\n", command, dfs_quote_text(prefix).text);
+        dfs_why_set(&why, "nothing matches \"%s\"", dfs_quote_text(prefix).text);
+    else
+        return 0;
+    (void)fprintf(stderr, "dfs: %s: %s: %s\n", command, must_exist ? "NOT_FOUND" : "warning", why.text);
+    return must_exist ? dfs_status_exit_code(DFS_NOT_FOUND) : 0;
 }
 
 /* Login ------------------------------------------------------------------------------------------------------------ */

@@ -3,11 +3,13 @@
 
 #include "core/base/mem.h"
 #include "net_real/sparse.h"
+#include "core/wire/acl.h"
 
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <sys/xattr.h>
 
 /* The program's own sources and sinks ---------------------------------------------------------------------------------- */
 
@@ -202,6 +204,18 @@ static uint64_t put_local_start(struct lib_call *call, const char *name, const s
     return put_start(call, info->seekable ? put_skip_holes(call, info->bytes) : DFS_SIZE_UNKNOWN);
 }
 
+/* With an ACL, the group bits are its mask, which may grant more than the group has. */
+static uint32_t mode_without_acl(const char *local, uint32_t mode)
+{
+    struct dfs_xattr acl = {.name = DFS_XATTR_ACCESS_ACL};
+    const ssize_t bytes = getxattr(local, acl.name, acl.value, sizeof acl.value);
+
+    if (bytes < 0)
+        return errno == ERANGE ? mode & 07700 : mode;
+    acl.value_bytes = (size_t)bytes;
+    return dfs_acl_is_valid(&acl) ? dfs_acl_mode_without(&acl, mode) : mode;
+}
+
 uint64_t dfs_start_put_file(struct dfs *dfs, const char *local, const char *path, const struct dfs_put_options *how,
                             dfs_done *done, void *done_ctx)
 {
@@ -214,8 +228,10 @@ uint64_t dfs_start_put_file(struct dfs *dfs, const char *local, const char *path
         note_local(call, dfs_local_source_file(dfs_real_local(dfs->real), local, words, &call->local, &info), words);
     if (info.is_file && call->keeps_attributes) {
         put->sets = DFS_SETS_ALL;
-        put->attributes = (struct dfs_w_attributes){
-            .mode = info.mode, .uid = info.uid, .gid = info.gid, .modified_ns = info.modified_ns};
+        put->attributes = (struct dfs_w_attributes){.mode = mode_without_acl(local, info.mode),
+                                                    .uid = info.uid,
+                                                    .gid = info.gid,
+                                                    .modified_ns = info.modified_ns};
     }
     return put_local_start(call, local, &info);
 }

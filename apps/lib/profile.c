@@ -4,6 +4,7 @@
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "core/conf/keytable.h"
+#include "apps/common/setup/local_directory.h"
 
 #include <pwd.h>
 #include <stdio.h>
@@ -204,6 +205,19 @@ enum dfs_status dfs_profile_parse(const char *file, const char *text, struct dfs
     return parse(profile, count, ret_error);
 }
 
+static struct dfs_why ways_to_a_profile(void)
+{
+    char *local = dfs_local_cluster_file(NULL, "profile.json");
+    struct dfs_why why;
+
+    dfs_why_set(&why, "; select a profile with --profile, create one with dfs login, or %s%s",
+                local != NULL ? "use your local cluster with: export DFS_PROFILE="
+                              : "start a test cluster with dfs local up",
+                local != NULL ? local : "");
+    dfs_free(local);
+    return why;
+}
+
 enum dfs_status dfs_profile_read(const char *file, struct dfs_profile *profile, struct dfs_conf_error *ret_error)
 {
     struct dfs_why why;
@@ -215,10 +229,7 @@ enum dfs_status dfs_profile_read(const char *file, struct dfs_profile *profile, 
     if (status != DFS_OK) {
         ret_error->status = DFS_BAD_CONFIG;
         (void)snprintf(ret_error->text, sizeof ret_error->text, "%s%s", why.text,
-                       status == DFS_NOT_FOUND
-                           ? "; select a profile with --profile, create one with dfs login, or start a test "
-                             "cluster with dfs local up"
-                           : "");
+                       status == DFS_NOT_FOUND ? ways_to_a_profile().text : "");
         return status == DFS_NOT_FOUND ? DFS_NOT_FOUND : DFS_BAD_CONFIG;
     }
     status = parse(profile, count, ret_error);

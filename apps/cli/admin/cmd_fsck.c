@@ -14,6 +14,7 @@ struct fsck {
     bool with_snapshots;
     bool is_deep;
     bool resolves;
+    bool must_exist;
     const char *keep;
 
     struct dfs_m_deep_checked deep;
@@ -234,7 +235,7 @@ static int check_snapshots(struct cli_session *session, struct fsck *fsck, struc
     return worst;
 }
 
-enum { FSCK_SNAPSHOTS, FSCK_DEEP, FSCK_RESOLVE, FSCK_KEEP };
+enum { FSCK_SNAPSHOTS, FSCK_DEEP, FSCK_RESOLVE, FSCK_KEEP, FSCK_MUST_EXIST };
 
 /* Returns an exit code, or -1 to continue. */
 static int take_options(struct cli_options *cli, struct fsck *fsck, int argc, char **argv)
@@ -244,6 +245,7 @@ static int take_options(struct cli_options *cli, struct fsck *fsck, int argc, ch
         [FSCK_DEEP] = {"deep", 0, NULL, "read and compare all replicas; without it, only known damage is reported"},
         [FSCK_RESOLVE] = {"resolve", 0, NULL, "where replicas differ, reject those that cannot be decrypted"},
         [FSCK_KEEP] = {"keep", 0, "SERVER", "with --resolve: replace the replicas that differ from this data server's"},
+        [FSCK_MUST_EXIST] = CLI_OPTION_MUST_EXIST,
         CLI_OPTIONS};
     int rc;
 
@@ -252,6 +254,7 @@ static int take_options(struct cli_options *cli, struct fsck *fsck, int argc, ch
         fsck->with_snapshots |= rc == FSCK_SNAPSHOTS;
         fsck->is_deep |= rc == FSCK_DEEP;
         fsck->resolves |= rc == FSCK_RESOLVE;
+        fsck->must_exist |= rc == FSCK_MUST_EXIST;
         if (rc == FSCK_KEEP)
             fsck->keep = cli->options.value;
     }
@@ -307,7 +310,7 @@ static int check_and_report(struct cli_session *session, struct fsck *fsck, cons
     if (rc == 0 && session->interrupts > 0)
         return cli_fail(what, DFS_ABORTED, dfs_status_words(DFS_ABORTED));
     if (rc == 0 && fsck->files == 0)
-        cli_session_warn_unmatched(session, fsck->prefix);
+        rc = cli_session_unmatched(session, fsck->prefix, fsck->must_exist);
     if (rc == 0)
         rc = list_disputes(session, fsck);
     if (rc == 0)

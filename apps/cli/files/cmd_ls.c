@@ -5,10 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { LS_LONG, LS_RECURSIVE };
+enum { LS_LONG, LS_RECURSIVE, LS_MUST_EXIST };
 static const struct dfs_option ls_list[] = {
     [LS_LONG] = {"long", 'l', NULL, "show mode, owner, size, time, version, blocks and link targets"},
     [LS_RECURSIVE] = {"recursive", 'r', NULL, "list subdirectories recursively"},
+    [LS_MUST_EXIST] = CLI_OPTION_MUST_EXIST,
     CLI_OPTION_HUMAN,
     CLI_OPTIONS,
 };
@@ -18,6 +19,7 @@ struct ls {
     char what[DFS_PATH_BYTES_MAX + 16];
     bool is_long;
     bool is_recursive;
+    bool must_exist;
     json_t *json; /* NULL: prints each entry at once */
     bool any;     /* something was listed */
 };
@@ -160,7 +162,7 @@ static int list_all(struct ls *ls, const struct cli_options *cli)
         ls->any = false;
         rc = list(ls, prefix_at(cli, i));
         if (rc == 0 && !ls->any)
-            cli_session_warn_unmatched(&ls->session, prefix_at(cli, i));
+            rc = cli_session_unmatched(&ls->session, prefix_at(cli, i), ls->must_exist);
     }
     return rc;
 }
@@ -176,6 +178,7 @@ int cli_ls(int argc, char **argv)
     while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
         ls.is_long = ls.is_long || at == LS_LONG;
         ls.is_recursive = ls.is_recursive || at == LS_RECURSIVE;
+        ls.must_exist = ls.must_exist || at == LS_MUST_EXIST;
     }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);

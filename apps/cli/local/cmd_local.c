@@ -13,6 +13,8 @@
 #include "core/conf/words.h"
 #include "core/s3/format/names.h"
 #include "apps/cli/local/local_s3_settings.h"
+#include "apps/cli/local/advice.h"
+#include "apps/common/setup/local_directory.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -452,14 +454,6 @@ static int start_gateway(struct local_options *local)
     return 0;
 }
 
-static bool any_runs(const struct local_cluster *cluster)
-{
-    for (size_t i = 0; i < cluster->count; i++)
-        if (local_pid(cluster, &cluster->daemons[i]) != 0)
-            return true;
-    return false;
-}
-
 /* A path as a word of the shell, for lines that people copy. To be freed with dfs_free. */
 static char *shell_word(const char *path)
 {
@@ -492,13 +486,39 @@ static void print_up_json(const struct local_options *local, const char *profile
                              (int)local_count(cluster, DFS_ROLE_DATA), "s3", s3, "recommended", local->stored));
 }
 
-static void print_export(const char *name, const char *value)
+/* `indent` is for the terminal, which must not get control characters. */
+static void add_export(struct dfs_conf_text *text, const char *indent, const char *name, const char *value)
 {
     char shown[CLI_SHOWN_BYTES];
     char *word = shell_word(value);
 
-    (void)printf("  export %s=%s\n", name, cli_shown(word, shown));
+    dfs_conf_text_add(text, "%sexport %s=%s\n", indent, name, indent[0] != '\0' ? cli_shown(word, shown) : word);
     dfs_free(word);
+}
+
+static void add_s3_exports(struct dfs_conf_text *text, const char *indent, const struct local_s3_key *key,
+                           const char *endpoint)
+{
+    add_export(text, indent, "AWS_ENDPOINT_URL", endpoint);
+    add_export(text, indent, "AWS_ACCESS_KEY_ID", key->id);
+    add_export(text, indent, "AWS_SECRET_ACCESS_KEY", key->secret);
+    add_export(text, indent, "AWS_REGION", LOCAL_S3_REGION);
+    add_export(text, indent, "AWS_DEFAULT_REGION", LOCAL_S3_REGION);
+}
+
+static void save_variables(const struct local_options *local, const char *profile, const char *endpoint)
+{
+    char *path = local_path(&local->cluster, "variables", ".sh");
+    struct dfs_conf_text text = {0};
+    struct dfs_why why;
+
+    add_export(&text, "", "DFS_PROFILE", profile);
+    if (endpoint != NULL)
+        add_s3_exports(&text, "", &local->key, endpoint);
+    if (dfs_file_write(path, text.bytes, text.count, 0600, &why) != DFS_OK)
+        (void)fprintf(stderr, "dfs: local: warning: %s\n", why.text);
+    dfs_conf_text_close(&text);
+    dfs_free(path);
 }
 
 static void print_up_text(const struct local_options *local, const char *profile, const char *endpoint)
@@ -506,22 +526,19 @@ static void print_up_text(const struct local_options *local, const char *profile
     const struct local_cluster *cluster = &local->cluster;
     char *directory = shell_word(cluster->directory);
     char shown[CLI_SHOWN_BYTES];
+    struct dfs_conf_text text = {0};
 
     cli_recommend_print_stored(local->stored);
-    (void)printf("%zu data servers are active. Try:\n\n", local_count(cluster, DFS_ROLE_DATA));
-    print_export("DFS_PROFILE", profile);
-    (void)printf("  dfs put /etc/hostname first\n"
-                 "  dfs ls -l\n"
-                 "  dfs node list\n\n");
+    dfs_conf_text_add(&text, "%zu data servers are active. Try:\n\n", local_count(cluster, DFS_ROLE_DATA));
+    add_export(&text, "  ", "DFS_PROFILE", profile);
+    dfs_conf_text_add(&text, "  dfs put /etc/hostname first\n  dfs ls -l\n  dfs node list\n");
     if (endpoint != NULL) {
-        (void)printf("The S3 gateway serves the directories in /" LOCAL_S3_ROOT " as buckets. For S3 clients:\n\n");
-        print_export("AWS_ENDPOINT_URL", endpoint);
-        print_export("AWS_ACCESS_KEY_ID", local->key.id);
-        print_export("AWS_SECRET_ACCESS_KEY", local->key.secret);
-        print_export("AWS_REGION", LOCAL_S3_REGION);
-        print_export("AWS_DEFAULT_REGION", LOCAL_S3_REGION);
-        (void)printf("\n");
+        dfs_conf_text_add(&text, "\nThe S3 gateway serves the directories in /" LOCAL_S3_ROOT
+                                 " as buckets. For S3 clients:\n\n");
+        add_s3_exports(&text, "  ", &local->key, endpoint);
     }
+    (void)printf("%s\nTo set the variables: . %s/variables.sh\n", text.bytes, cli_shown(directory, shown));
+    dfs_conf_text_close(&text);
     if (cluster->is_foreground)
         (void)printf("To stop the cluster, press Ctrl-C or send SIGTERM.\n");
     else
@@ -535,6 +552,7 @@ static void print_up(struct local_options *local)
     char *profile = local_path(&local->cluster, "profile", ".json");
     char *endpoint = gateway != NULL ? local_s3_endpoint(gateway) : NULL;
 
+    save_variables(local, profile, endpoint);
     if (local->cli.json)
         print_up_json(local, profile, endpoint);
     else
@@ -649,11 +667,11 @@ static int up(struct local_options *local)
         status = local_s3_leave_loopback(cluster, &why);
     if (status != DFS_OK)
         return fail(status, &why);
-    if (local->pairs_count > 0 && any_runs(cluster))
+    if (local->pairs_count > 0 && local_is_running(cluster))
         return cli_bad_usage(&local->cli,
                              "the cluster in %s is running; stop it with dfs local down before changing its settings",
                              cluster->directory);
-    if (cluster->is_foreground && any_runs(cluster))
+    if (cluster->is_foreground && local_is_running(cluster))
         return cli_bad_usage(&local->cli, "--foreground: the cluster in %s is running; stop it with dfs local down",
                              cluster->directory);
     if (is_new && local_count(cluster, DFS_ROLE_DATA) < REPLICATION_DEFAULT) {
@@ -694,13 +712,17 @@ static int down(struct local_options *local)
 
     if (rc != 0)
         return rc;
+    const bool was_running = local_is_running(cluster);
     const size_t killed = stop_all(cluster);
+    char word[CLI_SHOWN_BYTES];
 
     if (local->cli.json)
         cli_print_json(json_pack("{s:s, s:i}", "dir", cluster->directory, "killed", (int)killed));
     else
-        (void)printf("stopped; the data remains in %s; to restart: dfs local up --dir %s\n", cluster->directory,
-                     cluster->directory);
+        (void)printf("%sstopped; the data remains in %s; to restart: dfs local up --dir %s\n",
+                     was_running ? "" : "already ", cluster->directory, cli_shell_word(cluster->directory, word));
+    if (was_running && !local->cli.json)
+        local_advise_unmount();
     return 0;
 }
 
@@ -811,19 +833,6 @@ static int take_options(struct local_options *local, int argc, char **argv, cons
     return at == DFS_OPTIONS_BAD ? dfs_status_exit_code(DFS_BAD_USAGE) : -1;
 }
 
-static char *default_directory(void)
-{
-    const char *data = getenv("XDG_DATA_HOME");
-    const char *home = getenv("HOME");
-    struct dfs_conf_text text = {0};
-
-    if (data != NULL && data[0] == '/')
-        dfs_conf_text_add(&text, "%s/dfs/local", data);
-    else
-        dfs_conf_text_add(&text, "%s/.local/share/dfs/local", home != NULL ? home : "");
-    return dfs_conf_text_take(&text);
-}
-
 int cli_local(int argc, char **argv)
 {
     struct local_options *local = dfs_alloc_zero(sizeof *local);
@@ -834,7 +843,9 @@ int cli_local(int argc, char **argv)
         rc = cli_check_arguments(&local->cli, 1, 1, "subcommand");
     if (rc < 0) {
         local->cluster.claim = -1;
-        local->cluster.directory = directory != NULL ? dfs_path_absolute(directory) : default_directory();
+        local->cluster.directory = directory != NULL ? dfs_path_absolute(directory) : dfs_local_default_directory();
+        if (directory == NULL)
+            local_advise_directory(&local->cluster, local->cli.options.arguments[0]);
         if (cli_is(&local->cli, "up"))
             rc = up(local);
         else

@@ -572,6 +572,14 @@ pid_t local_pid(const struct local_cluster *cluster, const struct local_daemon *
     return pid > 0 ? pid : 0;
 }
 
+bool local_is_running(const struct local_cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->count; i++)
+        if (local_pid(cluster, &cluster->daemons[i]) != 0)
+            return true;
+    return false;
+}
+
 /* In a child of `dfs local up --foreground`, which blocks signals and may itself be killed. */
 static void follow_parent(void)
 {

@@ -7,6 +7,7 @@
  *     data.secrets           what the keys of sealed files are derived from
  *     admin.password         of the user "admin", who may do everything
  *     profile.json           for dfs: DFS_PROFILE=DIR/profile.json
+ *     variables.sh           sets that variable in a shell, and those of S3 clients
  *     NAME.json .pem .key    configuration and certificate of a daemon: auth, meta, d1, d2, ...; with several metadata servers also
  *                            meta2, ... and etcd1 ...
  *     NAME/                  its disk
@@ -91,6 +92,7 @@ enum dfs_status local_configure(const struct local_cluster *cluster, const char 
 
 /* Returns the process of a daemon; 0: it does not run. */
 pid_t local_pid(const struct local_cluster *cluster, const struct local_daemon *daemon);
+bool local_is_running(const struct local_cluster *cluster); /* any of its daemons */
 
 /* Whether the cluster is still being created, possibly by an earlier attempt. */
 bool local_is_new(const struct local_cluster *cluster);

@@ -6,12 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { RESTORE_RECURSIVE, RESTORE_SINCE, RESTORE_DRY_RUN, RESTORE_VERSION };
+enum { RESTORE_RECURSIVE, RESTORE_SINCE, RESTORE_LAST, RESTORE_DRY_RUN, RESTORE_VERSION };
 static const struct dfs_option restore_list[] = {
     [RESTORE_RECURSIVE] = {"recursive", 'r', NULL,
                            "restore all that was deleted under the directory PATH; existing files are kept"},
     [RESTORE_SINCE] = {"since", 0, "TIME",
                        "with -r: only files deleted at or after TIME, such as \"2026-03-01 12:00:00.250\""},
+    [RESTORE_LAST] = {"last", 0, NULL, "with -r: only the files deleted since the last pause, as by one rm -r"},
     [RESTORE_DRY_RUN] = {"dry-run", 0, NULL, "with -r: only list the files and their deletion times"},
     [RESTORE_VERSION] = {"version", 0, "ID", "restore this version; default: the most recently deleted one"},
     CLI_OPTIONS,
@@ -24,6 +25,7 @@ struct restore {
     uint64_t version;
     uint64_t since_ms;
     bool recursive;
+    bool only_last;
     bool dry_run;
     size_t empty;    /* directories */
     size_t existing; /* paths that are left out because they have a current version */
@@ -128,6 +130,21 @@ static int find(struct restore *restore, struct trash *ret_trash)
     return rc;
 }
 
+/* A pause may also have been within one rm -r, so the user learns what stays. */
+static void choose_last(struct restore *restore, struct trash *trash)
+{
+    struct removals removals;
+
+    removals_init(&removals, trash);
+    restore->since_ms = removals_since_ms(&removals, 0);
+    if (removals.groups > 1) {
+        (void)fprintf(stderr, "dfs: restore: earlier deletions stay in the trash; these options restore them too:\n");
+        removals_print(&removals, 1, stderr);
+    }
+    removals_close(&removals);
+    choose(restore, trash);
+}
+
 /* Messages --------------------------------------------------------------------------------------------------------- */
 
 static void say_groups(const struct restore *restore, const struct trash *trash)
@@ -142,7 +159,7 @@ static void say_groups(const struct restore *restore, const struct trash *trash)
             "%sthese files were deleted at different times, and the earlier deletions may have been intentional. To "
             "restore only the files deleted at or after a given time, add one of these options:\n",
             to == stderr ? "dfs: restore: warning: " : "");
-        removals_print(&removals, to);
+        removals_print(&removals, 0, to);
     }
     removals_close(&removals);
 }
@@ -240,6 +257,8 @@ static int restore_directory(struct restore *restore)
     struct trash trash;
     int rc = find(restore, &trash);
 
+    if (rc == 0 && restore->only_last && trash.count > 0)
+        choose_last(restore, &trash);
     if (rc == 0)
         rc = restore_chosen(restore, &trash);
     trash_close(&trash);
@@ -267,6 +286,7 @@ static int take_options(struct restore *restore, int argc, char **argv)
     while ((at = cli_options_next(cli, argc, argv)) >= 0) {
         restore->recursive = restore->recursive || at == RESTORE_RECURSIVE;
         restore->dry_run = restore->dry_run || at == RESTORE_DRY_RUN;
+        restore->only_last = restore->only_last || at == RESTORE_LAST;
         rc = at == RESTORE_VERSION ? cli_read_version(cli, "version", &restore->version)
              : at == RESTORE_SINCE ? cli_read_time(cli, "since", &restore->since_ms)
                                    : -1;
@@ -280,6 +300,8 @@ static int take_options(struct restore *restore, int argc, char **argv)
         return rc;
     if (restore->recursive && restore->version != 0)
         return cli_bad_usage(cli, "--version cannot be used with -r");
+    if (restore->only_last && (!restore->recursive || restore->since_ms != 0))
+        return cli_bad_usage(cli, "--last requires -r, and cannot be used with --since");
     if (restore->recursive)
         return cli_take_folder(cli, cli->options.arguments[0], restore->path);
     if (restore->since_ms != 0 || restore->dry_run)

@@ -92,9 +92,10 @@ void removals_close(struct removals *removals)
     dfs_free(removals->files);
 }
 
-/* An rm -r may have removed empty directories before its first file. `end`: as in `ends`. */
-static uint64_t since_ms(const struct removals *removals, size_t end)
+/* An rm -r may have removed empty directories before its first file. */
+uint64_t removals_since_ms(const struct removals *removals, size_t group)
 {
+    const size_t end = removals->ends[group];
     const struct trash *trash = removals->trash;
     const uint64_t first_ms = removals->files[end - 1]->removed_ms;
     const uint64_t reach_ms = dfs_min(end < trash->count ? gap_ms(removals, end - 1) / 2 : UINT64_MAX, STALL_MS_MAX);
@@ -106,14 +107,15 @@ static uint64_t since_ms(const struct removals *removals, size_t end)
     return ms;
 }
 
-void removals_print(const struct removals *removals, FILE *to)
+void removals_print(const struct removals *removals, size_t skipped, FILE *to)
 {
-    for (size_t group = 0, first = 0; group < removals->groups; first = removals->ends[group++]) {
+    for (size_t group = skipped; group < removals->groups; group++) {
+        const size_t first = group > 0 ? removals->ends[group - 1] : 0;
         const size_t count = removals->ends[group] - first;
         char since[CLI_TIME_BYTES];
         char path[CLI_SHOWN_BYTES];
 
-        (void)fprintf(to, "  --since \"%s\"  %zu file%s:", cli_time_exact(since_ms(removals, first + count), since),
+        (void)fprintf(to, "  --since \"%s\"  %zu file%s:", cli_time_exact(removals_since_ms(removals, group), since),
                       count, count == 1 ? "" : "s");
         for (size_t i = 0; i < count && i < PATHS_SHOWN; i++)
             (void)fprintf(to, " %s", cli_shell_word(removals->files[first + count - 1 - i]->path, path));

@@ -24,7 +24,10 @@ struct removals {
 void removals_init(struct removals *removals, const struct trash *trash);
 void removals_close(struct removals *removals);
 
-/* A line for each group, with the --since that selects it and the later ones. */
-void removals_print(const struct removals *removals, FILE *to);
+/* The --since that selects this group and the later removals. */
+uint64_t removals_since_ms(const struct removals *removals, size_t group);
+
+/* A line with that option for each group, except for the `skipped` newest ones. */
+void removals_print(const struct removals *removals, size_t skipped, FILE *to);
 
 #endif
