@@ -39,7 +39,7 @@ GROUPS = {
 
 # The tests with real daemons in the quick group. `ci/soak flaky` must pass before one is added.
 QUICK_REAL = (
-    "real/quick_start/*", "real/round_trip/*", "real/library/*", "real/kills/metadata", "real/mount/two_hosts",
+    "real/quick_start/tutorial", "real/round_trip/*", "real/library/*", "real/kills/metadata", "real/mount/two_hosts",
     "real/mount/ends", "real/mount_durability/*", "real/mount_locks/locks", "real/mount_sharing/appends",
     "real/two_metadata/*", "real/backup/backup_and_restore", "real/cluster_backup/restore_at_a_new_address",
     "real/first_store/journal", "real/second_store/etcd_sealed", "real/third_store/local", "real/version/*",

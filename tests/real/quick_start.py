@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""The commands in the README's "Store a file" and in docs/quick-start.md work exactly as they are written.
+"""The commands in the README and in docs/quick-start.md work exactly as they are written.
 
 The lines of a page's `sh` blocks run in one shell, with a temporary home directory and a stand-in for the source tree.
-Only the build is left out. A command must exit with 0, unless its comment says "exits with N".
+Only ci/ is left out. A command must exit with 0, unless its comment says "exits with N".
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -47,7 +48,7 @@ def script(text: str) -> str:
     lines = [line for block in re.findall(r"^```sh\n(.*?)^```$", text, re.M | re.S) for line in block.splitlines()]
     expect(lines[:1] == [BUILD] and len(lines) > 1, f"the page starts with the build, and continues: {lines}")
     steps = [STEP]
-    for line in lines[1:]:
+    for line in (line for line in lines if not line.startswith("ci/")):
         code = re.search(r"# exits with (\d+)", line)
         steps.append(f"step {shlex.quote(line)} {code[1] if code else 0} "
                      f"{PATIENCE_S if line.startswith(RETRIED) else 0}")
@@ -69,16 +70,18 @@ def clean_up(home: pathlib.Path) -> list[str]:
     return left
 
 
-def follow(text: str) -> None:
+def follow(text: str, *wrapper: str) -> None:
     with tempfile.TemporaryDirectory(prefix="dfs-real-") as top:
         home = pathlib.Path(top).resolve()
         source, log = home / "source", home / "log"
         (source / "build/release").mkdir(parents=True)
         (source / "build/release/bin").symlink_to(harness.BIN)
         (source / "LICENSE").write_bytes((ROOT / "LICENSE").read_bytes())
-        env = {key: value for key, value in os.environ.items() if key != "DFS_PROFILE" and not key.startswith("XDG_")}
+        for examples in ("sim/scenarios", "sim/exec/examples"):
+            shutil.copytree(ROOT / examples, source / examples)
+        env = {key: value for key, value in os.environ.items() if not key.startswith(("DFS_PROFILE", "XDG_", "AWS_"))}
         with log.open("wb") as output:
-            shell = subprocess.Popen(["bash", "-c", script(text)], cwd=source, env={**env, "HOME": str(home)},
+            shell = subprocess.Popen([*wrapper, "bash", "-c", script(text)], cwd=source, env=env | {"HOME": str(home)},
                                      stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True)
         try:
             shell.wait(timeout=2 * COMMAND_S)
@@ -93,8 +96,11 @@ def follow(text: str) -> None:
 
 
 def test_readme() -> None:
-    text = (ROOT / "README.md").read_text(encoding="utf-8")
-    follow(text.partition("\n## Store a file\n")[2].partition("\n## ")[0])
+    """It has a network of its own, where the gateway's fixed port is free, and Amazon cannot be reached."""
+    private = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
+    if not shutil.which("aws") or harness.run(*private, "true")[0] != 0:
+        raise harness.Skipped("needs aws, and the right to create a network namespace")
+    follow((ROOT / "README.md").read_text(encoding="utf-8"), *private)
 
 
 def test_tutorial() -> None:
