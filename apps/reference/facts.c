@@ -4,8 +4,12 @@
 #include "core/auth/accounts.h"
 #include "core/base/limits.h"
 #include "core/files/bounds.h"
+#include "core/meta/admin/checks.h"
 #include "core/meta/journal/record.h"
 #include "core/meta/meta.h"
+#include "core/meta/nodes/table.h"
+#include "core/meta/persist/following.h"
+#include "core/meta/persist/hosts.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/state/folders.h"
 #include "core/meta/state/paths.h"
@@ -98,12 +102,46 @@ static json_t *statuses(void)
     return array;
 }
 
+/* A remedy depends on the server's state. This is the one for a control host whose data servers have all joined. */
+static const char *control_remedy(enum meta_check_name check)
+{
+    static struct meta_nodes nodes = {.count = 1, .warm = true};
+    static struct meta_servers servers = {.count = 1};
+    static struct meta_following following;
+    static struct meta_hosts hosts = {.record = {.hosts = hosts.at, .hosts_count = 1}};
+    static struct dfs_meta meta = {.nodes = &nodes, .servers = &servers, .following = &following, .hosts = &hosts};
+
+    dfs_list_init(&following.refusals);
+    meta.config.node = (struct dfs_id){{1}};
+    hosts.at[0].meta_node = meta.config.node;
+    return meta_check_remedy(&meta, check);
+}
+
+static json_t *checks(void)
+{
+    static const char *const remedies[] = {
+#define X(name, remedy) (remedy),
+        META_CHECK_MAP(X)
+#undef X
+    };
+    json_t *array = json_array();
+
+    for (enum meta_check_name check = 0; check < META_CHECK_COUNT; check++) {
+        json_t *row = json_pack("{s:s, s:s, s:s}", "name", meta_check_name(check), "remedy", remedies[check],
+                                "control_remedy", control_remedy(check));
+
+        (void)json_array_append_new(array, row);
+    }
+    return array;
+}
+
 int main(void)
 {
     struct dfs_conf_text profile = {0};
 
     dfs_profile_help(&profile);
-    json_t *facts = json_pack("{s:o, s:o, s:s}", "limits", limits(), "statuses", statuses(), "profile", profile.bytes);
+    json_t *facts = json_pack("{s:o, s:o, s:o, s:s}", "limits", limits(), "statuses", statuses(), "checks", checks(),
+                              "profile", profile.bytes);
     const int rc = json_dumpf(facts, stdout, JSON_INDENT(1));
 
     json_decref(facts);
