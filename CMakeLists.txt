@@ -163,6 +163,22 @@ function(dfs_archive name)
   endif()
 endfunction()
 
+# Generates and installs the manual page of a program. Servers and the mount helper belong in section 8.
+function(dfs_manual name package about)
+  set(section 8)
+  if(name MATCHES "^dfs(-sim)?$")
+    set(section 1)
+  endif()
+  set(page ${CMAKE_CURRENT_BINARY_DIR}/${name}.${section})
+  set(man ${PROJECT_SOURCE_DIR}/apps/packages/man)
+  add_custom_command(OUTPUT ${page}.gz
+    COMMAND ${man}.sh $<TARGET_FILE:${name}> ${section} ${about} > ${page}
+    COMMAND gzip -9nf ${page}
+    DEPENDS ${name} ${man}.sh ${man}.awk ${man}/${name}.man)
+  add_custom_target(${name}-manual ALL DEPENDS ${page}.gz)
+  install(FILES ${page}.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section} COMPONENT ${package})
+endfunction()
+
 # Programs that are linked with this may include "commit.h", and name their commit in --version.
 add_custom_target(commit BYPRODUCTS ${PROJECT_BINARY_DIR}/commit/commit.h
   COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUT=${PROJECT_BINARY_DIR}/commit/commit.h -P ${PROJECT_SOURCE_DIR}/ci/commit.cmake VERBATIM)
@@ -184,7 +200,7 @@ endforeach()
 # The target "programs" is everything that is installed; "test-programs" is the rest.
 add_custom_target(programs)
 foreach(target dfs-manual dfs-auth-manual dfs-meta-manual dfs-data-manual dfs-control-manual
-    dfs-s3-manual dfs-csi mount.dfs-manual dfs_static dfs-sim-data dfs-sim-exec)
+    dfs-s3-manual dfs-csi mount.dfs-manual dfs_static dfs-sim-data dfs-sim-manual dfs-sim-exec)
   if(TARGET ${target})
     add_dependencies(programs ${target})
   endif()

@@ -36,13 +36,8 @@ function(dfs_program name)
     target_sources(${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests/bench/copies.c)
     set_source_files_properties(${PROJECT_SOURCE_DIR}/tests/bench/copies.c PROPERTIES COMPILE_OPTIONS "-Wno-pedantic;-Wno-missing-prototypes")
   endif()
-  set(manual ${CMAKE_CURRENT_BINARY_DIR}/${name}.1.gz)
-  add_custom_command(OUTPUT ${manual}
-    COMMAND ${PROJECT_SOURCE_DIR}/apps/packages/man.sh $<TARGET_FILE:${name}> ${arg_ABOUT} | gzip -9n > ${manual}
-    DEPENDS ${name} ${PROJECT_SOURCE_DIR}/apps/packages/man.sh)
-  add_custom_target(${name}-manual ALL DEPENDS ${manual})
   install(TARGETS ${name} RUNTIME DESTINATION ${arg_FOLDER} COMPONENT ${arg_PACKAGE})
-  install(FILES ${manual} DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT ${arg_PACKAGE})
+  dfs_manual(${name} ${arg_PACKAGE} ${arg_ABOUT})
 endfunction()
 
 foreach(role auth meta data)
@@ -74,6 +69,8 @@ install(FILES ${packages}/dfs-auth.service ${packages}/dfs-meta.service ${packag
 install(FILES ${packages}/dfs.sysusers DESTINATION lib/sysusers.d RENAME dfs.conf COMPONENT dfs-server)
 install(FILES ${packages}/dfs.tmpfiles DESTINATION lib/tmpfiles.d RENAME dfs.conf COMPONENT dfs-server)
 install(FILES ${packages}/dfs.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME dfs COMPONENT dfs-client)
+install(FILES ${packages}/dfs.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions RENAME _dfs COMPONENT dfs-client)
+install(FILES ${packages}/dfs.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d COMPONENT dfs-client)
 # dfs-server and dfs-mount depend on dfs-client. The layout is that of the source tree, so that relative links work.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs COMPONENT dfs-client)
 install(FILES ${PROJECT_SOURCE_DIR}/SECURITY.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs COMPONENT dfs-client)

@@ -34,23 +34,23 @@ if(main)
 
   # What is installed beside it, as the program itself prints it. All of it is the package dfs-sim.
   set(data ${CMAKE_INSTALL_DATADIR}/dfs)
-  set(printed dfs.lua scenario.schema.json result.schema.json dfs-sim.1.gz)
+  set(printed dfs.lua scenario.schema.json result.schema.json)
   list(TRANSFORM printed PREPEND ${CMAKE_CURRENT_BINARY_DIR}/)
   add_custom_command(OUTPUT ${printed}
     COMMAND dfs-sim dissector > dfs.lua
     COMMAND dfs-sim schema > scenario.schema.json
     COMMAND dfs-sim schema --result > result.schema.json
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/man.sh $<TARGET_FILE:dfs-sim> /usr/${data} | gzip -9n > dfs-sim.1.gz
-    DEPENDS dfs-sim man.sh)
+    DEPENDS dfs-sim)
   add_custom_target(dfs-sim-data ALL DEPENDS ${printed})
   install(TARGETS dfs-sim RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT dfs-sim)
-  list(POP_BACK printed manual)
   install(FILES ${printed} ${PROJECT_SOURCE_DIR}/tests/golden/costs.txt DESTINATION ${data} COMPONENT dfs-sim)
-  install(FILES ${manual} DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT dfs-sim)
+  dfs_manual(dfs-sim dfs-sim "deterministic simulator for the dfs distributed file system")
   install(DIRECTORY scenarios DESTINATION ${data} COMPONENT dfs-sim FILES_MATCHING PATTERN *.json PATTERN README.md
           PATTERN scripts EXCLUDE)
   install(FILES ${PROJECT_SOURCE_DIR}/docs/simulator.md ${PROJECT_SOURCE_DIR}/docs/scenarios.md
           DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs-sim COMPONENT dfs-sim)
+  install(FILES ${PROJECT_SOURCE_DIR}/docs/reference/scenarios.md
+          DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs-sim/reference COMPONENT dfs-sim)
   install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs-sim RENAME copyright COMPONENT dfs-sim)
 endif()
 

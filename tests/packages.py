@@ -60,7 +60,7 @@ def test_the_gateway_package() -> None:
     unit = "dfs-s3.service"
     package = next(TOP.glob("dfs-s3_*.deb"))
     contents = output("dpkg-deb", "--contents", package)
-    for name in ("bin/dfs-s3", "man1/dfs-s3.1.gz", f"system/{unit}", "sysusers.d/dfs-s3.conf", "examples/s3.json"):
+    for name in ("bin/dfs-s3", "man8/dfs-s3.8.gz", f"system/{unit}", "sysusers.d/dfs-s3.conf", "examples/s3.json"):
         expect(f"/{name}\n" in contents, f"the package lacks {name}")
     server = (UNITS / "dfs-meta.service").read_text().split("# Deny everything")[1].splitlines()[1:]
     missing = set(server) - set((UNITS / unit).read_text().splitlines())
@@ -82,6 +82,17 @@ def test_data_servers_cannot_see_the_secrets_of_their_host() -> None:
     made = [f"-/etc/dfs/{path.name}" for path in TOP.glob("etc/*") if path.suffix != ".pem"]
     made += [f"-/var/lib/dfs/{path.name}" for path in TOP.glob("var/*")]
     expect("-/etc/dfs/ca.key" in made and set(made) <= set(hidden), f"not hidden: {set(made) - set(hidden)}")
+
+
+def test_manual_pages_and_completions() -> None:
+    share = TOP / "root/usr/share"
+    for page, part in (("man1/dfs.1", ".SS dfs node drain\n"), ("man1/dfs-sim.1", ".SS dfs-sim dissector\n"),
+                       ("man8/dfs-meta.8", ".TP\n\\fBjournal_room: ")):
+        text = output("zcat", share / f"man/{page}.gz")
+        expect(all(word in text for word in (part, ".SH FILES", ".SH EXAMPLES")), f"{page} is incomplete")
+    words = output("env", f"PATH={TOP}/root/usr/bin:{os.environ['PATH']}", "bash",
+                   share / "bash-completion/completions/dfs", "dfs", "local", "d")
+    expect(words.split() == ["down"], f"what zsh and fish would offer: {words}")
 
 
 def test_the_manual_is_installed() -> None:

@@ -1,28 +1,37 @@
 #!/bin/sh
-# The manual page of a program on standard output, made from what the program itself says: man.sh PROGRAM "WHAT IT IS"
+# usage: man.sh PROGRAM SECTION "WHAT IT IS"
+# Prints the manual page of a program: its own help, and then the sections in man/NAME.man.
 set -eu
-program=$1 what=$2
+program=$1 section=$2 what=$3
 name=$(basename "$program")
+here=$(dirname "$0")
 
-escaped() { sed -e 's/\\/\\e/g' -e 's/-/\\-/g' -e "s/^\\([.']\\)/\\\\\&\\1/"; }
+format() { awk "$@" -f "$here/man.awk"; }
 
-printf '.TH %s 1 "" "%s" "User Commands"\n.SH NAME\n' "$(echo "$name" | tr a-z A-Z)" "$("$program" --version)"
-printf '%s \\- %s\n.SH SYNOPSIS\n.nf\n' "$name" "$what"
-"$program" --help | escaped
-printf '.fi\n'
-if [ "$name" = dfs ]; then
+# The words after the program's name, or a command, in its help.
+listed() { "$program" "$@" --help | sed -n -e "s/^  $name /  /" -e 's/^  \([a-z][a-z-]*\).*/\1/p'; }
+
+describe() {
+    echo ".SS $name $*"
+    "$program" "$@" --help | format
+}
+
+printf '.TH %s %s "" "%s" "dfs manual"\n' "$(echo "$name" | tr '[:lower:]' '[:upper:]')" "$section" \
+    "$("$program" --version | cut -d' ' -f1,2)"
+printf '.nh\n.ad l\n.SH NAME\n%s \\- %s\n' "$name" "$what"
+"$program" --help | format -v sections=1
+case $name in
+dfs | dfs-sim)
     echo '.SH COMMANDS'
-    "$program" --help | sed -n 's/^  \([a-z]*\) .*/\1/p' | while read -r command; do
-        printf '.SS %s\n.nf\n' "$command"
-        "$program" "$command" --help | escaped
-        "$program" "$command" --help | sed -n 's/^  \([a-z][a-z-]*\) .*/\1/p' | while read -r subcommand; do
-            echo
-            "$program" "$command" "$subcommand" --help | escaped
-        done
-        printf '.fi\n'
+    for command in $(listed); do
+        describe "$command"
+        [ "$name" != dfs ] || for subcommand in $(listed "$command"); do describe "$command" "$subcommand"; done
     done
-elif [ "$name" != mount.dfs ] && [ "$name" != dfs-control ]; then
-    printf '.SH CONFIGURATION\n.nf\n'
-    "$program" --help-config | escaped
-    printf '.fi\n'
+    ;;
+dfs-auth) describe user ;;
+esac
+if "$program" --help | grep -q -- --help-config; then
+    echo '.SH CONFIGURATION'
+    "$program" --help-config | format -v keys=1
 fi
+cat "$here/man/$name.man"

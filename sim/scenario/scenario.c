@@ -110,7 +110,7 @@ static const struct dfs_conf_key operator_rows[] = {
      .type = DFS_KEY_DURATION,
      .offset = offsetof(struct sim_operator_words, features_ns),
      .min = SIM_MS,
-     .help = "The simulated operator enables all features at this time."},
+     .help = "The simulated operator enables the features of a new cluster at this time."},
     {.name = "snapshots",
      .type = DFS_KEY_DURATION,
      .offset = offsetof(struct sim_operator_words, snapshots_ns),
@@ -402,8 +402,9 @@ static const struct dfs_conf_key cluster_rows[] = {
      .type = DFS_KEY_FLAG,
      .offset = AT(features),
      .default_text = "false",
-     .help = "Start with all features enabled, like a new cluster. Without this, the cluster behaves like an upgraded "
-             "one before `dfs features enable`."},
+     .help =
+         "Start with the features of a new cluster, without ACLs and packs. Without this, the cluster behaves like an upgraded "
+         "one before `dfs features enable`."},
     {.name = "packs",
      .type = DFS_KEY_FLAG,
      .offset = AT(packs),
