@@ -2,6 +2,7 @@
 """The commands in docs/upgrade.md upgrade a cluster of the previous release's packages, under load.
 
 client1 stays at that release, and keeps a file open and locked throughout. client2 is upgraded after the servers.
+Each has an S3 gateway and a local mirror. At the end, the cluster gets the recommended settings.
 """
 
 from __future__ import annotations
@@ -21,7 +22,8 @@ from harness import expect, wait_until
 from hosts import DATA_HOSTS, PACKAGES, active, set_up
 from hosts_backup import ARCHIVE, follow
 from hosts_control import add_control_hosts, move_leader, wait_until_redundant
-from hosts_failover import check_loads, longest_stall, start_loads
+from hosts_failover import Load, check_loads, content, longest_stall, start_loads
+from hosts_reboots import InnerClient, start_gateway
 from hosts_rig import Host, Site, page_lines
 from releases import FOURTH, current_version, old_packages
 
@@ -72,6 +74,9 @@ class Workload:
     def __init__(self, site: Site) -> None:
         self.rival = site["client2"]
         self.loads = start_loads(site["client1"], mount_pause_s=0.1)
+        self.s3 = start_gateway(site)
+        self.objects = Load("s3", lambda path, data: self.s3.request("PUT", f"/{path}", data).expect(200), 0.2)
+        self.loads.append(self.objects)
         self.file: BinaryIO = open(mounted(site["client1"], "held"), "w+b", buffering=0)
         fcntl.flock(self.file, fcntl.LOCK_EX)
         self.written = b""
@@ -103,7 +108,7 @@ def upgrade(host: Host, place: str) -> None:
     shutil.copytree(PACKAGES, host.root + "/srv/new", ignore=shutil.ignore_patterns("_CPack*"))
     running = host.pids()
     for line in page_steps(place):
-        host.run(f"cd /srv/new && {line}")
+        host.run(f"cd /srv/new && {line}" + (" ./dfs-s3_*.deb" if place == "client" else ""))
         if line.startswith("apt "):
             expect(host.pids() == running, f"the packages restart nothing on {host.name}")
     stale = [program for pid in host.pids() if (program := os.readlink(f"/proc/{pid}/exe")).endswith("(deleted)")]
@@ -152,10 +157,6 @@ def check_status(client: Host) -> None:
 
 def check_snapshot(old: Host, new: Host, workload: Workload) -> None:
     """What the old client changes after a snapshot does not change the snapshot."""
-    for line in page_lines("upgrade.md", "Enable new features"):
-        new.run(line)
-    new.run("dfs features enable snapshots")
-    workload.check("enable snapshots")
     old.run("echo before >/mnt/edited && echo before | dfs put - replaced")
     new.run("dfs snapshot create / upgraded")
     held = workload.written
@@ -167,22 +168,44 @@ def check_snapshot(old: Host, new: Host, workload: Workload) -> None:
         expect(get(new, path) == data, f"{path} has its content")
 
 
+def mirror(name: str, *clients: Host) -> None:
+    """The files of the first copy are shared, whichever release has made it."""
+    clients[0].run(f"echo {name} | dfs put - old/{name} && dfs snapshot create old {name}")
+    for client in clients:
+        client.run(f"dfs mirror old /srv/mirror --local --verify && cd /srv/mirror && [ {name}/plain -ef first/plain ]")
+
+
+def copy_gateway(source: Host, host: Host) -> None:
+    for path in ("/etc/dfs/s3.json", *(f"/var/lib/dfs-s3/{name}" for name in ("ca.pem", "profile.json", "password"))):
+        host.run(f"umask 077 && cat >{path} && chown dfs-s3: {path}", stdin=source.run(f"cat {path}"))
+    host.run("systemctl enable --now dfs-s3")
+
+
+def check_objects(workload: Workload, client: Host) -> None:
+    InnerClient.space = client.space
+    for number in range(workload.objects.stored):
+        response = workload.s3.request("GET", f"/load/s3-{number}").expect(200)
+        expect(response.body == content(number), f"the gateway of {client.name} serves object {number}")
+
+
 def test_upgrade_under_load() -> None:
     packages = old_packages(FOURTH)
     if not packages:
         raise harness.Skipped("this clone lacks the previous release")
-    with Site(packages, with_etcd=True) as site:
+    with Site(packages, with_etcd=True, with_s3=True) as site:
         set_up(site, recommended=False)
         old, new = site["client1"], site["client2"]
         wait_until(lambda: active(site) == len(DATA_HOSTS), 10, "all data servers are active")
         add_control_hosts(site)
         for name, host in site.hosts.items():  # each keeps only the packages that the page names for it
-            host.run(f"dpkg --purge {'dfs-server' if name.startswith('client') else 'dfs-mount'}")
+            host.run(f"dpkg --purge {'dfs-server' if name.startswith('client') else 'dfs-mount dfs-s3'}")
             host.run("echo 'APT::Get::Assume-Yes true;' >/etc/apt/apt.conf.d/yes")
         store_files(old)
         shutil.copytree(old.root + "/root/.config", new.root + "/root/.config")
         mount(new)
         workload = Workload(site)
+        copy_gateway(old, new)
+        mirror("first", old, new)
         with workload.file:
             old_mount = old.pids()
             check_files(old)
@@ -190,13 +213,19 @@ def test_upgrade_under_load() -> None:
             follow(site["meta1"], "Back up the cluster")
             upgrade_servers(site, workload)
 
+            mirror("servers-upgraded", old, new)
             upgrade(new, "client")
-            new.run("dfs umount /mnt")
+            new.run("systemctl restart dfs-s3 && dfs umount /mnt")
             mount(new)
             workload.check("upgrade client2")
             check_status(new)
             site["meta1"].run(f"dfs cluster verify {ARCHIVE}", stdin="a passphrase\n")
 
+            for line in page_lines("upgrade.md", "Enable new features"):
+                new.run(line)
+            expect(new.run("dfs config get ack") == "available\n", "the recommended settings apply")
+            workload.check("apply the recommended settings")
+            mirror("recommended", old, new)
             check_snapshot(old, new, workload)
             move_leader(site, "meta3" if leader(site) == "meta2" else "meta2")
             workload.check("move the leader")
@@ -206,6 +235,7 @@ def test_upgrade_under_load() -> None:
         check_loads(new, workload.loads)
         for client in (old, new):
             check_files(client)
+            check_objects(workload, client)
         stored = "".join(site[name].run("grep -rl confidential-text /srv/disk1 || true") for name in DATA_HOSTS)
         expect(not stored, f"the sealed file is readable in {stored}")
         check_status(new)

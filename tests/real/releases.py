@@ -56,8 +56,8 @@ def old_programs(commit: str, *more_targets: str, optimized: bool = False) -> st
 
 
 def old_packages(commit: str) -> str | None:
-    """The directory with the client, server and mount packages of a release, or None if this clone lacks it."""
-    packaged = ("dfs", "dfs-auth", "dfs-meta", "dfs-data", "dfs-control", "mount.dfs")
+    """The directory with the client, server, mount and S3 packages of a release, or None if this clone lacks it."""
+    packaged = ("dfs", "dfs-auth", "dfs-meta", "dfs-data", "dfs-control", "mount.dfs", "dfs-s3")
     programs = old_programs(commit, *(f"{name}-manual" for name in packaged))
     if not programs:
         return None
@@ -67,6 +67,6 @@ def old_packages(commit: str) -> str | None:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not os.path.exists(packages):
             cmake("-E", "chdir", build, "cpack", "-G", "DEB", "-B", f"{packages}.new",
-                  "-D", "CPACK_COMPONENTS_ALL=dfs-client;dfs-server;dfs-mount")
+                  "-D", "CPACK_COMPONENTS_ALL=dfs-client;dfs-server;dfs-mount;dfs-s3")
             os.rename(f"{packages}.new", packages)
     return packages
