@@ -5,7 +5,7 @@
  * replica. A disputed block is therefore neither trimmed nor moved, until only one content remains: the others were
  * rejected (rejected.h), turned out corrupt, or were on servers that an operator has forgotten.
  *
- * Disputes are not journaled. A new leader compares the replicas again before it deletes one.
+ * Digests are not journaled. A new leader compares the replicas again (recheck.h), at the latest before it deletes one.
  */
 #ifndef DFS_CORE_META_COPIES_DISPUTES_H
 #define DFS_CORE_META_COPIES_DISPUTES_H
@@ -30,6 +30,8 @@ struct meta_dispute {
 struct meta_disputes {
     struct dfs_map by_block;
     struct dfs_list all;
+    dfs_time_ns recheck_at; /* fair; DFS_NEVER while a recheck runs */
+    uint32_t recheck_next;  /* in the journaled list */
 };
 
 void meta_disputes_init(struct dfs_meta *meta);

@@ -53,9 +53,9 @@
     X(30, TERM, term) X(31, BEAT, beat) X(32, TOLD, told) X(33, SESSION, session) X(34, HOLD, hold) \
     X(35, FEATURES, features) X(36, PAGE, page) X(37, ROOT, root) X(38, SETTINGS, settings) X(39, HOSTS, hosts) \
     X(40, QUOTA, quota) X(41, REPLICATION, replication) X(42, SNAPSHOT, snapshot) X(43, SCHEDULE, schedule) \
-    X(44, ROW, row)
+    X(44, ROW, row) X(45, DISPUTED, disputed)
 
-#define META_RECORD_NUMBER_MAX 44
+#define META_RECORD_NUMBER_MAX 45
 #define META_RECORD_OPEN_FIRST 11
 
 /*
@@ -67,8 +67,8 @@
  *   5  sessions, slices, hard links, special files, "user." attributes, stored settings, control hosts and quotas
  *   6  ACLs, other extended attributes, the settings mount_mode and metrics_access, changes of replication, and
  *      snapshots
- *   7  holds, undo and temporary snapshots, postponed expiry, directories in the trash, limits on the trash and
- *      trash_when_full; only DFS_FEATURE_FORMAT_7 converts a journal to it
+ *   7  holds, undo and temporary snapshots, postponed expiry, directories in the trash, limits on the trash,
+ *      trash_when_full and DISPUTED; only DFS_FEATURE_FORMAT_7 converts a journal to it
  */
 #define META_FORMAT 7
 #define META_FORMAT_7 7
@@ -163,6 +163,11 @@
 
 /* Whether metadata moves blocks to emptier data servers. */
 #define META_FIELDS_R_REBALANCE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_BOOL(NUM, S, on)
+
+/* The blocks whose replicas the next leader must compare again (copies/recheck.h). It replaces the previous list. */
+#define META_DISPUTED_MAX 64
+#define META_FIELDS_R_DISPUTED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    LIST(S, blocks, block, META_DISPUTED_MAX)
 
 /* What NODE has no room for, behind the NODE record of that number. name: what people call the data server.
  * forgotten: it is gone for good, and in no list until it joins again. revoked: it may not join again. gone: why it was evicted, as far as was known, at wall

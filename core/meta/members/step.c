@@ -15,6 +15,7 @@
 #include "core/meta/members/inventory.h"
 #include "core/meta/members/key_rotation.h"
 #include "core/meta/members/members.h"
+#include "core/meta/copies/recheck.h"
 
 void meta_members_init(struct dfs_meta *meta)
 {
@@ -49,6 +50,7 @@ static dfs_time_ns next_deadline(const struct dfs_meta *meta)
     fair = dfs_time_min(fair, meta_trim_deadline(meta));
     fair = dfs_time_min(fair, meta_drains_deadline(meta));
     fair = dfs_time_min(fair, meta_compare_deadline(meta));
+    fair = dfs_time_min(fair, meta_recheck_deadline(meta));
     fair = dfs_time_min(fair, meta_rebalance_deadline(meta));
     return dfs_time_min(fair, meta_removals_deadline(meta));
 }
@@ -102,6 +104,7 @@ static bool evaluate(struct dfs_meta *meta)
     meta_trim_step(meta);
     more |= meta_drains_step(meta);
     more |= meta_deep_checks_step(meta);
+    meta_recheck_step(meta);
     more |= meta_compare_step(meta);
     meta_removals_step(meta);
     return more;

@@ -727,6 +727,11 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
     case META_RECORD_REBALANCE:
         meta->records->rebalance = record->rebalance;
         return DFS_OK;
+    case META_RECORD_DISPUTED:
+        meta->records->disputed_count = record->disputed.blocks_count;
+        for (uint32_t i = 0; i < record->disputed.blocks_count; i++)
+            meta->records->disputed[i] = record->disputed.blocks[i];
+        return DFS_OK;
     case META_RECORD_BACKUP:
         apply_backup(meta, &record->backup);
         return DFS_OK;

@@ -143,6 +143,10 @@ static void write_head(struct dfs_meta *meta)
         piece_put(meta, META_RECORD_SETTINGS, &settings);
     if (meta->hosts->record.revision != 0)
         piece_put(meta, META_RECORD_HOSTS, &meta->hosts->record);
+    if (meta->records->disputed_count > 0)
+        piece_put(meta, META_RECORD_DISPUTED,
+                  &(struct meta_r_disputed){.blocks = meta->records->disputed,
+                                            .blocks_count = meta->records->disputed_count});
     checkpoint->stage = STAGE_EPOCHS;
 }
 
