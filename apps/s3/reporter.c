@@ -71,6 +71,9 @@ void reporter_tend(struct reporter *reporter, const char *restart_error)
     reporter->has_reported = true;
     reporter->due = dfs_real_mono() + PERIOD_NS;
     dfs_service_draft_set(&reporter->draft, trouble, restart_error);
+    if (trouble == NULL && dfs_s3_failed_settings(reporter->s3) > 0) /* it still serves, so its state stays OK */
+        reporter->draft.message.report.error =
+            dfs_text_of("warning: some bucket policies or lifecycle rules do not work; see the gateway's log");
     dfs_real_command(reporter->real, 0, DFS_S3_REPORT, &reporter->draft.message);
 }
 

@@ -170,6 +170,11 @@ const char *dfs_s3_trouble(const struct dfs_s3 *s3, bool *ret_is_final)
     return trouble != NULL && !s3->keys.is_refused ? trouble : s3->keys.trouble;
 }
 
+uint32_t dfs_s3_failed_settings(const struct dfs_s3 *s3)
+{
+    return s3_sweeper_failures(s3->sweeper);
+}
+
 struct dfs_s3_reporting dfs_s3_reporting(const struct dfs_s3 *s3)
 {
     return s3_probe_reporting(s3->probe);

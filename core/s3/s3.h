@@ -118,6 +118,8 @@ void dfs_s3_view(const struct dfs_s3 *s3, uint64_t id, struct dfs_s3_view *ret_v
 /* NULL: the gateway can serve. Otherwise a sentence that says why not, valid until the next step. *ret_is_final: it
  * will not change by itself, as after a refused login. */
 const char *dfs_s3_trouble(const struct dfs_s3 *s3, bool *ret_is_final);
+/* The bucket settings that the last sweep could not apply. */
+uint32_t dfs_s3_failed_settings(const struct dfs_s3 *s3);
 
 struct dfs_s3_reporting {
     bool is_pending;     /* the last DFS_S3_REPORT has no answer yet */
