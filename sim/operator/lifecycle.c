@@ -71,10 +71,11 @@ const struct sim_bytes *life_content(struct sim_lifecycle *life, const struct si
     content->number = life->contents_count;
     life->contents[life->contents_count++] = content;
     content->size = end;
-    for (uint32_t i = 0; appends && i < count; i++)
-        content->size += writes[i].bytes;
+    for (uint32_t i = 0; i < count; i++)
+        content->size =
+            (uint32_t)dfs_max(content->size, (appends ? content->size : writes[i].offset) + writes[i].bytes);
     DFS_ASSERT(content->size > 0 && content->size <= LIFE_FILE_BYTES_MAX);
-    content->at = dfs_alloc(content->size);
+    content->at = dfs_alloc_zero(content->size);
     content->protections = dfs_alloc_zero_array(content->size, sizeof *content->protections);
     if (base != NULL) {
         memcpy(content->at, base->at, end);

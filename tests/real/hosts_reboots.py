@@ -41,9 +41,8 @@ class InnerClient(Client):
 
 def start_gateway(site: Site) -> Client:
     first, host = site["meta1"], site["client1"]
-    for place in (first, host):
-        place.run("umask 077 && echo gateway-password >/var/lib/dfs-s3/password")
-    first.run("dfs-auth gateway add gw --root /load --password-file /var/lib/dfs-s3/password")
+    host.run("umask 077 && echo gateway-password >/var/lib/dfs-s3/password")
+    first.run("dfs-auth gateway add gw --root /load", stdin="gateway-password\n")
     key = json.loads(first.run("dfs-auth access add admin --json"))
     profile = {"auth": "meta1:7400", "metadata": "meta1:7401", "ca": "ca.pem", "user": "gw",
                "password_file": "password"}

@@ -1,4 +1,4 @@
-/* dfs rewrite: copies a file onto itself. A copy shares no block that is partly unused or less protected than a new one. */
+/* dfs rewrite: copies a file onto itself, which replaces its partly used and less protected blocks. */
 #include "apps/cli/files/paths.h"
 
 /* The condition keeps it from undoing a write that is committed meanwhile. */

@@ -391,6 +391,9 @@ static void catch_up(struct files_request *request, const struct files_sighting 
     const bool differs = !dfs_id_equal(&seen->item->file, &node->file) || seen->item->version != node->version;
 
     DFS_ASSERT(dirty != NULL);
+    /* Otherwise the result would depend on whether somebody still keeps the deleted file open. */
+    if (node->merges && seen->state->is_removed != 0 && dfs_files_edits_have_offsets(&dirty->edits))
+        (void)dfs_files_by_path_takes_over(dirty, DFS_NOT_FOUND);
     if (!dfs_files_commits_whole(dirty, &dirty->edits) && differs) {
         dfs_files_node_promote(&files->nodes, node, seen->item->entry);
         follow(files, node, seen);
