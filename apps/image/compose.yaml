@@ -15,8 +15,8 @@ services:
     volumes:
       - ${DFS_DIR:-/srv/dfs}/config:/etc/dfs
       - ${DFS_DIR:-/srv/dfs}/state:/var/lib/dfs
-      - ${DFS_DIR:-/srv/dfs}/backups:/var/backups/dfs
-      - ${DFS_DIR:-/srv/dfs}/disks:/disks
+      - ${DFS_DIR:-/srv/dfs}/backups:/var/backups/dfs:rslave
+      - ${DFS_DIR:-/srv/dfs}/disks:/disks:rslave  # or a disk that is mounted later would stay invisible
   # It has its own container, so that it cannot read the cluster's keys.
   s3:
     <<: *server

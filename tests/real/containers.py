@@ -13,10 +13,11 @@ from s3_harness import Client
 from sandbox import ARCHIVE, TOP, examples, output, sandboxed
 
 HOSTS = ("host1", "host2", "host3")
+JOIN_TOKEN = r"(?i)token\b.*\s(\S{40,})"
 CONFIGURATION = {
     "containers.conf": '[containers]\ncgroups = "disabled"\ndefault_sysctls = []\n'
                        'default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n'
-                       '[engine]\nevents_logger = "none"\ncgroup_manager = "cgroupfs"\n',
+                       '[engine]\nevents_logger = "file"\ncgroup_manager = "cgroupfs"\n',
     "policy.json": '{"default": [{"type": "insecureAcceptAnything"}]}'}
 
 
@@ -34,7 +35,7 @@ def follow_manual():
     for where, script in re.findall(r"# on (.*)\n([^#]*)", "".join(examples("containers.md", "sh"))):
         for host in (host for host in HOSTS if host in where or "every" in where):
             control = re.search(rf"^{host}:?\s+(\S{{30,}})", printed, re.MULTILINE)
-            join = re.search(r"(?i)token\b.*\s(\S{40,})", printed)
+            join = re.search(JOIN_TOKEN, printed)
             printed += on(host, script.replace("CONTROL_TOKEN", control[1] if control else "")
                           .replace("JOIN_TOKEN", join[1] if join else ""))
     return printed
@@ -67,6 +68,17 @@ def hosts():
         raise
 
 
+def add_disk(host, printed):
+    """It is mounted while the container runs, and at first has the wrong owner."""
+    token = re.search(JOIN_TOKEN, printed)[1]
+    join = f"docker compose exec dfs dfs node join host1 --token {token} --disk /disks/disk2"
+    on(host, "mkdir /srv/dfs/disks/disk2 && mount -t tmpfs -o mode=755 none /srv/dfs/disks/disk2")
+    expect("writable for the user 65532" in on(host, f"! {join} 2>&1"), "the error names the remedy")
+    on(host, f"chown 65532 /srv/dfs/disks/disk2; {join}; test -e /srv/dfs/disks/disk2/marker")
+    on(host, f"mv /srv/dfs/config/disk2.{{json,joining}}; {join}")  # as if it had been interrupted
+    on(host, "docker compose exec dfs dfs-host reload; test -e /srv/dfs/config/disk2.json")
+
+
 @sandboxed("podman", "docker-compose", "crun")
 def test_three_hosts():
     def store(host, key):
@@ -76,13 +88,16 @@ def test_three_hosts():
             expect(gateways[host].request("GET", f"/bucket/{name}").body == content, f"{name} differs {key}")
 
     with hosts():
-        keys = re.findall(r"AWS_\w+=(\S+)", follow_manual())
+        printed = follow_manual()
+        keys = re.findall(r"AWS_\w+=(\S+)", printed)
         gateways, files = {host: Client(f"{host}:7480", *keys) for host in HOSTS}, {}
         wait_for_health()
         users = output("podman", "exec", "host1-dfs-1", "sh", "-c", "grep -hs Uid /proc/*/status || true")
         expect(set(users.split()) == {"Uid:", "65532"}, f"the users of the processes: {users}")
         gateways["host1"].request("PUT", "/bucket").expect(200)
         store("host1", "at-first")
+        add_disk("host3", printed)
+        expect(on("host3", "docker compose run --rm dfs dfs nothing || echo $?").endswith("2\n"), "the exit code")
         output("podman", "exec", "host2-dfs-1", "sh", "-c", "kill -9 $(pidof dfs-data)")
         wait_for_health()
         output("podman", "rm", "--force", "--time", "0", "host1-dfs-1", "host1-s3-1")

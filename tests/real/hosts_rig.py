@@ -125,8 +125,9 @@ class Host:
         """The daemons of dfs on this host, with etcd and the mount."""
         if not self.init:
             return []
-        listed = sh("sh", "-c", f"pgrep --ns {self.init} --nslist pid '^(dfs-|etcd$|mount.dfs$)' || true")
-        return sorted(map(int, listed.split()))
+        listed = sh("sh", "-c", f"pgrep -a --ns {self.init} --nslist pid '^(dfs-|etcd$|mount.dfs$)' || true")
+        return sorted(int(line.split()[0]) for line in listed.splitlines()
+                      if "--check-config" not in line and "<defunct>" not in line)  # restart rehearsals
 
     def signal(self, number: int) -> None:
         for pid in self.pids():

@@ -23,6 +23,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/statvfs.h>
 
 #define HTTP_STEP 10 /* from a daemon's port to that of its /metrics */
 #define PEM_FILE_BYTES_MAX (256 * 1024)
@@ -267,6 +270,9 @@ static void keep_settings(const struct join *join, json_t *old, json_t *config)
     (void)json_object_update(config, old);
 }
 
+/* A new server's configuration has this ending until its store exists, so that an interrupted join can be repeated. */
+#define UNFINISHED ".joining"
+
 /* `old` is the server's present configuration, or NULL. */
 static enum dfs_status write_config(const struct join *join, json_t *old, struct dfs_why *ret_why)
 {
@@ -296,7 +302,7 @@ static enum dfs_status write_config(const struct join *join, json_t *old, struct
         (void)json_object_set_new(config, "host", json_string(join->given[JOIN_HOST]));
     if (old != NULL)
         keep_settings(join, old, config);
-    return making_json(join->config_dir, join->name, ".json", config, ret_why);
+    return making_json(join->config_dir, join->name, old != NULL ? ".json" : UNFINISHED, config, ret_why);
 }
 
 /* Joining ---------------------------------------------------------------------------------------------------------- */
@@ -323,10 +329,45 @@ static void say(const struct join *join, const char *what)
                      join->advertise);
 }
 
+/* The disk has its store. Returns the exit code. */
+static int finish_config(const struct join *join)
+{
+    char *file = file_of(join, UNFINISHED);
+    json_t *config = dfs_json_file_load(file, NULL);
+    struct dfs_why why;
+    enum dfs_status status = DFS_OK;
+
+    if (config != NULL && strcmp(cli_text_of(config, "data_dir"), join->disk) == 0) {
+        status = service_become((const char *const[]){join->config_dir, NULL}, &why);
+        if (status == DFS_OK)
+            status = making_json(join->config_dir, join->name, ".json", json_incref(config), &why);
+        if (status == DFS_OK)
+            (void)unlink(file);
+    }
+    json_decref(config);
+    dfs_free(file);
+    return status == DFS_OK ? 0 : cli_fail("node join", status, why.text);
+}
+
+/* dfs-data would wait for such a disk indefinitely. */
+static enum dfs_status check_writable(const char *disk, struct dfs_why *ret_why)
+{
+    struct statvfs space;
+
+    if (faccessat(AT_FDCWD, disk, W_OK | X_OK, AT_EACCESS) != 0)
+        dfs_why_set(ret_why, "%.300s: %s; make it writable for the user %u, and retry", disk, strerror(errno),
+                    geteuid());
+    else if (statvfs(disk, &space) == 0 && space.f_blocks > 0 && space.f_bavail == 0)
+        dfs_why_set(ret_why, "%.300s is full; free some space, and retry", disk);
+    else
+        return DFS_OK;
+    return DFS_IO;
+}
+
 /* Makes the store on the disk, which tells an empty disk from one that is not mounted. */
 static int make_store(const struct join *join, bool is_new)
 {
-    char *config = file_of(join, ".json");
+    char *config = file_of(join, is_new ? UNFINISHED : ".json");
     const char *const arguments[] = {"--config", config, "--make-store", "--log-level", "error", NULL};
     const int rc = making_run("dfs-data", arguments, NULL);
 
@@ -334,7 +375,7 @@ static int make_store(const struct join *join, bool is_new)
     if (rc != 0 && is_new)
         (void)unlink(config);
     dfs_free(config);
-    return rc;
+    return rc == 0 && is_new ? finish_config(join) : rc;
 }
 
 /* Whether the configuration in `file` is that of the server which is replaced. It may have lost its certificate. */
@@ -397,6 +438,8 @@ static int add(struct join *join, json_t *old, bool has_store)
 
     if (status == DFS_OK)
         status = service_become(directories, &why);
+    if (status == DFS_OK && !has_store)
+        status = check_writable(join->disk, &why);
     if (old != NULL && join->given[JOIN_PORT] == NULL && join->given[JOIN_ADDRESS] == NULL)
         (void)snprintf(join->advertise, sizeof join->advertise, "%s", cli_text_of(old, "advertise"));
     if (status == DFS_OK)
@@ -424,8 +467,10 @@ static int run(struct join *join)
     char *marker = dfs_path_join(join->disk, "marker");
     const bool has_store = dfs_file_exists(marker);
     json_t *old = dfs_json_file_load(config, NULL);
-    int rc = check_owners(join, config, has_store);
+    int rc = has_store && old == NULL && join->given[JOIN_REPLACE] == NULL ? finish_config(join) : 0;
 
+    if (rc == 0)
+        rc = check_owners(join, config, has_store);
     if (rc < 0)
         rc = add(join, old, has_store);
     json_decref(old);
