@@ -34,7 +34,6 @@ int cli_whoami(int argc, char **argv);
 int cli_put(int argc, char **argv);
 int cli_get(int argc, char **argv);
 int cli_cp(int argc, char **argv);
-int cli_rewrite(int argc, char **argv);
 int cli_ls(int argc, char **argv);
 int cli_stat(int argc, char **argv);
 int cli_mkdir(int argc, char **argv);

@@ -67,8 +67,6 @@ static const struct cli_command commands[] = {
      .refuses_empty = true},
     {"chown", "USER[:GROUP] PATH...", "Change the owner and group.", .run = cli_chown, .absent = NO_FILE,
      .refuses_empty = true},
-    {"rewrite", "PATH...", "Store files again without their overwritten bytes, and with the current encryption.",
-     .run = cli_rewrite, .absent = "no such file"},
     {"set", "PATH NAME=VALUE...", "Set properties on a file (shown by dfs stat). NAME= removes one.", .run = cli_set,
      .absent = "no such file"},
     {"df", "[PATH]", "Show used and available space; with PATH, within the quotas there.", .run = cli_df,

@@ -14,7 +14,7 @@ _dfs() {
     elif [ "$COMP_CWORD" -eq 2 ] && [ -n "$subcommands" ]; then
         COMPREPLY=($(compgen -W "$subcommands" -- "$word"))
         [ "${#COMPREPLY[@]}" -gt 0 ] || [ "$command" != replication ] || _dfs_paths "$word"
-    elif [[ " replication du df quota ls stat get cp trash snapshot mkdir rmdir mv ln rm restore versions touch chmod chown rewrite set fsck explain " == *" $command "* ]]; then
+    elif [[ " replication du df quota ls stat get cp trash snapshot mkdir rmdir mv ln rm restore versions touch chmod chown set fsck explain " == *" $command "* ]]; then
         _dfs_paths "$word"
     fi
 }
