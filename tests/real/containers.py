@@ -17,7 +17,7 @@ JOIN_TOKEN = r"(?i)token\b.*\s(\S{40,})"
 CONFIGURATION = {
     "containers.conf": '[containers]\ncgroups = "disabled"\ndefault_sysctls = []\n'
                        'default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n'
-                       '[engine]\nevents_logger = "file"\ncgroup_manager = "cgroupfs"\n',
+                       '[engine]\nevents_logger = "none"\ncgroup_manager = "cgroupfs"\n',
     "policy.json": '{"default": [{"type": "insecureAcceptAnything"}]}'}
 
 
@@ -97,7 +97,7 @@ def test_three_hosts():
         gateways["host1"].request("PUT", "/bucket").expect(200)
         store("host1", "at-first")
         add_disk("host3", printed)
-        expect(on("host3", "docker compose run --rm dfs dfs nothing || echo $?").endswith("2\n"), "the exit code")
+        on("host3", "docker compose exec dfs sh -c 'dfs-host stop && ! pidof dfs-meta etcd && dfs-host reload'")
         output("podman", "exec", "host2-dfs-1", "sh", "-c", "kill -9 $(pidof dfs-data)")
         wait_for_health()
         output("podman", "rm", "--force", "--time", "0", "host1-dfs-1", "host1-s3-1")
