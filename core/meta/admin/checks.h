@@ -18,7 +18,7 @@
       "lists, and empty the trash") \
     X(ONE_COPY, "keep all data servers running until these blocks are re-replicated") \
     X(ONE_HOST, "keep that host running while the replicas are moved; if other hosts are full, add space there; " \
-                "dfs fsck lists the files as MISPLACED") \
+                "dfs fsck --snapshots lists the files as MISPLACED") \
     X(FEW_COPIES, \
       "add a data server, or free some space on one; dfs explain PATH shows why a file is under-replicated") \
     X(LOW_REPLICATION, \

@@ -398,11 +398,19 @@ static bool note_without_acls(const struct dfs_meta *meta, char ret_words[DFS_WO
     return is_recent && (meta->records->features & DFS_FEATURE_ACLS) != 0;
 }
 
+static bool note_no_schedule(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "no snapshots are scheduled, and the trash expires early when a disk or quota is full; to be able "
+                   "to undo ransomware, run dfs snapshot schedule / hourly --every 1h --keep 2d");
+    return meta->config.trash_yields && meta->ns->snapshots.schedules.count == 0 && meta->ns->versions.count > 0;
+}
+
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
     note_no_changes,    note_refusals,     note_lost_trash,  note_orphans,      note_history,
     note_stopped,       note_ack,          note_overloaded,  note_drained,      note_few_hosts,
     note_misplaced,     note_plain,        note_joining,     note_availability, note_old_servers,
-    note_many_replicas, note_etcd_release, note_unrehearsed, note_without_acls};
+    note_many_replicas, note_etcd_release, note_unrehearsed, note_without_acls, note_no_schedule};
 #define NOTES (sizeof notes / sizeof notes[0])
 #define NOTES_SHOWN_MAX 16 /* the limit of HEALTH_2_DONE */
 

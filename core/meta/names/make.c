@@ -71,7 +71,7 @@ static enum dfs_status draft_new(const struct dfs_meta *meta, const struct dfs_m
 static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body, struct meta_attributes attributes)
 {
     const struct meta_spot spot = body->is_object != 0 ? meta_spot_make_for_object(meta, body->path)
-                                                       : meta_spot_make_for_folder(meta, body->path, attributes.uid);
+                                                       : meta_spot_make_for_folder(meta, body->path, &attributes);
     /* One that is not shown, because it has removed versions only, becomes the new one. */
     const struct meta_folder *before = meta_namespace_folder(meta->ns, body->path.at, body->path.count);
     const uint64_t fresh = meta->ns->folders.newest + 1;

@@ -125,18 +125,21 @@ struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text p
     return meta_spot_make(meta, path);
 }
 
-/* Root has access to all files. A directory without an owner is shown with each mount's default user. */
-static bool is_another_user(uint32_t uid, uint32_t owner)
+/* Root has access to all files, but its mkdir -p may let everybody in. A directory without an owner is shown with each
+ * mount's default user. */
+static bool admits_others(const struct meta_attributes *made, const struct meta_attributes *removed)
 {
-    return uid != owner && uid != 0 && uid != META_NOBODY && owner != META_NOBODY;
+    return made->uid != removed->uid && made->uid != META_NOBODY && removed->uid != META_NOBODY &&
+           (made->uid != 0 || (made->mode & ~removed->mode & 01u) != 0);
 }
 
-struct meta_spot meta_spot_make_for_folder(struct dfs_meta *meta, struct dfs_text path, uint32_t uid)
+struct meta_spot meta_spot_make_for_folder(struct dfs_meta *meta, struct dfs_text path,
+                                           const struct meta_attributes *made)
 {
     const struct meta_spot spot = meta_spot_make_for_new(meta, path);
     const struct meta_folder *removed = meta_namespace_folder(meta->ns, path.at, path.count);
 
-    if (removed != NULL && !meta_folder_is_shown(removed) && is_another_user(uid, removed->attributes.uid) &&
+    if (removed != NULL && !meta_folder_is_shown(removed) && admits_others(made, &removed->attributes) &&
         meta_folder_fits(meta->ns, removed, path.count + META_ASIDE_BYTES))
         set_aside(meta, removed);
     return spot;

@@ -28,9 +28,10 @@ void meta_folder_place(struct dfs_meta *meta, const struct meta_folder *folder, 
  * ACLs must neither apply to the new name nor cease to protect its trash. */
 struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text path);
 
-/* The same for a directory of this owner. Another user's removed directory there is renamed too, because the new
- * owner would otherwise get access to the files that are restored. */
-struct meta_spot meta_spot_make_for_folder(struct dfs_meta *meta, struct dfs_text path, uint32_t uid);
+/* The same for a directory with these attributes. Another user's removed directory there is renamed too, because the
+ * new owner would otherwise get access to the files that are restored. */
+struct meta_spot meta_spot_make_for_folder(struct dfs_meta *meta, struct dfs_text path,
+                                           const struct meta_attributes *made);
 
 /* The same for an object, whose new parents get their attributes by the rules of object.h. */
 struct meta_spot meta_spot_make_for_object(struct dfs_meta *meta, struct dfs_text path);
