@@ -180,6 +180,7 @@ struct dfs_sync {
     /* What the survey has found. */
     uint64_t refusals, unsettled, candidates[2];
     int64_t directories;  /* of a live source, less those that the copy has met */
+    uint64_t paths;       /* likewise for its other entries, as the XOR of the hashes of their paths */
     int64_t credit_bytes; /* for searching, which must cost less than sending */
     bool has_extras, has_moves, has_namesakes, has_skipped, is_tight;
 };

@@ -262,6 +262,9 @@ static void check_source(struct sync_job *job)
         open_trees(job);
     else if (job->sync->directories > 0)
         sync_fail(job, DFS_NOT_FOUND, "directories of the source were moved or removed during the copy; run it again");
+    else if (job->sync->paths != 0 && job->policy->mode == DFS_SYNC_COPY && !job->policy->repairs)
+        sync_report(job, DFS_SYNC_WARNING, DFS_OK,
+                    "names in the source changed during the copy, so moved files may be missing; run it again");
 }
 
 static void delete_snapshots(struct sync_job *job)

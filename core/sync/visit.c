@@ -1,6 +1,7 @@
 /* What each pass does with one entry. */
 #include "core/sync/inside.h"
 #include "core/wire/snapshot.h"
+#include "core/base/hash.h"
 
 /* So many failures in a row mean an outage, in which each further entry would wait for half a minute. */
 #define OUTAGES_MAX 8
@@ -404,6 +405,9 @@ static void examine(struct sync_job *job)
 
         sync->directories += (sync->pass == SYNC_SURVEY) - (sync->pass == SYNC_COPY && is_old);
     }
+    if (!job->is_directory && sync_exists(job->at[DFS_SOURCE]) && sync->view.source_tick == 0 &&
+        (sync->pass == SYNC_SURVEY || sync->pass == SYNC_COPY))
+        sync->paths ^= dfs_hash64(0, job->path, strlen(job->path));
     job->is_proved = sync_is_proved(job);
     if (job->policy->repairs && job->is_directory)
         SYNC_DO(job, sync_walk, sweep);

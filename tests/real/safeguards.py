@@ -3,6 +3,7 @@
 
 import os
 import pathlib
+import subprocess
 import sys
 import time
 
@@ -42,6 +43,22 @@ def test_commands():
         expect_output(cluster.dfs("ls", "-l", "private"), 0, "-rw-------")
 
 
+def test_moved_file():
+    """The move happens while the command cannot print, between its visits of the two directories."""
+    with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster:
+        source = pathlib.Path(cluster.file("source"))
+        (source / "z").mkdir(parents=True)
+        for name in ("z/f", *(f"{number:0200}" for number in range(1000))):
+            (source / name).touch()
+        with subprocess.Popen([harness.program("dfs"), "put", "-r", source, "copy", "--profile",
+                               cluster.path("profile.json")], stdout=subprocess.PIPE, stderr=subprocess.PIPE) as put:
+            put.stdout.readline()
+            (source / "z/f").rename(source / "0")
+            errors = put.communicate(timeout=harness.COMMAND_S)[1]
+        expect_output((put.returncode, b"", errors), 0, "moved files may be missing")
+        expect(cluster.dfs("put", "-r", "--update", source, "copy")[::2] == (0, b""), "the repetition is quiet")
+
+
 def test_local_mirror_keeps_objects():
     def keys():
         return cluster.client.request("GET", "/bucket?list-type=2").texts("Key")
@@ -52,6 +69,8 @@ def test_local_mirror_keeps_objects():
 
     with Recommended() as cluster:
         mirror = ("mirror", "s3", cluster.file("mirror"), "--local", "--verify")
+        for key in ("a", "a.dfs-file", *(f"{'n' * length}{end}" for length in (250, 300) for end in ("", "/below"))):
+            cluster.client.request("PUT", f"/bucket/{key}", b"no local file can have this name").expect(200)
         for name in ("ann", "bob"):
             cluster.client.request("PUT", "/bucket/a/b", b"text", {"content-type": "x/y", "x-amz-meta-owner": name})
             cluster.client.request("PUT", "/bucket/explicit/").expect(200)

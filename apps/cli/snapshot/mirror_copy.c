@@ -3,6 +3,8 @@
 #include "apps/lib/lib.h"
 #include "core/wire/snapshot.h"
 
+#include <unistd.h>
+
 #define DONORS_MAX 48
 #define RESETTING INT64_MAX /* in place of a snapshot's tick */
 
@@ -323,7 +325,10 @@ int mirror_verify(struct mirror *mirror, const struct tree_snapshot *snapshot, s
     if (verdict.tolerated > 0)
         (void)fprintf(stderr, "dfs: mirror: warning: the attributes of %llu entr%s differ; --strict lists them\n",
                       (unsigned long long)verdict.tolerated, verdict.tolerated == 1 ? "y" : "ies");
-    if (rc == 0 && differs)
+    if (rc == 0 && differs && mirror->is_strict && is_local(mirror) && geteuid() != 0)
+        (void)fprintf(stderr, "dfs: mirror: the copy \"%s\" differs; note that only root can copy owners\n",
+                      dfs_quote_text(name).text);
+    else if (rc == 0 && differs)
         (void)fprintf(stderr, "dfs: mirror: the copy \"%s\" is damaged; docs/mirror.md explains how to replace it\n",
                       dfs_quote_text(name).text);
     else if (rc == 0)

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define STATE ".state"
+#define STATE LOCAL_STATE
 #define STATE_IN_CAPITALS ".STATE"
 #define PARTIAL ".partial"
 #define EXPIRED ".expired"

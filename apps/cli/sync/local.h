@@ -6,9 +6,11 @@
 
 #include <sys/stat.h>
 
-/* Directories of a mirror, which its store creates. */
+/* A mirror's own files. */
+#define LOCAL_STATE ".state"
 #define LOCAL_STAGING ".staging"
 #define LOCAL_MANIFEST ".manifest"
+#define LOCAL_NAMES ".names" /* symbolic links from the hashes of shortened names to the whole ones */
 /* In a cluster, a file may have the name of a directory. In a mirror, it gets this ending. */
 #define LOCAL_SHADOWED ".dfs-file"
 /* Begins the name of an unfinished entry, before the ID of its process. */
@@ -19,6 +21,7 @@ struct local {
     bool is_written;
     const struct remote *remote; /* runs during a long copy */
     void (*warn)(struct local *local, const char *path, const char *words);
+    int source_mirror; /* the descriptor of the mirror that contains a local source, or -1 */
 
     struct local_names *listings;
     struct manifest_record *unsynced;
@@ -35,9 +38,14 @@ enum dfs_status place_open(struct local *local, const char *root, const char *pa
 void place_close(const struct place *place);
 /* Returns a descriptor, or -1 and *ret_status. */
 int place_open_file(struct local *local, const char *root, const char *path, enum dfs_status *ret_status);
-/* Turns the name of a file in a mirror into the one in its source, or back. */
-void place_shadow(int parent, char name[DFS_TREE_PATH_BYTES], bool is_back);
 enum dfs_status place_remove(const char *directory, const char *name); /* with all that is below it, if it exists */
+
+/* names.c: turn a name in the directory `parent` into the one that it has in a mirror, and back. Outside mirrors, they
+ * change nothing. */
+void names_to_local(struct local *local, int parent, char name[DFS_TREE_PATH_BYTES], bool is_directory);
+void names_from_local(struct local *local, int parent, char name[DFS_TREE_PATH_BYTES], bool is_directory);
+/* Returns a descriptor of the mirror that the directory is in, or -1. */
+int names_find_mirror(const char *directory);
 
 /* properties.c */
 #define PROPERTIES_VALUE_BYTES (DFS_PROPERTIES_BYTES_MAX + 2 * DFS_PROPERTIES_MAX + 64)

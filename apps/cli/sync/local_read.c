@@ -72,7 +72,7 @@ static struct dfs_tree_entry *describe(const struct local *local, const struct p
 
 /* Listings --------------------------------------------------------------------------------------------------------- */
 
-static void add_name(const struct local *local, struct local_names *names, int parent, const struct dirent *found)
+static void add_name(struct local *local, struct local_names *names, int parent, const struct dirent *found)
 {
     struct stat is;
     const bool is_directory =
@@ -87,8 +87,7 @@ static void add_name(const struct local *local, struct local_names *names, int p
             (void)unlinkat(parent, name, is_directory ? AT_REMOVEDIR : 0);
         return;
     }
-    if (local->mirror >= 0 && !is_directory)
-        place_shadow(parent, name, true);
+    names_from_local(local, parent, name, is_directory);
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || !dfs_path_escape(name, name))
         return;
     names->at = dfs_grow_array(names->at, names->count, sizeof *names->at);
@@ -100,7 +99,7 @@ static int by_name(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-static enum dfs_status read_names(const struct local *local, const struct place *place, struct local_names *names)
+static enum dfs_status read_names(struct local *local, const struct place *place, struct local_names *names)
 {
     DIR *directory = fdopendir(fcntl(place->parent, F_DUPFD_CLOEXEC, 0));
 
@@ -132,6 +131,8 @@ void local_forget(struct local *local)
 {
     while (local->listings != NULL)
         forget_names(&local->listings);
+    if (local->source_mirror >= 0)
+        (void)close(local->source_mirror);
 }
 
 /* place->parent is the directory itself. */
@@ -158,8 +159,7 @@ static void list(struct local *local, struct place *place, const char *after, st
             continue;
         (void)dfs_tree_path("", name, place->name);
         (void)dfs_path_unescape(place->name);
-        if (local->mirror >= 0 && !dfs_tree_is_directory(name))
-            place_shadow(place->parent, place->name, false);
+        names_to_local(local, place->parent, place->name, dfs_tree_is_directory(name));
         (void)snprintf(place->full + used, sizeof place->full - used, "/%s", place->name);
         ret_entries[done->count] = describe(local, place, name);
         done->count += ret_entries[done->count] != NULL;

@@ -1,45 +1,12 @@
 /* Finds the local name of a path. */
 #include "apps/cli/sync/local.h"
 #include "core/base/escape.h"
-#include "core/base/hash.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
 #include <libgen.h>
 #include <unistd.h>
-
-/* Of NAME, NAME.dfs-file, NAME.dfs-file.dfs-file and so on, files take in order those that are no directories. */
-void place_shadow(int parent, char name[DFS_TREE_PATH_BYTES], bool is_back)
-{
-    const size_t ending = strlen(LOCAL_SHADOWED);
-    size_t end = strlen(name);
-    size_t bytes = end;
-    size_t taken = 0;
-    struct stat found;
-
-    while (bytes > ending && memcmp(name + bytes - ending, LOCAL_SHADOWED, ending) == 0)
-        bytes -= ending;
-    for (name[bytes] = '\0'; is_back ? bytes < end : bytes <= end + taken; bytes += ending) {
-        taken += fstatat(parent, name, &found, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(found.st_mode) ? ending : 0;
-        memcpy(name + bytes, LOCAL_SHADOWED, ending + 1);
-    }
-    name[is_back ? end - taken : end + taken] = '\0';
-}
-
-/* S3 keys can be longer than a local name. */
-static void shorten(struct local *local, char *name)
-{
-    const unsigned long long hash = dfs_hash64(0, name, strlen(name));
-    size_t kept = DFS_TREE_NAME_BYTES;
-
-    if (local->mirror < 0 || strlen(name) <= NAME_MAX)
-        return;
-    while (kept > 0 && ((unsigned char)name[kept] & 0xc0) == 0x80) /* within a UTF-8 character */
-        kept--;
-    (void)snprintf(name + kept, NAME_MAX - kept, DFS_TREE_SHORTENED "%016llx", hash);
-    local->warn(local, NULL, "names of more than 255 bytes are shortened");
-}
 
 /* A root that is missing, or is one file, is a name in its parent. */
 static enum dfs_status open_root(const struct local *local, const char *root, bool is_last, struct place *place)
@@ -70,10 +37,7 @@ enum dfs_status place_open(struct local *local, const char *root, const char *pa
         (void)snprintf(name, DFS_PATH_BYTES_MAX + 1, "%.*s", (int)bytes, path);
         if (bytes == 0 || strcmp(dfs_path_unescape(name), "..") == 0 || strcmp(name, ".") == 0)
             return fault_set(DFS_BAD_REQUEST, "the server has sent an invalid name");
-        shorten(local, name);
-        if (path[bytes] == '\0' && local->mirror >= 0)
-            place_shadow(parent, name, false);
-        shorten(local, name);
+        names_to_local(local, parent, name, path[bytes] != '\0');
         (void)snprintf(ret_place->full + used, sizeof ret_place->full - used, "/%s", name);
         path += bytes + (path[bytes] == '/');
         if (path[0] == '\0')

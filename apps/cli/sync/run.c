@@ -269,8 +269,10 @@ int tree_run(struct tree_run *run)
     const struct dfs_sync_view *view = &run->view;
     const bool is_written = run->policy.trees[DFS_TARGET].site == DFS_SITE_LOCAL && run->policy.mode == DFS_SYNC_COPY;
     struct host host = {{run->mirror != NULL ? *run->mirror : -1, is_written, &run->remote, .warn = warn}, .run = run};
+    const struct dfs_sync_tree *source = &run->policy.trees[DFS_SOURCE];
     uint64_t more = 0;
 
+    host.local.source_mirror = source->site == DFS_SITE_LOCAL ? names_find_mirror(source->path) : -1;
     choose_holder(&run->policy);
     dfs_list_init(&host.calls);
     cli_progress_begin(&host.progress, !run->json);

@@ -12,7 +12,7 @@ static const struct dfs_option restore_list[] = {
                            "restore all that was deleted under the directory PATH; existing files are kept"},
     [RESTORE_SINCE] = {"since", 0, "TIME",
                        "with -r: only files deleted at or after TIME, such as \"2026-03-01 12:00:00.250\""},
-    [RESTORE_LAST] = {"last", 0, NULL, "with -r: only the files deleted since the last pause, as by one rm -r"},
+    [RESTORE_LAST] = {"last", 0, NULL, "with -r: only the files deleted since the last pause of 3 s, as by one rm -r"},
     [RESTORE_DRY_RUN] = {"dry-run", 0, NULL, "with -r: only list the files and their deletion times"},
     [RESTORE_VERSION] = {"version", 0, "ID", "restore this version; default: the most recently deleted one"},
     CLI_OPTIONS,
@@ -136,10 +136,12 @@ static void choose_last(struct restore *restore, struct trash *trash)
     struct removals removals;
 
     removals_init(&removals, trash);
-    restore->since_ms = removals_since_ms(&removals, 0);
-    if (removals.groups > 1) {
+    const size_t groups = removals_of_last_command(&removals);
+
+    restore->since_ms = removals_since_ms(&removals, groups - 1);
+    if (removals.groups > groups) {
         (void)fprintf(stderr, "dfs: restore: earlier deletions stay in the trash; these options restore them too:\n");
-        removals_print(&removals, 1, stderr);
+        removals_print(&removals, groups, stderr);
     }
     removals_close(&removals);
     choose(restore, trash);
@@ -160,6 +162,8 @@ static void say_groups(const struct restore *restore, const struct trash *trash)
             "restore only the files deleted at or after a given time, add one of these options:\n",
             to == stderr ? "dfs: restore: warning: " : "");
         removals_print(&removals, 0, to);
+        if (removals_of_last_command(&removals) < removals.groups)
+            (void)fprintf(to, "To undo only the last rm -r, add --last.\n");
     }
     removals_close(&removals);
 }
@@ -236,7 +240,7 @@ static int restore_chosen(struct restore *restore, const struct trash *trash)
         existing_words(restore, words);
     if (trash->count + restore->empty == 0)
         return cli_fail("RESTORE", DFS_NOT_FOUND, words);
-    if (trash->count > 0 && (restore->since_ms == 0 || restore->dry_run))
+    if (trash->count > 0 && (restore->since_ms == 0 || restore->dry_run || restore->only_last))
         say_groups(restore, trash);
     if (restore->since_ms != 0 && restore->existing > 0)
         (void)fprintf(stderr, "dfs: restore: %s\n", words);

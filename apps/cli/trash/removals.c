@@ -92,6 +92,15 @@ void removals_close(struct removals *removals)
     dfs_free(removals->files);
 }
 
+size_t removals_of_last_command(const struct removals *removals)
+{
+    size_t groups = 1;
+
+    while (groups < removals->groups && gap_ms(removals, removals->ends[groups - 1] - 1) <= STALL_MS_MAX)
+        groups++;
+    return groups;
+}
+
 /* An rm -r may have removed empty directories before its first file. */
 uint64_t removals_since_ms(const struct removals *removals, size_t group)
 {

@@ -24,6 +24,9 @@ struct removals {
 void removals_init(struct removals *removals, const struct trash *trash);
 void removals_close(struct removals *removals);
 
+/* How many of the newest groups may stem from one rm -r that has stalled; at least 1. */
+size_t removals_of_last_command(const struct removals *removals);
+
 /* The --since that selects this group and the later removals. */
 uint64_t removals_since_ms(const struct removals *removals, size_t group);
 
