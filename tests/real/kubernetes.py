@@ -108,7 +108,10 @@ def test_pods():
             wait_until(lambda: shell("one", "cat /data/d/f") == shell("two", "cat /data/f") == "new", 40,
                        "the containers recover from the end of the mount")
         cluster.stop("meta")
-        kubectl("delete", "pod", "one", "three")
+        kubectl("delete", "pod", "three")
+        kubectl("delete", "pod", "one", "--wait=false")  # the kubelet itself may be examining it, for fsGroup
+        cluster.up()
+        kubectl("delete", "pod", "one", "--ignore-not-found")
 
 
 if __name__ == "__main__":
