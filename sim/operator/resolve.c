@@ -50,9 +50,15 @@ static struct contents contents_of(struct sim_run *run, const struct sim_block *
 }
 
 struct tally {
-    uint64_t differing; /* blocks of current files; with `drained`, only those that it has */
+    uint64_t differing; /* blocks of current files; with `drained`, only those whose content no other server has */
     uint64_t rejected;  /* replicas that can be replaced */
 };
+
+/* A drain cannot compare with servers that are down, so it promises only that its own content is not lost. */
+static bool is_only(const struct sim_host_set *holders, uint32_t data)
+{
+    return sim_host_set_has(holders, data) && sim_host_set_count(holders) == 1;
+}
 
 static struct tally tally_of(struct sim_run *run, uint32_t drained)
 {
@@ -66,9 +72,9 @@ static struct tally tally_of(struct sim_run *run, uint32_t drained)
             if (sim_host_set_count(&has.intact) == 0)
                 continue;
             tally.rejected += has.rejected;
-            tally.differing += sim_host_set_count(&has.forged) > 0 &&
-                               (drained == UINT32_MAX || sim_host_set_has(&has.intact, drained) ||
-                                sim_host_set_has(&has.forged, drained));
+            tally.differing +=
+                sim_host_set_count(&has.forged) > 0 &&
+                (drained == UINT32_MAX || is_only(&has.intact, drained) || is_only(&has.forged, drained));
         }
     }
     return tally;
