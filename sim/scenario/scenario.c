@@ -402,9 +402,8 @@ static const struct dfs_conf_key cluster_rows[] = {
      .type = DFS_KEY_FLAG,
      .offset = AT(features),
      .default_text = "false",
-     .help =
-         "Start with the features of a new cluster, without ACLs and packs. Without this, the cluster behaves like an upgraded "
-         "one before `dfs features enable`."},
+     .help = "Start with the features of a new cluster, except ACLs and packs. Otherwise, the cluster behaves like an "
+             "upgraded one before `dfs features enable`."},
     {.name = "packs",
      .type = DFS_KEY_FLAG,
      .offset = AT(packs),
