@@ -191,7 +191,8 @@ def mounted(cluster):
     with subprocess.Popen([program("mount.dfs"), place, "--foreground", "--posix", "--cache", cluster.file("cache"),
                            "--profile", cluster.path("profile.json")], stderr=subprocess.DEVNULL) as process:
         try:
-            wait_until(lambda: os.path.isdir(f"{place}/kubernetes"), 60, "the cluster is mounted")
+            # A dead mount still answers lookups from the kernel's cache, but never statfs.
+            wait_until(lambda: run("stat", "-f", f"{place}/kubernetes")[0] == 0, 60, "the cluster is mounted")
             yield
         finally:
             process.kill()
