@@ -48,8 +48,13 @@ static void print_balance(json_t *balance, json_t *servers)
     json_decref(labels);
     if (json_array_size(json_object_get(balance, "servers")) == DFS_SHARES_MAX)
         (void)printf("only the first %d servers are listed; the others are rebalanced too\n", DFS_SHARES_MAX);
-    (void)printf("%s to move, which takes at least %llu s at %s/s (setting rebalance_bandwidth)\n",
-                 cli_size(left, sizes[0]), (unsigned long long)(rate == 0 ? 0 : left / rate), cli_size(rate, sizes[1]));
+    if (left == 0)
+        (void)printf("nothing to move: each server has its share. A host keeps its replica of a block if the other "
+                     "hosts have theirs, so a full host may need another disk\n");
+    else
+        (void)printf("%s to move, which takes at least %llu s at %s/s (setting rebalance_bandwidth)\n",
+                     cli_size(left, sizes[0]), (unsigned long long)(rate == 0 ? 0 : left / rate),
+                     cli_size(rate, sizes[1]));
     (void)printf(
         "%s\n", json_is_true(json_object_get(balance, "runs"))
                     ? "rebalancing is running; see its progress with dfs status, or cancel it with dfs rebalance --stop"

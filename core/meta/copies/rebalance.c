@@ -1,8 +1,10 @@
 #include "core/meta/copies/rebalance.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/safety.h"
+#include "core/meta/copies/scan.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
@@ -23,6 +25,8 @@
  * each of these blocks: their search for a target must stay a small part of the server's work. */
 #define STUCK_INTERVALS 10
 #define STUCK_BLOCK_NS (DFS_MILLISECONDS / 10)
+/* The same for each block, after a pass that has left some out. */
+#define PARTIAL_BLOCK_NS (DFS_MILLISECONDS / 100)
 
 void meta_rebalance_init(struct dfs_meta *meta)
 {
@@ -46,7 +50,7 @@ bool meta_rebalance_runs(const struct dfs_meta *meta)
 void meta_rebalance_begin(struct dfs_meta *meta)
 {
     meta->rebalance->next = 1;
-    meta->rebalance->began = false;
+    meta->rebalance->pass = META_PASS_IDLE;
     meta->nodes_stirred = true;
 }
 
@@ -64,13 +68,79 @@ static uint64_t share_of(uint64_t part, uint64_t whole, uint64_t all)
     return all == 0 ? 0 : part * whole / all << shift;
 }
 
+/* Shares respect the widest kind of failure domain of which there are several: zones, hosts or servers. */
+static uint16_t domain_of(const struct dfs_meta *meta, uint16_t node)
+{
+    const struct dfs_keyring *ring = &meta->nodes->ring;
+    const struct dfs_domain domain = dfs_keyring_domain(ring, node);
+
+    return ring->domains.zones > 1 ? domain.zone : ring->domains.hosts > 1 ? domain.host : node;
+}
+
+/* The most replicas of a block that one such domain gets. */
+static uint32_t replicas_per_domain(const struct dfs_meta *meta)
+{
+    const struct dfs_domains all = meta->nodes->ring.domains;
+    const uint32_t count = all.zones > 1 ? all.zones : all.hosts;
+
+    return count > 1 && count < meta->config.replication ? meta->config.replication - count + 1 : 1;
+}
+
+/* Servers that divide `bytes` in proportion to their disks. */
+struct group {
+    uint64_t bytes;
+    uint64_t disk_bytes;
+    bool is_capped;
+};
+
+/* Sets share_bytes. A domain whose part would exceed its replicas of everything leaves the excess to the others. */
+static void divide(const struct dfs_meta *meta)
+{
+    struct meta_share *shares = meta->rebalance->shares;
+    const uint64_t most_bytes = replicas_per_domain(meta) * meta->map->distinct_bytes;
+    struct group rest = {0};
+    size_t count = 1;
+
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++)
+        count = dfs_max(count, domain_of(meta, i) + 1u);
+    struct group *domains = dfs_alloc_zero_array(count, sizeof *domains);
+
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
+        const uint16_t domain = domain_of(meta, i);
+
+        if (!shares[i].takes_part)
+            continue;
+        domains[domain].bytes += shares[i].has_bytes;
+        domains[domain].disk_bytes += shares[i].disk_bytes;
+        rest.bytes += shares[i].has_bytes;
+        rest.disk_bytes += shares[i].disk_bytes;
+    }
+    for (size_t i = 0; i < count;) {
+        struct group *domain = &domains[i++];
+        const uint64_t cap = dfs_max(domain->bytes, most_bytes); /* files may have further replicas */
+
+        if (domain->is_capped || share_of(domain->disk_bytes, rest.bytes, rest.disk_bytes) <= cap)
+            continue;
+        domain->is_capped = true;
+        domain->bytes = cap;
+        rest.bytes -= cap;
+        rest.disk_bytes -= domain->disk_bytes;
+        i = 0; /* the other parts have grown; this happens once per replica at most */
+    }
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
+        const struct group *domain = &domains[domain_of(meta, i)];
+        const struct group *group = domain->is_capped ? domain : &rest;
+
+        shares[i].share_bytes = share_of(shares[i].disk_bytes, group->bytes, group->disk_bytes);
+    }
+    dfs_free(domains);
+}
+
 uint64_t meta_rebalance_look(const struct dfs_meta *meta)
 {
     const uint8_t needed = META_RIGHT_STAYS | META_RIGHT_SOURCE | META_RIGHT_TARGET;
     const struct meta_rooms *rooms = &meta->nodes->rooms;
     struct meta_share *shares = meta->rebalance->shares;
-    uint64_t has_bytes = 0;
-    uint64_t disk_bytes = 0;
     uint64_t left_bytes = 0;
 
     for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
@@ -84,9 +154,8 @@ uint64_t meta_rebalance_look(const struct dfs_meta *meta)
         if (!shares[i].takes_part)
             continue;
         shares[i].disk_bytes = shares[i].has_bytes + rooms->at[i].free_bytes / shares[rooms->at[i].first].sharers;
-        has_bytes += shares[i].has_bytes;
-        disk_bytes += shares[i].disk_bytes;
     }
+    divide(meta);
     dfs_list_each(at, &meta->repair->moves_all)
     {
         const struct meta_move *move = dfs_container_of(at, struct meta_move, all);
@@ -103,12 +172,9 @@ uint64_t meta_rebalance_look(const struct dfs_meta *meta)
         }
     }
     for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
-        struct meta_share *share = &shares[i];
+        const struct meta_share *share = &shares[i];
 
-        if (!share->takes_part)
-            continue;
-        share->share_bytes = share_of(share->disk_bytes, has_bytes, disk_bytes);
-        if (share->has_bytes > share->share_bytes)
+        if (share->takes_part && share->has_bytes > share->share_bytes)
             left_bytes += share->has_bytes - share->share_bytes;
     }
     return left_bytes;
@@ -307,20 +373,36 @@ static void moves_end(struct dfs_meta *meta)
     }
 }
 
+/* No block moves while one of its servers is absent, or until its surplus replica is gone after that server's return. */
+static bool is_partial(const struct dfs_meta *meta)
+{
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
+        const struct meta_node *node = meta_node_at(meta, i);
+
+        if (!meta->rebalance->shares[i].takes_part && !node->forgotten && !node->member.draining)
+            return true;
+    }
+    return meta_scans_are_running(meta) || meta->repair->queues[META_QUEUE_EXCESS].count > 0 ||
+           meta->repair->queues[META_QUEUE_TRIMMING].count > 0;
+}
+
 static void pass_end(struct dfs_meta *meta)
 {
     struct meta_rebalance *rebalance = meta->rebalance;
     const dfs_duration_ns interval_ns = meta->config.heartbeat_interval_ns;
+    const enum meta_pass pass = rebalance->pass;
 
-    rebalance->is_stuck = !rebalance->began && meta->repair->moves.count == 0;
+    rebalance->is_stuck = pass != META_PASS_MOVING && meta->repair->moves.count == 0;
     rebalance->next = 1;
-    rebalance->began = false;
+    rebalance->pass = META_PASS_IDLE;
     if (!rebalance->is_stuck) {
         rebalance->free_at = meta->fair + interval_ns; /* what was moved is counted anew */
         return;
     }
     rebalance->spread_at = meta->fair + STUCK_INTERVALS * interval_ns + meta->repair->census.misplaced * STUCK_BLOCK_NS;
-    if (meta_rebalance_runs(meta)) {
+    if (meta_rebalance_runs(meta) && pass == META_PASS_PARTIAL) {
+        rebalance->free_at = meta->fair + interval_ns + meta->map->blocks.used * PARTIAL_BLOCK_NS;
+    } else if (meta_rebalance_runs(meta)) {
         meta_append_group(meta);
         meta_append(meta, META_RECORD_REBALANCE, &(struct meta_r_rebalance){.on = 0});
         dfs_trace_note(&meta->env, DFS_OK, "the data servers are balanced");
@@ -356,7 +438,7 @@ bool meta_rebalance_step(struct dfs_meta *meta)
     }
     if (!has_work(meta)) {
         rebalance->next = 1;
-        rebalance->began = false;
+        rebalance->pass = META_PASS_IDLE;
         rebalance->is_stuck = false;
         rebalance->spread_at = 0;
     }
@@ -364,6 +446,8 @@ bool meta_rebalance_step(struct dfs_meta *meta)
         return false;
     (void)meta_rebalance_look(meta);
     moves_end(meta);
+    if (rebalance->pass == META_PASS_IDLE && meta->fair >= look_at(meta) && is_partial(meta))
+        rebalance->pass = META_PASS_PARTIAL;
     for (uint32_t left = meta->config.bounds.looks; meta->fair >= look_at(meta); left--) {
         if (left == 0)
             return true;
@@ -379,7 +463,7 @@ bool meta_rebalance_step(struct dfs_meta *meta)
 
         if (!try_block(meta, number))
             continue;
-        rebalance->began = true;
+        rebalance->pass = META_PASS_MOVING;
         rebalance->is_stuck = false;
         rebalance->free_at = dfs_time_max(rebalance->free_at, meta->fair) +
                              (uint64_t)meta_blockmap_block(meta->map, number)->length_bytes * DFS_SECONDS / rate;

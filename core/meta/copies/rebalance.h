@@ -5,8 +5,9 @@
  *
  * Balancing runs after dfs rebalance: blocks go from fuller data servers to emptier ones, until each has its share. A
  * server's share is the part of all blocks that its disk is of all disks, counting what others use there as not there.
+ * The shares of one failure domain leave each other domain its replica of everything, as far as replicas last.
  * A block is moved only if the source has more than its share without it, and the target no more than its share with
- * it. The journal knows that it runs: it continues after a restart.
+ * it. The journal knows that it runs: it continues after a restart, and does not end while a server is absent.
  *
  * No move costs a block a failure domain. So nothing is moved back, and both end. repair_moves.c says why no block ever
  * has fewer copies than wanted.
@@ -29,10 +30,17 @@ struct meta_share {
     uint32_t sharers;      /* at meta_room.first: servers on that file system that take part */
 };
 
+/* What a pass over all blocks has shown so far. */
+enum meta_pass {
+    META_PASS_IDLE,    /* no move helps */
+    META_PASS_PARTIAL, /* none has begun, but some servers or blocks had to be left out */
+    META_PASS_MOVING
+};
+
 struct meta_rebalance {
-    struct meta_share *shares;      /* by index of the data server; as of the newest meta_rebalance_look */
-    uint32_t next;                  /* the block that is looked at next */
-    bool began;                     /* a move began in this pass over all blocks */
+    struct meta_share *shares; /* by index of the data server; as of the newest meta_rebalance_look */
+    uint32_t next;             /* the block that is looked at next */
+    enum meta_pass pass;
     dfs_time_ns free_at;            /* fair: by the bandwidth, the next move may begin */
     uint64_t bandwidth_bytes_per_s; /* from which free_at follows */
     dfs_time_ns spread_at;          /* fair: without balancing, the next pass does not begin earlier */

@@ -131,7 +131,7 @@ struct meta_repair_side {
 struct meta_repair_node {
     bool has_packs;
     uint16_t index;
-    uint32_t flaps; /* how often it went lately: its copies are the first to be trimmed */
+    uint32_t flaps; /* its recent evictions; after several, its replicas are the first to be trimmed */
     uint32_t vital; /* blocks for which it is meta_margin.vital */
     struct meta_repair_side sides[META_SIDES];
     struct dfs_list wake;

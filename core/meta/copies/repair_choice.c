@@ -273,7 +273,8 @@ static bool victim_before(const struct meta_repair *repair, const uint16_t *left
     const struct meta_repair_node *first = repair->nodes[nodes[0]];
     const struct meta_repair_node *second = repair->nodes[nodes[1]];
 
-    if (first->flaps != second->flaps)
+    /* One outage is no pattern. Otherwise a server would lose every block that was repaired while it was down. */
+    if (first->flaps != second->flaps && (first->flaps > 1 || second->flaps > 1))
         return first->flaps > second->flaps;
     return repair->rooms->at[nodes[0]].free_bytes < repair->rooms->at[nodes[1]].free_bytes;
 }

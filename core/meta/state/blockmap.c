@@ -66,6 +66,7 @@ static meta_block_no block_add(struct meta_blockmap *map, struct meta_file *file
     block->generation = extent->generation;
     block->length_bytes = extent->length_bytes;
     block->crc32c = extent->crc32c;
+    map->distinct_bytes += block->length_bytes;
     return number;
 }
 
@@ -118,6 +119,8 @@ void meta_blockmap_drop_one(struct meta_blockmap *map, meta_block_no number)
     while ((copy = meta_blockmap_first(map, number)) != 0)
         meta_blockmap_remove(map, copy);
     DFS_ASSERT(block->copies_count == 0 && block->copies_bad == 0);
+    DFS_ASSERT(map->distinct_bytes >= block->length_bytes);
+    map->distinct_bytes -= block->length_bytes;
     *place_of(block->file, block->index) = 0;
     meta_pool_give(&map->blocks, number);
 }

@@ -109,8 +109,9 @@ struct meta_blockmap {
     struct meta_node_copies *nodes; /* by index of the data server */
     uint32_t nodes_room;
     uint64_t copies_count;
-    uint64_t closed_count; /* of these, with `stays_closed` */
-    uint64_t list_bytes;   /* of the files' block lists */
+    uint64_t closed_count;   /* of these, with `stays_closed` */
+    uint64_t list_bytes;     /* of the files' block lists */
+    uint64_t distinct_bytes; /* the size of one replica of every block */
 };
 
 void meta_blockmap_init(struct meta_blockmap *map);

@@ -775,8 +775,9 @@ static void trim_plans(void **state)
         world_init(rows[i].zones, &plain);
         for (const char *at = rows[i].away; *at != '\0'; at++)
             meta_repair_rights(&w.repair, (uint16_t)(*at - '0'), META_RIGHT_COUNTS | META_RIGHT_STAYS, w.now);
+        meta_repair_flaps(&w.repair, 3, 1); /* a single eviction does not count */
         for (const char *at = rows[i].flaps; *at != '\0'; at++)
-            meta_repair_flaps(&w.repair, (uint16_t)(*at - '0'), 1);
+            meta_repair_flaps(&w.repair, (uint16_t)(*at - '0'), 2);
         for (const char *at = rows[i].full; *at != '\0'; at++)
             meta_repair_room(&w.repair, (uint16_t)(*at - '0'), 5, w.now);
         no = block(rows[i].copies, rows[i].wanted);
