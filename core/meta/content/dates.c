@@ -25,13 +25,22 @@ static uint64_t modified_ns(const struct meta_dating *dating)
     return dated_ns < previous->modified_ns ? previous->modified_ns + 1 : dated_ns;
 }
 
+/* A reservation's ctime counts only once it has advanced, as by a rename that has overtaken the commit. */
+static uint64_t last_changed_ns(const struct meta_dating *dating)
+{
+    const struct meta_version *reserved = dating->reserved;
+
+    if (reserved != NULL && meta_version_changed_ns(reserved) > reserved->modified_ns)
+        return meta_version_changed_ns(reserved);
+    return dating->previous != NULL ? meta_version_changed_ns(dating->previous) : 0;
+}
+
 static uint64_t changed_ms(const struct meta_dating *dating, bool is_redated)
 {
     const struct dfs_w_edit *edit = &dating->body->edit;
     const uint64_t said_ms = edit->changed_ns / DFS_MILLISECONDS;
     const uint64_t now_ms = dating->now / DFS_MILLISECONDS;
-    const uint64_t last_ms =
-        dating->previous != NULL ? meta_version_changed_ns(dating->previous) / DFS_MILLISECONDS : 0;
+    const uint64_t last_ms = last_changed_ns(dating) / DFS_MILLISECONDS;
     const bool is_near =
         edit->changed_ns < dating->now + CLOCK_SLACK_NS && edit->changed_ns + CLOCK_SLACK_NS > dating->now;
     const bool was_seen = dating->protocol >= DFS_SINCE_WRITE_TIMES && said_ms < dating->seen_until / DFS_MILLISECONDS;

@@ -15,6 +15,7 @@
 struct meta_dating {
     const struct dfs_m_put_commit *body;
     const struct meta_version *previous; /* NULL: none that other clients can see */
+    const struct meta_version *reserved; /* the writer's uncommitted file, or NULL */
     uint16_t protocol;                   /* of the writer */
     dfs_wall_ns now;
     dfs_wall_ns seen_until; /* sessions/readers.h */

@@ -128,6 +128,7 @@ static struct meta_dates dates_of(const struct dfs_meta *meta, const struct meta
     return meta_dates_of(&(struct meta_dating){
         .body = commit->body,
         .previous = previous != NULL && !meta_version_is_reserved(previous) ? previous : NULL,
+        .reserved = previous != NULL && meta_version_is_reserved(previous) ? previous : NULL,
         .protocol = commit->peer->version,
         .now = meta->wall,
         .seen_until = meta_readers_until(meta, meta_peer_name_of(commit->peer), upload->session, path)});
