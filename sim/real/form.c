@@ -198,6 +198,8 @@ static const char *unsupported(const struct sim_scenario *scenario, const struct
     case SIM_EXPECT_LOST:
         return expect->path[0] != '\0' ? "\"lost\" with a path; specify the number of lost files instead" : NULL;
     case SIM_EXPECT_REPLICATED:
+        if (expect->at_least_seen)
+            return "\"replicated\" with \"at_least\"";
         return expect->all ? NULL : "\"replicated\" with a path; use \"all\"";
     case SIM_EXPECT_READABLE:
         if (expect->within_seen)

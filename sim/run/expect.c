@@ -790,10 +790,17 @@ static void decide_replicated(struct state *state)
     /* Without any block it could not fail (why_vacuous). */
     state->ok = state->ok || (state->expect->all && state->copies.blocks == 0 && state->obstacle == NULL);
     state->ok = state->ok && is_after_faults(run, state->at) && state->at <= by;
+    if (state->ok && count->blocks > 0 && count->active < state->expect->at_least) {
+        (void)snprintf(state->message, sizeof state->message, "only %u of at least %lld data servers can serve",
+                       count->active, (long long)state->expect->at_least);
+        state->ok = false;
+        return;
+    }
     if (state->ok && count->blocks > 0 && count->active < run->cluster->options.settings.replication)
-        (void)snprintf(state->message, sizeof state->message,
-                       "too few data servers can serve, so blocks have only %u of %d replicas", count->active,
-                       (int)run->cluster->options.settings.replication);
+        (void)snprintf(
+            state->message, sizeof state->message,
+            "too few data servers can serve, so blocks have only %u of %d replicas; \"at_least\" makes this fail",
+            count->active, (int)run->cluster->options.settings.replication);
     if (state->ok)
         return;
     if (run->fault_last != DFS_NEVER && run->fault_last >= by) {

@@ -243,7 +243,8 @@ static const struct dfs_conf_key rows[] = {
      .type = DFS_KEY_COUNT,
      .offset = AT(at_least),
      .seen = SEEN(at_least_seen),
-     .help = "For `event`: the minimum count."},
+     .help = "For `event`: the minimum count. For `replicated`: the minimum number of data servers that must be able "
+             "to serve. Without it, a block needs no more replicas than servers remain."},
     {.name = "at_most",
      .type = DFS_KEY_COUNT,
      .offset = AT(at_most),
@@ -268,7 +269,7 @@ static const struct {
     {"by", DEADLINES},
     {"at", OF(READABLE)},
     {"is", OF(OPERATION)},
-    {"at_least", OF(EVENT)},
+    {"at_least", OF(EVENT) | OF(REPLICATED)},
     {"at_most", OF(EVENT)},
 };
 

@@ -177,10 +177,12 @@ static const struct {
     {"expectation", IF(HAS("operation"), HAS("is"))},
     {"expectation", IF(HAS_NOT("operation"), HAS_NOT("is"))},
     {"expectation", IF(HAS("event"), ANY_OF(HAS("at_least") "," HAS("at_most")))},
-    {"expectation", IF(HAS_NOT("event"), ALL_OF(HAS_NOT("at_least") "," HAS_NOT("at_most")))},
+    {"expectation", IF(HAS_NOT("event"), HAS_NOT("at_most"))},
+    {"expectation", IF(HAS("at_least"), ANY_OF(HAS("event") "," HAS("replicated")))},
+    {"expectation", IF(HAS("within"), ANY_OF(HAS("operations") "," HAS("readable")))},
     {"expectation", IF(HAS_NOT("readable"), HAS_NOT("client"))},
-    {"expectation", IF(HAS_NOT("operations"), ALL_OF(HAS_NOT("succeed") "," HAS_NOT("within") "," HAS_NOT(
-                                                  "longest_gap") "," HAS_NOT("clients")))},
+    {"expectation",
+     IF(HAS_NOT("operations"), ALL_OF(HAS_NOT("succeed") "," HAS_NOT("longest_gap") "," HAS_NOT("clients")))},
     {"bounds", ANY_OF(HAS("at_least") "," HAS("at_most"))},
 };
 

@@ -75,6 +75,11 @@ for file in SCENARIOS:
     for error in validator.iter_errors(json.loads(file.read_text())):
         fail(f"{file.name} is right, and refused: {list(error.path)}: {error.message[:200]}")
 
+# Keys that belong to several kinds of expectation.
+for expectation in ({"readable": "all", "at": "1s", "within": "1s"}, {"replicated": "all", "by": "1s", "at_least": 3}):
+    if not validator.is_valid({"dfs_scenario": 1, "duration": "2s", "expect": [expectation]}):
+        fail(f"{expectation} is valid, but refused")
+
 cannot_say = {line.split()[0] for line in (HERE / "not-in-schema").read_text().splitlines() if line and line[0] != "#"}
 for file in sorted(HERE.glob("*.json")):
     try:

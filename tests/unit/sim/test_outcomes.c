@@ -87,6 +87,10 @@ static void missing_and_damaged_replicas_are_stated(void **state)
     (void)state;
     REPORTS(ONE_FILE "'faults':[{'at':'3s','crash':['d1','d2']}],'expect':[{'replicated':'all','by':'19s'}]", PASS,
             "!fully repaired", "1 of 3 replicas intact", "blocks have only 1 of 3 replicas");
+    REPORTS(ONE_FILE "'faults':[{'at':'3s','crash':'d1'}],'expect':[{'replicated':'all','by':'19s','at_least':3}]",
+            FAIL, "only 2 of at least 3 data servers can serve");
+    REPORTS(ONE_FILE "'faults':[{'at':'3s','crash':'d1'}],'expect':[{'replicated':'all','by':'19s','at_least':2}]",
+            PASS);
     REPORTS(ONE_FILE "'faults':[{'at':'3s','bit_rot':{'host':['d1','d2']}}]", "!fully repaired",
             "1 of 3 replicas intact", "had a single replica for 37.");
     REPORTS(ONE_FILE "'operator':{'shutdown':true}", PASS, "fully repaired", "!unrepaired");
