@@ -33,6 +33,12 @@ static blkcnt_t blocks_of(const struct mount *mount, const struct dfs_files_attr
     return (blkcnt_t)((from->data_bytes + 511) / 512);
 }
 
+/* None is recorded. With the mtime alone, a cleanup by access time would delete files that were just unpacked. */
+static uint64_t accessed_ns(const struct dfs_files_attributes *from)
+{
+    return (int64_t)from->modified_ns > (int64_t)from->changed_ns ? from->modified_ns : from->changed_ns;
+}
+
 static struct stat stat_of(const struct mount *mount, const struct dfs_files_attributes *from)
 {
     return (struct stat){.st_ino = from->entry,
@@ -43,7 +49,7 @@ static struct stat stat_of(const struct mount *mount, const struct dfs_files_att
                          .st_size = (off_t)from->size_bytes,
                          .st_blksize = MOUNT_TRANSFER_BYTES,
                          .st_blocks = blocks_of(mount, from),
-                         .st_atim = dfs_local_timespec(from->modified_ns),
+                         .st_atim = dfs_local_timespec(accessed_ns(from)),
                          .st_mtim = dfs_local_timespec(from->modified_ns),
                          .st_ctim = dfs_local_timespec(from->changed_ns)};
 }

@@ -574,6 +574,9 @@ def check_attributes(directory: pathlib.Path) -> None:
             (directory / name).chmod(mode)
             expect(stat.S_IMODE((directory / name).stat().st_mode) == mode, f"chmod {mode:o} of a {name}")
         (directory / name).chmod(0o755)
+    created_ns = (directory / "file").stat().st_mtime_ns
+    os.utime(directory / "file", ns=(created_ns, LONG_AGO_NS))  # as tar -x does
+    expect((directory / "file").stat().st_atime_ns > LONG_AGO_NS, "an unpacked file looks unused")
     for name in ("file", "folder", "link"):
         os.utime(directory / name, ns=(LONG_AGO_NS, LONG_AGO_NS), follow_symlinks=False)
         found = (directory / name).lstat().st_mtime_ns
