@@ -178,6 +178,16 @@ static struct meta_group *group_of(struct meta_round *round, struct meta_limit *
     return group;
 }
 
+/* A version that alone exceeds a directory's limit must expire anyway, so it counts as the oldest. */
+static uint64_t age_key(const struct meta_namespace *ns, struct meta_limit_key key, const struct meta_version *version,
+                        meta_total weight)
+{
+    const bool is_oversized = key.kind == META_LIMIT_DIRECTORY &&
+                              weight > meta_folder_limits(meta_folders_find(&ns->folders, key.of)).trash_bytes;
+
+    return is_oversized ? 0 : meta_version_removed_ms(ns, version);
+}
+
 static void count_under(struct meta_round *round, struct meta_limit_key key, const struct meta_version *version,
                         enum meta_rank rank, enum action action)
 {
@@ -192,7 +202,7 @@ static void count_under(struct meta_round *round, struct meta_limit_key key, con
     group->weight += action == SURVEY ? weight : -weight;
     limit->weight += action == SURVEY ? weight : -weight;
     if (action == SURVEY)
-        meta_candidates_push(&group->candidates, (struct meta_candidate){meta_version_removed_ms(ns, version),
+        meta_candidates_push(&group->candidates, (struct meta_candidate){age_key(ns, key, version, weight),
                                                                          version->version, version->number, rank});
 }
 

@@ -216,6 +216,13 @@ static uint64_t total_of(const struct view *view, const struct meta_version *ver
     return total;
 }
 
+static bool is_oversized(const struct view *view, const struct item *item)
+{
+    return view->expiry->kind == META_LIMIT_DIRECTORY &&
+           item->weight >
+               meta_folder_limits(meta_folders_find(&view->meta->ns->folders, view->expiry->folder)).trash_bytes;
+}
+
 static const char *judge_against(const struct view *view, const struct item *victim, const struct item *rival)
 {
     const struct meta_namespace *ns = view->meta->ns;
@@ -228,6 +235,8 @@ static const char *judge_against(const struct view *view, const struct item *vic
                    : NULL;
     if (victim->value != rival->value)
         return victim->value == IN_BACKUP ? "before one that no backup needs" : NULL;
+    if (is_oversized(view, victim) || is_oversized(view, rival))
+        return is_oversized(view, victim) ? NULL : "before one that alone exceeds the limit";
     return meta_version_removed_ms(ns, rival->version) < meta_version_removed_ms(ns, victim->version)
                ? "before an older one"
                : NULL;
