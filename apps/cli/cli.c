@@ -1,6 +1,7 @@
 #include "apps/cli/cli.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/conf/settings.h"
 #include "core/conf/units.h"
 #include "core/conf/words.h"
@@ -82,9 +83,15 @@ static int read_time(const struct cli_options *cli, const char *option, bool is_
 int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *ret_ms)
 {
     struct timespec time = {0};
-    const int rc = read_time(cli, option, false, &time);
+    int64_t ago_ns = 0;
+    int rc = -1;
 
+    if (dfs_duration_parse(cli->options.value, &ago_ns, NULL) == DFS_OK && ago_ns > 0)
+        (void)clock_gettime(CLOCK_REALTIME, &time);
+    else
+        rc = read_time(cli, option, false, &time);
     *ret_ms = (uint64_t)time.tv_sec * 1000 + (uint64_t)time.tv_nsec / DFS_MILLISECONDS;
+    *ret_ms -= dfs_min(*ret_ms, (uint64_t)ago_ns / DFS_MILLISECONDS);
     return rc;
 }
 

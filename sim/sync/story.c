@@ -122,8 +122,10 @@ static void restore_round(struct sim_trees *self)
 
 static void copy(struct sim_trees *self)
 {
+    const bool is_exact = one_in(self, 3);
     const struct dfs_sync_policy policy = {.trees = {self->story.first, self->story.second},
-                                           .spares = DFS_SPARES_ALL,
+                                           .spares = is_exact ? DFS_SPARES_NONE : DFS_SPARES_ALL,
+                                           .removes = is_exact,
                                            .overwrites = true,
                                            .freezes = true};
 

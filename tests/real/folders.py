@@ -144,6 +144,8 @@ def remove(cluster):
     since = seen.split('--since "')[1].split('"')[0]
     cluster.bad(3, "NOT_FOUND", "restore", "-r", "a", "--since", "2999-01-01 00:00:00")
     cluster.bad(2, "invalid time", "restore", "-r", "a", "--since", "yesterday")
+    cluster.bad(3, "NOT_FOUND", "restore", "-r", "a", "--since", "1ms")
+    expect(b"a/1" in cluster.good("restore", "-r", "a", "--since", "1h", "--dry-run"), "--since with a duration")
     cluster.good("put", cluster.file("tree/1"), "a/1")
     cluster.good("restore", "-r", "a", "--since", since)
     cluster.dfs("rm", "a/sub")  # removed before the folder was, perhaps in the same second

@@ -43,6 +43,14 @@ def test_commands():
         expect_output(cluster.dfs("ls", "-l", "private"), 0, "-rw-------")
 
 
+def test_mirror_copies_names_like_its_own():
+    with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster:
+        cluster.good("features", "enable", "snapshots", "--yes")
+        cluster.good("touch", "d/file")
+        cluster.good("snapshot", "create", "d", "before-adopt-rust")
+        expect_output(cluster.dfs("mirror", "d", cluster.file("mirror"), "--local"), 0, "before-adopt-rust")
+
+
 def test_moved_file():
     """The move happens while the command cannot print, between its visits of the two directories."""
     with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster:

@@ -8,7 +8,7 @@ import sys
 import harness
 from harness import Cluster, expect, wait_until
 
-COVERS = ["core/meta/reclaim/*", "core/meta/content/shortage.*", "apps/cli/files/cmd_quota.c"]
+COVERS = ["core/meta/reclaim/*", "core/meta/content/shortage.*", "apps/cli/files/cmd_quota.c", "apps/cli/trash/gaps.*"]
 
 
 def check_directory(cluster: Cluster) -> None:
@@ -19,6 +19,12 @@ def check_directory(cluster: Cluster) -> None:
     for _ in range(5):
         cluster.good("put", "-", "small/f", stdin=bytes(1000))
     wait_until(lambda: cluster.json("quota", "list")[0]["trash"] == 2000, 10, "the excess expires")
+    cluster.good("put", "-", "small/large", stdin=bytes(3000))
+    cluster.good("rm", "small/large")
+    wait_until(lambda: b"small/large" not in cluster.good("trash", "ls", "small"), 10, "the large file expires")
+    expect(cluster.json("quota", "list")[0]["trash"] == 2000, "older versions have expired with it")
+    expect(b"trash of /small is limited to 2.0 KB" in cluster.dfs("restore", "-r", "small")[2], "restore warns")
+    expect(b"warning" not in cluster.dfs("restore", "-r", "other")[2], "the limit does not apply there")
     cluster.good("quota", "unset", "small")
     expect(cluster.json("quota", "list") == [], "unset removes the limit")
 
@@ -34,6 +40,7 @@ def test_limits() -> None:
         expect(b"expire early when writes need" in cluster.dfs("df")[2], "df names the trash")
         expect("TRASH_EXPIRED_EARLY" in cluster.checks(), f"{cluster.checks()}")
         expect(b"reaches back only to" in cluster.dfs("status", "--timeout", "2m")[1], "the status names the trash")
+        expect(b"have expired early" in cluster.dfs("restore", "-r", "--dry-run", "/")[2], "restore warns")
         cluster.good("restore", "f6")
 
 

@@ -120,6 +120,17 @@ def move_back_again(first: Cluster, second: Cluster) -> None:
     expect(sent < 100_000 + 2000 * PER_DIRECTORY, "the whole tree was listed")
 
 
+def fail_over_again(second: Cluster, copy: str, reference: str) -> None:
+    """Nothing of the earlier clone remains."""
+    second.good("touch", "projects/stale", "projects/gone/stale")
+    second.good("chmod", "777", "projects", "projects/archived")
+    second.bad(2, "outside the target", "cp", "-r", "--exact", "projects/gone/.", "projects")
+    second.bad(2, "a single source", "cp", "-r", "--exact", copy, copy, "projects")
+    second.good("cp", "-r", "--exact", "--share-all", copy, "projects")
+    with Mount(second, "--xattrs") as mount:
+        expect_equal(reference, mount.file("projects"))
+
+
 def test_move_back() -> None:
     skip_without_fuse()
     rsync("--version")
@@ -130,7 +141,7 @@ def test_move_back() -> None:
         mirror.run()
         first.good("local", "down", "--dir", first.dir)
 
-        second.good("cp", "-r", "--share-all", f"{mirror.tree}/.snapshots/daily-1/.", "projects")
+        second.good("cp", "-r", "--exact", "--share-all", f"{mirror.tree}/.snapshots/daily-1/.", "projects")
         written = change(reference)
         with Mount(second, "--xattrs") as mount:
             change(mount.file("projects"))
@@ -147,6 +158,7 @@ def test_move_back() -> None:
         sent = mirror.sent()
         expect(sent <= 2 * written, f"the mirror has sent {sent:,} bytes for a change of {written:,}")
         expect_copy(mirror.copy("daily-2"), reference)
+        fail_over_again(second, f"{mirror.tree}/.snapshots/daily-2/.", reference)
 
 
 if __name__ == "__main__":

@@ -26,8 +26,7 @@ static void consider(struct common *common, const struct tree_snapshot *source, 
 
 static bool is_mark(const struct tree_snapshot *snapshot, const struct mirror *mirror)
 {
-    return strncmp(snapshot->name, ADOPT_COMMON_NAME, strlen(ADOPT_COMMON_NAME)) == 0 &&
-           strcmp(snapshot->path, mirror->store.path) == 0;
+    return mirror_is_numbered(snapshot->name, ADOPT_COMMON_NAME) && strcmp(snapshot->path, mirror->store.path) == 0;
 }
 
 /* A mirror in the source's cluster has copies of the target's snapshots, and an earlier --adopt has left one there. */

@@ -85,10 +85,19 @@ static bool begins_with(const char *name, const char *prefix)
     return strncmp(name, prefix, strlen(prefix)) == 0;
 }
 
+bool mirror_is_numbered(const char *name, const char *stem)
+{
+    if (!begins_with(name, stem))
+        return false;
+    const char *rest = name + strlen(stem);
+
+    return rest[0] == '-' && rest[1] != '\0' && rest[1 + strspn(rest + 1, "0123456789")] == '\0';
+}
+
 /* What --adopt has replaced has a later time than what it has brought, and would pass for the newest copy. */
 static bool is_chosen(const struct mirror *mirror, const char *name)
 {
-    if (begins_with(name, ADOPT_UNDO_NAME "-") && !begins_with(mirror->only, ADOPT_UNDO_NAME))
+    if (mirror_is_numbered(name, ADOPT_UNDO_NAME) && !begins_with(mirror->only, ADOPT_UNDO_NAME))
         return false;
     return mirror->is_of_copies && tree_is_incomplete(name) ? strcmp(name, mirror->only) == 0
                                                             : begins_with(name, mirror->only);
@@ -218,7 +227,7 @@ static bool may_be_refused(struct mirror *mirror)
 static const struct tree_snapshot *first_missing(struct mirror *mirror, uint64_t last_tick)
 {
     for (size_t i = mirror->snapshots.count; i-- > 0;)
-        if (begins_with(mirror->snapshots.at[i].name, ADOPT_COMMON_NAME "-") &&
+        if (mirror_is_numbered(mirror->snapshots.at[i].name, ADOPT_COMMON_NAME) &&
             is_missing(mirror, &mirror->snapshots.at[i]) && may_be_refused(mirror))
             return &mirror->snapshots.at[i];
     return next_missing(mirror, last_tick, 0);

@@ -10,6 +10,9 @@
 #define ADOPT_UNDO_NAME "before-adopt"
 #define ADOPT_COMMON_NAME "adopted"
 
+/* Whether `name` is STEM-NUMBER, as those are. A user's snapshot may begin with the same words. */
+bool mirror_is_numbered(const char *name, const char *stem);
+
 struct mirror {
     /* From the command. */
     struct tree_run how; /* what all its runs of the engine have in common */

@@ -7,12 +7,14 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { CP_RECURSIVE, CP_SHARE_ALL, CP_IF_ABSENT, CP_DURABILITY, CP_PARALLEL };
+enum { CP_RECURSIVE, CP_SHARE_ALL, CP_EXACT, CP_IF_ABSENT, CP_DURABILITY, CP_PARALLEL };
 
 static const struct dfs_option cp_list[] = {
     [CP_RECURSIVE] = {"recursive", 'r', NULL, "copy directories, with all attributes and hard links"},
     [CP_SHARE_ALL] = {"share-all", 0, NULL,
                       "also share partly used blocks, which reveals their overwritten bytes to readers of the copy"},
+    [CP_EXACT] = {"exact", 0, NULL,
+                  "with -r: also remove what the source lacks, and set the attributes of existing directories"},
     [CP_IF_ABSENT] = {"if-absent", 0, NULL, "fail if the target already exists"},
     [CP_DURABILITY] = {"durability", 0, "sync|async",
                        "async: also share data that is not synced to disk; default: the cluster's setting"},
@@ -26,6 +28,7 @@ struct cp {
     struct dfs_put_options how;
     unsigned flags;
     bool is_recursive;
+    bool is_exact;
     struct transfer transfer;
     struct transfer directories;
 };
@@ -39,6 +42,8 @@ static int take_option(struct cp *cp, int at)
         cp->is_recursive = true;
     } else if (at == CP_SHARE_ALL) {
         cp->flags |= DFS_COPY_SHARE_ALL;
+    } else if (at == CP_EXACT) {
+        cp->is_exact = true;
     } else if (at == CP_IF_ABSENT) {
         cp->how.if_absent = true;
     } else if (at == CP_DURABILITY) {
@@ -109,6 +114,12 @@ static int add_any(struct cp *cp, struct cli_session *session, char *typed, cons
     if (dfs_tree_contains(path, to_path))
         return cli_bad_usage(&cp->cli, "cannot copy \"/%s\" into itself; choose a target outside it",
                              dfs_quote_text(path).text);
+    if (cp->is_exact && dfs_tree_contains(to_path, path))
+        return cli_bad_usage(&cp->cli,
+                             "--exact needs a source outside the target; for a snapshot, use dfs snapshot restore");
+    if (cp->is_exact && tree_is_incomplete(path))
+        return cli_bad_usage(&cp->cli,
+                             "the source is an incomplete copy of a mirror; omit --exact, and use a new target");
     (void)transfer_add(&cp->directories, path, to_path, 0);
     return -1;
 }
@@ -235,7 +246,8 @@ static int copy_tree(const struct cp *cp, struct cli_session *session, const str
     struct tree_run run = {
         {{{DFS_SITE_FIRST, .path = tree->local}, {DFS_SITE_FIRST, .path = tree->path}},
          .put = {.durability = cp->how.durability, .precondition = cp->how.if_absent ? DFS_IF_ABSENT : DFS_IF_ANY},
-         .spares = DFS_SPARES_ALL,
+         .spares = cp->is_exact ? DFS_SPARES_NONE : DFS_SPARES_ALL,
+         .removes = cp->is_exact && tree->bytes == 0,
          .is_file = tree->bytes != 0,
          .overwrites = true,
          .shares_all = (cp->flags & DFS_COPY_SHARE_ALL) != 0,
@@ -302,6 +314,8 @@ int cli_cp(int argc, char **argv)
                              cp.cli.options.arguments_count == 0 ? "argument SOURCE" : "argument TARGET");
     if (rc >= 0)
         return rc;
+    if (cp.is_exact && (!cp.is_recursive || cp.how.if_absent || cp.cli.options.arguments_count > 2))
+        return cli_bad_usage(&cp.cli, "--exact needs -r and a single source, and cannot be used with --if-absent");
     rc = cli_session_open(&session, &cp.cli, true, "COPY");
     if (rc != 0)
         return rc;

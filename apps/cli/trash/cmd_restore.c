@@ -1,4 +1,5 @@
 /* dfs restore: brings back one version from the trash, or a removed tree. */
+#include "apps/cli/trash/gaps.h"
 #include "apps/cli/trash/removals.h"
 #include "apps/cli/trash/tree.h"
 #include "core/base/mem.h"
@@ -10,8 +11,9 @@ enum { RESTORE_RECURSIVE, RESTORE_SINCE, RESTORE_LAST, RESTORE_DRY_RUN, RESTORE_
 static const struct dfs_option restore_list[] = {
     [RESTORE_RECURSIVE] = {"recursive", 'r', NULL,
                            "restore all that was deleted under the directory PATH; existing files are kept"},
-    [RESTORE_SINCE] = {"since", 0, "TIME",
-                       "with -r: only files deleted at or after TIME, such as \"2026-03-01 12:00:00.250\""},
+    [RESTORE_SINCE] =
+        {"since", 0, "TIME",
+         "with -r: only files deleted at or after TIME, such as \"2026-03-01 12:00:00.250\" or 10m (ago)"},
     [RESTORE_LAST] = {"last", 0, NULL, "with -r: only the files deleted since the last pause of 3 s, as by one rm -r"},
     [RESTORE_DRY_RUN] = {"dry-run", 0, NULL, "with -r: only list the files and their deletion times"},
     [RESTORE_VERSION] = {"version", 0, "ID", "restore this version; default: the most recently deleted one"},
@@ -261,6 +263,8 @@ static int restore_directory(struct restore *restore)
     struct trash trash;
     int rc = find(restore, &trash);
 
+    if (rc == 0)
+        trash_warn_of_gaps(&restore->session, restore->path, restore->since_ms);
     if (rc == 0 && restore->only_last && trash.count > 0)
         choose_last(restore, &trash);
     if (rc == 0)
