@@ -1,6 +1,7 @@
 #include "apps/s3/reporter.h"
 
 #include "apps/common/status/services.h"
+#include "apps/s3/tls.h"
 #include "core/base/mem.h"
 
 #include <string.h>
@@ -8,6 +9,7 @@
 #define PERIOD_NS (5 * DFS_SECONDS)
 #define FINISH_NS (2 * DFS_SECONDS)
 #define POLL_MS 50
+#define CERTIFICATE_WARNING_S (UINT64_C(14) * 86400) /* ACME services renew a month ahead */
 
 struct reporter {
     struct dfs_real *real;
@@ -55,6 +57,21 @@ void reporter_free(struct reporter *reporter)
     dfs_free(reporter);
 }
 
+static bool certificate_expires_within(uint64_t seconds)
+{
+    return tls_is_loaded() && tls_expires_s() < dfs_real_wall() / DFS_SECONDS + seconds;
+}
+
+/* NULL: there is none. */
+static const char *warning_of(const struct reporter *reporter)
+{
+    if (dfs_s3_failed_settings(reporter->s3) > 0)
+        return "warning: some bucket policies or lifecycle rules do not work; see the gateway's log";
+    if (certificate_expires_within(CERTIFICATE_WARNING_S))
+        return "warning: its HTTPS certificate expires within two weeks; replace it, and run systemctl reload dfs-s3";
+    return NULL;
+}
+
 void reporter_tend(struct reporter *reporter, const char *restart_error)
 {
     bool is_final;
@@ -62,6 +79,8 @@ void reporter_tend(struct reporter *reporter, const char *restart_error)
     const bool shares = dfs_s3_reporting(reporter->s3).shares_metrics;
     const bool is_due = dfs_real_mono() >= reporter->due;
 
+    if (trouble == NULL && certificate_expires_within(0))
+        trouble = "its HTTPS certificate has expired; replace it, and run systemctl reload dfs-s3";
     if (reporter->sharing != NULL && (is_due || shares != reporter->shares))
         dfs_metrics_sharing_set(reporter->sharing, shares);
     reporter->shares = shares;
@@ -71,9 +90,10 @@ void reporter_tend(struct reporter *reporter, const char *restart_error)
     reporter->has_reported = true;
     reporter->due = dfs_real_mono() + PERIOD_NS;
     dfs_service_draft_set(&reporter->draft, trouble, restart_error);
-    if (trouble == NULL && dfs_s3_failed_settings(reporter->s3) > 0) /* it still serves, so its state stays OK */
-        reporter->draft.message.report.error =
-            dfs_text_of("warning: some bucket policies or lifecycle rules do not work; see the gateway's log");
+    const char *warning = trouble == NULL ? warning_of(reporter) : NULL;
+
+    if (warning != NULL) /* it still serves, so its state stays OK */
+        reporter->draft.message.report.error = dfs_text_of(warning);
     dfs_real_command(reporter->real, 0, DFS_S3_REPORT, &reporter->draft.message);
 }
 

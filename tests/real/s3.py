@@ -435,6 +435,13 @@ def test_tls() -> None:
             second.request("GET", "/").expect(200)
             first.request("GET", "/", over=kept).expect(200)
         expect(cluster.metrics()["dfs_s3_certificate_end_seconds"] > 0, "no expiry time")
+        for days, words in ((1, b"expires within two weeks"), (0, b"certificate has expired")):
+            code, _, err = run("openssl", "x509", "-in", cluster.path("next.pem"), "-signkey", cluster.path("next.key"),
+                               "-days", days, "-out", cluster.path("tls.pem"))
+            expect(code == 0, err.decode())
+            cluster.kill("s3", signal.SIGHUP)
+            wait_until(lambda: words in cluster.dfs("status")[1], 60, f"the status says {words}")
+        expect("SERVICE_FAILED" in cluster.checks(), "an expired certificate fails no check")
 
 
 def test_newer_http_library() -> None:

@@ -121,7 +121,7 @@ def test_boto3():
 
 def test_rclone():
     def check(gateway):
-        gateway.environment.pop("AWS_CA_BUNDLE", None)  # rclone has its own HTTP transport, and rejects this
+        gateway.environment["AWS_CA_BUNDLE"] = ""  # rclone rejects one, even if it is inherited
         gateway.environment.update(RCLONE_CONFIG_DFS_TYPE="s3", RCLONE_CONFIG_DFS_PROVIDER="Other",
                                    RCLONE_CONFIG_DFS_ENV_AUTH="true", RCLONE_CONFIG_DFS_ENDPOINT=gateway.endpoint)
         top = f"dfs:{gateway.bucket}"

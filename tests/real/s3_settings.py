@@ -116,6 +116,7 @@ def test_author_and_bucket():
         wait_until(lambda: b"policies or lifecycle rules" in cluster.dfs("status")[1], WAIT_S, "the status warns")
 
         put_policy(ann, allow("ListBucket", "bucket")).expect(204)
+        wait_until(lambda: cluster.metrics()["dfs_s3_failed_settings"] == 0, WAIT_S, "the warning ends")
         path = "/.s3/buckets/user-s3/bucket/policy"
         cluster.good("get", path, cluster.file("policy"))
         cluster.good("put", cluster.file("policy"), path)

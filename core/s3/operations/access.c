@@ -1,6 +1,7 @@
 #include "core/s3/operations/access.h"
 
 #include "core/auth/token.h"
+#include "core/s3/operations/sweeper.h"
 #include "core/s3/operations/walk.h"
 
 #include <stdio.h>
@@ -127,6 +128,7 @@ static void on_policy(struct s3_reader *reader, const struct s3_reading *reading
     if (reading->standing == S3_SETTING_UNAVAILABLE) {
         do_without_policy(exchange, S3_SETTING_FAILURE);
     } else if (reading->standing == S3_SETTING_DISABLED) {
+        s3_sweeper_note(exchange->s3->sweeper, true);
         do_without_policy(exchange, s3_error(S3_ACCESS_DENIED, S3_AUTHOR_IS_GONE));
     } else if (reading->standing != S3_SETTING_IN_FORCE ||
                !allows(exchange, reading->setting, exchange->action, key_of(exchange))) {

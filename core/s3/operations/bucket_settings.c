@@ -136,6 +136,7 @@ static void on_changed(struct s3_call *call, const struct dfs_client_result *res
     }
     if (stores && request->name.kind == S3_LIFECYCLE)
         s3_sweeper_visit(exchange->s3->sweeper, request->name.bucket, 0);
+    s3_sweeper_note(exchange->s3->sweeper, false);
     s3_respond(exchange, stores && request->name.kind != S3_POLICY ? 200 : 204);
 }
 

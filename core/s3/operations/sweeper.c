@@ -248,6 +248,12 @@ void s3_sweeper_visit(struct s3_sweeper *sweeper, const char *bucket, uint64_t d
         add_job(sweeper, bucket, deleted_inode);
 }
 
+void s3_sweeper_note(struct s3_sweeper *sweeper, bool fails)
+{
+    if (fails != (sweeper->last_failures > 0) && dfs_heap_has(&sweeper->timer.item))
+        dfs_client_timer_set_after(&sweeper->timer, 0);
+}
+
 uint32_t s3_sweeper_jobs(const struct s3_sweeper *sweeper)
 {
     return sweeper->jobs_count;

@@ -14,6 +14,8 @@ void s3_sweeper_free(struct s3_sweeper *sweeper);
 void s3_sweeper_start(struct s3_sweeper *sweeper);
 /* Visits one bucket soon, and applies its rules. `deleted_inode`: the bucket was deleted, and had this inode; or 0. */
 void s3_sweeper_visit(struct s3_sweeper *sweeper, const char *bucket, uint64_t deleted_inode);
+/* A request has met a setting that fails, or has replaced one. Sweeps now if the last count may be outdated. */
+void s3_sweeper_note(struct s3_sweeper *sweeper, bool fails);
 
 /* Sweeps and visits that are running or waiting. */
 uint32_t s3_sweeper_jobs(const struct s3_sweeper *sweeper);
