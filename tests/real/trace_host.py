@@ -74,6 +74,7 @@ def sparse_read(fd: int, start: int) -> bytes | str:
     """Skips holes, as cp does. The result does not depend on which zeros count as data."""
     size = os.fstat(fd).st_size
     found = os.pread(fd, os.lseek(fd, start, os.SEEK_HOLE) - start, start)
+    emptied = -1
     while True:
         try:
             data = os.lseek(fd, start + len(found), os.SEEK_DATA)
@@ -82,6 +83,9 @@ def sparse_read(fd: int, start: int) -> bytes | str:
                 raise
             return found.ljust(size - start, b"\0")
         hole = os.lseek(fd, data, os.SEEK_HOLE)
+        if hole == data > emptied:  # zeros count as data during a commit, which may end between the two calls
+            emptied = data
+            continue
         if not start + len(found) <= data < hole <= size:
             return f"data from {data} to {hole}, after offset {start + len(found)} of {size}"
         found = found.ljust(data - start, b"\0") + os.pread(fd, hole - data, data)

@@ -693,6 +693,7 @@ struct begun {
 };
 
 static struct begun burst[BURST_MAX];
+static struct content at_start; /* with earlier writes, whose commit may be on its way */
 
 /* Whether a read may have this answer: each byte is what it was at one time since the read began. */
 static void check_begun(const struct begun *begun, unsigned left)
@@ -741,7 +742,7 @@ static void check_other(const struct open *open, const struct stored *before, un
     assert_ok(status);
     assert_ok(host_read(&file, 0, bytes, sizeof bytes, &got));
     assert_ok(host_close(&file));
-    if (before->is_there && is_equal(&before->content, bytes, got))
+    if ((before->is_there && is_equal(&before->content, bytes, got)) || is_equal(&at_start, bytes, got))
         return;
     for (unsigned i = 0; i < count; i++)
         if (is_equal(&burst[i].after, bytes, got))
@@ -811,7 +812,7 @@ static void do_burst(struct rig_host *host)
     note("host %u does at once with %s:", number_of(host) + 1, path_of(open->node->folder, open->node->name));
     before.is_there = store[open->node->folder][open->node->name].is_there;
     content_copy(&before.content, &store[open->node->folder][open->node->name].content);
-    content_copy(&burst[0].after, &open->node->content);
+    content_copy(&at_start, &open->node->content);
     for (unsigned i = 0; i < count; i++) {
         begin_one(open, &burst[i]);
         files_rig_steps(&r, draw(chance(50) ? 3 : 60));
