@@ -74,6 +74,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "dfs: {{ $labels.instance }} does not answer Prometheus; run dfs status, and check its log"}
+      - alert: DfsKeepsRestarting
+        # Each outage is too short for the other alerts.
+        expr: resets(dfs_host_steps_total[1h]) > 3
+        labels: {severity: warning}
+        annotations: {summary: "dfs: {{ $labels.instance }} restarted {{ $value }} times in an hour; check its log"}
       - alert: DfsAuthIsAlone
         expr: dfs_auth_alone_seconds > 3600
         labels: {severity: warning}

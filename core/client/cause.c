@@ -43,7 +43,7 @@ static enum rank find_remedy(bool has_others, enum dfs_status status, uint8_t ou
     switch (outage != DFS_OUTAGE_UNTOLD ? (enum dfs_outage)outage : outage_of_released(reason)) {
     case DFS_OUTAGE_NO_JOURNAL:
         *ret_remedy =
-            "start the etcd members that are down to restore a majority; if they are running, check the network";
+            "start the etcd members that are down (dfs-control on control hosts); if they run, check the network";
         return RANK_LACKS;
     case DFS_OUTAGE_NO_KEYS:
         *ret_remedy = "start dfs-auth; if it is running, check the dfs-meta log for why dfs-meta cannot reach it";

@@ -124,6 +124,11 @@ def check_rehearsal(site: Site) -> None:
     wait_until(lambda: "CANNOT_RESTART" in str(status(site).get("checks")) or time.sleep(1), 60, "the status warns")
     expect(not is_safe(site, "meta2"), "the host must not be rebooted")
     host.run("chown dfs /etc/dfs/meta.key && systemctl reload dfs-auth dfs-meta")
+    site["meta3"].run("systemctl disable dfs-data@disk1 2>&1")
+    wait_until(lambda: "systemctl enable dfs-data@disk1" in str(status(site).get("checks")) or time.sleep(1), 60,
+               "the status names the disabled unit")
+    expect(not is_safe(site, "meta3"), "the host would boot without its data server")
+    site["meta3"].run("systemctl enable dfs-data@disk1 2>&1")
 
 
 def test_three_hosts_survive_any_reboot() -> None:

@@ -316,6 +316,8 @@ def test_alert_rules() -> None:
         ("DfsS3CertificateEnds", {"dfs_s3_certificate_end_seconds": "90000x60"}),
         ("DfsFilesInDanger", {'dfs_meta_check{name="LOST_SECRET"}': "1x60"}),
         ("DfsServiceFailed", {'dfs_meta_check{name="SERVICE_FAILED"}': "1x60"}),
+        ("DfsKeepsRestarting", {"dfs_host_steps_total": " ".join(["1+1x4"] * 7)}),
+        ("", {"dfs_host_steps_total": " ".join(["1+1x14"] * 3)}),
         *((alert, {'dfs_meta_services{kind="gateway",state="overdue"}': "1x60",
                    'dfs_meta_services{kind="gateway",state="ok"}': working})
           for alert, working in (("DfsS3IsDown", "0x60"), ("", "1x60"))),

@@ -84,7 +84,8 @@ static int judge_hosts(const struct cli_without *without, bool as_json)
         return !is_safe;
     }
     if (is_safe)
-        (void)printf("yes: reads, writes and logins continue, and nothing is known to prevent a restart\n");
+        (void)printf("yes: reads, writes and logins continue, and nothing is known to prevent a restart; mounts and "
+                     "S3 gateways on that host are not considered\n");
     for (size_t i = 0; i < count; i++)
         (void)printf("no: %s\n", cli_shown(reasons[i], shown));
     print_unreadable(without);

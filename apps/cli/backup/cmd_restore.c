@@ -285,7 +285,8 @@ static void print_result(const struct restore *restore, bool as_json)
                                  cli_json_number(replay->taken_ms), "address", restore->options->address));
         return;
     }
-    (void)printf("Restored the cluster as of %s, at %s. Make sure that all former control hosts stay off.\n"
+    (void)printf("Restored the cluster as of %s, at %s. Former control hosts must never run their servers again.\n"
+                 "On each of them:  systemctl disable --now dfs-auth dfs-meta dfs-control dfs-backup.timer\n"
                  "Start it:         systemctl enable --now dfs-auth dfs-meta\n"
                  "Without systemd:  dfs-control --config-dir %s\n"
                  "                  dfs-auth --config %s/auth.json\n"

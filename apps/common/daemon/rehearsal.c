@@ -1,6 +1,7 @@
 #include "apps/common/daemon/rehearsal.h"
 
 #include "apps/common/daemon/dial.h"
+#include "apps/common/daemon/unit.h"
 #include "apps/common/log.h"
 #include "apps/common/os/file.h"
 #include "core/base/hash.h"
@@ -275,6 +276,8 @@ static bool tend_child(struct dfs_rehearsal *rehearsal)
         return false;
     if (rehearsal->config.review != NULL)
         kind = rehearsal->config.review(rehearsal->config.ctx, kind, &why);
+    if (kind == DFS_OBSTACLE_NONE && dfs_unit_is_disabled("", rehearsal->config.program, &why))
+        kind = DFS_OBSTACLE_START;
     return conclude(rehearsal, kind, &why);
 }
 

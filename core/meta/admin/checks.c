@@ -28,8 +28,8 @@ static const char *const control_remedies[META_CHECK_COUNT] = {
     [META_CHECK_JOURNAL_AWAY] =
         "start the control hosts that are down, and check the network between them; if most of them are permanently lost, run dfs control recover",
     [META_CHECK_JOURNAL_MEMBERS] =
-        ("start dfs-control on that host, or check its log; if the host is lost or its etcd keeps crashing, run "
-         "dfs control remove NAME. dfs stops if etcd loses its majority"),
+        ("start dfs-control on that host, or check its log and free space; if the host is lost or its etcd keeps "
+         "crashing, run dfs control remove NAME. dfs stops if etcd loses its majority"),
     [META_CHECK_JOURNAL_FULL] =
         OR_REMOVE("start the metadata server that is down, so that old journal entries can be deleted"),
     [META_CHECK_ETCD_FULL] = META_REMEDY_MANAGED_ETCD_FULL,
@@ -65,6 +65,14 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_FEW_COPIES && meta_nodes_placeable(meta) < meta->config.replication &&
         meta->nodes->count - meta->nodes->forgotten > meta_nodes_present(meta->nodes))
         return "start the data servers that are down, or add one; repair then completes these blocks";
+    const bool has_no_spare = meta->nodes->count - meta->nodes->forgotten <= meta->config.replication;
+
+    if ((check == META_CHECK_SERVER_FULL || check == META_CHECK_SERVER_NEARLY_FULL) && has_no_spare)
+        return "free some space on the server's disk, or add a disk and run dfs rebalance; until then, each data "
+               "server needs room for all blocks";
+    if (check == META_CHECK_SERVER_READ_ERRORS && has_no_spare)
+        return "check the kernel log and the disk's SMART data; if the disk is failing, stop the server, and replace "
+               "the disk with dfs cluster token --replace NAME";
     if (control_remedies[check] != NULL && meta_has_control_hosts(meta))
         return control_remedies[check];
     return checks[check].remedy;

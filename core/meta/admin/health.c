@@ -315,8 +315,8 @@ static bool note_many_replicas(const struct dfs_meta *meta, char ret_words[DFS_W
     if (first == NULL)
         return false;
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
-                   "%s%s at least %d million replicas; ext4 holds only about 6 million unless large_dir is enabled "
-                   "(tune2fs -O large_dir DEVICE)",
+                   "%s%s at least %d million replicas; ext4 holds only about 6 million outside packs, unless large_dir "
+                   "is enabled (tune2fs -O large_dir DEVICE)",
                    meta_node_label(meta, first, label), count > 1 ? " and other data servers each have" : " has",
                    MANY_REPLICAS / 1000000);
     return true;

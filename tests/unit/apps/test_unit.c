@@ -1,0 +1,59 @@
+#include "apps/common/daemon/unit.h"
+#include "tests/unit/apps/scratch.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#define WANTS "etc/systemd/system/multi-user.target.wants"
+#define DATA "1:cpu:/\n0::/system.slice/system-dfs\\x2ddata.slice/dfs-data@a\\x2db.service\n"
+
+static struct dfs_why why;
+
+static bool is_disabled(const struct scratch *scratch, const char *program, const char *groups)
+{
+    (void)scratch_write(scratch, "proc/self/cgroup", groups);
+    return dfs_unit_is_disabled(scratch->directory, program, &why);
+}
+
+static void only_a_packaged_unit_must_be_enabled(void **state)
+{
+    static const char *const directories[] = {"proc",        "proc/self",          "run",
+                                              "run/systemd", "run/systemd/system", "etc",
+                                              "etc/systemd", "etc/systemd/system", WANTS};
+    struct scratch scratch = scratch_make();
+
+    (void)state;
+    for (size_t i = 0; i < sizeof directories / sizeof directories[0]; i++)
+        assert_int_equal(mkdir(scratch_path(&scratch, directories[i]), 0700), 0);
+    assert_false(is_disabled(&scratch, "dfs-meta", "0::/\n"));
+    assert_false(is_disabled(&scratch, "dfs-meta", "0::/system.slice/ssh.service\n"));
+    assert_false(is_disabled(&scratch, "dfs-meta", "0::/user.slice/app.slice/dfs-meta.service\n"));
+
+    (void)scratch_write(&scratch, WANTS "/dfs-data@other.service", "");
+    assert_true(is_disabled(&scratch, "dfs-data", DATA));
+    assert_non_null(strstr(why.text, "systemctl enable dfs-data@a\\x2db.service"));
+    (void)scratch_write(&scratch, WANTS "/dfs-data@a\\x2db.service", "");
+    assert_false(is_disabled(&scratch, "dfs-data", DATA));
+
+    assert_true(is_disabled(&scratch, "dfs-control", "0::/system.slice/dfs-control.service\n"));
+    (void)scratch_write(&scratch, WANTS "/dfs-meta.service", "");
+    assert_false(is_disabled(&scratch, "dfs-control", "0::/system.slice/dfs-control.service\n"));
+
+    assert_true(is_disabled(&scratch, "dfs-auth", "0::/system.slice/dfs-auth.service\n"));
+    assert_int_equal(rmdir(scratch_path(&scratch, "run/systemd/system")), 0);
+    assert_false(is_disabled(&scratch, "dfs-auth", "0::/system.slice/dfs-auth.service\n"));
+    scratch_end(&scratch);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(only_a_packaged_unit_must_be_enabled)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
