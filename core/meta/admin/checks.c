@@ -70,7 +70,7 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if ((check == META_CHECK_SERVER_FULL || check == META_CHECK_SERVER_NEARLY_FULL) && has_no_spare)
         return "free some space on the server's disk, or add a disk and run dfs rebalance; until then, each data "
                "server needs room for all blocks";
-    if (check == META_CHECK_SERVER_READ_ERRORS && has_no_spare)
+    if (check == META_CHECK_SERVER_READ_ERRORS && has_no_spare && meta_nodes_present(meta->nodes) > 1)
         return "check the kernel log and the disk's SMART data; if the disk is failing, stop the server, and replace "
                "the disk with dfs cluster token --replace NAME";
     if (control_remedies[check] != NULL && meta_has_control_hosts(meta))
