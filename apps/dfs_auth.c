@@ -587,9 +587,10 @@ static int print_reply(const struct order *order, const char *text)
             (void)printf("the new scope applies to access keys within a minute, and to other clients when they renew "
                          "their token or log in\n");
         if (is_order(order, "user", "remove") && !order->json)
-            (void)printf("its tokens stay valid until they expire (token_lifetime); dfs-auth key rotate --now ends all "
-                         "accounts' tokens\nS3 bucket policies and rules that it has stored stop working; store them "
-                         "again with another account\n");
+            (void)printf(
+                "the account's tokens stay valid until they expire (token_lifetime); to revoke the tokens of "
+                "all accounts, run dfs-auth key rotate --now\n"
+                "S3 bucket settings that the account stored stop working; store them again with another one\n");
         if (order->generated != NULL)
             print_generated(order);
         else if (strcmp(order->verb, "list") == 0)

@@ -84,14 +84,16 @@ int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *r
 {
     struct timespec time = {0};
     int64_t ago_ns = 0;
-    int rc = -1;
 
-    if (dfs_duration_parse(cli->options.value, &ago_ns, NULL) == DFS_OK && ago_ns > 0)
-        (void)clock_gettime(CLOCK_REALTIME, &time);
-    else
-        rc = read_time(cli, option, false, &time);
+    if (dfs_duration_parse(cli->options.value, &ago_ns, NULL) == DFS_OK && ago_ns > 0) {
+        const dfs_wall_ns now = dfs_real_wall();
+
+        *ret_ms = (now - dfs_min(now, (uint64_t)ago_ns)) / DFS_MILLISECONDS;
+        return -1;
+    }
+    const int rc = read_time(cli, option, false, &time);
+
     *ret_ms = (uint64_t)time.tv_sec * 1000 + (uint64_t)time.tv_nsec / DFS_MILLISECONDS;
-    *ret_ms -= dfs_min(*ret_ms, (uint64_t)ago_ns / DFS_MILLISECONDS);
     return rc;
 }
 

@@ -142,8 +142,8 @@ int cli_read_version(const struct cli_options *cli, const char *option, uint64_t
 int cli_read_word(const struct cli_options *cli, const char *option, const char *words, int *ret_word);
 /* Reads a local time as cli_time prints it, or a duration before now. */
 int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *ret_ms);
-int cli_read_mtime(const struct cli_options *cli, const char *option,
-                   uint64_t *ret_ns); /* only a time, also before 1970 */
+/* Reads a local time, which may be before 1970. */
+int cli_read_mtime(const struct cli_options *cli, const char *option, uint64_t *ret_ns);
 /* Reads --parallel N into `parallel`. */
 int cli_read_parallel(struct cli_options *cli);
 

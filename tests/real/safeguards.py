@@ -43,7 +43,7 @@ def test_commands():
         expect_output(cluster.dfs("ls", "-l", "private"), 0, "-rw-------")
 
 
-def test_mirror_copies_names_like_its_own():
+def test_mirror_copies_snapshot_with_adopt_prefix():
     with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster:
         cluster.good("features", "enable", "snapshots", "--yes")
         cluster.good("touch", "d/file")

@@ -286,8 +286,8 @@ static void print_result(const struct restore *restore, bool as_json)
         return;
     }
     (void)printf("Restored the cluster as of %s, at %s. Former control hosts must never run their servers again.\n"
-                 "On each of them:  systemctl disable --now dfs-auth dfs-meta dfs-control dfs-backup.timer\n"
-                 "Start it:         systemctl enable --now dfs-auth dfs-meta\n"
+                 "On those hosts:   systemctl disable --now dfs-auth dfs-meta dfs-control dfs-backup.timer\n"
+                 "On this host:     systemctl enable --now dfs-auth dfs-meta\n"
                  "Without systemd:  dfs-control --config-dir %s\n"
                  "                  dfs-auth --config %s/auth.json\n"
                  "                  dfs-meta --config %s/meta.json\n",

@@ -10,7 +10,7 @@
 #define ADOPT_UNDO_NAME "before-adopt"
 #define ADOPT_COMMON_NAME "adopted"
 
-/* Whether `name` is STEM-NUMBER, as those are. A user's snapshot may begin with the same words. */
+/* Whether `name` is STEM-NUMBER. A prefix alone would also match users' snapshots. */
 bool mirror_is_numbered(const char *name, const char *stem);
 
 struct mirror {

@@ -5,7 +5,7 @@
  *
  * Balancing runs after dfs rebalance: blocks go from fuller data servers to emptier ones, until each has its share. A
  * server's share is the part of all blocks that its disk is of all disks, counting what others use there as not there.
- * The shares of one failure domain leave each other domain its replica of everything, as far as replicas last.
+ * A failure domain's share is capped at the replicas that placement may put there, and the others divide the excess.
  * A block is moved only if the source has more than its share without it, and the target no more than its share with
  * it. The journal knows that it runs: it continues after a restart, and does not end while a server is absent.
  *
