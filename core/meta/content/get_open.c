@@ -68,6 +68,21 @@ static bool must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     return false;
 }
 
+/* Readers have complained about a replica, and another one may be on a server that is down. */
+static bool may_regain_replica(const struct dfs_meta *meta, meta_block_no number)
+{
+    uint16_t nodes[DFS_REPLICAS_MAX];
+    const uint32_t count = meta_block_readable(meta, number, nodes);
+
+    for (uint32_t i = 0; i < count && count < meta_blockmap_block(meta->map, number)->file->copies_wanted; i++) {
+        const struct meta_copy *copy = meta_blockmap_copy(meta->map, meta_blockmap_find(meta->map, number, nodes[i]));
+
+        if ((copy->flags & META_COPY_DOUBTED) != 0)
+            return !meta_nodes_are_all_here(meta);
+    }
+    return false;
+}
+
 /* false: it was answered that its secret is lost.
  * `is_first`: the reader has not tried any copy yet. */
 static bool block_plan(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, meta_block_no number,
@@ -225,6 +240,8 @@ struct meta_result meta_on_get_open(struct dfs_meta *meta, struct meta_request *
     plan.is_partial = !meta_nodes_have_reported(meta);
     if (plan.is_partial != 0 && must_wait(meta, request->peer, request->id, blocks, plan.plan_count))
         return META_ANSWERED;
+    if (plan.plan_count > 0 && may_regain_replica(meta, blocks[0])) /* a retry asks for one block */
+        plan.is_partial = true;
     if (!grants_make(meta, request->peer, request->id, blocks, body->version == 0 && !has_id, &plan))
         return META_ANSWERED;
     meta->counters.reads += plan.first_offset == 0;

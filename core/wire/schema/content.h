@@ -147,7 +147,7 @@
  * is_sliced: the page describes first_offset..end_offset, with one slice for each block of `plan` and holes between
  * them. There is no digest.
  * Compaction may change the slices of a version between two pages, but not its bytes.
- * is_partial: data servers are still reporting their blocks, so a later plan may name more replicas. */
+ * is_partial: data servers are down or still reporting their blocks, so a later plan may name more replicas. */
 #define DFS_FIELDS_M_GET_PLAN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, version) \
     DFS_U64(NUM, S, size_bytes) DFS_U32(NUM, S, blocks) DFS_U32(NUM, S, digest) DFS_U32(NUM, S, first_block) \
