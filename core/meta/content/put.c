@@ -145,7 +145,7 @@ static bool has_absent(const struct dfs_meta *meta, const uint16_t *nodes, uint3
 }
 
 /* If the servers that are present lack only space, the trash is a faster remedy than one that is absent or joining. */
-static bool waits_for_trash(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
+static bool waits_for_trash(struct dfs_meta *meta, struct meta_upload *upload, uint32_t index,
                             const struct meta_excluded *excluded)
 {
     const uint32_t needed = meta_ack_needed(meta, upload->ack, upload->copies_wanted, NULL);

@@ -118,8 +118,8 @@ uint32_t meta_shortage_servers(const struct dfs_meta *meta)
     return count;
 }
 
-bool meta_shortage_of_disks(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
-                            uint32_t length_bytes, uint32_t servers)
+bool meta_shortage_of_disks(struct dfs_meta *meta, struct meta_upload *upload, uint32_t index, uint32_t length_bytes,
+                            uint32_t servers)
 {
     struct meta_reclaim *reclaim = meta->reclaim;
     struct meta_shortage *disks = &reclaim->disks;
@@ -130,14 +130,22 @@ bool meta_shortage_of_disks(struct dfs_meta *meta, const struct meta_upload *upl
         disks->asked_at = meta->now; /* the limits of directories then apply even while blocks are unreadable */
         return false;
     }
+    /* Blocks are placed in parallel, and the last ones alone might fit. */
+    const uint32_t first =
+        is_recent(meta, upload->refused_at) && upload->refused_index < index ? upload->refused_index : index;
+
     if (!is_runaway(meta, upload, index) &&
-        may_suffice(meta, disks, meta_trash_listed_bytes(meta), bytes_lacking(meta, upload, index, servers))) {
+        may_suffice(meta, disks, meta_trash_listed_bytes(meta), bytes_lacking(meta, upload, first, servers))) {
         if (!meta_shortage_is_asked(meta, disks) || length_bytes < reclaim->block_bytes) {
             reclaim->block_bytes = length_bytes;
             reclaim->block_servers = servers;
         }
         ask(meta, disks);
         return true;
+    }
+    if (first == index) {
+        upload->refused_at = meta->now;
+        upload->refused_index = index;
     }
     return meta_shortage_is_freeing(meta, disks);
 }

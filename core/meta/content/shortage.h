@@ -71,8 +71,8 @@ bool meta_shortage_is_freeing(const struct dfs_meta *meta, const struct meta_sho
 uint32_t meta_shortage_servers(const struct dfs_meta *meta);
 
 /* These return whether the write should wait. Fewer than `servers` have space for block `index`: */
-bool meta_shortage_of_disks(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
-                            uint32_t length_bytes, uint32_t servers);
+bool meta_shortage_of_disks(struct dfs_meta *meta, struct meta_upload *upload, uint32_t index, uint32_t length_bytes,
+                            uint32_t servers);
 /* A change would exceed a limit of the account by `excess`: */
 bool meta_shortage_of_quota(struct dfs_meta *meta, const struct meta_account *account, bool of_files,
                             meta_total excess);

@@ -119,6 +119,9 @@ struct meta_upload {
     uint32_t vain_count;
     uint32_t vain_room;
     dfs_time_ns full_at; /* mono: when its client last reported a full data server */
+    /* The trash could not make room for the rest of the upload from this block on. */
+    dfs_time_ns refused_at;
+    uint32_t refused_index;
 
     /* For content/quota.h. */
     const struct meta_account *account;
