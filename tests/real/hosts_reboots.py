@@ -20,7 +20,7 @@ from harness import expect, wait_until
 from hosts import PACKAGES, active, set_up
 from hosts_control import add_control_hosts, move_leader, status
 from hosts_failover import Load, check_loads, longest_stall
-from hosts_rig import Host, Site
+from hosts_rig import Host, Site, sh
 from s3_harness import Client, Connection
 
 HOSTS = ("meta1", "meta2", "meta3")
@@ -131,11 +131,24 @@ def check_rehearsal(site: Site) -> None:
     site["meta3"].run("systemctl enable dfs-data@disk1 2>&1")
 
 
+def check_hidden_standby(site: Site) -> None:
+    """The servers reach each other, but the client's packets to one standby are lost."""
+    move_leader(site, "meta1")
+    wait_until(lambda: is_safe(site, "meta1") or time.sleep(1), 60, "the leader is safe to stop")
+    neighbors, address = ("ip", "-n", site["client1"].space, "neighbor"), site["meta3"].address
+    sh(*neighbors, "replace", address, "dev", "eth0", "lladdr", "02:00:00:00:00:99")
+    text = site["client1"].run("dfs status --timeout 60s", code=1)
+    expect("STANDBY_UNREACHABLE" in text and f"connect to {address}:7401, {address}:7400\n" in text, text)
+    expect(not is_safe(site, "meta1"), "this client could not follow a failover")
+    sh(*neighbors, "delete", address, "dev", "eth0")
+
+
 def test_three_hosts_survive_any_reboot() -> None:
     with Site(PACKAGES, with_etcd=True, with_s3=True) as site:
         set_up(site, HOSTS)
         wait_until(lambda: active(site) == len(HOSTS), 10, "all data servers are active")
         add_control_hosts(site)
+        check_hidden_standby(site)
         loads = start_loads(site)
         check_rehearsal(site)
         pauses = []

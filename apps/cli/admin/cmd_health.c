@@ -4,7 +4,9 @@
 #include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/services.h"
+#include "apps/cli/admin/standby_reach.h"
 #include "apps/cli/admin/status_problems.h"
+#include "apps/common/daemon/dial.h"
 #include "apps/common/os/deadline.h"
 #include "apps/common/os/output.h"
 #include "apps/common/setup/service.h"
@@ -113,12 +115,19 @@ int cli_explain(int argc, char **argv)
 
 /* dfs status ------------------------------------------------------------------------------------------------------- */
 
+struct status {
+    json_t *health;
+    struct cli_standby_reach reach;
+};
+
 static void take_health(void *ctx, const struct dfs_client_result *result)
 {
-    json_t **health = ctx;
+    struct status *status = ctx;
 
-    if (result->status == DFS_OK && result->number == DFS_MSG_HEALTH_DONE)
-        *health = dfs_health_json(result->message);
+    if (result->status != DFS_OK || result->number != DFS_MSG_HEALTH_DONE)
+        return;
+    status->health = dfs_health_json(result->message);
+    cli_standby_reach_init(&status->reach, result->message);
 }
 
 static unsigned long long number_of(json_t *object, const char *key)
@@ -475,7 +484,7 @@ int cli_status(int argc, char **argv)
 {
     struct cli_session session;
     struct cli_options cli;
-    json_t *health = NULL;
+    struct status status = {.health = NULL};
     bool wants_token = false;
     const char *config_dir = NULL;
     int rc = take_status_options(&cli, argc, argv, &wants_token, &config_dir);
@@ -493,9 +502,13 @@ int cli_status(int argc, char **argv)
     dfs_deadline_clear();
     if (rc != 0)
         return rc;
-    rc = cli_session_do(&session, "STATUS", DFS_CLIENT_HEALTH, NULL, take_health, &health);
+    rc = cli_session_do(&session, "STATUS", DFS_CLIENT_HEALTH, NULL, take_health, &status);
+    json_t *health = status.health;
+
     if (rc == 0 && !wants_token)
         rc = cli_services_read(&session, health);
+    if (rc == 0 && !wants_token && dfs_time_add(dfs_real_mono(), DFS_DIAL_NS) <= cli.deadline)
+        cli_standby_reach_report(&status.reach, health);
     if (rc == 0 && wants_token)
         rc = print_page_token(&session, cli.json);
     else if (rc == 0 && cli.json)

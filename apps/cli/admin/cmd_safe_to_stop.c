@@ -1,5 +1,6 @@
 /* dfs node safe-to-stop: whether data servers, or whole hosts, can be stopped now. */
 #include "apps/cli/admin/host_session.h"
+#include "apps/cli/admin/standby_reach.h"
 #include "apps/cli/admin/without.h"
 #include "apps/common/setup/service.h"
 #include "apps/common/status/hosts.h"
@@ -92,6 +93,21 @@ static int judge_hosts(const struct cli_without *without, bool as_json)
     return !is_safe;
 }
 
+static void take_reach(void *ctx, const struct dfs_client_result *result)
+{
+    if (result->status == DFS_OK && result->number == DFS_MSG_HEALTH_DONE)
+        cli_standby_reach_init(ctx, result->message);
+}
+
+static int add_own_objection(struct cli_session *session, struct cli_without *without)
+{
+    struct cli_standby_reach reach = {.count = 0};
+    const int rc = cli_session_do(session, WHAT, DFS_CLIENT_HEALTH, NULL, take_reach, &reach);
+
+    (void)cli_standby_reach_test(&reach, without->objection);
+    return rc;
+}
+
 static int ask(struct cli_session *session, const struct cli_options *cli, struct cli_stopping *stopping)
 {
     struct cli_without without = {.paths = json_array()};
@@ -104,6 +120,8 @@ static int ask(struct cli_session *session, const struct cli_options *cli, struc
     if (rc == 0 && is_about_hosts && without.protocol < DFS_SINCE_OUTLOOK)
         rc = cli_fail(WHAT, DFS_REFUSED,
                       "--host needs a metadata leader of 0.5 or later; name the host's data servers instead");
+    if (rc == 0 && is_about_hosts && without.stops == 0 && without.objection[0] == '\0')
+        rc = add_own_objection(session, &without);
     if (rc == 0)
         rc = is_about_hosts ? judge_hosts(&without, cli->json) : judge_servers(&without, cli->json);
     json_decref(without.paths);

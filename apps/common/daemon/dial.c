@@ -2,32 +2,56 @@
 
 #include "net_real/endpoint.h"
 #include "net_real/log_servers.h"
+#include "net_real/real.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <unistd.h>
 
-/* Long enough for one lost SYN. */
-#define CONNECT_S 2
-
-static bool dial_address(const struct dfs_addr *addr)
+/* Returns a socket that becomes writable when the attempt ends, or -1 if it has failed already. */
+static int begin_dial(const struct dfs_addr *addr)
 {
-    const struct timeval limit = {.tv_sec = CONNECT_S};
     struct sockaddr_storage system;
     const socklen_t bytes = dfs_endpoint_to_system(addr, &system);
-    const int fd = socket(system.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const int fd = socket(system.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
-    if (fd < 0)
-        return false;
-    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-    const bool is_accepted = connect(fd, (const struct sockaddr *)&system, bytes) == 0;
-
+    if (fd < 0 || connect(fd, (const struct sockaddr *)&system, bytes) == 0 || errno == EINPROGRESS)
+        return fd;
     (void)close(fd);
-    return is_accepted;
+    return -1;
+}
+
+static bool end_dial(int fd, dfs_time_ns until)
+{
+    struct pollfd watch = {.fd = fd, .events = POLLOUT};
+    int ready;
+
+    do {
+        const dfs_time_ns now = dfs_real_mono();
+
+        ready = poll(&watch, 1, now < until ? (int)((until - now) / DFS_MILLISECONDS) : 0);
+    } while (ready < 0 && errno == EINTR);
+    (void)close(fd);
+    return ready == 1 && watch.revents == POLLOUT;
+}
+
+uint32_t dfs_dial_each(const struct dfs_addr *addrs, unsigned count)
+{
+    int fds[DFS_DIAL_MAX];
+    uint32_t accepted = 0;
+
+    DFS_ASSERT(count <= DFS_DIAL_MAX);
+    for (unsigned i = 0; i < count; i++)
+        fds[i] = begin_dial(&addrs[i]);
+    const dfs_time_ns until = dfs_time_add(dfs_real_mono(), DFS_DIAL_NS);
+
+    for (unsigned i = 0; i < count; i++)
+        accepted |= (uint32_t)(fds[i] >= 0 && end_dial(fds[i], until)) << i;
+    return accepted;
 }
 
 static bool dial_server(const char *server)
@@ -47,7 +71,7 @@ static bool dial_server(const char *server)
 
     for (unsigned i = 0; i < count; i++) {
         addrs[i].port = (uint16_t)strtoul(colon + 1, NULL, 10);
-        if (dial_address(&addrs[i]))
+        if (dfs_dial_each(&addrs[i], 1) != 0)
             return true;
     }
     return false;

@@ -1,8 +1,14 @@
-/* dial.h - tries out TCP addresses. It blocks, so it is for a rehearsal's child. */
+/* dial.h - tries out TCP addresses. It blocks, so it is not for a daemon's event loop. */
 #ifndef DFS_APPS_COMMON_DAEMON_DIAL_H
 #define DFS_APPS_COMMON_DAEMON_DIAL_H
 
 #include "core/env/env.h"
+
+#define DFS_DIAL_MAX 32
+#define DFS_DIAL_NS (2 * DFS_SECONDS) /* long enough for one lost SYN */
+
+/* Tries all at once, for at most DFS_DIAL_NS. Bit i of the result: addrs[i] accepts a connection. Nothing is sent. */
+uint32_t dfs_dial_each(const struct dfs_addr *addrs, unsigned count);
 
 /* Whether any server accepts a connection. `servers` is a valid list of HOST:PORT or of etcd URLs. Nothing is sent. */
 bool dfs_dial_any(const char *servers);
