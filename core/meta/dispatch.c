@@ -377,6 +377,8 @@ void meta_dispatch(struct dfs_meta *meta, const struct dfs_event *event)
         dfs_link_opened(&peer->link, event->net.peer);
         if (event->net.addr != NULL)
             peer->from = *event->net.addr;
+        if (peer->kind == META_PEER_INVITED)
+            meta_discovery_on_invited(meta, peer);
         return;
     case DFS_EV_RECV:
         on_recv(meta, peer);

@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import time
 
 import harness
 import ports
@@ -188,6 +189,31 @@ def test_former_host_returns() -> None:
         former.join(first)
         wait_until(lambda: [host["state"] for host in first.hosts().values()] == ["up", "up"], 10, "a host joins")
         expect("after" in site.client("ls"), "the original directory has the later changes")
+
+
+def test_former_host_runs_beside_the_restored_one() -> None:
+    """The second restore revokes its predecessor; the first one finds no list of hosts in the archive."""
+    with Site() as site:
+        former, key, archive = start_with_a_sealed_file(site), site.top / "key", site.top / "archive"
+        recipient, stale = key_pair(key), site.top / "stale.json"
+        for new in (site.host("second"), site.host("third")):
+            former.good("cluster", "backup", archive, "--recipient", recipient)
+            shutil.copy(site.top / "profile.json", stale)
+            former.kill()
+            new.good("cluster", "restore", archive, "--identity", key, *new.layout)
+            expect_service(site, new)
+            former.start()
+            with open(site.top / "mkdir.log", "wb") as log, \
+                    subprocess.Popen([program("dfs"), "mkdir", "lost", "--profile", stale], stderr=log) as change:
+                wait_until(lambda: b"restored on another host" in run(program("dfs"), "status", "--profile", stale)[1],
+                           60, "the former host says what to do")
+                time.sleep(2)  # longer than the pause between retries
+                change.kill()
+            code, names, _ = run(program("dfs"), "ls", "--profile", stale)
+            expect(code == 0 and b"lost" not in names, f"the former host has accepted no change: {code} {names}")
+            site.client("mkdir", new.name)
+            former.kill()
+            former = new
 
 
 def test_own_metadata_server_is_down() -> None:

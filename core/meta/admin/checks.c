@@ -4,6 +4,7 @@
 #include "core/meta/admin/replicas.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
+#include "core/meta/failover/discovery.h"
 
 static const struct {
     const char *name;
@@ -50,6 +51,9 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_LOST_BLOCKS && (meta_nodes_present(meta->nodes) == 0 || meta_following_refusals(meta) > 0))
         return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
                "have not joined; get those servers to join first";
+    if (check == META_CHECK_NO_SERVERS && meta->nodes->warm && meta_discovery_is_deserted(meta))
+        return "data servers are running, so check their logs; if the cluster was restored on another host, point "
+               "the clients there, and disable dfs-auth, dfs-meta and dfs-control on the former control hosts";
     if (check == META_CHECK_OTHER_JOURNAL && meta->unconfirmed && !dfs_list_empty(&meta->following->refusals))
         return "stop this control host, and recover a more recent one, "
                "or accept the loss with dfs control recover --force";

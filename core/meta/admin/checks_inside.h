@@ -15,11 +15,6 @@ struct meta_saying {
     uint32_t *labels; /* of data servers so far */
 };
 
-static inline uint32_t meta_nodes_present(const struct meta_nodes *nodes)
-{
-    return nodes->count - nodes->states[DFS_NODE_EVICTED] - nodes->states[DFS_NODE_MAINTENANCE];
-}
-
 /* Reports a failed check. The text begins with the label of `node`, unless that is NULL. */
 __attribute__((format(printf, 4, 5))) void meta_say(const struct meta_saying *saying, enum meta_check_name check,
                                                     const struct meta_node *node, const char *format, ...);

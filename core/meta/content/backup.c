@@ -13,6 +13,7 @@
 #include "core/meta/sessions/session.h"
 #include "core/meta/state/namespace.h"
 #include "core/wire/bytes_8.h"
+#include "core/meta/failover/discovery.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -231,6 +232,7 @@ static bool is_taken(const struct dfs_meta *meta, const struct dfs_id *operation
 struct meta_result meta_on_backup(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_backup *ask)
 {
     struct meta_backup *backup = meta->backup;
+    const bool is_kept = request->peer->kind == META_PEER_CLIENT || ask->batch == DFS_BACKUP_OF_OPERATOR;
 
     if (dfs_id_is_zero(&ask->operation))
         return meta_status(DFS_BAD_REQUEST, "invalid backup request: it has no operation ID");
@@ -240,12 +242,14 @@ struct meta_result meta_on_backup(struct dfs_meta *meta, struct meta_request *re
             DFS_OLDER_JOURNAL,
             "cannot send a metadata checkpoint to this standby: the standby has changes that the leader's journal "
             "lacks");
+    if (is_kept && meta_discovery_is_deserted(meta)) /* it would pass for the newest backup */
+        return meta_status(DFS_UNAVAILABLE, META_WORDS_DESERTED);
     if (is_taken(meta, &ask->operation))
         return meta_status(DFS_UNAVAILABLE, "another backup is in progress; wait for it to finish");
     if (!dfs_id_equal(&backup->operation, &ask->operation))
         backup_end(meta);
     backup->operation = ask->operation;
-    backup->is_kept = request->peer->kind == META_PEER_CLIENT || ask->batch == DFS_BACKUP_OF_OPERATOR;
+    backup->is_kept = is_kept;
     backup->heard_at = meta->fair;
     backup->begin = (struct question){.peer = meta_peer_name_of(request->peer), .request = request->id};
     if (backup->whole)

@@ -113,22 +113,48 @@ void meta_discovery_send(const struct dfs_meta *meta, struct meta_peer *peer)
         send_map(meta, peer);
 }
 
-/* After a restore on another host, or a long absence, a data server may know no address that still works. */
+/* Restored metadata must accept the list of hosts before it can tell the data servers its address. */
+static bool may_be_deserted(const struct dfs_meta *meta)
+{
+    return meta_nodes_present(meta->nodes) == 0 && !meta->admits_newer;
+}
+
+bool meta_discovery_is_deserted(const struct dfs_meta *meta)
+{
+    return may_be_deserted(meta) && (meta->discovery->was_answered[0] || meta->discovery->was_answered[1]);
+}
+
+void meta_discovery_on_invited(struct dfs_meta *meta, struct meta_peer *peer)
+{
+    meta->discovery->was_answered[0] |= may_be_deserted(meta);
+    if (leader_of(meta).port == 0)
+        meta_peer_close(meta, peer, DFS_OK, "answered");
+}
+
+/* After a restore on another host, or a long absence, a data server may know no address that still works.
+ * Without an address to announce, the leader only finds out whether it is deserted. */
 static void invite(struct dfs_meta *meta)
 {
     struct meta_discovery *discovery = meta->discovery;
     uint32_t invited = 0;
 
-    if (meta->now < discovery->invite_at || leader_of(meta).port == 0)
+    if (!may_be_deserted(meta))
+        discovery->was_answered[0] = discovery->was_answered[1] = false;
+    if (meta->now < discovery->invite_at || (leader_of(meta).port == 0 && !may_be_deserted(meta)))
         return;
+    discovery->was_answered[1] = discovery->was_answered[0];
+    discovery->was_answered[0] = false;
     discovery->invite_at = dfs_time_add(meta->now, INVITE_EVERY_NS);
     for (uint32_t i = 0; i < meta->nodes->count && invited < INVITES_MAX; i++) {
         const struct meta_node *node = meta_node_at(meta, (uint16_t)(discovery->invite_next++ % meta->nodes->count));
 
         if (node->member.present || node->forgotten)
             continue;
-        send_map(meta, meta_peer_connect(meta, &node->addr, DFS_ROLE_DATA, META_PEER_INVITED,
-                                         meta->config.connect_timeout_ns));
+        struct meta_peer *peer =
+            meta_peer_connect(meta, &node->addr, DFS_ROLE_DATA, META_PEER_INVITED, meta->config.connect_timeout_ns);
+
+        if (leader_of(meta).port != 0)
+            send_map(meta, peer);
         invited++;
     }
 }
@@ -165,6 +191,9 @@ void meta_discovery_step(struct dfs_meta *meta)
     discovery->is_authoritative |= takes_over;
     if (!meta_is_serving(meta))
         return;
+    /* Changes wait for the expected servers anyway, and these usually join at once. */
+    if (takes_over && leader_of(meta).port == 0 && meta->nodes->expected > 0)
+        discovery->invite_at = dfs_time_add(meta->now, INVITE_EVERY_NS);
     invite(meta);
     if (!has_changed && !takes_over)
         return;

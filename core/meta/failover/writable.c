@@ -5,6 +5,7 @@
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/presence.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/failover/discovery.h"
 
 #define RETRY_NS DFS_SECONDS
 
@@ -16,7 +17,9 @@ const char *meta_no_changes_now(const struct dfs_meta *meta)
         return META_WORDS_ETCD_FULL ": changes are blocked until space is freed";
     if (!meta_lead_is_alone(meta->lead) && meta_servers_room_used(meta) >= meta_servers_room(meta))
         return META_WORDS_JOURNAL_FULL;
-    return meta->space->is_short ? META_WORDS_DISK_FULL : meta_following_trouble(meta);
+    const char *why = meta->space->is_short ? META_WORDS_DISK_FULL : meta_following_trouble(meta);
+
+    return why == NULL && meta_discovery_is_deserted(meta) ? META_WORDS_DESERTED : why;
 }
 
 bool meta_change_must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request)

@@ -212,4 +212,9 @@ uint32_t meta_nodes_usable(const struct dfs_meta *meta);
 /* How many servers may take writes now. */
 uint32_t meta_nodes_placeable(const struct dfs_meta *meta);
 
+static inline uint32_t meta_nodes_present(const struct meta_nodes *nodes)
+{
+    return nodes->count - nodes->states[DFS_NODE_EVICTED] - nodes->states[DFS_NODE_MAINTENANCE];
+}
+
 #endif

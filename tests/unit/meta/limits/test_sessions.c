@@ -4,6 +4,7 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/access/hello.h"
+#include "core/meta/failover/discovery.h"
 #include "core/meta/failover/rehearsal.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/status.h"
@@ -140,6 +141,7 @@ static void a_session_expires_with_its_reservations(void **state)
 
     r.n.meta->hello->keys_due = DFS_NEVER; /* the fixture has too few connections for a day of these */
     r.n.meta->rehearsal->aim_at = r.n.meta->rehearsal->due = DFS_NEVER;
+    r.n.meta->discovery->invite_at = DFS_NEVER;
     fake_pass(&r.n.f, 25 * 3600 * DFS_SECONDS);
     assert_int_equal(r.n.meta->sessions->all.count, 0);
     assert_int_equal(new_versions(), 0);
