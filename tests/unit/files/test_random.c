@@ -263,7 +263,8 @@ static void node_stored(struct node *node)
 
         content_copy(&node->content, &merged);
         node->is_merged = true;
-        if (!is_new) { /* it was only made, and the other host was faster */
+        /* It was only created, and the other host was faster. libdfs still commits its mode, in a new version. */
+        if (!is_new && r.config.is_mount) {
             node->version = stored->version;
             node->is_dirty = false;
             return;
@@ -600,7 +601,8 @@ static void rename_name(struct rig_host *host, unsigned folder, unsigned name)
         return;
     }
     assert_ok(host_rename(host, path_of(folder, name), path_of(to_folder, to_name)));
-    if (written != NULL && exists(host, to_folder, to_name)) /* nobody may see the target incomplete */
+    /* Nobody may see the target incomplete. */
+    if (written != NULL && (from->is_there || exists(host, to_folder, to_name)))
         node_stored(written);
     nodes_move(host, to_folder, to_name, to_folder, to_name, true);
     nodes_move(host, folder, name, to_folder, to_name, false);
