@@ -203,6 +203,32 @@ static void a_disk_that_cannot_be_read_fails_the_close_once(void **state)
     assert_stored(bob, "film", content, LONG_BYTES);
 }
 
+/* The range on the disk can neither be overwritten nor return to memory, so its content is unknown. */
+static void a_failed_overwrite_on_the_disk_is_not_committed(void **state)
+{
+    struct sim_disk_rule rule = {.fault = SIM_DISK_ERROR, .verb = DFS_DISK_READ, .status = DFS_IO};
+    struct host_file file;
+
+    (void)state;
+    r.config.bounds.stream = 1000000;
+    files_rig_start(&r);
+    bytes_make(content, LONG_BYTES, 6);
+    assert_ok(host_put(ann, "film", "old"));
+    assert_ok(host_open(ann, "film", RIG_WRITES | RIG_TRUNCATES, &file));
+    assert_ok(host_write(&file, 0, content, LONG_BYTES));
+    files_rig_pass(&r, DFS_SECONDS);
+    const sim_rule_id reads = sim_disk_rule_add(ann->disk, &rule);
+
+    rule.verb = DFS_DISK_WRITE;
+    const sim_rule_id writes = sim_disk_rule_add(ann->disk, &rule);
+
+    assert_status(host_write(&file, 10, "new", 3), DFS_IO);
+    (void)sim_disk_rule_remove(ann->disk, reads);
+    (void)sim_disk_rule_remove(ann->disk, writes);
+    assert_status(host_close(&file), DFS_IO);
+    assert_string_equal(host_get(bob, "film"), "old");
+}
+
 static void staged_data_has_a_limit(void **state)
 {
     struct host_file one;
@@ -387,6 +413,7 @@ int main(void)
         test_both_unstarted(a_full_disk_is_like_a_small_cache),
         test_both_unstarted(what_the_disk_refuses_stays_in_memory),
         test_both_unstarted(a_disk_that_cannot_be_read_fails_the_close_once),
+        test_both_unstarted(a_failed_overwrite_on_the_disk_is_not_committed),
         library_test_unstarted(staged_data_has_a_limit),
         test_both_unstarted(a_file_may_be_longer_than_the_room_for_it),
         test_both_unstarted(a_file_longer_than_the_room_may_be_wanted_on_stable_storage),
