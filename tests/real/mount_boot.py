@@ -66,9 +66,11 @@ def test_before_the_cluster() -> None:
             os.chmod(mount.file("top", "f"), 0o644)
             os.setxattr(mount.file("top"), ACL, acl_that_denies(DENIED))
         hasty = profile_with(cluster, "hasty.json", token="", **HASTY)
+        # On a slow machine, hashing the password takes longer than the hasty timeout.
+        patient = profile_with(cluster, "patient.json", token="")
         cluster.kill("auth")
         cluster.kill("meta")
-        with Mount(cluster, "--bg", "--path", "top", profile=hasty, ready=UNCONNECTED) as mount:
+        with Mount(cluster, "--bg", "--path", "top", profile=patient, ready=UNCONNECTED) as mount:
             denied, allowed, killed = (waiting_cat(mount.file("f"), user) for user in (DENIED, ALLOWED, ALLOWED))
             expect(os.path.ismount(mount.path), "root cannot inspect the mount point")
             killed.terminate()

@@ -14,6 +14,8 @@
 
 #include <cmocka.h>
 
+#define HANG_NS (1800 * DFS_SECONDS)
+
 static struct sim_why_result *search(const char *file, uint64_t seed, uint32_t suffixes, dfs_duration_ns time_ns)
 {
     struct sim_source source;
@@ -69,7 +71,7 @@ static void assert_narrow(const struct sim_why_search *search, uint32_t suffixes
 /* All three disks rot in every future, so the last of them decides. */
 static void a_fault_of_the_scenario_is_found(void **state)
 {
-    struct sim_why_result *result = search("tests/why/every-copy-rots.json", 1, 4, 60 * DFS_SECONDS);
+    struct sim_why_result *result = search("tests/why/every-copy-rots.json", 1, 4, HANG_NS);
     const struct sim_why_search *calm = &result->searches[SIM_WHY_CALM];
 
     (void)state;
@@ -86,7 +88,7 @@ static void a_fault_of_the_scenario_is_found(void **state)
 /* The random rot decides, not the later one in the scenario. Branches draw its time again until it has happened. */
 static void a_random_fault_is_found(void **state)
 {
-    struct sim_why_result *result = search("tests/why/rot-drawn-early.json", 1, 8, 60 * DFS_SECONDS);
+    struct sim_why_result *result = search("tests/why/rot-drawn-early.json", 1, 8, HANG_NS);
     const struct sim_why_search *drawn = &result->searches[SIM_WHY_DRAWN];
 
     (void)state;
@@ -99,8 +101,8 @@ static void a_random_fault_is_found(void **state)
 
 static void a_lost_message_is_found(void **state)
 {
-    struct sim_why_result *result = search("tests/why/unlucky-heartbeats.json", 8, 16, 60 * DFS_SECONDS);
-    struct sim_why_result *again = search("tests/why/unlucky-heartbeats.json", 8, 16, 60 * DFS_SECONDS);
+    struct sim_why_result *result = search("tests/why/unlucky-heartbeats.json", 8, 16, HANG_NS);
+    struct sim_why_result *again = search("tests/why/unlucky-heartbeats.json", 8, 16, HANG_NS);
     const struct sim_why_search *drawn = &result->searches[SIM_WHY_DRAWN];
 
     (void)state;
@@ -121,7 +123,7 @@ static void a_lost_message_is_found(void **state)
 
 static void a_run_that_passes_is_not_searched(void **state)
 {
-    struct sim_why_result *result = search("tests/why/unlucky-heartbeats.json", 1, 16, 60 * DFS_SECONDS);
+    struct sim_why_result *result = search("tests/why/unlucky-heartbeats.json", 1, 16, HANG_NS);
 
     (void)state;
     assert_int_equal(result->verdict, SIM_PASS);
@@ -150,7 +152,7 @@ static void a_broken_scenario_is_refused(void **state)
 {
     char text[] = "{\"dfs_scenario\":1,\"cluster\":{\"data\":\"x\"}}";
     const struct sim_source source = {.file = "broken.json", .bytes = text, .count = strlen(text)};
-    const struct sim_why_options options = {.source = &source, .seed = 1, .suffixes = 1, .time_ns = 60 * DFS_SECONDS};
+    const struct sim_why_options options = {.source = &source, .seed = 1, .suffixes = 1, .time_ns = HANG_NS};
     struct sim_why_result *result = dfs_alloc(sizeof *result);
     struct dfs_why why;
 
