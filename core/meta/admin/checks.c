@@ -2,9 +2,9 @@
 
 #include "core/meta/admin/checks_inside.h"
 #include "core/meta/admin/replicas.h"
+#include "core/meta/failover/discovery.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
-#include "core/meta/failover/discovery.h"
 
 static const struct {
     const char *name;

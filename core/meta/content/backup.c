@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/failover/discovery.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
@@ -13,7 +14,6 @@
 #include "core/meta/sessions/session.h"
 #include "core/meta/state/namespace.h"
 #include "core/wire/bytes_8.h"
-#include "core/meta/failover/discovery.h"
 
 #include <stdio.h>
 #include <string.h>

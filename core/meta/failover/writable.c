@@ -1,11 +1,11 @@
 #include "core/meta/failover/writable.h"
 
+#include "core/meta/failover/discovery.h"
 #include "core/meta/failover/servers.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/presence.h"
 #include "core/meta/server/reply.h"
-#include "core/meta/failover/discovery.h"
 
 #define RETRY_NS DFS_SECONDS
 
