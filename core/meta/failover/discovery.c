@@ -128,7 +128,7 @@ void meta_discovery_on_invited(struct dfs_meta *meta, struct meta_peer *peer)
 {
     meta->discovery->was_answered[0] |= may_be_deserted(meta);
     if (leader_of(meta).port == 0)
-        meta_peer_close(meta, peer, DFS_OK, "answered");
+        meta_peer_close(meta, peer, DFS_OK, "open");
 }
 
 /* After a restore on another host, or a long absence, a data server may know no address that still works.

@@ -27,7 +27,7 @@ static const struct dfs_path paths[] = {
     {META_PEER_CHECKING, "closed idle", TO(CLOSED)},
     {META_PEER_KNOWN, "hello", TO(KNOWN) | TO(CHECKING) | TO(STRANGER)},
     {META_PEER_KNOWN, "token_expired key_ended", TO(STRANGER)},
-    {META_PEER_KNOWN, "closed stranger slow idle timeout unexpected frame_bad replaced standby", TO(CLOSED)},
+    {META_PEER_KNOWN, "closed stranger slow idle timeout unexpected frame_bad replaced standby open", TO(CLOSED)},
     {META_PEER_KNOWN, "block_events", TO(CLOSED) | TO(KNOWN)},
     {META_PEER_KNOWN, "keys", TO(CLOSED)},
     {META_PEER_KNOWN, "auth_report", TO(KNOWN)},
