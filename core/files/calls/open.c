@@ -113,12 +113,6 @@ static void shown(struct files_request *request, enum dfs_status status, const c
     dfs_files_end_status(request, status == DFS_OK ? DFS_ABORTED : status, words);
 }
 
-/* A truncation that waited for the close would erase what the node's twin writes meanwhile. */
-static bool commits_at_once(const struct dfs_files *files, const struct files_node *node)
-{
-    return dfs_files_mode_shows_at_once(files, node) || dfs_files_writes_through(files, node);
-}
-
 /* Answers with a new handle, and frees the request. `is_new`: closing the handle commits the file, even unchanged. */
 static void opened(struct open *open, struct files_node *node, bool is_new)
 {
@@ -150,7 +144,7 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
     if (is_new && dfs_files_mode_times_all(files))
         dfs_files_dirty_schedule_commit(node->dirty);
     dfs_files_session_touch(files);
-    if (handle->change == 0 || !commits_at_once(files, node)) {
+    if (handle->change == 0 || !dfs_files_commits_at_once(files, node)) {
         answer_handle(open, handle);
         return;
     }
@@ -172,7 +166,7 @@ static bool may_truncate(struct open *open)
                                                                : !dfs_files_barrier_for_content(request, node))
         return false;
     if (!open->access.truncates || open->has_committed_others || !dfs_files_has_changes(node) ||
-        !commits_at_once(request->files, node))
+        !dfs_files_commits_at_once(request->files, node))
         return true;
     open->has_committed_others = true;
     dfs_files_commit(node->dirty, request, node->dirty->change, false);

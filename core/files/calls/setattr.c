@@ -131,8 +131,7 @@ static bool commits_at_once(const struct set *set, const struct files_handle *ha
 {
     const struct dfs_files *files = set->base.files;
 
-    return handle == NULL || handle->target != node || node != set->base.node ||
-           dfs_files_writes_through(files, node) || dfs_files_mode_shows_at_once(files, node);
+    return handle == NULL || handle->target != node || node != set->base.node || dfs_files_commits_at_once(files, node);
 }
 
 /* Returns the node that has the file's current content. NULL: the request waits, or has ended. */
