@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool seems_sound(const struct dfs_m_health_done *health, const struct dfs_w_metadata_server *server)
+static bool is_reported_reachable(const struct dfs_m_health_done *health, const struct dfs_w_metadata_server *server)
 {
     for (uint32_t i = 0; i < health->checks_count; i++) {
         if (dfs_id_equal(&health->checks[i].node, &server->node) &&
@@ -41,7 +41,7 @@ void cli_standby_reach_init(struct cli_standby_reach *reach, const struct dfs_m_
         const struct dfs_w_metadata_server *server = &health->metadata[i];
         const struct dfs_addr *auth = auth_beside(health, &server->node);
 
-        if (!seems_sound(health, server))
+        if (!is_reported_reachable(health, server))
             continue;
         reach->addrs[server->leads != 0 ? 0 : reach->count++] = server->addr;
         if (auth != NULL)
@@ -56,7 +56,7 @@ bool cli_standby_reach_test(const struct cli_standby_reach *reach, char ret_word
     const uint32_t accepted = dfs_dial_each(reach->addrs, reach->count);
     size_t length = 0;
 
-    /* The leader has just answered, so this host uses other addresses than the advertised ones, as behind a tunnel. */
+    /* If even the leader's advertised address fails, this host uses other addresses, as through a tunnel. */
     if ((accepted & 1) == 0)
         return true;
     for (unsigned i = 1; i < reach->count; i++) {

@@ -13,10 +13,11 @@ struct cli_standby_reach {
     unsigned count;
 };
 
-/* Takes the addresses of the metadata and auth servers of which the leader knows no problem. */
+/* Takes the addresses of the metadata and auth servers that the leader reports as reachable. */
 void cli_standby_reach_init(struct cli_standby_reach *reach, const struct dfs_m_health_done *health);
 
-/* Connects to each, which blocks for up to two seconds. false: ret_words names those that failed. */
+/* Connects to each, which blocks for up to two seconds. false: ret_words names those that failed.
+ * true: none failed, or this host does not use the advertised addresses; ret_words is unchanged. */
 bool cli_standby_reach_test(const struct cli_standby_reach *reach, char ret_words[DFS_WORDS_BYTES_MAX]);
 
 /* Runs the test, and adds a failure to the JSON of dfs status. */
