@@ -207,6 +207,7 @@ def test_former_host_runs_beside_the_restored_one() -> None:
                     subprocess.Popen([program("dfs"), "mkdir", "lost", "--profile", stale], stderr=log) as change:
                 wait_until(lambda: b"restored on another host" in run(program("dfs"), "status", "--profile", stale)[1],
                            60, "the former host says what to do")
+                wait_until(lambda: "blocked" in (site.top / "mkdir.log").read_text(), 30, "it refuses the change")
                 time.sleep(2)  # longer than the pause between retries
                 change.kill()
             code, names, _ = run(program("dfs"), "ls", "--profile", stale)
