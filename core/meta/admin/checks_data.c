@@ -237,6 +237,14 @@ static bool is_nearly_full(const struct meta_nodes *nodes)
     return room_bytes < capacity_bytes / NEARLY_FULL_PART;
 }
 
+/* With unequal disks or hosts, the small ones limit the cluster while the large ones still have much space. */
+static bool has_little_usable(const struct dfs_meta *meta, uint32_t copies)
+{
+    const uint64_t stored_bytes = meta_blockmap_stored(meta->map) / meta->config.replication;
+
+    return meta_rooms_usable(&meta->nodes->rooms, &meta->nodes->ring, copies) < stored_bytes / (NEARLY_FULL_PART - 1);
+}
+
 void meta_check_room(const struct meta_saying *saying)
 {
     static const char *const conditions[META_SHORT_OF_HOSTS] = {"accept blocks", "have a writable disk",
@@ -253,6 +261,6 @@ void meta_check_room(const struct meta_saying *saying)
     else if (nodes->warm && now.shortage == META_SHORT_OF_HOSTS)
         meta_say(saying, META_CHECK_FEW_SERVERS, NULL,
                  "files cannot be stored: the %u data servers that accept blocks share one host", now.found);
-    else if (is_nearly_full(nodes))
+    else if (is_nearly_full(nodes) || (nodes->warm && has_little_usable(saying->meta, now.needed)))
         meta_say(saying, META_CHECK_CLUSTER_NEARLY_FULL, NULL, "the cluster's disks are nearly full");
 }

@@ -93,7 +93,7 @@ static meta_total bytes_lacking(const struct dfs_meta *meta, const struct meta_u
     if (upload->size_bytes == DFS_SIZE_UNKNOWN)
         return 1;
     const uint64_t left = upload->size_bytes - dfs_block_offset(upload->size_bytes, upload->blocks, index);
-    const uint64_t usable = meta_rooms_usable(&meta->nodes->rooms, servers);
+    const uint64_t usable = meta_rooms_usable(&meta->nodes->rooms, &meta->nodes->ring, servers);
 
     return left > usable ? left - usable : 1;
 }

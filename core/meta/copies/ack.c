@@ -70,7 +70,7 @@ uint64_t meta_ack_usable_bytes(const struct dfs_meta *meta)
 {
     const uint32_t needed = meta_ack_needed(meta, meta_ack_full(meta), meta->config.replication, NULL);
 
-    return meta_rooms_usable(&meta->nodes->rooms, needed);
+    return meta_rooms_usable(&meta->nodes->rooms, &meta->nodes->ring, needed);
 }
 
 static bool is_thin(const struct meta_upload *upload)

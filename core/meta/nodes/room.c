@@ -3,6 +3,8 @@
 #include "core/base/assert.h"
 #include "core/base/limits.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
+#include "core/meta/nodes/keyring.h"
 
 #define ROOMS_FIRST 16
 
@@ -95,11 +97,21 @@ uint64_t meta_rooms_reserved(const struct meta_rooms *rooms)
     return bytes;
 }
 
-/* A file system, and the servers on it that take blocks. */
+/* A file system or a failure domain, and its servers that take blocks. */
 struct space {
     uint64_t free_bytes;
     uint32_t servers;
 };
+
+static uint64_t saturated_sum(uint64_t a, uint64_t b)
+{
+    return a > UINT64_MAX - b ? UINT64_MAX : a + b;
+}
+
+static bool takes_blocks(const struct meta_room *room)
+{
+    return (room->rights & META_RIGHT_TARGET) != 0 && room->free_bytes > 0;
+}
 
 /* One for each room, by meta_room.first. The caller frees them. `absent` may be NULL. */
 static struct space *spaces_of(const struct meta_rooms *rooms, const bool *absent)
@@ -110,7 +122,7 @@ static struct space *spaces_of(const struct meta_rooms *rooms, const bool *absen
         const struct meta_room *room = &rooms->at[i];
         struct space *space = &spaces[room->first];
 
-        if ((room->rights & META_RIGHT_TARGET) == 0 || room->free_bytes == 0 || (absent != NULL && absent[i]))
+        if (!takes_blocks(room) || (absent != NULL && absent[i]))
             continue;
         /* They measure at different moments. The lowest figure is the safe one. */
         if (space->servers++ == 0 || room->free_bytes < space->free_bytes)
@@ -137,8 +149,7 @@ static uint64_t taken_of(const struct space *spaces, uint32_t count, uint64_t by
             continue;
         const uint64_t part = space->free_bytes / space->servers < bytes ? space->free_bytes : space->servers * bytes;
 
-        if (__builtin_add_overflow(taken, part, &taken))
-            return UINT64_MAX;
+        taken = saturated_sum(taken, part);
     }
     return taken;
 }
@@ -152,21 +163,67 @@ uint64_t meta_rooms_free(const struct meta_rooms *rooms, const bool *absent)
     return bytes;
 }
 
-uint64_t meta_rooms_usable(const struct meta_rooms *rooms, uint32_t copies)
+/* The zones or the hosts, by their numbers. */
+struct domains {
+    struct space *at;
+    uint32_t count;
+};
+
+static void add_server(struct domains *domains, uint16_t number, uint64_t free_bytes)
+{
+    for (; domains->count <= number; domains->count++) {
+        domains->at = dfs_grow_array(domains->at, domains->count, sizeof *domains->at);
+        domains->at[domains->count] = (struct space){0};
+    }
+    domains->at[number].free_bytes = saturated_sum(domains->at[number].free_bytes, free_bytes);
+    domains->at[number].servers++;
+}
+
+/* Replicas share a domain only when every other one has a replica or is full. So either the domains have space for
+ * spread replicas of all `bytes`, or the small ones fill up first, and the others must have enough servers. */
+static bool domains_take(const struct domains *domains, uint64_t bytes, uint32_t copies)
+{
+    uint64_t spread = 0;
+    uint32_t servers_left = 0;
+
+    for (uint32_t i = 0; i < domains->count; i++) {
+        spread = saturated_sum(spread, dfs_min(domains->at[i].free_bytes, bytes));
+        servers_left += domains->at[i].free_bytes >= bytes ? domains->at[i].servers : 0;
+    }
+    return spread / copies >= bytes || servers_left >= copies;
+}
+
+uint64_t meta_rooms_usable(const struct meta_rooms *rooms, const struct dfs_keyring *ring, uint32_t copies)
 {
     DFS_ASSERT(copies > 0);
     struct space *spaces = spaces_of(rooms, NULL);
+    struct domains zones = {0};
+    struct domains hosts = {0};
     uint64_t low = 0;
     uint64_t high = taken_of(spaces, rooms->count, UINT64_MAX) / copies;
 
+    for (uint32_t i = 0; i < rooms->count; i++) {
+        const struct space *space = &spaces[rooms->at[i].first];
+        const struct dfs_domain domain = dfs_keyring_domain(ring, (uint16_t)i);
+
+        if (!takes_blocks(&rooms->at[i]))
+            continue;
+        const uint64_t share = space->free_bytes / space->servers + (space->free_bytes % space->servers != 0);
+
+        add_server(&zones, domain.zone, share);
+        add_server(&hosts, domain.host, share);
+    }
     while (low < high) {
         const uint64_t middle = high - (high - low) / 2;
 
-        if (taken_of(spaces, rooms->count, middle) / copies >= middle)
+        if (taken_of(spaces, rooms->count, middle) / copies >= middle && domains_take(&zones, middle, copies) &&
+            domains_take(&hosts, middle, copies))
             low = middle;
         else
             high = middle - 1;
     }
+    dfs_free(hosts.at);
+    dfs_free(zones.at);
     dfs_free(spaces);
     return low;
 }

@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct dfs_keyring;
+
 /* What a data server may be used for. */
 #define META_RIGHT_COUNTS 1u /* its copies are not lost */
 #define META_RIGHT_STAYS 2u  /* and they count towards the wanted number (not: DRAINING, or written off) */
@@ -81,8 +83,9 @@ void meta_room_release(struct meta_rooms *rooms, uint16_t index, uint32_t bytes)
  * once. */
 uint64_t meta_rooms_free(const struct meta_rooms *rooms, const bool *absent);
 
-/* How many bytes could still be stored on the servers that take blocks, with `copies` of each on different ones. */
-uint64_t meta_rooms_usable(const struct meta_rooms *rooms, uint32_t copies);
+/* How many bytes could still be stored on the servers that take blocks, with `copies` of each on different ones. The
+ * replicas are spread over the failure domains of `ring` as placement.h spreads them. */
+uint64_t meta_rooms_usable(const struct meta_rooms *rooms, const struct dfs_keyring *ring, uint32_t copies);
 
 /* What is reserved on all of them together. */
 uint64_t meta_rooms_reserved(const struct meta_rooms *rooms);

@@ -174,7 +174,7 @@ static bool has_ample_space(const struct dfs_meta *meta)
         if (is_writable(meta, meta->nodes->by_index[i]) && rooms->at[i].first == i)
             ample += percent_of(meta->nodes->by_index[i]->capacity_bytes, AMPLE_PERCENT);
     }
-    return ample > 0 && (meta_total)meta_rooms_usable(rooms, copies) * copies >= ample;
+    return ample > 0 && (meta_total)meta_rooms_usable(rooms, &meta->nodes->ring, copies) * copies >= ample;
 }
 
 /* Freeing space takes seconds, and is impossible just after a failover, so some is kept free in advance. */

@@ -261,20 +261,21 @@ static void one_that_answers_late_is_slow(void **state)
 
 static void what_can_be_stored_counts_the_copies(void **state)
 {
+    static const struct dfs_keyring ring; /* one host */
     struct meta_rooms rooms = {0};
 
     (void)state;
     for (uint16_t i = 0; i < 4; i++)
         meta_room_rights_set(&rooms, i, META_RIGHT_TARGET);
-    assert_int_equal(meta_rooms_usable(&rooms, 3), 0);
+    assert_int_equal(meta_rooms_usable(&rooms, &ring, 3), 0);
     rooms.at[0].free_bytes = 1000; /* more than all others together: a copy of each byte is all that it can have */
     rooms.at[1].free_bytes = 100;
-    assert_int_equal(meta_rooms_usable(&rooms, 2), 100);
-    assert_int_equal(meta_rooms_usable(&rooms, 3), 0);
+    assert_int_equal(meta_rooms_usable(&rooms, &ring, 2), 100);
+    assert_int_equal(meta_rooms_usable(&rooms, &ring, 3), 0);
     rooms.at[2].free_bytes = 100;
     rooms.at[3].free_bytes = 100;
-    assert_int_equal(meta_rooms_usable(&rooms, 3), 150);
-    assert_int_equal(meta_rooms_usable(&rooms, 2), 300);
+    assert_int_equal(meta_rooms_usable(&rooms, &ring, 3), 150);
+    assert_int_equal(meta_rooms_usable(&rooms, &ring, 2), 300);
     meta_rooms_close(&rooms);
 }
 
