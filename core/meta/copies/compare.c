@@ -130,14 +130,15 @@ static enum dfs_status obstacle(const struct dfs_meta *meta, const struct meta_n
     return DFS_OK;
 }
 
-/* Background reads take half of the verifications, and only one on a server that is serving clients or repairs. */
-static bool has_spare_time(const struct dfs_meta *meta, const struct meta_node *node)
+/* Background reads take half of the verifications, and only one on a server that is serving clients or repairs. A retry
+ * also waits for the others, because a server that is busy with them would refuse it again at once. */
+static bool has_spare_time(const struct dfs_meta *meta, const struct meta_node *node, bool is_retry)
 {
     const struct dfs_meta_bounds *bounds = &meta->config.bounds;
 
     return meta->verifies->running < bounds->verifies / 2 &&
            (node->verifies->count == 0 ||
-            (node->evidence.load == 0 && node->verifies->count < bounds->verifies_per_node / 2));
+            (!is_retry && node->evidence.load == 0 && node->verifies->count < bounds->verifies_per_node / 2));
 }
 
 static void ask(struct dfs_meta *meta, struct meta_comparison *comparison, struct meta_reading *reading)
@@ -148,7 +149,7 @@ static void ask(struct dfs_meta *meta, struct meta_comparison *comparison, struc
         comparison->purpose == META_COMPARE_DEEP ? META_VERIFY_UNCACHED : META_VERIFY_DIGEST;
 
     reading->status = obstacle(meta, node, is_background);
-    if (reading->status == DFS_OK && is_background && !has_spare_time(meta, node))
+    if (reading->status == DFS_OK && is_background && !has_spare_time(meta, node, reading->tries > 0))
         return;
     const meta_block_no block = meta_block_find(meta, &comparison->block);
     const meta_copy_no copy = block == 0 ? 0 : meta_blockmap_find(meta->map, block, node->index);
