@@ -188,6 +188,7 @@ void local_read(struct local *local, struct dfs_sync *sync, uint64_t id, const s
 {
     struct dfs_tree_entry *found[PAGE_ENTRIES];
     struct dfs_tree_entry entries[PAGE_ENTRIES];
+    struct dfs_spans_list spans = {0};
     struct place place;
     struct dfs_tree_done done = {place_open(local, op->root, op->path, &place), fault_words(), .entries = entries};
 
@@ -203,13 +204,14 @@ void local_read(struct local *local, struct dfs_sync *sync, uint64_t id, const s
         if (done.status == DFS_OK && op->verb == DFS_TREE_LIST)
             list(local, &place, op->after, found, &done);
         else if (done.status == DFS_OK)
-            done.status = read_content(place.parent, op, &done.spans);
+            done.status = read_content(place.parent, op, &spans);
     }
+    done.spans = spans;
     place_close(&place);
     for (size_t i = 0; i < done.count; i++)
         entries[i] = *found[i];
     dfs_sync_answer_local(sync, id, &done);
     while (done.count > 0)
         dfs_free(found[--done.count]);
-    dfs_free(done.spans.at);
+    dfs_free(spans.at);
 }
