@@ -438,6 +438,8 @@ static void on_failure(struct sync_job *job)
     const bool is_final = job->status == DFS_DATA_LOST || job->status == DFS_TOO_LARGE ||
                           job->status == DFS_READ_ONLY || source->item.kind == DFS_KIND_DEVICE;
 
+    /* What a survey could not list may have names that the source lacks, and later passes may succeed. */
+    sync->has_extras |= sync->pass <= SYNC_CHECK && job->is_directory && job->policy->removes && !is_final;
     if ((job->path[0] == '\0' && !source->has_excess_xattrs) || (is_outage(job) && sync->pass < SYNC_DIRECTORIES)) {
         sync_stop(sync, job->status, job->words);
     } else if (sync->pass >= SYNC_COPY || (sync->pass == SYNC_FREE && !sync->is_tight && !is_final)) {

@@ -213,6 +213,26 @@ def test_repetitions() -> None:
     run_cases(killed_upload, killed_copy, killed_download, default_acls)
 
 
+def listing_fails_once(cluster: Cluster, name: str) -> None:
+    """Only the first pass misses the directory, and with it the one name to delete."""
+    source = make(cluster.file(name), {"sub/kept": b"1", "sub/gone": b"2"})
+    command = ("put", "-r", "--update", "--delete", source, name)
+    cluster.good(*command)
+    os.remove(f"{source}/sub/gone")
+    code, _, err = run("strace", "-f", "-o", cluster.file("strace"), "-P", f"{source}/sub", "-e",
+                       "inject=getdents64:error=EIO:when=1", program("dfs"), *command,
+                       env={"DFS_PROFILE": cluster.path("profile.json")})
+    expect(code != 0 and b"sub/gone" in err, f"the name that was kept is not reported: exit {code}: {err.decode()}")
+    cluster.good(*command)
+    expect_files(cluster, name, {"sub/kept": b"1"})
+
+
+def test_transient_errors() -> None:
+    if shutil.which("strace") is None:
+        raise harness.Skipped("strace is not installed")
+    run_cases(listing_fails_once)
+
+
 # Sources and targets --------------------------------------------------------------------------------------------------
 
 def busy_directory(cluster: Cluster, name: str) -> None:
