@@ -192,6 +192,8 @@ static const char *failover_objection(const struct dfs_meta *meta, const struct 
         else if (objection == NULL && meta_rejoin_last_stranded(meta, &duty->id) != NULL)
             objection = "a data server that is down could not reach a standby when it last ran; start that data "
                         "server, or run dfs node forget";
+        else if (objection == NULL && meta_rejoin_is_unproved(meta, &duty->id))
+            objection = "the data servers' connections to a standby are still being tested; try again shortly";
     }
     return stops_leader ? objection : NULL;
 }

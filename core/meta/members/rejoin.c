@@ -94,13 +94,23 @@ static void order_if_due(struct dfs_meta *meta, const struct meta_node *node, in
     meta_send(meta, node->control.peer, 0, DFS_MSG_PROBE, &order);
 }
 
+static bool takes_orders(const struct meta_node *node)
+{
+    return node->control.peer != NULL && node->member.present && !node->member.join_pending && !node->member.leaving;
+}
+
+static bool probes_standbys(const struct meta_node *node)
+{
+    return takes_orders(node) && node->control.version >= DFS_SINCE_PROBES && node->state != DFS_NODE_JOINING;
+}
+
 void meta_rejoin_on_heartbeat(struct dfs_meta *meta, const struct meta_node *node)
 {
-    if (node->control.peer == NULL || !node->member.present || node->member.join_pending || node->member.leaving)
+    if (!takes_orders(node))
         return;
     if (node->control.version >= DFS_SINCE_REHEARSALS)
         order_if_due(meta, node, LEADER_SLOT, &(struct dfs_probe_target){.node = meta->config.node, .echoes = true});
-    if (meta->servers->count < 2 || node->control.version < DFS_SINCE_PROBES || node->state == DFS_NODE_JOINING)
+    if (meta->servers->count < 2 || !probes_standbys(node))
         return;
     for (int slot = 0; slot < LEADER_SLOT; slot++) {
         const struct dfs_probe_target *target = &meta->rehearsal->metas[slot].probe.target;
@@ -182,6 +192,18 @@ const struct meta_node *meta_rejoin_last_stranded(const struct dfs_meta *meta, c
             return node;
     }
     return NULL;
+}
+
+bool meta_rejoin_is_unproved(const struct dfs_meta *meta, const struct dfs_id *standby)
+{
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+        const struct dfs_reach *reach = meta_rejoin_reach(meta, node, standby);
+
+        if (probes_standbys(node) && (reach->last == 0 || reach->failures > 0))
+            return true;
+    }
+    return false;
 }
 
 bool meta_rejoin_prefers(const struct dfs_meta *meta, const struct dfs_id *standby)

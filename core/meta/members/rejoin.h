@@ -27,6 +27,10 @@ const struct meta_node *meta_rejoin_stranded(const struct dfs_meta *meta, const 
 /* The same, but a server that is down counts too, by its last probes. */
 const struct meta_node *meta_rejoin_last_stranded(const struct dfs_meta *meta, const struct dfs_id *standby);
 
+/* A member's last probe of this standby has failed, or is still to come. A restart of either metadata server discards
+ * the earlier results. */
+bool meta_rejoin_is_unproved(const struct dfs_meta *meta, const struct dfs_id *standby);
+
 /* Most members fail to reach this leader, and have reached the standby since that began. */
 bool meta_rejoin_prefers(const struct dfs_meta *meta, const struct dfs_id *standby);
 
