@@ -17,15 +17,16 @@ const char *sync_target_path(const struct sync_job *job, char ret_path[DFS_TREE_
 
 static void take_stored(struct sync_job *job, const struct dfs_client_result *result)
 {
-    const struct dfs_m_put_done *done = result->number == DFS_MSG_PUT_DONE ? result->message : NULL;
-
     job->stored = result->item != NULL ? *result->item : job->sync->nothing.item;
     job->stored.name = job->stored.target = dfs_text_of("");
-    job->has_stored_xattrs =
-        (done != NULL ? done->state : ((const struct dfs_m_made *)result->message)->state).has_xattrs;
     job->sync->view.transferred_bytes += result->copied_bytes;
-    if (done == NULL)
+    if (result->number != DFS_MSG_PUT_DONE) {
+        job->has_stored_xattrs = ((const struct dfs_m_made *)result->message)->state.has_xattrs;
         return;
+    }
+    const struct dfs_m_put_done *done = result->message;
+
+    job->has_stored_xattrs = done->state.has_xattrs;
     job->stored.file = done->file;
     job->stored.version = done->version;
     job->stored.blocks = done->blocks;

@@ -90,6 +90,7 @@ char *dfs_files_carry_text(struct files_codec *codec, char *text, size_t most_by
         return NULL;
     if (codec->loads)
         text = memset(dfs_alloc(room), 0, room);
+    DFS_ASSERT(text != NULL);
     carry_bytes(codec, text, room - 1, what);
     if (!codec->loads || dfs_files_codec_expect(codec, strlen(text) == room - 1, what))
         return text;

@@ -28,7 +28,6 @@ struct question {
 
 static void add_path(struct dfs_meta *meta, const struct meta_block *block, struct dfs_m_without_page *page)
 {
-    const struct dfs_w_fsck_path *last = page->paths_count == 0 ? NULL : &page->paths[page->paths_count - 1];
     const struct meta_path *at =
         meta_version_path(meta->ns, dfs_container_of_const(block->file, struct meta_version, file));
 
@@ -36,7 +35,8 @@ static void add_path(struct dfs_meta *meta, const struct meta_block *block, stru
         return;
     char buffer[DFS_PATH_BYTES_MAX];
 
-    if (last == NULL || !dfs_text_equal(last->path, meta_path_text_in(meta, at, buffer)))
+    if (page->paths_count == 0 ||
+        !dfs_text_equal(page->paths[page->paths_count - 1].path, meta_path_text_in(meta, at, buffer)))
         page->paths[page->paths_count++] =
             (struct dfs_w_fsck_path){.path = meta_path_text(meta, at), .status = DFS_DATA_LOST};
 }

@@ -167,12 +167,12 @@ void meta_dispute_note(struct dfs_meta *meta, meta_block_no block, const struct 
     for (uint32_t i = 0; i < count; i++) {
         struct meta_claim *claim = claim_of(dispute, claims[i].node);
 
-        if (claim == NULL && dispute->count < DFS_HOLDERS_MAX) {
-            dispute->claims = dfs_realloc_array(dispute->claims, dispute->count + 1, sizeof *claim);
-            claim = &dispute->claims[dispute->count++];
-        }
-        if (claim != NULL)
+        if (claim != NULL) {
             *claim = claims[i];
+        } else if (dispute->count < DFS_HOLDERS_MAX) {
+            dispute->claims = dfs_realloc_array(dispute->claims, dispute->count + 1, sizeof *claim);
+            dispute->claims[dispute->count++] = claims[i];
+        }
     }
     meta_dispute_update(meta, block);
 }

@@ -158,7 +158,7 @@ void meta_snapshots_retain(struct meta_snapshots *snapshots, struct meta_snapsho
     leave(snapshots, snapshot);
     snapshot->due_ms = due_ms;
     snapshot->is_expired = is_expired;
-    snapshot->holds = bytes == 0 ? NULL : memcpy(dfs_alloc(bytes), holds, bytes);
+    snapshot->holds = holds_count == 0 ? NULL : memcpy(dfs_alloc(bytes), holds, bytes);
     snapshot->holds_count = holds_count;
     enter(snapshots, snapshot);
 }

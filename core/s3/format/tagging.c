@@ -3,12 +3,10 @@
 struct s3_error s3_tagging_visit(void *ctx, const char *path, const char *text)
 {
     struct s3_tagging *tagging = ctx;
-    struct s3_text *field = strcmp(path, "TagSet/Tag/Key") == 0     ? &tagging->key
-                            : strcmp(path, "TagSet/Tag/Value") == 0 ? &tagging->value
-                                                                    : NULL;
+    const bool is_key = strcmp(path, "TagSet/Tag/Key") == 0;
 
-    if (field != NULL) {
-        s3_text_set(field, text);
+    if (is_key || strcmp(path, "TagSet/Tag/Value") == 0) {
+        s3_text_set(is_key ? &tagging->key : &tagging->value, text);
         return S3_FINE;
     }
     if (strcmp(path, "TagSet/Tag") != 0)

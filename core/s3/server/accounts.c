@@ -84,7 +84,7 @@ struct s3_account *s3_account_use(struct s3_accounts *accounts, const struct s3_
     const bool is_own = grant->account[0] == '\0';
     struct s3_account *account = is_own ? &accounts->own : find(accounts, grant);
 
-    if (s3_starts_with(grant->account, DFS_ACCESS_PUBLIC) && (account == NULL || account->users == 0) &&
+    if (!is_own && s3_starts_with(grant->account, DFS_ACCESS_PUBLIC) && (account == NULL || account->users == 0) &&
         !has_room_for_public(accounts))
         return NULL;
     if (!is_own && account == NULL) {
