@@ -300,7 +300,7 @@ static enum dfs_status question_status(struct sim_tree_step *step)
     step->about = sim_tree_find(step->tree, request->path, request->kind);
     if (request->verb == SIM_TREE_READ_FOLDER && step->about != NULL && !step->about->is_folder)
         return DFS_NOT_A_FOLDER;
-    if (sim_tree_visible(step, step->about) == NULL)
+    if (step->about == NULL || sim_tree_visible(step, step->about) == NULL)
         return DFS_NOT_FOUND;
     return request->is_object && step->about->inode->is.kind >= DFS_KIND_LINK ? DFS_NOT_FOUND : DFS_OK;
 }

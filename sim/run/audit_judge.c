@@ -45,7 +45,7 @@ static const struct meta_version *stored_of(const struct sim_run *run, const str
 
     if (ns == NULL)
         return NULL;
-    if (!dfs_id_is_zero(&file->listed))
+    if (file->path == NULL || !dfs_id_is_zero(&file->listed))
         return meta_namespace_file(ns, &file->listed);
     return meta_namespace_current(ns, file->path->name, strlen(file->path->name));
 }

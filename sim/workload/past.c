@@ -186,6 +186,7 @@ static void look(struct sim_past *past, const struct sim_operation *operation)
 
 static bool fits_list(const struct view *view, const char *prefix, const struct dfs_m_list_page *page)
 {
+    DFS_ASSERT(view->operation->path != NULL);
     const size_t skipped = strlen(view->operation->path->name);
     uint32_t count = 0;
 
