@@ -13,6 +13,12 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The first commit replaces such a ctime with its own, even an earlier one (core/meta/content/dates.c). */
+static bool is_provisional(const struct files_sighting *seen)
+{
+    return seen->state->is_reserved != 0 && seen->item->changed_ns <= seen->item->attributes.modified_ns;
+}
+
 /* Takes the item, but keeps the attributes that have yet to be committed. */
 static void take(struct files_node *node, const struct files_sighting *seen)
 {
@@ -33,7 +39,7 @@ static void take(struct files_node *node, const struct files_sighting *seen)
     /* A commit in flight has taken its attributes along. */
     dfs_files_attributes_take(&node->attributes, node->dirty->upload != NULL ? DFS_SETS_ALL : node->dirty->edits.sets,
                               &own);
-    node->changed_ns = changed_ns > node->changed_ns ? changed_ns : node->changed_ns;
+    node->changed_ns = is_provisional(seen) ? changed_ns : dfs_max(changed_ns, node->changed_ns);
 }
 
 /* The content is the same. The reply to a lock has no attributes, so the kernel must drop those that have changed. */
