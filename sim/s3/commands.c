@@ -17,6 +17,8 @@
 #define BUCKETS 4
 #define PARTS 3
 #define PAGES_MAX 10
+#define RETRIES_MAX 10
+#define RETRY_NS (100 * DFS_MILLISECONDS)
 #define TEXT(...) sim_s3_print(&self->s3->arena, __VA_ARGS__)
 
 static const char *const keys[KEYS] = {"a-+ %", "a-2", "d/1", "d/2", "z&"}; /* in order */
@@ -89,13 +91,29 @@ static void keep_response(struct sim_exchange *exchange)
         memcpy(kept->bytes, exchange->bytes, exchange->count);
 }
 
+static void send_draft(struct model *self, struct sim_node *gateway, struct sim_s3_draft draft)
+{
+    struct sim_world *world = self->s3->run->world;
+    struct sim_s3_request *pair = dfs_arena_take(&self->s3->arena, 2, sizeof *pair);
+
+    draft.now = sim_host_wall(gateway->host);
+    pair[0] = (struct sim_s3_request){.s3 = self->s3, .exchange.ended = keep_response};
+    sim_s3_sign(&draft, &pair[0].exchange);
+    pair[1] = pair[0];
+    self->last = &pair[1];
+    sim_gateway_send(gateway, &pair[0].exchange);
+    for (unsigned ms = 0; pair[1].exchange.bytes == NULL && ms < 60000; ms++)
+        (void)sim_world_run(world, sim_world_now(world) + DFS_MILLISECONDS);
+}
+
 /* Sends the draft, and starts a new one. Returns whether the request has succeeded as expected. */
 static bool call(struct model *self, const char *method, const char *path, unsigned status)
 {
     struct sim_run *run = self->s3->run;
     struct sim_node *gateway = &run->cluster->gateways[roll(self, run->cluster->options.gateways)];
-    struct sim_s3_request *pair = dfs_arena_take(&self->s3->arena, 2, sizeof *pair);
     struct sim_s3_draft draft = self->draft;
+    /* A gateway with room for one account answers SlowDown while it applies another account's lifecycle rules. */
+    unsigned retries = run->scenario->s3.accounts == 1 ? RETRIES_MAX : 0;
 
     draft.arena = &self->s3->arena;
     draft.method = method;
@@ -103,17 +121,13 @@ static bool call(struct model *self, const char *method, const char *path, unsig
     draft.body = draft.body != NULL ? draft.body : (const uint8_t *)"";
     draft.key = sim_access_keys[SIM_KEY_OWNER].key;
     draft.secret = sim_access_keys[SIM_KEY_OWNER].secret;
-    draft.now = sim_host_wall(gateway->host);
     self->draft = (struct sim_s3_draft){.encoding = (enum sim_s3_encoding)roll(self, SIM_S3_CHUNKS)};
-    pair[0] = (struct sim_s3_request){.s3 = self->s3, .exchange.ended = keep_response};
-    sim_s3_sign(&draft, &pair[0].exchange);
-    pair[1] = pair[0];
-    self->last = &pair[1];
-    sim_gateway_send(gateway, &pair[0].exchange);
-    for (unsigned ms = 0; pair[1].exchange.bytes == NULL && ms < 60000; ms++)
-        (void)sim_world_run(run->world, sim_world_now(run->world) + DFS_MILLISECONDS);
-    expect(self, "the status", TEXT("%u", pair[1].exchange.status), TEXT("%u", status));
-    return pair[1].exchange.status == status && status < 300;
+    for (send_draft(self, gateway, draft); self->last->exchange.status == 503 && retries > 0; retries--) {
+        (void)sim_world_run(run->world, sim_world_now(run->world) + RETRY_NS);
+        send_draft(self, gateway, draft);
+    }
+    expect(self, "the status", TEXT("%u", self->last->exchange.status), TEXT("%u", status));
+    return self->last->exchange.status == status && status < 300;
 }
 
 static void field(struct model *self, const char *name, const char *value)
