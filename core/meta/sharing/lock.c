@@ -192,6 +192,7 @@ static bool commit_truncation(struct dfs_meta *meta, struct meta_request *reques
     struct dfs_text path = meta_path_text_in(meta, name, buffer);
 
     intent.target = (struct meta_target){.path = &path, .modes = "w", .changes = true};
+    intent.session = NULL; /* the locker does not expect this change, so its own lease is recalled too */
     if (!meta_admit_again(meta, request, &intent))
         return false;
     meta_truncation_commit(meta, request, body->session, path);
