@@ -106,6 +106,14 @@ static void send_draft(struct model *self, struct sim_node *gateway, struct sim_
         (void)sim_world_run(world, sim_world_now(world) + DFS_MILLISECONDS);
 }
 
+static bool is_slow_down(const struct sim_s3_request *request)
+{
+    const char *code = request->exchange.status == 503 ? sim_s3_element(request, "Code") : NULL;
+
+    /* The response to HEAD has no body. */
+    return request->exchange.status == 503 && (code == NULL || strcmp(code, "SlowDown") == 0);
+}
+
 /* Sends the draft, and starts a new one. Returns whether the request has succeeded as expected. */
 static bool call(struct model *self, const char *method, const char *path, unsigned status)
 {
@@ -122,7 +130,7 @@ static bool call(struct model *self, const char *method, const char *path, unsig
     draft.key = sim_access_keys[SIM_KEY_OWNER].key;
     draft.secret = sim_access_keys[SIM_KEY_OWNER].secret;
     self->draft = (struct sim_s3_draft){.encoding = (enum sim_s3_encoding)roll(self, SIM_S3_CHUNKS)};
-    for (send_draft(self, gateway, draft); self->last->exchange.status == 503 && retries > 0; retries--) {
+    for (send_draft(self, gateway, draft); is_slow_down(self->last) && retries > 0; retries--) {
         (void)sim_world_run(run->world, sim_world_now(run->world) + RETRY_NS);
         send_draft(self, gateway, draft);
     }
