@@ -312,13 +312,14 @@ static void updated_in_turn(struct day *day)
     protect_all(day, S(20));
 }
 
-/* A server comes back and has many surplus copies. While they are removed from its slow disk, other servers die. */
+/* A server comes back and has many surplus copies. While their removals wait in a queue, other servers die. */
 static void back_while_others_die(struct day *day)
 {
     struct sim_scenario *scenario = day->swarm->scenario;
     struct dfs_settings *settings = &scenario->cluster.settings;
     int64_t down_ns;
-    const int64_t nth = number(day, 4, 1, 10);
+    const int64_t nth = number(day, 4, 3, 10);
+    struct sim_fault *delay;
     size_t first;
 
     /* Surplus copies are removed ten intervals after the return. With this interval, that is before the seed ends. */
@@ -330,8 +331,17 @@ static void back_while_others_die(struct day *day)
     settings->remove_page = number(day, 3, 1, 4);
     rush(day, SIM_OP_PUT, 0, day->at_ns);
     (void)fault_of_host(day, SIM_FAULT_CRASH, 0, down_ns, day->host);
-    fault_of_host(day, SIM_FAULT_DISK_SLOW, down_ns + MS(50), S(8), day->host)->factor =
-        1 + ms(day, 2, 30, 150) / scenario->disk.latency.high;
+    /* A slow disk would not do: it also slows the reads that precede a removal, so that none has to wait. */
+    delay = sim_swarm_fault(day->swarm, SIM_FAULT_DELAY, 0, S(2));
+    delay->triggered = true;
+    delay->on.event = SIM_EVENT_TRIMMED;
+    delay->on.nth = 1;
+    sim_host_refs_add(&delay->from, SIM_HOST_ALL_DATA, 0);
+    sim_host_refs_add(&delay->to, SIM_HOST_ALL_META, 0);
+    delay->message = DFS_MSG_REMOVE_DONE;
+    delay->by_ns = ms(day, 2, 800, 1500); /* until the dead servers are evicted */
+    /* Those before it die, because those after it tend to have the surplus copies. */
+    day->host = other_host(day, day->swarm->data - day->swarm->replication);
     first = scenario->faults_count;
     others_die(day, 0);
     for (size_t i = first; i < scenario->faults_count; i++) {
