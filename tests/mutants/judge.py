@@ -6,6 +6,7 @@ import contextlib
 import json
 import multiprocessing
 import os
+import pathlib
 import re
 import signal
 import subprocess
@@ -17,6 +18,7 @@ from table import ROOT, Mistake, Mutant
 HANG_S = 1800  # a sweep or unit test that takes longer has hung
 SWARM_CPU_S = 600  # the default for each mutant
 SWARM_BATCH = 50  # seeds between two looks at the budget
+LAST_SEEDS = pathlib.Path(ROOT, "build", "ci", "mutant-seeds")  # for each mutant, the swarm seed that last found it
 
 
 class Outcome(NamedTuple):
@@ -98,6 +100,21 @@ def search_swarm(sim: str, run: str, checker: str, budget_s: int) -> Outcome:
     return Outcome(False, f">{seed - 1}", " ".join(sorted(others)) or "survived")
 
 
+def swarm(sim: str, mutant: Mutant, budget_s: int) -> Outcome:
+    """The seed that found it last time usually finds it again, which saves the search."""
+    last = LAST_SEEDS / mutant.name
+    if last.exists() and (seed := last.read_text()).isdigit():
+        failed = results(sim, "sweep", *mutant.run.split()[1:], "--seeds", f"{seed}..{seed}", "--timeout", "60s")
+        if failed and mutant.caught_by in reporters(failed[0]):
+            return Outcome(True, seed, f"{' '.join(sorted(reporters(failed[0])))}; as last time")
+    with multiprocessing.get_context("spawn").Pool(1) as pool:
+        outcome = pool.apply(search_swarm, (sim, mutant.run, mutant.caught_by, budget_s))
+    if outcome.caught:
+        LAST_SEEDS.mkdir(parents=True, exist_ok=True)
+        last.write_text(outcome.seed)
+    return outcome
+
+
 def explore(sim: str, mutant: Mutant, also_swarm: bool) -> Outcome:
     with tempfile.TemporaryDirectory() as folder:
         found = results(sim, *mutant.run.split(), "--schedule", os.path.join(folder, "schedule.json"))
@@ -141,8 +158,7 @@ def judge(mutant: Mutant, program: str, plain_sim: str, also_swarm: bool, budget
     if how == "explore":
         return explore(program, mutant, also_swarm)
     if how == "swarm":
-        with multiprocessing.get_context("spawn").Pool(1) as pool:
-            return pool.apply(search_swarm, (program, mutant.run, mutant.caught_by, budget_s))
+        return swarm(program, mutant, budget_s)
     if mutant.caught_by == "trace_hash":
         plain, mutated = (one_run(sim, "trace_hash", mutant.run) for sim in (plain_sim, program))
         return Outcome(mutated not in (plain, "no result"), "1", f"hash {mutated}")
