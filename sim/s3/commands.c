@@ -108,10 +108,11 @@ static void send_draft(struct model *self, struct sim_node *gateway, struct sim_
 
 static bool is_slow_down(const struct sim_s3_request *request)
 {
-    const char *code = request->exchange.status == 503 ? sim_s3_element(request, "Code") : NULL;
+    if (request->exchange.status != 503)
+        return false;
+    const char *code = sim_s3_element(request, "Code");
 
-    /* The response to HEAD has no body. */
-    return request->exchange.status == 503 && (code == NULL || strcmp(code, "SlowDown") == 0);
+    return code == NULL || strcmp(code, "SlowDown") == 0; /* the response to HEAD has no body, and so no code */
 }
 
 /* Sends the draft, and starts a new one. Returns whether the request has succeeded as expected. */

@@ -331,7 +331,7 @@ static void back_while_others_die(struct day *day)
     settings->remove_page = number(day, 3, 1, 4);
     rush(day, SIM_OP_PUT, 0, day->at_ns);
     (void)fault_of_host(day, SIM_FAULT_CRASH, 0, down_ns, day->host);
-    /* A slow disk would not do: it also slows the reads that precede a removal, so that none has to wait. */
+    /* Late replies fill the queue. A slow disk does not, because it also slows the reads before each removal. */
     delay = sim_swarm_fault(day->swarm, SIM_FAULT_DELAY, 0, S(2));
     delay->triggered = true;
     delay->on.event = SIM_EVENT_TRIMMED;
@@ -340,7 +340,7 @@ static void back_while_others_die(struct day *day)
     sim_host_refs_add(&delay->to, SIM_HOST_ALL_META, 0);
     delay->message = DFS_MSG_REMOVE_DONE;
     delay->by_ns = ms(day, 2, 800, 1500); /* until the dead servers are evicted */
-    /* Those before it die, because those after it tend to have the surplus copies. */
+    /* The servers after the returned one tend to hold the surplus copies, so crash the servers before it. */
     day->host = other_host(day, day->swarm->data - day->swarm->replication);
     first = scenario->faults_count;
     others_die(day, 0);
