@@ -100,7 +100,7 @@ def search_swarm(sim: str, run: str, checker: str, budget_s: int) -> Outcome:
     return Outcome(False, f">{seed - 1}", " ".join(sorted(others)) or "survived")
 
 
-def swarm(sim: str, mutant: Mutant, budget_s: int) -> Outcome:
+def recheck_or_search_swarm(sim: str, mutant: Mutant, budget_s: int) -> Outcome:
     """The seed that found it last time usually finds it again, which saves the search."""
     last = LAST_SEEDS / mutant.name
     if last.exists() and (seed := last.read_text()).isdigit():
@@ -158,7 +158,7 @@ def judge(mutant: Mutant, program: str, plain_sim: str, also_swarm: bool, budget
     if how == "explore":
         return explore(program, mutant, also_swarm)
     if how == "swarm":
-        return swarm(program, mutant, budget_s)
+        return recheck_or_search_swarm(program, mutant, budget_s)
     if mutant.caught_by == "trace_hash":
         plain, mutated = (one_run(sim, "trace_hash", mutant.run) for sim in (plain_sim, program))
         return Outcome(mutated not in (plain, "no result"), "1", f"hash {mutated}")
