@@ -266,6 +266,64 @@ static void test_deleted_bytes_are_erased(void **state)
     }
 }
 
+/* Deletes the first block, so that its pack is rewritten. */
+static void erase_first(void)
+{
+    order_removal(0);
+    enable(1000);
+    rig_keep_alive(&r, 30 * DFS_SECONDS);
+}
+
+static void test_a_rewrite_keeps_blocks_whose_entries_were_damaged_since_the_start(void **state)
+{
+    const uint32_t record = data_record_bytes(LENGTH);
+
+    (void)state;
+    up(BLOCKS);
+    file_of(2)->bytes[DATA_HEADER_BYTES + 2 * record] ^= 4;
+    file_of(2)->bytes[DATA_HEADER_BYTES + PER_LOG * record + 2 * DATA_ENTRY_BYTES] ^= 4;
+    erase_first();
+    assert_false(is_on_disk(0));
+    restart();
+    assert_int_equal(unreadable(BLOCKS), 1);
+    rig_close(&r);
+}
+
+static void test_a_rewrite_waits_for_an_unreadable_pack(void **state)
+{
+    (void)state;
+    up(BLOCKS);
+    fake_disk_fail(&r.f, DFS_DISK_READ, 0, 100000, DFS_IO);
+    erase_first();
+    assert_true(is_on_disk(0));
+    r.f.faults_count = 0;
+    restart();
+    enable(1000);
+    rig_keep_alive(&r, 120 * DFS_SECONDS);
+    assert_false(is_on_disk(0));
+    assert_int_equal(unreadable(BLOCKS), 1);
+    rig_close(&r);
+}
+
+static void test_no_pack_is_written_while_one_cannot_be_removed(void **state)
+{
+    (void)state;
+    up(BLOCKS);
+    fake_disk_fail(&r.f, DFS_DISK_REMOVE, 0, 100000, DFS_IO);
+    erase_first();
+    const size_t packs = fake_disk_count(&r.f, "pack-");
+
+    order_removal(PER_LOG);
+    rig_keep_alive(&r, 60 * DFS_SECONDS);
+    assert_int_equal(fake_disk_count(&r.f, "pack-"), packs);
+    r.f.faults_count = 0;
+    enable(1000);
+    rig_keep_alive(&r, 60 * DFS_SECONDS);
+    assert_false(is_on_disk(0) || is_on_disk(PER_LOG));
+    assert_int_equal(unreadable(BLOCKS), 1u | 1u << PER_LOG);
+    rig_close(&r);
+}
+
 static void unpack(void)
 {
     r.config.unpacks = true;
@@ -340,6 +398,9 @@ int main(void)
         cmocka_unit_test(test_a_failed_sync_is_final),
         cmocka_unit_test(test_a_full_disk_without_a_reserve_can_delete),
         cmocka_unit_test(test_deleted_bytes_are_erased),
+        cmocka_unit_test(test_a_rewrite_keeps_blocks_whose_entries_were_damaged_since_the_start),
+        cmocka_unit_test(test_a_rewrite_waits_for_an_unreadable_pack),
+        cmocka_unit_test(test_no_pack_is_written_while_one_cannot_be_removed),
         cmocka_unit_test(test_a_failed_unpacking_loses_nothing),
         cmocka_unit_test(test_the_stored_format_opens),
     };
