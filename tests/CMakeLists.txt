@@ -15,8 +15,8 @@ set(link_unit/sim dfs_sim_lib)
 set(link_unit/apps dfs_apps_common)
 set(link_story dfs_sim_lib)
 
-# Time limits end tests that hang: most take a second, the longest ten; under sanitizers ten times as long.
-if(DFS_SANITIZE)
+# Time limits end tests that hang: most take a second, the longest ten; when instrumented, ten times as long.
+if(DFS_SANITIZE OR DFS_COVERAGE)
   set(hang_seconds 1800)
 else()
   set(hang_seconds 600)

@@ -52,9 +52,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         return [Test(f"soak/{name}", f"set -x; {command}", needs, tools=tools)]
 
     def scenarios(name: str, options: str) -> list[Test]:
-        """A regression's faults are timed for its own seed, so with others it may be vacuous, which is exit code 3."""
         return [*one(name, f"{SIM} sweep {SCENARIOS} {options}"),
-                *one(f"{name}-regressions", f"{SIM} sweep {REGRESSIONS} {options} || [ $? = 3 ]")]
+                *map(suite.may_be_vacuous, one(f"{name}-regressions", f"{SIM} sweep {REGRESSIONS} {options}"))]
 
     def real(name: str, words: str) -> list[Test]:
         return [dataclasses.replace(test, waits=True) for test in one(name, f"python3 tests/real/{words}")]

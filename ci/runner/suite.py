@@ -183,6 +183,11 @@ def sweep(group: str, name: str, words: str, cost: int) -> Test:
                 RELEASE, cost, group=group)
 
 
+def may_be_vacuous(test: Test) -> Test:
+    """A regression's faults are timed for its own seed, so with others it may be vacuous, which is exit code 3."""
+    return dataclasses.replace(test, command=f"{test.command} || [ $? = 3 ]")
+
+
 def paths(name: str, group: str, sources: list[Test]) -> Test:
     """No transition of coverage/paths.baseline is missing from those that `sources` took, and none is undeclared."""
     sources = [test for test in sources if PATHS in test.command]
@@ -241,7 +246,7 @@ def simulator(base: str) -> list[Test]:
         "sim",
         sweep("sim", "scenarios/plain", f"{SCENARIOS} --seeds 2", 60),
         *variants([SCENARIOS, SMALL_SCENARIOS], list(filter(allows_two_metadata, files(SCENARIOS))), [SCENARIOS]),
-        sweep("sim", "scenarios/regressions", f"{REGRESSIONS} --seeds 1", 20),
+        may_be_vacuous(sweep("sim", "scenarios/regressions", f"{REGRESSIONS} --seeds 1", 20)),
         sweep("sim", "scenarios/old-scripts", f"{SCRIPTS} --seeds 1", 30),
         sweep("sim", "scenarios/scripts", f"{SCRIPTS} --seeds 2..3", 30),
         sweep("sim", "swarm/plain", "--seeds 201..600", 70),
