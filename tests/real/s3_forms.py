@@ -81,6 +81,8 @@ def test_refused_forms():
         for fields, status, code in (
                 (key, 403, "AccessDenied"),
                 ({**good, "X-Amz-Signature": "0" * 64}, 403, "SignatureDoesNotMatch"),
+                ({**good, "X-Amz-Signature": "0" * 999}, 403, "SignatureDoesNotMatch"),
+                ({**key, "Policy": good["Policy"]}, 400, "InvalidArgument"),
                 ({**good, "key": "b"}, 403, "AccessDenied"),
                 ({**good, "KEY": "b"}, 400, "MalformedPOSTRequest"),
                 ({**good, "Content-Type": "text/html"}, 403, "AccessDenied"),

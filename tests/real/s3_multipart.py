@@ -39,6 +39,22 @@ def uploaded(client, path, *sizes):
     return upload
 
 
+def test_attributes_list_the_parts():
+    def listed(marker, most):
+        found = client.request("GET", "/bucket/a?attributes",
+                               fields={**wanted, "x-amz-part-number-marker": str(marker), "x-amz-max-parts": str(most)})
+        return [" ".join(found.expect(200).texts(name)) for name in ("PartNumber", "Size", "IsTruncated")]
+
+    wanted = {"x-amz-object-attributes": "ObjectParts,StorageClass"}
+    with S3Cluster() as cluster:
+        client = cluster.client
+        client.request("GET", "/bucket/a?attributes", fields=wanted).expect(404, "NoSuchKey")
+        uploaded(client, "/bucket/a", 6 * MB, 6 * MB, 7).complete().expect(200)
+        for page, parts in (((0, 2), ["1 2", "6000000 6000000", "true"]), ((2, 2), ["3", "7", "false"]),
+                            ((3, 2), ["", "", "false"]), ((2**64 - 1, 2), ["", "", "false"])):
+            expect(listed(*page) == parts, f"the page {page} has {listed(*page)}")
+
+
 def test_a_writer_repeats_only_its_own_completion():
     with S3Cluster() as cluster:
         ann, bob = (client_with_scope(cluster, name, "w:/s3/bucket") for name in ("ann", "bob"))

@@ -201,6 +201,8 @@ def test_bad_input():
                                (400, "<Expiration><Days>0</Days></Expiration>"), (400, PAST.replace("T00", "T01")),
                                (400, f"<Filter>logs/</Filter>{PAST}"), (400, f"<Filter><Tag/></Filter>{PAST}"),
                                (400, f"<Prefix>a</Prefix><Filter><Prefix>b</Prefix></Filter>{PAST}"),
+                               (400, PAST.replace("<Date>", "<Days>1</Days><Date>")),
+                               (400, f"<Filter><ObjectSizeLessThan>0</ObjectSizeLessThan></Filter>{PAST}"),
                                (501, f"<Filter><Suffix>.log</Suffix></Filter>{PAST}"),
                                (501, f"<Transition><Days>1</Days></Transition>{PAST}")):
             put_rules(client, *rules).expect(status)

@@ -16,7 +16,7 @@ import harness
 from file_types import make_sparse
 from harness import Cluster, Skipped, expect, program, run, tree, wait_until
 from mirror import to
-from mount_rig import write
+from mount_rig import Mount, skip_without_fuse, write
 from trees_rig import (DOOMED, LARGE, Mirror, block_files, both_mirrors, changes, counts, download, ends, exists,
                        expect_copy, expect_files, kill_when, locally_unchanged, lose_doomed_blocks, make, make_share,
                        outlast_snapshot, run_cases, same, site, snapshots, store, unchanged)
@@ -195,6 +195,23 @@ def use_up_links(path: str, directory: str) -> None:
         expect(error.errno == errno.EMLINK, str(error))
         return
     raise Skipped("the temporary directory allows more hard links than ext4")
+
+
+def test_scattered_changes() -> None:
+    """A transfer takes 2,048 ranges, so it must merge the closest ones."""
+    skip_without_fuse()
+    content = bytearray(os.urandom(40_000_000))
+    with site() as first, site() as second:
+        mirror = Mirror(first, "data", second)
+        store(first, "data", {"db": bytes(content)}, "before")
+        mirror.run()
+        with Mount(first) as mount, open(mount.file("data/db"), "r+b", buffering=0) as file:
+            for offset in (pair * 32768 + second_page for pair in range(1100) for second_page in (0, 8192)):
+                content[offset:offset + 4096] = os.urandom(4096)
+                os.pwrite(file.fileno(), content[offset:offset + 4096], offset)
+        first.good("snapshot", "create", "data", "after")
+        same(mirror.sent(), 1100 * 3 * 4096, "bytes sent")
+        expect(second.good("get", f"{mirror.tree}/db", "-") == content, "the mirror differs")
 
 
 def test_link_limit() -> None:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The tree commands and release 0.4: each continues the other's mirrors, and the commands work with its servers."""
+"""The tree commands and release 0.4: each continues the other's mirrors, and the commands work with old servers."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import harness
 from harness import Cluster, Skipped, expect, tree, wait_until
 from mirror import to
 from mount_rig import Mount, read, skip_without_fuse
-from releases import FOURTH, old_programs
+from releases import FIRST, FOURTH, old_programs
 from trees_rig import (DOOMED, LARGE, Mirror, both_mirrors, changes, counts, download, ends, expect_copy, kill_when,
                        lose_doomed_blocks, make, make_share, run_cases, same, site, store)
 
@@ -180,6 +180,19 @@ def test_servers() -> None:
             second.good("mirror", name, *to(first, name), "--adopt")
             expect_copy(download(first, name), download(second, name))
         ends(old, 0, "mirror", "from-old", old.file("unheld"), "--local", "--only", "s1", says=("not held",))
+
+
+def test_servers_of_the_first_release() -> None:
+    """They list whole paths, have no directories, and need several pages for this tree."""
+    folder = old_programs(FIRST)
+    if folder is None:
+        raise Skipped("this checkout lacks release 0.1")
+    files = {f"d/{number}": b"%d" % number for number in range(300)} | {"d.x": b"1", "d/15.d/deep/f": b"2", "e/f": b""}
+    with Cluster(data=1, config=[harness.NEVER_EVICTS, "replication=1"], folder=folder) as old:
+        old.good("put", "-r", make(old.file("source"), files), "data")
+        store(old, "data2", {"other": b"3"})
+        old.good("get", "-r", "data", old.file("copy"))
+        same(tree(old.file("copy")), files, "the downloaded tree")
 
 
 if __name__ == "__main__":
