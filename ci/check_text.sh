@@ -16,7 +16,8 @@ check() { # ROOT
     cd "$1" || exit 2
     project_files . | grep -vE '^tests/(golden|fuzz/corpus)/' >"$scratch/files"
     search() { # PATTERN WHAT
-        xargs -r -d '\n' -a "$scratch/files" grep -nIHE "$1" -- >"$scratch/found" && {
+        xargs -r -d '\n' -a "$scratch/files" grep -nIHE "$1" -- >"$scratch/found"
+        [ ! -s "$scratch/found" ] || { # xargs fails if any batch of files has no match
             sed "s/\$/    <- $2/" "$scratch/found"
             bad=1
         }
@@ -40,6 +41,8 @@ self_test() {
     expect 1 'XX''X'
     expect 1 'see /wo''rk/main'
     expect 1 'open("/ro''ot/.profile")'
+    expect 1 'blanks  '
+    seq -f "$tree/%0200.0f" 1000 | xargs touch # more names than one grep is given
     expect 1 'blanks  '
     [ $wrong -eq 0 ] && echo "check_text self-test: every planted line was judged right"
     return $wrong

@@ -58,7 +58,7 @@ def boot_first(site: Site, host: Host) -> None:
 
 def upgrade(host: Host) -> None:
     pid = show(host, "MainPID")
-    shown = host.run(f"""set -e; cd /media; exec 3>held; flock 3; echo 1 >&3; dpkg -i /root/dfs-mount_*.deb
+    shown = host.run(f"""set -e; cd /media; exec 3>held; flock 3; echo 1 >&3; dpkg -i ~/dfs-mount_*.deb
                          systemctl reload {UNIT}; dfs mount --replace /mnt; echo 2 >&3; cat held""")
     expect("keep the old version" in shown and shown.endswith("1\n2\n"), f"an upgrade: {shown}")
     expect(show(host, "MainPID") == pid and "deleted" not in host.run(f"readlink /proc/{pid}/exe"), host.log(UNIT))

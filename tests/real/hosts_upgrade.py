@@ -201,7 +201,7 @@ def test_upgrade_under_load() -> None:
             host.run(f"dpkg --purge {'dfs-server' if name.startswith('client') else 'dfs-mount dfs-s3'}")
             host.run("echo 'APT::Get::Assume-Yes true;' >/etc/apt/apt.conf.d/yes")
         store_files(old)
-        shutil.copytree(old.root + "/root/.config", new.root + "/root/.config")
+        shutil.copytree(f"{old.root}/root/.config", f"{new.root}/root/.config")
         mount(new)
         workload = Workload(site)
         copy_gateway(old, new)
