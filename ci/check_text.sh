@@ -42,7 +42,7 @@ self_test() {
     expect 1 'see /wo''rk/main'
     expect 1 'open("/ro''ot/.profile")'
     expect 1 'blanks  '
-    seq -f "$tree/%0200.0f" 1000 | xargs touch # more names than one grep is given
+    seq -f "$tree/%0200.0f" 1000 | xargs touch # so many names that xargs runs grep twice
     expect 1 'blanks  '
     [ $wrong -eq 0 ] && echo "check_text self-test: every planted line was judged right"
     return $wrong

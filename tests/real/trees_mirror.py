@@ -198,7 +198,7 @@ def use_up_links(path: str, directory: str) -> None:
 
 
 def test_scattered_changes() -> None:
-    """A transfer takes 2,048 ranges, so it must merge the closest ones."""
+    """A transfer takes at most 2,048 ranges, so each pair of changed pages is sent with the page between them."""
     skip_without_fuse()
     content = bytearray(os.urandom(40_000_000))
     with site() as first, site() as second:
