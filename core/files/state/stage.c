@@ -153,8 +153,9 @@ static void note_result(struct files_stage *stage, enum dfs_status status)
     if (stages->logged == status || stages->is_ending)
         return;
     stages->logged = status;
+    /* A long path is truncated, so that the rest fits. */
     (void)snprintf(words, sizeof words,
-                   "cannot write to the cache directory%s%.118s: %s; until that is fixed, writes are buffered only in "
+                   "cannot write to the cache directory%s%.80s: %s; until that is fixed, writes are buffered only in "
                    "memory and wait for their upload",
                    stages->disk_name != NULL ? " " : "", stages->disk_name != NULL ? stages->disk_name : "",
                    status == DFS_NO_SPACE ? "its disk is full"
