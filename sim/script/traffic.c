@@ -90,6 +90,8 @@ static void on_message(void *arg, const struct sim_message *message, struct sim_
     const char *name = dfs_message_name(dfs_message_number(frame.type));
 
     script_traffic_count(script, message->from, name);
+    if (dfs_message_number(frame.type) != frame.type)
+        script_traffic_count(script, message->from, dfs_message_name(frame.type));
     for (struct script_rule *rule = script->rules; rule != NULL; rule = rule->next) {
         if (rule->kind == FAIL || !applies(rule, message->from, name))
             continue;
@@ -241,7 +243,10 @@ static void fail(struct sim_script *script, struct sim_host *host, const struct 
         script_number(script, script_option(words, "with", "IO")) % DFS_STATUS_COUNT;
 }
 
-/* sent: counts messages, disk operations and a mount's INVALIDATE by name, and all messages, since the last one. */
+/*
+ * sent: counts messages, disk operations and a mount's INVALIDATE by name, and all messages, since the last one.
+ * An extended message, such as PUT_OPEN_2, also counts under its base name.
+ */
 static void sent(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
     json_t *counts = entry_of(script->sent, host, json_object);
@@ -253,7 +258,7 @@ static void sent(struct sim_script *script, struct sim_host *host, const struct 
         const uint64_t number = (uint64_t)json_integer_value(json_object_get(counts, name));
 
         script_add_number(script->result, name, number);
-        script_add_number(script->result, "all", i < DFS_TYPE_END ? number : 0);
+        script_add_number(script->result, "all", i < DFS_TYPE_END && dfs_message_number(i) == i ? number : 0);
     }
     script_add_number(script->result, "INVALIDATE",
                       (uint64_t)json_integer_value(json_object_get(counts, "INVALIDATE")));
