@@ -53,6 +53,8 @@ def test_attributes_list_the_parts():
         for page, parts in (((0, 2), ["1 2", "6000000 6000000", "true"]), ((2, 2), ["3", "7", "false"]),
                             ((3, 2), ["", "", "false"]), ((2**64 - 1, 2), ["", "", "false"])):
             expect(listed(*page) == parts, f"the page {page} has {listed(*page)}")
+        classes = client.request("GET", "/bucket/a?attributes", fields=wanted).expect(200).texts("StorageClass")
+        expect(classes == ["STANDARD"], f"the storage class is {classes}")
 
 
 def test_a_writer_repeats_only_its_own_completion():
