@@ -507,6 +507,13 @@ def test_witness_and_secrets() -> None:
         wait_until(lambda: (h2.etc / "data.secrets").read_text() == secrets, 10, "h2 fetches the new secret")
         site.client("mkdir", "after")
         witness.kill()
+
+        def is_refused_by_leader() -> bool:
+            """If the witness led etcd, a busy machine can be without a metadata leader for a while."""
+            code, _, err = run(program("dfs"), "control", "remove", "h2", "--config-dir", h1.etc)
+            expect(code != 0, "h2 is not removed while the witness is down")
+            return b"no metadata leader responds" not in err
+        wait_until(is_refused_by_leader, 20, "a leader answers without the witness")
         h1.bad("no majority", "control", "remove", "h2")
         expect([host["state"] for host in h1.hosts().values()] == ["up", "up", "down"], f"{h1.hosts()}")
         texts = re.findall("[0-9a-f]{64}", secrets + (h1.etc / "root.secret").read_text())
