@@ -14,6 +14,8 @@ from collections.abc import Iterator
 SAMPLE_S = 0.1
 RESET_PEAK = "5"  # see clear_refs in proc(5)
 
+Process = tuple[int, str]  # PID and start time: another process can get the PID of a killed daemon
+
 
 @dataclasses.dataclass
 class Cost:
@@ -53,7 +55,7 @@ class Meter:
     def daemons(self) -> list[int]:
         return self.children + [int(read(path)) for pattern in self.pid_files for path in glob.glob(pattern)]
 
-    def sample(self, cpu_s: dict[int, tuple[str, float]], peak_bytes: dict[str, int]) -> None:
+    def sample(self, cpu_s: dict[Process, tuple[str, float]], peak_bytes: dict[str, int]) -> None:
         daemons = self.daemons()
         for pid in (*daemons, *self.commands.copy()):
             with contextlib.suppress(OSError, IndexError):  # it has exited
@@ -61,8 +63,8 @@ class Meter:
                 peak = int(read(f"/proc/{pid}/status").split("VmHWM:")[1].split()[0]) * 1024
                 peak_bytes[name] = max(peak_bytes.get(name, 0), peak)
                 if pid in daemons:
-                    ticks = read(f"/proc/{pid}/stat").rpartition(")")[2].split()[11:13]
-                    cpu_s[pid] = name, sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
+                    fields = read(f"/proc/{pid}/stat").rpartition(")")[2].split()
+                    cpu_s[pid, fields[19]] = name, sum(map(int, fields[11:13])) / os.sysconf("SC_CLK_TCK")
 
     @contextlib.contextmanager
     def measure(self) -> Iterator[Cost]:
@@ -72,8 +74,8 @@ class Meter:
                 self.sample(after, cost.peak_bytes)
 
         cost, is_over = Cost(), threading.Event()
-        before: dict[int, tuple[str, float]] = {}
-        after: dict[int, tuple[str, float]] = {}
+        before: dict[Process, tuple[str, float]] = {}
+        after: dict[Process, tuple[str, float]] = {}
         for pid in self.daemons():
             with contextlib.suppress(OSError), open(f"/proc/{pid}/clear_refs", "w", encoding="ascii") as file:
                 file.write(RESET_PEAK)
@@ -89,5 +91,6 @@ class Meter:
         self.sample(after, cost.peak_bytes)
         cost.seconds = time.monotonic() - began
         cost.cpu_s["commands"] = reaped_cpu_s() - reaped
-        for pid, (name, seconds) in after.items():
-            cost.cpu_s[name] = cost.cpu_s.get(name, 0) + seconds - before.get(pid, (name, 0))[1]
+        for process, (name, seconds) in after.items():
+            cost.cpu_s[name] = cost.cpu_s.get(name, 0) + seconds - before.get(process, (name, 0))[1]
+        assert min(cost.cpu_s.values()) >= 0, f"negative CPU time would pass any limit: {cost.cpu_s}"
