@@ -8,6 +8,7 @@
 
 struct file {
     struct dfs_list link;
+    struct sim_path_key key;
     struct dfs_list versions; /* or lines, in the order in which they began */
     bool is_torn;
     uint32_t writers[SIM_CLIENTS_MAX];
@@ -18,11 +19,13 @@ struct file {
 void sim_closes_init(struct sim_closes *closes)
 {
     dfs_list_init(&closes->files);
+    dfs_map_init(&closes->by_path, offsetof(struct file, key), sizeof(struct sim_path_key), 0);
     closes->lost_since = DFS_NEVER;
 }
 
 void sim_closes_close(struct sim_closes *closes)
 {
+    dfs_map_close(&closes->by_path);
     for (struct dfs_list *at; (at = dfs_list_pop(&closes->files)) != NULL;) {
         struct file *file = dfs_container_of(at, struct file, link);
 
@@ -34,18 +37,17 @@ void sim_closes_close(struct sim_closes *closes)
 
 static struct file *file_of(struct sim_closes *closes, const char *path)
 {
-    struct file *file;
+    const struct sim_path_key key = sim_path_key(path);
+    struct file *file = dfs_map_find(&closes->by_path, &key);
 
-    dfs_list_each(at, &closes->files)
-    {
-        file = dfs_container_of(at, struct file, link);
-        if (strcmp(file->path, path) == 0)
-            return file;
-    }
+    if (file != NULL)
+        return file;
     file = dfs_alloc_zero(sizeof *file + strlen(path) + 1);
+    file->key = key;
     memcpy(file->path, path, strlen(path));
     dfs_list_init(&file->versions);
     dfs_list_push(&closes->files, &file->link);
+    dfs_map_insert(&closes->by_path, file);
     return file;
 }
 

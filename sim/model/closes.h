@@ -9,6 +9,7 @@
 #define DFS_SIM_MODEL_CLOSES_H
 
 #include "core/base/list.h"
+#include "core/base/map.h"
 #include "core/base/status.h"
 #include "core/base/time.h"
 #include "core/conf/text.h"
@@ -31,6 +32,7 @@ struct sim_closed {
 
 struct sim_closes {
     struct dfs_list files;
+    struct dfs_map by_path;
     dfs_time_ns lost_since; /* write-behind may have lost new files that were closed since then */
 };
 

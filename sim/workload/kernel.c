@@ -1,6 +1,7 @@
 /* Runs calls, their inode locks and timers, and passes the machine's answers to them. */
 #include "sim/workload/kernel_internal.h"
 
+#include "core/base/assert.h"
 #include "core/base/mem.h"
 
 #include <string.h>
@@ -33,14 +34,18 @@ static struct sim_call *call_of(struct dfs_list *link)
     return dfs_container_of(link, struct sim_call, state.link);
 }
 
-static struct sim_call *first_runnable(struct sim_kernel *kernel)
+void sim_kernel_resume(struct sim_kernel *kernel, struct sim_call *call)
 {
-    dfs_list_each(at, &kernel->calls)
-    {
-        if (call_of(at)->state.is_runnable)
-            return call_of(at);
-    }
-    return NULL;
+    dfs_heap_set(&kernel->runnable, &call->state.of_runnable, call->state.serial);
+}
+
+static void remove_call(struct sim_kernel *kernel, struct sim_call_state *state)
+{
+    dfs_list_remove(&state->link);
+    dfs_list_remove(&state->of_blocked);
+    dfs_list_remove(&state->of_lockers);
+    dfs_heap_remove(&kernel->runnable, &state->of_runnable);
+    (void)dfs_map_remove(&kernel->by_command, &state->command);
 }
 
 static void run_calls(struct sim_kernel *kernel)
@@ -48,8 +53,9 @@ static void run_calls(struct sim_kernel *kernel)
     if (kernel->is_running)
         return;
     kernel->is_running = true;
-    for (struct sim_call *call; (call = first_runnable(kernel)) != NULL;) {
-        call->state.is_runnable = false;
+    for (struct dfs_heap_item *oldest; (oldest = dfs_heap_take(&kernel->runnable)) != NULL;) {
+        struct sim_call *call = dfs_container_of(oldest, struct sim_call, state.of_runnable);
+
         if (has_path(call))
             sim_names_advance(kernel, call);
         else
@@ -64,11 +70,14 @@ static void run_calls(struct sim_kernel *kernel)
 void sim_kernel_send(struct sim_kernel *kernel, struct sim_call *call, uint32_t code, const void *argument,
                      size_t bytes)
 {
+    DFS_ASSERT(call->state.command == 0);
     call->state.code = code;
     call->state.clock = ++kernel->clock;
     call->state.command = sim_client_command(kernel->run->cluster, kernel->client, code, argument, bytes);
     if (call->state.command == 0)
         sim_kernel_finish(kernel, call, DFS_ABORTED);
+    else
+        dfs_map_insert(&kernel->by_command, call);
 }
 
 void sim_kernel_notify(struct sim_kernel *kernel, uint32_t code, const void *argument, size_t bytes)
@@ -80,7 +89,7 @@ void sim_kernel_finish(struct sim_kernel *kernel, struct sim_call *call, enum df
 {
     uint8_t *content = call->state.content; /* `done` may free or reuse the call */
 
-    dfs_list_remove(&call->state.link);
+    remove_call(kernel, &call->state);
     sim_kernel_unlock(kernel, call);
     if (call->state.buf != NULL)
         dfs_buf_unref(call->state.buf);
@@ -92,9 +101,9 @@ void sim_kernel_finish(struct sim_kernel *kernel, struct sim_call *call, enum df
 
 static bool is_locked_by_other(struct sim_kernel *kernel, const struct sim_call *call, uint64_t node)
 {
-    dfs_list_each(at, &kernel->calls)
+    dfs_list_each(at, &kernel->lockers)
     {
-        const struct sim_call *other = call_of(at);
+        const struct sim_call *other = dfs_container_of(at, struct sim_call, state.of_lockers);
 
         if (node != 0 && other != call && (other->state.locked[0] == node || other->state.locked[1] == node))
             return true;
@@ -104,9 +113,12 @@ static bool is_locked_by_other(struct sim_kernel *kernel, const struct sim_call 
 
 bool sim_kernel_lock(struct sim_kernel *kernel, struct sim_call *call, uint64_t node, uint64_t other)
 {
-    call->state.is_blocked = is_locked_by_other(kernel, call, node) || is_locked_by_other(kernel, call, other);
-    if (call->state.is_blocked)
+    if (is_locked_by_other(kernel, call, node) || is_locked_by_other(kernel, call, other)) {
+        sim_kernel_block(kernel, call);
         return false;
+    }
+    if (!dfs_list_linked(&call->state.of_lockers))
+        dfs_list_push(&kernel->lockers, &call->state.of_lockers);
     call->state.locked[0] = node;
     call->state.locked[1] = other;
     return true;
@@ -117,17 +129,19 @@ void sim_kernel_unlock(struct sim_kernel *kernel, struct sim_call *call)
     if (call->state.locked[0] != 0)
         sim_kernel_wake(kernel);
     call->state.locked[0] = call->state.locked[1] = 0;
+    dfs_list_remove(&call->state.of_lockers);
+}
+
+void sim_kernel_block(struct sim_kernel *kernel, struct sim_call *call)
+{
+    DFS_ASSERT(!dfs_list_linked(&call->state.of_blocked));
+    dfs_list_push(&kernel->blocked, &call->state.of_blocked);
 }
 
 void sim_kernel_wake(struct sim_kernel *kernel)
 {
-    dfs_list_each(at, &kernel->calls)
-    {
-        struct sim_call_state *state = &call_of(at)->state;
-
-        state->is_runnable |= state->is_blocked;
-        state->is_blocked = false;
-    }
+    for (struct dfs_list *at; (at = dfs_list_pop(&kernel->blocked)) != NULL;)
+        sim_kernel_resume(kernel, dfs_container_of(at, struct sim_call, state.of_blocked));
 }
 
 /* Timers ------------------------------------------------------------------------------------------------------------- */
@@ -164,7 +178,7 @@ static struct timer *timer_add(struct sim_kernel *kernel, dfs_duration_ns durati
 
 static void resume(struct timer *timer)
 {
-    timer->call->state.is_runnable = true;
+    sim_kernel_resume(timer->kernel, timer->call);
 }
 
 void sim_kernel_sleep(struct sim_kernel *kernel, struct sim_call *call, dfs_duration_ns duration)
@@ -229,9 +243,14 @@ static void evict_later(struct sim_kernel *kernel, const struct dentry *dentry)
 void sim_kernel_call(struct sim_kernel *kernel, struct sim_call *call)
 {
     memset(&call->state, 0, sizeof call->state);
-    call->state.is_runnable = call->pause_ns == 0;
+    dfs_list_init(&call->state.of_blocked);
+    dfs_list_init(&call->state.of_lockers);
+    dfs_heap_item_init(&call->state.of_runnable);
+    call->state.serial = kernel->calls_added++;
     if (call->pause_ns > 0)
         sim_kernel_sleep(kernel, call, call->pause_ns);
+    else
+        sim_kernel_resume(kernel, call);
     call->pause_ns = 0;
     dfs_list_push(&kernel->calls, &call->state.link);
     if (has_path(call))
@@ -265,21 +284,17 @@ bool sim_kernel_answered(struct sim_kernel *kernel, uint64_t command, const stru
         invalidate_later(kernel, result);
         return true;
     }
-    dfs_list_each(at, &kernel->calls)
-    {
-        struct sim_call *call = call_of(at);
+    struct sim_call *call = dfs_map_remove(&kernel->by_command, &command);
 
-        if (call->state.command != command || command == 0)
-            continue;
-        call->state.command = 0;
-        if (has_path(call))
-            sim_names_answered(kernel, call, result);
-        else
-            sim_data_answered(kernel, call, result);
-        run_calls(kernel);
-        return true;
-    }
-    return false;
+    if (call == NULL)
+        return false;
+    call->state.command = 0;
+    if (has_path(call))
+        sim_names_answered(kernel, call, result);
+    else
+        sim_data_answered(kernel, call, result);
+    run_calls(kernel);
+    return true;
 }
 
 struct sim_kernel *sim_kernel_new(struct sim_run *run, uint32_t client)
@@ -294,6 +309,10 @@ struct sim_kernel *sim_kernel_new(struct sim_run *run, uint32_t client)
     dfs_map_init(&kernel->dentries_by_key, offsetof(struct dentry, key), sizeof(struct dentry_key), 0);
     dfs_map_init(&kernel->inodes, offsetof(struct inode, node), sizeof(uint64_t), 0);
     dfs_list_init(&kernel->calls);
+    dfs_list_init(&kernel->blocked);
+    dfs_list_init(&kernel->lockers);
+    dfs_heap_init(&kernel->runnable);
+    dfs_map_init(&kernel->by_command, offsetof(struct sim_call, state.command), sizeof(uint64_t), 0);
     dfs_list_init(&kernel->timers);
     dfs_buf_pool_init(&kernel->pool, POOL_BYTES);
     sim_caches_clear(kernel);
@@ -302,9 +321,10 @@ struct sim_kernel *sim_kernel_new(struct sim_run *run, uint32_t client)
 
 static void drop_calls(struct sim_kernel *kernel)
 {
-    for (struct dfs_list *at; (at = dfs_list_pop(&kernel->calls)) != NULL;) {
+    for (struct dfs_list *at; (at = dfs_list_first(&kernel->calls)) != NULL;) {
         struct sim_call_state *state = &call_of(at)->state;
 
+        remove_call(kernel, state);
         if (state->buf != NULL)
             dfs_buf_unref(state->buf);
         dfs_free(state->content);
@@ -333,6 +353,8 @@ void sim_kernel_free(struct sim_kernel *kernel)
     drop_calls(kernel);
     sim_caches_clear(kernel);
     dfs_free(sim_inode_get(kernel, DFS_NODE_ROOT));
+    dfs_heap_close(&kernel->runnable);
+    dfs_map_close(&kernel->by_command);
     dfs_map_close(&kernel->inodes);
     dfs_map_close(&kernel->dentries_by_key);
     for (struct dfs_list *at; (at = dfs_list_pop(&kernel->timers)) != NULL;)

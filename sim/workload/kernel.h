@@ -8,6 +8,7 @@
 #ifndef DFS_SIM_WORKLOAD_KERNEL_H
 #define DFS_SIM_WORKLOAD_KERNEL_H
 
+#include "core/base/heap.h"
 #include "core/files/files.h"
 #include "sim/world/state.h"
 
@@ -114,10 +115,12 @@ struct sim_call {
 
     struct sim_call_state { /* the kernel's */
         struct dfs_list link;
+        struct dfs_list of_blocked;
+        struct dfs_list of_lockers;
+        struct dfs_heap_item of_runnable;
+        uint64_t serial;  /* orders calls by age */
         uint64_t command; /* to the machine, not answered yet */
         uint32_t code;
-        bool is_runnable;
-        bool is_blocked; /* by the lock of an inode or page */
         bool is_retry;
         bool has_begun;
         bool has_missed_end; /* a concurrent write made the kernel ignore a short read */

@@ -18,9 +18,9 @@ static size_t least(uint64_t a, uint64_t b)
 
 static bool is_changing(struct sim_kernel *kernel, const struct inode *inode)
 {
-    dfs_list_each(at, &kernel->calls)
+    dfs_list_each(at, &kernel->lockers)
     {
-        const struct sim_call *other = dfs_container_of(at, struct sim_call, state.link);
+        const struct sim_call *other = dfs_container_of(at, struct sim_call, state.of_lockers);
 
         if (other->state.locked[0] == inode->node && other->kind != SIM_CALL_SYNC &&
             other->state.code != DFS_FILES_SEEK)
@@ -70,8 +70,9 @@ static void read_file(struct sim_kernel *kernel, struct sim_call *call, struct i
             least(least(call->count - state->moved, inode->size_bytes - at), PAGE_BYTES - at % PAGE_BYTES);
 
         if (!page->is_valid) {
-            state->is_blocked = page->is_locked;
-            if (!page->is_locked)
+            if (page->is_locked)
+                sim_kernel_block(kernel, call);
+            else
                 read_pages(kernel, call, inode, (size_t)(at / PAGE_BYTES));
             return;
         }
@@ -170,9 +171,10 @@ static void write_file(struct sim_kernel *kernel, struct sim_call *call, struct 
         zero_gap(inode, state->position);
     }
     if (!call->file.is_direct) {
-        state->is_blocked = has_locked_page(inode, state->position, bytes);
-        if (state->is_blocked)
+        if (has_locked_page(inode, state->position, bytes)) {
+            sim_kernel_block(kernel, call);
             return;
+        }
         bytes = fill_pages(call, inode, bytes);
     }
     inode->changed_clock = ++kernel->clock;
@@ -204,9 +206,10 @@ static void written(struct sim_kernel *kernel, struct sim_call *call, struct ino
         sim_pages_drop(kernel, inode);
     }
     if (status == DFS_OK && state->moved < call->count) {
-        state->is_runnable = call->stall_ns == 0;
         if (call->stall_ns > 0)
             sim_kernel_sleep(kernel, call, call->stall_ns);
+        else
+            sim_kernel_resume(kernel, call);
         return;
     }
     if (state->moved > 0 && state->position > inode->size_bytes)
@@ -338,7 +341,7 @@ void sim_data_answered(struct sim_kernel *kernel, struct sim_call *call, const s
         break;
     }
     if (is_ok && call->kind == SIM_CALL_READ)
-        call->state.is_runnable = true;
+        sim_kernel_resume(kernel, call);
     else
         sim_kernel_finish(kernel, call, result->status);
 }

@@ -58,7 +58,13 @@ struct sim_kernel {
     struct dfs_map inodes;
     struct dfs_list unnamed; /* inodes without a dentry, oldest first; only these can be forgotten */
     uint64_t inodes_added;
+    /* An audit reads all files at once, so no step may walk all calls. */
     struct dfs_list calls;
+    struct dfs_list blocked;   /* calls that wait for the lock of an inode or page */
+    struct dfs_list lockers;   /* calls that hold inode locks */
+    struct dfs_heap runnable;  /* calls by serial */
+    struct dfs_map by_command; /* calls that wait for the machine */
+    uint64_t calls_added;
     struct dfs_list timers;
     struct dfs_buf_pool pool;
     bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result);
@@ -95,7 +101,9 @@ void sim_kernel_finish(struct sim_kernel *kernel, struct sim_call *call, enum df
  * later. */
 bool sim_kernel_lock(struct sim_kernel *kernel, struct sim_call *call, uint64_t node, uint64_t other);
 void sim_kernel_unlock(struct sim_kernel *kernel, struct sim_call *call);
-void sim_kernel_wake(struct sim_kernel *kernel); /* all blocked calls try again */
+void sim_kernel_block(struct sim_kernel *kernel, struct sim_call *call);  /* until the next sim_kernel_wake */
+void sim_kernel_wake(struct sim_kernel *kernel);                          /* all blocked calls try again */
+void sim_kernel_resume(struct sim_kernel *kernel, struct sim_call *call); /* runs it after older runnable calls */
 void sim_kernel_sleep(struct sim_kernel *kernel, struct sim_call *call, dfs_duration_ns duration);
 void sim_kernel_release_later(struct sim_kernel *kernel, const struct sim_open *file);
 

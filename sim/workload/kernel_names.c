@@ -351,7 +351,7 @@ static void looked_up(struct sim_kernel *kernel, struct sim_call *call, const st
         sim_dentry_drop(kernel, walk->parent, walk->name);
     }
     walk->is_looked_up = true;
-    call->state.is_runnable = true;
+    sim_kernel_resume(kernel, call);
 }
 
 static void made(struct sim_kernel *kernel, struct sim_call *call, const struct dfs_files_result *result)
@@ -453,7 +453,8 @@ static void failed(struct sim_kernel *kernel, struct sim_call *call, enum dfs_st
     if (is_stale(call, status)) {
         sim_kernel_unlock(kernel, call);
         sim_names_begin(call);
-        call->state.is_retry = call->state.is_runnable = true;
+        call->state.is_retry = true;
+        sim_kernel_resume(kernel, call);
         return;
     }
     if (call->state.code == DFS_FILES_READ_FOLDER)
@@ -488,12 +489,14 @@ void sim_names_answered(struct sim_kernel *kernel, struct sim_call *call, const 
         break;
     case DFS_FILES_OPEN_FOLDER:
         take_handle(kernel, call, result);
-        call->state.has_begun = call->state.is_runnable = true;
+        call->state.has_begun = true;
+        sim_kernel_resume(kernel, call);
         return;
     case DFS_FILES_READ_FOLDER:
-        call->state.is_runnable = listed(kernel, call, result);
-        if (call->state.is_runnable)
+        if (listed(kernel, call, result)) {
+            sim_kernel_resume(kernel, call);
             return;
+        }
         sim_kernel_release_later(kernel, &call->file);
         break;
     case DFS_FILES_CREATE:
