@@ -158,6 +158,7 @@ def test_out_of_reach():
         cluster.good("logout")
         cluster.up()
         cluster.bad(3, "TOKEN_MISSING", "ls")
+        cluster.set("profile", "request_timeout", "1m")  # hashing a password can take seconds on a busy machine
         cluster.good("login", "admin", "--password-file", cluster.path("admin.password"))
         cluster.bad(3, "NOT_FOUND", "drain", "d7")
         expect(cluster.json("ls") == [], "nothing of the PUT is left")
