@@ -354,13 +354,13 @@ static enum standing standing_of(const struct sim_world *world, const struct wai
         return !log_is_awaited(sim_log_pending_of(item)) || waiting->at <= world->now ? AT_ONCE : LATER;
     case SIM_ITEM_CALL:
     case SIM_ITEM_PASS:
+    case SIM_ITEM_WAKE:
         return waiting->at <= world->now ? AT_ONCE : LATER;
     case SIM_ITEM_SENT:
     case SIM_ITEM_LOCAL:
     case SIM_ITEM_COMMAND:
     case SIM_ITEM_START:
     case SIM_ITEM_TICK:
-    case SIM_ITEM_WAKE:
         return AT_ONCE;
     }
     dfs_unreachable("unknown simulator event type");
@@ -409,7 +409,7 @@ static void choice_of_item(struct sim_item *item, struct sim_choice *choice)
         choice->key = sim_mix(conn->key ^ conn->end[0].handle, 6);
         /* The key also depends on the machine that the connect finds. */
         if (to != NULL)
-            mix_in(&choice->key, to->life, to->machine != NULL);
+            mix_in(&choice->key, to->life, (uint64_t)to->held << 1 | (to->machine != NULL));
     } else if (item->kind == SIM_ITEM_DATAGRAM) {
         const struct sim_datagram *datagram = dfs_container_of(item, struct sim_datagram, item);
 
@@ -471,7 +471,7 @@ size_t sim_explorer_choices(struct sim_explorer *explorer, struct sim_choice cho
     for (size_t i = 0; i < world->host_count; i++) {
         const struct sim_host *host = world->hosts[i];
 
-        if (host->machine == NULL || host->deadline == DFS_NEVER)
+        if (host->machine == NULL || host->deadline == DFS_NEVER || host->tick_waits)
             continue;
         if (host->deadline <= world->now) {
             choice_of_deadline(host, SIM_CHOICE_TICK, world->now, &choices[count++]);
@@ -493,6 +493,11 @@ bool sim_choice_can_be_lost(const struct sim_choice *choice)
 
 /* Taking ------------------------------------------------------------------------------------------------------------- */
 
+static bool must_wait(const struct sim_item *item)
+{
+    return item->host != NULL && item->host->held && item->kind != SIM_ITEM_WAKE;
+}
+
 /* Handles the item now, whatever its time. It must be out of the queue. */
 static void item_run(struct sim_explorer *explorer, struct sim_item *item)
 {
@@ -510,7 +515,7 @@ static void item_run(struct sim_explorer *explorer, struct sim_item *item)
         if (pipe->bulk != NULL)
             pipe->bulk->leave_at = world->now;
     }
-    if (item->host != NULL && item->host->held && item->kind != SIM_ITEM_WAKE)
+    if (must_wait(item))
         sim_host_hold(item->host, item);
     else
         sim_item_run(world, item);
@@ -532,13 +537,17 @@ void sim_explorer_follow(struct sim_explorer *explorer)
     }
 }
 
-/* Does both round trips at once. Whatever could happen between them could as well happen before or after. */
+/* Does both round trips at once. Whatever could happen between them could as well happen before or after. A paused host
+ * interrupts them until it resumes. */
 static void connect_run(struct sim_explorer *explorer, struct sim_conn *conn)
 {
+    bool waits = false;
+
     conn->queued++; /* keeps the connection, which may end during this */
-    while (conn->handshake_queued) {
+    while (conn->handshake_queued && !waits) {
+        waits = must_wait(&conn->handshake);
         queue_remove(explorer, &conn->handshake);
-        sim_conn_on_handshake(explorer->world, conn);
+        item_run(explorer, &conn->handshake);
     }
     conn->queued--;
     sim_conn_maybe_free(conn);
@@ -553,7 +562,7 @@ void sim_explorer_take(struct sim_explorer *explorer, const struct sim_choice *c
     if (choice->kind == SIM_CHOICE_TIME || choice->kind == SIM_CHOICE_TICK) {
         if (choice->host != NULL) {
             dfs_heap_remove(&world->timers, &choice->host->timer);
-            sim_host_on_tick(choice->host);
+            sim_host_on_timer(choice->host);
         }
     } else if (choice->kind == SIM_CHOICE_CONNECT) {
         connect_run(explorer, dfs_container_of(choice->item, struct sim_conn, handshake));
@@ -649,6 +658,8 @@ static uint64_t item_hash(const struct waiting *waiting)
         mix_in(&hash, (uint64_t)pending->status, pending->is_answered);
         return hash;
     }
+    if (item->kind == SIM_ITEM_WAKE)
+        return sim_mix(sim_mix(13, item->host->index), waiting->at);
     return item->kind == SIM_ITEM_CALL ? sim_mix(9, waiting->at) : 0; /* the hashes of connections cover the rest */
 }
 
@@ -660,9 +671,10 @@ static uint64_t inbox_hash(const struct sim_host *host)
 
     for (struct sim_item *item = host->inbox; item != NULL; item = item->next) {
         mix_in(&hash, (uint64_t)item->kind, 11);
-        if (item->kind == SIM_ITEM_ARRIVE ? dfs_container_of(item, struct sim_pipe, arrive)->flight != NULL
-                                          : item->kind == SIM_ITEM_CLOSED || item->kind == SIM_ITEM_DATAGRAM ||
-                                                item->kind == SIM_ITEM_DISK || item->kind == SIM_ITEM_LOG) {
+        if (item->kind == SIM_ITEM_ARRIVE
+                ? dfs_container_of(item, struct sim_pipe, arrive)->flight != NULL
+                : item->kind == SIM_ITEM_CLOSED || item->kind == SIM_ITEM_DATAGRAM || item->kind == SIM_ITEM_DISK ||
+                      item->kind == SIM_ITEM_LOG || item->kind == SIM_ITEM_HANDSHAKE) {
             choice_of_item(item, &choice);
             mix_in(&hash, choice.key, (uint64_t)choice.kind);
         }

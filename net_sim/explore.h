@@ -48,7 +48,7 @@ enum sim_choice_kind {
     SIM_CHOICE_DISK,     /* a disk operation is done */
     SIM_CHOICE_LOG,      /* a log carries out an operation of `other` */
     SIM_CHOICE_LOG_DONE, /* a machine gets the answer of the log */
-    SIM_CHOICE_TICK,     /* a deadline that is due now */
+    SIM_CHOICE_TICK,     /* a deadline that is due now; a paused host notices it when it resumes */
     SIM_CHOICE_TIME      /* time goes on to the next deadline, or to a call of the simulator */
 };
 

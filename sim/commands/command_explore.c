@@ -347,6 +347,10 @@ static int conclude(struct wanted *wanted, const struct sim_explore_result *resu
 
         if (code != 0)
             return code;
+    } else if (result->verdict == SIM_VACUOUS) {
+        (void)json_object_set_new(object, "reason", json_string(result->words));
+        if (!wanted->json)
+            (void)printf("%s: %s\n", sim_verdict_name(result->verdict), result->words);
     }
     if (!wanted->json && bound == SIM_BOUND_NONE)
         (void)printf("complete: %s\n", name);

@@ -32,6 +32,7 @@ struct shared {
     uint16_t path[SIM_EXPLORE_DEPTH_MAX];
     bool stop;
     char panic[1024];
+    char vacuous[1024]; /* why the last vacuous end was vacuous */
 };
 
 static struct shared *panic_shared; /* the hook has no argument */
@@ -187,6 +188,8 @@ static void end_here(struct search *search)
     sim_scope_finish(search->scope);
     shared->result.ends++;
     shared->passed += run->verdict == SIM_PASS;
+    if (run->verdict == SIM_VACUOUS)
+        (void)snprintf(shared->vacuous, sizeof shared->vacuous, "%.*s", (int)sizeof shared->vacuous - 1, run->reason);
     outcome = sim_scope_outcome(search->scope);
     if (table_add(&shared->outcomes, outcome, 0) == NEW) {
         shared->result.outcomes++;
@@ -367,8 +370,10 @@ static void decide(struct shared *shared)
     result->wall_ns = wall_ns() - shared->begun_ns;
     if (result->bound == SIM_BOUND_NONE && result->cut > 0)
         result->bound = SIM_BOUND_DEPTH;
-    if (result->verdict == SIM_PASS && result->bound == SIM_BOUND_NONE && shared->passed == 0)
+    if (result->verdict == SIM_PASS && result->bound == SIM_BOUND_NONE && shared->passed == 0) {
         result->verdict = SIM_VACUOUS;
+        (void)snprintf(result->words, sizeof result->words, "%s", shared->vacuous);
+    }
 }
 
 bool sim_explore(const struct sim_explore_options *options, struct sim_explore_result *ret_result)

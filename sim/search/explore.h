@@ -41,7 +41,7 @@ enum sim_explore_bound {
 
 struct sim_explore_result {
     enum sim_explore_bound bound;
-    enum sim_verdict_kind verdict; /* the worst one; VACUOUS if every end was vacuous */
+    enum sim_verdict_kind verdict; /* the worst one; VACUOUS if every end was vacuous, and `words` say why */
     bool started;                  /* false: the search did not start, `words` say why */
     uint64_t states;               /* different states */
     uint64_t moves;                /* moves that were made */

@@ -224,6 +224,25 @@ static void test_a_stream_comes_frame_by_frame_in_order(void **state)
     stage_close(stage);
 }
 
+static void test_a_connect_waits_while_either_host_is_paused(void **state)
+{
+    (void)state;
+    for (unsigned paused = 0; paused < 2; paused++) {
+        struct stage *stage = stage_open(on_stream);
+
+        sim_host_pause(stage->plans[paused].host);
+        take(stage, SIM_CHOICE_CONNECT, "a");
+        look(stage);
+        assert_int_equal(stage->count, 0);
+        assert_int_equal(stage->plans[0].events[DFS_EV_OPEN], 0);
+        sim_host_resume(stage->plans[paused].host);
+        sim_explorer_follow(stage->explorer);
+        take(stage, SIM_CHOICE_CONNECT, "a");
+        assert_int_equal(stage->plans[0].events[DFS_EV_OPEN], 1);
+        stage_close(stage);
+    }
+}
+
 static void test_a_stream_breaks_in_front_of_a_lost_frame(void **state)
 {
     struct stage *stage = stage_open(on_stream);
@@ -359,6 +378,37 @@ static void test_time_goes_on_by_a_choice_and_the_world_runs_on_from_there(void 
     stage_close(stage);
 }
 
+static void test_a_paused_host_notices_its_deadline_when_it_resumes(void **state)
+{
+    struct stage *stage = stage_open(on_deadline);
+
+    (void)state;
+    sim_host_pause(stage->plans[0].host);
+    take(stage, SIM_CHOICE_TIME, "a");
+    assert_int_equal(stage->plans[0].events[DFS_EV_TICK], 0);
+    assert_null(find(stage, SIM_CHOICE_TICK, "a"));
+    sim_host_resume(stage->plans[0].host);
+    sim_explorer_follow(stage->explorer);
+    assert_int_equal(stage->plans[0].events[DFS_EV_TICK], 1);
+    stage_close(stage);
+}
+
+static void test_a_slow_host_needs_time_for_each_event(void **state)
+{
+    struct stage *stage = stage_open(on_three_datagrams);
+
+    (void)state;
+    sim_host_slow(stage->plans[1].host, 10);
+    take(stage, SIM_CHOICE_DATAGRAM, "one");
+    take(stage, SIM_CHOICE_DATAGRAM, "two");
+    assert_int_equal(stage->plans[1].events[DFS_EV_DATAGRAM], 1);
+    look(stage);
+    assert_int_equal(stage->choices[stage->count - 1].kind, SIM_CHOICE_TIME);
+    sim_explorer_take(stage->explorer, &stage->choices[stage->count - 1]);
+    assert_int_equal(stage->plans[1].events[DFS_EV_DATAGRAM], 2);
+    stage_close(stage);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -369,11 +419,14 @@ int main(void)
         cmocka_unit_test(test_a_lost_datagram_never_arrives),
         cmocka_unit_test(test_a_datagram_to_a_host_that_is_down_comes_late),
         cmocka_unit_test(test_a_stream_comes_frame_by_frame_in_order),
+        cmocka_unit_test(test_a_connect_waits_while_either_host_is_paused),
         cmocka_unit_test(test_a_stream_breaks_in_front_of_a_lost_frame),
         cmocka_unit_test(test_earlier_messages_arrive_before_the_news_of_a_crash),
         cmocka_unit_test(test_disk_operations_come_in_order_per_name_only),
         cmocka_unit_test(test_after_a_crash_states_with_equal_disks_are_equal),
         cmocka_unit_test(test_time_goes_on_by_a_choice_and_the_world_runs_on_from_there),
+        cmocka_unit_test(test_a_paused_host_notices_its_deadline_when_it_resumes),
+        cmocka_unit_test(test_a_slow_host_needs_time_for_each_event),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -446,6 +446,18 @@ static void a_step_that_postpones_an_event_is_replayed(void **state)
     assert_int_equal(unlink(file), 0);
 }
 
+static void a_vacuous_search_says_why(void **state)
+{
+    static struct sim_explore_result result;
+
+    (void)state;
+    search(HEAD "\"workload\":[{\"at\":\"0s\",\"client\":\"c1\",\"stat\":\"x\"}],"
+                "\"faults\":[{\"on\":{\"event\":\"brake_on\"},\"crash\":\"d1\"}]}",
+           (struct sim_explore_options){0}, &result);
+    assert_int_equal(result.verdict, SIM_VACUOUS);
+    assert_non_null(strstr(result.words, "never triggered"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -462,6 +474,7 @@ int main(void)
         cmocka_unit_test(schedules_in_the_released_wording_are_replayed),
         cmocka_unit_test(released_steps_are_upgraded_once),
         cmocka_unit_test(a_step_that_postpones_an_event_is_replayed),
+        cmocka_unit_test(a_vacuous_search_says_why),
     };
 
     json_object_seed(1);
