@@ -32,7 +32,7 @@ ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"core/(base|env|wire|conf|setup)/.*\.(c|h|def)", (*CORE, *CORE_UNITS)),
     (r"core/client/.*\.[ch]", (*CORE, "unit/client", "unit/files")),
     (r"core/(\w+)/.*\.[ch]", (*CORE, r"unit/\1")),
-    (r"sim/scenarios/explore/.*", ("sim/explore", "sim/explore-old")),
+    (r"sim/scenarios/explore/.*", ("sim/explore", "sim/explore-old", "sim/reach")),
     (r"sim/scenarios/.*|coverage/path.*", ("sim/quick", "sim/language")),
     (r"sim/search/.*", ("unit/sim/search", "unit/sim/job", "sim/why", "sim/junit", "sim/explore/copy-losses")),
     (r"sim/real/.*|tests/real/scenarios/.*", ("real/scenarios",)),
@@ -57,7 +57,7 @@ ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"tests/(why|page)/.*", (r"sim/\1",)),
     (r"tests/mutants/.*", ("mutants",)),
     (r"tests/ci/.*|ci/check_.*|ci/setup|ci/packages|ci/runner/.*", ("self-test",)),
-    (r"ci/stages/(determinism|exemptions|explore|language|why|junit|outputs|pcap|perfetto)\.sh", (r"sim/\1",)),
+    (r"ci/stages/(determinism|exemptions|explore|language|why|junit|outputs|pcap|perfetto|reach)\.sh", (r"sim/\1",)),
 )
 
 

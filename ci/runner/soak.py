@@ -21,14 +21,14 @@ from suite import REGRESSIONS, RELEASE, SCENARIOS, SIM
 RECORD = os.path.join(schedule.WORK, "soak.json")
 PART_HANG_S = 6 * 3600  # beyond its share of TIME
 
-DEEP_SCOPES = ("one-put.json", "one-overwrite.json --from 10s", "one-repair.json --from 24.9s --until 26s",
+DEEP_SCOPES = ("one-put.json", "one-overwrite.json --from 10s", "one-repair.json --from 24.9s",
                "one-checkpoint.json --from 4s", "one-takeover.json --from 20.01s")
 DEEP_FAULTS = ("--crashes 2 --losses 0", "--losses 2 --crashes 0 --fault-overtakes 1", "--fault-overtakes 1",
                "--losses 0 --fault-overtakes 2", "--late --losses 0", "--timeouts 1")
-TOO_MANY_ORDERS = ("two-edits", "two-appends")  # the mount that loses the race repeats its whole upload
+TOO_MANY_ORDERS = ("two-edits", "two-appends", "commit-and-put")  # two whole uploads interleave
 LARGE_SCOPES = {"overwrite": "one-overwrite --from 10s --disks fast",
                 "failover": "one-takeover --from 20.01s --overtakes 0 --hosts meta",
-                "repair": f"one-repair --from 24.9s --until 26s --crashes 0 {suite.ANY_ORDER}",
+                "repair": "one-repair --from 24.9s --crashes 0 --overtakes 0 --fault-overtakes 2",
                 **{f"{name}-any-order": f"{name} --from {start} --disks fast --crashes 0 --losses 0"
                    for name, start in suite.SHARED_FILES.items() if name not in TOO_MANY_ORDERS},
                 **{f"{name}-overtakes": f"{name} --from {suite.SHARED_FILES[name]} --disks fast --crashes 0 --losses 0 "

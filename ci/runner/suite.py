@@ -100,12 +100,13 @@ SCOPES = {
     "failover-crashes": "one-takeover --from 20.01s --disks fast --losses 0 --overtakes 1",
     "copy-losses": f"one-copy --disks fast --crashes 0 {ANY_ORDER}",
     "copy-crashes": f"one-copy --disks fast --losses 0 {ANY_ORDER}",
-    "repair": "one-repair --from 24.9s --until 26s",
-    "repair-any-order": f"one-repair --from 24.9s --until 26s --disks fast --crashes 0 {ANY_ORDER}",
+    "repair": "one-repair --from 24.9s",
+    "repair-crashes": "one-repair --from 24.9s --until 26s --overtakes 0 --losses 0",
+    "repair-losses": "one-repair --from 24.9s --crashes 0",
 }
 
 # The cheapest, at two CPU seconds or less each.
-QUICK_SCOPES = ("overwrite", "overwrite-slow-disks", "repair", "repair-any-order", "open-and-purge",
+QUICK_SCOPES = ("overwrite", "overwrite-slow-disks", "repair-crashes", "repair-losses", "open-and-purge",
                 "lock-and-pause-3s", "lock-handover-crashes", "renames-that-recall-crashes",
                 "commit-and-rename-crashes", "commit-and-put-crashes")
 
@@ -254,6 +255,7 @@ def simulator(base: str) -> list[Test]:
         sweep("sim", "swarm/three-metadata", "--seeds 101..150 --metadata 3", 20),
         *(explore(name) for name in SCOPES if name not in QUICK_SCOPES),
         *map(explore_old, SCOPES),
+        stage("reach", 3),
         stage("language", 20),
         stage("why", 20),
         Test("sim/risk", f"tests/risk/run.py {SIM}", RELEASE, 10),
