@@ -88,7 +88,8 @@ bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_versi
         if (debt->end != 0 && upload->patches_count > 0 && upload->patches[upload->patches_count - 1].to >= debt->end)
             debt->is_due = false;
     }
-    if (meta_nodes_usable(meta) < meta_ack_least(meta_ack_full(meta), meta_version_traits(meta, version).copies_wanted))
+    if (meta_nodes_usable(meta) <
+        meta_ack_needed(meta, meta_ack_full(meta), meta_version_traits(meta, version).copies_wanted, NULL))
         return false; /* it would wait for a server to return */
     if (debt->is_due && debt->session != upload->session && is_being_done(meta, debt, upload->session))
         return false; /* that host is told about the new debt when it commits a batch */

@@ -45,7 +45,7 @@ struct meta_protection meta_protection_for(const struct dfs_meta *meta, const st
     protection.copies_wanted = (uint8_t)dfs_max(setting, traits.copies_wanted);
     protection.is_sealed |= traits.oldest_secret != 0;
     /* Operators lower the setting so that programs can write with fewer servers. A compaction can wait. */
-    if (meta_is_compaction(body) || usable >= meta_ack_least(ack, protection.copies_wanted))
+    if (meta_is_compaction(body) || usable >= meta_ack_needed(meta, ack, protection.copies_wanted, NULL))
         protection.copies = protection.copies_wanted;
     else
         protection.copies = (uint8_t)dfs_max(setting, usable);
