@@ -495,23 +495,41 @@ size_t sim_file_read(const struct sim_file *file, enum sim_view view, uint64_t o
     return count;
 }
 
+/* Most pages of a new log have never been written. */
+static uint64_t empty_page_fingerprint(void)
+{
+    static const uint8_t zeros[SIM_PAGE_BYTES];
+    static uint64_t fingerprint;
+
+    if (fingerprint == 0)
+        fingerprint = sim_digest(sizeof zeros, zeros, sizeof zeros);
+    return fingerprint;
+}
+
+uint64_t sim_file_page_fingerprint(const struct sim_file *file, enum sim_view view, uint64_t offset)
+{
+    const uint64_t size = sim_file_bytes(file, view);
+
+    DFS_ASSERT(offset < size && offset % SIM_PAGE_BYTES == 0);
+    const size_t count = size - offset < SIM_PAGE_BYTES ? (size_t)(size - offset) : SIM_PAGE_BYTES;
+    const struct sim_page *page = sim_file_page(file, view, offset / SIM_PAGE_BYTES);
+    uint8_t bytes[SIM_PAGE_BYTES];
+
+    if (page != NULL && page->interned && page->count == count)
+        return page->hash;
+    if (page == NULL && count == SIM_PAGE_BYTES)
+        return empty_page_fingerprint();
+    page_read(page, 0, bytes, count);
+    return sim_digest(count, bytes, count);
+}
+
 uint64_t sim_file_fingerprint(const struct sim_file *file, enum sim_view view)
 {
     const uint64_t size = sim_file_bytes(file, view);
     uint64_t hash = sim_mix(size, 1);
 
-    for (uint64_t offset = 0; offset < size; offset += SIM_PAGE_BYTES) {
-        const size_t count = size - offset < SIM_PAGE_BYTES ? (size_t)(size - offset) : SIM_PAGE_BYTES;
-        const struct sim_page *page = sim_file_page(file, view, offset / SIM_PAGE_BYTES);
-        uint8_t bytes[SIM_PAGE_BYTES];
-
-        if (page != NULL && page->interned && page->count == count) {
-            hash = sim_mix(hash, page->hash);
-            continue;
-        }
-        page_read(page, 0, bytes, count);
-        hash = sim_mix(hash, sim_digest(count, bytes, count));
-    }
+    for (uint64_t offset = 0; offset < size; offset += SIM_PAGE_BYTES)
+        hash = sim_mix(hash, sim_file_page_fingerprint(file, view, offset));
     return hash;
 }
 
@@ -535,10 +553,9 @@ struct sim_file *sim_excerpt_new(const struct sim_disk *disk, const struct sim_f
     for (size_t at = 0; at < count; at += SIM_PAGE_BYTES) {
         const size_t part =
             sim_file_read(file, view, offset + at, bytes, count - at < sizeof bytes ? count - at : sizeof bytes);
-        struct sim_page *page = sim_page_new(&disk->world->store, part);
 
-        page_fill(page, 0, bytes, part);
-        sim_file_pages(excerpt)[at / SIM_PAGE_BYTES] = page;
+        /* The checkers ask for the fingerprint often, and an interned page knows its own. */
+        sim_file_pages(excerpt)[at / SIM_PAGE_BYTES] = sim_page_intern(&disk->world->store, bytes, part);
     }
     excerpt->bytes = excerpt->durable_bytes = count;
     excerpt->number = excerpt->version = SIM_EXCERPT_BIT | sim_file_fingerprint(excerpt, SIM_NOW);

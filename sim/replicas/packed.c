@@ -1,6 +1,7 @@
 #include "sim/replicas/packed.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/data/data.h"
 #include "core/data/store/packs/format.h"
 
@@ -20,8 +21,12 @@ struct container {
     const struct sim_file *file;
     uint64_t stamp;
     struct data_header header;
-    struct record *records;
+    struct record *records; /* by offset */
     size_t count;
+    /* A log changes with every write, so only its changed pages are parsed again. */
+    uint32_t size;
+    uint32_t parsed_to; /* no entry begins after this, not even that of a torn record */
+    uint64_t *pages;    /* their fingerprints; NULL: it has not been parsed */
 };
 
 struct view {
@@ -54,23 +59,64 @@ static const struct sim_file *excerpt_of(const struct view *view, struct record 
     return record->excerpt;
 }
 
-/* A torn record of a log never was a replica, whereas one with bit rot is a damaged replica. */
-static void parse(const struct view *view, struct container *container)
+static uint32_t end_of(const struct data_entry *entry)
 {
-    const uint32_t size = (uint32_t)sim_file_bytes(container->file, view->which);
-    uint8_t *bytes = dfs_alloc(size);
-    struct record record = {.container = container};
-    const bool is_valid = sim_file_read(container->file, view->which, 0, bytes, size) >= DATA_HEADER_BYTES &&
-                          (data_header_decode(bytes + size - DATA_HEADER_BYTES, container->id, &container->header) ||
-                           data_header_decode(bytes, container->id, &container->header));
+    return entry->offset + data_record_bytes(entry->length_bytes);
+}
 
-    for (uint32_t at = 0;
-         is_valid && data_entry_find(bytes + at, size - at, at, container->header.salt, &record.entry);) {
-        at = record.entry.offset + data_record_bytes(record.entry.length_bytes);
+/* Returns false if neither copy is valid. */
+static bool read_header(const struct view *view, const struct container *container, uint32_t size,
+                        struct data_header *ret_header)
+{
+    uint8_t bytes[DATA_HEADER_BYTES];
+
+    for (int copy = 0; copy < 2 && size >= sizeof bytes; copy++) {
+        (void)sim_file_read(container->file, view->which, copy == 0 ? size - sizeof bytes : 0, bytes, sizeof bytes);
+        if (data_header_decode(bytes, container->id, ret_header))
+            return true;
+    }
+    return false;
+}
+
+struct range {
+    uint32_t from;
+    uint32_t to;
+};
+
+/* Updates the fingerprints. Returns a range that contains all changed pages, which is the whole file at first. */
+static struct range changed_pages(const struct view *view, struct container *container, uint32_t size)
+{
+    const bool is_new = container->pages == NULL || container->size != size;
+    struct range changed = {.from = size, .to = 0};
+
+    container->size = size;
+    container->pages = dfs_realloc_array(container->pages, size / SIM_PAGE_BYTES + 1, sizeof *container->pages);
+    for (uint32_t offset = 0; offset < size; offset += SIM_PAGE_BYTES) {
+        const uint64_t fingerprint = sim_file_page_fingerprint(container->file, view->which, offset);
+        uint64_t *known = &container->pages[offset / SIM_PAGE_BYTES];
+
+        if (is_new || *known != fingerprint)
+            changed = (struct range){(uint32_t)dfs_min(changed.from, offset), offset + SIM_PAGE_BYTES};
+        *known = fingerprint;
+    }
+    return changed;
+}
+
+/* A torn record of a log never was a replica, whereas one with bit rot is a damaged replica. */
+static void add_records(const struct view *view, struct container *container, struct range range)
+{
+    uint8_t *bytes = dfs_alloc(range.to - range.from + 1);
+    struct record record = {.container = container};
+    uint32_t at = range.from;
+
+    (void)sim_file_read(container->file, view->which, range.from, bytes, range.to - range.from);
+    while (data_entry_find(bytes + (at - range.from), range.to - at, at, container->header.salt, &record.entry)) {
+        at = end_of(&record.entry);
         record.excerpt = NULL;
-        if (at > size)
+        if (at > range.to)
             break;
-        if (data_pack_is_log(container->id) && !data_record_verifies(&record.entry, bytes + record.entry.offset) &&
+        if (data_pack_is_log(container->id) &&
+            !data_record_verifies(&record.entry, bytes + (record.entry.offset - range.from)) &&
             sim_disk_rotted_at(view->disk, excerpt_of(view, &record)) == DFS_NEVER) {
             sim_excerpt_free(view->disk, record.excerpt);
             continue;
@@ -78,7 +124,30 @@ static void parse(const struct view *view, struct container *container)
         container->records = dfs_grow_array(container->records, container->count, sizeof record);
         container->records[container->count++] = record;
     }
+    container->parsed_to = at;
     dfs_free(bytes);
+}
+
+static void parse(const struct view *view, struct container *container)
+{
+    const uint32_t size = (uint32_t)sim_file_bytes(container->file, view->which);
+    struct data_header header = {.number = 0};
+    const bool is_valid = read_header(view, container, size, &header);
+    struct range range = changed_pages(view, container, size);
+
+    if (!is_valid || header.salt != container->header.salt)
+        range = (struct range){.from = 0, .to = size};
+    container->header = header;
+    while (container->count > 0 && end_of(&container->records[container->count - 1].entry) > range.from)
+        sim_excerpt_free(view->disk, container->records[--container->count].excerpt);
+    const uint32_t kept_to = container->count > 0 ? end_of(&container->records[container->count - 1].entry) : 0;
+    const uint32_t record_max = data_record_bytes(DFS_BLOCK_BYTES_MIN);
+
+    /* A record that overlaps the changed pages may begin before them, and end after them. */
+    range.from = (uint32_t)dfs_max(kept_to + record_max, range.from) - record_max;
+    range.to = (uint32_t)dfs_min(size, dfs_max(dfs_max(range.from, range.to), container->parsed_to) + record_max);
+    if (is_valid)
+        add_records(view, container, range);
 }
 
 static void free_containers(const struct view *view, struct container *container)
@@ -89,6 +158,7 @@ static void free_containers(const struct view *view, struct container *container
         for (size_t i = 0; i < container->count; i++)
             sim_excerpt_free(view->disk, container->records[i].excerpt);
         dfs_free(container->records);
+        dfs_free(container->pages);
         dfs_free(container);
         container = next;
     }
@@ -103,15 +173,20 @@ static bool on_file(void *arg, const char *name, const struct sim_file *file)
 
     if (wanted.id == 0)
         return true;
-    while (*at != NULL && (*at)->stamp != wanted.stamp)
+    while (*at != NULL && (*at)->id != wanted.id)
         at = &(*at)->next;
     struct container *container = *at;
+    const bool is_unchanged = container != NULL && container->stamp == wanted.stamp;
 
     if (container != NULL) {
         *at = container->next;
     } else {
         container = dfs_alloc(sizeof *container);
         *container = wanted;
+    }
+    container->file = file;
+    container->stamp = wanted.stamp;
+    if (!is_unchanged) {
         parse(view, container);
         view->has_new = true;
     }
