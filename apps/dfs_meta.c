@@ -2,7 +2,7 @@
 #include "apps/common/control/local.h"
 #include "apps/common/daemon/daemon.h"
 #include "apps/common/release.h"
-#include "apps/common/setup/recommended.h"
+#include "core/setup/recommended.h"
 #include "apps/common/status/page.h"
 #include "core/setup/setup.h"
 #include "net_real/etcd/log_etcd.h"

@@ -15,7 +15,7 @@ together() {
     local name=$1 from=$2 step
     shift 2
     python3 -c "$impossible" <"sim/scenarios/explore/$name.json" >"$work/$name.json"
-    for features in "" --features; do
+    for features in "" --features --recommended; do
         "$BUILD_RELEASE/bin/dfs-sim" explore "$work/$name.json" --from "$from" --crashes 0 --losses 0 --overtakes 0 \
             --schedule "$work/schedule.json" ${features:+"$features"} >"$work/steps" || true
         # Counts the steps that happen at each time.

@@ -19,6 +19,7 @@ struct wanted {
     uint32_t overtakes;   /* for the round without faults; explore.scope.overtakes is for the one with faults */
     const char *schedule; /* the file to write; NULL: named after the scenario */
     struct sim_replay replay;
+    bool recommended;
     bool features;
     bool json;
 };
@@ -190,6 +191,7 @@ static const struct sim_option options[] = {
      .offset = AT(explore.scope.until),
      .help = "simulate each order of events at least until this scenario time\n"
              "(default: the time of the last operation or fault)"},
+    SIM_OPTION_RECOMMENDED(AT(recommended), ""),
     SIM_OPTION_FEATURES(AT(features), ""),
     SIM_OPTION_SEED(AT(explore.scope.seed), 0, "1"),
     {.name = "states",
@@ -434,6 +436,7 @@ static int explore(struct wanted *wanted, const char *file)
     if (source.bytes == NULL)
         return sim_usage_error("explore requires a scenario file; randomly generated scenarios (\"swarm\") are too "
                                "large to search exhaustively");
+    source.recommended = wanted->recommended;
     source.features = wanted->features;
     wanted->explore.source = &source;
     if (sim_source_read(&source, wanted->explore.scope.seed, &scenario, &error) == DFS_OK)
@@ -474,7 +477,8 @@ static int command_explore(const struct sim_command *command, const char *progra
 
 const struct sim_command sim_command_explore = {
     .name = "explore",
-    .line = "explore SCENARIO --depth N [--crashes K] [--losses L] [--features] [--json] | --replay FILE",
+    .line =
+        "explore SCENARIO --depth N [--crashes K] [--losses L] [--recommended] [--features] [--json] | --replay FILE",
     .run = command_explore,
     SIM_OPTIONS(options),
     .before = "dfs-sim explore SCENARIO --depth N [options]    try every event "

@@ -23,6 +23,7 @@ struct run_options {
     bool seed_given;
     uint32_t suffixes;
     uint32_t metadata;
+    bool recommended;
     bool features;
     bool sealed;
     bool write_behind;
@@ -150,6 +151,7 @@ static bool writes_files(const struct sim_job *job)
 static const struct sim_option options[] = {
     SIM_OPTION_OWN_SEED(AT(job.seed), SIM_OPTION_SEEN_AT(struct run_options, seed_given)),
     SIM_OPTION_METADATA(AT(metadata)),
+    SIM_OPTION_RECOMMENDED(AT(recommended), SIM_RECOMMENDED_OF_SWARM),
     SIM_OPTION_FEATURES(AT(features), SIM_FEATURES_OF_SWARM),
     SIM_OPTION_SEALED(AT(sealed)),
     SIM_OPTION_WRITE_BEHIND(AT(write_behind)),
@@ -238,6 +240,7 @@ static int command_run(const struct sim_command *command, const char *program, i
     if (sim_source_load(&source, argv[first], &why) != DFS_OK)
         return sim_world_error("%s", why.text);
     source.metadata = run.metadata;
+    source.recommended = run.recommended;
     source.features = run.features;
     source.sealed = run.sealed;
     source.write_behind = run.write_behind;
@@ -256,7 +259,7 @@ static int command_run(const struct sim_command *command, const char *program, i
 
 const struct sim_command sim_command_run = {
     .name = "run",
-    .line = "run SCENARIO [--seed N] [--metadata N] [--features] [--sealed] [--write-behind] [--s3] "
+    .line = "run SCENARIO [--seed N] [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] [--s3] "
             "[--trees] [--mounts] [--packs] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] "
             "[--history FILE] [--record FILE] [--twice] [--real] [--why]",
     .run = command_run,

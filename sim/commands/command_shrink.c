@@ -12,6 +12,7 @@ struct shrink_options {
     struct sim_shrink shrink;
     bool seed_given;
     uint32_t metadata;
+    bool recommended;
     bool features;
     bool sealed;
     bool write_behind;
@@ -26,6 +27,7 @@ struct shrink_options {
 static const struct sim_option options[] = {
     SIM_OPTION_OWN_SEED(AT(seed), SIM_OPTION_SEEN_AT(struct shrink_options, seed_given)),
     SIM_OPTION_METADATA(offsetof(struct shrink_options, metadata)),
+    SIM_OPTION_RECOMMENDED(offsetof(struct shrink_options, recommended), SIM_RECOMMENDED_OF_SWARM),
     SIM_OPTION_FEATURES(offsetof(struct shrink_options, features), SIM_FEATURES_OF_SWARM),
     SIM_OPTION_SEALED(offsetof(struct shrink_options, sealed)),
     SIM_OPTION_WRITE_BEHIND(offsetof(struct shrink_options, write_behind)),
@@ -65,6 +67,7 @@ static int command_shrink(const struct sim_command *command, const char *program
     if (sim_source_load(&source, argv[first], &why) != DFS_OK)
         return sim_world_error("%s", why.text);
     source.metadata = wanted.metadata;
+    source.recommended = wanted.recommended;
     source.features = wanted.features;
     source.sealed = wanted.sealed;
     source.write_behind = wanted.write_behind;
@@ -90,8 +93,9 @@ static int command_shrink(const struct sim_command *command, const char *program
 
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
-    .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--features] [--sealed] [--write-behind] [--s3] "
-            "[--trees] [--mounts] [--packs] [-j N] [--time 50s]",
+    .line =
+        "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] [--s3] "
+        "[--trees] [--mounts] [--packs] [-j N] [--time 50s]",
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"

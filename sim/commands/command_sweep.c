@@ -13,6 +13,7 @@ struct sweep_options {
     struct sim_sweep sweep;
     bool seeds_given;
     uint32_t metadata;
+    bool recommended;
     bool features;
     bool sealed;
     bool write_behind;
@@ -76,6 +77,7 @@ static const struct sim_option options[] = {
              "\"own\" runs each file with the seed that `run --record` or `shrink` wrote\n"
              "into its \"description\""},
     SIM_OPTION_METADATA(offsetof(struct sweep_options, metadata)),
+    SIM_OPTION_RECOMMENDED(offsetof(struct sweep_options, recommended), SIM_RECOMMENDED_OF_SWARM),
     SIM_OPTION_FEATURES(offsetof(struct sweep_options, features), SIM_FEATURES_OF_SWARM),
     SIM_OPTION_SEALED(offsetof(struct sweep_options, sealed)),
     SIM_OPTION_WRITE_BEHIND(offsetof(struct sweep_options, write_behind)),
@@ -117,6 +119,7 @@ static enum dfs_status source_read(const struct sim_sweep *sweep, struct sim_sou
     enum dfs_status status = sim_source_load(source, file, &why);
 
     source->metadata = wanted->metadata;
+    source->recommended = wanted->recommended;
     source->features = wanted->features;
     source->sealed = wanted->sealed;
     source->write_behind = wanted->write_behind;
@@ -173,6 +176,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
     if (given == 0)
         sources[0] = (struct sim_source){.file = "swarm",
                                          .metadata = wanted.metadata,
+                                         .recommended = wanted.recommended,
                                          .features = wanted.features,
                                          .sealed = wanted.sealed,
                                          .write_behind = wanted.write_behind,
@@ -194,9 +198,10 @@ static int command_sweep(const struct sim_command *command, const char *program,
 
 const struct sim_command sim_command_sweep = {
     .name = "sweep",
-    .line = "sweep [SCENARIO...] --seeds A..B [--metadata N] [--features] [--sealed] [--write-behind] [--s3] [--trees] "
-            "[--mounts] [--packs] [-j N] [--time 60s] [--first] [--shard I/N] "
-            "[--json] [--junit FILE]",
+    .line =
+        "sweep [SCENARIO...] --seeds A..B [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] [--s3] [--trees] "
+        "[--mounts] [--packs] [-j N] [--time 60s] [--first] [--shard I/N] "
+        "[--json] [--junit FILE]",
     .run = command_sweep,
     SIM_OPTIONS(options),
     .before = "dfs-sim sweep [SCENARIO...] --seeds A..B [options]\n\n"

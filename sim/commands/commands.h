@@ -54,6 +54,14 @@
     }
 #define SIM_FEATURES_OF_SWARM "; the swarm then generates only new clusters"
 
+#define SIM_OPTION_RECOMMENDED(at, swarm) \
+    { \
+        .name = "recommended", .type = SIM_OPTION_FLAG, .offset = (at), \
+        .help = "start with the recommended settings, except those that SCENARIO sets; it has no effect on\n" \
+                "a scenario about an upgrade, or with \"recommended\": false" swarm \
+    }
+#define SIM_RECOMMENDED_OF_SWARM ";\nthe swarm then generates only such clusters"
+
 #define SIM_OPTION_SEALED(at) \
     { \
         .name = "sealed", .type = SIM_OPTION_FLAG, .offset = (at), \

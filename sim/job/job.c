@@ -48,7 +48,8 @@ void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WOR
 
     if (source->metadata > 0)
         (void)snprintf(metadata, sizeof metadata, " --metadata %u", (uint8_t)source->metadata);
-    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s%s%s%s%s", metadata, source->features ? " --features" : "",
+    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s%s%s%s%s%s", metadata,
+                   source->recommended ? " --recommended" : "", source->features ? " --features" : "",
                    source->sealed ? " --sealed" : "", source->write_behind ? " --write-behind" : "",
                    source->s3 ? " --s3" : "", source->trees ? " --trees" : "", source->mounts ? " --mounts" : "",
                    source->packs ? " --packs" : "");
@@ -67,6 +68,8 @@ static void name_after(const char *file, char name[SIM_NAME_BYTES])
 
 static bool has_wanted(const struct sim_source *source, const struct sim_scenario *scenario)
 {
+    if (source->recommended && !sim_scenario_is_recommended(scenario))
+        return false;
     return (!source->features || scenario->cluster.features) && (!source->s3 || scenario->s3.gateways > 0) &&
            (!source->trees || scenario->trees.runs > 0) && (!source->mounts || sim_scenario_mounts(scenario) > 0) &&
            (!source->packs || scenario->cluster.packs) &&
@@ -97,7 +100,8 @@ static enum dfs_status source_read(const struct sim_source *source, uint64_t see
             sim_swarm_name(seed, ret_scenario);
         return DFS_OK;
     }
-    const struct sim_overrides overrides = {.metadata = source->metadata, .features = source->features};
+    const struct sim_overrides overrides = {
+        .metadata = source->metadata, .features = source->features, .recommended = source->recommended};
     const enum dfs_status status =
         sim_scenario_read_with(ret_scenario, source->file, source->bytes, source->count, seed, overrides, ret_error);
 

@@ -16,6 +16,7 @@ struct sim_source {
     char *bytes;
     size_t count;
     uint32_t metadata; /* servers, whatever the scenario says (--metadata); 0: as it says */
+    bool recommended;  /* the cluster has these settings, unless the scenario says otherwise (--recommended) */
     bool features;     /* the cluster is new, unless the scenario is about an older one (--features) */
     bool sealed;       /* data_transport is sealed, whatever the scenario says (--sealed) */
     bool write_behind; /* the same for mounts, which every seed of the swarm then has (--write-behind) */
@@ -26,7 +27,7 @@ struct sim_source {
 };
 
 /* The options that repeat this, for commands that are shown: " --metadata 2 --sealed" or "". */
-#define SIM_SOURCE_WORDS_BYTES 96
+#define SIM_SOURCE_WORDS_BYTES 112
 void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WORDS_BYTES]);
 
 /* Loads a file; "swarm" where no file of this name is there is the swarm. IO: ret_why. */

@@ -189,7 +189,7 @@ struct sim_quota_race *sim_quota_race_run(struct sim_console *console)
     dfs_buf_pool_init(&race->pool, 1000000);
     race->limit = draw(race, FILE_BYTES_MAX * WRITERS * FILES / 2);
     (void)SIM_REQUEST(console, DFS_OK, MAKE, make, .path = dfs_text_of(DIRECTORY), .kind = DFS_KIND_FOLDER);
-    const char *path = sim_quota_keeps_trash(console) && draw(race, 2) == 0 ? NULL : DIRECTORY;
+    const char *path = sim_quota_may_limit_account(console) && draw(race, 2) == 0 ? NULL : DIRECTORY;
     const uint64_t before = sim_quota_get(console, path).bytes;
 
     sim_quota_set(console, path, DFS_UNLIMITED, before + race->limit);

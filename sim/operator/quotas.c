@@ -75,6 +75,11 @@ bool sim_quota_keeps_trash(const struct sim_console *console)
     return console->run->cluster->options.settings.trash_keep_ns >= (int64_t)KEEP_MIN_NS;
 }
 
+bool sim_quota_may_limit_account(const struct sim_console *console)
+{
+    return sim_quota_keeps_trash(console) && console->run->cluster->options.settings.trash_when_full == 0;
+}
+
 static uint32_t draw(struct model *model, uint64_t count)
 {
     return (uint32_t)sim_below(sim_world_draw(model->console->run->world, "operator-quotas", model->draws++), count);
@@ -280,7 +285,8 @@ static struct dfs_w_links get_links(struct sim_console *console)
 /* A limit may be below the usage. */
 static void set_limits(struct model *model, uint32_t at)
 {
-    const uint32_t quota = (at + draw(model, QUOTAS)) % (sim_quota_keeps_trash(model->console) ? QUOTAS : ACCOUNT);
+    const uint32_t quota =
+        (at + draw(model, QUOTAS)) % (sim_quota_may_limit_account(model->console) ? QUOTAS : ACCOUNT);
     const struct amount used = count_in(&model->now, quota);
     struct amount *limit = &model->limits[quota];
 

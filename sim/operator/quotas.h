@@ -17,4 +17,7 @@ struct dfs_w_quota sim_quota_get(struct sim_console *console, const char *path);
 bool sim_quota_has_room(struct sim_console *console, uint64_t bytes);            /* in the cluster */
 bool sim_quota_keeps_trash(const struct sim_console *console); /* so an account's usage is predictable */
 
+/* Whether it stays predictable at a limit. Otherwise the trash yields there, which the checker `trash` judges. */
+bool sim_quota_may_limit_account(const struct sim_console *console);
+
 #endif

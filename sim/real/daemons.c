@@ -1,6 +1,7 @@
 #include "sim/real/daemons.h"
 
 #include "core/base/mem.h"
+#include "core/setup/recommended.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -22,14 +23,17 @@
 
 #define WORD_BYTES 160 /* KEY=VALUE */
 
-/* Makes KEY=VALUE for every setting that is not the default. Scenarios may set some below the daemons' minimum
- * (scrypt_n); these get the minimum. */
-static size_t settings_words(const struct dfs_settings *settings, char words[][WORD_BYTES], size_t room)
+/* Makes KEY=VALUE for every setting that `dfs local up` would set otherwise. Scenarios may set some below the daemons'
+ * minimum (scrypt_n); these get the minimum. */
+static size_t settings_words(const struct sim_cluster_words *cluster, char words[][WORD_BYTES], size_t room)
 {
+    const struct dfs_settings *settings = &cluster->settings;
     struct dfs_settings plain;
     size_t count = 0;
 
     dfs_settings_init(&plain);
+    if (cluster->recommended)
+        dfs_recommend_settings(&plain);
     for (size_t i = 0; i < DFS_SETTING_COUNT && count < room; i++) {
         const struct dfs_conf_key *row = &dfs_settings_table.rows[i];
         int64_t low;
@@ -96,7 +100,7 @@ enum dfs_status sim_real_daemons_up(struct sim_real_daemons *daemons, const stru
                                     const struct sim_scenario *scenario, struct dfs_why *ret_why)
 {
     char settings[DFS_SETTING_COUNT][WORD_BYTES];
-    const size_t settings_count = settings_words(&scenario->cluster.settings, settings, DFS_SETTING_COUNT);
+    const size_t settings_count = settings_words(&scenario->cluster, settings, DFS_SETTING_COUNT);
     char cluster[SIM_REAL_PATH_BYTES];
     char profile[SIM_REAL_PATH_BYTES];
     char err[SIM_REAL_PATH_BYTES];
@@ -107,13 +111,15 @@ enum dfs_status sim_real_daemons_up(struct sim_real_daemons *daemons, const stru
     size_t words_count = 10;
     size_t said_bytes;
 
-    _Static_assert(10 + 2 * DFS_SETTING_COUNT < SIM_REAL_WORDS_MAX,
+    _Static_assert(11 + 2 * DFS_SETTING_COUNT < SIM_REAL_WORDS_MAX,
                    "SIM_REAL_WORDS_MAX is too small to pass every setting on the command line");
     *daemons = (struct sim_real_daemons){.site = site, .scenario = scenario};
     sim_real_path(site, cluster, "cluster");
     sim_real_path(site, err, "up.err");
     (void)snprintf(data, sizeof data, "%u", (unsigned)scenario->cluster.data);
     (void)snprintf(metadata, sizeof metadata, "%u", (unsigned)scenario->cluster.metadata);
+    if (scenario->cluster.recommended)
+        words[words_count++] = "--recommended";
     for (size_t i = 0; i < settings_count; i++) {
         words[words_count++] = "--config";
         words[words_count++] = settings[i];

@@ -237,8 +237,10 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
         dfs_why_set(ret_why, "--real does not support the key \"auth_handover\"");
         return DFS_BAD_CONFIG;
     }
-    if (scenario->cluster.packs) {
-        dfs_why_set(ret_why, "--real does not support the key \"packs\"");
+    if (scenario->cluster.packs != scenario->cluster.recommended ||
+        scenario->cluster.acls != scenario->cluster.recommended) {
+        dfs_why_set(ret_why, "--real does not support the key \"%s\"; use \"recommended\" instead",
+                    scenario->cluster.packs != scenario->cluster.recommended ? "packs" : "acls");
         return DFS_BAD_CONFIG;
     }
     if (scenario->cluster.colocated) {

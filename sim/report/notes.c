@@ -49,6 +49,31 @@ static bool mounts_lack_features(const struct sim_run *run)
     return sim_scenario_mounts(scenario) > 0 && !scenario->cluster.features && scenario->admin.features_ns == 0;
 }
 
+static bool overrides_mount_mode(const struct sim_run *run)
+{
+    const struct sim_cluster_words *cluster = &run->scenario->cluster;
+
+    return cluster->settings.mount_mode == DFS_MOUNT_POSIX && cluster->mount.posix < sim_scenario_mounts(run->scenario);
+}
+
+static bool changes_mount_mode(const struct sim_run *run)
+{
+    for (size_t i = 0; i < run->scenario->faults_count && sim_scenario_mounts(run->scenario) > 0; i++) {
+        const struct sim_changes *stored = &run->scenario->faults[i].stored;
+
+        for (uint32_t k = 0; k < stored->count; k++) {
+            if (stored->at[k].setting == DFS_SETTING_AT_mount_mode)
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool scale_disables_packs(const struct sim_run *run)
+{
+    return run->scenario->cluster.packs && !sim_scenario_has_packs(run->scenario);
+}
+
 json_t *sim_notes_json(const struct sim_run *run)
 {
     static const struct {
@@ -62,7 +87,10 @@ json_t *sim_notes_json(const struct sim_run *run)
          "protocol 1 was raised to 5, which several metadata servers and client-side encryption require"},
         {restores_beside_etcd,
          "\"restored\" does not roll back etcd; to simulate a restore, use a single metadata server"},
-        {mounts_lack_features, "features are off, as after an upgrade; for a new cluster, set \"features\": true"},
+        {mounts_lack_features, "features are off, as after an upgrade; for a new cluster, set \"recommended\": true"},
+        {overrides_mount_mode, "some mounts are private, because \"posix\" in \"mount\" overrides mount_mode"},
+        {changes_mount_mode, "mounts keep their mode when \"set\" changes mount_mode; set it in \"config\" instead"},
+        {scale_disables_packs, "packs are off, because \"scale\" would make large blocks look small"},
     };
     json_t *list = json_array();
 

@@ -252,13 +252,16 @@ static const struct dfs_conf_key mount_rows[] = {
      .type = DFS_KEY_FLAG,
      .offset = offsetof(struct sim_mount_words, hard),
      .default_text = "false",
-     .help = "Wait through outages of any length, as `dfs mount --hard` does."},
+     .help =
+         "Wait through outages of any length, as `dfs mount --hard` does. If the setting `mount_mode` is posix, the "
+         "default is true, unless `posix` is 0."},
     {.name = "posix",
      .type = DFS_KEY_COUNT,
      .offset = offsetof(struct sim_mount_words, posix),
-     .max = 1000,
+     .max = SIM_MOUNTS_ALL,
      .default_text = "0",
-     .help = "Number of mounts, beginning with the first, that behave as with `dfs mount --posix`."},
+     .help = "Number of mounts, beginning with the first, that behave as with `dfs mount --posix`. The others are "
+             "private. If the setting `mount_mode` is posix, the default is all mounts."},
     {.name = "cached_names",
      .type = DFS_KEY_COUNT,
      .offset = offsetof(struct sim_mount_words, cached_names),
@@ -398,18 +401,30 @@ static const struct dfs_conf_key cluster_rows[] = {
      .default_text = "2",
      SIM_DRAWN(100, 1, 3),
      .help = "Number of clients."},
+    {.name = "recommended",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(recommended),
+     .default_text = "false",
+     .help = "Start with the features and settings that this release recommends, as `dfs cluster init --recommended` "
+             "does. `acls`, `packs`, `mount` and `config` override single ones."},
     {.name = "features",
      .type = DFS_KEY_FLAG,
      .offset = AT(features),
      .default_text = "false",
      .help = "Start with the features of a new cluster, except ACLs and packs. Otherwise, the cluster behaves like an "
              "upgraded one before `dfs features enable`."},
+    {.name = "acls",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(acls),
+     .default_text = "false",
+     .help = "Add the feature acls to `features`, which all mounts then use."},
     {.name = "packs",
      .type = DFS_KEY_FLAG,
      .offset = AT(packs),
      .default_text = "false",
      .help =
-         "Add the feature packs to `features`, as `--recommended` does. Lower `data_log_bytes` to make the logs wrap."},
+         "Add the feature packs to `features`, unless the cluster has a `scale`. Lower `data_log_bytes` to make the "
+         "logs wrap."},
     {.name = "auth_handover",
      .type = DFS_KEY_FLAG,
      .offset = AT(auth_handover),
@@ -894,16 +909,20 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
     struct sim_scenario *scenario = base;
     const struct sim_reading *reading = reader->draw_context;
 
-    const bool has_cluster = dfs_json_get(reader->doc, object, "cluster") != NULL;
+    const struct dfs_json_node *cluster = dfs_json_get(reader->doc, object, "cluster");
+    const bool has_cluster = cluster != NULL;
     const size_t kept = reader->mistakes_count;
 
     if (reading->overrides.metadata > 0)
         scenario->cluster.metadata = reading->overrides.metadata;
     if (reading->overrides.features && !decides_features(reader->doc, object, scenario))
         scenario->cluster.features = true;
-    if (scenario->cluster.packs && !scenario->cluster.features && scenario->admin.features_ns == 0)
-        return dfs_key_refuse(reader, dfs_json_get(reader->doc, object, "cluster"),
-                              "\"packs\" needs the other features; set \"features\" to true");
+    if (sim_recommended_settle(reader, cluster, scenario) != DFS_OK)
+        return DFS_BAD_CONFIG;
+    if ((scenario->cluster.packs || scenario->cluster.acls) && !scenario->cluster.features &&
+        scenario->admin.features_ns == 0)
+        return dfs_key_refuse(reader, cluster, "\"%s\" needs the other features; set \"features\" to true",
+                              scenario->cluster.packs ? "packs" : "acls");
     if (!has_cluster)
         scenario->cluster.settings.scrypt_n = SCRYPT_N_IN_SCENARIOS;
     if (check_tokens(reader, object, scenario) != DFS_OK && !dfs_key_keep(reader))
@@ -919,8 +938,7 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
          check_snapshots(reader, object, scenario) != DFS_OK) &&
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
-    if (sim_own_settle(reader, dfs_json_get(reader->doc, object, "cluster"), scenario) != DFS_OK &&
-        !dfs_key_keep(reader))
+    if (sim_own_settle(reader, cluster, scenario) != DFS_OK && !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
     if ((reading->cluster_is_read || !has_cluster) && sim_holds_check(reader, object, scenario) != DFS_OK &&
         !dfs_key_keep(reader))
@@ -938,10 +956,23 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
 }
 
 static const struct dfs_key_synonym synonyms[] = {
-    {"version", "dfs_scenario"}, {"title", "name"},     {"time", "duration"},       {"length", "duration"},
-    {"operations", "workload"},  {"steps", "workload"}, {"clients", "cluster"},     {"failures", "faults"},
-    {"events", "faults"},        {"asserts", "expect"}, {"expectations", "expect"}, {"expected", "expect"},
-    {"checkers", "without"},     {"ignore", "without"}, {"disable", "without"},     {NULL, NULL},
+    {"version", "dfs_scenario"},
+    {"title", "name"},
+    {"time", "duration"},
+    {"length", "duration"},
+    {"operations", "workload"},
+    {"steps", "workload"},
+    {"clients", "cluster"},
+    {"failures", "faults"},
+    {"events", "faults"},
+    {"asserts", "expect"},
+    {"expectations", "expect"},
+    {"expected", "expect"},
+    {"checkers", "without"},
+    {"ignore", "without"},
+    {"disable", "without"},
+    {"recommended", "cluster"},
+    {NULL, NULL},
 };
 const struct dfs_keytable sim_scenario_table = {.name = "scenario",
                                                 SIM_ROWS(rows),
@@ -1260,9 +1291,4 @@ enum dfs_status sim_file_load(const char *name, char **ret_bytes, size_t *ret_co
     *ret_bytes = bytes;
     *ret_count = count;
     return DFS_OK;
-}
-
-uint32_t sim_scenario_features(const struct sim_scenario *scenario)
-{
-    return DFS_FEATURES_DEFAULT | (scenario->cluster.packs ? DFS_FEATURE_PACKS : 0);
 }

@@ -37,6 +37,9 @@
 /* Entries of one array. A recorded run has some thousand. */
 #define SIM_ENTRIES_MAX 100000
 
+/* As `posix` of the mounts: more than any cluster has. */
+#define SIM_MOUNTS_ALL 1000
+
 /* Largest `scale`: a block of 10 MB has 1,000 bytes then. */
 #define SIM_SCALE_MAX 10000
 
@@ -242,8 +245,10 @@ struct sim_cluster_words {
     uint16_t *zone_of; /* by sim_host_place; NULL: no entry of "hosts" gives a zone */
     int64_t scale;
     struct sim_holds_words holds;
+    bool recommended; /* only changes the defaults of other keys; see sim_scenario_is_recommended */
     bool features;
-    bool packs;
+    bool acls;
+    bool packs; /* see sim_scenario_has_packs */
     bool one_address;
     bool colocated;
     bool auth_handover;
@@ -471,6 +476,7 @@ enum dfs_status sim_scenario_read(struct sim_scenario *scenario, const char *fil
 struct sim_overrides {
     uint32_t metadata; /* servers, whatever the document says; 0: as it says */
     bool features;     /* on, unless the document sets them, enables them later, or has a host with an older protocol */
+    bool recommended;  /* likewise, but a document that sets the features to true gets it too */
 };
 
 /* The same, with changes to the cluster. */
@@ -531,6 +537,15 @@ int64_t sim_holds_block_max(const struct sim_scenario *scenario);
 
 /* Turns the keys into options for the simulated network. `base` has the values of keys that were not given. */
 struct sim_link_options sim_network_options(const struct sim_network *network, const struct sim_link_options *base);
+
+/* Gives a scenario that a program makes the values that "recommended": true gives a file. */
+void sim_scenario_recommend(struct sim_scenario *scenario);
+
+/* Whether the cluster starts with every recommended feature and setting, and all mounts follow mount_mode. */
+bool sim_scenario_is_recommended(const struct sim_scenario *scenario);
+
+/* A scaled cluster has none, because data servers would pack its large blocks too, and repair them too fast. */
+bool sim_scenario_has_packs(const struct sim_scenario *scenario);
 
 /* The DFS_FEATURE_... that the cluster starts with, or that the operator enables. */
 uint32_t sim_scenario_features(const struct sim_scenario *scenario);

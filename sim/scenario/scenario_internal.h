@@ -210,6 +210,14 @@ void sim_expect_defaults(struct sim_expect *expect);
 
 #define SIM_ROWS(array) .rows = (array), .count = sizeof(array) / sizeof((array)[0])
 
+/* scenario_recommended.c: applies "recommended" and mount_mode to the keys that `node` lacks. That is the document's
+ * "cluster", or NULL. */
+enum dfs_status sim_recommended_settle(struct dfs_key_reader *reader, const struct dfs_json_node *node,
+                                       struct sim_scenario *scenario);
+
+/* Changes `defaults` to the values that the reader gives the keys which a file with this cluster leaves out. */
+void sim_recommended_defaults(const struct sim_cluster_words *cluster, struct sim_cluster_words *defaults);
+
 /* scenario_script.c */
 enum dfs_status sim_script_lines_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
                                       const struct dfs_json_node *node, void *field);

@@ -430,6 +430,7 @@ json_t *sim_scenario_json(const struct sim_scenario *scenario)
     json_t *expects = json_array();
 
     sim_scenario_init(&defaults);
+    sim_recommended_defaults(&scenario->cluster, &defaults.cluster);
     put(object, "dfs_scenario", json_integer(SIM_SCENARIO_VERSION));
     put(object, "name", json_string(scenario->name));
     if (scenario->description[0] != '\0')

@@ -166,6 +166,8 @@ void script_client_add(struct sim_script *script, const struct script_words *wor
     if (node->is_mount) {
         node->config.files = sim_cluster_mount_config(cluster, config);
         node->config.files.is_mount = strcmp(words->at[0], "mount") == 0;
+        node->config.files.is_posix &= node->config.files.is_mount;
+        node->config.files.has_acls &= node->config.files.is_mount;
         (void)snprintf(node->config.files.host, sizeof node->config.files.host, "%s", words->at[1]);
         options.disk = node->disk = sim_disk_new(cluster->world, words->at[1], &disk);
     }

@@ -150,12 +150,13 @@ static json_t *head_json(const struct sim_explore_options *options)
     for (uint32_t i = 0; i < SIM_HOSTS_MAX; i++)
         if (sim_host_set_has(&scope->hosts, i))
             (void)json_array_append_new(hosts, json_integer((json_int_t)i));
-    return json_pack("{s:i, s:o, s:I, s:I, s:I, s:i, s:i, s:i, s:b, s:i, s:i, s:I, s:o, s:b}", "dfs_schedule",
+    return json_pack("{s:i, s:o, s:I, s:I, s:I, s:i, s:i, s:i, s:b, s:i, s:i, s:I, s:o, s:b, s:b}", "dfs_schedule",
                      SCHEDULE_VERSION, "scenario", document != NULL ? document : json_null(), "seed",
                      (json_int_t)scope->seed, "from_ns", (json_int_t)scope->from, "until_ns", (json_int_t)scope->until,
                      "crashes", (int)scope->crashes, "losses", (int)scope->losses, "timeouts", (int)scope->timeouts,
                      "late", (int)scope->late, "unsynced", (int)scope->unsynced, "disks", (int)scope->disks, "pause_ns",
-                     (json_int_t)scope->pause_ns, "hosts", hosts, "features", (int)options->source->features);
+                     (json_int_t)scope->pause_ns, "hosts", hosts, "features", (int)options->source->features,
+                     "recommended", (int)options->source->recommended);
 }
 
 json_t *sim_schedule_make(const struct sim_explore_options *options, const struct sim_explore_result *result)
@@ -388,7 +389,8 @@ static int replay_document(const struct sim_replay *replay, const json_t *docume
     const struct sim_source source = {.file = replay->file,
                                       .bytes = text,
                                       .count = text != NULL ? strlen(text) : 0,
-                                      .features = json_is_true(json_object_get(document, "features"))};
+                                      .features = json_is_true(json_object_get(document, "features")),
+                                      .recommended = json_is_true(json_object_get(document, "recommended"))};
     struct sim_scope_options options;
     const char *key = text != NULL ? options_of(document, &options) : "scenario";
     int code = 2;

@@ -64,6 +64,13 @@
 
 #define REBOOTS_PERCENT 80
 #define AIMED_PERCENT 50
+
+/* Some incidents then need another `ack` or a single metadata server, which leaves half of the seeds, and half of
+ * those. */
+#define RECOMMENDED_PERCENT 58
+#define FAILOVER_PERCENT 57
+
+/* Of the other seeds. */
 #define SEVERAL_METADATA_PERCENT 40
 
 /* Of the broad seeds. The operator's final writes are expensive, and aimed seeds have them too. */
@@ -183,6 +190,13 @@ static void keep_quorums_alive(const struct swarm *swarm)
     scenario->cluster.settings.ack = DFS_SETTING_ACK_ALL;
     for (size_t i = 0; i < scenario->works_count; i++)
         scenario->works[i].ack = 0;
+}
+
+/* A hard mount would wait forever for a lost block, or for enough servers to write to. */
+static void keep_mounts_moving(const struct swarm *swarm)
+{
+    if (swarm->beyond || swarm->data < swarm->gone + swarm->replication)
+        swarm->scenario->cluster.mount.hard = false;
 }
 
 /* Uploads of one or all clients that may come again and again. */
@@ -365,6 +379,7 @@ static void broad(struct swarm *swarm)
     else if (!sim_swarm_forged(swarm) && !sim_swarm_partial(swarm) && !sim_swarm_obstructed(swarm))
         sim_swarm_faults(swarm);
     keep_quorums_alive(swarm);
+    keep_mounts_moving(swarm);
     unlike_hosts(swarm);
     sim_swarm_auth(swarm);
     sim_swarm_releases(swarm);
@@ -383,15 +398,22 @@ void sim_swarm_name(uint64_t seed, struct sim_scenario *scenario)
                    "Randomly generated scenario (swarm) for seed %llu.", (unsigned long long)seed);
 }
 
+static uint32_t metadata_servers(const struct swarm *swarm, bool is_recommended)
+{
+    if (is_recommended)
+        return chance(swarm, DRAW_RECOMMENDED, 1, FAILOVER_PERCENT) ? 3 : 1;
+    return chance(swarm, DRAW_METADATA, 0, SEVERAL_METADATA_PERCENT) ? (uint32_t)between(swarm, DRAW_METADATA, 1, 2, 3)
+                                                                     : 1;
+}
+
 void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scenario)
 {
     struct swarm swarm = {.scenario = scenario, .key = sim_mix(seed, UINT64_C(0x7377617266))};
     const bool is_aimed = chance(&swarm, DRAW_TOPIC, 0, AIMED_PERCENT);
-    const int64_t drawn =
-        chance(&swarm, DRAW_METADATA, 0, SEVERAL_METADATA_PERCENT) ? between(&swarm, DRAW_METADATA, 1, 2, 3) : 1;
+    const bool is_recommended = chance(&swarm, DRAW_RECOMMENDED, 0, RECOMMENDED_PERCENT);
 
     swarm.metadata_given = metadata;
-    swarm.metadata = metadata > 0 ? metadata : (uint32_t)drawn;
+    swarm.metadata = metadata > 0 ? metadata : metadata_servers(&swarm, is_recommended);
     swarm.beyond = !is_aimed && chance(&swarm, DRAW_BEYOND, 0, BEYOND_PERCENT);
     sim_scenario_init(scenario);
     sim_swarm_name(seed, scenario);
@@ -400,6 +422,8 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
     scenario->settle_restarts = true;
     sim_swarm_rows(&swarm, &sim_scenario_table, 0, scenario);
     cluster(&swarm);
+    if (is_recommended)
+        sim_scenario_recommend(scenario);
     (is_aimed ? sim_swarm_aimed : broad)(&swarm);
     sim_swarm_handovers(&swarm);
     sim_swarm_packs(&swarm);

@@ -211,12 +211,13 @@ static void programs(struct storm *storm)
 
     mix->paths = magnitude(storm, 3);
     cluster->mounts = roll(storm, 1, cluster->clients);
-    cluster->settings.trash_when_full = one_in(storm, 2);
+    cluster->settings.trash_when_full |= one_in(storm, 2);
     cluster->libdfs = one_in(storm, 2);
-    cluster->mount.hard = one_in(storm, 3);
+    cluster->mount.hard |= one_in(storm, 3);
     cluster->mount.write_behind = one_in(storm, 2);
     cluster->mount.timed_commit = one_in(storm, 5);
-    cluster->mount.posix = one_in(storm, 3) ? roll(storm, 1, cluster->mounts) : 0;
+    if (one_in(storm, 3))
+        raise_to(&cluster->mount.posix, roll(storm, 1, cluster->mounts));
     sim_swarm_async(storm->swarm);
 }
 

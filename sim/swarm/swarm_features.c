@@ -6,6 +6,7 @@
 #define ENABLED_LATER_PERCENT 60 /* of the others */
 #define SNAPSHOTS_PERCENT 25     /* of the seeds with features */
 #define TREES_PERCENT 15         /* of the seeds that begin with them */
+#define ACLS_PERCENT 15          /* likewise, unless they are recommended */
 #define SPARSE_PERCENT 35
 #define LINKS_PERCENT 70 /* of the seeds with directories or mounts */
 
@@ -83,6 +84,7 @@ void sim_swarm_features(struct swarm *swarm)
     if (cluster->mounts > 0 && chance(swarm, DRAW_FEATURES, 61, 20))
         cluster->bounds.meta_exclusions = between(swarm, DRAW_FEATURES, 62, 1, 3);
     cluster->features |= upgraded_ns(scenario) == 0 && chance(swarm, DRAW_FEATURES, 0, NEW_CLUSTER_PERCENT);
+    cluster->acls |= cluster->features && chance(swarm, DRAW_FEATURES, 63, ACLS_PERCENT);
     if (!cluster->features && !chance(swarm, DRAW_FEATURES, 1, ENABLED_LATER_PERCENT))
         return;
     if (!cluster->features)

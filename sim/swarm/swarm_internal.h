@@ -56,7 +56,8 @@ enum draw {
     DRAW_TOPIC,
     DRAW_TREES,
     DRAW_HANDOVERS,
-    DRAW_PACKS
+    DRAW_PACKS,
+    DRAW_RECOMMENDED
 };
 
 /* Faults beside the main crash. */

@@ -187,7 +187,8 @@ void sim_swarm_mounts(struct swarm *swarm)
     cluster->clients = cluster->mounts + 1;
     cluster->libdfs = chance(swarm, DRAW_MOUNTS, 7, 50);
     cluster->mount.timed_commit = chance(swarm, DRAW_MOUNTS, 6, 20);
-    cluster->mount.posix = chance(swarm, DRAW_MOUNTS, 40, 50) ? between(swarm, DRAW_MOUNTS, 41, 1, cluster->mounts) : 0;
+    if (chance(swarm, DRAW_MOUNTS, 40, 50))
+        raise_to(&cluster->mount.posix, between(swarm, DRAW_MOUNTS, 41, 1, cluster->mounts));
     cluster->mount.exercise = is_brief ? 8 : 0;
     cluster->mount.bursts = is_brief ? 3 : 0;
     if (chance(swarm, DRAW_MOUNTS, 3, SMALL_STAGE_PERCENT)) {
@@ -195,7 +196,7 @@ void sim_swarm_mounts(struct swarm *swarm)
         cluster->settings.block_max_bytes = 8000;
         cluster->mount.stage_bytes = 1000 * between(swarm, DRAW_MOUNTS, 4, 40, 100);
     }
-    cluster->mount.hard = chance(swarm, DRAW_MOUNTS, 31, 40);
+    cluster->mount.hard |= chance(swarm, DRAW_MOUNTS, 31, 40);
     scenario->duration_ns = S(8);
     if (theme == LOST_SESSIONS)
         lose_sessions(swarm);

@@ -379,6 +379,8 @@ struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *clust
                                      .cached_names = cluster->options.mount.cached_names,
                                      .writes_behind = cluster->options.mount.writes_behind,
                                      .commits_all_by_time = cluster->options.mount.commits_all_by_time,
+                                     .is_posix = cluster->options.mount.posix == SIM_MOUNTS_ALL,
+                                     .has_acls = (cluster->options.features & DFS_FEATURE_ACLS) != 0,
                                      .is_mount = true};
 }
 

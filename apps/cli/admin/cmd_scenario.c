@@ -3,6 +3,7 @@
 #include "apps/cli/admin/survey.h"
 #include "core/base/minmax.h"
 #include "core/conf/units.h"
+#include "core/setup/recommended.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -292,11 +293,23 @@ static void add_files(struct export *export, json_t *cluster)
 
 /* The command ------------------------------------------------------------------------------------------------------ */
 
+/* The mounts of the scenario take their mode from mount_mode in "config". */
+static void add_features(const struct cli_survey *survey, json_t *cluster)
+{
+    if (dfs_is_recommended(survey->features, &survey->values))
+        (void)json_object_set_new(cluster, "recommended", json_true());
+    (void)json_object_set_new(cluster, "features", json_boolean((survey->features & DFS_FEATURE_EXTENTS) != 0));
+    for (size_t i = 0; i < dfs_recommendations_count && (survey->features & DFS_FEATURE_EXTENTS) != 0; i++) {
+        if ((dfs_recommendations[i].feature & survey->features & ~DFS_FEATURES_DEFAULT) != 0)
+            (void)json_object_set_new(cluster, dfs_recommendations[i].name, json_true());
+    }
+}
+
 static json_t *scenario_json(struct export *export)
 {
-    json_t *cluster = json_pack("{s:o, s:b}", "data", cli_json_number(json_array_size(export->servers)), "features",
-                                export->survey.has_features);
+    json_t *cluster = json_pack("{s:o}", "data", cli_json_number(json_array_size(export->servers)));
 
+    add_features(&export->survey, cluster);
     (void)json_object_set_new(cluster, "zones", cli_json_number(add_data_servers(export)));
     add_control_hosts(export, cluster);
     add_etcd(export, cluster);

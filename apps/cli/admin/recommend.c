@@ -3,7 +3,7 @@
 #include "apps/cli/admin/old_clients.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/setting_value.h"
-#include "apps/common/setup/recommended.h"
+#include "core/setup/recommended.h"
 #include "core/conf/words.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /*
- * recommend.h - compares a cluster with the table of apps/common/setup/recommended.h, and applies the differences.
+ * recommend.h - compares a cluster with the table of core/setup/recommended.h, and applies the differences.
  */
 #ifndef DFS_APPS_CLI_RECOMMEND_H
 #define DFS_APPS_CLI_RECOMMEND_H

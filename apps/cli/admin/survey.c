@@ -110,11 +110,8 @@ static void take_health(void *ctx, const struct dfs_client_result *result)
 }
 
 /* Skips the settings and values of newer releases. */
-static void add_settings(json_t *object, const struct dfs_w_setting *settings, uint32_t count)
+static void add_settings(struct cli_survey *survey, const struct dfs_w_setting *settings, uint32_t count)
 {
-    struct dfs_settings values;
-
-    dfs_settings_init(&values);
     for (uint32_t i = 0; i < count; i++) {
         const struct dfs_conf_key *row =
             dfs_keytable_find(&dfs_settings_table, dfs_quote(settings[i].name.at, settings[i].name.count).text);
@@ -122,9 +119,10 @@ static void add_settings(json_t *object, const struct dfs_w_setting *settings, u
         if (row == NULL || !dfs_key_is_number(row) ||
             (row->type == DFS_KEY_CHOICE && settings[i].value >= dfs_words_count(row->words)))
             continue;
-        dfs_key_put(row, &values, (int64_t)settings[i].value);
+        dfs_key_put(row, &survey->values, (int64_t)settings[i].value);
         (void)json_object_update_new(
-            object, dfs_keytable_export(&(struct dfs_keytable){.name = "one", .rows = row, .count = 1}, &values));
+            survey->settings,
+            dfs_keytable_export(&(struct dfs_keytable){.name = "one", .rows = row, .count = 1}, &survey->values));
     }
 }
 
@@ -133,7 +131,7 @@ static void take_settings(void *ctx, const struct dfs_client_result *result)
     const struct dfs_m_settings_done *done = result->message;
 
     if (result->status == DFS_OK && result->number == DFS_MSG_SETTINGS_DONE)
-        add_settings(((struct reading *)ctx)->survey->settings, done->settings, done->settings_count);
+        add_settings(((struct reading *)ctx)->survey, done->settings, done->settings_count);
 }
 
 static void take_features(void *ctx, const struct dfs_client_result *result)
@@ -141,7 +139,7 @@ static void take_features(void *ctx, const struct dfs_client_result *result)
     const struct dfs_m_features_done *done = result->message;
 
     if (result->status == DFS_OK && result->number == DFS_MSG_FEATURES_DONE)
-        ((struct reading *)ctx)->survey->has_features = (done->features & DFS_FEATURE_EXTENTS) != 0;
+        ((struct reading *)ctx)->survey->features = done->features;
 }
 
 static void take_census(void *ctx, const struct dfs_client_result *result)
@@ -160,7 +158,7 @@ static void take_census(void *ctx, const struct dfs_client_result *result)
         sum->blocks += more->blocks;
         sum->bytes += more->bytes;
     }
-    add_settings(reading->survey->settings, page->settings, page->settings_count);
+    add_settings(reading->survey, page->settings, page->settings_count);
     reading->survey->has_census = true;
     reading->next = page->next;
 }
@@ -227,6 +225,7 @@ int cli_survey_take(struct cli_session *session, const char *what, struct cli_su
     struct reading reading = {.survey = survey};
 
     survey->settings = json_object();
+    dfs_settings_init(&survey->values);
     survey->metadata = json_array();
     survey->etcd = json_array();
     int rc = cli_session_do(session, what, DFS_CLIENT_HEALTH, NULL, take_health, &reading);

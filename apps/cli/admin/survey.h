@@ -5,11 +5,13 @@
 #define DFS_APPS_CLI_ADMIN_SURVEY_H
 
 #include "apps/cli/cli.h"
+#include "core/conf/settings.h"
 
 /* Zeroed before use. An older metadata server leaves the parts empty that it cannot report. */
 struct cli_survey {
-    json_t *servers;  /* as cli_servers_read, with "host" and "filesystem" where known */
-    json_t *settings; /* an object, as in a configuration file */
+    json_t *servers;            /* as cli_servers_read, with "host" and "filesystem" where known */
+    json_t *settings;           /* an object, as in a configuration file */
+    struct dfs_settings values; /* the same, with the defaults of those that are missing */
     json_t *metadata; /* objects with "name" and "address", the leader first; empty: the only one has neither */
     json_t *etcd;     /* the same for the members of etcd; those of an external one have no address */
     struct dfs_w_file_class classes[DFS_CENSUS_CLASSES];
@@ -19,7 +21,7 @@ struct cli_survey {
     uint32_t auth_down;
     bool has_control_hosts;
     uint64_t unsafe_blocks; /* that are under-replicated or misplaced */
-    bool has_features;
+    uint32_t features;      /* DFS_FEATURE_... */
     bool has_census;
 };
 

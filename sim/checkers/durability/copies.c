@@ -107,7 +107,7 @@ static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_e
 
     if (is_done && event->done->verb == DFS_DISK_REMOVE && dfs_block_name_parse(event->name, &id))
         check_removal(run, event, id);
-    if (!run->scenario->cluster.packs)
+    if (!sim_scenario_has_packs(run->scenario))
         return;
     const uint32_t data = sim_checker_data_index(run, &sim_cluster_node(run->cluster, event->host)->id);
 

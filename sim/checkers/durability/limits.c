@@ -43,7 +43,7 @@ static void over(struct sim_run *run, const char *what, uint32_t node, uint32_t 
 
 static uint32_t weight_of(const struct sim_run *run, const struct dfs_meta *meta, const struct dfs_block_id *id)
 {
-    const meta_block_no block = run->scenario->cluster.packs ? meta_block_find(meta, id) : 0;
+    const meta_block_no block = sim_scenario_has_packs(run->scenario) ? meta_block_find(meta, id) : 0;
 
     return block != 0 && meta_blockmap_block(meta->map, block)->length_bytes < DFS_BLOCK_BYTES_MIN ? 1 : WHOLE;
 }

@@ -158,7 +158,6 @@ static const struct {
     const char *settings; /* with a space on both sides of each */
     const char *reason;
 } constant_settings[] = {
-    {" mount_mode ", "only mount.dfs asks for it; a simulated mount has its mode from the scenario"},
     {" scrypt_n ", "it only costs CPU time"},
     {" congestion certificate_lifetime metrics_access ", "only net_real and the daemons use them"},
     {" login_rate login_lifetime follow_limit ", "unit/auth tests them"},
@@ -359,7 +358,7 @@ static void half_are_aimed_and_many_have_standbys(void **state)
         sim_scenario_close(&scenario);
     }
     assert_in_range(aimed, 450, 550);
-    assert_in_range(with_standbys, 350, 450);
+    assert_in_range(with_standbys, 430, 530);
 }
 
 /* Sealed files are not the rule, and some of them stand beside plain ones that the cluster holds from the beginning. */

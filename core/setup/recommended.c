@@ -1,7 +1,6 @@
-#include "apps/common/setup/recommended.h"
+#include "core/setup/recommended.h"
 
 #include "core/base/assert.h"
-#include "core/conf/settings.h"
 #include "core/wire/schema/parts.h"
 
 /* Each text is printed as one line, after a label. */
@@ -65,4 +64,32 @@ const struct dfs_conf_key *dfs_recommended_setting(const struct dfs_recommendati
     DFS_ASSERT(status == DFS_OK);
     *ret_value = dfs_key_get(row, &settings);
     return row;
+}
+
+void dfs_recommend_settings(struct dfs_settings *settings)
+{
+    for (size_t i = 0; i < dfs_recommendations_count; i++) {
+        int64_t value;
+
+        if (dfs_recommendations[i].feature != 0)
+            continue;
+        const struct dfs_conf_key *row = dfs_recommended_setting(&dfs_recommendations[i], &value);
+
+        dfs_key_put(row, settings, value);
+    }
+}
+
+bool dfs_is_recommended(uint32_t features, const struct dfs_settings *settings)
+{
+    struct dfs_settings wanted = *settings;
+
+    dfs_recommend_settings(&wanted);
+    for (size_t i = 0; i < dfs_recommendations_count; i++) {
+        const uint32_t feature = dfs_recommendations[i].feature;
+        const struct dfs_conf_key *row = dfs_keytable_find(&dfs_settings_table, dfs_recommendations[i].name);
+
+        if (feature != 0 ? (features & feature) == 0 : dfs_key_get(row, settings) != dfs_key_get(row, &wanted))
+            return false;
+    }
+    return true;
 }

@@ -2,12 +2,14 @@
  * recommended.h - the settings and features that this release recommends instead of its defaults.
  *
  * A released default never changes, because programs may rely on it. A better value is a row of this table:
- * `--recommended` stores it in a new cluster, and `dfs config recommend` offers it to an existing one.
+ * `--recommended` stores it in a new cluster, and `dfs config recommend` offers it to an existing one. The tests and
+ * the simulator use the same table, so they test a new row from the commit that adds it.
  */
-#ifndef DFS_APPS_COMMON_RECOMMENDED_H
-#define DFS_APPS_COMMON_RECOMMENDED_H
+#ifndef DFS_CORE_SETUP_RECOMMENDED_H
+#define DFS_CORE_SETUP_RECOMMENDED_H
 
 #include "core/conf/keytable.h"
+#include "core/conf/settings.h"
 
 struct dfs_recommendation {
     const char *name;    /* as in dfs config or dfs features */
@@ -24,5 +26,11 @@ extern const size_t dfs_recommendations_count;
 
 /* Returns the row of dfs_settings_table and the recommended value. Asserts that this is a setting. */
 const struct dfs_conf_key *dfs_recommended_setting(const struct dfs_recommendation *recommendation, int64_t *ret_value);
+
+/* Gives each recommended setting its value, and leaves the others alone. */
+void dfs_recommend_settings(struct dfs_settings *settings);
+
+/* Whether a cluster with these features (DFS_FEATURE_...) and settings follows every row. */
+bool dfs_is_recommended(uint32_t features, const struct dfs_settings *settings);
 
 #endif
