@@ -163,6 +163,22 @@ function(dfs_archive name)
   endif()
 endfunction()
 
+# Most sources of a target include the same large headers, whose parsing would take a fifth of the build. Sources still
+# include what they use: clang-tidy and the preset clang compile them without this.
+function(dfs_precompile target)
+  list(TRANSFORM ARGN PREPEND ${PROJECT_SOURCE_DIR}/)
+  target_precompile_headers(${target} PRIVATE ${ARGN})
+endfunction()
+
+# For code in which no program spends its time. It then compiles a third faster, or more with sanitizers.
+function(dfs_optimize_less target)
+  if(DFS_SANITIZE)
+    target_compile_options(${target} PRIVATE -O0)
+  elseif(NOT DFS_COVERAGE)
+    target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
+  endif()
+endfunction()
+
 # Generates and installs the manual page of a program. Servers and the mount helper belong in section 8.
 function(dfs_manual name package about)
   set(section 8)
@@ -195,6 +211,14 @@ foreach(folder core apps/options net_real apps net_sim sim tests)
     continue()
   endif()
   add_subdirectory(${folder})
+endforeach()
+
+# What `dfs local up --s3` and `dfs mount` need.
+add_custom_target(local)
+foreach(target dfs dfs-auth dfs-meta dfs-data dfs-s3 mount.dfs)
+  if(TARGET ${target})
+    add_dependencies(local ${target})
+  endif()
 endforeach()
 
 # The target "programs" is everything that is installed; "test-programs" is the rest.

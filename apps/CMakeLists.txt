@@ -7,6 +7,7 @@ endif()
 file(GLOB_RECURSE common CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/common/*.c)
 dfs_archive(dfs_apps_common SOURCES ${common}
   LINK dfs_net_real dfs_options dfs_core dfs_outside PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::UV)
+dfs_optimize_less(dfs_apps_common)
 
 set_source_files_properties(common/release.c PROPERTIES COMPILE_DEFINITIONS
   "PROJECT_MAJOR=${PROJECT_VERSION_MAJOR};PROJECT_MINOR=${PROJECT_VERSION_MINOR};PROJECT_PATCH=${PROJECT_VERSION_PATCH}")
@@ -49,6 +50,8 @@ file(GLOB_RECURSE cli CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cli/*.c)
 # `dfs mount` starts mount.dfs, whose options it only lists.
 dfs_program(dfs SOURCES ${cli} mount/options.c mount/place.c $<TARGET_OBJECTS:dfs_lib>
   PACKAGE dfs-client ABOUT "command-line client for the dfs distributed file system")
+dfs_optimize_less(dfs)
+dfs_precompile(dfs apps/cli/cli.h)
 
 # Not installed: ci/reference runs it.
 add_executable(reference-facts EXCLUDE_FROM_ALL reference/facts.c $<TARGET_OBJECTS:dfs_lib>)

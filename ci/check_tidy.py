@@ -18,6 +18,7 @@ import subprocess
 import sys
 
 from runner import change
+from runner.precompiled import without_precompiled
 
 PRODUCT = ("core/", "net_real/", "net_sim/", "apps/", "sim/")
 
@@ -67,21 +68,31 @@ def check(tool: str, build: str, path: str, command: str, analyze: bool) -> str:
     if os.path.exists(stamp):
         return ""
     # _FORTIFY_SOURCE would hide the string functions behind macros.
-    done = subprocess.run([tool, "-p", build, "--quiet", "--extra-arg=-U_FORTIFY_SOURCE", path,
+    done = subprocess.run([tool, "-p", os.path.dirname(stamp), "--quiet", "--extra-arg=-U_FORTIFY_SOURCE", path,
                            *([] if analyze else ["--checks=-clang-analyzer-*"])],
                           capture_output=True, text=True, errors="replace", check=False)
     if done.returncode != 0:
         return done.stdout or f"{path}: exit {done.returncode}: {done.stderr}"
-    os.makedirs(os.path.dirname(stamp), exist_ok=True)
     with open(stamp, "wb"):
         return ""
+
+
+def copy_database(database: str, directory: str) -> dict[str, str]:
+    """Writes it to `directory` without the precompiled headers, which clang cannot read. Returns each file's command."""
+    entries = [{**entry, "command": without_precompiled(entry["command"])} for entry in json.loads(content(database))]
+    os.makedirs(directory, exist_ok=True)
+    copy = os.path.join(directory, os.path.basename(database))
+    with open(f"{copy}.{os.getpid()}", "w", encoding="utf-8") as file:
+        json.dump(entries, file)
+    os.rename(file.name, copy)  # another run may be reading it
+    return {os.path.relpath(os.path.realpath(entry["file"])): entry["command"] for entry in entries}
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--since", metavar="COMMIT", help="only what has changed since then, committed or not")
     parser.add_argument("--no-analyzer", action="store_true", help="leave out the static analyzer, which is slow")
-    parser.add_argument("--build", default="build/ci/release", help="a built tree (default: %(default)s)")
+    parser.add_argument("--build", default="build/release", help="a built tree (default: %(default)s)")
     parser.add_argument("--root", default=change.ROOT, help="another checkout")
     parser.add_argument("--exempt", default=change.EXEMPT_RELEASE, metavar="COMMIT", help="another exempt commit")
     options = parser.parse_args()
@@ -95,8 +106,7 @@ def main() -> int:
         parser.error(f"{database} does not exist; run ci/build release")
     if options.since and not change.commit_of(options.since, "."):
         parser.error(f"no such commit: {options.since}")
-    commands = {os.path.relpath(os.path.realpath(entry["file"])): entry["command"]
-                for entry in json.loads(content(database))}
+    commands = copy_database(database, os.path.join(options.build, "tidy"))
     added = change.added(options.exempt, ".")
     if added is None:
         print(f"skipped: the tests, because this checkout lacks commit {options.exempt}")

@@ -16,7 +16,7 @@ import subprocess
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-BUILD = "build/ci/reach"
+BUILD = "build/reach"
 RESULT = "reports/coverage/swarm.json"
 FLOOR_PERCENT = 90
 MODES = ("", "--metadata 3", "--sealed", "--metadata 2 --sealed")

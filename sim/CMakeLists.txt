@@ -3,7 +3,20 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 file(GLOB exec CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/exec/*.c)
 list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.c ${exec})
-dfs_archive(dfs_sim_lib SOURCES ${sources} LINK dfs_net_sim dfs_options dfs_core dfs_outside PkgConfig::JANSSON m)
+
+# A run spends hardly any time in these directories.
+set(cold_pattern "/sim/(bench|commands|drill|operator|real|report|s3|scenario|script|swarm|sync)/[^/]+$")
+set(cold ${sources})
+list(FILTER cold INCLUDE REGEX ${cold_pattern})
+list(FILTER sources EXCLUDE REGEX ${cold_pattern})
+set(libraries dfs_net_sim dfs_options dfs_core dfs_outside PkgConfig::JANSSON m)
+add_library(dfs_sim_cold OBJECT ${cold})
+target_link_libraries(dfs_sim_cold PRIVATE ${libraries})
+dfs_optimize_less(dfs_sim_cold)
+dfs_precompile(dfs_sim_cold sim/world/state.h)
+
+dfs_archive(dfs_sim_lib SOURCES ${sources} $<TARGET_OBJECTS:dfs_sim_cold> LINK ${libraries})
+dfs_precompile(dfs_sim_lib sim/world/state.h)
 foreach(function dfs_jws_verify dfs_jwt_key_is_public_p256 # see world/memo.c
     dfs_alloc dfs_alloc_zero dfs_alloc_zero_array dfs_realloc_array dfs_free) # see job/heap.h
   target_link_options(dfs_sim_lib INTERFACE LINKER:--wrap=${function},--undefined=__wrap_${function})

@@ -15,6 +15,11 @@ set(link_unit/sim dfs_sim_lib)
 set(link_unit/apps dfs_apps_common)
 set(link_story dfs_sim_lib)
 
+# What most of a folder's tests include, if that is more than the messages.
+set(headers_unit/meta core/meta/server/conn.h core/meta/journal/record.h)
+set(headers_unit/files core/files/files_internal.h)
+set(headers_unit/sim sim/run/run.h)
+
 # Time limits end tests that hang: most take a second, the longest ten; when instrumented, ten times as long.
 if(DFS_SANITIZE OR DFS_COVERAGE)
   set(hang_seconds 1800)
@@ -38,7 +43,10 @@ function(dfs_test_program folder)
   foreach(file IN LISTS files)
     string(REGEX REPLACE ".*/test_(.*)\\.c$" "\\1" noun ${file})
     string(APPEND rows "SUITE(${noun})\n")
-    set_source_files_properties(${file} PROPERTIES COMPILE_DEFINITIONS main=suite_${noun})
+    # gcc ignores the precompiled header after -Dmain or -include, but it reads -Wp last.
+    set(renaming ${CMAKE_CURRENT_BINARY_DIR}/${folder}/suite_${noun}.h)
+    file(CONFIGURE OUTPUT ${renaming} CONTENT "#define main suite_${noun}\nint main(void);\n")
+    set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS "-Wp,-include,${renaming}")
     add_test(NAME ${folder}/${noun} COMMAND ${target} ${noun})
     set_tests_properties(${folder}/${noun} PROPERTIES TIMEOUT ${hang_seconds})
   endforeach()
@@ -49,9 +57,12 @@ function(dfs_test_program folder)
   target_compile_definitions(${target} PRIVATE
     DFS_TESTS_DIR="${CMAKE_CURRENT_SOURCE_DIR}" DFS_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
     DFS_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
-  # Optimizing a test takes longer than running it. The renamed main() has no prototype.
+  # Optimizing a test takes longer than running it.
   target_compile_options(${target} PRIVATE -O0 -U_FORTIFY_SOURCE)
-  set_source_files_properties(${files} PROPERTIES COMPILE_OPTIONS -Wno-missing-prototypes)
+  list(LENGTH files count)
+  if(count GREATER 3 AND NOT area MATCHES "^unit/(apps|base|net_)")
+    dfs_precompile(${target} core/wire/message.h ${headers_${area}})
+  endif()
   if(area STREQUAL "unit/sim")
     add_dependencies(${target} dfs-sim) # some start it
   endif()
@@ -61,6 +72,7 @@ endfunction()
 
 if(DFS_BUILD_TESTS)
   dfs_archive(dfs_test_support SOURCES ${support} LINK dfs_core dfs_outside PkgConfig::CMOCKA)
+  dfs_optimize_less(dfs_test_support)
   list(TRANSFORM tests REPLACE "/[^/]+$" "" OUTPUT_VARIABLE folders)
   list(REMOVE_DUPLICATES folders)
   foreach(folder IN LISTS folders)
@@ -77,6 +89,7 @@ set(link_bench_disk dfs_net_real)
 set(link_bench_net dfs_net_real)
 
 if(DFS_BUILD_TESTS)
+  add_custom_target(benches)
   foreach(file IN LISTS benches)
     cmake_path(GET file STEM stem)
     if(NOT TARGET ${link_${stem}})
@@ -85,6 +98,7 @@ if(DFS_BUILD_TESTS)
     add_executable(${stem} ${file})
     target_link_libraries(${stem} PRIVATE ${link_${stem}} dfs_outside)
     set_target_properties(${stem} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/bench)
+    add_dependencies(benches ${stem})
   endforeach()
 endif()
 

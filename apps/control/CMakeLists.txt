@@ -10,5 +10,7 @@ file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 dfs_program(dfs-control SOURCES ${sources}
   PACKAGE dfs-server ABOUT "control host agent of the dfs distributed file system")
 target_link_libraries(dfs-control PRIVATE dfs_log_etcd dfs_etcd_messages dfs_admin_messages)
+dfs_optimize_less(dfs-control)
+dfs_precompile(dfs-control apps/common/control/local.h)
 target_include_directories(dfs-control SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
 install(FILES ../packages/dfs-control.service DESTINATION lib/systemd/system COMPONENT dfs-server)

@@ -21,5 +21,6 @@ file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 list(FILTER sources EXCLUDE REGEX "/grpc[.]c$")
 add_executable(dfs-csi ${sources} ../mount/place.c $<TARGET_OBJECTS:dfs_lib>)
 target_link_libraries(dfs-csi PRIVATE dfs_grpc dfs_apps_common dfs_commit dfs_csi_messages)
+dfs_optimize_less(dfs-csi)
 # The initializers that protobuf-c generates cast a constant empty string.
 set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS -Wno-cast-qual)

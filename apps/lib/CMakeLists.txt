@@ -13,6 +13,7 @@ endforeach()
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 add_library(dfs_lib OBJECT ${sources})
 target_link_libraries(dfs_lib PRIVATE dfs_apps_common)
+dfs_precompile(dfs_lib apps/lib/lib.h)
 
 set(map ${CMAKE_CURRENT_SOURCE_DIR}/dfs.map)
 add_library(dfs_shared SHARED $<TARGET_OBJECTS:dfs_lib>)

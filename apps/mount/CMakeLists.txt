@@ -11,12 +11,14 @@ set(handlers attributes.c calls.c directories.c handles.c interrupts.c invalidat
   thread.c xattrs.c)
 list(TRANSFORM handlers PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 dfs_archive(dfs_mount_handlers SOURCES ${handlers} LINK dfs_apps_common PkgConfig::FUSE3)
+dfs_precompile(dfs_mount_handlers apps/mount/mount.h)
 
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 list(REMOVE_ITEM sources ${handlers})
 dfs_program(mount.dfs SOURCES ${sources} $<TARGET_OBJECTS:dfs_lib> PACKAGE dfs-mount FOLDER ${CMAKE_INSTALL_SBINDIR}
   ABOUT "mount a dfs cluster with FUSE")
 target_link_libraries(mount.dfs PRIVATE dfs_mount_handlers)
+dfs_precompile(mount.dfs apps/mount/mount.h)
 
 install(FILES ${PROJECT_SOURCE_DIR}/apps/packages/dfs-mount@.service
   ${PROJECT_SOURCE_DIR}/apps/packages/dfs-mountpoint@.service DESTINATION lib/systemd/system COMPONENT dfs-mount)

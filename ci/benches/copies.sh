@@ -7,7 +7,7 @@ ci/build copies >build/bench-build-copies.log 2>&1 || {
     tail -n 40 build/bench-build-copies.log
     exit 1
 }
-bin=$PWD/build/ci/copies/bin
+bin=$PWD/build/copies/bin
 top=$(mktemp -d)
 export DFS_PROFILE=$top/cluster/profile.json
 trap '"$bin/dfs" local down --dir "$top/cluster" >/dev/null 2>&1 || true; rm -rf "$top"' EXIT

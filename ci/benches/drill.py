@@ -152,7 +152,7 @@ def measure_large(programs: pathlib.Path, top: pathlib.Path) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path,
-                        default=pathlib.Path(os.environ.get("BUILD_RELEASE", "build/ci/release"), "bin"))
+                        default=pathlib.Path(os.environ.get("BUILD_RELEASE", "build/release"), "bin"))
     parser.add_argument("only", nargs="?", choices=("real", "large"))
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="dfs-drill-") as scratch:

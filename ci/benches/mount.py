@@ -24,7 +24,7 @@ WORKERS = 8  # that make the small files
 
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", type=pathlib.Path, default=pathlib.Path(os.environ.get("BUILD_RELEASE", "build/ci/release"), "bin"))
+    parser.add_argument("--bin", type=pathlib.Path, default=pathlib.Path(os.environ.get("BUILD_RELEASE", "build/release"), "bin"))
     parser.add_argument("--dir", help="where the cluster stores its files; default a temporary directory")
     parser.add_argument("--size", type=int, default=1024, metavar="MIB", help="of the file that grows")
     parser.add_argument("--files", type=int, default=100000, help="in the folder that moves; half of them are listed")

@@ -100,7 +100,7 @@ def spawn(top: pathlib.Path, stack: contextlib.ExitStack, *command: str | pathli
 
 def dfs(durability: str) -> Start:
     def start(top: pathlib.Path, stack: contextlib.ExitStack) -> None:
-        program = pathlib.Path(os.environ.get("BUILD_RELEASE", "build/ci/release"), "bin", "dfs")
+        program = pathlib.Path(os.environ.get("BUILD_RELEASE", "build/release"), "bin", "dfs")
         stack.callback(run, program, "local", "down", "--dir", top / "cluster")
         run(program, "local", "up", "--dir", top / "cluster", "--data", "1", "--config", "replication=1", "--config",
             f"durability={durability}", "--config", "heartbeat_interval=10s", "--s3-listen", ADDRESS)

@@ -100,7 +100,7 @@ def mirror(cluster: Cluster, second: Cluster, top: pathlib.Path) -> bool:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path,
-                        default=pathlib.Path(os.environ.get("BUILD_RELEASE", "build/ci/release"), "bin"))
+                        default=pathlib.Path(os.environ.get("BUILD_RELEASE", "build/release"), "bin"))
     parser.add_argument("--directories", type=int, default=1000)
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="dfs-snapshots-") as scratch:

@@ -87,7 +87,7 @@ def first_put(cluster: Cluster, folder: pathlib.Path, number: int) -> float:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", type=pathlib.Path, default=pathlib.Path(os.environ.get("BUILD_RELEASE", "build/ci/release"), "bin"))
+    parser.add_argument("--bin", type=pathlib.Path, default=pathlib.Path(os.environ.get("BUILD_RELEASE", "build/release"), "bin"))
     parser.add_argument("--files", type=int, default=100000, help="that the cluster has when servers are lost")
     parser.add_argument("--runs", type=int, default=3)
     options = parser.parse_args()

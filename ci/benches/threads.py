@@ -24,7 +24,7 @@ Figures = dict[str, tuple[float, float]]  # in the busiest thread and in all, by
 
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    built = pathlib.Path(os.environ.get("BUILD_RELEASE", "build/ci/release"), "bin")
+    built = pathlib.Path(os.environ.get("BUILD_RELEASE", "build/release"), "bin")
     parser.add_argument("--bin", type=pathlib.Path, default=built, metavar="DIR", help="where the programs are")
     parser.add_argument("--baseline", type=pathlib.Path, metavar="DIR",
                         help="programs of another release; default: the same programs without I/O threads")

@@ -134,7 +134,7 @@ def memory(options: argparse.Namespace, top: pathlib.Path) -> bool:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path,
-                        default=pathlib.Path(os.environ.get("BUILD_RELEASE", "build/ci/release"), "bin"))
+                        default=pathlib.Path(os.environ.get("BUILD_RELEASE", "build/release"), "bin"))
     parts = parser.add_subparsers(dest="part", required=True)
     part = parts.add_parser("speed", help="put -r and get -r against release 0.4")
     part.add_argument("released", type=pathlib.Path, help="the programs of an optimized build of 0.4")

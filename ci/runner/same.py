@@ -97,7 +97,7 @@ def compare(base: str) -> int:
         return 0
     print("running the work tree", flush=True)
     call("ci/build", "release", "dfs-sim")
-    new = hashes(ROOT, os.path.join(WORK, "release", "bin", "dfs-sim"), cache_of(now))
+    new = hashes(ROOT, os.path.join(ROOT, "build", "release", "bin", "dfs-sim"), cache_of(now))
     if (cached := read(cache_of(before))) is not None:
         old = json.loads(cached)
     else:
@@ -108,6 +108,6 @@ def compare(base: str) -> int:
         print(f"{run}: was {old[run]}, is {new.get(run, 'gone')}")
     if first := next((run for run in different if run in new), None):
         other = os.path.relpath(build_base(before)[1], ROOT)
-        print(f"the first different event: build/ci/release/bin/dfs-sim diverge {first} --against {other}")
+        print(f"the first different event: build/release/bin/dfs-sim diverge {first} --against {other}")
     print(f"{len(old) - len(different)} of {len(old)} runs have the same trace hash as at {base[:8]}")
     return 1 if different else 0

@@ -7,8 +7,12 @@ import os
 import re
 import shlex
 import subprocess
+import sys
 
 from table import ROOT, Mistake
+
+sys.path.append(os.path.join(ROOT, "ci", "runner"))
+from precompiled import without_precompiled  # noqa: E402
 
 SIMULATOR = "bin/dfs-sim"
 
@@ -22,8 +26,8 @@ def program_of(run: str) -> str:
 
 class Builder:
     def __init__(self, tree: str, programs: set[str]) -> None:
-        """Brings the unmutated programs up to date in build/ci/TREE."""
-        self.folder = os.path.join(ROOT, "build", "ci", tree)
+        """Brings the unmutated programs up to date in build/TREE."""
+        self.folder = os.path.join(ROOT, "build", tree)
         self.call([os.path.join(ROOT, "ci", "build"), tree, *sorted(programs | {SIMULATOR})], ROOT)
         self.commands = {program: self.call(["ninja", "-t", "commands", program]).splitlines()
                          for program in programs | {SIMULATOR}}
@@ -46,16 +50,21 @@ class Builder:
                 flags: tuple[str, ...]) -> tuple[str, str] | None:
         """(the tree's object, its replacement), or None if the mutant does not affect this command."""
         found = re.search(r" -MD -MT \S+ -MF \S+ -o (\S+) -c (.+)$", command)
-        if found is None:
+        if found is None or "cmake_pch" in found[1]:
             return None
         source = shlex.split(found[2])[0]
         name = os.path.relpath(source, ROOT)
-        if not self.inputs.get(found[1], set()) & {os.path.join(ROOT, path) for path in changed} and \
-                not starts_simulator(name):
+        inputs = self.inputs.get(found[1], set())
+        if header := re.search(r"(CMakeFiles/[^/]+\.dir/cmake_pch\.h)\b", command):
+            # The compiler does not list the headers that it has taken from there.
+            precompiled = found[1][:found[1].index("CMakeFiles/")] + header[1]
+            inputs = inputs.union(*(self.inputs.get(f"{precompiled}.{suffix}", ()) for suffix in ("gch", "pch")))
+        if not inputs & {os.path.join(ROOT, path) for path in changed} and not starts_simulator(name):
             return None
         target = os.path.join(out, name.replace("/", "_") + ".o")
         if not os.path.exists(target):
-            self.call([*shlex.split(command[:found.start()]), *flags, "-w", "-iquote", os.path.join(out, "source"),
+            self.call([*shlex.split(without_precompiled(command[:found.start()])), *flags, "-w",
+                       "-iquote", os.path.join(out, "source"),
                        "-UDFS_BIN_DIR", f"-DDFS_BIN_DIR=\"{out}/bin\"", "-o", target,
                        "-c", os.path.join(out, "source", name) if name in changed else source])
         return found[1], target

@@ -21,7 +21,7 @@ import traceback
 import urllib.error
 import urllib.request
 
-BIN = os.path.abspath(os.environ.get("DFS_BIN", os.path.join(os.environ.get("BUILD_RELEASE", "build/ci/release"), "bin")))
+BIN = os.path.abspath(os.environ.get("DFS_BIN", os.path.join(os.environ.get("BUILD_RELEASE", "build/release"), "bin")))
 
 # ci/setup unpacks etcd there.
 os.environ["PATH"] += os.pathsep + os.path.abspath(os.path.join(__file__, "..", "..", "..", "build", "tools", "usr", "bin"))

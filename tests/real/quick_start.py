@@ -2,7 +2,7 @@
 """The commands in the README and in docs/quick-start.md work exactly as they are written.
 
 The lines of a page's `sh` blocks run in one shell, with a temporary home directory and a stand-in for the source tree.
-Only ci/ is left out. A command must exit with 0, unless its comment says "exits with N".
+Only ci/ and cmake are left out. A command must exit with 0, unless its comment says "exits with N".
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from mount_rig import is_mounted, skip_without_fuse
 COVERS = ["apps/cli/*", "apps/mount/*.[ch]"]
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = "ci/setup build && cmake --workflow --preset release"
+BUILD = "ci/setup build && cmake --workflow --preset local"
 
 # These wait for heartbeats or report on them, so a busy machine can make them fail for a while.
 RETRIED = ("dfs local up", "dfs status")
@@ -48,7 +48,7 @@ def script(text: str) -> str:
     lines = [line for block in re.findall(r"^```sh\n(.*?)^```$", text, re.M | re.S) for line in block.splitlines()]
     expect(lines[:1] == [BUILD] and len(lines) > 1, f"the page starts with the build, and continues: {lines}")
     steps = [STEP]
-    for line in (line for line in lines if not line.startswith("ci/")):
+    for line in (line for line in lines if not line.startswith(("ci/", "cmake "))):
         code = re.search(r"# exits with (\d+)", line)
         steps.append(f"step {shlex.quote(line)} {code[1] if code else 0} "
                      f"{PATIENCE_S if line.startswith(RETRIED) else 0}")

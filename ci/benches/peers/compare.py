@@ -190,7 +190,7 @@ def main() -> int:
         sys.exit(f"peers: no such system; choose from: {', '.join(systems.ALL)}; see --help")
     if options.check_usage:
         return 0
-    programs = os.path.abspath(options.bin or os.environ.get("BUILD_RELEASE", "build/ci/release") + "/bin")
+    programs = os.path.abspath(options.bin or os.environ.get("BUILD_RELEASE", "build/release") + "/bin")
     tools = os.path.abspath("build/tools/usr/bin")  # where ci/setup puts etcd
     os.environ.update(PATH=f"{programs}:{os.environ['PATH']}:/usr/sbin:/sbin:{tools}", LC_ALL="C")
     os.environ["DFS_BASELINE"] = os.path.abspath(options.baseline or programs)
