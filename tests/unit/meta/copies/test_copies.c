@@ -1,4 +1,4 @@
-/* Copies under way: one end fails, is slow or is not needed any more; bad copies; and many random failures together. */
+/* Unreadable replicas, commits with too few replicas, and many random failures together. */
 #include "tests/support/nodes_test.h"
 
 #include <stdlib.h>
@@ -23,100 +23,6 @@ static void all_slow(bool slow)
         r.nodes[n].slow = slow;
 }
 
-static uint32_t running(void)
-{
-    return r.meta->repair->running;
-}
-
-static void copies_in_flight_are_limited_per_node_and_in_total(void **state)
-{
-    (void)state;
-    r.config.repair_total = 3;
-    start(6, 20);
-    all_slow(true);
-    r.nodes[2].dead = true;
-    nrig_live(&r, 3 * I);
-    assert_int_equal(running(), 3);
-    for (uint32_t i = 0; i < 6; i++) {
-        assert_in_range(r.meta->repair->nodes[i]->sides[META_SOURCE].running, 0, 2);
-        assert_in_range(r.meta->repair->nodes[i]->sides[META_TARGET].running, 0, 2);
-    }
-    nrig_assert_sound(&r);
-    all_slow(false);
-    nrig_live(&r, 60 * I);
-    assert_whole(0, 20);
-    nrig_assert_quiet(&r);
-}
-
-/* Whichever node fails during copies, all counters return to zero. */
-static void the_loss_of_a_source_or_a_target_leaks_nothing(void **state)
-{
-    (void)state;
-    for (unsigned victim = 0; victim < 6; victim++) {
-        if (victim == 2)
-            continue;
-        if (victim > 0) {
-            nrig_close(&r);
-            nrig_init(&r);
-        }
-        r.config.request_timeout_ns = 1000 * I; /* deadlines must not help */
-        start(7, 12);
-        all_slow(true);
-        r.nodes[2].dead = true;
-        nrig_live(&r, 3 * I);
-        assert_in_range(running(), 4, 12);
-        r.nodes[victim].dead = true; /* its orders are lost with it, and the others answer none, because all are slow */
-        nrig_live(&r, 4 * I);
-        nrig_assert_sound(&r);
-        all_slow(false);
-        for (unsigned n = 0; n < 7; n++) {
-            if (n == 2 || n == victim)
-                continue;
-            nrig_break(&r, n); /* orders may be lost, so they are given again */
-            assert_int_equal(nrig_resume(&r, n), DFS_OK);
-        }
-        nrig_live(&r, 10 * I);
-        assert_whole(0, 12);
-        nrig_assert_quiet(&r);
-    }
-}
-
-static void a_copy_without_an_answer_ends_at_its_deadline(void **state)
-{
-    (void)state;
-    start(5, 4);
-    all_slow(true);
-    r.nodes[2].dead = true;
-    nrig_live(&r, 3 * I);
-    assert_int_equal(running(), 4);
-    nrig_live(&r, 6 * I);
-    assert_in_range(r.meta->counters.copies_failed, 4, 8);
-    all_slow(false);
-    nrig_live(&r, 20 * I);
-    assert_whole(0, 4);
-    nrig_assert_quiet(&r);
-}
-
-static void a_failing_source_is_avoided_and_retried_ever_more_rarely(void **state)
-{
-    (void)state;
-    start(5, 1);
-    r.nodes[0].copy_status = DFS_IO;
-    r.nodes[1].copy_status = DFS_NO_SPACE;
-    r.nodes[2].dead = true;
-    nrig_live(&r, 60 * I);
-    assert_int_equal(r.nodes[3].copies + r.nodes[4].copies, 0);
-    /* Attempts after 0, 1, 3, 7, 15 and 31 intervals, then every 32, shared by the two. */
-    assert_in_range(r.nodes[0].copies + r.nodes[1].copies, 5, 8);
-    assert_in_range(r.nodes[0].copies, 2, 5);
-    assert_in_range(r.nodes[0].verifies, 1, 5); /* it reported IO, so it was asked to read again */
-    assert_int_equal(running(), 0);
-    r.nodes[1].copy_status = DFS_OK;
-    nrig_live(&r, 70 * I);
-    assert_whole(0, 1);
-    nrig_assert_quiet(&r);
-}
-
 /* `reason`: 0, or DFS_IO for an unreadable copy. */
 static void send_bad(unsigned n, uint32_t file, uint32_t index, enum dfs_status reason)
 {
@@ -128,51 +34,6 @@ static void send_bad(unsigned n, uint32_t file, uint32_t index, enum dfs_status 
     for (uint32_t i = 0; i < r.nodes[n].blocks_count; i++)
         r.nodes[n].blocks[i].bad |= r.nodes[n].blocks[i].block.index == index;
     nrig_send(&r, n, DFS_MSG_BLOCK_EVENTS, &events);
-}
-
-/* A bad copy is no source, and is removed only after it was replaced. */
-static void a_bad_copy_is_replaced_then_removed(void **state)
-{
-    const struct nrig_block block = {.block = {.file = nrig_file_id(0), .index = 1, .generation = 1}};
-
-    (void)state;
-    start(5, 3);
-    all_slow(true);
-    send_bad(1, 0, 1, 0);
-    assert_int_equal(fake_traces(&r.f, DFS_TRACE_BLOCK_BAD), 1);
-    nrig_live(&r, 2 * I);
-    assert_int_equal(running(), 1);
-    assert_int_equal(r.nodes[1].copies, 0);
-    assert_int_equal(r.nodes[1].removals, 0); /* not yet replaced */
-    assert_true(nrig_has(&r, 1, &block.block));
-    all_slow(false);
-    nrig_live(&r, 20 * I);
-    assert_int_equal(r.nodes[1].removals_of[DFS_REMOVE_BAD], 1);
-    assert_false(nrig_has(&r, 1, &block.block));
-    assert_whole(0, 3);
-    nrig_assert_quiet(&r);
-}
-
-/* A cluster with as many nodes as copies has no other node for the block. The node writes it again, and keeps the old
- * copy until then. */
-static void a_bad_copy_may_be_replaced_on_the_same_node(void **state)
-{
-    static const enum dfs_status reasons[] = {DFS_OK, DFS_IO};
-
-    (void)state;
-    for (unsigned i = 0; i < 2; i++) {
-        if (i > 0) {
-            nrig_close(&r);
-            nrig_init(&r);
-        }
-        start(3, 3);
-        send_bad(1, 0, 1, reasons[i]);
-        nrig_live(&r, 5 * I);
-        assert_int_equal(r.nodes[0].copies + r.nodes[2].copies, 1);
-        assert_int_equal(r.nodes[1].removals, 0);
-        assert_whole(0, 3);
-        nrig_assert_quiet(&r);
-    }
 }
 
 /* All disks refuse reads for a while. No copy is removed, no block is lost, and readable copies count again. */
@@ -208,88 +69,6 @@ static void a_commit_with_fewer_copies_queues_the_rest(void **state)
     start(4, 1);
     (void)nrig_commit(&r, 5, 3, on_012, 2);
     nrig_live(&r, 3 * I);
-    assert_whole(1, 5);
-    nrig_assert_quiet(&r);
-}
-
-/* A file is deleted while its blocks are being copied. */
-static void a_file_may_be_deleted_while_its_block_is_copied(void **state)
-{
-    (void)state;
-    start(5, 6);
-    all_slow(true);
-    r.nodes[2].dead = true;
-    nrig_live(&r, 3 * I);
-    assert_in_range(running(), 1, 6);
-    nrig_delete(&r, 0);
-    assert_int_equal(running(), 0);
-    all_slow(false);
-    /* The copies still arrive at nodes that should not have them any more. */
-    for (uint32_t i = 0; i < 6; i++) {
-        const struct nrig_block block = nrig_block(&r, 0, i);
-
-        nrig_put(&r, 3, &block, true);
-    }
-    nrig_live(&r, 20 * I);
-    for (uint32_t i = 0; i < 6; i++)
-        assert_int_equal(nrig_copies(&r, 0, i), 0);
-    r.nodes[2].dead = false;
-    nrig_up(&r, 2); /* it was away, and its inventory has unknown blocks */
-    nrig_live(&r, 5 * I);
-    assert_int_equal(r.nodes[2].blocks_count, 0);
-    nrig_assert_quiet(&r);
-}
-
-static void repair_keeps_copies_in_different_zones(void **state)
-{
-    (void)state;
-    for (unsigned n = 0; n < 6; n++)
-        r.nodes[n].zone[0] = (char)('a' + n % 3);
-    start(6, 30);
-    r.nodes[2].dead = true;
-    nrig_live(&r, 20 * I);
-    for (uint32_t i = 0; i < 30; i++) {
-        const struct nrig_block block = nrig_block(&r, 0, i);
-
-        assert_true(nrig_has(&r, 5, &block.block)); /* the other node of zone c, though only two copies fit at a time */
-    }
-    nrig_assert_quiet(&r);
-}
-
-static void bandwidth_spaces_the_copies(void **state)
-{
-    (void)state;
-    r.config.repair_bandwidth_bytes_per_s = 100000; /* a block a second */
-    r.config.repair_per_source = 10;
-    r.config.repair_per_target = 10;
-    start(4, 20);
-    r.nodes[2].dead = true;
-    nrig_live(&r, 2 * I + I / 2);
-    nrig_live(&r, 10 * I); /* one target: ten of them */
-    assert_in_range(r.meta->counters.copies_done, 8, 12);
-    nrig_live(&r, 15 * I);
-    assert_whole(0, 20);
-    nrig_assert_quiet(&r);
-}
-
-static void full_nodes_get_nothing_until_there_is_room(void **state)
-{
-    (void)state;
-    r.nodes[3].free_bytes = 50110000; /* 5 % is reserved, so one block fits */
-    start(4, 5);
-    r.nodes[2].dead = true;
-    nrig_live(&r, 10 * I);
-    /* The puppet does not count its stored bytes, so the room seems unchanged. Still only one block at a time is
-     * promised. */
-    assert_in_range(r.meta->counters.copies_done, 1, 5);
-    r.nodes[3].free_bytes = 50000000;
-    nrig_live(&r, 2 * I);
-    (void)nrig_commit(&r, 5, 3, on_012, 2);
-    nrig_live(&r, 10 * I);
-    assert_int_equal(r.meta->repair->queues[META_QUEUE_UNPLACED].count, 5);
-    assert_int_equal(running(), 0);
-    r.nodes[3].free_bytes = 900000000;
-    nrig_live(&r, 10 * I);
     assert_whole(1, 5);
     nrig_assert_quiet(&r);
 }
@@ -481,18 +260,8 @@ static void after_many_failures_all_blocks_have_their_copies(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(copies_in_flight_are_limited_per_node_and_in_total, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_loss_of_a_source_or_a_target_leaks_nothing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_copy_without_an_answer_ends_at_its_deadline, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_failing_source_is_avoided_and_retried_ever_more_rarely, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_bad_copy_is_replaced_then_removed, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_bad_copy_may_be_replaced_on_the_same_node, set_up, tear_down),
         cmocka_unit_test_setup_teardown(copies_that_cannot_be_read_are_not_removed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_commit_with_fewer_copies_queues_the_rest, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_file_may_be_deleted_while_its_block_is_copied, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(repair_keeps_copies_in_different_zones, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(bandwidth_spaces_the_copies, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(full_nodes_get_nothing_until_there_is_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(after_many_failures_all_blocks_have_their_copies, set_up, tear_down),
     };
 

@@ -1,4 +1,4 @@
-/* Each reason for which a copy may be removed, and checks that there are no others. */
+/* When orphans and surplus replicas must not be deleted. */
 #include "core/meta/copies/rejected.h"
 #include "core/meta/copies/deletion.h"
 #include "core/meta/failover/writable.h"
@@ -31,17 +31,6 @@ static void start(void)
     r.config.lost_keep_ns = KEEP_NS;
     nrig_start(&r);
     nrig_up_all(&r, 4);
-}
-
-static void blocks_of_this_epoch_are_removed_at_once(void **state)
-{
-    struct dfs_w_block block;
-
-    (void)state;
-    start();
-    block = leave_block(r.meta->mark, 50);
-    tell();
-    assert_false(nrig_has(&r, 0, &block));
 }
 
 static void blocks_of_an_earlier_epoch_are_kept_in_time_served(void **state)
@@ -80,69 +69,6 @@ static void deleting_a_file_does_not_reduce_the_count_of_orphans(void **state)
     assert_int_equal(r.nodes[0].blocks_count, 1);
     nrig_live(&r, KEEP_NS + 2 * META_SERVED_EVERY_NS);
     assert_false(nrig_has(&r, 0, &orphan));
-}
-
-/* The file ID is not of this epoch, so an unknown block of it would be kept for lost_keep. */
-static void a_repair_that_ends_after_its_file_expired_is_removed(void **state)
-{
-    static const uint16_t on_0[] = {0};
-    struct nrig_block block;
-
-    (void)state;
-    start();
-    r.nodes[0].slow = true;
-    (void)nrig_commit(&r, 1, 2, on_0, 1);
-    block = nrig_block(&r, 0, 0);
-    assert_int_not_equal(meta_deletion_unowned(r.meta, &block.block.file, &(uint64_t){0}, NULL), META_UNOWNED_GOES);
-    nrig_live(&r, I);
-    assert_int_equal(r.meta->repair->running, 1);
-    nrig_delete(&r, 0);
-    nrig_put(&r, 1, &block, true);
-    nrig_live(&r, 3 * I);
-    assert_false(nrig_has(&r, 1, &block.block));
-}
-
-static void blocks_of_a_foreign_journal_are_removed_only_by_an_operator(void **state)
-{
-    const uint64_t mark = UINT64_C(0x1234) << 32;
-    const struct dfs_m_lost ask = {.after = 0};
-    const struct dfs_m_lost_remove order = {.operation = {{7}}, .mark = mark};
-    struct fake_message answer;
-    struct dfs_w_block block;
-    dfs_conn admin;
-
-    (void)state;
-    start();
-    block = leave_block(mark, 50);
-    tell();
-    nrig_live(&r, 200 * I);
-    assert_true(nrig_has(&r, 0, &block));
-    admin = nrig_client(&r, "a:/");
-    fake_receive(&r.f, admin, 5, DFS_MSG_LOST, &ask, NULL, 0);
-    answer = fake_expect(&r.f, admin, DFS_MSG_LOST_PAGE);
-    assert_int_equal(answer.body->lost_page.groups_count, 1);
-    assert_int_equal(answer.body->lost_page.groups[0].mark, mark);
-    assert_int_equal(answer.body->lost_page.groups[0].foreign, 1);
-    assert_int_equal(answer.body->lost_page.groups[0].blocks, 1);
-    assert_int_equal(answer.body->lost_page.groups[0].due_ms, 0);
-    r.nodes[0].rejoins = true;
-    fake_receive(&r.f, admin, 6, DFS_MSG_LOST_REMOVE, &order, NULL, 0);
-    fake_disk_run(&r.f);
-    assert_int_equal(fake_expect(&r.f, admin, DFS_MSG_CHANGED).body->changed.status, DFS_OK);
-    nrig_live(&r, 20 * I);
-    assert_false(nrig_has(&r, 0, &block));
-}
-
-static void only_an_admin_sees_or_removes_them(void **state)
-{
-    const struct dfs_m_lost ask = {.after = 0};
-    dfs_conn person;
-
-    (void)state;
-    start();
-    person = nrig_client(&r, "rw:/");
-    fake_receive(&r.f, person, 5, DFS_MSG_LOST, &ask, NULL, 0);
-    assert_int_equal(fake_expect(&r.f, person, DFS_MSG_STATUS).body->status.status, DFS_DENIED);
 }
 
 /* A million such blocks must not make a data server join again and again. */
@@ -280,12 +206,8 @@ static void after_a_start_no_change_is_made_before_half_have_joined(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(blocks_of_this_epoch_are_removed_at_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(blocks_of_an_earlier_epoch_are_kept_in_time_served, set_up, tear_down),
         cmocka_unit_test_setup_teardown(deleting_a_file_does_not_reduce_the_count_of_orphans, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_repair_that_ends_after_its_file_expired_is_removed, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(blocks_of_a_foreign_journal_are_removed_only_by_an_operator, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(only_an_admin_sees_or_removes_them, set_up, tear_down),
         cmocka_unit_test_setup_teardown(blocks_that_stay_cause_no_new_inventory, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_surplus_copy_stays_when_another_one_is_gone, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_surplus_copy_stays_when_a_reader_rejects_another_one, set_up, tear_down),

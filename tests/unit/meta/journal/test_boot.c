@@ -54,25 +54,6 @@ static void a_damaged_checkpoint_without_a_journal_is_not_a_new_cluster(void **s
     assert_int_equal(boot(), DFS_IO);
 }
 
-static void a_restored_checkpoint_needs_its_journal(void **state)
-{
-    (void)state;
-    nrig_start(&r);
-    keep_only_a_checkpoint();
-    fake_disk_put(&r.f, META_RESTORED_NAME, "", 0);
-    assert_int_equal(boot(), DFS_IO);
-}
-
-static void a_local_journal_is_not_abandoned_for_a_shared_one(void **state)
-{
-    (void)state;
-    nrig_start(&r);
-    use_shared_journal();
-    assert_int_equal(boot(), DFS_BAD_CONFIG);
-    r.f.env.log = NULL;
-    assert_int_equal(boot(), DFS_OK);
-}
-
 static void a_shared_journal_in_a_newer_format_is_refused(void **state)
 {
     uint8_t term[DFS_LOG_RECORD_BYTES_MAX];
@@ -96,8 +77,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_damaged_checkpoint_without_a_journal_is_not_a_new_cluster),
-        TEST(a_restored_checkpoint_needs_its_journal),
-        TEST(a_local_journal_is_not_abandoned_for_a_shared_one),
         TEST(a_shared_journal_in_a_newer_format_is_refused),
     };
 

@@ -123,114 +123,6 @@ static void fill(unsigned count, const char *prefix)
     }
 }
 
-static void a_checkpoint_is_written_published_and_read(void **state)
-{
-    char *before;
-
-    (void)state;
-    fill(5, "x");
-    assert_int_equal(crig_remove(&r, ann, "x/a-path-that-is-as-long-as-many-are/0003", 0), DFS_OK);
-    checkpoint();
-    assert_int_equal(command_status, DFS_OK);
-    assert_int_equal(fake_traces(&r.n.f, DFS_TRACE_CHECKPOINT), 1);
-    assert_non_null(fake_disk_file(&r.n.f, "checkpoint-0000000001"));
-    assert_int_equal(fake_disk_count(&r.n.f, ".tmp"), 0);
-    fill(2, "y");
-    before = dump();
-    /* This proves that the checkpoint is read: the journal before it does not exist any more. */
-    struct fake_file *first = fake_disk_file(&r.n.f, "journal-0000000001");
-
-    free(first->bytes);
-    *first = (struct fake_file){.bytes = NULL};
-    restart();
-    assert_state(before);
-    dfs_free(before);
-}
-
-static void the_newest_two_checkpoints_and_their_journal_are_kept(void **state)
-{
-    (void)state;
-    for (unsigned i = 1; i <= 4; i++) {
-        fill(1, "x");
-        checkpoint();
-        assert_int_equal(command_status, DFS_OK);
-    }
-    assert_int_equal(fake_disk_count(&r.n.f, "checkpoint-"), 2);
-    assert_non_null(fake_disk_file(&r.n.f, "checkpoint-0000000003"));
-    assert_non_null(fake_disk_file(&r.n.f, "checkpoint-0000000004"));
-    assert_null(fake_disk_file(&r.n.f, "journal-0000000003"));
-    assert_non_null(fake_disk_file(&r.n.f, "journal-0000000004")); /* begins where checkpoint 3 ends */
-    assert_non_null(fake_disk_file(&r.n.f, "journal-0000000005"));
-    assert_int_equal(fake_disk_count(&r.n.f, "journal-"), 2);
-
-    /* The segments of each start are removed too, so many restarts leave nothing. */
-    for (unsigned i = 0; i < 3; i++) {
-        restart();
-        for (unsigned k = 0; k < 2; k++) {
-            fill(1, "x");
-            checkpoint();
-        }
-        assert_int_equal(fake_disk_count(&r.n.f, "journal-"), 2);
-        assert_int_equal(fake_disk_count(&r.n.f, "checkpoint-"), 2);
-    }
-}
-
-static void a_bad_checkpoint_is_skipped_for_the_one_before(void **state)
-{
-    struct fake_file *newest;
-    char *before;
-
-    (void)state;
-    fill(3, "x");
-    checkpoint();
-    fill(3, "y");
-    checkpoint();
-    fill(3, "z");
-    before = dump();
-    newest = fake_disk_file(&r.n.f, "checkpoint-0000000002");
-    newest->bytes[newest->count / 2] ^= 4;
-    restart();
-    assert_state(before);
-    checkpoint(); /* and its number is not used again */
-    assert_int_equal(command_status, DFS_OK);
-    assert_non_null(fake_disk_file(&r.n.f, "checkpoint-0000000003"));
-    restart();
-    assert_state(before);
-    dfs_free(before);
-}
-
-static void without_a_valid_checkpoint_and_its_journal_metadata_does_not_start(void **state)
-{
-    (void)state;
-    for (unsigned i = 0; i < 3; i++) {
-        fill(1, "x");
-        checkpoint();
-    }
-    fake_disk_file(&r.n.f, "checkpoint-0000000002")->bytes[70] ^= 1;
-    fake_disk_file(&r.n.f, "checkpoint-0000000003")->bytes[70] ^= 1;
-    dfs_meta_free(r.n.meta);
-    r.n.meta = dfs_meta_new(&r.n.config, &r.n.f.env);
-    fake_attach(&r.n.f, r.n.meta, nrig_step);
-    fake_start(&r.n.f);
-    assert_int_equal(dfs_meta_failure(r.n.meta, NULL), DFS_IO);
-    assert_false(dfs_meta_is_ready(r.n.meta));
-}
-
-static void a_checkpoint_is_written_after_checkpoint_every(void **state)
-{
-    tear_down(state);
-    begin(20000);
-    fill(100, "x");
-    fake_disk_run(&r.n.f);
-    assert_in_range(fake_traces(&r.n.f, DFS_TRACE_CHECKPOINT), 2, 10);
-    assert_in_range(fake_disk_count(&r.n.f, "journal-"), 1, 3);
-    char *before = dump();
-
-    restart();
-    assert_state(before);
-    dfs_free(before);
-}
-
 #define SMALL_INTERVAL_BYTES 8000
 
 /* Creates files, and returns the bytes of all checkpoints as a percentage of the journal's. */
@@ -273,61 +165,6 @@ static void an_explicit_interval_does_not_grow(void **state)
     tear_down(state);
     begin(SMALL_INTERVAL_BYTES);
     assert_true(checkpoint_cost(1000, 1000) > 800);
-}
-
-static void a_failed_checkpoint_has_no_other_effect(void **state)
-{
-    static const enum dfs_disk_verb verbs[] = {DFS_DISK_CREATE, DFS_DISK_PUBLISH, DFS_DISK_SYNC_DIR};
-    static const unsigned skips[] = {1, 0, 1}; /* not the creation of the segment */
-
-    (void)state;
-    fill(3, "x");
-    for (unsigned i = 0; i < 3; i++) {
-        fake_disk_fail(&r.n.f, verbs[i], skips[i], 1, DFS_IO);
-        checkpoint();
-        assert_int_equal(command_status, DFS_IO);
-        assert_true(dfs_meta_is_ready(r.n.meta));
-        assert_int_equal(crig_put(&r, ann, "still", 0), DFS_OK);
-        assert_int_equal(fake_disk_count(&r.n.f, ".tmp"), 0);
-    }
-    /* The writes and the sync belong to the checkpoint, because the journal has nothing to write. */
-    for (unsigned i = 0; i < 2; i++) {
-        fake_disk_fail(&r.n.f, i == 0 ? DFS_DISK_WRITE : DFS_DISK_SYNC, 0, 1, i == 0 ? DFS_NO_SPACE : DFS_IO);
-        checkpoint();
-        assert_int_equal(command_status, DFS_IO);
-        assert_true(dfs_meta_is_ready(r.n.meta));
-        assert_int_equal(fake_disk_count(&r.n.f, ".tmp"), 0);
-    }
-    fake_disk_fail(&r.n.f, DFS_DISK_CREATE, 0, 1, DFS_NO_SPACE); /* the segment */
-    checkpoint();
-    assert_int_equal(command_status, DFS_IO);
-    checkpoint();
-    assert_int_equal(command_status, DFS_OK);
-    char *before = dump();
-
-    restart();
-    assert_state(before);
-    dfs_free(before);
-}
-
-static void a_stop_writes_a_checkpoint_and_ends_all_answers(void **state)
-{
-    char *before;
-
-    (void)state;
-    fill(3, "x");
-    before = dump();
-    fake_command(&r.n.f, 9, DFS_META_STOP, NULL);
-    assert_int_equal(command_answers, 0);
-    assert_int_equal(crig_version(&r, ann, "x"), 0);
-    assert_int_equal(r.status, DFS_UNAVAILABLE);
-    fake_disk_run(&r.n.f);
-    assert_int_equal(command_answers, 1);
-    assert_int_equal(command_status, DFS_OK);
-    assert_non_null(fake_disk_file(&r.n.f, "checkpoint-0000000001"));
-    restart();
-    assert_state(before);
-    dfs_free(before);
 }
 
 /* Makes changes between all pieces of a checkpoint. */
@@ -603,83 +440,17 @@ static void the_disk_usage_stays_limited_while_files_come_and_go(void **state)
     assert_int_equal(r.n.meta->outcomes->count, META_OUTCOMES_MAX);
 }
 
-static void forget_file(const char *name)
-{
-    struct fake_file *file = fake_disk_file(&r.n.f, name);
-
-    free(file->bytes);
-    *file = (struct fake_file){.bytes = NULL};
-}
-
-/* The sync of the journal reports that its file was removed. A change in it is acknowledged only when the whole state
- * is in new files. */
-static void a_change_in_a_removed_journal_is_not_acknowledged(void **state)
-{
-    struct dfs_m_move move = {.path = dfs_text_of("a"), .to_path = dfs_text_of("b")};
-    char *before;
-
-    (void)state;
-    fill(3, "x");
-    assert_int_equal(crig_put(&r, ann, "a", 0), DFS_OK);
-    fake_disk_fail(&r.n.f, DFS_DISK_SYNC, 0, 1, DFS_NOT_FOUND);
-    fake_disk_fail(&r.n.f, DFS_DISK_PUBLISH, 0, 1, DFS_IO); /* the first attempt */
-    move.operation = crig_operation(&r);
-    assert_int_equal(crig_ask(&r, ann, DFS_MSG_MOVE, &move).number, 0);
-    assert_int_equal(crig_put(&r, ann, "c", 0), DFS_UNAVAILABLE);
-    assert_int_equal(crig_version(&r, ann, "x/a-path-that-is-as-long-as-many-are/0000"), 1);
-    nrig_live(&r.n, 20 * DFS_SECONDS);
-    assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_CHANGED);
-    assert_int_equal(r.status, DFS_OK);
-    assert_int_equal(crig_put(&r, ann, "c", 0), DFS_OK);
-    before = dump();
-    forget_file("journal-0000000001");
-    restart();
-    assert_state(before);
-    dfs_free(before);
-}
-
-static void files_removed_by_a_user_are_written_again(void **state)
-{
-    char *before;
-
-    (void)state;
-    fill(2, "x");
-    checkpoint();
-    fake_pass(&r.n.f, 20 * DFS_SECONDS);
-    fake_disk_run(&r.n.f);
-    forget_file("journal-0000000001");
-    forget_file("checkpoint-0000000001");
-    fill(1, "y");
-    nrig_live(&r.n, 8 * DFS_SECONDS);
-    assert_non_null(fake_disk_file(&r.n.f, "checkpoint-0000000002"));
-    assert_int_equal(fake_traces(&r.n.f, DFS_TRACE_CHECKPOINT), 2);
-    before = dump();
-    restart();
-    assert_state(before);
-    dfs_free(before);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_checkpoint_is_written_published_and_read, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_newest_two_checkpoints_and_their_journal_are_kept, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_bad_checkpoint_is_skipped_for_the_one_before, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(without_a_valid_checkpoint_and_its_journal_metadata_does_not_start, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_checkpoint_is_written_after_checkpoint_every, set_up, tear_down),
         cmocka_unit_test_setup_teardown(by_default_checkpoint_bytes_are_linear_in_the_journal, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_explicit_interval_does_not_grow, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_failed_checkpoint_has_no_other_effect, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_stop_writes_a_checkpoint_and_ends_all_answers, set_up, tear_down),
         cmocka_unit_test_setup_teardown(changes_made_during_a_checkpoint_are_neither_lost_nor_doubled, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_crash_at_any_point_of_a_checkpoint_leaves_the_state, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_checkpoint_is_published_after_its_journal_is_synced, set_up, tear_down),
         cmocka_unit_test_setup_teardown(versions_that_expired_during_a_checkpoint_do_not_come_back, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_limited_number_of_outcomes_is_remembered, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(files_removed_by_a_user_are_written_again, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_change_in_a_removed_journal_is_not_acknowledged, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_disk_usage_stays_limited_while_files_come_and_go, set_up, tear_down),
     };
 

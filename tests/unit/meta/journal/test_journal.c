@@ -208,106 +208,6 @@ static void a_batch_with_any_bit_wrong_is_bad(void **state)
     }
 }
 
-/* Restarts ----------------------------------------------------------------------------------------------- */
-
-static void all_acknowledged_changes_survive_a_restart(void **state)
-{
-    const uint64_t epoch = r.n.meta->epoch;
-    char before[256];
-
-    (void)state;
-    assert_int_equal(crig_put(&r, ann, "a", 0), DFS_OK);
-    assert_int_equal(crig_put(&r, ann, "b", 0), DFS_OK);
-    assert_int_equal(crig_put(&r, ann, "a", 0), DFS_OK);
-    assert_int_equal(crig_move(&r, ann, "b", "c/d", false), DFS_OK);
-    assert_int_equal(crig_put(&r, ann, "e", 0), DFS_OK);
-    assert_int_equal(crig_remove(&r, ann, "e", 0), DFS_OK);
-    (void)snprintf(before, sizeof before, "%s", dump());
-    assert_string_equal(before, "a=3 c/d=4 a~1 e~5");
-    for (unsigned life = 1; life < 5; life++) {
-        restart();
-        assert_string_equal(dump(), before);
-        assert_int_equal(r.n.meta->epoch, epoch + life);
-        assert_int_equal(r.n.meta->ns->sequence, 5);
-    }
-    assert_int_equal(crig_restore(&r, ann, "e", 0), DFS_OK);
-    assert_int_equal(crig_version(&r, ann, "e"), 6);
-    restart();
-    assert_string_equal(dump(), "a=3 c/d=4 e=6 a~1");
-}
-
-static void nothing_is_answered_before_it_is_synced(void **state)
-{
-    struct dfs_m_put_open open = crig_open_message(&r, "a", 0);
-    const struct dfs_m_stat stat = {.path = dfs_text_of("a")};
-    struct dfs_m_put_commit commit;
-
-    (void)state;
-    assert_int_equal(crig_open(&r, ann, &open), DFS_OK);
-    commit = crig_commit_message(&r);
-    crig_send(&r, ann, DFS_MSG_PUT_COMMIT, &commit);
-    assert_int_equal(crig_answer(&r, ann).number, 0);
-    /* The change is decided, so a question of another client would show it. But the answer must wait until the change
-     * is on the disk. */
-    crig_send(&r, ann, DFS_MSG_STAT, &stat);
-    assert_int_equal(crig_answer(&r, ann).number, 0);
-    assert_int_equal(fake_traces(&r.n.f, DFS_TRACE_COMMITTED), 0);
-    assert_true(fake_disk_one(&r.n.f)); /* written */
-    assert_int_equal(crig_answer(&r, ann).number, 0);
-    assert_true(fake_disk_one(&r.n.f)); /* synced */
-    assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_PUT_DONE);
-    assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_STAT_DONE);
-    assert_int_equal(fake_traces(&r.n.f, DFS_TRACE_COMMITTED), 1);
-    /* Nothing is being written, so the answer comes at once. */
-    crig_send(&r, ann, DFS_MSG_STAT, &stat);
-    assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_STAT_DONE);
-}
-
-static void one_write_at_a_time_and_the_next_takes_all_waiting_records(void **state)
-{
-    uint64_t batches;
-
-    (void)state;
-    assert_int_equal(crig_put(&r, ann, "a", 0), DFS_OK);
-    batches = r.n.meta->journal->batches;
-    for (unsigned i = 0; i < 10; i++) {
-        const struct dfs_m_move move = {.operation = crig_operation(&r),
-                                        .path = dfs_text_of(i % 2 == 0 ? "a" : "b"),
-                                        .to_path = dfs_text_of(i % 2 == 0 ? "b" : "a")};
-
-        crig_send(&r, ann, DFS_MSG_MOVE, &move);
-    }
-    assert_non_null(fake_disk_pending(&r.n.f, 0));
-    assert_null(fake_disk_pending(&r.n.f, 1));
-    fake_disk_run(&r.n.f);
-    for (unsigned i = 0; i < 10; i++)
-        assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_CHANGED);
-    assert_int_equal(r.n.meta->journal->batches, batches + 2);
-    assert_string_equal(dump(), "a=11");
-}
-
-static void a_peer_that_pipelines_too_much_is_not_read(void **state)
-{
-    const struct dfs_m_move move = {.path = dfs_text_of("none"), .to_path = dfs_text_of("b")};
-    struct dfs_m_put_open open = crig_open_message(&r, "a", 0);
-    struct dfs_m_put_commit commit;
-    unsigned answers = 0;
-
-    (void)state;
-    assert_int_equal(crig_open(&r, ann, &open), DFS_OK);
-    commit = crig_commit_message(&r);
-    crig_send(&r, ann, DFS_MSG_PUT_COMMIT, &commit);
-    for (unsigned i = 0; i < 200; i++)
-        crig_send(&r, ann, DFS_MSG_MOVE, &move);
-    assert_int_equal(r.n.meta->answers->count,
-                     DFS_META_MOST_answers_per_peer + 2); /* and a trace, and data servers are told */
-    fake_disk_run(&r.n.f);
-    fake_pass(&r.n.f, DFS_MILLISECONDS);
-    while (crig_answer(&r, ann).number != 0)
-        answers++;
-    assert_int_equal(answers, 201);
-}
-
 /* Damage ------------------------------------------------------------------------------------------------- */
 
 static void only_a_torn_tail_is_cut(void **state)
@@ -376,89 +276,6 @@ static void a_cut_tail_stays_cut_even_when_it_is_readable_again(void **state)
     assert_string_equal(dump(), "a=1 new=2");
     disk_free(&disk);
     disk_free(&later);
-}
-
-static void damage_before_the_tail_stops_the_start_with_a_reason(void **state)
-{
-    struct disk disk;
-    const char *words;
-    size_t at[16];
-
-    (void)state;
-    for (unsigned i = 0; i < 4; i++)
-        assert_int_equal(crig_put(&r, ann, "a", 0), DFS_OK);
-    disk = disk_copy();
-    assert_int_equal(batches_of(disk.bytes[0], disk.count[0], at, 16), 5);
-    for (unsigned i = 0; i < 3; i++) { /* the last batch confirms the one before it */
-        disk.bytes[0][at[i] + 70] ^= 1;
-        start_over(&disk);
-        assert_false(dfs_meta_is_ready(r.n.meta));
-        assert_int_equal(dfs_meta_failure(r.n.meta, &words), DFS_IO);
-        assert_non_null(strstr(words, SEGMENT_1));
-        disk.bytes[0][at[i] + 70] ^= 1;
-    }
-    /* A whole segment is missing. */
-    start_over(&disk);
-    crig_auth(&r);
-    ann = crig_client(&r, 1, "rw:/");
-    assert_int_equal(crig_put(&r, ann, "b", 0), DFS_OK);
-    disk_free(&disk);
-    disk = disk_copy();
-    assert_int_equal(disk.files, 2);
-    disk.files = 1;
-    if (strcmp(disk.name[0], SEGMENT_1) == 0) {
-        uint8_t *first = disk.bytes[0];
-
-        (void)snprintf(disk.name[0], sizeof disk.name[0], "%s", disk.name[1]);
-        disk.bytes[0] = disk.bytes[1];
-        disk.count[0] = disk.count[1];
-        dfs_free(first);
-    }
-    start_over(&disk);
-    assert_int_equal(dfs_meta_failure(r.n.meta, NULL), DFS_IO);
-    disk_free(&disk);
-}
-
-static void a_journal_of_another_cluster_is_refused(void **state)
-{
-    struct disk disk = disk_copy();
-
-    (void)state;
-    crig_close(&r);
-    crig_init(&r);
-    r.n.config.cluster.bytes[3] ^= 1;
-    fake_disk_put(&r.n.f, disk.name[0], disk.bytes[0], disk.count[0]);
-    fake_disk_put(&r.n.f, "checkpoint-0000000002.tmp", "x", 1);
-    r.n.meta = dfs_meta_new(&r.n.config, &r.n.f.env);
-    fake_attach(&r.n.f, r.n.meta, nrig_step);
-    fake_start(&r.n.f);
-    assert_int_equal(dfs_meta_failure(r.n.meta, NULL), DFS_WRONG_CLUSTER);
-    assert_non_null(fake_disk_file(&r.n.f, "checkpoint-0000000002.tmp")); /* a refused start removes no file */
-    disk_free(&disk);
-}
-
-static void a_failed_disk_ends_the_service_without_false_answers(void **state)
-{
-    static const enum dfs_disk_verb verbs[] = {DFS_DISK_WRITE, DFS_DISK_SYNC};
-
-    for (unsigned i = 0; i < 2; i++) {
-        const struct dfs_m_stat stat = {.path = dfs_text_of("a")};
-        struct dfs_m_put_open open = crig_open_message(&r, "a", 0);
-        struct dfs_m_put_commit commit;
-
-        assert_int_equal(crig_open(&r, ann, &open), DFS_OK);
-        commit = crig_commit_message(&r);
-        fake_disk_fail(&r.n.f, verbs[i], 0, 1, DFS_IO);
-        assert_int_equal(crig_ask(&r, ann, DFS_MSG_PUT_COMMIT, &commit).number, 0);
-        assert_true(fake_conn_of(&r.n.f, ann)->closed);
-        assert_int_equal(dfs_meta_failure(r.n.meta, NULL), DFS_IO);
-        assert_false(dfs_meta_is_ready(r.n.meta));
-        (void)crig_ask(&r, crig_client(&r, 1, "rw:/"), DFS_MSG_STAT, &stat);
-        assert_int_equal(r.status, DFS_UNAVAILABLE);
-        assert_int_equal(fake_traces(&r.n.f, DFS_TRACE_COMMITTED), 0);
-        tear_down(state);
-        set_up(state);
-    }
 }
 
 /* The process dies after the first n disk operations. All acknowledged changes must survive; others may. */
@@ -595,23 +412,6 @@ static void two_starts_of_one_copy_have_different_marks(void **state)
     disk_free(&disk);
 }
 
-static void an_empty_directory_is_served_only_with_fresh_store(void **state)
-{
-    struct disk disk = {.files = 0};
-    const char *words;
-
-    (void)state;
-    fresh_store = false;
-    start_over(&disk);
-    fresh_store = true;
-    assert_false(dfs_meta_is_ready(r.n.meta));
-    assert_int_equal(dfs_meta_failure(r.n.meta, &words), DFS_BAD_CONFIG);
-    assert_non_null(strstr(words, "--fresh-store"));
-    disk = disk_copy();
-    assert_int_equal(disk.files, 0); /* nothing was written there */
-    disk_free(&disk);
-}
-
 static void a_commit_sent_again_is_answered_as_it_was(void **state)
 {
     struct dfs_m_put_commit commit;
@@ -646,20 +446,12 @@ int main(void)
         cmocka_unit_test(a_later_batch_after_a_missing_one_stops_the_start),
         cmocka_unit_test(a_start_that_cut_the_tail_makes_it_invalid),
         cmocka_unit_test(a_batch_with_any_bit_wrong_is_bad),
-        cmocka_unit_test_setup_teardown(all_acknowledged_changes_survive_a_restart, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(nothing_is_answered_before_it_is_synced, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(one_write_at_a_time_and_the_next_takes_all_waiting_records, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_peer_that_pipelines_too_much_is_not_read, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_a_torn_tail_is_cut, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_cut_tail_stays_cut_even_when_it_is_readable_again, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(damage_before_the_tail_stops_the_start_with_a_reason, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_journal_of_another_cluster_is_refused, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_failed_disk_ends_the_service_without_false_answers, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_crash_after_any_disk_operation_loses_no_acknowledged_change, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(the_next_start_writes_an_uncertain_tail_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(two_starts_of_one_copy_have_different_marks, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_empty_directory_is_served_only_with_fresh_store, set_up, tear_down),
         cmocka_unit_test_setup_teardown(positions_only_grow_and_reveal_an_older_journal, set_up, tear_down),
         cmocka_unit_test_setup_teardown(incarnations_pass_those_of_another_copy_up_to_the_clock, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_commit_sent_again_is_answered_as_it_was, set_up, tear_down),

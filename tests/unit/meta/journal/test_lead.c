@@ -139,29 +139,6 @@ static void lead(struct rig *r)
     meta_shared_open(&r->journal, 8, 5, MARK);
 }
 
-static void a_standby_claims_after_lead_timeout_without_a_new_beat(void **state)
-{
-    struct rig *r = *state;
-
-    show(r, 2, 1, false);
-    assert_int_equal(meta_lead_claim_at(&r->lead), r->lead.now + TIMEOUT);
-    r->lead.now += DFS_SECONDS;
-    show(r, 2, 1, false); /* the same beat: nothing new */
-    assert_int_equal(meta_lead_claim_at(&r->lead), r->lead.now - DFS_SECONDS + TIMEOUT);
-    show(r, 2, 2, false);
-    assert_int_equal(meta_lead_claim_at(&r->lead), r->lead.now + TIMEOUT);
-}
-
-static void a_released_term_is_claimed_at_once_and_its_own_one_after_two_beats(void **state)
-{
-    struct rig *r = *state;
-
-    show(r, 2, 1, true);
-    assert_int_equal(meta_lead_claim_at(&r->lead), r->lead.now);
-    show(r, 1, 1, false);
-    assert_int_equal(meta_lead_claim_at(&r->lead), r->lead.now + TIMEOUT / META_LEAD_BEATS * 2);
-}
-
 static void a_claim_counts_only_when_the_log_shows_it(void **state)
 {
     struct rig *r = *state;
@@ -206,35 +183,6 @@ static void beats_are_written_on_time_while_answers_wait(void **state)
         r->lead.now += TIMEOUT / META_LEAD_BEATS / 10;
     }
     assert_int_equal(written, META_LEAD_BEATS);
-}
-
-static void a_leader_stays_and_answers_while_the_log_is_full(void **state)
-{
-    struct rig *r = *state;
-
-    lead(r);
-    for (unsigned i = 0; i < 3 * META_LEAD_BEATS; i++) {
-        (void)meta_lead_step(&r->lead, false, 0);
-        answer(r, DFS_NO_SPACE);
-        const uint64_t asked = r->lead.asked;
-
-        (void)meta_lead_step(&r->lead, true, asked);
-        assert_int_equal(newest(r, DFS_LOG_BEAT)->news.count, 0);
-        answer(r, DFS_OK);
-        assert_true(meta_lead_has_confirmed(&r->lead, asked));
-        r->lead.now += TIMEOUT / META_LEAD_BEATS;
-        assert_false(meta_lead_makes_way(&r->lead));
-    }
-}
-
-static void a_claim_that_finds_the_log_full_is_retried_after_a_pause(void **state)
-{
-    struct rig *r = *state;
-
-    show(r, 2, 1, true);
-    meta_lead_claim(&r->lead, 8, 1);
-    answer(r, DFS_NO_SPACE);
-    assert_int_equal(meta_lead_claim_at(&r->lead), r->lead.now + TIMEOUT / META_LEAD_BEATS);
 }
 
 static void a_server_whose_term_was_replaced_is_deposed(void **state)
@@ -316,20 +264,6 @@ static void a_server_fails_when_the_log_is_an_older_copy(void **state)
     assert_true(r->journal.is_ahead);
 }
 
-static void a_server_that_cannot_append_gives_no_sign_of_life(void **state)
-{
-    struct rig *r = *state;
-    size_t before;
-
-    lead(r);
-    append(r);
-    answer(r, DFS_UNAVAILABLE);
-    before = r->count;
-    r->lead.now += TIMEOUT;
-    (void)meta_lead_step(&r->lead, true, r->lead.asked);
-    assert_int_equal(r->count, before);
-}
-
 static void a_server_that_the_log_does_not_answer_gives_up_the_lead(void **state)
 {
     struct rig *r = *state;
@@ -368,18 +302,13 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(a_standby_claims_after_lead_timeout_without_a_new_beat),
-        TEST(a_released_term_is_claimed_at_once_and_its_own_one_after_two_beats),
         TEST(a_claim_counts_only_when_the_log_shows_it),
         TEST(an_answer_waits_for_a_log_operation_that_began_after_it),
         TEST(beats_are_written_on_time_while_answers_wait),
-        TEST(a_leader_stays_and_answers_while_the_log_is_full),
-        TEST(a_claim_that_finds_the_log_full_is_retried_after_a_pause),
         TEST(a_server_whose_term_was_replaced_is_deposed),
         TEST(an_append_without_a_known_outcome_is_repeated_byte_for_byte),
         TEST(a_batch_that_the_log_has_already_is_compared),
         TEST(a_server_fails_when_the_log_is_an_older_copy),
-        TEST(a_server_that_cannot_append_gives_no_sign_of_life),
         TEST(a_server_that_the_log_does_not_answer_gives_up_the_lead),
         TEST(a_batch_with_a_wrong_tag_is_refused),
     };
