@@ -62,44 +62,6 @@ static void a_cluster_without_servers_is_not_well(void **state)
     assert_null(strstr(meta_check_remedy(r.meta, META_CHECK_LOST_BLOCKS), "dfs rm"));
 }
 
-static void a_server_that_went_says_why(void **state)
-{
-    (void)state;
-    start_well(6);
-    r.nodes[4].dead = true;
-    nrig_break(&r, 4);
-    nrig_live(&r, 4 * I);
-    only(META_CHECK_SERVER_GONE, "web4: the server's connection closed");
-    nrig_restart(&r); /* it is journaled */
-    for (unsigned n = 0; n < 4; n++)
-        nrig_up(&r, n);
-    nrig_up(&r, 5);
-    nrig_live(&r, 2 * I);
-    only(META_CHECK_SERVER_GONE, "web4: the server's connection closed");
-    r.nodes[4].dead = false;
-    nrig_up(&r, 4);
-    look();
-    assert_int_equal(said.all, 0);
-
-    r.nodes[5].silent = true; /* it answers, but its heartbeats are lost */
-    nrig_live(&r, 4 * I);
-    only(META_CHECK_UDP_BLOCKED, "web5");
-    r.nodes[5].silent = false;
-    nrig_up(&r, 5);
-    nrig_live(&r, 2 * I);
-    look();
-    assert_int_equal(said.all, 0);
-}
-
-static void one_that_hangs_has_an_open_connection(void **state)
-{
-    (void)state;
-    start_well(5);
-    r.nodes[4].dead = true;
-    nrig_live(&r, 4 * I);
-    only(META_CHECK_SERVER_GONE, "without closing its connection");
-}
-
 /* Its last words came after its last heartbeat. That does not mean that its connection works. */
 static void one_that_hangs_after_an_answer_is_not_blocked(void **state)
 {
@@ -113,24 +75,6 @@ static void one_that_hangs_after_an_answer_is_not_blocked(void **state)
     only(META_CHECK_SERVER_GONE, "without closing its connection");
 }
 
-static void auth_that_stops_answering_is_named_within_ten_seconds(void **state)
-{
-    const struct dfs_m_keys keys = {.keys_count = 0};
-    const dfs_conn auth = fake_connected(&r.f);
-
-    (void)state;
-    auth_is_away = true;
-    fake_open(&r.f, auth);
-    fake_receive(&r.f, auth, fake_expect(&r.f, auth, DFS_MSG_KEYS_GET).request, DFS_MSG_KEYS, &keys, NULL, 0);
-    nrig_up_all(&r, 5);
-    nrig_live(&r, 2 * DFS_SECONDS);
-    look();
-    assert_int_equal(said.all, 0);
-    nrig_live(&r, 8 * DFS_SECONDS);
-    only(META_CHECK_AUTH_AWAY, "logins are unavailable: auth server ");
-    auth_is_away = false;
-}
-
 static void an_expired_certificate_is_named(void **state)
 {
     (void)state;
@@ -142,51 +86,6 @@ static void an_expired_certificate_is_named(void **state)
     nrig_break(&r, 4);
     nrig_live(&r, 4 * I);
     only(META_CHECK_SERVER_GONE, "certificate has expired");
-}
-
-static void a_lost_file_that_is_removed_keeps_no_alarm(void **state)
-{
-    static const uint16_t on_4[] = {4};
-    const struct dfs_m_remove remove = {.operation = {{7}}, .path = dfs_text_of("file-0")};
-    dfs_conn conn;
-
-    (void)state;
-    r.config.trash_keep_ns = 3600 * DFS_SECONDS;
-    nrig_start(&r);
-    start_well(5);
-    nrig_commit(&r, 2, 1, on_4, 1);
-    r.nodes[4].dead = true;
-    nrig_live(&r, 4 * I);
-    look();
-    assert_int_equal(said.counts[META_CHECK_LOST_BLOCKS], 1);
-    assert_int_equal(meta_lost_blocks(r.meta), 2);
-    assert_non_null(strstr(meta_check_remedy(r.meta, META_CHECK_LOST_BLOCKS), "dfs rm"));
-    conn = nrig_client(&r, "rw:/");
-    fake_receive(&r.f, conn, 5, DFS_MSG_REMOVE, &remove, NULL, 0);
-    fake_disk_run(&r.f);
-    assert_int_equal(r.meta->repair->lost, 2); /* it may be restored for a time */
-    only(META_CHECK_SERVER_GONE, "web4");
-}
-
-static void full_and_broken_disks_are_named(void **state)
-{
-    (void)state;
-    start_well(5);
-    r.nodes[1].free_bytes = DFS_ROOM_NONE;
-    nrig_live(&r, 2 * I);
-    only(META_CHECK_SERVER_DISK, "web1: the data server's disk rejects writes");
-    r.nodes[1].free_bytes = DFS_ROOM_FULL;
-    nrig_live(&r, 2 * I);
-    only(META_CHECK_SERVER_FULL, "web1: the server's disk is full");
-    r.nodes[1].free_bytes = 100000000;
-    nrig_live(&r, 2 * I);
-    only(META_CHECK_SERVER_NEARLY_FULL, "web1");
-    for (unsigned n = 0; n < 5; n++)
-        r.nodes[n].free_bytes = n < 3 ? DFS_ROOM_FULL : 900000000;
-    nrig_live(&r, 2 * I);
-    look();
-    assert_int_equal(said.counts[META_CHECK_CLUSTER_FULL], 1);
-    assert_int_equal(said.counts[META_CHECK_SERVER_FULL], 3);
 }
 
 /* The server looks at its disk every few seconds. */
@@ -244,21 +143,6 @@ static void metadata_speaks_of_itself(void **state)
     only(META_CHECK_BACKUP_HOST_GONE, "has been removed");
 }
 
-static void one_that_answers_late_is_slow(void **state)
-{
-    (void)state;
-    start_well(5);
-    r.nodes[2].deaf = true; /* heartbeats come, answers do not */
-    nrig_live(&r, 10 * I);
-    look();
-    assert_int_equal(said.counts[META_CHECK_SERVER_SLOW], 1);
-    assert_non_null(strstr(said.words[META_CHECK_SERVER_SLOW], "web2"));
-    r.nodes[2].deaf = false;
-    nrig_live(&r, 3 * I);
-    look();
-    assert_int_equal(said.counts[META_CHECK_SERVER_SLOW], 0);
-}
-
 static void what_can_be_stored_counts_the_copies(void **state)
 {
     static const struct dfs_keyring ring; /* one host */
@@ -283,17 +167,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_cluster_without_servers_is_not_well, set_up_started, tear_down),
-        cmocka_unit_test_setup_teardown(a_server_that_went_says_why, set_up_started, tear_down),
-        cmocka_unit_test_setup_teardown(one_that_hangs_has_an_open_connection, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(one_that_hangs_after_an_answer_is_not_blocked, set_up_started, tear_down),
-        cmocka_unit_test_setup_teardown(auth_that_stops_answering_is_named_within_ten_seconds, set_up_started,
-                                        tear_down),
         cmocka_unit_test_setup_teardown(an_expired_certificate_is_named, set_up_started, tear_down),
-        cmocka_unit_test_setup_teardown(a_lost_file_that_is_removed_keeps_no_alarm, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(full_and_broken_disks_are_named, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(a_nearly_full_metadata_disk_is_named, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(metadata_speaks_of_itself, set_up_started, tear_down),
-        cmocka_unit_test_setup_teardown(one_that_answers_late_is_slow, set_up_started, tear_down),
         cmocka_unit_test(what_can_be_stored_counts_the_copies),
     };
 

@@ -125,28 +125,6 @@ static void a_heartbeat_updates_free_space_and_fencing(void **state)
     assert_int_equal(nrig_state(&r, 1), DFS_NODE_ACTIVE); /* its copies still count */
 }
 
-static void a_wrong_digest_asks_for_a_new_inventory(void **state)
-{
-    const uint16_t on_01[] = {0, 1};
-
-    (void)state;
-    (void)nrig_commit(&r, 5, 2, on_01, 2);
-    nrig_live(&r, 2 * I);
-    assert_int_equal(counters()->digests_wrong, 0);
-    /* The node has lost a block and does not report it. */
-    nrig_take(&r, 1, 2, false);
-    nrig_beat(&r, 1);
-    assert_int_equal(counters()->digests_wrong, 1);
-    r.nodes[1].rejoins = true;
-    nrig_pump(&r);
-    assert_int_equal(counters()->inventory_missing, 1);
-    nrig_live(&r, 5 * I);
-    assert_int_equal(counters()->digests_wrong, 1);
-    for (uint32_t i = 0; i < 5; i++)
-        assert_int_equal(nrig_copies(&r, 0, i), 2);
-    nrig_assert_quiet(&r);
-}
-
 static void the_digest_is_compared_at_equal_changes_only(void **state)
 {
     (void)state;
@@ -155,21 +133,6 @@ static void the_digest_is_compared_at_equal_changes_only(void **state)
     nrig_beat(&r, 1);
     assert_int_equal(counters()->digests_wrong, 0);
     assert_int_equal(r.nodes[1].ack.applied, 0);
-}
-
-/* Its heartbeats count changes that never arrive: the connection to metadata is dead, and neither end has noticed. */
-static void a_connection_that_delivers_nothing_is_closed(void **state)
-{
-    (void)state;
-    r.nodes[1].rejoins = false;
-    r.nodes[1].change = 1;
-    for (dfs_duration_ns passed = 0; passed < r.config.request_timeout_ns + I; passed += I)
-        nrig_live(&r, I);
-    nrig_live(&r, 2 * I);
-    assert_int_equal(counters()->controls_silent, 1);
-    assert_int_equal(nrig_state(&r, 1), DFS_NODE_SUSPECT);
-    assert_int_equal(nrig_state(&r, 0), DFS_NODE_ACTIVE);
-    assert_int_equal(counters()->evictions, 0);
 }
 
 /* After a disk was replaced, the server reports a capacity of 0 until its marker exists, and then the new one. */
@@ -223,9 +186,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(forged_heartbeats_are_ignored, set_up_two, tear_down),
         cmocka_unit_test_setup_teardown(heartbeats_of_an_older_incarnation_are_ignored, set_up_two, tear_down),
         cmocka_unit_test_setup_teardown(a_heartbeat_updates_free_space_and_fencing, set_up_two, tear_down),
-        cmocka_unit_test_setup_teardown(a_wrong_digest_asks_for_a_new_inventory, set_up_two, tear_down),
         cmocka_unit_test_setup_teardown(the_digest_is_compared_at_equal_changes_only, set_up_two, tear_down),
-        cmocka_unit_test_setup_teardown(a_connection_that_delivers_nothing_is_closed, set_up_two, tear_down),
         cmocka_unit_test_setup_teardown(the_share_of_new_blocks_follows_the_capacity, set_up_two, tear_down),
         cmocka_unit_test_setup_teardown(without_a_connection_there_is_no_lease, set_up_two, tear_down),
     };

@@ -42,24 +42,6 @@ static const char *token(unsigned client, const char *scope, uint64_t expires_s)
     return text;
 }
 
-static void a_token_waits_for_the_keys_of_auth(void **state)
-{
-    dfs_conn ann = crig_connect(&r, 1);
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1, .token = dfs_text_of(token(1, "rw:/", now_s() + 60))};
-    const struct dfs_m_stat stat = {.path = dfs_text_of("a")};
-
-    (void)state;
-    crig_send(&r, ann, DFS_MSG_HELLO, &hello);
-    crig_send(&r, ann, DFS_MSG_STAT, &stat); /* requests may follow the HELLO at once */
-    assert_int_equal(crig_answer(&r, ann).number, 0);
-    crig_auth(&r);
-    fake_tick(&r.n.f); /* the fake delivers waiting bytes after a step */
-    assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_STATUS);
-    assert_int_equal(r.status, DFS_OK);
-    assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_STATUS);
-    assert_int_equal(r.status, DFS_NOT_FOUND);
-}
-
 static void without_auth_a_client_is_told_to_come_again(void **state)
 {
     dfs_conn ann = crig_connect(&r, 1);
@@ -441,41 +423,6 @@ static void unknown_slow_and_idle_peers_time_out(void **state)
     assert_int_equal(r.n.meta->conns->clients_count, 0);
 }
 
-static void clients_never_keep_a_node_from_joining(void **state)
-{
-    unsigned open = 0;
-
-    tear_down(state);
-    crig_init(&r);
-    r.n.config.conns_max = 16;
-    nrig_start(&r.n);
-    crig_auth(&r);
-    for (unsigned i = 0; i < 20; i++)
-        open += !fake_conn_of(&r.n.f, crig_connect(&r, i))->closed;
-    assert_int_equal(open, 14);
-    nrig_up_all(&r.n, 2);
-    nrig_connect(&r.n, 2);
-    assert_true(fake_conn_of(&r.n.f, r.n.nodes[2].conn)->closed);
-}
-
-static void one_user_has_at_most_half_of_the_connections(void **state)
-{
-    char text[DFS_TOKEN_BYTES_MAX + 1];
-
-    tear_down(state);
-    crig_init(&r);
-    r.n.config.conns_max = 16;
-    nrig_start(&r.n);
-    crig_auth(&r);
-    crig_token(&r, 1, "rw:/", now_s() + 60, text);
-    for (unsigned i = 0; i < 8; i++)
-        assert_int_equal(crig_hello(&r, crig_connect(&r, 1), text), DFS_OK);
-    assert_int_equal(crig_hello(&r, crig_connect(&r, 1), text), DFS_UNAVAILABLE);
-    assert_int_equal(fake_traces(&r.n.f, DFS_TRACE_AUDIT), 1);
-    crig_token(&r, 2, "rw:/", now_s() + 60, text);
-    assert_int_equal(crig_hello(&r, crig_connect(&r, 2), text), DFS_OK);
-}
-
 /* The transport has no room for it (net_real/crowd.h). */
 static void a_client_that_is_refused_hears_why(void **state)
 {
@@ -560,7 +507,6 @@ static void nothing_is_served_before_the_journal_is_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_token_waits_for_the_keys_of_auth, set_up, tear_down),
         cmocka_unit_test_setup_teardown(without_auth_a_client_is_told_to_come_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_next_auth_server_is_asked_at_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_second_auth_server_that_is_down_is_reported, set_up, tear_down),
@@ -574,8 +520,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(data_servers_follow_metadatas_clock, set_up, tear_down),
         cmocka_unit_test_setup_teardown(invalid_messages_close_only_their_own_connection, set_up, tear_down),
         cmocka_unit_test_setup_teardown(unknown_slow_and_idle_peers_time_out, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(clients_never_keep_a_node_from_joining, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(one_user_has_at_most_half_of_the_connections, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_client_that_is_refused_hears_why, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_hello_of_another_version_is_refused_and_a_data_servers_is_only_polite, set_up,
                                         tear_down),

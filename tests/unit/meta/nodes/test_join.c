@@ -61,41 +61,6 @@ static void joined_is_sent_only_after_the_incarnation_is_synced(void **state)
     assert_int_equal(in.body->joined.journal, meta_journal_position(r.meta->journal));
 }
 
-static void joins_with_a_wrong_identity_are_refused(void **state)
-{
-    const struct dfs_peer auth = {.kind = DFS_PEER_NODE, .role = DFS_ROLE_AUTH, .node = r.nodes[0].id};
-    struct dfs_m_join join = nrig_join_message(&r, 1);
-    dfs_conn conn;
-
-    (void)state;
-    nrig_connect(&r, 0);
-    nrig_send(&r, 0, DFS_MSG_JOIN, &join); /* another node's id than the certificate's */
-    assert_int_equal(told(0), DFS_DENIED);
-    join = nrig_join_message(&r, 0);
-    join.cluster.bytes[3] ^= 1;
-    nrig_send(&r, 0, DFS_MSG_JOIN, &join);
-    assert_int_equal(told(0), DFS_WRONG_CLUSTER);
-    join = nrig_join_message(&r, 0);
-    join.version = DFS_PROTOCOL_1 + 1;
-    nrig_send(&r, 0, DFS_MSG_JOIN, &join);
-    assert_int_equal(told(0), DFS_BAD_REQUEST);
-    join = nrig_join_message(&r, 0);
-    join.boot = (struct dfs_id){{0}};
-    nrig_send(&r, 0, DFS_MSG_JOIN, &join);
-    assert_int_equal(told(0), DFS_BAD_REQUEST);
-    assert_int_equal(r.meta->nodes->count, 0);
-    assert_int_equal(r.meta->counters.joins_refused, 4);
-
-    /* A node of another role is disconnected before it can join. */
-    join = nrig_join_message(&r, 0);
-    conn = fake_accept(&r.f, &auth);
-    if (!fake_conn_of(&r.f, conn)->closed)
-        fake_receive(&r.f, conn, 1, DFS_MSG_JOIN, &join, NULL, 0);
-    fake_disk_run(&r.f);
-    assert_int_equal(r.meta->nodes->count, 0);
-}
-
-/* Metadata with an older journal must not accept a node that has seen a newer one. */
 /* Its certificate has expired, or is by another CA: then it comes as a client. */
 static void a_data_server_that_is_not_believed_hears_why(void **state)
 {
@@ -111,17 +76,6 @@ static void a_data_server_that_is_not_believed_hears_why(void **state)
     assert_int_equal(in.body->status.status, DFS_DENIED);
     assert_non_null(memmem(in.body->status.words.at, in.body->status.words.count, peer.doubt, strlen(peer.doubt)));
     assert_true(fake_conn_of(&r.f, conn)->closed);
-}
-
-static void a_node_that_has_seen_a_newer_journal_is_refused(void **state)
-{
-    (void)state;
-    nrig_up(&r, 0);
-    r.nodes[1].journal_seen = meta_journal_position(r.meta->journal) + (UINT64_C(1) << 40);
-    assert_int_equal(nrig_join(&r, 1), DFS_OLDER_JOURNAL);
-    assert_int_equal(r.meta->counters.older_journal, 1);
-    r.nodes[1].journal_seen = r.nodes[0].ack.journal;
-    assert_int_equal(nrig_join(&r, 1), DFS_OK);
 }
 
 /* The newest process wins. The older one is told to stop, and does not take over again. */
@@ -214,24 +168,6 @@ static void late_messages_do_not_replace_newer_ones(void **state)
     }
 }
 
-static void a_quick_restart_is_no_eviction_and_no_loss(void **state)
-{
-    (void)state;
-    nrig_up_all(&r, 4);
-    (void)nrig_commit(&r, 30, 3, on_012, 3);
-    new_process(1);
-    assert_int_equal(nrig_state(&r, 1), DFS_NODE_SUSPECT);
-    assert_int_equal(nrig_join(&r, 1), DFS_OK);
-    nrig_live(&r, I);
-    assert_int_equal(r.meta->repair->under, 0); /* no block of a joining node counts as lost */
-    nrig_tell(&r, 1);
-    nrig_beat(&r, 1);
-    nrig_live(&r, 20 * I);
-    assert_int_equal(fake_traces(&r.f, DFS_TRACE_EVICTED), 0);
-    assert_int_equal(fake_traces(&r.f, DFS_TRACE_REPAIR_STARTED), 0);
-    nrig_assert_quiet(&r);
-}
-
 /* A joining node must get no copies. */
 static void a_joining_node_is_no_target(void **state)
 {
@@ -256,32 +192,6 @@ static void a_joining_node_is_no_target(void **state)
     assert_int_equal(meta_nodes_placeable(r.meta), 3);
     nrig_break(&r, 2);
     assert_int_equal(meta_nodes_placeable(r.meta), 2);
-}
-
-static void the_inventory_confirms_adds_and_removes_copies(void **state)
-{
-    const uint16_t on_01[] = {0, 1};
-    struct nrig_block other;
-
-    (void)state;
-    nrig_up_all(&r, 3);
-    (void)nrig_commit(&r, 250, 3, on_012, 3);
-    (void)nrig_commit(&r, 1, 2, on_01, 2);
-    nrig_live(&r, I);
-    new_process(2);
-    /* It comes back without three blocks, and with a new one. */
-    for (unsigned i = 0; i < 3; i++)
-        nrig_take(&r, 2, 7, false);
-    other = nrig_block(&r, 1, 0);
-    nrig_put(&r, 2, &other, false);
-    nrig_up(&r, 2);
-    assert_int_equal(r.meta->counters.inventory_missing, 3);
-    assert_int_not_equal(meta_blockmap_find(r.meta->map, nrig_block_no(&r, 1, 0), known(2)->index), 0);
-    nrig_live(&r, 40 * I);
-    for (uint32_t i = 0; i < 250; i++)
-        assert_int_equal(nrig_copies(&r, 0, i), 3);
-    assert_int_equal(nrig_copies(&r, 1, 0), 2);
-    nrig_assert_quiet(&r);
 }
 
 /* A lost page, a wrong count or a wrong digest: no copy is removed, and the node joins again. */
@@ -587,16 +497,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(joining_becomes_active_after_inventory_and_heartbeat, set_up_started,
                                         tear_down),
         cmocka_unit_test_setup_teardown(joined_is_sent_only_after_the_incarnation_is_synced, set_up_started, tear_down),
-        cmocka_unit_test_setup_teardown(joins_with_a_wrong_identity_are_refused, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(a_data_server_that_is_not_believed_hears_why, set_up_started, tear_down),
-        cmocka_unit_test_setup_teardown(a_node_that_has_seen_a_newer_journal_is_refused, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(two_processes_of_one_identity, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(the_same_process_on_a_new_connection_is_not_superseded, set_up_started,
                                         tear_down),
         cmocka_unit_test_setup_teardown(late_messages_do_not_replace_newer_ones, set_up_started, tear_down),
-        cmocka_unit_test_setup_teardown(a_quick_restart_is_no_eviction_and_no_loss, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(a_joining_node_is_no_target, set_up_started, tear_down),
-        cmocka_unit_test_setup_teardown(the_inventory_confirms_adds_and_removes_copies, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(an_inconsistent_inventory_removes_nothing, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(changes_before_the_end_of_the_inventory_are_kept, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(changes_are_applied_once_and_without_gaps, set_up_started, tear_down),

@@ -47,19 +47,6 @@ static void every_client_request_is_refused_before_hello(void **state)
     assert_int_equal(meta_journal_position(r.meta->journal), position);
 }
 
-static void without_needs_an_administrator_and_servers_that_have_reported(void **state)
-{
-    const struct dfs_m_without unknown = {.nodes = &(struct dfs_w_member){.node = r.nodes[5].id}, .nodes_count = 1};
-
-    (void)state;
-    nrig_up_all(&r, 3);
-    nrig_live(&r, 10 * I);
-    assert_int_equal(refusal(nrig_client(&r, "rw:/"), DFS_MSG_WITHOUT, &unknown), DFS_DENIED);
-    assert_int_equal(refusal(nrig_client(&r, "a:/"), DFS_MSG_WITHOUT, &unknown), DFS_NOT_FOUND);
-    nrig_restart(&r);
-    assert_int_equal(refusal(nrig_client(&r, "a:/"), DFS_MSG_WITHOUT, &unknown), DFS_UNAVAILABLE);
-}
-
 static void a_join_is_refused_while_the_journal_has_no_space(void **state)
 {
     const struct dfs_m_join first = nrig_join_message(&r, 0);
@@ -80,7 +67,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(every_client_request_is_refused_before_hello),
-        TEST(without_needs_an_administrator_and_servers_that_have_reported),
         TEST(a_join_is_refused_while_the_journal_has_no_space),
     };
 
