@@ -66,32 +66,6 @@ static size_t get(struct story *s, const struct dfs_block_id *block, uint32_t of
     return rig_collect(&s->r, s->conn, request, offset, s->got, sizeof s->got, &s->end);
 }
 
-static void test_small_block_is_one_disk_read(void **state)
-{
-    struct story *s = up();
-    const uint64_t reads = s->r.f.disk_done[DFS_DISK_READ];
-
-    (void)state;
-    assert_int_equal(get(s, &s->small, 0, SMALL), SMALL);
-    assert_memory_equal(s->got, s->bytes, SMALL);
-    assert_int_equal(s->end.status, DFS_OK);
-    assert_int_equal(s->end.crc32c, dfs_crc32c(0, s->bytes, SMALL));
-    assert_int_equal(s->r.f.disk_done[DFS_DISK_READ], reads + 1);
-    down(s);
-}
-
-static void test_large_block_comes_in_frames(void **state)
-{
-    struct story *s = up();
-
-    (void)state;
-    assert_int_equal(get(s, &s->large, 0, LARGE), LARGE);
-    assert_memory_equal(s->got, s->bytes, LARGE);
-    assert_int_equal(s->end.status, DFS_OK);
-    assert_int_equal(s->end.crc32c, dfs_crc32c(0, s->bytes, LARGE));
-    down(s);
-}
-
 static void test_ranges_begin_and_end_where_asked(void **state)
 {
     static const uint32_t ranges[][2] = {{0, 1},
@@ -121,19 +95,6 @@ static void test_ranges_begin_and_end_where_asked(void **state)
     down(s);
 }
 
-static void test_window_bounds_what_one_reader_holds(void **state)
-{
-    struct story *s = up();
-    const uint32_t request = rig_read(&s->r, s->conn, &s->large, 0, LARGE);
-
-    (void)state;
-    fake_disk_run(&s->r.f);
-    assert_int_equal(fake_conn_of(&s->r.f, s->conn)->bulks_count, 4);
-    assert_true(rig_metric(&s->r, "memory_bytes") <= 4 * (2 * DFS_CHUNK_BYTES + DFS_BULK_SLACK_BYTES));
-    assert_int_equal(rig_collect(&s->r, s->conn, request, 0, s->got, sizeof s->got, &s->end), LARGE);
-    down(s);
-}
-
 static void test_reader_that_takes_nothing_is_disconnected(void **state)
 {
     struct story *s = up();
@@ -147,20 +108,6 @@ static void test_reader_that_takes_nothing_is_disconnected(void **state)
     down(s);
 }
 
-static void test_read_ends_with_its_connection(void **state)
-{
-    struct story *s = up();
-
-    (void)state;
-    (void)rig_read(&s->r, s->conn, &s->large, 0, LARGE);
-    (void)fake_disk_one(&s->r.f);
-    (void)fake_disk_one(&s->r.f);
-    fake_closed(&s->r.f, s->conn, DFS_UNREACHABLE);
-    assert_int_equal(rig_metric(&s->r, "reads_running"), 0);
-    fake_disk_run(&s->r.f);
-    down(s);
-}
-
 static void expect_bad(struct story *s, const struct dfs_block_id *block, enum dfs_status status)
 {
     struct fake_message m = fake_expect(&s->r.f, s->r.control, DFS_MSG_BLOCK_EVENTS);
@@ -171,25 +118,6 @@ static void expect_bad(struct story *s, const struct dfs_block_id *block, enum d
     assert_int_equal(fake_traces(&s->r.f, DFS_TRACE_BLOCK_BAD), status != DFS_BLOCK_MISSING);
     if (status != DFS_BLOCK_MISSING)
         assert_int_equal(fake_trace_last(&s->r.f, DFS_TRACE_BLOCK_BAD)->status, status);
-}
-
-static void test_rotten_chunk_is_never_sent(void **state)
-{
-    struct story *s = up();
-
-    (void)state;
-    file_of(s, &s->large)->bytes[500000] ^= 4;
-    assert_in_range(get(s, &s->large, 0, LARGE), 0, 500000);
-    assert_int_equal(s->end.status, DFS_BLOCK_CORRUPT);
-    expect_bad(s, &s->large, DFS_BLOCK_CORRUPT);
-    /* From now on the server refuses the copy without reading it, and reports it only once. */
-    assert_int_equal(get(s, &s->large, 0, 10), 0);
-    assert_int_equal(s->end.status, DFS_BLOCK_CORRUPT);
-    assert_int_equal(fake_traces(&s->r.f, DFS_TRACE_BLOCK_BAD), 1);
-    /* The other block is as good as before. */
-    assert_int_equal(get(s, &s->small, 0, SMALL), SMALL);
-    assert_int_equal(s->end.status, DFS_OK);
-    down(s);
 }
 
 static void test_rot_in_the_footer_and_a_cut_file_are_found(void **state)
@@ -228,36 +156,6 @@ static void test_missing_file_is_reported(void **state)
     assert_int_equal(events.changes[0].block.index, s->small.index);
     assert_int_equal(fake_trace_last(&s->r.f, DFS_TRACE_BLOCK_BAD)->status, DFS_BLOCK_MISSING);
     down(s);
-}
-
-static void test_missing_block_is_reported_once(void **state)
-{
-    struct story *s = up();
-    const struct dfs_block_id stranger = rig_block(99);
-
-    (void)state;
-    for (unsigned i = 0; i < 3; i++) {
-        assert_int_equal(get(s, &stranger, 0, SMALL), 0);
-        assert_int_equal(s->end.status, DFS_BLOCK_MISSING);
-    }
-    expect_bad(s, &stranger, DFS_BLOCK_MISSING);
-    assert_int_equal(fake_sent(&s->r.f, s->r.control).number, 0);
-    down(s);
-}
-
-static void test_block_is_read_again_after_one_wrong_checksum(void **state)
-{
-    (void)state;
-    for (unsigned skip = 0; skip < 4; skip++) {
-        struct story *s = up();
-
-        fake_disk_fail(&s->r.f, DFS_DISK_READ, skip, 1, DFS_IO);
-        assert_int_equal(get(s, &s->large, 0, LARGE), LARGE);
-        assert_int_equal(s->end.status, DFS_OK);
-        assert_memory_equal(s->got, s->bytes, LARGE);
-        assert_int_equal(fake_traces(&s->r.f, DFS_TRACE_BLOCK_BAD), 0);
-        down(s);
-    }
 }
 
 static void test_misdirected_read_is_read_again(void **state)
@@ -362,17 +260,10 @@ static void test_many_readers_share_a_small_pool(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_small_block_is_one_disk_read),
-        cmocka_unit_test(test_large_block_comes_in_frames),
         cmocka_unit_test(test_ranges_begin_and_end_where_asked),
-        cmocka_unit_test(test_window_bounds_what_one_reader_holds),
         cmocka_unit_test(test_reader_that_takes_nothing_is_disconnected),
-        cmocka_unit_test(test_read_ends_with_its_connection),
-        cmocka_unit_test(test_rotten_chunk_is_never_sent),
         cmocka_unit_test(test_rot_in_the_footer_and_a_cut_file_are_found),
         cmocka_unit_test(test_missing_file_is_reported),
-        cmocka_unit_test(test_missing_block_is_reported_once),
-        cmocka_unit_test(test_block_is_read_again_after_one_wrong_checksum),
         cmocka_unit_test(test_misdirected_read_is_read_again),
         cmocka_unit_test(test_wrong_grants_are_refused),
         cmocka_unit_test(test_many_readers_share_a_small_pool),

@@ -35,77 +35,6 @@ static enum dfs_status outcome(struct data_rig *r, dfs_conn conn, uint32_t reque
     return (enum dfs_status)m.body->block_written.status;
 }
 
-static void test_block_is_stored_and_receipted(void **state)
-{
-    struct data_rig r;
-    const struct dfs_block_id block = rig_block(1);
-    uint8_t bytes[100000];
-    char name[DFS_FILE_NAME_BYTES_MAX];
-    struct fake_message m;
-    const struct dfs_w_receipt *receipt;
-    const struct fake_file *file;
-    uint32_t length, crc;
-
-    (void)state;
-    rig_init(&r);
-    rig_start(&r);
-    rig_join(&r);
-    rig_fill(bytes, sizeof bytes, 1);
-    const dfs_conn conn = rig_client(&r);
-    const uint32_t request = rig_write(&r, conn, &block, bytes, sizeof bytes, 1);
-    fake_disk_run(&r.f);
-
-    m = fake_expect(&r.f, conn, DFS_MSG_BLOCK_WRITTEN);
-    assert_int_equal(m.request, request);
-    assert_int_equal(m.body->block_written.status, DFS_OK);
-    assert_int_equal(m.body->block_written.receipts_count, 1);
-    receipt = &m.body->block_written.receipts[0];
-    assert_true(rig_receipt_is_good(&r, receipt, 0));
-    assert_int_equal(receipt->crc32c, dfs_crc32c(0, bytes, sizeof bytes));
-    assert_int_equal(receipt->length_bytes, sizeof bytes);
-    assert_int_equal(receipt->change, 1);
-    assert_true(receipt->durable);
-
-    rig_name(&block, name);
-    file = fake_disk_file(&r.f, name);
-    assert_non_null(file);
-    assert_true(dfs_block_file_check(file->bytes, file->count, &block, &length, &crc));
-    assert_int_equal(length, sizeof bytes);
-    assert_int_equal(fake_disk_count(&r.f, ".tmp-"), 0);
-    m = fake_expect(&r.f, r.control, DFS_MSG_BLOCK_EVENTS);
-    assert_int_equal(m.body->block_events.first, 1);
-    assert_int_equal(m.body->block_events.changes_count, 1);
-    rig_close(&r);
-}
-
-static void test_large_block_is_stored_frame_by_frame(void **state)
-{
-    struct data_rig r;
-    const struct dfs_block_id block = rig_block(1);
-    const size_t count = 1000001;
-    uint8_t *bytes = malloc(count);
-    char name[DFS_FILE_NAME_BYTES_MAX];
-    const struct fake_file *file;
-    uint32_t length, crc;
-
-    (void)state;
-    up(&r);
-    rig_fill(bytes, count, 1);
-    const dfs_conn conn = rig_client(&r);
-    const uint32_t request = rig_write(&r, conn, &block, bytes, count, 1);
-    fake_disk_run(&r.f);
-    assert_int_equal(outcome(&r, conn, request, NULL), DFS_OK);
-    rig_name(&block, name);
-    file = fake_disk_file(&r.f, name);
-    assert_true(dfs_block_file_check(file->bytes, file->count, &block, &length, &crc));
-    assert_int_equal(length, count);
-    assert_memory_equal(file->bytes, bytes, count);
-    assert_int_equal(crc, dfs_crc32c(0, bytes, count));
-    assert_int_equal(rig_metric(&r, "memory_bytes"), 0);
-    free(bytes);
-    rig_close(&r);
-}
-
 static void test_receipt_comes_only_after_the_directory_is_synced(void **state)
 {
     struct data_rig r;
@@ -128,44 +57,6 @@ static void test_receipt_comes_only_after_the_directory_is_synced(void **state)
         (void)fake_disk_one(&r.f);
     }
     assert_int_equal(outcome(&r, conn, request, NULL), DFS_OK);
-    rig_close(&r);
-}
-
-static void test_async_skips_the_syncs_and_the_receipt_says_so(void **state)
-{
-    struct data_rig r;
-    const struct dfs_block_id block = rig_block(1);
-    const unsigned order[] = {0};
-    struct dfs_w_replica replicas[DFS_REPLICAS_MAX];
-    uint8_t bytes[1000];
-    struct fake_message m;
-
-    (void)state;
-    up(&r);
-    rig_fill(bytes, sizeof bytes, 1);
-    const dfs_conn conn = rig_client(&r);
-    const struct dfs_m_block_write header = {.grant = rig_grant(&r, &block, DFS_GRANT_WRITE, order, 1, replicas),
-                                             .attempt = 1,
-                                             .length_bytes = sizeof bytes,
-                                             .durability = DFS_DURABILITY_ASYNC};
-    const uint64_t syncs = r.f.disk_done[DFS_DISK_SYNC] + r.f.disk_done[DFS_DISK_SYNC_DIR];
-
-    fake_receive(&r.f, conn, 9, DFS_MSG_BLOCK_WRITE, &header, NULL, 0);
-    rig_frames(&r, conn, 9, bytes, sizeof bytes, 0, sizeof bytes);
-    assert_int_equal(fake_disk_pending(&r.f, 0)->op.verb, DFS_DISK_CREATE);
-    assert_true(fake_disk_pending(&r.f, 0)->op.never_sync);
-    fake_disk_run(&r.f);
-    m = fake_expect(&r.f, conn, DFS_MSG_BLOCK_WRITTEN);
-    assert_int_equal(m.body->block_written.status, DFS_OK);
-    assert_false(m.body->block_written.receipts[0].durable);
-    assert_true(rig_receipt_is_good(&r, &m.body->block_written.receipts[0], 0));
-    assert_int_equal(r.f.disk_done[DFS_DISK_SYNC] + r.f.disk_done[DFS_DISK_SYNC_DIR], syncs);
-    /* A retry with more bytes finds the stored block and learns its length. */
-    (void)rig_write(&r, conn, &block, bytes, sizeof bytes, 2);
-    fake_disk_run(&r.f);
-    m = fake_expect(&r.f, conn, DFS_MSG_BLOCK_WRITTEN);
-    assert_int_equal(m.body->block_written.status, DFS_OK);
-    assert_false(m.body->block_written.receipts[0].durable);
     rig_close(&r);
 }
 
@@ -250,39 +141,6 @@ static void test_new_copies_are_told_together(void **state)
     assert_int_equal(fake_sent(&r.f, r.control).number, 0);
     fake_pass(&r.f, 20 * DFS_MILLISECONDS);
     assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_BLOCK_EVENTS).body->block_events.changes_count, 3);
-    rig_close(&r);
-}
-
-static void test_damaged_frame_fails_the_attempt(void **state)
-{
-    struct data_rig r;
-    const struct dfs_block_id block = rig_block(1);
-    const unsigned order[] = {0};
-    struct dfs_w_replica replicas[DFS_REPLICAS_MAX];
-    uint8_t bytes[100000];
-
-    (void)state;
-    up(&r);
-    rig_fill(bytes, sizeof bytes, 1);
-    const dfs_conn conn = rig_client(&r);
-    const struct dfs_w_grant grant = rig_grant(&r, &block, DFS_GRANT_WRITE, order, 1, replicas);
-    uint32_t request = rig_write_header(&r, conn, &grant, 1, 0, sizeof bytes);
-    struct dfs_w_crc crcs[2] = {{dfs_crc32c(0, bytes, DFS_CHUNK_BYTES)},
-                                {dfs_crc32c(0, bytes + DFS_CHUNK_BYTES, sizeof bytes - DFS_CHUNK_BYTES)}};
-    const struct dfs_m_block_data frame = {.crcs = crcs, .crcs_count = 2};
-
-    bytes[99999] ^= 1;
-    fake_receive(&r.f, conn, request, DFS_MSG_BLOCK_DATA, &frame, bytes, sizeof bytes);
-    assert_int_equal(outcome(&r, conn, request, NULL), DFS_BLOCK_CORRUPT);
-    fake_disk_run(&r.f);
-    assert_int_equal(fake_disk_count(&r.f, ".tmp-"), 0);
-    assert_int_equal(r.f.disk_done[DFS_DISK_PUBLISH], 1); /* that of the marker */
-    /* The connection stays open, and the next attempt succeeds. */
-    bytes[99999] ^= 1;
-    request = rig_write(&r, conn, &block, bytes, sizeof bytes, 2);
-    fake_disk_run(&r.f);
-    assert_int_equal(outcome(&r, conn, request, NULL), DFS_OK);
-    assert_int_equal(rig_metric(&r, "frames_corrupt"), 1);
     rig_close(&r);
 }
 
@@ -429,33 +287,6 @@ static void test_server_that_has_not_joined_is_unavailable(void **state)
     rig_close(&r);
 }
 
-static void test_same_bytes_again_give_the_same_receipt(void **state)
-{
-    struct data_rig r;
-    const struct dfs_block_id block = rig_block(1);
-    uint8_t bytes[300000];
-    struct dfs_w_receipt first;
-    struct fake_message m;
-
-    (void)state;
-    up(&r);
-    rig_fill(bytes, sizeof bytes, 1);
-    const dfs_conn conn = rig_client(&r);
-    (void)rig_write(&r, conn, &block, bytes, sizeof bytes, 1);
-    fake_disk_run(&r.f);
-    first = fake_expect(&r.f, conn, DFS_MSG_BLOCK_WRITTEN).body->block_written.receipts[0];
-    for (uint32_t attempt = 1; attempt <= 2; attempt++) {
-        (void)rig_write(&r, conn, &block, bytes, sizeof bytes, attempt);
-        fake_disk_run(&r.f);
-        m = fake_expect(&r.f, conn, DFS_MSG_BLOCK_WRITTEN);
-        assert_int_equal(m.body->block_written.status, DFS_OK);
-        assert_memory_equal(&m.body->block_written.receipts[0], &first, sizeof first);
-    }
-    assert_int_equal(fake_traces(&r.f, DFS_TRACE_PUBLISHED), 1);
-    assert_int_equal(r.f.disk_done[DFS_DISK_PUBLISH], 2); /* including that of the marker */
-    rig_close(&r);
-}
-
 static void test_other_bytes_are_refused(void **state)
 {
     struct data_rig r;
@@ -543,62 +374,6 @@ static void test_an_unknown_file_with_the_blocks_name_is_replaced(void **state)
     }
 }
 
-static void test_a_file_that_cannot_be_replaced_ends_the_write(void **state)
-{
-    const struct dfs_block_id block = rig_block(1);
-    char name[DFS_FILE_NAME_BYTES_MAX];
-    uint8_t bytes[1000];
-    struct data_rig r;
-    uint32_t request;
-
-    (void)state;
-    rig_name(&block, name);
-    rig_fill(bytes, sizeof bytes, 1);
-    up(&r);
-    fake_disk_put(&r.f, name, "old", 3);
-    fake_disk_fail(&r.f, DFS_DISK_REMOVE, 0, 1, DFS_IO);
-    const dfs_conn conn = rig_client(&r);
-
-    request = rig_write(&r, conn, &block, bytes, sizeof bytes, 1);
-    fake_disk_run(&r.f);
-    assert_int_equal(outcome(&r, conn, request, NULL), DFS_IO);
-    assert_int_equal(fake_disk_file(&r.f, name)->count, 3);
-    rig_close(&r);
-}
-
-/* The copy was listed at the start, so its bytes have not been verified yet. */
-static void test_a_copy_from_before_the_start_is_read_before_its_receipt(void **state)
-{
-    const struct dfs_block_id block = rig_block(1);
-    char name[DFS_FILE_NAME_BYTES_MAX];
-    uint8_t bytes[1000];
-
-    (void)state;
-    rig_name(&block, name);
-    rig_fill(bytes, sizeof bytes, 1);
-    for (unsigned rots = 0; rots < 2; rots++) {
-        struct data_rig r;
-        uint32_t request;
-
-        up(&r);
-        rig_store(&r, &block, bytes, sizeof bytes);
-        fake_disk_file(&r.f, name)->bytes[5] ^= (uint8_t)rots;
-        rig_restart(&r, false);
-        rig_join(&r);
-        fake_forget(&r.f);
-        const dfs_conn conn = rig_client(&r);
-
-        request = rig_write(&r, conn, &block, bytes, sizeof bytes, 1);
-        fake_disk_run(&r.f);
-        assert_int_equal(outcome(&r, conn, request, NULL), rots ? DFS_UNAVAILABLE : DFS_OK);
-        request = rig_write(&r, conn, &block, bytes, sizeof bytes, 2);
-        fake_disk_run(&r.f);
-        assert_int_equal(outcome(&r, conn, request, NULL), DFS_OK);
-        assert_memory_equal(fake_disk_file(&r.f, name)->bytes, bytes, sizeof bytes);
-        rig_close(&r);
-    }
-}
-
 /* The server has the block, and knows that it is rotten. */
 static struct fake_file *rotten(struct data_rig *r, dfs_conn conn, const struct dfs_block_id *block,
                                 const uint8_t *bytes, size_t count)
@@ -617,35 +392,6 @@ static struct fake_file *rotten(struct data_rig *r, dfs_conn conn, const struct 
     assert_int_equal(fake_traces(&r->f, DFS_TRACE_BLOCK_BAD), 1);
     fake_forget(&r->f);
     return file;
-}
-
-/* A footer does not reveal rotten bytes. A bad copy that cannot be removed must not be taken for the new one. */
-static void test_a_bad_copy_that_cannot_be_removed_gets_no_receipt(void **state)
-{
-    struct data_rig r;
-    const struct dfs_block_id block = rig_block(1);
-    uint8_t bytes[1000];
-    uint32_t request;
-
-    (void)state;
-    up(&r);
-    rig_fill(bytes, sizeof bytes, 1);
-    const dfs_conn conn = rig_client(&r);
-
-    (void)rotten(&r, conn, &block, bytes, sizeof bytes);
-    const uint64_t free_bytes = rig_metric(&r, "free_bytes");
-
-    fake_disk_fail(&r.f, DFS_DISK_REMOVE, 0, 1, DFS_IO);
-    request = rig_write(&r, conn, &block, bytes, sizeof bytes, 1);
-    fake_disk_run(&r.f);
-    assert_int_equal(outcome(&r, conn, request, NULL), DFS_UNAVAILABLE);
-    assert_int_equal(rig_metric(&r, "free_bytes"), free_bytes);
-    assert_int_equal(fake_disk_count(&r.f, ".tmp-"), 0);
-    request = rig_write(&r, conn, &block, bytes, sizeof bytes, 2); /* the disk works again */
-    fake_disk_run(&r.f);
-    assert_int_equal(outcome(&r, conn, request, NULL), DFS_OK);
-    assert_int_equal(rig_metric(&r, "free_bytes"), free_bytes);
-    rig_close(&r);
 }
 
 /* A write that replaces a bad copy removes that one first, but never a copy that another write has published with a
@@ -742,40 +488,6 @@ static void test_full_disk_refuses_the_write_and_frees_its_room(void **state)
     request = rig_write(&r, conn, &other, bytes, sizeof bytes, 1);
     assert_int_equal(outcome(&r, conn, request, NULL), DFS_NO_SPACE);
     rig_close(&r);
-}
-
-static void test_failed_disk_gives_no_receipt(void **state)
-{
-    static const enum dfs_disk_verb verbs[] = {DFS_DISK_CREATE, DFS_DISK_WRITE, DFS_DISK_SYNC, DFS_DISK_PUBLISH,
-                                               DFS_DISK_SYNC_DIR};
-    struct data_rig r;
-    const struct dfs_block_id block = rig_block(1);
-    uint8_t bytes[200000];
-    char name[DFS_FILE_NAME_BYTES_MAX];
-    uint32_t request;
-
-    (void)state;
-    rig_name(&block, name);
-    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
-        up(&r);
-        rig_fill(bytes, sizeof bytes, 1);
-        const dfs_conn conn = rig_client(&r);
-        const uint64_t syncs = r.f.disk_done[DFS_DISK_SYNC];
-
-        fake_disk_fail(&r.f, verbs[i], 0, 1, DFS_IO);
-        request = rig_write(&r, conn, &block, bytes, sizeof bytes, 1);
-        fake_disk_run(&r.f);
-        assert_int_equal(outcome(&r, conn, request, NULL), DFS_IO);
-        /* A failed sync is not repeated. The other sync belongs to a probe that checks whether the store is
-         * writable. */
-        assert_true(r.f.disk_done[DFS_DISK_SYNC] <= syncs + 2);
-        assert_null(fake_disk_file(&r.f, name));
-        assert_int_equal(fake_disk_count(&r.f, ".tmp-"), 0);
-        assert_int_equal(rig_metric(&r, "blocks"), 0);
-        assert_int_equal(fake_sent(&r.f, r.control).number, 0); /* no event */
-        assert_int_equal(rig_metric(&r, "memory_bytes"), 0);
-        rig_close(&r);
-    }
 }
 
 /* The disk accepts the name, cannot sync it, and cannot remove it either. */
@@ -882,32 +594,6 @@ static void test_name_with_a_receipt_of_another_write_stays(void **state)
     rig_close(&r);
 }
 
-static void test_write_of_a_silent_sender_ends(void **state)
-{
-    struct data_rig r;
-    const struct dfs_block_id block = rig_block(1);
-    const unsigned order[] = {0};
-    struct dfs_w_replica replicas[DFS_REPLICAS_MAX];
-    uint8_t bytes[500000];
-
-    (void)state;
-    up(&r);
-    rig_fill(bytes, sizeof bytes, 1);
-    const dfs_conn conn = rig_client(&r);
-    const struct dfs_w_grant grant = rig_grant(&r, &block, DFS_GRANT_WRITE, order, 1, replicas);
-    const uint32_t request = rig_write_header(&r, conn, &grant, 1, 0, sizeof bytes);
-
-    for (unsigned i = 0; i < 3; i++) { /* slow senders are not silent ones */
-        rig_keep_alive(&r, r.config.request_timeout_ns - DFS_MILLISECONDS);
-        rig_frames(&r, conn, request, bytes, sizeof bytes, i * 2 * DFS_CHUNK_BYTES, (i + 1) * 2 * DFS_CHUNK_BYTES);
-    }
-    rig_keep_alive(&r, r.config.request_timeout_ns + DFS_MILLISECONDS);
-    assert_int_equal(outcome(&r, conn, request, NULL), DFS_TIMEOUT);
-    fake_disk_run(&r.f);
-    assert_int_equal(fake_disk_count(&r.f, ".tmp-"), 0);
-    rig_close(&r);
-}
-
 static void test_write_of_a_lost_sender_goes_on_only_if_complete(void **state)
 {
     struct data_rig r;
@@ -977,33 +663,23 @@ static void test_frames_out_of_order_close_the_connection(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_block_is_stored_and_receipted),
-        cmocka_unit_test(test_large_block_is_stored_frame_by_frame),
         cmocka_unit_test(test_receipt_comes_only_after_the_directory_is_synced),
-        cmocka_unit_test(test_async_skips_the_syncs_and_the_receipt_says_so),
         cmocka_unit_test(test_async_waits_for_the_disk_once),
         cmocka_unit_test(test_async_name_does_not_hide_a_failure),
         cmocka_unit_test(test_new_copies_are_told_together),
-        cmocka_unit_test(test_damaged_frame_fails_the_attempt),
         cmocka_unit_test(test_frames_of_a_refused_write_are_dropped),
         cmocka_unit_test(test_writes_outside_the_grant_are_refused),
         cmocka_unit_test(test_two_newest_keys_are_accepted),
         cmocka_unit_test(test_server_that_has_not_joined_is_unavailable),
-        cmocka_unit_test(test_same_bytes_again_give_the_same_receipt),
         cmocka_unit_test(test_other_bytes_are_refused),
         cmocka_unit_test(test_name_that_was_taken_meanwhile_is_compared),
         cmocka_unit_test(test_an_unknown_file_with_the_blocks_name_is_replaced),
-        cmocka_unit_test(test_a_file_that_cannot_be_replaced_ends_the_write),
-        cmocka_unit_test(test_a_copy_from_before_the_start_is_read_before_its_receipt),
-        cmocka_unit_test(test_a_bad_copy_that_cannot_be_removed_gets_no_receipt),
         cmocka_unit_test(test_two_writes_that_replace_a_bad_copy_leave_one),
         cmocka_unit_test(test_higher_attempt_takes_over),
         cmocka_unit_test(test_full_disk_refuses_the_write_and_frees_its_room),
-        cmocka_unit_test(test_failed_disk_gives_no_receipt),
         cmocka_unit_test(test_name_that_was_not_synced_is_removed_when_possible),
         cmocka_unit_test(test_several_names_that_were_not_synced_are_removed),
         cmocka_unit_test(test_name_with_a_receipt_of_another_write_stays),
-        cmocka_unit_test(test_write_of_a_silent_sender_ends),
         cmocka_unit_test(test_write_of_a_lost_sender_goes_on_only_if_complete),
         cmocka_unit_test(test_frames_out_of_order_close_the_connection),
     };

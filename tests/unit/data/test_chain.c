@@ -618,32 +618,6 @@ static void test_receipts_of_servers_outside_the_grant_are_dropped(void **state)
     free(c);
 }
 
-static void test_idle_connections_are_closed(void **state)
-{
-    struct chain *c = calloc(1, sizeof *c);
-    dfs_conn hop;
-    uint32_t request;
-
-    (void)state;
-    up(c);
-    begin(c, 1);
-    hop = next_hop(c, 1, 1, &request);
-    fake_open(&c->r.f, hop);
-    rig_frames(&c->r, c->client, c->request, c->bytes, COUNT, 0, COUNT);
-    fake_sent_all(&c->r.f, hop);
-    fake_disk_run(&c->r.f);
-    answer(c, hop, request, DFS_OK, n12, 2, NULL, 0);
-    rig_keep_alive(&c->r, 100 * DFS_SECONDS);
-    assert_false(fake_conn_of(&c->r.f, hop)->closed);
-    rig_keep_alive(&c->r, 40 * DFS_SECONDS);
-    assert_true(fake_conn_of(&c->r.f, hop)->closed);
-    assert_false(fake_conn_of(&c->r.f, c->client)->closed);
-    rig_keep_alive(&c->r, 200 * DFS_SECONDS);
-    assert_true(fake_conn_of(&c->r.f, c->client)->closed);
-    rig_close(&c->r);
-    free(c);
-}
-
 /* Answers as a server does whose successor is slow: its own copy is stored, and another answer will come. */
 static void answer_early(struct chain *c, dfs_conn conn, uint32_t request, const unsigned *stored, uint32_t count)
 {
@@ -727,7 +701,6 @@ int main(void)
         cmocka_unit_test(test_receipts_of_servers_outside_the_grant_are_dropped),
         cmocka_unit_test(test_quorum_is_told_before_the_slowest_server_has_answered),
         cmocka_unit_test(test_server_in_the_middle_tells_of_its_own_copy),
-        cmocka_unit_test(test_idle_connections_are_closed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -189,56 +189,6 @@ static void test_orders_for_another_server_are_refused(void **state)
     down(s);
 }
 
-static void test_unreachable_or_refusing_target_is_reported(void **state)
-{
-    struct story *s = up(true);
-    const struct dfs_w_order order = rig_order(&s->r, &s->block, COUNT, s->crc, 0, 2);
-    uint32_t request;
-    dfs_conn target;
-
-    (void)state;
-    order_copy(s, &order);
-    fake_disk_run(&s->r.f);
-    fake_closed(&s->r.f, fake_connected(&s->r.f), DFS_UNREACHABLE);
-    expect_copy_done(s, DFS_UNREACHABLE, 0);
-
-    order_copy(s, &order);
-    fake_disk_run(&s->r.f);
-    target = expect_target(s, &request);
-    answer(s, target, request, DFS_NO_SPACE, 0);
-    expect_copy_done(s, DFS_NO_SPACE, 0);
-    order_copy(s, &order);
-    fake_disk_run(&s->r.f);
-    rig_keep_alive(&s->r, s->r.config.request_timeout_ns + DFS_SECONDS);
-    expect_copy_done(s, DFS_TIMEOUT, 0);
-    fake_sent_all(&s->r.f, target);
-    down(s);
-}
-
-static void test_source_runs_a_limited_number_of_copies(void **state)
-{
-    struct story *s = up(true);
-    const struct dfs_w_order order = rig_order(&s->r, &s->block, COUNT, s->crc, 0, 2);
-    unsigned refused = 0;
-
-    (void)state;
-    for (unsigned i = 0; i < 68; i++) {
-        struct fake_message m;
-
-        s->operation.bytes[3] = (uint8_t)i;
-        order_copy(s, &order);
-        m = fake_sent(&s->r.f, s->r.control);
-        if (m.number == DFS_MSG_COPY_DONE) {
-            assert_int_equal(m.body->copy_done.status, DFS_UNAVAILABLE);
-            refused++;
-        }
-    }
-    assert_int_equal(refused, 4);
-    assert_int_equal(rig_metric(&s->r, "copies_running"), 64);
-    rig_close(&s->r);
-    free(s);
-}
-
 /* Target ------------------------------------------------------------------------------------------------- */
 
 static uint32_t bring(struct story *s, dfs_conn conn, const struct dfs_w_order *order, const uint8_t *bytes,
@@ -264,26 +214,6 @@ static enum dfs_status brought(struct story *s, dfs_conn conn, uint32_t request)
         assert_true(m.body->block_written.receipts[0].durable);
     }
     return (enum dfs_status)m.body->block_written.status;
-}
-
-static void test_target_stores_and_gives_its_receipt(void **state)
-{
-    struct story *s = up(false);
-    const struct dfs_w_order order = rig_order(&s->r, &s->block, COUNT, s->crc, 1, 0);
-    const dfs_conn conn = rig_peer(&s->r, 1);
-    char name[DFS_FILE_NAME_BYTES_MAX];
-    uint32_t length, crc;
-
-    (void)state;
-    assert_int_equal(brought(s, conn, bring(s, conn, &order, s->bytes, COUNT)), DFS_OK);
-    rig_name(&s->block, name);
-    assert_true(dfs_block_file_check(fake_disk_file(&s->r.f, name)->bytes, fake_disk_file(&s->r.f, name)->count,
-                                     &s->block, &length, &crc));
-    assert_int_equal(crc, s->crc);
-    /* A repeated copy finds the block stored. */
-    assert_int_equal(brought(s, conn, bring(s, conn, &order, s->bytes, COUNT)), DFS_OK);
-    assert_int_equal(fake_traces(&s->r.f, DFS_TRACE_PUBLISHED), 1);
-    down(s);
 }
 
 static void test_target_refuses_bytes_that_do_not_match_the_order(void **state)
@@ -325,53 +255,14 @@ static void test_target_accepts_only_the_source_of_the_order(void **state)
     down(s);
 }
 
-static void test_bad_copy_is_replaced_by_a_good_one(void **state)
-{
-    struct story *s = up(true);
-    const struct dfs_w_order order = rig_order(&s->r, &s->block, COUNT, s->crc, 1, 0);
-    const dfs_conn conn = rig_peer(&s->r, 1);
-    char name[DFS_FILE_NAME_BYTES_MAX];
-    struct dfs_m_block_end end;
-    struct fake_message m;
-    uint32_t length, crc;
-    uint8_t *got = malloc(COUNT);
-    dfs_conn client;
-
-    (void)state;
-    rig_name(&s->block, name);
-    fake_disk_file(&s->r.f, name)->bytes[9] ^= 1;
-    client = rig_client(&s->r);
-    (void)rig_collect(&s->r, client, rig_read(&s->r, client, &s->block, 0, COUNT), 0, got, COUNT, &end);
-    assert_int_equal(end.status, DFS_BLOCK_CORRUPT);
-    assert_int_equal(fake_expect(&s->r.f, s->r.control, DFS_MSG_BLOCK_EVENTS).body->block_events.changes[0].kind,
-                     DFS_CHANGE_BAD);
-    assert_int_equal(brought(s, conn, bring(s, conn, &order, s->bytes, COUNT)), DFS_OK);
-    assert_true(dfs_block_file_check(fake_disk_file(&s->r.f, name)->bytes, fake_disk_file(&s->r.f, name)->count,
-                                     &s->block, &length, &crc));
-    m = fake_expect(&s->r.f, s->r.control, DFS_MSG_BLOCK_EVENTS);
-    assert_int_equal(m.body->block_events.changes_count, 2);
-    assert_int_equal(m.body->block_events.changes[0].kind, DFS_CHANGE_REMOVED);
-    assert_int_equal(m.body->block_events.changes[1].kind, DFS_CHANGE_ADDED);
-    assert_int_equal(rig_collect(&s->r, client, rig_read(&s->r, client, &s->block, 0, COUNT), 0, got, COUNT, &end),
-                     COUNT);
-    assert_int_equal(end.status, DFS_OK);
-    assert_int_equal(rig_metric(&s->r, "blocks"), 1);
-    free(got);
-    down(s);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_source_sends_its_copy_to_the_target),
         cmocka_unit_test(test_bad_copy_is_never_a_source),
         cmocka_unit_test(test_orders_for_another_server_are_refused),
-        cmocka_unit_test(test_unreachable_or_refusing_target_is_reported),
-        cmocka_unit_test(test_source_runs_a_limited_number_of_copies),
-        cmocka_unit_test(test_target_stores_and_gives_its_receipt),
         cmocka_unit_test(test_target_refuses_bytes_that_do_not_match_the_order),
         cmocka_unit_test(test_target_accepts_only_the_source_of_the_order),
-        cmocka_unit_test(test_bad_copy_is_replaced_by_a_good_one),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

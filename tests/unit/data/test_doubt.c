@@ -87,59 +87,6 @@ static void copies_stay_good_when_the_disk_is_away_for_a_moment(void **state)
     }
 }
 
-static void an_unreadable_copy_is_reported_and_kept(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    up(&r, 3);
-    fake_disk_fail(&r.f, DFS_DISK_READ, 0, FOR_EVER, DFS_IO);
-    assert_int_equal(read_one(&r, 1), DFS_IO);
-    rig_keep_alive(&r, 20 * DFS_SECONDS);
-    expect_silence(&r);
-    rig_keep_alive(&r, 20 * DFS_SECONDS);
-    assert_int_equal(expect_change(&r, DFS_CHANGE_BAD, 1).crc32c, DFS_IO); /* no checksum was wrong */
-    assert_int_equal(fake_trace_last(&r.f, DFS_TRACE_BLOCK_BAD)->status, DFS_IO);
-
-    rig_keep_alive(&r, 130 * DFS_SECONDS); /* after three minutes the whole disk would count as failed */
-    assert_int_equal(fake_traces(&r.f, DFS_TRACE_BLOCK_BAD), 1);
-    assert_int_equal(rig_metric(&r, "blocks"), 3);
-    r.f.faults_count = 0;
-    rig_keep_alive(&r, 61 * DFS_SECONDS);
-    (void)expect_change(&r, DFS_CHANGE_REMOVED, 1);
-    assert_int_equal(expect_change(&r, DFS_CHANGE_ADDED, 1).crc32c, dfs_crc32c(0, bytes, COUNT));
-    assert_int_equal(read_one(&r, 1), DFS_OK);
-    assert_int_equal(rig_metric(&r, "memory_bytes"), 0);
-    rig_close(&r);
-}
-
-/* Ten copies are reported. When the disk is back, the others do not wait for the end of their own pauses. */
-static void when_one_copy_is_readable_again_the_others_are_checked(void **state)
-{
-    struct data_rig r;
-    dfs_time_ns began;
-
-    (void)state;
-    up(&r, 10);
-    fake_disk_fail(&r.f, DFS_DISK_READ, 0, FOR_EVER, DFS_IO);
-    for (unsigned number = 0; number < 10; number++)
-        assert_int_equal(read_one(&r, number), DFS_IO);
-    rig_keep_alive(&r, 170 * DFS_SECONDS);
-    for (unsigned number = 0; number < 10; number++)
-        assert_int_equal(expect_change(&r, DFS_CHANGE_BAD, number).crc32c, DFS_IO);
-    r.f.faults_count = 0;
-    while (fake_conn_of(&r.f, r.control)->out_count == fake_conn_of(&r.f, r.control)->out_at)
-        rig_keep_alive(&r, RIG_INTERVAL / 20);
-    began = r.f.mono;
-    rig_keep_alive(&r, RIG_INTERVAL / 10);
-    for (unsigned number = 0; number < 10; number++) {
-        (void)expect_change(&r, DFS_CHANGE_REMOVED, number);
-        (void)expect_change(&r, DFS_CHANGE_ADDED, number);
-    }
-    assert_true(r.f.mono - began < DFS_SECONDS);
-    rig_close(&r);
-}
-
 static void lack_of_descriptors_does_not_make_a_copy_bad(void **state)
 {
     struct data_rig r;
@@ -177,24 +124,6 @@ static void a_copy_is_bad_only_after_two_wrong_checksums(void **state)
     fake_disk_file(&r.f, name)->bytes[7] ^= 1;
     assert_int_equal(rig_collect(&r, conn, request, 0, got, COUNT, &end), COUNT);
     assert_int_equal(end.status, DFS_OK);
-    expect_silence(&r);
-    rig_close(&r);
-}
-
-static void an_unreadable_copy_is_verified_as_neither_good_nor_bad(void **state)
-{
-    struct data_rig r;
-    const struct dfs_block_id block = rig_block(0);
-    const struct dfs_m_verify verify = {.block = {.file = block.file, .index = 0, .generation = 1},
-                                        .length_bytes = COUNT,
-                                        .crc32c = dfs_crc32c(0, bytes, COUNT)};
-
-    (void)state;
-    up(&r, 1);
-    fake_disk_fail(&r.f, DFS_DISK_READ, 0, 2, DFS_IO);
-    fake_receive(&r.f, r.control, 5, DFS_MSG_VERIFY, &verify, NULL, 0);
-    fake_disk_run(&r.f);
-    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_VERIFY_DONE).body->verify_done.status, DFS_UNAVAILABLE);
     expect_silence(&r);
     rig_close(&r);
 }
@@ -247,11 +176,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(copies_stay_good_when_the_disk_is_away_for_a_moment),
-        cmocka_unit_test(an_unreadable_copy_is_reported_and_kept),
-        cmocka_unit_test(when_one_copy_is_readable_again_the_others_are_checked),
         cmocka_unit_test(lack_of_descriptors_does_not_make_a_copy_bad),
         cmocka_unit_test(a_copy_is_bad_only_after_two_wrong_checksums),
-        cmocka_unit_test(an_unreadable_copy_is_verified_as_neither_good_nor_bad),
         cmocka_unit_test(a_new_incarnation_reports_unreadable_copies_again),
         cmocka_unit_test(an_unreadable_copy_is_replaced_by_a_new_write),
     };

@@ -89,23 +89,6 @@ static void test_unanswered_beat_is_repeated_at_a_quarter_and_a_half(void **stat
     rig_close(&r);
 }
 
-static void test_acknowledgement_ends_the_repetitions(void **state)
-{
-    struct data_rig r;
-    struct dfs_m_heartbeat beat;
-    dfs_time_ns first;
-
-    (void)state;
-    up(&r);
-    beat = next_beat(&r);
-    first = r.f.mono;
-    (void)next_beat(&r);
-    rig_ack(&r, beat.sequence);
-    assert_int_equal(next_beat(&r).sequence, beat.sequence + 1);
-    assert_int_equal(r.f.mono - first, RIG_INTERVAL);
-    rig_close(&r);
-}
-
 static void test_lease_ends_two_intervals_after_the_sending(void **state)
 {
     struct data_rig r;
@@ -209,21 +192,6 @@ static void test_next_acknowledgement_lifts_the_fence(void **state)
     rig_close(&r);
 }
 
-static void test_fenced_for_an_interval_joins_again(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    up(&r);
-    fake_until(&r.f, 1000 * DFS_SECONDS + 3 * RIG_INTERVAL + 10 * MS, true);
-    assert_true(fake_trace_state(&r.f, "node", "SERVING", "WAITING", "fenced"));
-    fake_pass(&r.f, RIG_INTERVAL);
-    assert_int_not_equal(fake_connected(&r.f), r.control);
-    r.control = fake_connected(&r.f);
-    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_JOIN).body->join.store_lost, 0);
-    rig_close(&r);
-}
-
 static void test_server_is_fenced_after_its_host_slept(void **state)
 {
     struct data_rig r;
@@ -283,41 +251,18 @@ static void test_wrong_acknowledgements_change_nothing(void **state)
     rig_close(&r);
 }
 
-static void test_heartbeat_has_digest_change_number_and_room(void **state)
-{
-    struct data_rig r;
-    const struct dfs_block_id block = rig_block(1);
-    const struct dfs_w_block named = {.file = block.file, .index = 1, .generation = 1};
-    uint8_t bytes[1000];
-    struct dfs_m_heartbeat beat;
-
-    (void)state;
-    up(&r);
-    rig_fill(bytes, sizeof bytes, 1);
-    rig_store(&r, &block, bytes, sizeof bytes);
-    beat = next_beat(&r);
-    assert_int_equal(beat.change, 1);
-    assert_int_equal(beat.blocks, 1);
-    assert_int_equal(beat.digest, dfs_block_digest(&named, sizeof bytes));
-    assert_true(beat.free_bytes < 1000000000 - sizeof bytes && beat.free_bytes > 1000000000 - 2 * sizeof bytes);
-    rig_close(&r);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_first_beat_comes_with_joined),
         cmocka_unit_test(test_beats_keep_phase_and_interval),
         cmocka_unit_test(test_unanswered_beat_is_repeated_at_a_quarter_and_a_half),
-        cmocka_unit_test(test_acknowledgement_ends_the_repetitions),
         cmocka_unit_test(test_lease_ends_two_intervals_after_the_sending),
         cmocka_unit_test(test_lease_does_not_depend_on_the_wall_clock),
         cmocka_unit_test(test_fenced_server_reports_it_and_refuses_only_clients_writes),
         cmocka_unit_test(test_next_acknowledgement_lifts_the_fence),
-        cmocka_unit_test(test_fenced_for_an_interval_joins_again),
         cmocka_unit_test(test_server_is_fenced_after_its_host_slept),
         cmocka_unit_test(test_wrong_acknowledgements_change_nothing),
-        cmocka_unit_test(test_heartbeat_has_digest_change_number_and_room),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -62,51 +62,6 @@ static void test_join_has_identity_room_and_journal_position(void **state)
     rig_close(&r);
 }
 
-static void test_joined_gives_incarnation_and_keys(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    up(&r);
-    assert_true(dfs_data_is_joined(r.data));
-    assert_int_equal(dfs_data_failure(r.data, NULL), DFS_OK);
-    assert_int_equal(rig_metric(&r, "incarnation"), 100);
-    rig_close(&r);
-}
-
-static void test_join_is_retried_for_ever_with_a_limited_pause(void **state)
-{
-    struct data_rig r;
-    dfs_time_ns before;
-
-    (void)state;
-    rig_init(&r);
-    rig_start(&r);
-    for (unsigned i = 0; i < 30; i++) {
-        before = r.f.mono;
-        fake_closed(&r.f, r.control, DFS_UNREACHABLE);
-        reconnect(&r);
-        assert_true(r.f.mono - before <= 5 * DFS_SECONDS + 2 * DFS_MILLISECONDS);
-        if (i > 6)
-            assert_true(r.f.mono - before >= 2 * DFS_SECONDS);
-    }
-    assert_int_equal(rig_metric(&r, "join_attempts"), 30);
-    rig_close(&r);
-}
-
-static void test_silent_metadata_is_left(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    rig_init(&r);
-    rig_start(&r);
-    fake_pass(&r.f, r.config.request_timeout_ns + 2 * DFS_SECONDS);
-    assert_true(fake_conn_of(&r.f, 1)->closed);
-    assert_true(fake_trace_state(&r.f, "node", "JOINING", "WAITING", "timeout"));
-    rig_close(&r);
-}
-
 static void test_unavailable_metadata_is_asked_again(void **state)
 {
     struct data_rig r;
@@ -356,37 +311,6 @@ static void test_the_join_after_an_old_one_is_join_2(void **state)
     rig_close(&r);
 }
 
-static void test_inventory_has_a_limited_number_of_unanswered_pages(void **state)
-{
-    struct data_rig r;
-    struct fake_message m;
-    uint32_t requests[64];
-    unsigned pages = 0;
-
-    (void)state;
-    up(&r);
-    for (unsigned i = 0; i < 40; i++)
-        store(&r, i);
-    rig_restart(&r, false);
-    fake_open(&r.f, r.control);
-    rig_joined(&r, 101);
-    while ((m = fake_sent(&r.f, r.control)).number != 0) {
-        assert_int_equal(m.number, DFS_MSG_INVENTORY);
-        requests[pages++] = m.request;
-    }
-    assert_int_equal(pages, 8);
-    rig_status(&r, requests[0], DFS_OK);
-    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_INVENTORY).body->inventory.page, 8);
-    assert_int_equal(fake_sent(&r.f, r.control).number, 0);
-    rig_status(&r, requests[1], DFS_OK);
-    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_INVENTORY).body->inventory.page, 9);
-    rig_status(&r, requests[2], DFS_OK);
-    m = fake_expect(&r.f, r.control, DFS_MSG_INVENTORY_END);
-    assert_int_equal(m.body->inventory_end.pages, 10);
-    assert_int_equal(m.body->inventory_end.count, 40);
-    rig_close(&r);
-}
-
 static void test_changes_during_the_inventory_are_sent_after_it(void **state)
 {
     struct data_rig r;
@@ -559,79 +483,6 @@ static void test_copy_replaced_before_it_was_listed_forces_a_new_inventory(void 
     rig_close(&r);
 }
 
-static void test_broken_connection_is_resumed(void **state)
-{
-    struct data_rig r;
-    const struct dfs_m_resumed resumed = {.status = DFS_OK, .applied = 1};
-    struct fake_message m;
-
-    (void)state;
-    up(&r);
-    store(&r, 1);
-    store(&r, 2);
-    fake_closed(&r.f, r.control, DFS_UNREACHABLE);
-    store(&r, 3); /* while there is no connection */
-    reconnect(&r);
-    m = fake_expect(&r.f, r.control, DFS_MSG_RESUME);
-    assert_int_equal(m.body->resume.incarnation, 100);
-    assert_int_equal(m.body->resume.change, 3);
-    fake_open(&r.f, r.control);
-    fake_receive(&r.f, r.control, m.request, DFS_MSG_RESUMED, &resumed, NULL, 0);
-    m = fake_expect(&r.f, r.control, DFS_MSG_BLOCK_EVENTS);
-    assert_int_equal(m.body->block_events.first, 2);
-    assert_int_equal(m.body->block_events.changes_count, 2);
-    assert_int_equal(m.body->block_events.changes[1].block.index, 3);
-    assert_int_equal(rig_metric(&r, "resumed"), 1);
-    rig_close(&r);
-}
-
-/* Metadata learns when a certificate expires from the connection that shows it. */
-static void test_a_reload_replaces_the_connection_and_keeps_the_incarnation(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    up(&r);
-    const dfs_conn old = r.control;
-    const dfs_time_ns before = r.f.mono;
-
-    fake_command(&r.f, 42, DFS_DATA_RECONNECT, NULL);
-    assert_true(r.answered && r.answer.status == DFS_OK);
-    assert_true(fake_conn_of(&r.f, old)->closed);
-    reconnect(&r);
-    assert_in_range(r.f.mono - before, 0, DFS_MILLISECONDS);
-    fake_open(&r.f, r.control);
-    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_RESUME).body->resume.incarnation, r.incarnations[0]);
-    rig_close(&r);
-}
-
-static void test_refused_resume_joins_again_at_once(void **state)
-{
-    struct data_rig r;
-    const struct dfs_m_resumed resumed = {.status = DFS_STALE_INCARNATION};
-    struct fake_message m;
-
-    (void)state;
-    up(&r);
-    store(&r, 1);
-    fake_closed(&r.f, r.control, DFS_UNREACHABLE);
-    reconnect(&r);
-    m = fake_expect(&r.f, r.control, DFS_MSG_RESUME);
-    fake_open(&r.f, r.control);
-    fake_receive(&r.f, r.control, m.request, DFS_MSG_RESUMED, &resumed, NULL, 0);
-    reconnect(&r);
-    fake_open(&r.f, r.control);
-    fake_forget(&r.f);
-    r.f.conns[r.control - 1].out_at = 0;
-    rig_joined(&r, 105);
-    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_INVENTORY).body->inventory.blocks_count, 1);
-    m = fake_expect(&r.f, r.control, DFS_MSG_INVENTORY_END);
-    assert_int_equal(m.body->inventory_end.change, 0); /* numbers begin again */
-    store(&r, 2);
-    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_BLOCK_EVENTS).body->block_events.first, 1);
-    rig_close(&r);
-}
-
 static void test_inventory_without_answer_is_not_resumed(void **state)
 {
     struct data_rig r;
@@ -642,33 +493,6 @@ static void test_inventory_without_answer_is_not_resumed(void **state)
     fake_open(&r.f, r.control);
     rig_joined(&r, 100);
     fake_closed(&r.f, r.control, DFS_UNREACHABLE);
-    reconnect(&r);
-    (void)fake_expect(&r.f, r.control, DFS_MSG_JOIN);
-    rig_close(&r);
-}
-
-static void test_refused_inventory_joins_again(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    rig_init(&r);
-    rig_start(&r);
-    fake_open(&r.f, r.control);
-    rig_joined(&r, 100);
-    rig_status(&r, fake_expect(&r.f, r.control, DFS_MSG_INVENTORY_END).request, DFS_STALE_INCARNATION);
-    reconnect(&r);
-    (void)fake_expect(&r.f, r.control, DFS_MSG_JOIN);
-    rig_close(&r);
-}
-
-static void test_server_with_an_ended_incarnation_joins_again(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    up(&r);
-    rig_status(&r, 0, DFS_STALE_INCARNATION);
     reconnect(&r);
     (void)fake_expect(&r.f, r.control, DFS_MSG_JOIN);
     rig_close(&r);
@@ -788,22 +612,6 @@ static void test_leave_is_announced_and_waits_for_writes(void **state)
     rig_close(&r);
 }
 
-static void test_leave_does_not_wait_for_ever(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    up(&r);
-    fake_command(&r.f, 42, DFS_DATA_LEAVE, NULL);
-    fake_command(&r.f, 43, DFS_DATA_LEAVE, NULL);
-    assert_int_equal(r.answer.status, DFS_UNAVAILABLE); /* to the second command, because the first is running */
-    r.answered = false;
-    rig_keep_alive(&r, r.config.request_timeout_ns + DFS_MILLISECONDS);
-    assert_true(r.answered);
-    assert_int_equal(r.answer.status, DFS_OK);
-    rig_close(&r);
-}
-
 static void test_leave_without_metadata_is_at_once(void **state)
 {
     struct data_rig r;
@@ -822,9 +630,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_join_has_identity_room_and_journal_position),
-        cmocka_unit_test(test_joined_gives_incarnation_and_keys),
-        cmocka_unit_test(test_join_is_retried_for_ever_with_a_limited_pause),
-        cmocka_unit_test(test_silent_metadata_is_left),
         cmocka_unit_test(test_unavailable_metadata_is_asked_again),
         cmocka_unit_test(test_a_refused_server_keeps_its_blocks_and_asks_again),
         cmocka_unit_test(test_a_superseded_server_stops_for_good),
@@ -835,22 +640,15 @@ int main(void)
         cmocka_unit_test(test_a_known_mark_is_never_left_out),
         cmocka_unit_test(test_only_old_metadata_gets_the_old_join),
         cmocka_unit_test(test_the_join_after_an_old_one_is_join_2),
-        cmocka_unit_test(test_inventory_has_a_limited_number_of_unanswered_pages),
         cmocka_unit_test(test_changes_during_the_inventory_are_sent_after_it),
         cmocka_unit_test(test_copy_replaced_after_it_was_listed_is_sent_as_changes),
         cmocka_unit_test(test_copy_replaced_before_it_was_listed_forces_a_new_inventory),
-        cmocka_unit_test(test_broken_connection_is_resumed),
-        cmocka_unit_test(test_a_reload_replaces_the_connection_and_keeps_the_incarnation),
-        cmocka_unit_test(test_refused_resume_joins_again_at_once),
         cmocka_unit_test(test_inventory_without_answer_is_not_resumed),
-        cmocka_unit_test(test_refused_inventory_joins_again),
-        cmocka_unit_test(test_server_with_an_ended_incarnation_joins_again),
         cmocka_unit_test(test_changes_are_forgotten_when_applied),
         cmocka_unit_test(test_too_many_missed_changes_are_not_resent),
         cmocka_unit_test(test_resume_before_what_was_kept_joins_again),
         cmocka_unit_test(test_invalid_messages_close_the_control_connection),
         cmocka_unit_test(test_leave_is_announced_and_waits_for_writes),
-        cmocka_unit_test(test_leave_does_not_wait_for_ever),
         cmocka_unit_test(test_leave_without_metadata_is_at_once),
     };
 

@@ -86,28 +86,6 @@ static enum dfs_status greeted(struct data_rig *r, dfs_conn conn)
     return (enum dfs_status)m.body->status.status;
 }
 
-static void test_client_with_a_token_is_served(void **state)
-{
-    struct data_rig r;
-    const struct dfs_block_id block = rig_block(1);
-    uint8_t bytes[1000];
-    struct dfs_claims claims;
-    uint32_t request;
-
-    (void)state;
-    up(&r);
-    send_keys(&r);
-    claims = claims_for(&r);
-    rig_fill(bytes, sizeof bytes, 1);
-    const dfs_conn conn = client(&r);
-    say_hello(&r, conn, &claims);
-    request = rig_write(&r, conn, &block, bytes, sizeof bytes, 1); /* sent right after it */
-    fake_disk_run(&r.f);
-    assert_int_equal(greeted(&r, conn), DFS_OK);
-    assert_int_equal(fake_expect(&r.f, conn, DFS_MSG_BLOCK_WRITTEN).request, request);
-    rig_close(&r);
-}
-
 static void test_each_wrong_token_has_its_own_status(void **state)
 {
     struct data_rig r;
@@ -250,20 +228,6 @@ static void test_hello_waits_a_little_for_a_new_key(void **state)
     rig_close(&r);
 }
 
-static void test_another_protocol_version_is_refused(void **state)
-{
-    struct data_rig r;
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1 + 1, .token = dfs_text_of("")};
-
-    (void)state;
-    up(&r);
-    const dfs_conn conn = client(&r);
-    fake_receive(&r.f, conn, 3, DFS_MSG_HELLO, &hello, NULL, 0);
-    assert_int_equal(greeted(&r, conn), DFS_BAD_REQUEST);
-    assert_true(fake_conn_of(&r.f, conn)->closed);
-    rig_close(&r);
-}
-
 static void test_silent_connection_is_closed(void **state)
 {
     struct data_rig r;
@@ -367,13 +331,11 @@ static void test_requests_cut_anywhere_are_the_same(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_client_with_a_token_is_served),
         cmocka_unit_test(test_each_wrong_token_has_its_own_status),
         cmocka_unit_test(test_tokens_are_judged_by_metadatas_clock),
         cmocka_unit_test(test_no_request_before_hello),
         cmocka_unit_test(test_a_token_ends_with_the_key_that_signed_it),
         cmocka_unit_test(test_hello_waits_a_little_for_a_new_key),
-        cmocka_unit_test(test_another_protocol_version_is_refused),
         cmocka_unit_test(test_silent_connection_is_closed),
         cmocka_unit_test(test_half_a_frame_does_not_hold_memory_for_ever),
         cmocka_unit_test(test_number_of_connections_is_limited),

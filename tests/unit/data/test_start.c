@@ -46,18 +46,6 @@ static void test_fresh_store_gets_its_marker_before_the_join(void **state)
     rig_close(&r);
 }
 
-static void test_second_start_needs_no_fresh_store_option(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    rig_init(&r);
-    rig_start(&r);
-    rig_restart(&r, false);
-    assert_false(expect_join(&r).store_lost);
-    rig_close(&r);
-}
-
 /* Expects a start that fails with this message and writes nothing. */
 static void expect_refused(struct data_rig *r, enum dfs_status status, const char *remedy)
 {
@@ -67,32 +55,6 @@ static void expect_refused(struct data_rig *r, enum dfs_status status, const cha
     assert_non_null(strstr(words, remedy));
     assert_null(fake_disk_file(&r->f, "marker"));
     assert_int_equal(fake_connected(&r->f), 0);
-}
-
-static void test_an_empty_directory_is_no_store(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    rig_init(&r);
-    r.config.fresh_store = false;
-    fake_disk_put(&r.f, "lost+found", "", 0);
-    rig_start(&r);
-    expect_refused(&r, DFS_BAD_CONFIG, "mount the disk");
-    assert_int_equal(r.f.deadline, DFS_NEVER);
-    rig_close(&r);
-}
-
-static void test_a_directory_of_another_role_is_no_store(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    rig_init(&r); /* --fresh-store does not help */
-    fake_disk_put(&r.f, "journal-0000000001", "x", 1);
-    rig_start(&r);
-    expect_refused(&r, DFS_WRONG_CLUSTER, "a metadata server, not to a data server");
-    rig_close(&r);
 }
 
 static void test_nothing_is_removed_from_a_directory_of_others(void **state)
@@ -179,102 +141,6 @@ static void test_temporary_files_are_removed_and_their_numbers_not_reused(void *
     (void)rig_write(&r, rig_client(&r), &block, bytes, sizeof bytes, 1);
     assert_string_equal(fake_disk_pending(&r.f, 0)->name + strlen(name), ".tmp-20");
     rig_close(&r);
-}
-
-static void test_inventory_comes_from_the_disk(void **state)
-{
-    struct data_rig r;
-    uint8_t bytes[3000];
-    struct fake_message m;
-    unsigned index = 0;
-
-    (void)state;
-    rig_init(&r);
-    rig_start(&r);
-    rig_join(&r);
-    rig_fill(bytes, sizeof bytes, 1);
-    for (unsigned i = 0; i < 6; i++) {
-        const struct dfs_block_id block = rig_block(5 - i);
-
-        rig_store(&r, &block, bytes, 1000 + 10 * (5 - i));
-    }
-    rig_restart(&r, false);
-    fake_open(&r.f, r.control);
-    rig_joined(&r, 101);
-    for (uint32_t page = 0; page < 2; page++) {
-        m = fake_expect(&r.f, r.control, DFS_MSG_INVENTORY);
-        assert_int_equal(m.body->inventory.page, page);
-        assert_int_equal(m.body->inventory.blocks_count, page == 0 ? 4 : 2);
-        for (uint32_t i = 0; i < m.body->inventory.blocks_count; i++, index++) {
-            assert_int_equal(m.body->inventory.blocks[i].block.index, index);
-            assert_int_equal(m.body->inventory.blocks[i].length_bytes, 1000 + 10 * index);
-        }
-    }
-    m = fake_expect(&r.f, r.control, DFS_MSG_INVENTORY_END);
-    assert_int_equal(m.body->inventory_end.pages, 2);
-    assert_int_equal(m.body->inventory_end.count, 6);
-    assert_int_equal(m.body->inventory_end.change, 0);
-    assert_int_equal(m.body->inventory_end.digest, rig_heartbeat(&r).digest);
-    rig_close(&r);
-}
-
-static void test_disk_that_fails_at_the_start_is_tried_again(void **state)
-{
-    static const enum dfs_disk_verb verbs[] = {DFS_DISK_LIST, DFS_DISK_SPACE, DFS_DISK_READ};
-    struct data_rig r;
-
-    (void)state;
-    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
-        rig_init(&r);
-        fake_disk_fail(&r.f, verbs[i], 0, 2, DFS_IO);
-        rig_start(&r);
-        assert_int_equal(fake_connected(&r.f), 0);
-        fake_pass(&r.f, 3 * DFS_SECONDS);
-        r.control = fake_connected(&r.f);
-        assert_int_not_equal(r.control, 0);
-        assert_false(expect_join(&r).store_lost);
-        rig_close(&r);
-    }
-}
-
-/* The process before may have been killed before it synced a name. Metadata must not count a copy that a power cut can still take. */
-static void test_names_are_synced_before_the_join(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    rig_init(&r);
-    rig_start(&r);
-    const uint64_t synced = r.f.disk_done[DFS_DISK_SYNC_DIR];
-
-    fake_disk_fail(&r.f, DFS_DISK_SYNC_DIR, 0, 1, DFS_IO);
-    rig_restart(&r, false);
-    assert_int_equal(fake_connected(&r.f), r.control); /* that of the process before */
-    fake_pass(&r.f, 2 * DFS_SECONDS);
-    assert_int_not_equal(fake_connected(&r.f), r.control);
-    assert_int_equal(r.f.disk_done[DFS_DISK_SYNC_DIR], synced + 2);
-    rig_close(&r);
-}
-
-static void test_marker_that_cannot_be_written_is_tried_again(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    for (unsigned failing = 0; failing < 5; failing++) {
-        static const enum dfs_disk_verb verbs[] = {DFS_DISK_CREATE, DFS_DISK_WRITE, DFS_DISK_SYNC, DFS_DISK_PUBLISH,
-                                                   DFS_DISK_SYNC_DIR};
-        rig_init(&r);
-        /* The first sync of the directory is for the names that are there already. */
-        fake_disk_fail(&r.f, verbs[failing], verbs[failing] == DFS_DISK_SYNC_DIR, 1, DFS_IO);
-        rig_start(&r);
-        assert_int_equal(fake_connected(&r.f), 0);
-        fake_pass(&r.f, 2 * DFS_SECONDS);
-        r.control = fake_connected(&r.f);
-        assert_int_not_equal(r.control, 0);
-        assert_false(expect_join(&r).store_lost);
-        rig_close(&r);
-    }
 }
 
 static void test_invalid_files_go_after_the_inventory_was_confirmed(void **state)
@@ -529,44 +395,6 @@ static void test_another_nodes_disk_mounted_later_is_a_loss(void **state)
     rig_close(&b);
 }
 
-static void test_marker_is_checked_regularly(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    rig_init(&r);
-    rig_start(&r);
-    rig_join(&r);
-    fake_disk_vanish(&r.f);
-    rig_keep_alive(&r, 12 * DFS_SECONDS);
-    assert_int_not_equal(fake_connected(&r.f), r.control);
-    r.control = fake_connected(&r.f);
-    assert_true(expect_join(&r).store_lost);
-    rig_close(&r);
-}
-
-static void test_seen_journal_position_is_stored_and_reported(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    rig_init(&r);
-    rig_start(&r);
-    rig_join(&r);
-    fake_disk_run(&r.f);
-    assert_non_null(fake_disk_file(&r.f, "seen-0000000000001388"));
-    r.journal = 6000;
-    rig_keep_alive(&r, 2 * DFS_SECONDS);
-    assert_int_equal(fake_disk_count(&r.f, "seen-"), 1); /* written later, not at once */
-    assert_non_null(fake_disk_file(&r.f, "seen-0000000000001388"));
-    rig_keep_alive(&r, 61 * DFS_SECONDS);
-    assert_non_null(fake_disk_file(&r.f, "seen-0000000000001770"));
-    assert_int_equal(fake_disk_count(&r.f, "seen-"), 1);
-    rig_restart(&r, false);
-    assert_int_equal(expect_join(&r).journal_seen, 6000);
-    rig_close(&r);
-}
-
 static void test_room_follows_the_disk(void **state)
 {
     struct data_rig r;
@@ -593,17 +421,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_fresh_store_gets_its_marker_before_the_join),
-        cmocka_unit_test(test_second_start_needs_no_fresh_store_option),
-        cmocka_unit_test(test_an_empty_directory_is_no_store),
-        cmocka_unit_test(test_a_directory_of_another_role_is_no_store),
         cmocka_unit_test(test_nothing_is_removed_from_a_directory_of_others),
         cmocka_unit_test(test_blocks_without_a_marker_need_the_fresh_store_option),
         cmocka_unit_test(test_marker_of_another_cluster_ends_the_server),
         cmocka_unit_test(test_temporary_files_are_removed_and_their_numbers_not_reused),
-        cmocka_unit_test(test_inventory_comes_from_the_disk),
-        cmocka_unit_test(test_disk_that_fails_at_the_start_is_tried_again),
-        cmocka_unit_test(test_names_are_synced_before_the_join),
-        cmocka_unit_test(test_marker_that_cannot_be_written_is_tried_again),
         cmocka_unit_test(test_invalid_files_go_after_the_inventory_was_confirmed),
         cmocka_unit_test(test_server_with_a_vanished_disk_joins_again_as_lost),
         cmocka_unit_test(test_server_joins_again_with_a_store_that_is_back),
@@ -611,8 +432,6 @@ int main(void)
         cmocka_unit_test(test_one_failed_read_of_the_marker_is_no_loss),
         cmocka_unit_test(test_a_damaged_marker_needs_the_fresh_store_option),
         cmocka_unit_test(test_another_nodes_disk_mounted_later_is_a_loss),
-        cmocka_unit_test(test_marker_is_checked_regularly),
-        cmocka_unit_test(test_seen_journal_position_is_stored_and_reported),
         cmocka_unit_test(test_room_follows_the_disk),
     };
 

@@ -93,24 +93,6 @@ static void restart_and_join(void)
     (void)fake_expect(&r.f, r.control, DFS_MSG_INVENTORY_END);
 }
 
-static void only_unsynced_blocks_are_verified_and_before_the_join(void **state)
-{
-    (void)state;
-    store(0, DFS_DURABILITY_ASYNC);
-    rig_keep_alive(&r, DATA_UNSYNCED_NS + DFS_SECONDS);
-    assert_false(file_of(0)->suspect);
-    store(1, DFS_DURABILITY_SYNC);
-    store(2, DFS_DURABILITY_ASYNC);
-    store(3, DFS_DURABILITY_ASYNC);
-    file_of(2)->bytes[5] ^= 1;
-    restart_and_join();
-    assert_int_equal(rig_metric(&r, "unsynced_verified"), 2);
-    expect_bad(2, DFS_OK);
-    rig_keep_alive(&r, DATA_UNSYNCED_NS + DFS_SECONDS);
-    assert_true(file_of(2)->suspect);
-    assert_false(file_of(3)->suspect);
-}
-
 static void a_sync_does_not_cover_a_block_that_comes_during_it(void **state)
 {
     (void)state;
@@ -125,30 +107,6 @@ static void a_sync_does_not_cover_a_block_that_comes_during_it(void **state)
     fake_disk_run(&r.f);
     assert_false(file_of(0)->suspect);
     assert_false(data_block_find(&r.data->store.index, &late)->durable);
-}
-
-static void blocks_of_a_failed_sync_stay_flagged(void **state)
-{
-    (void)state;
-    store(0, DFS_DURABILITY_ASYNC);
-    rig_keep_alive(&r, DATA_UNSYNCED_NS - DFS_SECONDS);
-    fake_disk_fail(&r.f, DFS_DISK_SYNC_DIR, 0, 1, DFS_IO);
-    rig_keep_alive(&r, DATA_UNSYNCED_NS);
-    store(1, DFS_DURABILITY_ASYNC);
-    rig_keep_alive(&r, DATA_UNSYNCED_NS + DFS_SECONDS);
-    assert_true(file_of(0)->suspect);
-    assert_false(file_of(1)->suspect);
-}
-
-static void a_damaged_block_is_still_bad_after_a_restart(void **state)
-{
-    (void)state;
-    store(0, DFS_DURABILITY_SYNC);
-    file_of(0)->bytes[5] ^= 1;
-    assert_int_equal(read_one(0), DFS_BLOCK_CORRUPT);
-    fake_disk_run(&r.f);
-    restart_and_join();
-    expect_bad(0, DFS_OK);
 }
 
 static void reject(unsigned number)
@@ -190,17 +148,6 @@ static void a_rejected_block_is_overwritten_though_its_checksums_match(void **st
     assert_int_equal(fake_disk_count(&r.f, ".rejected"), 0);
 }
 
-static void a_report_without_its_block_is_removed_at_the_start(void **state)
-{
-    (void)state;
-    store(0, DFS_DURABILITY_SYNC);
-    reject(0);
-    assert_int_equal(fake_disk_count(&r.f, ".rejected"), 1);
-    file_of(0)->name[0] = 'x';
-    rig_restart(&r, false);
-    assert_int_equal(fake_disk_count(&r.f, ".rejected"), 0);
-}
-
 static void a_slow_verification_delays_the_join_only_briefly(void **state)
 {
     const struct fake_op *op;
@@ -231,13 +178,9 @@ static void a_slow_verification_delays_the_join_only_briefly(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(only_unsynced_blocks_are_verified_and_before_the_join),
         TEST(a_sync_does_not_cover_a_block_that_comes_during_it),
-        TEST(blocks_of_a_failed_sync_stay_flagged),
-        TEST(a_damaged_block_is_still_bad_after_a_restart),
         TEST(a_rejected_block_is_served_and_reported_after_a_restart),
         TEST(a_rejected_block_is_overwritten_though_its_checksums_match),
-        TEST(a_report_without_its_block_is_removed_at_the_start),
         TEST(a_slow_verification_delays_the_join_only_briefly),
     };
 

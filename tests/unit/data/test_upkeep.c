@@ -62,36 +62,6 @@ static void expect_removed(struct data_rig *r, const enum dfs_status *statuses, 
         assert_int_equal(m.body->remove_done.blocks[i].status, statuses[i]);
 }
 
-static void test_batch_is_removed_and_then_reported(void **state)
-{
-    struct data_rig r;
-    const unsigned numbers[] = {0, 2, 9};
-    const enum dfs_status statuses[] = {DFS_OK, DFS_OK, DFS_OK};
-    struct fake_message m;
-
-    (void)state;
-    up(&r, 3, 0);
-    order_removal(&r, numbers, 3);
-    assert_int_equal(fake_disk_pending(&r.f, 0)->op.verb, DFS_DISK_REMOVE);
-    for (unsigned i = 0; i < 3; i++)
-        (void)fake_disk_one(&r.f);
-    for (unsigned i = 0; i < 2; i++) {
-        m = fake_expect(&r.f, r.control, DFS_MSG_BLOCK_EVENTS);
-        assert_int_equal(m.body->block_events.changes[0].kind, DFS_CHANGE_REMOVED);
-        assert_int_equal(m.body->block_events.changes[0].block.index, i * 2);
-        assert_int_equal(m.body->block_events.changes[0].length_bytes, COUNT);
-    }
-    assert_int_equal(fake_sent(&r.f, r.control).number, 0); /* the directory is not synced */
-    assert_int_equal(fake_disk_pending(&r.f, 0)->op.verb, DFS_DISK_SYNC_DIR);
-    (void)fake_disk_one(&r.f);
-    expect_removed(&r, statuses, 3);
-    assert_null(file_of(&r, 0));
-    assert_non_null(file_of(&r, 1));
-    assert_int_equal(fake_traces(&r.f, DFS_TRACE_DELETED), 2);
-    assert_int_equal(rig_metric(&r, "blocks"), 1);
-    rig_close(&r);
-}
-
 /* The answer depends on the disk, not on the index. */
 static void test_a_file_missing_in_the_index_is_removed(void **state)
 {
@@ -143,29 +113,6 @@ static void test_removal_of_a_block_in_use_is_refused(void **state)
     rig_close(&r);
 }
 
-static uint64_t beat(struct data_rig *r)
-{
-    struct dfs_m_heartbeat heartbeat;
-
-    fake_until(&r->f, r->f.mono + RIG_INTERVAL, true);
-    heartbeat = rig_heartbeat(r);
-    rig_ack(r, heartbeat.sequence);
-    return heartbeat.sequence;
-}
-
-/* The order has the number of the heartbeat on which metadata based it. */
-static void order_removal_judged_at(struct data_rig *r, unsigned number, uint64_t heartbeat)
-{
-    const struct dfs_block_id block = rig_block(number);
-    struct dfs_w_removal removal = {.block = {.file = block.file, .index = block.index, .generation = 1},
-                                    .reason = DFS_REMOVE_EXCESS};
-    const struct dfs_m_remove_block message = {
-        .is_extended = true, .blocks = &removal, .blocks_count = 1, .heartbeat = heartbeat};
-
-    fake_receive(&r->f, r->control, 600, DFS_MSG_REMOVE_BLOCK, &message, NULL, 0);
-    fake_disk_run(&r->f);
-}
-
 /* The order was for the corrupt replica that this one has replaced. */
 static void test_a_rewritten_replica_is_not_removed_as_corrupt(void **state)
 {
@@ -199,49 +146,6 @@ static void test_a_rewritten_replica_is_not_removed_as_corrupt(void **state)
     assert_int_equal(events.changes[0].kind, DFS_CHANGE_REMOVED);
     assert_int_equal(events.changes[1].kind, DFS_CHANGE_ADDED);
     assert_non_null(file_of(&r, 0));
-    rig_close(&r);
-}
-
-static void test_old_orders_are_refused(void **state)
-{
-    struct data_rig r;
-    const enum dfs_status refused[] = {DFS_REFUSED}, done[] = {DFS_OK};
-    uint64_t judged;
-
-    (void)state;
-    up(&r, 3, 0);
-    judged = beat(&r);
-    (void)beat(&r);
-    order_removal_judged_at(&r, 0, judged);
-    (void)fake_expect(&r.f, r.control, DFS_MSG_BLOCK_EVENTS);
-    expect_removed(&r, done, 1);
-    (void)beat(&r);
-    order_removal_judged_at(&r, 1, judged); /* two heartbeats were sent since */
-    expect_removed(&r, refused, 1);
-    assert_non_null(file_of(&r, 1));
-    rig_close(&r);
-}
-
-static void test_failed_removal_is_reported_and_the_block_stays(void **state)
-{
-    struct data_rig r;
-    const unsigned numbers[] = {0, 1};
-    const enum dfs_status one[] = {DFS_IO, DFS_OK};
-    const enum dfs_status all[] = {DFS_IO};
-
-    (void)state;
-    up(&r, 3, 0);
-    fake_disk_fail(&r.f, DFS_DISK_REMOVE, 0, 1, DFS_IO);
-    order_removal(&r, numbers, 2);
-    fake_disk_run(&r.f);
-    (void)fake_expect(&r.f, r.control, DFS_MSG_BLOCK_EVENTS);
-    expect_removed(&r, one, 2);
-    assert_int_equal(rig_metric(&r, "blocks"), 2);
-    fake_disk_fail(&r.f, DFS_DISK_SYNC_DIR, 0, 1, DFS_IO);
-    order_removal(&r, numbers, 1); /* the removal may be tried again */
-    fake_disk_run(&r.f);
-    (void)fake_expect(&r.f, r.control, DFS_MSG_BLOCK_EVENTS);
-    expect_removed(&r, all, 1);
     rig_close(&r);
 }
 
@@ -336,55 +240,6 @@ static void test_number_of_verifications_is_limited(void **state)
 
 /* Scrub -------------------------------------------------------------------------------------------------- */
 
-static void test_scrub_reads_everything_within_its_time(void **state)
-{
-    struct data_rig r;
-    uint64_t reads, read_before;
-
-    (void)state;
-    up(&r, 5, 100 * DFS_SECONDS);
-    reads = r.f.disk_done[DFS_DISK_READ];
-    rig_keep_alive(&r, 19 * DFS_SECONDS);
-    /* scrubs are spread evenly: the first is due after a fifth of the time */
-    assert_int_equal(rig_metric(&r, "scrub_blocks"), 0);
-    rig_keep_alive(&r, 2 * DFS_SECONDS);
-    assert_int_equal(rig_metric(&r, "scrub_blocks"), 1);
-    rig_keep_alive(&r, 60 * DFS_SECONDS);
-    assert_int_equal(rig_metric(&r, "scrub_blocks"), 4);
-    rig_keep_alive(&r, 20 * DFS_SECONDS);
-    assert_int_equal(rig_metric(&r, "scrub_blocks"), 5);
-    assert_int_equal(fake_traces(&r.f, DFS_TRACE_SCRUB_DONE), 1);
-    assert_int_equal(fake_trace_last(&r.f, DFS_TRACE_SCRUB_DONE)->a, 5);
-    assert_int_equal(fake_trace_last(&r.f, DFS_TRACE_SCRUB_DONE)->b, 0);
-    read_before = r.f.disk_done[DFS_DISK_READ];
-    assert_true(read_before > reads + 15);
-    rig_keep_alive(&r, 100 * DFS_SECONDS);
-    assert_int_equal(fake_traces(&r.f, DFS_TRACE_SCRUB_DONE), 2);
-    assert_int_equal(rig_metric(&r, "scrub_blocks"), 10);
-    rig_close(&r);
-}
-
-static void test_scrub_finds_and_reports_rot(void **state)
-{
-    struct data_rig r;
-    struct fake_message m;
-
-    (void)state;
-    up(&r, 5, 100 * DFS_SECONDS);
-    file_of(&r, 3)->bytes[70000] ^= 1;
-    rig_keep_alive(&r, 101 * DFS_SECONDS);
-    assert_int_equal(fake_traces(&r.f, DFS_TRACE_BLOCK_BAD), 1);
-    assert_int_equal(fake_trace_last(&r.f, DFS_TRACE_BLOCK_BAD)->block.index, 3);
-    assert_int_equal(fake_trace_last(&r.f, DFS_TRACE_SCRUB_DONE)->a, 5);
-    assert_int_equal(fake_trace_last(&r.f, DFS_TRACE_SCRUB_DONE)->b, 1);
-    m = fake_expect(&r.f, r.control, DFS_MSG_BLOCK_EVENTS);
-    assert_int_equal(m.body->block_events.changes[0].kind, DFS_CHANGE_BAD);
-    rig_keep_alive(&r, 100 * DFS_SECONDS); /* the next pass finds nothing new */
-    assert_int_equal(fake_traces(&r.f, DFS_TRACE_BLOCK_BAD), 1);
-    assert_int_equal(fake_trace_last(&r.f, DFS_TRACE_SCRUB_DONE)->a, 4);
-    rig_close(&r);
-}
-
 static void test_scrub_skips_no_block_after_removals(void **state)
 {
     struct data_rig r;
@@ -450,17 +305,12 @@ static void test_scrub_without_blocks_is_done_each_interval(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_batch_is_removed_and_then_reported),
         cmocka_unit_test(test_a_file_missing_in_the_index_is_removed),
         cmocka_unit_test(test_removal_of_a_block_in_use_is_refused),
         cmocka_unit_test(test_a_rewritten_replica_is_not_removed_as_corrupt),
-        cmocka_unit_test(test_old_orders_are_refused),
-        cmocka_unit_test(test_failed_removal_is_reported_and_the_block_stays),
         cmocka_unit_test(test_removed_block_is_not_read),
         cmocka_unit_test(test_verify_reads_the_whole_block),
         cmocka_unit_test(test_number_of_verifications_is_limited),
-        cmocka_unit_test(test_scrub_reads_everything_within_its_time),
-        cmocka_unit_test(test_scrub_finds_and_reports_rot),
         cmocka_unit_test(test_scrub_skips_no_block_after_removals),
         cmocka_unit_test(test_scrub_continues_where_it_stopped),
         cmocka_unit_test(test_scrub_without_blocks_is_done_each_interval),

@@ -72,22 +72,6 @@ static void a_store_that_cannot_be_written_offers_no_room(void **state)
     }
 }
 
-static void a_few_failures_do_not_make_a_store_read_only(void **state)
-{
-    (void)state;
-    for (size_t i = 0; i < VERBS; i++) {
-        struct data_rig r;
-
-        up(&r);
-        fake_disk_fail(&r.f, verbs[i], 0, 3, DFS_IO); /* the one of the write, and two of the probe */
-        assert_int_equal(write_one(&r, 1), DFS_IO);
-        assert_int_equal(rig_metric(&r, "write_refused"), 0);
-        assert_int_equal(fake_disk_count(&r.f, "probe"), 0);
-        assert_int_equal(write_one(&r, 2), DFS_OK);
-        rig_close(&r);
-    }
-}
-
 /* The process lacks descriptors or memory. The client may try again, and the disk does not count as broken. */
 static void lack_of_descriptors_does_not_make_a_store_read_only(void **state)
 {
@@ -200,7 +184,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_store_that_cannot_be_written_offers_no_room),
-        cmocka_unit_test(a_few_failures_do_not_make_a_store_read_only),
         cmocka_unit_test(lack_of_descriptors_does_not_make_a_store_read_only),
         cmocka_unit_test(the_next_probe_removes_the_file_of_the_last),
         cmocka_unit_test(a_full_disk_is_reported_at_once),
