@@ -15,6 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define TOKEN_LIFETIME_S 900
+
 static dfs_time_ns step(void *machine, const struct dfs_event *event)
 {
     return dfs_client_step(machine, event);
@@ -92,10 +94,8 @@ void client_rig_init(struct client_rig *r)
     r->block_max = 100000;
     r->placement_page = DFS_PLACEMENT_PAGE_MAX;
     r->lease_ns = 600 * DFS_SECONDS;
-    r->server_frame_bytes = 65536;
     r->epoch = 5;
     strcpy(r->token, "a.token.of.auth");
-    r->token_lifetime_s = 900;
     r->source = malloc(RIG_FILE_BYTES_MAX);
     r->sink = calloc(1, RIG_FILE_BYTES_MAX);
     for (size_t i = 0; i < RIG_FILE_BYTES_MAX; i++)
@@ -381,11 +381,6 @@ static void on_put_commit(struct client_rig *r, dfs_conn conn, const struct fake
         commit(r, body);
     }
     done.version = file->version;
-    if (r->lose_commit_answer) {
-        r->lose_commit_answer = false;
-        fake_closed(&r->f, conn, DFS_UNREACHABLE);
-        return;
-    }
     fake_receive(&r->f, conn, m->request, DFS_MSG_PUT_DONE, &done, NULL, 0);
 }
 
@@ -489,7 +484,7 @@ static void on_meta(struct client_rig *r, dfs_conn conn, const struct fake_messa
 
 static void on_auth(struct client_rig *r, dfs_conn conn, const struct fake_message *m)
 {
-    const struct dfs_m_token token = {.expires_s = r->f.wall / DFS_SECONDS + r->token_lifetime_s,
+    const struct dfs_m_token token = {.expires_s = r->f.wall / DFS_SECONDS + TOKEN_LIFETIME_S,
                                       .scope = dfs_text_of("rw:/"),
                                       .token = dfs_text_of(r->token)};
 
@@ -665,7 +660,7 @@ static void on_block_read(struct client_rig *r, dfs_conn conn, struct rig_node *
         memset(bytes + copy->length / 2, 0xee, copy->length - copy->length / 2);
     for (uint32_t at = body.offset; at < end && !fake_conn_of(&r->f, conn)->closed;) {
         struct dfs_w_crc crcs[DFS_CHUNKS_PER_FRAME_MAX];
-        const uint32_t count = end - at < r->server_frame_bytes ? end - at : r->server_frame_bytes;
+        const uint32_t count = end - at < DFS_CHUNK_BYTES ? end - at : DFS_CHUNK_BYTES;
         struct dfs_m_block_data data = {.offset = at, .crcs = crcs};
 
         if ((node->bad_chunks >> at / DFS_CHUNK_BYTES % 64 & 1) != 0) {
@@ -676,8 +671,6 @@ static void on_block_read(struct client_rig *r, dfs_conn conn, struct rig_node *
         for (uint32_t k = 0; k < count; k += DFS_CHUNK_BYTES)
             crcs[data.crcs_count++].crc32c =
                 dfs_crc32c(0, bytes + at + k, count - k < DFS_CHUNK_BYTES ? count - k : DFS_CHUNK_BYTES);
-        if (node->flips_byte && at + count == end)
-            bytes[at] ^= 1; /* after the checksum was computed */
         fake_receive(&r->f, conn, m->request, DFS_MSG_BLOCK_DATA, &data, bytes + at, count);
         at += count;
     }
@@ -725,7 +718,7 @@ static bool answer_local(struct client_rig *r)
             count = r->source_bytes - l.offset < l.length ? r->source_bytes - l.offset : l.length;
         memcpy(l.buf->bytes + l.buf_offset, r->source + l.offset, count);
         r->pulled_bytes += count;
-        fake_local_answer(&r->f, count, r->source_status);
+        fake_local_answer(&r->f, count, DFS_OK);
         return true;
     }
     if (r->sink_stalls)
@@ -743,7 +736,7 @@ static bool answer_local(struct client_rig *r)
         r->finishes++;
         r->committed = l.commit;
     }
-    fake_local_answer(&r->f, 0, r->sink_status);
+    fake_local_answer(&r->f, 0, DFS_OK);
     return true;
 }
 

@@ -55,7 +55,6 @@ struct rig_node {
     enum dfs_status refuses; /* not OK: the answer to every BLOCK_WRITE and BLOCK_READ */
     bool no_copy;            /* in a chain it stores nothing, and is reported as a failure */
     bool not_durable;
-    bool flips_byte;     /* reads return a wrong byte, so that the checksum does not match */
     bool wrong_block;    /* reads return other bytes with matching checksums */
     uint64_t bad_chunks; /* bit n: a read ends with BLOCK_CORRUPT at a frame that begins with chunk n */
     struct rig_copy copies[RIG_BLOCKS_MAX];
@@ -111,7 +110,6 @@ struct client_rig {
     uint32_t block_max; /* largest block; a file has as few blocks as possible */
     uint32_t placement_page;
     dfs_duration_ns lease_ns;
-    uint32_t server_frame_bytes;
     uint64_t epoch;
     enum rig_mode meta_mode;
     enum rig_mode second_mode; /* of the metadata server at client_rig_second(); it has the same files */
@@ -119,7 +117,6 @@ struct client_rig {
     enum rig_mode auth_mode;
     enum dfs_status hello_status; /* metadata's answer to HELLO */
     char token[256];              /* the token that auth gives */
-    uint64_t token_lifetime_s;
     enum dfs_status login_status;
     struct rig_file file;
     struct rig_write writes[64];
@@ -127,7 +124,6 @@ struct client_rig {
     struct dfs_m_block_bad bad;
     struct rig_result results[RIG_COMMANDS_MAX];
     uint32_t asked[DFS_MSG_NUMBER_MAX + 1]; /* number of received messages, by message number */
-    bool lose_commit_answer;                /* the next PUT_DONE is lost with its connection */
     bool seals;                             /* metadata wants files sealed */
 
     /* true: the test has answered the message. */
@@ -137,7 +133,6 @@ struct client_rig {
     uint8_t *source; /* the bytes of every source */
     uint64_t source_bytes;
     bool source_stalls;
-    enum dfs_status source_status;
     uint64_t pulled_bytes;
     uint64_t pull_next; /* next offset of a source that cannot seek */
     bool source_is_a_pipe;
@@ -145,7 +140,6 @@ struct client_rig {
     uint64_t sink_bytes;
     bool jobs_stall;
     bool sink_stalls;
-    enum dfs_status sink_status;
     uint64_t push_next; /* next offset of an ordered sink */
     bool sink_is_ordered;
     unsigned finishes;

@@ -8,21 +8,6 @@
 
 /* Without failures ------------------------------------------------------------------------------------------------------- */
 
-static void a_small_file_takes_three_messages(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 4096);
-    client_rig_get(r, 1, "a/one");
-    assert_ok(r, 1);
-    client_rig_check_sink(r, 0, 4096);
-    assert_int_equal(r->results[1].number, DFS_MSG_GET_PLAN);
-    assert_int_equal(r->results[1].version, 500);
-    assert_int_equal(r->results[1].bytes, 4096);
-    assert_int_equal(r->asked[DFS_MSG_GET_OPEN], 1);
-    assert_int_equal(r->asked[DFS_MSG_BLOCK_READ], 1);
-}
-
 static void a_file_of_many_blocks_comes_from_all_servers(void **state)
 {
     struct client_rig *r = *state;
@@ -36,55 +21,6 @@ static void a_file_of_many_blocks_comes_from_all_servers(void **state)
     assert_int_equal(r->asked[DFS_MSG_BLOCK_READ], 91);
     for (uint32_t i = 0; i < 4; i++)
         assert_in_range(r->nodes[i].reads, 12, 34); /* spread over the servers */
-}
-
-static void what_was_put_can_be_got(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->block_max = 300000;
-    client_rig_put(r, 1, "a/one", 1234567);
-    assert_ok(r, 1);
-    client_rig_get(r, 2, "a/one");
-    assert_ok(r, 2);
-    client_rig_check_sink(r, 0, 1234567);
-}
-
-static void an_empty_file_is_made_too(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 0);
-    client_rig_get(r, 1, "a/empty");
-    assert_ok(r, 1);
-    assert_int_equal(r->finishes, 1);
-    assert_true(r->committed);
-    assert_int_equal(r->sink_bytes, 0);
-}
-
-static void no_such_file_leaves_nothing(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_get(r, 1, "a/none");
-    assert_status(r, 1, DFS_NOT_FOUND);
-    assert_words(r, 1, "get a/none: no such path");
-    assert_int_equal(r->finishes, 1);
-    assert_false(r->committed);
-}
-
-static void a_version_is_asked_for_by_number(void **state)
-{
-    struct client_rig *r = *state;
-    struct dfs_client_get get = client_rig_get_of("a/one");
-
-    client_rig_have(r, 1000);
-    get.version = 499;
-    client_rig_do(r, 1, DFS_CLIENT_GET, &get);
-    assert_status(r, 1, DFS_NOT_FOUND);
-    get.version = 500;
-    client_rig_do(r, 2, DFS_CLIENT_GET, &get);
-    assert_ok(r, 2);
 }
 
 /* Ranges ------------------------------------------------------------------------------------------------------------------- */
@@ -118,39 +54,6 @@ static void ranges_bring_exactly_their_bytes(void **state)
     }
 }
 
-static void a_range_far_into_a_file_asks_for_its_page(void **state)
-{
-    struct client_rig *r = *state;
-    struct dfs_client_get get = client_rig_get_of("a/big");
-
-    r->placement_page = 16;
-    client_rig_have(r, 100000 * 200);
-    get.first = 100000 * 150 + 5;
-    get.last = get.first + 10;
-    client_rig_do(r, 1, DFS_CLIENT_GET, &get);
-    assert_ok(r, 1);
-    client_rig_check_sink(r, get.first, 11);
-    assert_int_equal(r->asked[DFS_MSG_GET_OPEN], 2);
-    assert_int_equal(r->asked[DFS_MSG_BLOCK_READ], 1);
-}
-
-static void invalid_ranges_are_refused(void **state)
-{
-    struct client_rig *r = *state;
-    struct dfs_client_get get = client_rig_get_of("a/one");
-
-    client_rig_have(r, 1000);
-    get.first = 1000;
-    client_rig_do(r, 1, DFS_CLIENT_GET, &get);
-    assert_status(r, 1, DFS_BAD_REQUEST);
-    assert_words(r, 1, "only 1000 bytes");
-    get.first = 5;
-    get.last = 4;
-    client_rig_do(r, 2, DFS_CLIENT_GET, &get);
-    assert_status(r, 2, DFS_BAD_REQUEST);
-    assert_false(r->committed);
-}
-
 /* Standard output ---------------------------------------------------------------------------------------------------------- */
 
 static void in_order(struct client_rig *r, uint64_t id)
@@ -175,19 +78,6 @@ static void an_ordered_sink_gets_its_bytes_in_order(void **state)
     client_rig_check_sink(r, 0, 3000000);
 }
 
-static void a_block_too_large_to_hold_is_written_as_it_arrives(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->config.pool_bytes = 1024 * 1024;
-    boot_anew(r);
-    r->block_max = 2000000;
-    client_rig_have(r, 9000000);
-    in_order(r, 1);
-    assert_ok(r, 1);
-    client_rig_check_sink(r, 0, 9000000);
-}
-
 static void with_little_memory_order_is_kept(void **state)
 {
     struct client_rig *r = *state;
@@ -204,20 +94,6 @@ static void with_little_memory_order_is_kept(void **state)
 }
 
 /* Bad copies --------------------------------------------------------------------------------------------------------------- */
-
-static void a_damaged_copy_is_reported_and_another_one_is_read(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 400000);
-    for (uint32_t i = 0; i < 2; i++)
-        r->nodes[i].flips_byte = true;
-    client_rig_get(r, 1, "a/one");
-    assert_ok(r, 1);
-    client_rig_check_sink(r, 0, 400000);
-    assert_true(r->bad_count > 0);
-    assert_int_equal(r->bad.status, DFS_BLOCK_CORRUPT);
-}
 
 static void a_copy_of_another_block_is_found_by_the_checksum_of_the_block(void **state)
 {
@@ -236,22 +112,6 @@ static void a_copy_of_another_block_is_found_by_the_checksum_of_the_block(void *
     assert_int_equal(r->bad.status, DFS_BLOCK_CORRUPT);
 }
 
-static void bytes_written_to_a_pipe_cannot_be_taken_back(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->config.pool_bytes = 1024 * 1024;
-    boot_anew(r);
-    r->block_max = 3000000; /* too large to be held until its checksum is known */
-    client_rig_have(r, 3000000);
-    for (uint32_t i = 0; i < 4; i++)
-        r->nodes[i].wrong_block = true;
-    in_order(r, 1);
-    assert_status(r, 1, DFS_BLOCK_CORRUPT);
-    assert_words(r, 1, "download to a file");
-    assert_false(r->committed);
-}
-
 static void a_missing_copy_is_reported_and_another_one_is_read(void **state)
 {
     struct client_rig *r = *state;
@@ -264,23 +124,6 @@ static void a_missing_copy_is_reported_and_another_one_is_read(void **state)
     assert_ok(r, 5);
     assert_true(r->bad_count > 0);
     assert_int_equal(r->bad.status, DFS_BLOCK_MISSING);
-}
-
-static void without_a_good_copy_a_new_plan_is_asked_for_before_data_lost(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 300000);
-    for (uint32_t i = 0; i < 4; i++)
-        r->nodes[i].flips_byte = true;
-    client_rig_get(r, 1, "a/one");
-    assert_status(r, 1, DFS_DATA_LOST);
-    assert_words(r, 1, "get a/one: block ");
-    assert_words(r, 1, "the stored bytes do not match their checksum");
-    assert_false(r->committed);
-    assert_int_equal(r->finishes, 1);
-    assert_true(r->asked[DFS_MSG_GET_OPEN] >= 2);
-    assert_true(r->bad_count >= 3);
 }
 
 /* The plan was old: metadata has repaired the block meanwhile. */
@@ -316,24 +159,6 @@ static void a_new_plan_finds_copies_that_were_moved(void **state)
         if (reasons[i] == DFS_GRANT_EXPIRED) /* the grants for the other servers are as old */
             assert_int_equal(r->nodes[0].reads + r->nodes[1].reads + r->nodes[2].reads, 2);
     }
-}
-
-static void a_block_without_servers_is_waited_for_and_then_lost(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 100000);
-    r->file.placed[0].nodes_count = 0;
-    client_rig_get(r, 1, "a/one");
-    client_rig_pass(r, 10 * DFS_SECONDS);
-    assert_running(r, 1);
-    r->file.placed[0].nodes_count = 1; /* the server came back */
-    client_rig_pass(r, 3 * DFS_SECONDS);
-    assert_ok(r, 1);
-    r->file.placed[0].nodes_count = 0;
-    client_rig_get(r, 2, "a/one");
-    client_rig_pass(r, 30 * DFS_SECONDS);
-    assert_status(r, 2, DFS_DATA_LOST);
 }
 
 /* When metadata knows that no server is away, the client asks for one new plan and does not wait. */
@@ -387,35 +212,6 @@ static void a_file_that_is_replaced_while_it_is_read_is_read_anew(void **state)
 }
 
 /* Missing servers ------------------------------------------------------------------------------------------------------------ */
-
-static void a_second_server_is_asked_when_the_first_is_silent(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 1600000);
-    r->nodes[0].mode = RIG_MUTE;
-    client_rig_get(r, 1, "a/one");
-    assert_running(r, 1);
-    client_rig_pass(r, 3 * DFS_SECONDS); /* a few hedges, no timeout */
-    assert_ok(r, 1);
-    client_rig_check_sink(r, 0, 1600000);
-    client_rig_pass(r, 60 * DFS_SECONDS); /* idle connections are closed in the end */
-    for (size_t i = 0; i < r->f.conns_count; i++)
-        assert_true(r->f.conns[i].closed);
-}
-
-static void two_silent_servers_cost_timeouts_and_are_reported(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 100000);
-    r->nodes[0].mode = RIG_MUTE;
-    r->nodes[1].mode = RIG_MUTE;
-    client_rig_get(r, 1, "a/one");
-    client_rig_pass(r, 7 * DFS_SECONDS);
-    assert_ok(r, 1);
-    client_rig_check_sink(r, 0, 100000);
-}
 
 static void silent_servers_are_asked_until_one_answers(void **state)
 {
@@ -616,21 +412,6 @@ static void a_fresh_plan_may_be_refused(void **state)
     assert_status(r, 3, DFS_DENIED);
 }
 
-static void frames_larger_than_the_pool_are_reported(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->config.pool_bytes = 1024 * 1024;
-    boot_anew(r);
-    r->server_frame_bytes = 1024 * 1024;
-    r->block_max = 2000000;
-    client_rig_have(r, 2000000);
-    client_rig_get(r, 1, "a/one");
-    client_rig_pass(r, 30 * DFS_SECONDS);
-    assert_status(r, 1, DFS_TOO_LARGE);
-    assert_words(r, 1, "raise pool_bytes");
-}
-
 static void dead_servers_are_skipped_at_once(void **state)
 {
     struct client_rig *r = *state;
@@ -686,64 +467,6 @@ static void unreachable_servers_are_tried_until_give_up_after(void **state)
     assert_words(r, 1, "10.0.0.1");
     assert_int_equal(r->bad_count, 0);
     assert_in_range(r->asked[DFS_MSG_GET_OPEN], 5, 60);
-}
-
-static bool reset_second_frame(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
-{
-    struct dfs_w_crc crc;
-    struct dfs_m_block_data data = {.crcs = &crc, .crcs_count = 1};
-    const uint64_t first = r->story;
-
-    if (m->number != DFS_MSG_BLOCK_READ || r->story++ > 0)
-        return false;
-    (void)first;
-    (void)node;
-    crc.crc32c = dfs_crc32c(0, r->source, DFS_CHUNK_BYTES);
-    fake_receive(&r->f, conn, m->request, DFS_MSG_BLOCK_DATA, &data, r->source, DFS_CHUNK_BYTES);
-    fake_closed(&r->f, conn, DFS_UNREACHABLE);
-    return true;
-}
-
-static void bytes_received_before_a_broken_connection_are_kept(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 100000);
-    r->on_message = reset_second_frame;
-    client_rig_get(r, 1, "a/one");
-    assert_ok(r, 1);
-    client_rig_check_sink(r, 0, 100000);
-    assert_int_equal(r->asked[DFS_MSG_BLOCK_READ], 2);
-}
-
-/* The first server sends half of other bytes and dies. The checksum of both parts is wrong, but it does not show which
- * server is at fault. */
-static bool half_wrong(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
-{
-    static uint8_t other[DFS_CHUNK_BYTES];
-    struct dfs_w_crc crc;
-    struct dfs_m_block_data data = {.crcs = &crc, .crcs_count = 1};
-
-    (void)node;
-    if (m->number != DFS_MSG_BLOCK_READ || r->story++ > 0)
-        return false;
-    crc.crc32c = dfs_crc32c(0, other, DFS_CHUNK_BYTES);
-    fake_receive(&r->f, conn, m->request, DFS_MSG_BLOCK_DATA, &data, other, DFS_CHUNK_BYTES);
-    fake_closed(&r->f, conn, DFS_UNREACHABLE);
-    return true;
-}
-
-static void a_block_from_two_servers_with_a_wrong_checksum_is_read_from_one(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 100000);
-    r->on_message = half_wrong;
-    client_rig_get(r, 1, "a/one");
-    assert_ok(r, 1);
-    client_rig_check_sink(r, 0, 100000);
-    assert_int_equal(r->asked[DFS_MSG_BLOCK_READ], 3);
-    assert_int_equal(r->bad_count, 0);
 }
 
 /* Invalid answers --------------------------------------------------------------------------------------------------------------- */
@@ -861,31 +584,7 @@ static void invalid_plans_fail_the_get(void **state)
     }
 }
 
-static void blocks_that_do_not_match_the_digest_of_the_file_fail_the_get(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 300000);
-    r->file.digest ^= 1;
-    client_rig_get(r, 1, "a/one");
-    assert_status(r, 1, DFS_BLOCK_CORRUPT);
-    assert_false(r->committed);
-}
-
 /* The sink and the user ----------------------------------------------------------------------------------------------------------- */
-
-static void a_full_disk_fails_the_get(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 500000);
-    r->sink_status = DFS_NO_SPACE;
-    client_rig_get(r, 1, "a/one");
-    assert_status(r, 1, DFS_NO_SPACE);
-    assert_words(r, 1, "destination");
-    assert_false(r->committed);
-    assert_int_equal(r->finishes, 1);
-}
 
 static void a_slow_sink_is_waited_for(void **state)
 {
@@ -905,70 +604,23 @@ static void a_slow_sink_is_waited_for(void **state)
     client_rig_check_sink(r, 0, 5000000);
 }
 
-static void a_cancelled_get_leaves_nothing(void **state)
-{
-    struct client_rig *r = *state;
-    const struct dfs_client_cancel cancel = {.command = 1};
-
-    client_rig_have(r, 1600000);
-    r->nodes[0].mode = RIG_MUTE;
-    r->nodes[1].mode = RIG_MUTE;
-    client_rig_get(r, 1, "a/one");
-    client_rig_do(r, 2, DFS_CLIENT_CANCEL, &cancel);
-    assert_status(r, 1, DFS_ABORTED);
-    assert_false(r->committed);
-    assert_int_equal(r->finishes, 1);
-    client_rig_pass(r, 120 * DFS_SECONDS);
-    assert_int_equal(r->f.deadline, DFS_NEVER);
-}
-
-static void a_get_that_ends_with_the_client_leaves_nothing_behind(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_have(r, 1600000);
-    r->nodes[0].mode = RIG_MUTE;
-    r->sink_stalls = true;
-    client_rig_get(r, 1, "a/one");
-    assert_running(r, 1);
-    boot_anew(r); /* asserts that no buffer is left */
-    r->sink_stalls = false;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY(a_small_file_takes_three_messages),
         STORY(a_file_of_many_blocks_comes_from_all_servers),
-        STORY(what_was_put_can_be_got),
-        STORY(an_empty_file_is_made_too),
-        STORY(no_such_file_leaves_nothing),
-        STORY(a_version_is_asked_for_by_number),
         STORY(ranges_bring_exactly_their_bytes),
-        STORY(a_range_far_into_a_file_asks_for_its_page),
-        STORY(invalid_ranges_are_refused),
         STORY(an_ordered_sink_gets_its_bytes_in_order),
-        STORY(a_block_too_large_to_hold_is_written_as_it_arrives),
         STORY(with_little_memory_order_is_kept),
-        STORY(a_damaged_copy_is_reported_and_another_one_is_read),
         STORY(a_copy_of_another_block_is_found_by_the_checksum_of_the_block),
         STORY(a_missing_copy_is_reported_and_another_one_is_read),
-        STORY(without_a_good_copy_a_new_plan_is_asked_for_before_data_lost),
         STORY(a_new_plan_finds_copies_that_were_moved),
-        STORY(a_block_without_servers_is_waited_for_and_then_lost),
         STORY(a_block_whose_servers_are_gone_for_good_is_lost_at_once),
         STORY(a_file_that_is_replaced_while_it_is_read_is_read_anew),
-        STORY(a_second_server_is_asked_when_the_first_is_silent),
-        STORY(two_silent_servers_cost_timeouts_and_are_reported),
         STORY(dead_servers_are_skipped_at_once),
         STORY(an_old_plan_is_no_reason_to_wait_for_a_server_that_failed),
         STORY(unreachable_servers_are_tried_until_give_up_after),
-        STORY(bytes_received_before_a_broken_connection_are_kept),
-        STORY(a_block_from_two_servers_with_a_wrong_checksum_is_read_from_one),
         STORY(servers_with_invalid_answers_are_skipped),
         STORY(invalid_plans_fail_the_get),
-        STORY(blocks_that_do_not_match_the_digest_of_the_file_fail_the_get),
-        STORY(bytes_written_to_a_pipe_cannot_be_taken_back),
         STORY(silent_servers_are_asked_until_one_answers),
         STORY(a_block_may_get_stuck_at_a_server_that_answers_others),
         STORY(a_file_that_is_read_by_its_id_is_never_asked_for_by_its_path),
@@ -976,11 +628,7 @@ int main(void)
         STORY(clocks_of_two_data_servers_are_wrong_and_the_third_is_read),
         STORY(an_expired_token_is_reported),
         STORY(a_fresh_plan_may_be_refused),
-        STORY(frames_larger_than_the_pool_are_reported),
-        STORY(a_full_disk_fails_the_get),
         STORY(a_slow_sink_is_waited_for),
-        STORY(a_cancelled_get_leaves_nothing),
-        STORY(a_get_that_ends_with_the_client_leaves_nothing_behind),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

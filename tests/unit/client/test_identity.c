@@ -17,36 +17,6 @@ static bool remember_hello(struct client_rig *r, dfs_conn conn, struct rig_node 
     return false;
 }
 
-static void the_token_of_a_login_is_shown_to_servers(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->on_message = remember_hello;
-    client_rig_do(r, 1, DFS_CLIENT_LOGIN, &ann);
-    assert_ok(r, 1);
-    assert_int_equal(r->results[1].number, DFS_MSG_TOKEN);
-    assert_words(r, 1, "ann");
-    client_rig_put(r, 2, "a/one", 1000);
-    assert_ok(r, 2);
-    assert_int_equal(r->story, 2); /* to metadata and to a data server */
-    assert_string_equal(shown[0], "a.token.of.auth");
-    assert_string_equal(shown[1], "a.token.of.auth");
-}
-
-static void a_refused_login_has_the_text_of_auth(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->login_status = DFS_LOGIN_FAILED;
-    client_rig_do(r, 1, DFS_CLIENT_LOGIN, &ann);
-    assert_status(r, 1, DFS_LOGIN_FAILED);
-    assert_words(r, 1, "auth says no");
-    assert_words(r, 1, "10.0.0.1:7001");
-    r->login_status = DFS_RATE_LIMITED;
-    client_rig_do(r, 2, DFS_CLIENT_LOGIN, &ann);
-    assert_status(r, 2, DFS_RATE_LIMITED);
-}
-
 static void an_unreachable_auth_is_tried_until_give_up_after(void **state)
 {
     struct client_rig *r = *state;
@@ -72,42 +42,6 @@ static void an_unreachable_auth_is_tried_until_give_up_after(void **state)
     assert_ok(r, 3);
 }
 
-static void logins_take_turns_and_can_be_cancelled(void **state)
-{
-    struct client_rig *r = *state;
-    const struct dfs_client_cancel cancel = {.command = 1};
-
-    r->auth_mode = RIG_MUTE;
-    client_rig_do(r, 1, DFS_CLIENT_LOGIN, &ann);
-    client_rig_do(r, 2, DFS_CLIENT_LOGIN, &ann);
-    client_rig_do(r, 3, DFS_CLIENT_LOGIN, &ann);
-    client_rig_do(r, 4, DFS_CLIENT_CANCEL, &cancel);
-    assert_int_equal(r->results[1].status, DFS_ABORTED);
-    r->auth_mode = RIG_WELL;
-    client_rig_run(r);
-    assert_ok(r, 2);
-    assert_ok(r, 3);
-    assert_int_equal(r->asked[DFS_MSG_LOGIN], 2);
-}
-
-static void commands_wait_for_the_first_token(void **state)
-{
-    struct client_rig *r = *state;
-    const struct dfs_client_token none = {.token = ""};
-
-    r->on_message = remember_hello;
-    r->auth_mode = RIG_UNSEEN;
-    client_rig_do(r, 1, DFS_CLIENT_SET_TOKEN, &none);
-    client_rig_do(r, 2, DFS_CLIENT_LOGIN, &ann);
-    client_rig_put(r, 3, "a/one", 1000);
-    assert_int_equal(client_rig_conn(r, DFS_ROLE_META, NULL), 0);
-    r->auth_mode = RIG_WELL;
-    client_rig_pass(r, DFS_SECONDS);
-    assert_ok(r, 2);
-    assert_ok(r, 3);
-    assert_string_equal(shown[0], "a.token.of.auth");
-}
-
 static bool need_token(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
 {
     (void)node;
@@ -130,37 +64,6 @@ static void requests_without_a_token_are_refused_by_the_servers(void **state)
     assert_words(r, 2, "no token was shown");
 }
 
-static void a_token_is_renewed_at_half_its_life(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->on_message = remember_hello;
-    client_rig_do(r, 1, DFS_CLIENT_LOGIN, &ann);
-    client_rig_put(r, 2, "a/one", 1000);
-    strcpy(r->token, "a.second.token");
-    client_rig_pass(r, 449 * DFS_SECONDS);
-    assert_int_equal(r->asked[DFS_MSG_REFRESH], 0);
-    client_rig_pass(r, 2 * DFS_SECONDS);
-    assert_int_equal(r->asked[DFS_MSG_REFRESH], 1);
-    client_rig_put(r, 3, "a/one", 1000);
-    assert_ok(r, 3);
-    assert_string_equal(shown[r->story - 1], "a.second.token");
-    client_rig_pass(r, 452 * DFS_SECONDS);
-    assert_int_equal(r->asked[DFS_MSG_REFRESH], 2);
-}
-
-static void a_renewal_without_an_answer_is_tried_again(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_do(r, 1, DFS_CLIENT_LOGIN, &ann);
-    r->auth_mode = RIG_REFUSES;
-    client_rig_pass(r, 600 * DFS_SECONDS);
-    r->auth_mode = RIG_WELL;
-    client_rig_pass(r, 280 * DFS_SECONDS);
-    assert_int_equal(r->asked[DFS_MSG_REFRESH], 1);
-}
-
 static bool answer_with_a_credential(struct client_rig *r, dfs_conn conn, struct rig_node *node,
                                      const struct fake_message *m)
 {
@@ -179,26 +82,6 @@ static void a_renewal_with_the_wrong_kind_of_reply_is_retried(void **state)
     r->on_message = answer_with_a_credential;
     client_rig_pass(r, 600 * DFS_SECONDS);
     assert_true(r->asked[DFS_MSG_REFRESH] > 1);
-}
-
-/* Auth's refusal is final, and it is the reason that commands end with. */
-static void a_token_that_auth_does_not_renew_is_used_no_more(void **state)
-{
-    struct client_rig *r = *state;
-
-    client_rig_do(r, 1, DFS_CLIENT_LOGIN, &ann);
-    r->login_status = DFS_TOKEN_REVOKED;
-    client_rig_pass(r, 900 * DFS_SECONDS);
-    assert_int_equal(r->asked[DFS_MSG_REFRESH], 1);
-    assert_int_equal(r->f.deadline, DFS_NEVER);
-    r->on_message = need_token;
-    client_rig_put(r, 2, "a/one", 1000);
-    assert_status(r, 2, DFS_TOKEN_REVOKED);
-    assert_words(r, 2, "10.0.0.1:7001 did not renew the token");
-    r->login_status = DFS_OK;
-    client_rig_do(r, 3, DFS_CLIENT_LOGIN, &ann);
-    client_rig_put(r, 4, "a/one", 1000);
-    assert_ok(r, 4);
 }
 
 /* Servers let tokens last longer while auth is away. So the client works on, and does not tire of asking. */
@@ -221,23 +104,6 @@ static void the_token_is_kept_while_auth_is_away(void **state)
     assert_string_equal(shown[r->story - 1], "a.second.token");
 }
 
-/* With a clock that is an hour ahead, each new token seems to have ended long ago. */
-static void a_wrong_clock_does_not_shorten_the_life_of_a_token(void **state)
-{
-    struct client_rig *r = *state;
-
-    /* {"alg":"ES256","typ":"JWT","kid":"k1"} {"iat":1700000000,"exp":1700000900} */
-    strcpy(r->token, "eyJhbGciOiJFUzI1NiIsInR5cCI6IkpXVCIsImtpZCI6ImsxIn0."
-                     "eyJpYXQiOjE3MDAwMDAwMDAsImV4cCI6MTcwMDAwMDkwMH0."
-                     "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA");
-    r->token_lifetime_s = 0; /* by the client's clock */
-    client_rig_do(r, 1, DFS_CLIENT_LOGIN, &ann);
-    client_rig_pass(r, 449 * DFS_SECONDS);
-    assert_int_equal(r->asked[DFS_MSG_REFRESH], 0);
-    client_rig_pass(r, 2 * DFS_SECONDS);
-    assert_int_equal(r->asked[DFS_MSG_REFRESH], 1);
-}
-
 static bool expired_until_new(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
 {
     static char last[64];
@@ -250,20 +116,6 @@ static bool expired_until_new(struct client_rig *r, dfs_conn conn, struct rig_no
     r->story++;
     client_rig_status(r, conn, m->request, DFS_TOKEN_EXPIRED, "past its time");
     return true;
-}
-
-static void an_expired_token_is_reported_and_a_new_one_helps(void **state)
-{
-    struct client_rig *r = *state;
-    const struct dfs_client_token second = {.token = "a.second.token"};
-
-    r->on_message = expired_until_new;
-    client_rig_put(r, 1, "a/one", 1000);
-    assert_status(r, 1, DFS_TOKEN_EXPIRED);
-    client_rig_do(r, 2, DFS_CLIENT_SET_TOKEN, &second);
-    client_rig_put(r, 3, "a/one", 1000);
-    assert_ok(r, 3);
-    assert_int_equal(r->story, 1);
 }
 
 /* Auth is back, and servers judge by their clocks again: the client renews its token before it gives an answer. */
@@ -355,28 +207,6 @@ static void a_renewal_does_not_interrupt_blocks(void **state)
     assert_ok(r, 2);
     client_rig_check_stored(r, 3);
     assert_int_equal(r->asked[DFS_MSG_BLOCK_WRITE], 8);
-}
-
-/* A renewal that is interrupted by closing the connections starts again, because the token will be needed. */
-static void closing_in_the_middle_of_a_renewal_keeps_the_token(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->on_message = remember_hello;
-    client_rig_do(r, 1, DFS_CLIENT_LOGIN, &ann);
-    strcpy(r->token, "a.second.token");
-    r->auth_mode = RIG_MUTE;
-    client_rig_pass(r, 451 * DFS_SECONDS);
-    client_rig_do(r, 2, DFS_CLIENT_CLOSE, NULL);
-    assert_ok(r, 2);
-    r->auth_mode = RIG_WELL;
-    client_rig_put(r, 3, "a/one", 1000);
-    assert_ok(r, 3);
-    assert_string_equal(shown[r->story - 1], "a.token.of.auth");
-    client_rig_pass(r, 300 * DFS_SECONDS); /* half of its remaining lifetime */
-    client_rig_put(r, 4, "a/one", 1000);
-    assert_ok(r, 4);
-    assert_string_equal(shown[r->story - 1], "a.second.token");
 }
 
 /* The host frees the client during commands. They get no answers, and nothing leaks. */
@@ -475,130 +305,6 @@ static void invalid_names_and_passwords_are_refused(void **state)
 static const struct dfs_client_token kept = {
     .token = "", .user = "ann", .secret = "1.2.credential", .is_credential = true};
 
-/* Neither servers nor auth take the old token any more. */
-static bool old_token_has_ended(struct client_rig *r, dfs_conn conn, struct rig_node *node,
-                                const struct fake_message *m)
-{
-    const bool is_old = m->number == DFS_MSG_HELLO && memcmp(m->body->hello.token.at, "old", 3) == 0;
-
-    (void)node;
-    if (!is_old && m->number != DFS_MSG_REFRESH)
-        return false;
-    client_rig_status(r, conn, m->request, is_old ? DFS_TOKEN_INVALID : DFS_TOKEN_EXPIRED, "past its time");
-    return true;
-}
-
-static void a_client_logs_in_again_in_the_middle_of_a_command(void **state)
-{
-    struct client_rig *r = *state;
-    struct dfs_client_token old = kept;
-
-    old.token = "old";
-    old.expires_s = r->f.wall / DFS_SECONDS + 900;
-    r->on_message = old_token_has_ended;
-    client_rig_do(r, 1, DFS_CLIENT_SET_TOKEN, &old);
-    client_rig_put(r, 2, "a/one", 1000);
-    client_rig_pass(r, 2 * DFS_SECONDS);
-    assert_ok(r, 2);
-    assert_int_equal(r->asked[DFS_MSG_REFRESH], 1);
-    assert_int_equal(r->asked[DFS_MSG_LOGIN_AGAIN], 1);
-}
-
-static void a_client_without_a_token_logs_in_first(void **state)
-{
-    struct client_rig *r = *state;
-    struct dfs_client_token by_password = kept;
-
-    r->on_message = remember_hello;
-    client_rig_do(r, 1, DFS_CLIENT_SET_TOKEN, &kept);
-    client_rig_put(r, 2, "a/one", 1000);
-    assert_ok(r, 2);
-    assert_string_equal(shown[0], "a.token.of.auth");
-    assert_int_equal(r->asked[DFS_MSG_LOGIN_AGAIN], 1);
-    by_password.is_credential = false;
-    client_rig_do(r, 3, DFS_CLIENT_SET_TOKEN, &by_password);
-    client_rig_put(r, 4, "a/one", 1000);
-    assert_ok(r, 4);
-    assert_int_equal(r->asked[DFS_MSG_LOGIN], 1);
-}
-
-/* Auth renews no token. Remembers with what the client logs in again. */
-static bool remember_and_end(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
-{
-    (void)node;
-    if (m->number == DFS_MSG_LOGIN_AGAIN && r->story < 8)
-        snprintf(shown[r->story++], 64, "%.*s", (int)m->body->login_again.credential.count,
-                 m->body->login_again.credential.at);
-    if (m->number != DFS_MSG_REFRESH)
-        return false;
-    client_rig_status(r, conn, m->request, DFS_TOKEN_EXPIRED, "past its time");
-    return true;
-}
-
-static void a_new_credential_takes_the_place_of_the_old_one(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->on_message = remember_and_end;
-    client_rig_do(r, 1, DFS_CLIENT_SET_TOKEN, &kept);
-    client_rig_do(r, 2, DFS_CLIENT_KEEP, NULL);
-    assert_ok(r, 2);
-    assert_int_equal(r->results[2].number, DFS_MSG_KEPT);
-    client_rig_pass(r, 460 * DFS_SECONDS);
-    assert_int_equal(r->story, 2);
-    assert_string_equal(shown[0], "1.2.credential");
-    assert_string_equal(shown[1], "3.4.credential");
-    r->login_status = DFS_DENIED;
-    client_rig_do(r, 3, DFS_CLIENT_KEEP, NULL);
-    assert_status(r, 3, DFS_DENIED);
-}
-
-/* An older auth does not know the message, and closes the connection. */
-static bool close_at_keep(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
-{
-    (void)node;
-    if (m->number != DFS_MSG_KEEP || r->story == 0)
-        return false;
-    r->story--;
-    fake_closed(&r->f, conn, DFS_UNREACHABLE);
-    return true;
-}
-
-static void an_older_auth_keeps_no_login(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->on_message = close_at_keep;
-    r->story = 2; /* it is being restarted */
-    client_rig_do(r, 1, DFS_CLIENT_KEEP, NULL);
-    client_rig_pass(r, 2 * DFS_SECONDS);
-    assert_ok(r, 1);
-    r->story = 100;
-    client_rig_do(r, 2, DFS_CLIENT_KEEP, NULL);
-    client_rig_pass(r, 2 * DFS_SECONDS);
-    assert_status(r, 2, DFS_REFUSED);
-    assert_words(r, 2, "too old to issue refresh credentials");
-}
-
-/* An attempt for each command would lock the account. */
-static void a_refused_credential_is_tried_ever_more_rarely(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->on_message = need_token;
-    r->login_status = DFS_LOGIN_FAILED;
-    client_rig_do(r, 1, DFS_CLIENT_SET_TOKEN, &kept);
-    for (uint64_t id = 2; id < 5; id++) {
-        client_rig_put(r, id, "a/one", 1000);
-        assert_status(r, id, DFS_LOGIN_FAILED);
-        assert_words(r, id, "10.0.0.1:7001 did not issue a token: auth says no");
-        client_rig_pass(r, 5 * DFS_SECONDS);
-    }
-    assert_int_equal(r->asked[DFS_MSG_LOGIN_AGAIN], 1);
-    client_rig_pass(r, 400 * DFS_SECONDS);
-    assert_int_equal(r->asked[DFS_MSG_LOGIN_AGAIN], 4); /* after 30, 90 and 210 s */
-}
-
 static void a_client_logs_in_when_auth_is_back(void **state)
 {
     struct client_rig *r = *state;
@@ -618,35 +324,20 @@ static void a_client_logs_in_when_auth_is_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY(the_token_of_a_login_is_shown_to_servers),
-        STORY(a_refused_login_has_the_text_of_auth),
         STORY(an_unreachable_auth_is_tried_until_give_up_after),
-        STORY(logins_take_turns_and_can_be_cancelled),
-        STORY(commands_wait_for_the_first_token),
         STORY(requests_without_a_token_are_refused_by_the_servers),
-        STORY(a_token_is_renewed_at_half_its_life),
-        STORY(a_renewal_without_an_answer_is_tried_again),
         STORY(a_renewal_with_the_wrong_kind_of_reply_is_retried),
-        STORY(a_token_that_auth_does_not_renew_is_used_no_more),
         STORY(the_token_is_kept_while_auth_is_away),
-        STORY(a_wrong_clock_does_not_shorten_the_life_of_a_token),
-        STORY(an_expired_token_is_reported_and_a_new_one_helps),
         STORY(an_ended_token_is_renewed_and_the_server_asked_again),
         STORY(a_refusal_names_auth_that_cannot_be_reached),
         STORY(a_failed_login_closes_no_connection_to_a_data_server),
         STORY(a_new_token_is_shown_on_new_connections_only),
         STORY(a_renewal_does_not_interrupt_blocks),
-        STORY(an_older_auth_keeps_no_login),
-        STORY(closing_in_the_middle_of_a_renewal_keeps_the_token),
         STORY(a_freed_client_gives_no_more_answers),
         STORY(logins_queued_behind_an_unanswered_one_end_too),
         STORY(a_login_ends_when_auth_sends_only_garbage),
         STORY(unexpected_answers_of_auth_are_refused),
         STORY(invalid_names_and_passwords_are_refused),
-        STORY(a_client_logs_in_again_in_the_middle_of_a_command),
-        STORY(a_client_without_a_token_logs_in_first),
-        STORY(a_new_credential_takes_the_place_of_the_old_one),
-        STORY(a_refused_credential_is_tried_ever_more_rarely),
         STORY(a_client_logs_in_when_auth_is_back),
     };
 

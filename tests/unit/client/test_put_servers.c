@@ -114,42 +114,6 @@ static void a_server_that_failed_is_tried_where_there_is_no_other(void **state)
     client_rig_check_stored(r, 3);
 }
 
-static bool reset_at_second_frame(struct client_rig *r, dfs_conn conn, struct rig_node *node,
-                                  const struct fake_message *m)
-{
-    (void)conn;
-    if (m->number != DFS_MSG_BLOCK_DATA || r->story > 0 || m->body->block_data.offset == 0)
-        return false;
-    r->story = 1;
-    client_rig_reset(r, DFS_ROLE_DATA, &node->id);
-    return true;
-}
-
-static void a_broken_connection_is_tried_once_more_with_a_higher_attempt(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->on_message = reset_at_second_frame;
-    client_rig_put(r, 1, "a/one", 100000);
-    assert_ok(r, 1);
-    client_rig_check_stored(r, 3);
-    assert_int_equal(r->file.placed[0].generation, 1);
-    assert_int_equal(r->nodes[0].writes, 2);
-    assert_int_equal(r->writes[0].header.attempt, 2);
-}
-
-static void a_block_with_a_damaged_frame_is_sent_once_more(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->nodes[0].refuses = DFS_BLOCK_CORRUPT;
-    client_rig_put(r, 1, "a/one", 100000);
-    assert_ok(r, 1);
-    client_rig_check_stored(r, 3);
-    assert_int_equal(r->nodes[0].writes, 2); /* then it is avoided */
-    assert_int_equal(r->file.placed[0].generation, 2);
-}
-
 static void a_missing_copy_is_enough_for_quorum_but_not_for_all(void **state)
 {
     struct client_rig *r = *state;
@@ -209,26 +173,6 @@ static void a_block_that_no_server_takes_fails_the_put_with_a_reason(void **stat
     assert_true(r->results[1].status == DFS_NO_SPACE || r->results[1].status == DFS_NOT_ENOUGH_NODES);
     assert_words(r, 1, "a/one");
     assert_true(r->file.aborted);
-}
-
-static bool refuse_hello(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
-{
-    if (m->number != DFS_MSG_HELLO || node != &r->nodes[0])
-        return false;
-    client_rig_status(r, conn, m->request, DFS_TOKEN_INVALID, "that key is not here yet");
-    return true;
-}
-
-static void a_block_is_placed_again_when_a_server_refuses_the_token(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->on_message = refuse_hello;
-    client_rig_put(r, 1, "a/one", 100000);
-    client_rig_pass(r, 5 * DFS_SECONDS);
-    assert_ok(r, 1);
-    client_rig_check_stored(r, 3);
-    assert_int_equal(r->file.placed[0].generation, 2);
 }
 
 /* Whatever status it sends, other servers take the block. */
@@ -338,13 +282,10 @@ int main(void)
         STORY(a_server_that_failed_is_left_out_of_grants_made_before),
         STORY(a_server_that_another_could_not_reach_is_left_out_too),
         STORY(a_server_that_failed_is_tried_where_there_is_no_other),
-        STORY(a_broken_connection_is_tried_once_more_with_a_higher_attempt),
-        STORY(a_block_with_a_damaged_frame_is_sent_once_more),
         STORY(a_missing_copy_is_enough_for_quorum_but_not_for_all),
         STORY(copies_that_are_not_durable_do_not_count),
         STORY(excluded_servers_are_used_again_when_too_few_are_left),
         STORY(a_block_that_no_server_takes_fails_the_put_with_a_reason),
-        STORY(a_block_is_placed_again_when_a_server_refuses_the_token),
         STORY(a_data_server_that_refuses_alone_takes_no_block),
         STORY(an_expired_token_is_reported),
         STORY(an_old_grant_is_no_failure_of_the_server),

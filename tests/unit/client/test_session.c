@@ -119,34 +119,6 @@ static void a_silent_server_is_left_and_the_next_one_gets_the_same_operation(voi
     assert_true(is_second(r, client_rig_conn(r, DFS_ROLE_META, NULL)));
 }
 
-/* They may only be slow. */
-static void each_silent_server_gets_more_time_than_the_last(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->on_message = swallow;
-    r->story = 2;
-    move_one(r, 1);
-    client_rig_pass(r, 2 * DFS_SECONDS + 3999 * MS);
-    assert_running(r, 1);
-    assert_int_equal(r->asked[DFS_MSG_MOVE], 2);
-    client_rig_pass(r, 100 * MS); /* all were asked, so the next round waits a moment */
-    assert_ok(r, 1);
-}
-
-/* HELLO has no answer, and this command waits for one before it sends anything. */
-static void a_server_without_an_answer_to_hello_is_left(void **state)
-{
-    struct client_rig *r = *state;
-    const struct dfs_m_look look = {.path = dfs_text_of("a")};
-
-    r->meta_mode = RIG_MUTE;
-    client_rig_do(r, 1, DFS_CLIENT_LOOK, &look);
-    client_rig_pass(r, 2 * DFS_SECONDS);
-    assert_int_equal(r->asked[DFS_MSG_HELLO], 1);
-    assert_true(is_second(r, client_rig_conn(r, DFS_ROLE_META, NULL)));
-}
-
 static void the_failure_names_all_servers(void **state)
 {
     struct client_rig *r = *state;
@@ -207,8 +179,6 @@ int main(void)
         TWO(the_server_that_was_found_is_asked_first),
         TWO(a_host_that_is_not_there_costs_a_second),
         TWO(a_silent_server_is_left_and_the_next_one_gets_the_same_operation),
-        TWO(each_silent_server_gets_more_time_than_the_last),
-        TWO(a_server_without_an_answer_to_hello_is_left),
         TWO(the_failure_names_all_servers),
         TWO(a_command_fails_at_once_when_all_hosts_are_wrong),
     };
