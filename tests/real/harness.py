@@ -134,9 +134,12 @@ def tree(folder):
 
 
 class Cluster:
-    """A cluster by `dfs local up`, with a scratch directory beside it. `folder`: of the programs that make and start it."""
+    """A cluster by `dfs local up`, with a scratch directory beside it. `folder`: of the programs that make and start it.
 
-    def __init__(self, data=4, config=(), faults=False, folder=BIN, metadata=1):
+    It has the recommended settings. A test of a cluster that was created without them passes `released_defaults`.
+    """
+
+    def __init__(self, data=4, config=(), faults=False, folder=BIN, metadata=1, released_defaults=False):
         self.top = tempfile.mkdtemp(prefix="dfs-real-")
         self.dir = os.path.join(self.top, "cluster")
         self.data = data
@@ -144,12 +147,14 @@ class Cluster:
         self.config = list(config)
         self.faults = faults
         self.folder = folder
+        self.released_defaults = released_defaults
         self.children = []
         self.guards = []
 
     def __enter__(self):
         try:
-            self.up(*[word for pair in self.config for word in ("--config", pair)])
+            self.up(*[] if self.released_defaults else ["--recommended"],
+                    *[word for pair in self.config for word in ("--config", pair)])
             self.guard_ports()
         except BaseException:
             self.__exit__()
