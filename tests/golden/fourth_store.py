@@ -43,15 +43,16 @@ class FourthMaker(ThirdMaker):
         self.client = Client("")
         self.uploads: dict[str, dict[str, Any]] = {}  # by key
         self.remote = Maker(programs, faketime, os.path.join(top, "remote"), "mirror")
-        self.remote.release = self.release
+        self.remote.release, self.remote.up_options = self.release, self.up_options
 
     def up(self, *options: str) -> None:
         super().up(*options)
         self.client = client_of(self.dfs("local", "up", "--dir", self.dir, "--s3-listen", "127.0.0.1:0",
                                          "--bucket", "bucket", "--json"))
 
-    def s3(self, method: str, target: str, body: bytes = b"", fields: dict[str, str] | None = None) -> Response:
-        return self.client.request(method, target, body, fields, skew_s=PAST_S).expect(200)
+    def s3(self, method: str, target: str, body: bytes = b"", fields: dict[str, str] | None = None,
+           status: int = 200) -> Response:
+        return self.client.request(method, target, body, fields, skew_s=PAST_S).expect(status)
 
     def begin_upload(self, key: str) -> None:
         fields = {"content-type": "text/x-parts", "x-amz-meta-begun": key}

@@ -31,6 +31,7 @@ def lines(name: str, size: int) -> bytes:
 
 class Maker:
     release = ""  # begins the names of its archives
+    up_options: tuple[str, ...] = ()
 
     def __init__(self, programs: str, faketime: str, top: str, store: str) -> None:
         self.programs, self.store = programs, store
@@ -67,7 +68,7 @@ class Maker:
 
     def up(self, *options: str) -> None:
         self.dfs("local", "up", "--data", 3, "--metadata", 2 if "etcd" in self.store else 1, "--dir", self.dir,
-                 *options)
+                 *self.up_options, *options)
 
     def down(self) -> None:
         self.dfs("local", "down", "--dir", self.dir)
@@ -126,7 +127,8 @@ class Maker:
     def pack(self) -> None:
         left_out = shutil.ignore_patterns("*.pem", "*.key", "*.log", "*.pid", "*.control", "etcd[0-9]*")
         shutil.copytree(self.dir, f"{self.dir}.kept", ignore=left_out)
-        with tarfile.open(os.path.join(HERE, f"{self.release}-store-{self.store}.tar.xz"), "w:xz") as archive:
+        path = os.path.join(HERE, f"{self.release}-store-{self.store}.tar.xz")
+        with tarfile.open(path, "w:xz", preset=9) as archive:  # its window spans the replicas of a sealed block
             archive.add(f"{self.dir}.kept", "cluster")
 
 

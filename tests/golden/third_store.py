@@ -100,14 +100,15 @@ def without_inodes(tree: dict[str, Any]) -> dict[str, Any]:
 
 class ThirdMaker(Maker):
     release = "third"
+    mount_options: tuple[str, ...] = ()
 
     def file(self, name: str) -> str:
         """A scratch file, as of harness.Cluster."""
         return os.path.join(os.path.dirname(self.dir), name)
 
-    def mount(self) -> Mount:
+    def mount(self, name: str = "mnt") -> Mount:
         os.environ.update(self.environment)
-        return Mount(self, "--xattrs", "--path", "mounted", folder=self.programs)
+        return Mount(self, "--xattrs", "--path", "mounted", *self.mount_options, name=name, folder=self.programs)
 
     def preload(self, top: str) -> None:
         """Before sealing begins, because ciphertext does not compress."""
@@ -123,7 +124,7 @@ class ThirdMaker(Maker):
         self.dfs("quota", "set", f"mounted/{top}", "--size", "1GB", "--files", 1000)
         with Host() as host:
             perform(host, self.file("model"), calls)
-        with self.mount() as mount, Host() as host:
+        with self.mount(top) as mount, Host() as host:  # a later mount at this path would end its session
             perform(host, mount.path, calls + holds(top))
             mount.kill()
 

@@ -54,7 +54,7 @@ def take_an_address(cluster: Cluster) -> None:
 @contextlib.contextmanager
 def opened(state: str) -> Iterator[tuple[Cluster, dict[str, Any]]]:
     """Starts the present programs on a copy of the store. Yields the cluster and the answers that the old programs gave."""
-    cluster = Cluster(data=3, config=(NEVER_EVICTS,))
+    cluster = Cluster(data=3, config=(NEVER_EVICTS,), released_defaults=True)
     with tarfile.open(ARCHIVE) as archive:
         archive.extractall(cluster.top, [member for member in archive if member.name.partition("/")[0] == state])
     os.rename(cluster.file(state), cluster.dir)

@@ -19,6 +19,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
+from types import ModuleType
 from typing import Any
 
 import harness
@@ -39,6 +40,8 @@ STORES = ("local", "etcd-sealed", "backup-sealed")
 UNMIRRORED = "newest"  # the snapshot that the mirrors lack
 
 PART = 5 << 20  # the smallest part of an upload, except for the last
+
+PROPERTIES = "user.dfs.properties"  # the attribute in which a local mirror keeps them
 
 KEPT_FIELDS = ("etag", "last-modified", "content-type", "cache-control", "x-amz-meta-colour", "x-amz-meta-begun")
 
@@ -178,79 +181,95 @@ def continue_snapshots(cluster: Cluster, expected: dict[str, Any]) -> None:
     expect(inherited == expected["trees"]["projects"]["first/shared/inherits"]["xattrs"][ACCESS], "the default ACL")
 
 
+def expect_whole(cluster: Cluster, expected: dict[str, Any], when: str) -> None:
+    third_store.expect_whole(cluster, expected, when)
+    expect_snapshots(cluster, expected, when)
+
+
 def continue_work(cluster: Cluster, expected: dict[str, Any]) -> None:
     third_store.continue_work(cluster)
     continue_s3(cluster, expected)
     continue_snapshots(cluster, expected)
 
 
-def check(store: str) -> None:
-    with opened(f"fourth-store-{store}") as cluster:
+def check(store: str, verify: Callable[..., None] = expect_whole, resume: Callable[..., None] = continue_work) -> None:
+    with opened(store) as cluster:
         expected = read(cluster, "expected.json")
-        third_store.expect_whole(cluster, expected, "as opened:")
-        expect_snapshots(cluster, expected, "as opened:")
+        verify(cluster, expected, "as opened:")
         expect(cluster.json("lost", "ls") == [], "every block belongs to a file")
         cluster.good("local", "down", "--dir", cluster.dir)
         started = time.monotonic()
         cluster.up()
-        third_store.expect_whole(cluster, expected, "from a new checkpoint:")
-        expect_snapshots(cluster, expected, "from a new checkpoint:")
+        verify(cluster, expected, "from a new checkpoint:")
         third_store.end_sessions(cluster, expected["administered"]["sessions"], started)
-        continue_work(cluster, expected)
+        resume(cluster, expected)
 
 
 def continue_mirror(cluster: Cluster, *target: str) -> None:
     """Only the newest snapshot is missing, and only a few bytes of it differ from the last copy."""
     code, out, err = cluster.dfs("mirror", "projects", *target, "--existing", "--verify")
-    unexpected = [line for line in err.splitlines() if b"is not held" not in line]  # holds need format7
+    can_hold = read(cluster, "expected.json")["administered"]["features"].get("format7")
+    unexpected = [line for line in err.splitlines() if can_hold or b"is not held" not in line]
     expect(code == 0 and not unexpected, f"dfs mirror: exit {code}: {err.decode()}")
     expect(re.fullmatch(rf"copied {UNMIRRORED}: 1 added, 1 modified, 0 removed, [\d.]+ K?B transferred\n"
                         rf"verified {UNMIRRORED}\b.*\n", out.decode()) is not None, f"dfs mirror: {out.decode()}")
 
 
 def expect_copies(expected: dict[str, Any], directory: str) -> None:
-    """The copies of a local mirror share their files, so link counts differ."""
-    def without_links(entries: dict[str, Any]) -> dict[str, Any]:
-        return {path: {**entry, "links": None} for path, entry in entries.items()}
+    """The copies of a local mirror share their files, so link counts differ. They also have PROPERTIES."""
+    def comparable(entries: dict[str, Any]) -> dict[str, Any]:
+        return {path: {**entry, "links": None, "xattrs": {**entry["xattrs"], PROPERTIES: None}}
+                for path, entry in entries.items()}
 
     for name in expected["trees"].keys() - {"projects", "clones"}:
-        expect_same(without_links(expected["trees"][name]), without_links(tree(f"{directory}/{name}")), f"copy {name}")
+        expect_same(comparable(expected["trees"][name]), comparable(tree(f"{directory}/{name}")), f"copy {name}")
+
+
+def unpack_mirror(cluster: Cluster) -> None:
+    code, _, err = run("tar", "--xattrs", "--xattrs-include=*", "--numeric-owner", "-xpf", cluster.path("mirror.tar"),
+                       "-C", cluster.top)
+    if b"not supported" in err:
+        raise harness.Skipped("the temporary directory does not support ACLs or extended attributes")
+    expect(code == 0 and not err, f"tar: {err.decode()}")
+
+
+def continue_mirrors(cluster: Cluster, remote: Cluster) -> None:
+    expected = read(cluster, "expected.json")
+    continue_mirror(cluster, cluster.file("mirror"), "--local")
+    expect_copies(expected, cluster.file("mirror"))
+    continue_mirror(cluster, "backup", "--to-profile", remote.path("profile.json"))
+    with Mount(remote) as mount:
+        expect_copies(expected, mount.file("backup/tree/.snapshots"))
+
+
+def main(module: ModuleType) -> int:
+    skip_without_fuse()
+    if os.geteuid() != 0:
+        print("skipped: only root can read the private files and trusted attributes of the stores")
+        return harness.SKIPPED
+    return int(harness.main(module))
 
 
 def test_local() -> None:
-    check("local")
+    check("fourth-store-local")
 
 
 def test_etcd_sealed() -> None:
-    check("etcd-sealed")
+    check("fourth-store-etcd-sealed")
 
 
 def test_cluster_backup() -> None:
     with third_store.restored("fourth-store-backup-sealed") as cluster:
         expected = third_store.expected_after_restore(cluster)
-        third_store.expect_whole(cluster, expected, "from the backup:")
-        expect_snapshots(cluster, expected, "from the backup:")
+        expect_whole(cluster, expected, "from the backup:")
         continue_work(cluster, expected)
 
 
 def test_mirrors() -> None:
     with opened("fourth-store-local") as cluster, opened("fourth-store-mirror") as remote:
-        expected = read(cluster, "expected.json")
-        code, _, err = run("tar", "--xattrs", "--xattrs-include=*", "--numeric-owner", "-xpf",
-                           cluster.path("mirror.tar"), "-C", cluster.top)
-        if b"not supported" in err:
-            raise harness.Skipped("the temporary directory does not support ACLs or extended attributes")
-        expect(code == 0 and not err, f"tar: {err.decode()}")
-        continue_mirror(cluster, cluster.file("mirror"), "--local")
-        expect_copies(expected, cluster.file("mirror"))
-        continue_mirror(cluster, "backup", "--to-profile", remote.path("profile.json"))
-        with Mount(remote) as mount:
-            expect_copies(expected, mount.file("backup/tree/.snapshots"))
+        unpack_mirror(cluster)
+        continue_mirrors(cluster, remote)
 
 
 if __name__ == "__main__":
-    skip_without_fuse()
-    if os.geteuid() != 0:
-        print("skipped: only root can read the private files and trusted attributes of the stores")
-        sys.exit(harness.SKIPPED)
-    sys.exit(harness.main(sys.modules[__name__]))
+    sys.exit(main(sys.modules[__name__]))

@@ -106,8 +106,8 @@ def load_etcd(cluster: Cluster, etcd: etcd_rig.Etcd) -> None:
 
 
 def unpack(name: str) -> Cluster:
-    """The cluster is not started, and has no certificates."""
-    cluster = Cluster(data=3, config=(NEVER_EVICTS,))
+    """The cluster is not started, and has no certificates. It keeps the settings that are stored in it."""
+    cluster = Cluster(data=3, config=(NEVER_EVICTS,), released_defaults=True)
     with tarfile.open(os.path.join(GOLDEN, f"{name}.tar.xz")) as archive:
         archive.extractall(cluster.top)
     take_an_address(cluster)
