@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """The commands in docs/upgrade.md upgrade a cluster of the previous release's packages, under load.
 
-client1 stays at that release, and keeps a file open and locked throughout. client2 is upgraded after the servers.
-Each has an S3 gateway and a local mirror. At the end, the cluster gets the recommended settings.
+The cluster has the recommended settings. client1 stays at that release, and keeps a file open and locked throughout.
+client2 is upgraded after the servers, and its mount is replaced. Each has an S3 gateway and a local mirror.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from hosts_control import add_control_hosts, move_leader, wait_until_redundant
 from hosts_failover import Load, check_loads, content, longest_stall, start_loads
 from hosts_reboots import InnerClient, start_gateway
 from hosts_rig import Host, Site, page_lines
-from releases import FOURTH, current_version, old_packages
+from releases import FIFTH, NUMBERS, current_version, old_packages
 
 CONTROL_HOSTS = ("meta1", "meta2", "meta3")
 MIB = 1 << 20
@@ -112,7 +112,7 @@ def upgrade(host: Host, place: str) -> None:
         if line.startswith("apt "):
             expect(host.pids() == running, f"the packages restart nothing on {host.name}")
     stale = [program for pid in host.pids() if (program := os.readlink(f"/proc/{pid}/exe")).endswith("(deleted)")]
-    expect(not stale or place == "client", f"{host.name} still runs {stale}")  # a mount runs until it is remounted
+    expect(not stale or place == "client", f"{host.name} still runs {stale}")  # a mount runs until it is replaced
 
 
 def leader(site: Site) -> str:
@@ -138,6 +138,14 @@ def upgrade_servers(site: Site, workload: Workload) -> None:
         upgrade(site[name], "data")
         wait_until(lambda: active(site) == len(DATA_HOSTS), 10, f"{name} is back")
         workload.check(f"upgrade {name}")
+
+
+def replace_mount(client: Host) -> None:
+    with open(mounted(client, "old/plain"), "rb") as file:
+        shown = client.run("dfs mount --replace /mnt")
+        expect(file.read() == FILES["plain"], "an open file outlasts the replacement")
+    versions = re.findall(r"replaced version ([\d.]+).* with ([\d.]+)", shown)
+    expect(versions == [(NUMBERS[FIFTH], current_version())], f"dfs mount --replace: {shown}")
 
 
 def check_status(client: Host) -> None:
@@ -189,11 +197,11 @@ def check_objects(workload: Workload, client: Host) -> None:
 
 
 def test_upgrade_under_load() -> None:
-    packages = old_packages(FOURTH)
+    packages = old_packages(FIFTH)
     if not packages:
         raise harness.Skipped("this clone lacks the previous release")
     with Site(packages, with_etcd=True, with_s3=True) as site:
-        set_up(site, recommended=False)
+        set_up(site)
         old, new = site["client1"], site["client2"]
         wait_until(lambda: active(site) == len(DATA_HOSTS), 10, "all data servers are active")
         add_control_hosts(site)
@@ -215,13 +223,13 @@ def test_upgrade_under_load() -> None:
 
             mirror("servers-upgraded", old, new)
             upgrade(new, "client")
-            new.run("systemctl restart dfs-s3 && dfs umount /mnt")
-            mount(new)
+            new.run("systemctl restart dfs-s3")
+            replace_mount(new)
             workload.check("upgrade client2")
             check_status(new)
             site["meta1"].run(f"dfs cluster verify {ARCHIVE}", stdin="a passphrase\n")
 
-            for line in page_lines("upgrade.md", "Enable new features"):
+            for line in page_lines("upgrade.md", "Enable new features"):  # they must also work if nothing is new
                 new.run(line)
             expect(new.run("dfs config get ack") == "available\n", "the recommended settings apply")
             workload.check("apply the recommended settings")

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The mount, libdfs and command line of release 0.2 beside the current ones, and new clients on its servers.
 
-Also the mounts of releases 0.3 and 0.4 beside the current one, while the servers are upgraded.
+Also the mounts of releases 0.3 to 0.5 beside the current one, while the servers are upgraded.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from harness import Cluster, expect, run, wait_until
 from mount_posix import ZERO_RANGE, fallocate
 from mount_rig import (Mount, Place, expect_content, expect_error, is_mounted, read, run_cases, skip_without_fuse,
                        unmounts, write)
-from releases import FOURTH, SECOND, THIRD, old_programs, old_source
+from releases import FIFTH, FOURTH, SECOND, THIRD, old_programs, old_source
 from trace_host import Host
 
 COVERS = ["apps/mount/*", "apps/lib/*", "core/files/*", "core/wire/version.*", "core/meta/admit/*",
@@ -149,7 +149,7 @@ def old_mount_cannot_read_extents(place: Place) -> None:
 def test_old_clients() -> None:
     """In an upgraded cluster, where extents are not enabled."""
     old = released()
-    with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=old) as cluster:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=old, released_defaults=True) as cluster:
         cluster.good("local", "down", "--dir", cluster.dir, folder=old)
         cluster.folder = harness.BIN
         cluster.up()
@@ -161,15 +161,16 @@ def test_old_clients() -> None:
 
 
 def test_old_clients_in_new_cluster() -> None:
+    """It lacks the recommended settings, because they require mounts of 0.4 or later."""
     old = released()
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, \
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster, \
             Mount(cluster, name="new") as a, Mount(cluster, name="old", folder=old) as b:
         run_cases(cluster, [a, b], all_append, old_mount_cannot_read_extents)
 
 
 def test_old_command_removes_a_cached_tree() -> None:
     old = released()
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster, Mount(cluster) as mount:
         cluster.good("mkdir", "-p", "p/b/a/in")
         expect(os.listdir(mount.file("p/b/a/in")) == [], "the mount lists the directory")
         cluster.good("touch", "other", "p/f")  # recalls the leases of the upper directories
@@ -178,7 +179,7 @@ def test_old_command_removes_a_cached_tree() -> None:
 
 def test_old_servers() -> None:
     """The current mount refuses them and says what to do. The current libdfs works without a session."""
-    with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=released()) as cluster:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=released(), released_defaults=True) as cluster:
         path = cluster.file("mnt")
         os.mkdir(path)
         with unmounts(path):
@@ -200,9 +201,9 @@ def extents_are_shared(place: Place) -> None:
         expect_content(reader("f"), bytes(content))
 
 
-def upgrade_under_mounts(old: str) -> None:
+def upgrade_under_mounts(old: str, recommended: bool = False) -> None:
     """The old mount keeps its session and its lock."""
-    with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=old) as cluster, \
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=old, released_defaults=not recommended) as cluster, \
             Mount(cluster, name="new") as a, Mount(cluster, name="old", folder=old) as b, Host() as host:
         run_cases(cluster, [a, b], close_to_open)
         host.run({"call": "open", "handle": 1, "path": b.file("locked"), "flags": "RDWR|CREAT"})
@@ -221,6 +222,10 @@ def test_upgrade_under_mounts_of_0_3() -> None:
 
 def test_upgrade_under_mounts_of_0_4() -> None:
     upgrade_under_mounts(released(FOURTH))
+
+
+def test_upgrade_under_mounts_of_0_5() -> None:
+    upgrade_under_mounts(released(FIFTH), recommended=True)
 
 
 if __name__ == "__main__":

@@ -14,10 +14,11 @@ FIRST = "80d0c8f8b8f829e278ee5615f6d7b50f9891aaab"
 SECOND = "74427e82310da5aace8e1dc3b5b0da89500cab9d"
 THIRD = "825c8e74067076feef9c23d6a18cdaf434eb9825"
 FOURTH = "3a34e1a10803310113f201e829af8e71775a48d8"
+FIFTH = "c4fef269ade0b4068c91ec3745a2f4de317327b9"
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 # The numbers that the manual gives them.
-NUMBERS = {FIRST: "0.1", SECOND: "0.2", THIRD: "0.3", FOURTH: "0.4.0"}
+NUMBERS = {FIRST: "0.1", SECOND: "0.2", THIRD: "0.3", FOURTH: "0.4.0", FIFTH: "0.5.0"}
 
 
 def current_version() -> str:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The tree commands and release 0.4: each continues the other's mirrors, and the commands work with old servers."""
+"""The tree commands and the releases: each continues the other's mirrors, and the commands work with old servers."""
 
 from __future__ import annotations
 
@@ -8,12 +8,14 @@ import glob
 import os
 import re
 import sys
+from collections.abc import Callable
 
 import harness
 from harness import Cluster, Skipped, expect, tree, wait_until
 from mirror import to
 from mount_rig import Mount, read, skip_without_fuse
-from releases import FIRST, FOURTH, old_programs
+from recursive import PATIENT
+from releases import FIFTH, FIRST, FOURTH, NUMBERS, old_programs
 from trees_rig import (DOOMED, LARGE, Mirror, both_mirrors, changes, counts, download, ends, expect_copy, kill_when,
                        lose_doomed_blocks, make, make_share, run_cases, same, site, store)
 
@@ -24,11 +26,16 @@ FILE_BYTES = 1000
 
 
 @functools.cache
-def released() -> str:
-    folder = old_programs(FOURTH)
+def released(commit: str) -> str:
+    folder = old_programs(commit)
     if folder is None:
-        raise Skipped("this checkout lacks release 0.4")
+        raise Skipped(f"this checkout lacks release {NUMBERS[commit]}")
     return str(folder)
+
+
+def run_with(old: str, *cases: Callable[..., None]) -> None:
+    """Runs cases on two clusters, and passes them the directory with the programs of a release."""
+    run_cases(*(functools.wraps(case)(functools.partial(case, old=old)) for case in cases), sites=2)
 
 
 def publish(cluster: Cluster, name: str, snapshot: str) -> str:
@@ -47,18 +54,18 @@ def expect_one_byte(mirrors: tuple[Mirror, ...], snapshot: str, folder: str = ha
         expect_copy(mirror.copy(snapshot), source)
 
 
-def taking_turns(first: Cluster, second: Cluster, name: str) -> None:
+def taking_turns(first: Cluster, second: Cluster, name: str, old: str) -> None:
     """The first run of 0.4 copies backward, and leaves the oldest state in the tree."""
     mirrors = both_mirrors(first, second, name)
     for snapshot in ("s0", "s1"):
         publish(first, name, snapshot)
     for mirror in mirrors:
-        mirror.run(folder=released())
+        mirror.run(folder=old)
     expect_one_byte(mirrors, "new")
     for snapshot in ("s0", "s1", "new"):
         first.good("snapshot", "delete", name, snapshot)
     expect_one_byte(mirrors, "after-expiry")
-    expect_one_byte(mirrors, "old-again", released())
+    expect_one_byte(mirrors, "old-again", old)
     expect_one_byte(mirrors, "new-again")
 
 
@@ -74,7 +81,8 @@ def cursor(mirror: Mirror) -> bytes:
             else b"".join(map(read, glob.glob(f"{mirror.path}/.cursor"))))
 
 
-def check_killed(mirrors: tuple[Mirror, ...], killed: str, continuing: str, saves_cursor: bool = False) -> None:
+def check_killed(mirrors: tuple[Mirror, ...], killed: str, continuing: str, needs_cursor: bool = False,
+                 saves_cursor: bool = False) -> None:
     """Kills a first and a later run. No more is sent than is new. A cursor of 0.4 in a cluster saves what was
     finished. Without one, nothing tells its files there from a user's work, so the run is refused."""
     cluster, name = mirrors[0].source, mirrors[0].directory
@@ -88,7 +96,7 @@ def check_killed(mirrors: tuple[Mirror, ...], killed: str, continuing: str, save
                 not saves_cursor or wait_until(lambda: b'"done":[[' in cursor(mirror), 5, "it is saved")), killed)
             missing = FILES - (finished_files(mirror, directory) if saves_cursor and mirror.other else 0)
             options = []
-            if killed == released() and mirror.other and not re.search(rb'"copy":"\w', cursor(mirror)):
+            if needs_cursor and mirror.other and not re.search(rb'"copy":"\w', cursor(mirror)):
                 mirror.run(code=3, says=(directory, "--discard"))
                 options = ["--discard"]
             sent = mirror.sent(*options, folder=continuing)
@@ -96,22 +104,26 @@ def check_killed(mirrors: tuple[Mirror, ...], killed: str, continuing: str, save
             expect_copy(mirror.copy(snapshot), source)
 
 
-def old_run_killed(first: Cluster, second: Cluster, name: str) -> None:
-    check_killed(both_mirrors(first, second, name), released(), harness.BIN, saves_cursor=True)
+def killed_with_a_cursor(first: Cluster, second: Cluster, name: str, old: str) -> None:
+    check_killed(both_mirrors(first, second, name), old, harness.BIN, needs_cursor=True, saves_cursor=True)
 
 
-def old_run_killed_at_once(first: Cluster, second: Cluster, name: str) -> None:
-    check_killed(both_mirrors(first, second, name), released(), harness.BIN)
+def killed_without_a_cursor(first: Cluster, second: Cluster, name: str, old: str) -> None:
+    check_killed(both_mirrors(first, second, name), old, harness.BIN, needs_cursor=True)
 
 
-def new_run_killed(first: Cluster, second: Cluster, name: str) -> None:
-    check_killed(both_mirrors(first, second, name), harness.BIN, released())
+def old_run_killed(first: Cluster, second: Cluster, name: str, old: str) -> None:
+    check_killed(both_mirrors(first, second, name), old, harness.BIN)
 
 
-def work_on_an_old_mirror(first: Cluster, second: Cluster, name: str) -> None:
+def new_run_killed(first: Cluster, second: Cluster, name: str, old: str) -> None:
+    check_killed(both_mirrors(first, second, name), harness.BIN, old)
+
+
+def work_on_an_old_mirror(first: Cluster, second: Cluster, name: str, old: str) -> None:
     mirror = Mirror(first, name, second)
     store(first, name, {"report": b"old"}, "s1")
-    mirror.run(folder=released())
+    mirror.run(folder=old)
     store(second, mirror.tree, {"report": b"new"})
     first.good("snapshot", "create", name, "s2")
     mirror.run(code=3, says=("report", "--discard"))
@@ -119,7 +131,7 @@ def work_on_an_old_mirror(first: Cluster, second: Cluster, name: str) -> None:
     same(tree(mirror.copy("s2")), {"report": b"old"}, "the copy")
 
 
-def incomplete_copy(first: Cluster, second: Cluster, name: str) -> None:
+def incomplete_copy(first: Cluster, second: Cluster, name: str, old: str) -> None:
     mirrors = both_mirrors(first, second, name)
     store(first, name, {"report": b"1"}, "s1")
     for mirror in mirrors:
@@ -131,18 +143,26 @@ def incomplete_copy(first: Cluster, second: Cluster, name: str) -> None:
     for mirror in mirrors:
         mirror.run("--only", "s", code=3)
         # With the incomplete copy as its base, 0.4 would see no change, and publish a copy without the file.
-        mirror.run("--only", "t", code=3, says=("scratch",), folder=released())
+        mirror.run("--only", "t", code=3, says=("scratch",), folder=old)
         same(mirror.copies(), {"s1", "s2.incomplete"}, "the copies")
-        mirror.run("--only", "u", "--verify", folder=released())
+        mirror.run("--only", "u", "--verify", folder=old)
         same(tree(mirror.copy("u1")), {"report": b"2", "scratch": b"3"}, "the next copy of 0.4")
 
 
-def test_mirrors() -> None:
-    run_cases(taking_turns, work_on_an_old_mirror, incomplete_copy, sites=2)
+def test_mirrors_of_0_5() -> None:
+    run_with(released(FIFTH), taking_turns, work_on_an_old_mirror)
 
 
-def test_interrupted_mirrors() -> None:
-    run_cases(old_run_killed, old_run_killed_at_once, new_run_killed, sites=2)
+def test_interrupted_mirrors_of_0_5() -> None:
+    run_with(released(FIFTH), old_run_killed, new_run_killed)
+
+
+def test_mirrors_of_0_4() -> None:
+    run_with(released(FOURTH), taking_turns, work_on_an_old_mirror, incomplete_copy)
+
+
+def test_interrupted_mirrors_of_0_4() -> None:
+    run_with(released(FOURTH), killed_with_a_cursor, killed_without_a_cursor, new_run_killed)
 
 
 def check_commands(old: Cluster) -> None:
@@ -152,7 +172,6 @@ def check_commands(old: Cluster) -> None:
     expect_copy(old.file("plain"), source)
     old.good("cp", "-r", "data", "copy")
     same(counts(ends(old, 0, "put", "-r", "--archive", "--update", source, "data")[-1]), (0, 0, 0, 0), "--update")
-    old.bad(3, "too old", "put", "-r", "--repair", source, "data")
     for repair in (("snapshot", "restore", "data", "s"), ("put", "-r", "--archive", "--delete", source, "data")):
         old.good("rm", "-r", "--yes", "data/team")
         store(old, "data", {"z": b"edited", "extra": b"1"})
@@ -165,10 +184,8 @@ def check_commands(old: Cluster) -> None:
             expect_copy(mount.file(directory), source)
 
 
-def test_servers() -> None:
-    skip_without_fuse()
-    with site(folder=released()) as old, site() as new:
-        check_commands(old)
+def check_mirrors(old: Cluster) -> None:
+    with site() as new:
         for mirrors in (both_mirrors(old, new, "from-old"), (Mirror(new, "to-old", old),)):
             first, second, name = mirrors[-1].source, mirrors[-1].other, mirrors[-1].directory
             publish(first, name, "s1")
@@ -179,16 +196,30 @@ def test_servers() -> None:
             store(second, name, {"note": b"note"}, "s3")
             second.good("mirror", name, *to(first, name), "--adopt")
             expect_copy(download(first, name), download(second, name))
+
+
+def test_servers_of_0_5() -> None:
+    skip_without_fuse()
+    with Cluster(data=1, config=[*PATIENT, "replication=1"], folder=released(FIFTH)) as old:
+        check_commands(old)
+        old.good("put", "-r", "--repair", old.file("data"), "data")
+        check_mirrors(old)
+
+
+def test_servers_of_0_4() -> None:
+    skip_without_fuse()
+    with site(folder=released(FOURTH)) as old:
+        check_commands(old)
+        old.bad(3, "too old", "put", "-r", "--repair", old.file("data"), "data")
+        check_mirrors(old)
         ends(old, 0, "mirror", "from-old", old.file("unheld"), "--local", "--only", "s1", says=("not held",))
 
 
-def test_servers_of_the_first_release() -> None:
+def test_servers_of_0_1() -> None:
     """They list whole paths, have no directories, and need several pages for this tree."""
-    folder = old_programs(FIRST)
-    if folder is None:
-        raise Skipped("this checkout lacks release 0.1")
     files = {f"d/{number}": b"%d" % number for number in range(300)} | {"d.x": b"1", "d/15.d/deep/f": b"2", "e/f": b""}
-    with Cluster(data=1, config=[harness.NEVER_EVICTS, "replication=1"], folder=folder) as old:
+    with Cluster(data=1, config=[harness.NEVER_EVICTS, "replication=1"], folder=released(FIRST),
+                 released_defaults=True) as old:
         old.good("put", "-r", make(old.file("source"), files), "data")
         store(old, "data2", {"other": b"3"})
         old.good("get", "-r", "data", old.file("copy"))

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """A cluster of the programs that were released first is upgraded server by server, while old and new clients work. Before that, the command line of either release
 is used with the servers of the other. So is a sealed cluster of the second release, with two metadata servers on etcd.
-Clusters of the later releases are upgraded too. After each restart, the commands must show the servers' versions.
+Clusters of the later releases are upgraded too, that of 0.5 with the recommended settings. After each restart, the
+commands must show the servers' versions. Running mounts of 0.5 are replaced while programs use them.
 
 With DFS_ALL_ORDERS=1, the first release is upgraded in each of ORDERS.
 
@@ -12,8 +13,11 @@ No acknowledged file is lost, and operations fail only while a server restarts, 
 from __future__ import annotations
 
 import collections
+import contextlib
 import json
 import os
+import re
+import shutil
 import signal
 import sys
 import time
@@ -21,14 +25,17 @@ from typing import Any
 
 import etcd_rig
 import harness
+import mount_replace
 import move_journal
 from bad_days import has_ended
-from harness import BIN, NEVER_EVICTS, PATIENCE_S, Cluster, Failed, Skipped, digest, expect, tree, wait_until
+from harness import BIN, NEVER_EVICTS, PATIENCE_S, Cluster, Failed, Skipped, digest, expect, program, tree, wait_until
 from model import Client, Model, at_work, check_everything
-from releases import FIRST, FOURTH, NUMBERS, SECOND, THIRD, current_version, old_programs
+from mount_rig import Mount, skip_without_fuse
+from releases import FIFTH, FIRST, FOURTH, NUMBERS, SECOND, THIRD, current_version, old_programs
 
 COVERS = ["core/wire/version.*", "core/meta/journal/record.*", "core/wire/release.*",
-          "core/meta/access/releases.*", "apps/common/status/versions.*"]
+          "core/meta/access/releases.*", "apps/common/status/versions.*", "apps/mount/handover.*",
+          "core/files/handover*"]
 
 # "-d1": this server goes back to the old program. Metadata does not, once a newer one has written its journal.
 ORDERS = {
@@ -43,6 +50,9 @@ SECOND_ORDER = ("d1", "standby", "auth", "d2", "leader", "-d1")
 
 # For the later releases. The workload needs no newer journal format, so their metadata servers can return.
 RETURNING_ORDER = ("d1", "standby", "leader", "-standby", "auth", "-d1")
+
+# For the previous release, which ends with all servers upgraded.
+WHOLE_ORDER = (*RETURNING_ORDER, "standby", "d1", "d2", "d3", "d4")
 
 # Operations that a client of either program does between two restarts.
 QUIET_OPERATIONS = 6
@@ -88,7 +98,7 @@ def server_of(cluster: Cluster, step: str) -> str:
 
 def visible_versions(cluster: Cluster, running: dict[str, str]) -> dict[str, str]:
     """What can be known of the versions that the daemons run."""
-    leader, reporting = server_of(cluster, "leader"), (NUMBERS[FOURTH], current_version())
+    leader, reporting = server_of(cluster, "leader"), (NUMBERS[FOURTH], NUMBERS[FIFTH], current_version())
     if running[leader] not in reporting:
         return {**dict.fromkeys(running, "unknown"), leader: running[leader]}
     return {**running, "auth": running["auth"] if running["auth"] in reporting else "<0.4"}
@@ -120,10 +130,10 @@ def expect_versions(cluster: Cluster, running: dict[str, str], old: str) -> None
 
 
 def upgrade(order: str, steps: tuple[str, ...], commit: str, config: tuple[str, ...] = CONFIG,
-            metadata: int = 1) -> None:
+            metadata: int = 1, recommended: bool = False) -> None:
     model, old = Model(), released(commit)
     restarts: list[tuple[float, float]] = []
-    with Cluster(data=4, config=config, folder=old, metadata=metadata) as cluster:
+    with Cluster(data=4, config=config, folder=old, metadata=metadata, released_defaults=not recommended) as cluster:
         clients = [Client(cluster, model, number, number, folder) for number, folder in enumerate((old, BIN), 1)]
         running = {name: NUMBERS[commit] for name in cluster.daemons() if not name.startswith("etcd")}
         try:
@@ -170,7 +180,7 @@ def use_files(cluster: Cluster, folder: str, local: str) -> None:
 
 def versions_meet(old: str) -> None:
     """Old clients and new servers, and the other way round."""
-    with Cluster(data=3, config=(NEVER_EVICTS,), folder=old) as cluster:
+    with Cluster(data=3, config=(NEVER_EVICTS,), folder=old, released_defaults=True) as cluster:
         local = local_tree(cluster)
         use_files(cluster, BIN, local)
         with open(cluster.path("profile.json"), encoding="utf-8") as file:
@@ -188,7 +198,7 @@ def versions_meet(old: str) -> None:
             cluster.bad(3, "protocol version 1", *words)
         cluster.bad(3, "NOT_FOUND", "mv", "tree", "x")
         cluster.good("rm", "-r", "tree", "--yes")
-    with Cluster(data=3, config=(NEVER_EVICTS,)) as cluster:
+    with Cluster(data=3, config=(NEVER_EVICTS,), released_defaults=True) as cluster:
         local = local_tree(cluster)
         use_files(cluster, old, local)
         cluster.good("put", "-r", local, "tree")
@@ -203,7 +213,7 @@ def versions_meet(old: str) -> None:
 
 def old_clients_meet_sealed_files(old: str) -> None:
     """A client of the first release cannot seal. It stores files as before, and cannot read those that are sealed."""
-    with Cluster(data=3, config=(NEVER_EVICTS, "data_transport=sealed")) as cluster:
+    with Cluster(data=3, config=(NEVER_EVICTS, "data_transport=sealed"), released_defaults=True) as cluster:
         with open(cluster.path("profile.json"), encoding="utf-8") as file:
             profile = json.load(file)
         del profile["data_transport"], profile["require_sealed"]  # keys that it does not know
@@ -218,7 +228,7 @@ def old_clients_meet_sealed_files(old: str) -> None:
 
 def old_data_servers_hold_sealed_files(old: str) -> None:
     """Data servers of the first release are upgraded, and go back. Each release keeps, serves and copies what the other has stored."""
-    with Cluster(data=4, config=CONFIG, folder=old) as cluster:
+    with Cluster(data=4, config=CONFIG, folder=old, released_defaults=True) as cluster:
         source = cluster.random_file("source", 3_000_000)
         cluster.good("cluster", "secret", "--config-dir", cluster.dir)
         cluster.set("meta", "data_transport", "sealed")
@@ -243,7 +253,8 @@ def old_journal_moves(old: str) -> None:
     """What the first release has stored goes to a journal in etcd, and back."""
     if not etcd_rig.is_installed():
         return
-    with etcd_rig.Etcd(members=1) as etcd, Cluster(data=3, config=(NEVER_EVICTS,), folder=old) as cluster:
+    with etcd_rig.Etcd(members=1) as etcd, \
+            Cluster(data=3, config=(NEVER_EVICTS,), folder=old, released_defaults=True) as cluster:
         for number in range(8):
             cluster.good("put", cluster.random_file(f"f{number}", 1 + 70_000 * number), f"a/f{number}", folder=old)
         cluster.good("mv", "a/f1", "b/moved", folder=old)
@@ -273,8 +284,8 @@ def local_tree(cluster: Cluster) -> str:
     return local
 
 
-def released(commit: str) -> str:
-    programs = old_programs(commit)
+def released(commit: str, *more_targets: str) -> str:
+    programs = old_programs(commit, *more_targets)
     if programs is None:
         raise Skipped(f"this clone lacks the released commit {commit[:7]}; git fetch --unshallow brings it")
     return programs
@@ -282,6 +293,44 @@ def released(commit: str) -> str:
 
 def metadata_servers() -> int:
     return 2 if etcd_rig.is_installed() else 1
+
+
+def replace_mount(mount: Mount, folder: str, versions: tuple[str, str]) -> None:
+    """Installs the mount.dfs of this folder, and switches to it from the first of the versions to the second."""
+    mount_replace.replace(mount, program("mount.dfs", folder))
+    logged = re.findall(r"replaced version ([\d.]+).* with ([\d.]+)", mount.log())
+    expect(logged[-1:] == [versions], f"{mount.path} has logged the replacements {logged}")
+
+
+def test_from_0_5() -> None:
+    upgrade("fifth release", WHOLE_ORDER, FIFTH, CONFIG, metadata_servers(), recommended=True)
+
+
+def test_mounts_from_0_5() -> None:
+    """As in the manual, the servers are upgraded first. Each mount then returns to the release."""
+    skip_without_fuse()
+    old, versions = released(FIFTH, "mount.dfs"), (NUMBERS[FIFTH], current_version())
+    with Cluster(data=4, config=(NEVER_EVICTS,), folder=old) as cluster, contextlib.ExitStack() as stack:
+        def start(name: str, *options: str) -> Mount:
+            installed = cluster.file(f"{name}-bin")
+            os.mkdir(installed)
+            for file in ("dfs", "mount.dfs"):
+                shutil.copy(program(file, old), installed)
+            return stack.enter_context(Mount(cluster, *options, name=name, folder=installed))
+
+        other, posix = start("other"), start("posix")
+        private, behind = start("private", "--no-posix"), start("behind", "--write-behind")
+        for folder, change in ((BIN, versions), (old, versions[::-1])):
+            with mount_replace.programs_continue(posix, other):
+                for name in cluster.daemons() if folder == BIN else ():
+                    replace(cluster, name, BIN)
+                for mount in (posix, private, behind):
+                    name = f"{os.path.basename(mount.path)}-{change[0]}"
+                    with mount_replace.pending_write(mount, name):
+                        replace_mount(mount, folder, change)
+                        if mount is private:
+                            cluster.bad(3, "NOT_FOUND", "get", name, "-")
+            cluster.good("rm", "-r", "--yes", "job")
 
 
 def test_from_0_4() -> None:
@@ -293,7 +342,7 @@ def test_format_7() -> None:
     old = released(FOURTH)
     if not etcd_rig.is_installed():
         raise Skipped("a standby needs etcd")
-    with Cluster(data=4, config=(NEVER_EVICTS,), folder=old, metadata=2) as cluster:
+    with Cluster(data=4, config=(NEVER_EVICTS,), folder=old, metadata=2, released_defaults=True) as cluster:
         first, second = server_of(cluster, "standby"), server_of(cluster, "leader")
         replace(cluster, first, BIN)
         cluster.stop(second)
@@ -304,7 +353,7 @@ def test_format_7() -> None:
         cluster.bad(3, "standby", "features", "enable", "format7")
         cluster.bad(3, "dfs features enable format7", "snapshot", "keep", "d", "s", "1d")
         replace(cluster, first, old)
-        expect(cluster.good("restore", "-r", "d") == b"1 file restored\n", "0.4 reads what 0.5 has written")
+        expect(cluster.good("restore", "-r", "d") == b"1 file restored\n", "0.4 reads what this build has written")
         for name in (first, second):
             replace(cluster, name, BIN)
         wait_until(lambda: cluster.dfs("features", "enable", "format7")[0] == 0, 10, "the feature is enabled")
