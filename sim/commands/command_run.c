@@ -261,7 +261,7 @@ const struct sim_command sim_command_run = {
     .name = "run",
     .line = "run SCENARIO [--seed N] [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] [--s3] "
             "[--trees] [--mounts] [--packs] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] "
-            "[--history FILE] [--record FILE] [--twice] [--real] [--why]",
+            "[--twice] [--history FILE] [--record FILE] [--real] [--why]",
     .run = command_run,
     SIM_OPTIONS(options),
     .before = "dfs-sim run SCENARIO [options]         run a scenario file "
