@@ -19,8 +19,9 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 
-from harness import BLOCK_FILE, PATIENCE_S, Cluster, wait_until
+from harness import PATIENCE_S, Cluster, wait_until
 from model import Model, Path
+from replica_rig import Replica
 
 Event = Iterator[float]
 
@@ -51,15 +52,6 @@ def has_ended(pid: int) -> bool:
         return True
 
 
-def digest_of(path: str) -> int | None:
-    """Of a block file that may be replaced or removed at any time."""
-    try:
-        with open(path, "rb") as file:
-            return hash(file.read())
-    except FileNotFoundError:
-        return None
-
-
 def move_files(source: str, target: str) -> None:
     """The marker last: with it a data server knows its store, and lists the rest."""
     for file in sorted(os.listdir(source), key=lambda name: name == "marker"):
@@ -82,7 +74,8 @@ class BadDays:
         self.daemons = {name: daemon["role"] for name, daemon in cluster.daemons().items()}
         self.troubles: dict[str, tuple[float, Event]] = {}  # daemon -> when its event goes on
         self.rests_until = dict.fromkeys(self.daemons, 0.0)
-        self.rotten: dict[str, tuple[int | None, int]] = {}  # block files that were changed here: digest, and how often they were called bad before
+        # By server and block, the replicas that were damaged here: their digest, and how often they were called bad.
+        self.rotten: dict[tuple[str, str], tuple[int | None, int]] = {}
         self.happened: list[str] = []
         self.counts: Counter[str] = Counter()
         self.begun = time.monotonic()
@@ -103,9 +96,15 @@ class BadDays:
     def end_somehow(self, name: str) -> None:
         self.end(name, self.draw.choice((signal.SIGKILL, signal.SIGTERM)))
 
-    def blocks(self, name: str, count: int) -> list[str]:
-        names = sorted(file for file in os.listdir(self.cluster.path(name)) if BLOCK_FILE.fullmatch(file))
-        return [self.cluster.path(f"{name}/{file}") for file in self.draw.sample(names, min(count, len(names)))]
+    def blocks(self, name: str, count: int) -> list[Replica]:
+        replicas = self.cluster.replicas(name)
+        return self.draw.sample(replicas, min(count, len(replicas)))
+
+    def digest_of(self, server: str, name: str) -> int | None:
+        """Of a replica that may be replaced, removed or moved to a pack at any time."""
+        with contextlib.suppress(FileNotFoundError):
+            return next((hash(each.read()) for each in self.cluster.replicas(server) if each.name == name), None)
+        return None
 
     def move_away(self, name: str) -> None:
         """Renames the directory of a daemon and puts an empty one in its place."""
@@ -118,11 +117,11 @@ class BadDays:
         shutil.rmtree(place)
         os.rename(f"{place}.away", place)
 
-    def called_bad(self, path: str) -> int:
-        """Counts how often the data server reported this block file as bad. It does not replace a block that belongs to no file."""
-        folder, name = os.path.split(path)
+    def called_bad(self, server: str, name: str) -> int:
+        """Counts the server's reports that this replica is bad. An orphaned one is never replaced."""
         block = f" file={name[:36]} index={int(name[37:45], 16)} generation={int(name[46:], 16)}"
-        return sum("BLOCK_CORRUPT" in line and line.endswith(block) for line in self.cluster.log(os.path.basename(folder)).splitlines())
+        lines = self.cluster.log(server).splitlines()
+        return sum("BLOCK_CORRUPT" in line and line.endswith(block) for line in lines)
 
     def refuses(self, name: str) -> None:
         """Starts a daemon on the empty directory in the place of its own: it must end with exit code 2 and leave the directory empty."""
@@ -152,7 +151,8 @@ class BadDays:
 
     def copies_missing(self) -> bool:
         """Tells whether a copy is missing or bad, including those damaged here that no server has noticed yet."""
-        self.rotten = {path: was for path, was in self.rotten.items() if was == (digest_of(path), self.called_bad(path))}
+        self.rotten = {key: was for key, was in self.rotten.items()
+                       if was[0] is not None and was == (self.digest_of(*key), self.called_bad(*key))}
         if self.rotten:
             return True
         code, out, _ = self.cluster.dfs("nodes", "--json")
@@ -228,7 +228,7 @@ def stop(days: BadDays, name: str) -> Event:
 def full(days: BadDays, name: str) -> Event:
     """A disk without room, and later one with room again."""
     days.end_somehow(name)
-    used = sum(os.path.getsize(path) for path in days.blocks(name, 1 << 30))
+    used = sum(replica.size for replica in days.blocks(name, 1 << 30))
     days.cluster.set(name, "capacity", f"{used + days.draw.randrange(1, 1_000_000)}B")
     days.start(name)
     yield days.draw.uniform(3, 12)
@@ -258,24 +258,20 @@ def fresh_disk(days: BadDays, name: str) -> Event:
 
 @event("data", takes_copies=True)
 def flip(days: BadDays, name: str) -> Event:
-    """Bytes of block files change on the disk. The server finds it when it reads them: for a client, for a copy, or once in `scrub_interval`."""
-    for path in days.blocks(name, 3):
-        with open(path, "r+b") as file:
-            place = days.draw.randrange(os.path.getsize(path))
-            file.seek(place)
-            byte = file.read(1)[0]
-            file.seek(place)
-            file.write(bytes((byte ^ 1 << days.draw.randrange(8),)))
-        days.rotten[path] = (digest_of(path), days.called_bad(path))
+    """Bytes of replicas change on the disk. The server notices when it reads them for a client, a copy or a scrub."""
+    for replica in days.blocks(name, 3):
+        with contextlib.suppress(FileNotFoundError):
+            replica.flip(days.draw.randrange(replica.size), days.draw.randrange(8))
+            days.rotten[name, replica.name] = days.digest_of(name, replica.name), days.called_bad(name, replica.name)
     yield 1
 
 
 @event("data", takes_copies=True)
 def delete(days: BadDays, name: str) -> Event:
-    """Block files are gone after a repair of the file system; the server lists what it has when it starts."""
+    """Replicas are gone after a repair of the file system; the server lists what it has when it starts."""
     days.end(name)
-    for path in days.blocks(name, 5):
-        os.unlink(path)
+    for replica in days.blocks(name, 5):
+        replica.destroy()
     yield days.draw.uniform(0, 5)
     days.start(name)
 

@@ -78,8 +78,11 @@ def main() -> int:
     end_in_order()
     model = Model()
     draw = random.Random(f"{options.seed} settings")
-    settings = (f"ack={draw.choice(('all', 'quorum'))}", f"data_transport={draw.choice(('tls', 'plain', 'sealed'))}")
-    with Cluster(data=DATA_SERVERS, config=(*CONFIG, *settings), faults=True) as cluster:
+    settings = [f"data_transport={draw.choice(('tls', 'plain', 'sealed'))}"]
+    if options.seed % 2 == 0:  # odd seeds have exactly the recommended settings
+        settings.append(f"ack={draw.choice(('all', 'quorum'))}")
+    with Cluster(data=DATA_SERVERS, config=(*CONFIG, *settings), faults=True,
+                 released_defaults=options.seed % 4 == 0) as cluster:
         days = BadDays(cluster, model, options.seed, names)
         try:
             run(cluster, model, days, options.seed, options.seconds)

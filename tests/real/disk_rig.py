@@ -42,7 +42,10 @@ class Disk:
 
 @contextlib.contextmanager
 def own_disk(cluster: Cluster, name: str, kind: str, mib: int) -> Iterator[Disk]:
-    """Stops the cluster, and moves the server's files to a new file system."""
+    """Stops the cluster, and moves the server's files to a new file system.
+
+    A data server must have no blocks yet. Its logs are left behind, so that it creates ones that suit the new disk.
+    """
     mkfs = shutil.which(f"mkfs.{kind}", path=f"{os.environ['PATH']}:/usr/sbin")
     if os.geteuid() != 0 or mkfs is None:
         raise Skipped(f"it needs root and mkfs.{kind}")
@@ -56,7 +59,8 @@ def own_disk(cluster: Cluster, name: str, kind: str, mib: int) -> Iterator[Disk]
     if not disk.mount():
         raise Skipped(f"{kind} cannot be mounted on a loop device")
     try:
-        shutil.copytree(f"{disk.path}.old", disk.path, dirs_exist_ok=True)
+        shutil.copytree(f"{disk.path}.old", disk.path, dirs_exist_ok=True,
+                        ignore=shutil.ignore_patterns("log-[12]*", "pack-*"))
         run("sync", "-f", disk.path)
         yield disk
     finally:

@@ -3,6 +3,7 @@
 
 For each published block: its bytes are synced (fdatasync or fsync), then it takes its name (renameat2, or linkat), then the directory is
 synced, and only then the answer leaves. Nothing of that happens on the thread that runs the loop.
+With packs, a small block is written to a log instead, which is then synced.
 """
 
 import os
@@ -15,6 +16,8 @@ import time
 
 import harness
 from harness import Cluster, expect, wait_until
+from packs import wait_for_logs
+from replica_rig import BLOCK_FILE
 
 COVERS = ["net_real/disk*"]
 
@@ -64,7 +67,17 @@ def syncs(calls):
 
 
 def test_order_of_a_put():
-    with Cluster(data=3) as cluster:
+    check_order_of_a_put(has_packs=True)
+
+
+def test_order_of_a_put_without_packs():
+    check_order_of_a_put(has_packs=False)
+
+
+def check_order_of_a_put(has_packs):
+    with Cluster(data=3, released_defaults=not has_packs) as cluster:
+        if has_packs:
+            wait_for_logs(cluster)
         tracer = Trace(cluster, "d1")
         meta = Trace(cluster, "meta")
         cluster.good("put", cluster.random_file("x", 300_000), "traced")
@@ -74,7 +87,13 @@ def test_order_of_a_put():
         meta_calls = meta.end()
         store = cluster.path("d1")
         published = [(at, rest) for _, at, name, rest in calls if name in ("renameat2", "linkat") and ".tmp-" in rest]
-        expect(len(published) == 4, f"four blocks take their names: {published}")
+        expect(len(published) == (3 if has_packs else 4), f"each block file takes its name: {published}")
+        if has_packs:
+            record, = (replica for replica in cluster.replicas("d1") if replica.is_packed)
+            written = [at for _, at, name, rest in calls if name == "pwrite64" and f"{record.path}>" in rest]
+            synced = [at for at, what in syncs(calls) if f"{record.path}>" in what]
+            expect(written and any(max(written) < at < answered for at in synced),
+                   f"the log is synced after the small block was written to it: {written} {synced}")
         for at, rest in published:
             temporary = re.search(r'"([^"]*\.tmp-[^"]*)"', rest).group(1)
             before = [sync for sync, what in syncs(calls) if temporary in what and sync < at]
@@ -98,7 +117,8 @@ def test_async_is_a_choice():
         put = cluster.json("put", "--durability", "async", cluster.random_file("x", 300_000), "async")
         calls = tracer.end()
         expect(put["replicas_durable"] == 0, f"says what it is: {put}")
-        expect(not [what for _, what in syncs(calls) if harness.BLOCK_FILE.search(what)], "async syncs no block")  # but it may probe its disk
+        # The server may sync to probe its disk.
+        expect(not [what for _, what in syncs(calls) if BLOCK_FILE.search(what)], "async syncs no block")
 
 
 if __name__ == "__main__":

@@ -21,6 +21,8 @@ import traceback
 import urllib.error
 import urllib.request
 
+from replica_rig import replicas_in
+
 BIN = os.path.abspath(os.environ.get("DFS_BIN", os.path.join(os.environ.get("BUILD_RELEASE", "build/release"), "bin")))
 
 # ci/setup unpacks etcd there.
@@ -34,9 +36,6 @@ COMMAND_S = 600
 
 # Waits last up to ten times the usual seconds that the test names, and at least this long.
 PATIENCE_S = 120
-
-# The file's UUID, the block's index, its generation.
-BLOCK_FILE = re.compile(r"[0-9a-f-]{36}-[0-9a-f]{8}-[0-9a-f]{8}")
 
 # The end of a line that reports a retry, in this version and in the releases.
 RETRYING = (" (retrying)\n", " (trying again)\n")
@@ -85,14 +84,15 @@ def without_retries(output):
 def wait_until(condition, seconds, words):
     """Polls until the condition is true; its value. `seconds`: how long it may take on a machine with little else to do."""
     limit = max(PATIENCE_S, 10 * seconds)
-    until = time.monotonic() + limit
+    began = time.monotonic()
     while True:
         value = condition()
         if value:
             return value
-        if time.monotonic() > until:
+        waited = time.monotonic() - began
+        if waited > limit:
             raise Failed(f"not within {limit} s: {words}")
-        time.sleep(0.1)
+        time.sleep(min(max(waited / 10, 0.1), 0.5))  # most conditions start a process, so long waits poll less often
 
 
 def http_status(address, path):
@@ -134,7 +134,7 @@ def tree(folder):
 
 
 class Cluster:
-    """A cluster by `dfs local up`, with a scratch directory beside it. `folder`: of the programs that make and start it.
+    """A cluster by `dfs local up`, with a scratch directory beside it. `folder` has the programs that run it.
 
     It has the recommended settings. A test of a cluster that was created without them passes `released_defaults`.
     """
@@ -314,10 +314,16 @@ class Cluster:
         return min((sum(replica["state"] == "ACTIVE" for replica in block["replicas"])
                     for block in self.json("stat", path)["blocks"]), default=0)
 
+    def data_servers(self):
+        return [name for name, facts in self.daemons().items() if facts["role"] == "data"]
+
+    def replicas(self, *servers):
+        """The replicas on the disks of these data servers or of all, whether in block files, logs or packs."""
+        return [replica for name in servers or self.data_servers() for replica in replicas_in(self.path(name))]
+
     def stored(self):
-        """The block files in the stores of all data servers, those of unfinished uploads too (`dfs nodes` counts only what files own)."""
-        return [name for daemon, facts in self.daemons().items() if facts["role"] == "data"
-                for name in os.listdir(self.path(daemon)) if BLOCK_FILE.fullmatch(name)]
+        """The names of all replicas, also of unfinished uploads (`dfs nodes` counts only what files own)."""
+        return [replica.name for replica in self.replicas()]
 
     def log(self, name):
         with open(self.path(f"{name}.log"), encoding="utf-8", errors="replace") as file:

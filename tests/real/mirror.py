@@ -61,12 +61,8 @@ def to(other: Cluster, target: str = "backup") -> tuple[str, ...]:
     return (target, "--to-profile", other.path("profile.json"))
 
 
-def block_files(cluster: Cluster) -> list[str]:
-    return [path for name in cluster.stored() for path in glob.glob(cluster.path(f"*/{name}"))]
-
-
 def stored_bytes(cluster: Cluster) -> int:
-    return sum(map(os.path.getsize, block_files(cluster)))
+    return sum(replica.size for replica in cluster.replicas())
 
 
 def add_docs(top: str) -> None:
@@ -186,10 +182,7 @@ def test_killed_mirrors_survive_the_source() -> None:
     with new_cluster() as second, new_cluster() as third:
         local, expected = second.file("local"), second.file("expected")
         os.mkdir(expected)
-        for cluster in (second, third):
-            cluster.good("features", "enable", "acls", "--yes")
         with new_cluster() as source:
-            source.good("features", "enable", "acls", "--yes")
             with Mount(source) as mount:
                 os.makedirs(mount.file("data/doc"))
                 add_docs(mount.file("data"))
@@ -228,9 +221,9 @@ def test_the_manuals_repair_restores_lost_files() -> None:
         cluster.good("snapshot", "create", "projects", "NAME")
         cluster.good("mirror", "projects", cluster.file("mirror"), "--local")
         cluster.stop("d1")
-        for name in cluster.stored():
-            if b"precious" in read(cluster.path(f"d1/{name}")):
-                os.remove(cluster.path(f"d1/{name}"))
+        for replica in cluster.replicas():
+            if b"precious" in replica.read():
+                replica.destroy()
         cluster.up()
         wait_until(lambda: b"thesis" in cluster.dfs("fsck")[1], 10, "dfs fsck lists the lost file")
         cluster.good(*(word.replace("/srv/mirror", cluster.file("mirror")) for word in command[1:]))
@@ -526,8 +519,8 @@ def test_unreadable_file() -> None:
     with new_cluster() as source:
         local = source.file("local")
         source.good("put", "-", "data/lost", stdin=b"lost")
-        for block in block_files(source):
-            os.remove(block)
+        replica, = source.replicas()
+        replica.destroy()
         source.good("put", "-", "data/good", stdin=b"good")
         source.good("snapshot", "create", "data", "s")
         source.set("profile", "request_timeout", "5s")
@@ -541,7 +534,6 @@ def test_unreadable_file() -> None:
 
 def test_diff_du_restore_and_cp() -> None:
     with new_cluster() as cluster:
-        cluster.good("features", "enable", "acls", "--yes")
         with Mount(cluster) as mount:
             top, before, after = mount.file("data"), cluster.file("before"), cluster.file("after")
             add_oddities(top)
@@ -589,7 +581,7 @@ def test_attributes_that_are_easily_lost() -> None:
     if os.geteuid() != 0:
         raise Skipped("only root can set a file capability")
     capability = struct.pack("<5I", 0x02000001, 1 << 13, 0, 0, 0)
-    with new_cluster() as cluster, Mount(cluster, "--xattrs") as mount:
+    with new_cluster() as cluster, Mount(cluster) as mount:
         top = mount.file("data")
         os.mkdir(top)
         write(f"{top}/program", b"code")
@@ -646,7 +638,7 @@ def test_awkward_names_stop_nothing() -> None:
 
 
 def test_restore_spares_open_files() -> None:
-    with new_cluster() as cluster, Mount(cluster, "--posix") as mount:
+    with new_cluster() as cluster, Mount(cluster) as mount:
         cluster.good("put", "-", "data/f", stdin=b"secret")
         cluster.good("snapshot", "create", "data", "s")
         cluster.good("rm", "data/f")
@@ -659,7 +651,7 @@ def test_restore_spares_open_files() -> None:
 
 
 def test_cp_overwrites_open_files_in_place() -> None:
-    with new_cluster() as cluster, Mount(cluster, "--posix") as mount:
+    with new_cluster() as cluster, Mount(cluster) as mount:
         cluster.good("put", "-", "data/log", stdin=b"old")
         cluster.good("put", "-", "new/log", stdin=b"copied")
         with open(mount.file("data/log"), "ab", buffering=0) as log:
@@ -694,7 +686,7 @@ def test_another_directory_takes_the_name() -> None:
 def test_local_mirror_without_root() -> None:
     if os.geteuid() != 0:
         raise Skipped("only root can act as another user")
-    with new_cluster() as cluster, Mount(cluster, "--xattrs") as mount, tempfile.TemporaryDirectory() as home:
+    with new_cluster() as cluster, Mount(cluster) as mount, tempfile.TemporaryDirectory() as home:
         os.mkdir(mount.file("data"))
         write(mount.file("data/f"), b"content")
         os.setxattr(mount.file("data/f"), "user.tag", b"x")
@@ -727,7 +719,6 @@ def test_target_that_ignores_case() -> None:
 def test_a_running_restore_passes_no_acl_on() -> None:
     """The directory has got a default ACL since the snapshot."""
     with new_cluster() as cluster:
-        cluster.good("features", "enable", "acls", "--yes")
         with Mount(cluster) as mount:
             top = mount.file("data")
             os.mkdir(top)
@@ -767,7 +758,6 @@ def test_a_running_restore_opens_nothing() -> None:
         struct.pack("<HHI", tag, rights, who & 0xffffffff)
         for tag, rights, who in ((1, 7, -1), (2, 7, 1234), (4, 0, -1), (16, 7, -1), (32, 0, -1)))
     with new_cluster() as cluster:
-        cluster.good("features", "enable", "acls", "--yes")
         with Mount(cluster) as mount:
             top = mount.file("data")
             for name in ("removed", "opened"):

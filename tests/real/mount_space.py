@@ -12,7 +12,7 @@ import time
 import zipfile
 
 import harness
-from harness import BLOCK_FILE, COMMAND_S, Cluster, expect
+from harness import COMMAND_S, Cluster, expect
 from mount_rig import Mount, Place, expect_content, read, run_cases, skip_without_fuse, write
 
 COVERS = ["apps/mount/*", "core/files/*"]
@@ -22,13 +22,8 @@ LARGER_THAN_CACHE = 75_000_000
 
 
 def blocks(cluster: Cluster) -> dict[str, int]:
-    """The sizes of the block files of one data server, which has a replica of every block."""
-    sizes = {}
-    for entry in os.scandir(cluster.path("d1")):
-        with contextlib.suppress(FileNotFoundError):
-            if BLOCK_FILE.fullmatch(entry.name):
-                sizes[entry.name] = entry.stat().st_size
-    return sizes
+    """The sizes of the replicas of one data server, which has one of every block."""
+    return {replica.name: replica.size for replica in cluster.replicas("d1")}
 
 
 def cost_of_appends(place: Place, size: int, count: int) -> int:
@@ -106,7 +101,13 @@ def waiting_reader_sees_all(place: Place) -> None:
 def test_small_cache() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, \
             Mount(cluster, "--cache-size", CACHE, name="a") as a, Mount(cluster, name="b") as b:
-        run_cases(cluster, [a, b], synced_files_leave_the_cache, header_is_written_last, waiting_reader_sees_all)
+        run_cases(cluster, [a, b], synced_files_leave_the_cache, header_is_written_last)
+
+
+def test_small_cache_in_the_private_mode() -> None:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS, "mount_mode=private"]) as cluster, \
+            Mount(cluster, "--cache-size", CACHE, name="a") as a, Mount(cluster, name="b") as b:
+        run_cases(cluster, [a, b], header_is_written_last, waiting_reader_sees_all)
 
 
 if __name__ == "__main__":

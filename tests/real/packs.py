@@ -22,8 +22,7 @@ def make_files(cluster: Cluster, name: str, count: int, size: int) -> str:
     return cluster.file(name)
 
 
-def enable(cluster: Cluster) -> None:
-    cluster.good("features", "enable", "packs")
+def wait_for_logs(cluster: Cluster) -> None:
     wait_until(lambda: all(os.path.exists(cluster.path(f"d{number + 1}/pack-reserve"))
                            for number in range(cluster.data)), 10, "the data servers have their logs")
 
@@ -40,9 +39,9 @@ def expect_files(cluster: Cluster, name: str) -> None:
 
 def test_damage_and_drain() -> None:
     with Cluster(data=3, config=[NEVER_EVICTS, "replication=2"]) as cluster:
-        enable(cluster)
+        wait_for_logs(cluster)
         cluster.good("put", "-r", make_files(cluster, "in", 400, 60000), "in")
-        expect(cluster.stored() == [], "no small block has a file")
+        expect([replica.is_packed for replica in cluster.replicas()] == [True] * 800, "no small block has a file")
         with wait_until(lambda: packs(cluster, "d1"), 10, "d1 has a pack")[0].open("r+b") as pack:
             pack.seek(1000)
             pack.write(b"damaged")
@@ -59,7 +58,7 @@ def test_a_full_disk_can_delete() -> None:
     config = [NEVER_EVICTS, "replication=1", "trash_keep=1s"]
     with Cluster(data=1, config=config) as cluster, own_disk(cluster, "d1", "ext4", 128) as disk:
         cluster.up()
-        enable(cluster)
+        wait_for_logs(cluster)
         cluster.stop("d1")
         os.truncate(f"{disk.path}/pack-reserve", 0)  # as in a copy of the directory
         cluster.up()
@@ -80,9 +79,10 @@ def test_release_4_needs_unpacking() -> None:
     old = releases.old_programs(releases.FOURTH)
     if old is None:
         raise harness.Skipped("this clone lacks release 0.4")
-    with Cluster(data=1, config=[NEVER_EVICTS, "replication=1"]) as cluster:
+    with Cluster(data=1, config=[NEVER_EVICTS, "replication=1"], released_defaults=True) as cluster:
         cluster.good("put", "-r", make_files(cluster, "before", 20, 1000), "before")
-        enable(cluster)
+        cluster.good("features", "enable", "packs")
+        wait_for_logs(cluster)
         cluster.good("put", "-r", make_files(cluster, "in", 200, 60000), "in")
         config = ("--config", cluster.path("d1.json"))
         expect(run(program("dfs-data"), *config, "--unpack")[0] != 0, "a running server is not unpacked")
@@ -90,7 +90,8 @@ def test_release_4_needs_unpacking() -> None:
         expect(run(program("dfs-data", old), *config)[0] != 0, "release 0.4 refuses packs")
         for _ in range(2):
             code, _, err = run(program("dfs-data"), *config, "--unpack")
-            expect(code == 0 and len(cluster.stored()) == 220 and not packs(cluster, "d1"), f"--unpack: {err!r}")
+            files = [replica for replica in cluster.replicas() if not replica.is_packed]
+            expect(code == 0 and len(files) == 220 and not packs(cluster, "d1"), f"--unpack: {err!r}")
         cluster.up_without_waiting("d1", folder=old)
         cluster.wait_state("d1", "ACTIVE", 20)
         cluster.good("put", "-r", make_files(cluster, "after", 20, 1000), "after")

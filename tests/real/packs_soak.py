@@ -22,7 +22,7 @@ import harness
 from disk_rig import Disk, own_disk
 from harness import NEVER_EVICTS, Cluster, expect, run, tree, wait_until
 from mount_rig import Mount, skip_without_fuse
-from packs import enable, make_files, packs
+from packs import make_files, packs, wait_for_logs
 
 CUTS = 25  # for each file system
 WRITERS = 4
@@ -73,7 +73,8 @@ class Writer:
 
 
 def cut_under_load(cluster: Cluster, disks: list[Disk], writers: list[Writer], in_rewrite: bool) -> None:
-    with Mount(cluster, name=f"mount-{time.monotonic_ns()}") as mount:
+    # In the private mode, a file appears whole or not at all, which leaves two possible contents.
+    with Mount(cluster, "--no-posix", name=f"mount-{time.monotonic_ns()}") as mount:
         directory = os.open(mount.file("work"), os.O_RDONLY)
         goal = sum(writer.changes for writer in writers) + random.randint(100, 600)
         until = time.monotonic() + random.uniform(0, 4)  # deletions begin after some seconds
@@ -105,7 +106,7 @@ def power_cuts(kind: str, syncs: bool) -> None:
         disks = [stack.enter_context(own_disk(cluster, "d1", kind, 400)),  # so its logs have 1 MiB
                  stack.enter_context(own_disk(cluster, "meta", kind, 2000))]
         cluster.up()
-        enable(cluster)
+        wait_for_logs(cluster)
         cluster.good("mkdir", "work")
         if not syncs:
             expect(run("cc", "-shared", "-xc", "-o", cluster.file("no-syncs.so"), "-", stdin=NO_SYNCS)[0] == 0, "cc")
@@ -155,7 +156,7 @@ def test_space() -> None:
     with Cluster(data=1, config=[NEVER_EVICTS, *CONFIG]) as cluster, own_disk(cluster, "d1", "ext4", 4096) as disk:
         empty = disk.used()
         cluster.up()
-        enable(cluster)
+        wait_for_logs(cluster)
         idle = disk.used()
         source = make_files(cluster, "in", FILES // 30, 1000)
         for number in range(30):

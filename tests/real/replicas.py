@@ -9,7 +9,7 @@ import sys
 import harness
 import releases
 from discovery import restart
-from harness import BLOCK_FILE, NEVER_EVICTS, PATIENCE_S, Cluster, expect, program, run, wait_until
+from harness import NEVER_EVICTS, PATIENCE_S, Cluster, expect, program, run, wait_until
 
 COVERS = ["apps/cli/admin/cmd_fsck.c", "apps/cli/admin/deep_check.c", "apps/cli/admin/findings.*",
           "apps/cli/admin/resolve.c", "core/data/blocks/digest.*", "core/meta/members/duplicate.*"]
@@ -28,9 +28,8 @@ def store(cluster):
 
 
 def replicas(cluster):
-    """The block's files, by server."""
-    paths = sorted(pathlib.Path(cluster.dir).glob("d[0-9]/*"))
-    return {path.parent.name: path for path in paths if BLOCK_FILE.fullmatch(path.name)}
+    """The block's files, by server. It is too large for a pack."""
+    return {name: replica.path for name in cluster.data_servers() for replica in cluster.replicas(name)}
 
 
 def alter(path, change):
@@ -101,7 +100,7 @@ def test_released_servers_abstain():
     old = releases.old_programs(releases.THIRD)
     if old is None:
         raise harness.Skipped("this clone lacks the release")
-    with Cluster(data=3, config=[*CONFIG, "replication=3"], folder=old) as cluster:
+    with Cluster(data=3, config=[*CONFIG, "replication=3"], folder=old, released_defaults=True) as cluster:
         store(cluster)
         cluster.good("fsck")
         cluster.bad(3, "REFUSED", "fsck", "--deep")

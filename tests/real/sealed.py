@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import pathlib
@@ -71,13 +72,12 @@ def start_metadata(cluster: Cluster) -> None:
 
 
 def blocks_with(cluster: Cluster, text: bytes) -> int:
-    """How many block files on the disks of data servers have this text in them."""
+    """How many files of the data servers contain this text: block files, logs, packs and unfinished writes."""
     count = 0
-    for name, facts in cluster.daemons().items():
-        for block in os.listdir(cluster.path(name)) if facts["role"] == "data" else ():
-            if harness.BLOCK_FILE.fullmatch(block):
-                with open(os.path.join(cluster.path(name), block), "rb") as file:
-                    count += text in file.read()
+    for name in cluster.data_servers():
+        for path in pathlib.Path(cluster.path(name)).iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                count += text in path.read_bytes()
     return count
 
 
@@ -199,6 +199,7 @@ def test_the_mount_warns_or_refuses() -> None:
         with Mount(cluster, name="warns") as mount:
             pathlib.Path(mount.file("one")).write_bytes(b"word one")
             wait_until(lambda: "files are stored unencrypted" in mount.log(), 20, "the mount warns in its log")
+        expect(blocks_with(cluster, b"word one") == 3, "the unencrypted file is on every disk")
         cluster.set("profile", "require_sealed", True)
         with Mount(cluster, name="refuses") as mount:
             try:

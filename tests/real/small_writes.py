@@ -14,8 +14,9 @@ import time
 import urllib.request
 
 import harness
-from harness import BLOCK_FILE, COMMAND_S, Cluster, expect, wait_until
+from harness import COMMAND_S, Cluster, expect, wait_until
 from mount_rig import Mount, skip_without_fuse
+from replica_rig import BLOCK_FILE, LOGS, PACK_FILE
 
 COVERS = ["core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*"]
@@ -24,6 +25,11 @@ FULL = bool(os.environ.get("DFS_FULL_SIZE"))
 MIB = 1 << 20
 PAGE = 4096
 SIZE, FIRST_WRITES, WRITES, UPDATES = (1024 * MIB, 10_000, 100_000, 3600) if FULL else (64 * MIB, 600, 1200, 200)
+
+
+def new_cluster(*config: str) -> Cluster:
+    """The published figures of the benchmark are those of the released defaults."""
+    return Cluster(data=3, config=[harness.NEVER_EVICTS, *config], released_defaults=FULL)
 
 
 def received(cluster: Cluster) -> int:
@@ -36,11 +42,12 @@ def received(cluster: Cluster) -> int:
 
 
 def stored(cluster: Cluster) -> int:
-    """The disk space of one replica of everything."""
-    total = 0
+    """The disk space of one replica of everything. The logs have a fixed size, so only their live blocks count."""
+    total = sum(replica.size for replica in cluster.replicas("d1") if os.path.basename(replica.path) in LOGS)
     for entry in os.scandir(cluster.path("d1")):
         with contextlib.suppress(FileNotFoundError):
-            total += -(-entry.stat().st_size // PAGE) * PAGE if BLOCK_FILE.fullmatch(entry.name) else 0
+            if BLOCK_FILE.fullmatch(entry.name) or PACK_FILE.fullmatch(entry.name):
+                total += -(-entry.stat().st_size // PAGE) * PAGE
     return total
 
 
@@ -63,7 +70,7 @@ def test_random_writes() -> None:
     content = bytearray()
     while len(content) < SIZE:
         content += draws.randbytes(MIB)
-    with Cluster(data=3, config=[harness.NEVER_EVICTS, "trash_keep=1s"]) as cluster, Mount(cluster) as mount:
+    with new_cluster("trash_keep=1s") as cluster, Mount(cluster) as mount:
         with open(mount.file("image"), "wb") as file:
             file.write(content)
         before, started = received(cluster), time.monotonic()
@@ -93,7 +100,7 @@ def test_random_writes() -> None:
 def test_sqlite_updates() -> None:
     draws = random.Random(2)
     rows = [draws.randbytes(90) for _ in range(10_000)]
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
+    with new_cluster() as cluster, Mount(cluster) as mount:
         with contextlib.closing(sqlite3.connect(mount.file("db"))) as db:
             with db:
                 db.execute("create table t (id integer primary key, value blob)")
@@ -110,7 +117,7 @@ def test_sqlite_updates() -> None:
 
 
 def test_sparse_terabyte() -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
+    with new_cluster() as cluster, Mount(cluster) as mount:
         started = time.monotonic()
         with open(mount.file("sparse"), "wb") as file:
             file.truncate(10 ** 12)

@@ -17,7 +17,7 @@ from file_types import make_sparse
 from harness import Cluster, Skipped, expect, program, run, tree, wait_until
 from mirror import to
 from mount_rig import Mount, skip_without_fuse, write
-from trees_rig import (DOOMED, LARGE, Mirror, block_files, both_mirrors, changes, counts, download, ends, exists,
+from trees_rig import (DOOMED, LARGE, Mirror, both_mirrors, changes, counts, download, ends, exists,
                        expect_copy, expect_files, kill_when, locally_unchanged, lose_doomed_blocks, make, make_share,
                        outlast_snapshot, run_cases, same, site, snapshots, store, unchanged)
 
@@ -340,11 +340,12 @@ def completed_copy(first: Cluster, second: Cluster, name: str) -> None:
 def test_repair_after_read_errors() -> None:
     """The data server keeps running, and still lists the replica."""
     with site() as cluster:
-        source = make(cluster.file("data"), {"thesis": DOOMED})
+        content = DOOMED * 3000  # too large for a pack, so a link can replace its block file
+        source = make(cluster.file("data"), {"thesis": content})
         cluster.good("put", "-r", source, "data")
-        for block in block_files(cluster):
-            os.symlink(block, f"{block}.loop")
-            os.replace(f"{block}.loop", block)
+        replica, = cluster.replicas()
+        os.symlink(replica.path, f"{replica.path}.loop")
+        os.replace(f"{replica.path}.loop", replica.path)
         with subprocess.Popen([program("dfs"), "get", "data/thesis", "-", "--profile", cluster.path("profile.json")],
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as reader:
             try:
@@ -353,7 +354,7 @@ def test_repair_after_read_errors() -> None:
             finally:
                 reader.kill()
         same(counts(ends(cluster, 0, "put", "-r", "--repair", source, "data")[-1])[:3], (0, 1, 0), "the repair")
-        same(cluster.good("get", "data/thesis", "-"), DOOMED, "the file")
+        same(cluster.good("get", "data/thesis", "-"), content, "the file")
 
 
 def test_bad_entries() -> None:

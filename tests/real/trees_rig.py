@@ -15,9 +15,9 @@ from typing import Any
 import harness
 from file_types import pages
 from harness import Cluster, Failed, Skipped, expect, wait_until
-from mirror import block_files, to
+from mirror import to
 from mount_acls import ACCESS, DEFAULT, encode
-from mount_rig import read, write
+from mount_rig import write
 from recursive import PATIENT
 from stepping_rig import run_in_steps
 
@@ -30,8 +30,11 @@ DOOMED = b"the blocks of this file will be lost"
 
 @contextlib.contextmanager
 def site(data: int = 1, folder: str = harness.BIN) -> Iterator[Cluster]:
-    with Cluster(data=data, config=[*PATIENT, "replication=1"], folder=folder) as cluster:
-        cluster.good("features", "enable", "acls", "--yes", folder=folder)
+    """Older releases lack --recommended, so their clusters get only ACLs."""
+    is_old = folder != harness.BIN
+    with Cluster(data=data, config=[*PATIENT, "replication=1"], folder=folder, released_defaults=is_old) as cluster:
+        if is_old:
+            cluster.good("features", "enable", "acls", "--yes", folder=folder)
         yield cluster
 
 
@@ -83,9 +86,9 @@ def snapshots(cluster: Cluster, directory: str) -> dict[str, Any]:
 def lose_doomed_blocks(cluster: Cluster, path: str) -> None:
     """Returns when the metadata server knows that the file at this path is among the lost ones."""
     cluster.stop("d1")
-    for block in block_files(cluster):
-        if DOOMED in read(block):
-            os.remove(block)
+    for replica in cluster.replicas():
+        if DOOMED in replica.read():
+            replica.destroy()
     cluster.up()
     wait_until(lambda: path.encode() in cluster.dfs("fsck")[1], 10, f"dfs fsck lists {path}")
 
