@@ -87,7 +87,8 @@ def test_programs() -> None:
 
 def what_is_refused(mount: Mount) -> None:
     write(mount.file("a"), b"1")
-    expect_error(errno.EOPNOTSUPP, lambda: os.getxattr(mount.file("a"), "user.x"), "an extended attribute")
+    expect_error(errno.EOPNOTSUPP if mount.cluster.released_defaults else errno.ENODATA,
+                 lambda: os.getxattr(mount.file("a"), "user.x"), "an extended attribute")
     expect_error(errno.ENAMETOOLONG, lambda: write(mount.file("n" * 256), b""), "a long name")
     os.unlink(mount.file("a"))
 
@@ -136,15 +137,31 @@ def mode_after_a_late_chmod(writer: Mount, changer: Mount) -> int:
 
 
 def test_two_hosts() -> None:
-    """A file that one host has closed is there at the next open on the other. An open file stays as it was."""
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as one, Mount(cluster, name="other") as two:
+    two_hosts(released_defaults=False)
+
+
+def test_released_defaults() -> None:
+    """Mounts are then in the private mode, and have no extended attributes."""
+    two_hosts(released_defaults=True)
+
+
+def two_hosts(released_defaults: bool) -> None:
+    """A file that one host has closed is there at the next open on the other."""
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=released_defaults) as cluster, \
+            Mount(cluster) as one, Mount(cluster, name="other") as two:
+        if released_defaults:
+            one.programs("cp_a", "git", "sqlite_rollback", "editor", "mmap")
+            what_is_refused(one)
         for number in range(20):
             writer, reader = (one, two) if number % 2 else (two, one)
             write(writer.file("x"), b"%d" % number * (number + 1))
             expect(read(reader.file("x")) == b"%d" % number * (number + 1), f"version {number}, read on the other host right after the close")
         with open(two.file("x"), "rb") as file:
             write(one.file("x"), b"new")
-            expect(file.read() == b"19" * 20, "a file that was open while another host replaced it")
+            if released_defaults:
+                expect(file.read() == b"19" * 20, "a file that was open while another host replaced it")
+            else:
+                wait_until(lambda: os.pread(file.fileno(), 99, 0) == b"new", 1, "an open file follows a replacement")
         expect(read(two.file("x")) == b"new", "the same file, opened again")
         append(one, two)
         command_line(cluster, one)
@@ -228,10 +245,19 @@ def test_long_file() -> None:
 
 
 def test_nobody_answers() -> None:
+    nobody_answers("--soft")
+
+
+def test_nobody_answers_a_private_mount() -> None:
+    """Such a mount is soft by default."""
+    nobody_answers("--no-posix")
+
+
+def nobody_answers(option: str) -> None:
     """Every request ends, with an error at the close, and the folder can be unmounted."""
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         hasty = profile_with(cluster, "hasty.json", **HASTY)
-        with Mount(cluster, profile=hasty) as mount:
+        with Mount(cluster, option, profile=hasty) as mount:
             write(mount.file("stored"), b"1" * 300_000)
             new = os.open(mount.file("new"), os.O_WRONLY | os.O_CREAT)
             for name in cluster.daemons():
@@ -247,12 +273,12 @@ def test_nobody_answers() -> None:
             expect("metadata server at 127.0.0.1" in mount.log() and "Connection refused" in mount.log(), f"the log says why: {mount.log()}")
         cluster.up()
         expect(cluster.good("get", "stored", "-") == b"1" * 300_000, "the old version, after a close that failed")
-        lost_at_the_end(cluster, hasty)
+        lost_at_the_end(cluster, hasty, option)
 
 
-def lost_at_the_end(cluster: Any, hasty: str) -> None:
+def lost_at_the_end(cluster: Any, hasty: str, option: str) -> None:
     """A signal ends the mount while a program has written something that cannot be stored. The exit code says that it is lost."""
-    with Mount(cluster, profile=hasty) as mount:
+    with Mount(cluster, option, profile=hasty) as mount:
         file = os.open(mount.file("lost"), os.O_WRONLY | os.O_CREAT)
         for name in cluster.daemons():
             cluster.kill(name)

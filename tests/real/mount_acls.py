@@ -18,7 +18,7 @@ from harness import Cluster, expect, program, run, wait_until
 from mount import login
 from mount_posix import link_open_file
 from mount_released import released
-from mount_rig import Mount, expect_content, expect_error, skip_without_fuse, write
+from mount_rig import POSIX, PRIVATE, Mount, expect_content, expect_error, skip_without_fuse, write
 from releases import THIRD
 
 COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/sync/attributes.c", "core/sync/write.c",
@@ -174,10 +174,10 @@ def test_random_calls() -> None:
     steps = int(os.environ.get("ACL_STEPS", "250"))
     counts: collections.Counter[str] = collections.Counter()
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
-        cluster.good("features", "enable", "acls")
-        with Mount(cluster, name="a") as a, Mount(cluster, "--write-behind", name="b") as b:
-            for seed in range(first, first + count):
-                counts += compare(seed, steps, local_directory(cluster, f"local{seed}"), [a, b])
+        for half, mode in enumerate((POSIX, PRIVATE)):
+            with Mount(cluster, *mode, name="a") as a, Mount(cluster, *mode, "--write-behind", name="b") as b:
+                for seed in (seed for seed in range(first, first + count) if seed // 2 % 2 == half):
+                    counts += compare(seed, steps, local_directory(cluster, f"local{seed}"), [a, b])
     print(f"    {count * steps} calls: {counts['refused']} refused, {counts['with an ACL']} on a path with an ACL")
     expect(counts["refused"] > 0 and counts["with an ACL"] > 0, f"the calls tested too little: {counts}")
 
@@ -187,7 +187,7 @@ def protocols_without_acls(cluster: Cluster) -> list[int]:
 
 
 def test_feature() -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster:
         local_directory(cluster, "local")
         with Mount(cluster, "--xattrs", name="old", folder=released(THIRD)) as old, \
                 Mount(cluster, "--xattrs", name="plain") as plain, Mount(cluster, "--acl", name="early") as early:
@@ -222,7 +222,6 @@ def test_narrow_scope() -> None:
         expect(run(program("dfs-auth"), "user", "add", "ann", "--scope", "rw:/home/ann", "--password-file", password,
                    "--config", cluster.path("auth.json"))[0] == 0, "user add")
         cluster.good(*login(cluster, "ann", password), profile=ann)
-        cluster.good("features", "enable", "acls")
         cluster.good("put", "-", "home/ann/f", stdin=b"content")
         with Mount(cluster, name="all") as whole, Mount(cluster, name="narrow", profile=ann) as narrow:
             os.setxattr(whole.file("home"), ACCESS, encode(SHARED))
@@ -242,7 +241,7 @@ def check_cp(cluster: Cluster, mount: Mount) -> None:
 
 
 def test_put_and_get() -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster:
         source = local_directory(cluster, "source")
         os.mkdir(f"{source}/d")
         write(f"{source}/d/plain", b"")

@@ -25,10 +25,10 @@ DENIED, ALLOWED = 1234, 1235
 UNCONNECTED = "mounted but not connected"
 
 
-def new_cluster() -> Cluster:
+def new_cluster(released_defaults: bool = False) -> Cluster:
     if os.geteuid() != 0:
         raise harness.Skipped("mounts at boot belong to root")
-    cluster = Cluster(data=1, config=[harness.NEVER_EVICTS])
+    cluster = Cluster(data=1, config=[harness.NEVER_EVICTS], released_defaults=released_defaults)
     os.chmod(cluster.top, 0o755)
     return cluster
 
@@ -57,8 +57,6 @@ def expect_output(cat: subprocess.Popen[bytes], text: bytes) -> None:
 
 def test_before_the_cluster() -> None:
     with new_cluster() as cluster:
-        cluster.good("features", "enable", "acls", "--yes")
-        cluster.good("config", "set", "mount_mode", "posix")
         with Mount(cluster, "--writeback", name="first") as mount:
             expect("ignoring --writeback" in mount.log(), f"the posix mode accepts --writeback: {mount.log()}")
             os.mkdir(mount.file("top"))
@@ -88,7 +86,7 @@ def test_before_the_cluster() -> None:
 
 def test_without_acls() -> None:
     """The kernel asks for ACLs although the cluster has none."""
-    with new_cluster() as cluster:
+    with new_cluster(released_defaults=True) as cluster:
         for name, options in (("plain", "bg"), ("xattrs", "bg,xattrs")):
             with Mount(cluster, "-o", options) as mount:
                 path = mount.file(name)

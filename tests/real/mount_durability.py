@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterator
 
 import harness
 from harness import PATIENCE_S, Cluster, expect, wait_until
-from mount_rig import Mount, skip_without_fuse, write
+from mount_rig import PRIVATE, Mount, skip_without_fuse, write
 
 COVERS = ["apps/mount/*", "core/files/drain.*", "core/files/dirty/pages.*", "core/files/*/write*"]
 
@@ -102,7 +102,8 @@ def expect_crash_loses_nothing(cluster: Cluster, prefix: str, cases: dict[str, t
 def test_synchronous_writes() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         expect_crash_loses_nothing(cluster, "plain-", SYNCHRONOUS)
-        expect_crash_loses_nothing(cluster, "writeback-", SYNCHRONOUS, "--writeback")
+        expect_crash_loses_nothing(cluster, "private-", SYNCHRONOUS, *PRIVATE)
+        expect_crash_loses_nothing(cluster, "writeback-", SYNCHRONOUS, *PRIVATE, "--writeback")
         expect_crash_loses_nothing(cluster, "option-", {"append": (APPENDS, os.write)}, "-o", "sync")
 
 
@@ -117,7 +118,7 @@ def map_and_modify(mount: Mount, name: str) -> mmap.mmap:
 
 def test_sigterm_stores_cached_pages() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
-        for name, options in (("plain", ()), ("writeback", ("--writeback",))):
+        for name, options in (("plain", ()), ("private", PRIVATE), ("writeback", (*PRIVATE, "--writeback"))):
             with Mount(cluster, *options) as mount, descriptors() as opened:
                 pages = map_and_modify(mount, name)
                 opened.append(os.open(mount.file(f"{name}-written"), os.O_WRONLY | os.O_CREAT))

@@ -31,8 +31,8 @@ def accepts(fd: int) -> bool:
 
 
 def test_trash_fills_the_cluster() -> None:
-    config = [harness.NEVER_EVICTS, "replication=1", "capacity=10MB"]
-    with Cluster(data=1, config=config) as cluster, Mount(cluster, "--posix") as mount:
+    config = [harness.NEVER_EVICTS, "replication=1", "capacity=10MB", "trash_when_full=keep"]
+    with Cluster(data=1, config=config) as cluster, Mount(cluster) as mount:
         cluster.good("put", cluster.random_file("big", 9_000_000), "big")
         expect(not notes_trash(cluster), "dfs df mentions an empty trash")
         os.unlink(mount.file("big"))

@@ -18,7 +18,8 @@ from collections.abc import Iterator
 
 import harness
 from harness import COMMAND_S, Cluster, expect, program, run, wait_until
-from mount_rig import Mount, Place, expect_content, expect_error, read, run_cases, skip_without_fuse, write
+from mount_rig import (POSIX, PRIVATE, Mount, Place, expect_content, expect_error, read, run_on_two_mounts,
+                       skip_without_fuse, write)
 
 COVERS = ["apps/mount/*", "core/files/dirty/pages.c", "core/files/fence.c", "core/files/locks/*",
           "core/files/calls/xattrs.c"]
@@ -139,9 +140,11 @@ def failed_direct_write_keeps_appends(place: Place) -> None:
 
 def test_calls() -> None:
     traces_callers = [ofd_locks_do_not_deadlock, failed_direct_write_keeps_appends] if os.geteuid() == 0 else []
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as a, Mount(cluster, name="b") as b:
-        run_cases(cluster, [a, b], seek_finds_unmapped_pages, unlock_commits_unmapped_pages,
-                  overwrite_after_clearing_append, dots_have_inode_numbers, access_time_changes_ctime, *traces_callers)
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+        run_on_two_mounts(cluster, POSIX, seek_finds_unmapped_pages, unlock_commits_unmapped_pages,
+                          overwrite_after_clearing_append, dots_have_inode_numbers, access_time_changes_ctime,
+                          *traces_callers)
+        run_on_two_mounts(cluster, PRIVATE, seek_finds_unmapped_pages, overwrite_after_clearing_append, *traces_callers)
 
 
 def test_eviction_spares_mount_points() -> None:
@@ -233,7 +236,7 @@ def test_fence_discards_mapped_pages() -> None:
         finally:
             os.seteuid(0)
 
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--posix") as mount:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
         for name in "lock", "own", "other", "both":
             write(mount.file(name), b"0000")
             os.chmod(mount.file(name), 0o666)
@@ -278,7 +281,7 @@ def test_fence_discards_mapped_pages() -> None:
 def test_capability_after_cached_writes() -> None:
     needs_root()
     name, capability = "security.capability", struct.pack("<5I", 0x02000001, 1 << 13, 0, 0, 0)
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--xattrs", "--writeback") as mount:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, *PRIVATE, "--writeback") as mount:
         with opened(mount.file("program"), os.O_WRONLY | os.O_CREAT) as fd:
             os.write(fd, b"x" * 9999)
             os.setxattr(fd, name, capability)
@@ -288,7 +291,7 @@ def test_capability_after_cached_writes() -> None:
 
 
 def test_rename_publishes_cached_writes() -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--writeback") as mount:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, *PRIVATE, "--writeback") as mount:
         write(mount.file("config"), b"old")
         fd = os.open(mount.file("config.new"), os.O_WRONLY | os.O_CREAT)
         os.write(fd, b"new")

@@ -15,18 +15,19 @@ from collections.abc import Iterator
 
 import harness
 from harness import COMMAND_S, Cluster, expect, run, wait_until
-from mount_rig import (Mount, Place, end_silent_sessions, expect_content, expect_error, read, run_cases,
-                       skip_without_fuse, write)
+from mount_rig import (POSIX, PRIVATE, Place, end_silent_sessions, expect_content, expect_error, read,
+                       run_on_two_mounts, skip_without_fuse, write)
 from trace_host import Host
 
 COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*"]
 
 
-def on_two_mounts(*cases) -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, \
-            Mount(cluster, name="a") as a, Mount(cluster, name="b") as b:
-        run_cases(cluster, [a, b], *cases)
+def on_two_mounts(*cases, private=()) -> None:
+    """The cases run in both modes, and those of `private` only in that mode."""
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+        run_on_two_mounts(cluster, POSIX, *cases)
+        run_on_two_mounts(cluster, PRIVATE, *cases, *private)
 
 
 def can_lock(path: str) -> bool:
@@ -224,7 +225,7 @@ def lost_session_without_locks(place: Place) -> None:
 
 
 def test_fence() -> None:
-    on_two_mounts(lost_lock, lost_lock_file, lost_session_without_locks)
+    on_two_mounts(lost_lock, lost_session_without_locks, private=[lost_lock_file])
 
 
 if __name__ == "__main__":

@@ -65,22 +65,23 @@ def test_hard() -> None:
     """Calls outlast the timeout, their programs can be killed, and a lazy unmount returns."""
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         hasty = profile_with(cluster, "hasty.json", **HASTY)
-        with Mount(cluster, "-o", "hard", "--cache-size", "2MiB", profile=hasty) as mount, \
-                Mount(cluster, "--posix", name="posix", profile=hasty) as posix, \
-                Mount(cluster, "--posix", "-o", "soft", name="soft", profile=hasty) as soft:
+        with Mount(cluster, "-o", "no-posix,hard", "--cache-size", "2MiB", profile=hasty) as mount, \
+                Mount(cluster, "--cache-size", "2MiB", name="posix", profile=hasty) as posix, \
+                Mount(cluster, "-o", "soft", name="soft", profile=hasty) as soft:
             patient = [prepare(mount.file("hard"), "close"), prepare(posix.file("posix"), "close")]
-            doomed = {call: prepare(mount.file(call), call) for call in CALLS}
+            doomed = {(each.path, call): prepare(each.file(f"{number}-{call}"), call)
+                      for number, each in enumerate((mount, posix)) for call in CALLS}
             with outage(cluster):
                 for waiter in *patient, *doomed.values():
                     begin(waiter)
                 expect_error(errno.EIO, lambda: os.mkdir(soft.file("soft")), "mkdir in a soft mount")
                 wait_until(lambda: all(each.log().count("still waiting") > 1 for each in (mount, posix)), 10,
                            "the logs say why calls wait")
-                for call, waiter in doomed.items():
-                    expect(waiter.poll() is None, f"{call} has not waited")
+                for (path, call), waiter in doomed.items():
+                    expect(waiter.poll() is None, f"{call} in {path} has not waited")
                     waiter.send_signal(signal.SIGKILL if call == "lock" else signal.SIGTERM)
-                for call, waiter in doomed.items():
-                    wait_until(lambda: waiter.poll() is not None, 10, f"a program is killed in {call}")
+                for (path, call), waiter in doomed.items():
+                    wait_until(lambda: waiter.poll() is not None, 10, f"a program is killed in {call} in {path}")
                 code, _, err = run(program("dfs"), "umount", "--lazy", posix.path)
                 expect(code == 0 and not is_mounted(posix.path), f"dfs umount --lazy: exit {code}: {err.decode()}")
             for waiter, name in zip(patient, ("hard", "posix")):
@@ -95,7 +96,7 @@ def test_submount_stays() -> None:
         raise harness.Skipped("only root can mount a tmpfs")
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         # The kernel asks for the parent's attributes first if it checks permissions, but they stay valid for a second.
-        with Mount(cluster, profile=profile_with(cluster, "hasty.json", **HASTY)) as mount:
+        with Mount(cluster, "--soft", profile=profile_with(cluster, "hasty.json", **HASTY)) as mount:
             scratch = mount.file("app", "scratch")
             os.makedirs(scratch)
             subprocess.run(["mount", "-t", "tmpfs", "none", scratch], check=True)

@@ -17,7 +17,7 @@ import threading
 
 import harness
 from harness import Cluster, expect
-from mount_rig import Mount, Place, expect_content, expect_error, run_cases, skip_without_fuse, write
+from mount_rig import Mount, Place, expect_content, expect_error, run_cases, run_on_two_mounts, skip_without_fuse, write
 
 COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*", "tests/mounted/*"]
@@ -278,14 +278,20 @@ def privileged_xattrs(place: Place) -> None:
 
 def test_calls() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
-        with Mount(cluster, "--xattrs", name="a") as a, Mount(cluster, "--xattrs", name="b") as b:
+        with Mount(cluster, name="a") as a, Mount(cluster, name="b") as b:
             run_cases(cluster, [a, b], hard_links, link_limit, special_files, exchanged_names, times, holes,
                       cached_pages_are_data, scattered_writes, largest_file, xattrs, xattr_limits,
                       privileged_xattrs, unnamed_files)
 
 
+def test_calls_with_released_defaults() -> None:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster:
+        run_on_two_mounts(cluster, ("--xattrs",), hard_links, exchanged_names, times, holes, scattered_writes,
+                          largest_file, xattrs, privileged_xattrs, unnamed_files)
+
+
 def test_writeback() -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS, "mount_mode=private"]) as cluster:
         with Mount(cluster, "--writeback", name="a") as a, Mount(cluster, name="b") as b:
             run_cases(cluster, [a, b], holes, cached_pages_are_data, unnamed_files)
 
@@ -304,7 +310,7 @@ def test_mount_mode() -> None:
 
 
 def test_programs() -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--xattrs") as mount:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
         mount.programs("unusual_tree", "dpkg_deb", "git_clone_local", "ssh_keygen", "gpg", "fsx_variants")
 
 

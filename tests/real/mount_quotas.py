@@ -11,7 +11,7 @@ import sys
 
 import harness
 from harness import Cluster, expect
-from mount_rig import Mount, Place, expect_content, expect_error, run_cases, skip_without_fuse, write
+from mount_rig import Mount, Place, expect_content, expect_error, read, run_cases, skip_without_fuse, write
 
 COVERS = ["core/meta/content/quota.c", "core/files/calls/space.c", "core/files/*/write*.c", "apps/mount/attributes.c"]
 
@@ -115,7 +115,10 @@ def endless_writer_is_stopped(place: Place) -> None:
     expect_error(errno.EDQUOT, lambda: [os.write(file, b"x" * 1_000_000) for _ in range(150)], "write")
     write(place.mounts[0].file("other"), b"y" * 35_000_000)
     expect_error(errno.EDQUOT, lambda: os.close(file), "close")
-    expect_content(place.b("f"), b"old")
+    if place.is_private():
+        expect_content(place.b("f"), b"old")
+    else:
+        expect(set(found := read(place.b("f"))) <= set(b"x") and len(found) <= 25_000_000, f"{len(found)} bytes")
     expect_content(place.mounts[1].file("other"), b"y" * 35_000_000)
     write(place.a("f"), b"z" * 25_000_000)
 
@@ -127,6 +130,12 @@ def test_three_mounts() -> None:
         run_cases(cluster, [a, b, c], writers_fill_an_account, writers_fill_a_directory, appenders_fill_a_directory,
                   overwrites_fill_an_account, df_shows_the_tightest, a_cached_tree_is_removed,
                   endless_writer_is_stopped)
+
+
+def test_private_mounts() -> None:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS, "mount_mode=private"]) as cluster, \
+            Mount(cluster, "--cache-size", "32MB", name="a") as a, Mount(cluster, name="b") as b:
+        run_cases(cluster, [a, b], writers_fill_a_directory, endless_writer_is_stopped)
 
 
 if __name__ == "__main__":

@@ -223,6 +223,14 @@ def test_refusals() -> None:
         expect(mount.wait() == 0, f"a signal during a replacement: {mount.log()}")
 
 
+def test_private_mount() -> None:
+    with (Cluster(data=1, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster,
+          Mount(cluster, folder=installation(cluster)) as mount):
+        full_quota(mount)
+        with pending_write(mount, "pending"):
+            replace(mount)
+
+
 if __name__ == "__main__":
     skip_without_fuse()
     sys.exit(harness.main(sys.modules[__name__]))

@@ -75,8 +75,8 @@ def parallel_build(directory: str) -> Callable[[], None]:
 
 
 def test_ten_replacements() -> None:
-    with (Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--posix", name="other") as other,
-          Mount(cluster, "--posix", "--bg", folder=installation(cluster)) as mount):
+    with (Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, name="other") as other,
+          Mount(cluster, "--bg", folder=installation(cluster)) as mount):
         os.chmod(cluster.top, 0o755)
         builds = second_build(cluster), harness.program("mount.dfs")
         postgres = Postgres(mount.file("db"), cluster.file("postgres.log"))
@@ -110,8 +110,8 @@ def test_ten_replacements() -> None:
 
 def test_invalidations_and_evictions() -> None:
     """Both wait in the kernel for requests, and large writes are read by a thread."""
-    with (Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--posix", name="other") as other,
-          Mount(cluster, "--posix", "--cached-names", 1000, folder=installation(cluster)) as mount):
+    with (Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, name="other") as other,
+          Mount(cluster, "--cached-names", 1000, folder=installation(cluster)) as mount):
         for number in range(2000):
             os.makedirs(other.file("tree", str(number % 10), str(number)))
         write(other.file("shared"), bytes(2_000_000))
@@ -144,8 +144,8 @@ def test_invalidations_and_evictions() -> None:
 
 def test_release_0_4() -> None:
     programs = released(FOURTH)
-    with (Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, name="old", folder=programs) as old,
-          Mount(cluster, folder=installation(cluster)) as new):
+    with (Cluster(data=1, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster,
+          Mount(cluster, name="old", folder=programs) as old, Mount(cluster, folder=installation(cluster)) as new):
         install(new.folder, read(f"{programs}/mount.dfs"))
         for mount in old, new:
             refused(mount, "release 0.4")

@@ -18,6 +18,10 @@ from harness import COMMAND_S, PATIENCE_S, expect, program, run, wait_until
 # Checks of ordinary programs in a mounted folder.
 PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "mounted", "run.py")
 
+# The options of a mount in each mode, on a cluster with the recommended settings.
+POSIX: tuple[str, ...] = ()
+PRIVATE = ("--no-posix",)
+
 
 def skip_without_fuse() -> None:
     """Ends the script, and says why, where nothing can be mounted."""
@@ -187,6 +191,9 @@ class Place:
         self.directory = directory
         os.mkdir(self.a())
 
+    def is_private(self) -> bool:
+        return "mode: private" in self.mounts[0].log()
+
     def name(self, *names: str) -> str:
         return os.path.join(self.directory, *names)
 
@@ -197,17 +204,25 @@ class Place:
         return self.mounts[1].file(self.directory, *names)
 
 
-def run_cases(cluster: Any, mounts: list[Mount], *cases: Callable[[Place], None]) -> None:
+def run_cases(cluster: Any, mounts: list[Mount], *cases: Callable[[Place], None], prefix: str = "") -> None:
     """Runs each case in its own directory, and reports all that fail."""
     failures = []
     for case in cases:
         try:
-            case(Place(cluster, mounts, case.__name__))
+            case(Place(cluster, mounts, prefix + case.__name__))
         except (harness.Failed, OSError) as error:
-            failures.append(f"\n    {case.__name__}: {error}")
+            failures.append(f"\n    {prefix}{case.__name__}: {error}")
     logs = "".join(f"\n{mount.log_file}:\n{mount.log()[-1000:]}" for mount in mounts)
     expect(not failures, "".join(failures) + logs)
 
 
-__all__ = ["Mount", "Place", "end_silent_sessions", "end_write_leases", "expect_content", "expect_error", "harness",
-           "is_mounted", "mounts_at", "read", "run_cases", "skip_without_fuse", "sync_directory", "unmounts", "write"]
+def run_on_two_mounts(cluster: Any, options: tuple[object, ...], *cases: Callable[[Place], None]) -> None:
+    """Both mounts have these options. A case can run on one cluster with several sets of options."""
+    prefix = "".join(str(option).lstrip("-") + "-" for option in options)
+    with Mount(cluster, *options, name=f"{prefix}a") as a, Mount(cluster, *options, name=f"{prefix}b") as b:
+        run_cases(cluster, [a, b], *cases, prefix=prefix)
+
+
+__all__ = ["POSIX", "PRIVATE", "Mount", "Place", "end_silent_sessions", "end_write_leases", "expect_content",
+           "expect_error", "harness", "is_mounted", "mounts_at", "read", "run_cases", "run_on_two_mounts",
+           "skip_without_fuse", "sync_directory", "unmounts", "write"]

@@ -97,7 +97,7 @@ def use_share(client: Callable[[str], str], local: str, other: Mount) -> None:
 def test_share() -> None:
     if os.geteuid() != 0 or not all(map(shutil.which, ("smbd", "smbpasswd", "smbclient"))):
         raise harness.Skipped("needs root, and the packages samba, samba-vfs-modules and smbclient")
-    with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--posix", name="other") as other:
+    with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, name="other") as other:
         os.chmod(cluster.file(""), 0o755)
         os.mkdir(cluster.file("local"))
         os.mkdir(other.file("projects"))

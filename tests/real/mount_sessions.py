@@ -28,7 +28,7 @@ def open_files(cluster: Cluster) -> list[str]:
 def test_listing() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         expect(cluster.json("sessions") == [] and b"no sessions" in cluster.good("sessions"), "a new cluster")
-        with Mount(cluster) as mount, Host() as host:
+        with Mount(cluster, "--no-posix") as mount, Host() as host:  # only this mode reserves names
             for number in range(LOCKED_FILES):
                 write(mount.file(f"f{number}"), b"1")
             files = [open(mount.file(f"f{number}"), "r+b") for number in range(LOCKED_FILES)]
@@ -80,7 +80,7 @@ def test_old_client() -> None:
     old = old_programs(SECOND, "mount.dfs")
     if old is None:
         raise harness.Skipped(f"this clone lacks commit {SECOND[:8]}")
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, \
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster, \
             Mount(cluster, name="new") as new, Mount(cluster, name="old", folder=old) as released:
         write(released.file("f"), b"1")
         with open(new.file("f"), "rb") as file:

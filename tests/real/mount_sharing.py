@@ -21,7 +21,8 @@ import time
 
 import harness
 from harness import COMMAND_S, Cluster, expect, run, wait_until
-from mount_rig import Mount, Place, expect_content, expect_error, read, run_cases, skip_without_fuse, write
+from mount_rig import (POSIX, PRIVATE, Mount, Place, expect_content, expect_error, read, run_on_two_mounts,
+                       skip_without_fuse, write)
 
 COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*"]
@@ -31,10 +32,12 @@ NAME_OFFSET = 19
 LARGE_BYTES = 8 << 20
 
 
-def on_two_mounts(*cases, config=(), faults=False) -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS, *config], faults=faults) as cluster, \
-            Mount(cluster, name="a") as a, Mount(cluster, name="b") as b:
-        run_cases(cluster, [a, b], *cases)
+def on_two_mounts(*cases, private=(), config=(), faults=False) -> None:
+    """The cases run in the posix mode, and then those of `private` in that mode."""
+    with Cluster(data=3, config=[harness.NEVER_EVICTS, *config], faults=faults) as cluster:
+        for mode, chosen in ((POSIX, cases), (PRIVATE, private)):
+            if chosen:
+                run_on_two_mounts(cluster, mode, *chosen)
 
 
 def exclusive_create(place: Place) -> None:
@@ -46,6 +49,12 @@ def exclusive_create(place: Place) -> None:
         expect_error(errno.ENOTEMPTY, lambda: os.rmdir(place.b()), "rmdir of its directory")
         expect(os.listdir(place.b()) == [], "the second host lists an uncommitted file")
     expect(os.listdir(place.b()) == ["lock"], "the second host does not list the file after its close")
+
+
+def new_file_is_visible(place: Place) -> None:
+    with open(place.a("lock"), "xb"):
+        expect(os.listdir(place.b()) == ["lock"], "the second host does not list a new file that is still open")
+        expect_error(errno.EEXIST, lambda: open(place.b("lock"), "xb").close(), "O_EXCL on the second host")
 
 
 def joint_create(place: Place) -> None:
@@ -210,10 +219,10 @@ def names_are_bytes(place: Place) -> None:
 
 
 def test_names() -> None:
-    on_two_mounts(exclusive_create, joint_create, sticky_directory, preallocation,
-                  writer_follows_rename, writer_follows_directory,
-                  moved_directory_during_renames, removed_file_stays_removed, open_goes_by_name, identity_is_stable,
-                  seekdir_after_unlink, names_are_bytes)
+    in_both = (joint_create, preallocation, writer_follows_rename, writer_follows_directory, removed_file_stays_removed,
+               open_goes_by_name, names_are_bytes)
+    on_two_mounts(*in_both, new_file_is_visible, moved_directory_during_renames, identity_is_stable,
+                  seekdir_after_unlink, private=[*in_both, exclusive_create, sticky_directory])
 
 
 def append_lines(path: str, writer: int, count: int) -> list[bytes]:
@@ -286,6 +295,16 @@ def appender_follows_truncation(place: Place) -> None:
         expect((found := reader.read()) == b"old line\n", f"the reader of the replaced content got {found}")
 
 
+def all_follow_truncation(place: Place) -> None:
+    write(place.a("log"), b"old line\n")
+    with open(place.a("log"), "ab", 0) as log, open(place.a("log"), "rb", 0) as reader:
+        os.truncate(place.b("log"), 0)
+        log.write(b"new\n")
+        os.fsync(log.fileno())
+        expect_content(place.b("log"), b"new\n")
+        wait_until(lambda: os.pread(reader.fileno(), 99, 0) == b"new\n", 1, "the reader sees the new content")
+
+
 def lost_commit_reply(place: Place) -> None:
     """The commit is retried after another host has appended to its result."""
     def first_host() -> None:
@@ -307,8 +326,9 @@ def lost_commit_reply(place: Place) -> None:
 
 
 def test_appends() -> None:
-    on_two_mounts(many_appenders, rotated_log, open_log_is_committed, reader_sees_edits, appender_follows_truncation,
-                  rotation_sees_pending_lines, lost_commit_reply, faults=True)
+    in_both = many_appenders, open_log_is_committed, reader_sees_edits, rotation_sees_pending_lines
+    on_two_mounts(*in_both, rotated_log, all_follow_truncation, lost_commit_reply,
+                  private=[*in_both, appender_follows_truncation], faults=True)
 
 
 def overwrites_merge(place: Place) -> None:
@@ -335,7 +355,11 @@ def reader_outlives_trash(place: Place) -> None:
         os.unlink(place.b("unused"))
         cluster.good("trash", "empty", "--yes")
         wait_until(lambda: not unused & set(cluster.stored()), 20, "the blocks of a file that is not open are deleted")
-        expect(removed.read() == content and replaced.read() == content, "an open file has lost its content")
+        expect(removed.read() == content, "a removed open file has lost its content")
+        if place.is_private():
+            expect(replaced.read() == content, "a replaced open file has lost its content")
+        else:
+            wait_until(lambda: os.pread(replaced.fileno(), 9, 0) == b"new", 1, "an open file follows a replacement")
     wait_until(lambda: not before & set(cluster.stored()), 20, "the blocks are deleted after the last close")
 
 
@@ -388,7 +412,10 @@ def reader_keeps_unchanged_pages(place: Place) -> None:
 
 
 def backup_finds_pending_change(place: Place) -> None:
-    for name, change in (("written", lambda file: file.write(b"new")), ("cut", lambda file: file.truncate(1))):
+    changes = {"written": lambda file: file.write(b"new")}
+    if place.is_private():  # otherwise a truncation is never pending
+        changes["cut"] = lambda file: file.truncate(1)
+    for name, change in changes.items():
         write(place.a(name), b"old")
         with open(place.a(name), "r+b", 0) as file:
             change(file)
@@ -404,6 +431,10 @@ def backup_finds_pending_change(place: Place) -> None:
 def test_content() -> None:
     on_two_mounts(reader_outlives_trash, overwrites_merge, signal_does_not_interrupt, reader_keeps_unchanged_pages,
                   backup_finds_pending_change)
+
+
+def test_private_content() -> None:
+    on_two_mounts(private=[reader_outlives_trash, overwrites_merge, backup_finds_pending_change])
 
 
 def rewrite_in_two_steps(place: Place, script: str) -> bytes:
@@ -461,8 +492,8 @@ def failed_copy(place: Place) -> None:
 
 
 def test_all_or_nothing() -> None:
-    on_two_mounts(redirect, copy, failed_redirect, config=["capacity=30MB"])
-    on_two_mounts(failed_copy, config=["capacity=30MB"])
+    on_two_mounts(redirect, private=[redirect, copy, failed_redirect], config=["capacity=30MB", "trash_when_full=keep"])
+    on_two_mounts(private=[failed_copy], config=["capacity=30MB"])
 
 
 if __name__ == "__main__":

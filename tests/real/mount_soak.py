@@ -58,7 +58,7 @@ def test_system_trees() -> None:
     if os.geteuid() != 0 or not shutil.which("rsync"):
         raise harness.Skipped("needs root and rsync")
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
-        with Mount(cluster, "--xattrs", name="a") as a, Mount(cluster, "--xattrs", name="b") as b:
+        with Mount(cluster, name="a") as a, Mount(cluster, name="b") as b:
             for tree, name in (("/usr/bin/", "bin/"), ("/usr/share/doc/", "doc/")):
                 for source, copy in ((tree, a.file(name)), (b.file(name), cluster.file(name))):
                     expect(rsync(source, copy), f"nothing was copied to {copy}")
@@ -133,8 +133,9 @@ def test_postgres_snapshots() -> None:
 
 
 def test_writeback() -> None:
-    """The kernel collects small writes."""
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--durability", "async", "--writeback") as mount:
+    """The kernel collects small writes, which only the private mode allows."""
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster, \
+            Mount(cluster, "--durability", "async", "--writeback") as mount:
         mount.programs()
 
 

@@ -120,8 +120,7 @@ def test_root_is_nobody() -> None:
     outcomes: collections.Counter[tuple[str, bool]] = collections.Counter()
     with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster:
         os.chmod(cluster.file(""), 0o755)
-        cluster.good("features", "enable", "acls")
-        with Mount(cluster, "--posix", name="plain") as plain, Mount(cluster, "-o", "posix,root_squash") as squashed:
+        with Mount(cluster, name="plain") as plain, Mount(cluster, "-o", "root_squash") as squashed:
             for seed in range(ROUNDS):
                 compare(plain, squashed, seed, outcomes)
             expect_error(errno.EACCES, lambda: os.mkdir(squashed.file("top")), "mkdir")

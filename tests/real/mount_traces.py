@@ -3,7 +3,8 @@
 
 A failing trace is shrunk and printed, one call on each line. Save these lines in a file to --replay them; the files in
 traces/ are such regression tests. Without options, they and a few seeds are run, with and without extents, with
---posix, and with write-behind.
+--posix, and with that and write-behind. The cluster has the recommended settings with --posix, and otherwise the
+released defaults.
 """
 
 from __future__ import annotations
@@ -244,7 +245,8 @@ def run_traces(traces: list[int | str], options: argparse.Namespace, creator: st
         pool = concurrent.futures.ThreadPoolExecutor(options.jobs)
         stack.callback(pool.shutdown)
         config = [harness.NEVER_EVICTS, f"block_max={BLOCK // 1000}KB"]
-        cluster = stack.enter_context(Cluster(data=3, config=config, folder=creator))
+        is_released = creator != harness.BIN or not mode.is_posix
+        cluster = stack.enter_context(Cluster(data=3, config=config, folder=creator, released_defaults=is_released))
         if creator != harness.BIN:
             cluster.good("local", "down", "--dir", cluster.dir, folder=creator)
             cluster.folder = harness.BIN
@@ -293,7 +295,7 @@ def main() -> int:
         print("posix", flush=True)
         failures += run_traces(traces, options, harness.BIN, Mode(is_posix=True))
         print("write-behind", flush=True)
-        failures += run_traces([*seed_range("1..8")], options, harness.BIN, Mode(write_behind=True))
+        failures += run_traces([*seed_range("1..8")], options, harness.BIN, Mode(is_posix=True, write_behind=True))
     return 1 if failures else 0
 
 

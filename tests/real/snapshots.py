@@ -190,7 +190,7 @@ def check_read_only(top: str, live: str) -> None:
 
 
 def check_mount(*options: str) -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--xattrs", *options) as mount:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, *options) as mount:
         live, top = mount.file("p"), mount.file("p/.snapshots/s")
         os.makedirs(f"{live}/sub/empty")
         write(f"{live}/sub/a", os.urandom(5 << 20))
@@ -220,11 +220,11 @@ def check_mount(*options: str) -> None:
 
 
 def test_mount() -> None:
-    check_mount()
+    check_mount("--no-posix")
 
 
 def test_posix_mount() -> None:
-    check_mount("--posix")
+    check_mount()
 
 
 def test_write_behind_mount() -> None:
