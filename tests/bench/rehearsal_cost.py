@@ -82,7 +82,7 @@ def add_hosts(site: Site) -> None:
 
 def serve_as_baseline() -> None:
     """Runs in another process, with other programs, until its input ends."""
-    with Site() as site:
+    with Site(released_defaults=True) as site:
         site.start()
         add_hosts(site)
         print(json.dumps(daemons(site)), flush=True)
@@ -111,7 +111,7 @@ def main() -> int:
     if options.baseline == "-":
         serve_as_baseline()
         return 0
-    with Site() as site:
+    with Site(released_defaults=True) as site:
         first = site.start()
         add_data_server(site, first)
         first.start("data")

@@ -113,7 +113,7 @@ def test_released_servers():
     old = releases.old_programs(releases.THIRD)
     if old is None:
         raise harness.Skipped("this clone lacks the release")
-    with Cluster(data=1, folder=old) as cluster:
+    with Cluster(data=1, folder=old, released_defaults=True) as cluster:
         restart(cluster, "meta")
         cluster.stop("auth")
         password = prepare(cluster)

@@ -198,7 +198,7 @@ def test_a_host_name_that_maps_to_loopback_is_not_advertised() -> None:
             ip link set lo up; ip link add eth0 type veth; ip address add 10.9.0.1/24 dev eth0; ip link set eth0 up
             echo 127.0.1.1 meta1 > hosts; mount --bind hosts /etc/hosts
             echo root:x:0:0::/:/bin/sh > passwd; mount --bind passwd /etc/passwd
-            dfs cluster init --address meta1 --config-dir etc --data-dir var > /dev/null
+            dfs cluster init --recommended --address meta1 --config-dir etc --data-dir var > /dev/null
             token=$(dfs cluster token --config-dir etc)
             dfs-auth --config etc/auth.json 2> log & trap "kill $!" EXIT
             until grep -q started log; do sleep 0.1; done

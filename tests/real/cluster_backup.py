@@ -84,7 +84,7 @@ def test_restore_at_a_new_address() -> None:
         new.bad("--identity", "cluster", "restore", archive, *new.layout)
         restore = ("cluster", "restore", archive, "--identity", key)
         new.bad("not installed", *restore, *new.layout, env={"PATH": str(new.top)})
-        foreign.good("cluster", "init", *foreign.layout)
+        foreign.good("cluster", "init", "--recommended", *foreign.layout)
         foreign.bad("another cluster", *restore, *foreign.layout)
 
         (new.etc / "restored.json").mkdir(parents=True)  # interrupts it just before the end

@@ -124,12 +124,15 @@ class Host:
 
 
 class Site:
+    def __init__(self, released_defaults: bool = False) -> None:
+        self.init_options = () if released_defaults else ("--recommended",)
+
     def __enter__(self) -> Site:
         self.top = pathlib.Path(tempfile.mkdtemp(prefix="dfs-control-"))
         self.top.chmod(0o755)
         self.all: list[Host] = []
         self.first = self.host("h1")
-        self.made = self.first.good("cluster", "init", *self.first.layout)
+        self.made = self.first.good("cluster", "init", *self.init_options, *self.first.layout)
         self.first.configure("meta", name="h1")
         return self
 
@@ -176,7 +179,7 @@ def test_refusals() -> None:
 
         expired, token = h1.token("late", "--expires", "1s"), h1.token("h2")
         name, secret, fingerprint = token.split(".")
-        other = foreign.good("cluster", "init", *foreign.layout)["fingerprint"]
+        other = foreign.good("cluster", "init", "--recommended", *foreign.layout)["fingerprint"]
         h1.bad("already a control host", "control", "token", "h1")
         h2.bad("for data servers", *h2.join_words(h1, site.made["token"]))
         h2.bad("for a control host", "node", "join", h1.address, "--token", token, "--disk", h2.top / "disk")
@@ -448,7 +451,7 @@ def test_recovery_from_etcd_without_a_data_server() -> None:
 
 def test_old_data_server() -> None:
     programs = released()
-    with Site() as site:
+    with Site(released_defaults=True) as site:
         h1, data = site.start(), site.host("data")
         data.good("node", "join", h1.address, "--token", site.made["token"], "--disk", data.top / "disk",
                   "--name", "data", "--port", ports.reserve()[0])

@@ -144,7 +144,7 @@ def test_released_programs() -> None:
     old = releases.old_programs(releases.SECOND)
     if old is None:
         raise harness.Skipped("this clone lacks the release")
-    with Cluster(data=1, metadata=2, config=SMALL) as cluster:
+    with Cluster(data=1, metadata=2, config=SMALL, released_defaults=True) as cluster:
         data, = cluster.states()
         wait_well(cluster)
         cluster.good("config", "set", "data_transport", "sealed")

@@ -64,11 +64,12 @@ def test_replicas_move_apart_when_addresses_differ():
         wait_until(lambda: all_are_spread(cluster, "before"), 30, "each host has one replica of the old files")
         expect(all_are_spread(cluster, "after"), "each host has one replica of the new files")
         status = cluster.json("status")
-        expect(status["losses_survivable"] == 2 and status["notes"] == [], f"{status}")
+        notes = [note for note in status["notes"] if not note.startswith("no snapshots are scheduled")]
+        expect(status["losses_survivable"] == 2 and notes == [], f"{status}")
 
 
 def test_hosts_that_may_stop():
-    with Cluster(data=3, config=("heartbeat_interval=2s",)) as cluster:
+    with Cluster(data=3, config=("heartbeat_interval=2s", "ack=all")) as cluster:
         for number in "123":
             cluster.stop(f"d{number}")
             cluster.set(f"d{number}", "host", f"host{number}")
@@ -103,8 +104,9 @@ def test_misplaced_files_are_reported_while_the_other_host_is_full():
         expect(b"MISPLACED  large\n" in cluster.good("fsck"), "fsck names the file")
         expect(cluster.json("fsck", "small")["misplaced"] == [], "fsck keeps to its directory")
         expect(b"misplaced" in cluster.good("explain", "large"), "explain gives the reason")
-        wait_until(lambda: b"cannot be moved now" in cluster.good("status"), 30, "status has a note")
-        status = cluster.json("status")
+        wait_until(lambda: b"cannot be moved now" in cluster.dfs("status")[1], 30, "status has a note")
+        status = cluster.status()
+        expect([check["name"] for check in status["checks"]] == ["ONE_HOST"], f"one host has all replicas: {status}")
         expect(status["losses_survivable"] == 0 and status["domains"]["misplaced_blocks"] == 1, f"{status}")
         cluster.good("put", cluster.random_file("larger", 500_000), "larger")
 

@@ -133,7 +133,7 @@ def test_older_servers() -> None:
         release = old_programs(commit)
         if release is None:
             raise Skipped(f"this clone lacks the commit {commit[:7]}")
-        with Cluster(data=3, config=(NEVER_EVICTS,), folder=release) as cluster:
+        with Cluster(data=3, config=(NEVER_EVICTS,), folder=release, released_defaults=True) as cluster:
             cluster.good("put", cluster.random_file("large", 2_000_000), "large")
             scenario, notes = export(cluster)
             expect("older than 0.4" in notes and "older than 0.4" in scenario["description"], notes)

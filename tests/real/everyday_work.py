@@ -43,11 +43,6 @@ STEP_HANG_S = 3600
 WORK = "s3/bucket/work"
 
 
-class Recommended(S3Cluster):
-    def up(self, *options: object) -> None:
-        super().up("--recommended", *options)
-
-
 def at_once(count: int, work: Callable[[int], object]) -> None:
     with concurrent.futures.ThreadPoolExecutor(count) as pool:
         list(pool.map(work, range(count)))
@@ -59,7 +54,7 @@ class Site:
     def __init__(self, size: Size, stack: contextlib.ExitStack) -> None:
         self.size = size
         self.stack = stack
-        self.cluster = Recommended(data=4, config=[harness.EVICTS, "repair_grace=1s"])
+        self.cluster = S3Cluster(data=4, config=[harness.EVICTS, "repair_grace=1s"])
         stack.enter_context(self.cluster)
         self.second = stack.enter_context(Cluster(data=1, config=[harness.NEVER_EVICTS]))
         self.a, self.b = (stack.enter_context(Mount(self.cluster, name=name)) for name in "ab")

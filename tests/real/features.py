@@ -98,7 +98,7 @@ def restart_metadata(cluster: Cluster) -> None:
 
 def test_upgrade() -> None:
     programs = released()
-    with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=programs) as cluster:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=programs, released_defaults=True) as cluster:
         source = make_tree(Path(cluster.file("source")))
         sparse = (source / "sparse").read_bytes()
         old_server(cluster, source)

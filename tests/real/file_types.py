@@ -192,7 +192,7 @@ def test_trees() -> None:
         start_metadata(cluster)
         expect_download(cluster, source, Path(cluster.file("restored")))
         expect(cluster.json("features")["features"]
-               == {"extents": True, "acls": False, "snapshots": True, "format7": True, "packs": False},
+               == {"extents": True, "acls": True, "snapshots": True, "format7": True, "packs": True},
                "the features after a restore")
 
         dots = "\U0010ff2e\U0010ff2e"

@@ -170,7 +170,7 @@ def test_ports():
         first, second = os.path.join(top, "first"), os.path.join(top, "second")
         with socket.socket(socket.AF_UNIX) as claim:
             wait_until(lambda: bind_name(claim, "\0dfs local up"), 30, "nobody else comes up")
-            words = (harness.program("dfs"), "local", "up", "--data", "1", "--dir", first)
+            words = (harness.program("dfs"), "local", "up", "--recommended", "--data", "1", "--dir", first)
             with subprocess.Popen(words, stdout=subprocess.DEVNULL) as waiting:
                 time.sleep(0.5)
                 expect(waiting.poll() is None and not os.path.exists(os.path.join(first, "cluster.json")), "it waits")

@@ -194,7 +194,7 @@ def test_setting_in_the_file_without_a_control_agent() -> None:
 
 def test_released_data_server() -> None:
     programs = released("825c8e7")
-    with Site() as site:
+    with Site(released_defaults=True) as site:
         h1, data = site.start(), site.data_host("data")
         site.client("config", "set", "metrics_access", "network")
         site.client("config", "set", "replication", "1")

@@ -125,7 +125,8 @@ def test_existing_cluster() -> None:
 def test_mounts() -> None:
     """A running mount is named, and the next one adopts the settings."""
     skip_without_fuse()
-    with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, name="old") as old:
+    with Cluster(data=1, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster, \
+            Mount(cluster, name="old") as old:
         with open(old.file("f"), "w", encoding="utf-8") as file:
             file.write("opens a session")
             clients = wait_until(lambda: [(row["name"], client["account"])
@@ -141,7 +142,7 @@ def test_cluster_init() -> None:
     for options, stored, acls in (((), ALL, "enabled cluster matches"),
                                   (("--no-features",), {"mount_mode": "posix"}, "disabled default differs")):
         with Site() as site:
-            site.init("--recommended", *options)
+            site.init(*options)
             expect(site.made["recommended"] == stored, f"{site.made['recommended']}")
             site.start_first_host()
             site.login()
@@ -159,7 +160,7 @@ def test_cluster_init() -> None:
 
 def test_restored_backup_keeps_its_mode() -> None:
     with Site() as site:
-        site.init()
+        site.init(released_defaults=True)
         site.start_first_host()
         site.login()
         meta = ("--config", site.path("first", "meta.json"))

@@ -116,7 +116,7 @@ def new_source(cluster: Cluster) -> tuple[str, dict[str, Permissions], dict[str,
 
 
 def test_upload_is_never_more_open() -> None:
-    with Cluster(data=1, config=PATIENT) as cluster:
+    with Cluster(data=1, config=PATIENT, released_defaults=True) as cluster:
         top, source, without_acls = new_source(cluster)
 
         def upload(target: str, expected: dict[str, Permissions]) -> str:
@@ -153,7 +153,6 @@ def test_upload_is_never_more_open() -> None:
 def test_download_is_never_more_open() -> None:
     with Cluster(data=1, config=PATIENT) as cluster:
         top, source, without_acls = new_source(cluster)
-        cluster.good("features", "enable", "acls")
         cluster.good("put", "-r", top, "t")
         copy = cluster.file("copy")
         for _ in range(2):

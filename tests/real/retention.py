@@ -57,7 +57,6 @@ def describe(top: Path) -> set[tuple[Any, ...]]:
 def test_tree_returns() -> None:
     skip_without_fuse()
     with small_cluster() as cluster:
-        cluster.good("features", "enable", "acls")
         with Mount(cluster) as mount:
             top = Path(mount.file("p/tree"))
             make_tree(top)

@@ -202,8 +202,3 @@ class S3Cluster(harness.Cluster):
         """The gateway's, by name with labels."""
         text = Client(self.setting("s3", "http")).request("GET", "/metrics").expect(200).body.decode()
         return {name: float(value) for name, value in re.findall(r"^([^#].*) (\S+)$", text, re.MULTILINE)}
-
-
-class Recommended(S3Cluster):
-    def up(self, *options: object) -> None:
-        super().up("--recommended", *options)

@@ -15,7 +15,7 @@ from certificates import FAKETIME, wrong_clock
 from harness import Skipped, expect, wait_until
 from s3 import begin_upload, client_with_scope
 from s3_forms import post
-from s3_harness import Recommended, S3Cluster
+from s3_harness import S3Cluster
 
 COVERS = ["core/s3/*", "core/auth/access.c", "apps/s3/*", "apps/cli/local/local_s3*"]
 PAST = "<Expiration><Date>2001-01-01T00:00:00Z</Date></Expiration>"
@@ -48,7 +48,7 @@ def keys(cluster):
 
 
 def test_policy():
-    with Recommended(buckets=("bucket", "other")) as cluster:
+    with S3Cluster(buckets=("bucket", "other")) as cluster:
         client, public = cluster.client, cluster.client.anonymous()
         for path in ("/bucket/pub/a", "/bucket/secret", "/other/pub/a"):
             client.request("PUT", path, b"a").expect(200)
@@ -100,7 +100,7 @@ def test_author_and_bucket():
         cluster.reconfigure()  # empties the caches
         cluster.client.anonymous().request("GET", "/bucket").expect(status)
 
-    with Recommended() as cluster:
+    with S3Cluster() as cluster:
         ann = client_with_scope(cluster, "ann", "rw:/s3/bucket")
         put_policy(ann, allow("ListBucket", "bucket")).expect(204)
         auth("access", "add", "ann")
@@ -132,7 +132,7 @@ def test_author_and_bucket():
 
 
 def test_many_public_buckets():
-    with Recommended() as cluster, contextlib.ExitStack() as stack:
+    with S3Cluster() as cluster, contextlib.ExitStack() as stack:
         public, statuses = cluster.client.anonymous(), []
         for number in range(64):
             cluster.client.request("PUT", f"/box{number}").expect(200)
@@ -151,7 +151,7 @@ def test_cors_and_tags():
         return client.anonymous().request("OPTIONS", "/bucket/a", fields={
             "origin": origin, "access-control-request-method": method, "access-control-request-headers": headers})
 
-    with Recommended() as cluster:
+    with S3Cluster() as cluster:
         client, named = cluster.client, "https://example.org"
         put_cors(client, {"AllowedOrigin": named, "AllowedMethod": "PUT", "AllowedHeader": "Content-Type x-amz-*",
                           "ExposeHeader": "ETag", "MaxAgeSeconds": "7"},
@@ -182,7 +182,7 @@ def test_bad_input():
     def stored():
         return [client.request("GET", f"/bucket?{kind}").expect(200).body for kind in ("policy", "lifecycle", "cors")]
 
-    with Recommended() as cluster:
+    with S3Cluster() as cluster:
         client, cors = cluster.client, {"AllowedOrigin": "*", "AllowedMethod": "GET"}
         put_policy(client, allow("GetObject")).expect(204)
         put_rules(client, *(f"<Prefix>{number}/</Prefix>{PAST}" for number in range(1000))).expect(200)
@@ -215,7 +215,7 @@ def test_bad_input():
 
 
 def test_expiry():
-    with Recommended() as cluster:
+    with S3Cluster() as cluster:
         client, logs = cluster.client, pathlib.Path(cluster.file("logs"))
         logs.mkdir()
         for number in range(1100):  # more than a page
@@ -237,7 +237,7 @@ def test_expiry():
 def test_days():
     if not FAKETIME:
         raise Skipped("needs libfaketime")
-    with Recommended() as cluster:
+    with S3Cluster() as cluster:
         for key in ("long/a", "short/a"):
             cluster.client.request("PUT", f"/bucket/{key}", b"a").expect(200)
             begin_upload(cluster.client, f"/bucket/{key}")
@@ -261,7 +261,7 @@ def test_older_servers():
     old = releases.old_programs(releases.FOURTH)
     if not old:
         raise Skipped("this clone lacks release 0.4")
-    with S3Cluster() as cluster:
+    with S3Cluster(released_defaults=True) as cluster:
         put_policy(cluster.client, allow("GetObject")).expect(403)
         cluster.stop("auth")
         cluster.up_without_waiting("auth", folder=old)

@@ -13,7 +13,7 @@ import sys
 import harness
 from harness import Skipped, expect, run
 from s3 import client_with_scope
-from s3_harness import Recommended
+from s3_harness import S3Cluster
 
 
 def listed():
@@ -48,7 +48,7 @@ def test_s3_tests():
         with open(path, encoding="utf-8") as file:
             defined = set(re.findall(r"^def (test_\w+)", file.read(), re.MULTILINE))
         chosen += [f"{path}::{test}" for test in tests if test in defined]
-    with Recommended(buckets=()) as cluster:
+    with S3Cluster(buckets=()) as cluster:
         _, out, err = run(os.environ.get("DFS_S3_PYTHON", sys.executable), "-m", "pytest", "-q", "-rpfE", "--tb=short",
                           "-p", "no:cacheprovider", "-W", "ignore", *chosen, timeout=6 * harness.COMMAND_S,
                           env={**cluster.environment(), "S3TEST_CONF": write_configuration(cluster, checkout),

@@ -12,7 +12,8 @@ import sys
 
 import harness
 from harness import expect
-from s3_harness import UNSIGNED, Client, Recommended, S3Cluster
+from s3_harness import UNSIGNED, Client, S3Cluster
+from s3_settings import allow, put_policy
 
 COVERS = ["core/s3/*", "apps/s3/*", "apps/cli/local/local_s3*"]
 
@@ -21,6 +22,16 @@ def send(client, head, body=b""):
     with client.connect() as connection:
         connection.send(head + body)
         return connection.read()
+
+
+def test_released_defaults():
+    """Without --recommended, the gateway allows neither anonymous requests nor pages from the loopback address."""
+    with S3Cluster(released_defaults=True) as cluster:
+        cluster.client.request("PUT", "/bucket/a", b"a").expect(200)
+        put_policy(cluster.client, allow("GetObject")).expect(403)
+        cluster.client.anonymous().request("GET", "/bucket/a").expect(403)
+        fields = cluster.client.request("GET", "/bucket/a", fields={"origin": "http://localhost:3000"}).fields
+        expect("access-control-allow-origin" not in fields, f"{fields}")
 
 
 def test_acls_and_absent_settings():
@@ -110,7 +121,7 @@ def test_browsers():
     types = ("content-type", "content-security-policy")
     cors = ("access-control-allow-origin", "access-control-allow-credentials")
     local, named = "http://localhost:3000", "https://example.org"
-    with Recommended() as cluster:
+    with S3Cluster() as cluster:
         pathlib.Path(cluster.file("page")).write_text("text")
         for name, wanted in (("a.CSS", ["text/css", None]), ("a.html", ["text/html", "sandbox"]),
                              ("a.svg", ["image/svg+xml", "sandbox"]), ("a", ["application/octet-stream", None])):

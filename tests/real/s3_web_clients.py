@@ -16,7 +16,7 @@ from harness import Skipped, expect, run, wait_until
 from s3 import begin_upload, make_certificate
 from s3_clients import Gateway, each_scheme
 from s3_forms import post, signed
-from s3_harness import Recommended, S3Cluster
+from s3_harness import S3Cluster
 from s3_settings import allow, put_cors, put_policy
 
 COVERS = ["apps/s3/*", "core/s3/*"]
@@ -56,7 +56,7 @@ def test_mc():
 
 def test_mc_settings():
     require_mc()
-    with Recommended(buckets=("http",)) as cluster:
+    with S3Cluster(buckets=("http",)) as cluster:
         gateway, client, public = Gateway(cluster, "http"), cluster.client, cluster.client.anonymous()
         gateway.good("mc", "alias", "set", "dfs", gateway.endpoint, client.key, client.secret)
         for target in ("dfs/http", "dfs/http/d/"):
@@ -158,7 +158,7 @@ document.body.textContent = [getComputedStyle(document.body).color, send("POST",
 
 def test_chromium():
     require("chromium")
-    with Recommended(buckets=("bucket", "site")) as cluster:
+    with S3Cluster(buckets=("bucket", "site")) as cluster:
         origin = "http://" + cluster.client.address.replace("127.0.0.1", "site.localhost")
         client = cluster.client
         put_policy(client, allow("GetObject", "site/*"), bucket="site").expect(204)

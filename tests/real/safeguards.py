@@ -11,7 +11,7 @@ import harness
 from harness import Cluster, expect, run, wait_until
 from mount_acls import ACCESS, encode
 from mount_rig import Mount, skip_without_fuse
-from s3_harness import Recommended
+from s3_harness import S3Cluster
 
 COVERS = ["apps/cli/*", "apps/lib/files.c", "apps/lib/profile.c", "core/sync/*", "apps/common/setup/local_directory.c"]
 
@@ -75,7 +75,7 @@ def test_local_mirror_keeps_objects():
         fields = cluster.client.request("HEAD", "/bucket/a/b").expect(200).fields
         return [fields.get(name) for name in ("etag", "content-type", "x-amz-meta-owner")]
 
-    with Recommended() as cluster:
+    with S3Cluster() as cluster:
         mirror = ("mirror", "s3", cluster.file("mirror"), "--local", "--verify")
         for key in ("a", "a.dfs-file", *(f"{'n' * length}{end}" for length in (250, 300) for end in ("", "/below"))):
             cluster.client.request("PUT", f"/bucket/{key}", b"no local file can have this name").expect(200)
@@ -102,7 +102,7 @@ def test_local_mirror_keeps_objects():
 
 def test_mounts():
     skip_without_fuse()
-    with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
+    with Cluster(data=1, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster, Mount(cluster) as mount:
         def is_stored():
             return run("grep", "-rq", "a secret", cluster.path("d1"))[0] == 0
 

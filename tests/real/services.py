@@ -90,7 +90,7 @@ def test_mirror() -> None:
 def test_older_metadata_server() -> None:
     """Release 0.4 reads a journal with reports, and is sent none."""
     old = released(FOURTH)
-    with Cluster(data=1, config=[harness.NEVER_EVICTS], folder=old) as cluster:
+    with Cluster(data=1, config=[harness.NEVER_EVICTS], folder=old, released_defaults=True) as cluster:
         backup = ("meta", "backup", cluster.path("absent/backup"))
         for folder, is_known in ((harness.BIN, True), (old, False)):
             cluster.kill("meta")

@@ -49,7 +49,8 @@ class Site:
         expect(got == code and says in err.decode(), f"dfs {' '.join(map(str, words))}: exit {got}, expected {code} with \"{says}\": {err.decode()}")
         return out
 
-    def init(self, *options: object) -> None:
+    def init(self, *options: object, released_defaults: bool = False) -> None:
+        options = options if released_defaults else ("--recommended", *options)
         out = self.dfs("cluster", "init", "--address", self.address, "--config-dir", self.path("first"), "--data-dir", self.path("data"), "--json", *options)
         self.made = json.loads(out)
         with open(self.path("password"), "w", encoding="utf-8") as file:
@@ -97,7 +98,7 @@ class Site:
 def test_a_cluster_without_features() -> None:
     with Site() as site:
         site.dfs("cluster", "token", "--no-features", code=2, says="does not apply to dfs cluster token")
-        site.init("--no-features")
+        site.init("--no-features", released_defaults=True)
         code, _, err = run(program("dfs-meta"), "--config", site.path("first", "meta.json"), "--no-features")
         expect(code == 2 and b"requires --make-store" in err, f"dfs-meta --no-features: exit {code}: {err!r}")
         site.start_first_host()
@@ -213,7 +214,7 @@ def test_relative_paths_start_at_the_working_directory() -> None:
             return subprocess.check_output([os.path.abspath(program("dfs")), *words, "--config-dir", "first"],
                                            cwd=site.top, text=True, timeout=COMMAND_S)
 
-        out = dfs("cluster", "init", "--address", site.address, "--data-dir", "data")
+        out = dfs("cluster", "init", "--recommended", "--address", site.address, "--data-dir", "data")
         expect("dfs-meta --config first/meta.json" in out and "dfs-control --config-dir first" in out,
                f"it shows how to start without systemd: {out}")
         site.start_first_host()

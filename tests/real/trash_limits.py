@@ -32,7 +32,6 @@ def check_directory(cluster: Cluster) -> None:
 def test_limits() -> None:
     with Cluster(data=1, config=["capacity=10MB", harness.EVICTS]) as cluster:
         check_directory(cluster)
-        cluster.good("config", "set", "trash_when_full", "expire")
         source = cluster.random_file("source", 2_000_000)
         for number in range(7):
             cluster.good("put", source, f"f{number}")
