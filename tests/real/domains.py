@@ -3,6 +3,7 @@
 
 import json
 import os
+import pathlib
 import sys
 
 import harness
@@ -97,6 +98,8 @@ def test_misplaced_files_are_reported_while_the_other_host_is_full():
         cluster.stop("d4")
         store_files(cluster, "small")
         cluster.good("put", cluster.random_file("large", 95_000), "large")
+        for log in pathlib.Path(cluster.path("d4")).glob("log-*"):  # they would fill it, and so delay all moves
+            log.unlink()
         cluster.set("d4", "host", "other")
         cluster.set("d4", "capacity", "100KB")  # a move leaves an eighth of it free, so the large file stays
         cluster.up()
@@ -118,9 +121,10 @@ def test_shared_space_counts_once_and_capacities_add_up():
         expect(room["free_bytes"] <= room["capacity_bytes"] <= disk.f_blocks * disk.f_frsize, f"{room}")
         expect(0 < room["usable_bytes"] <= room["capacity_bytes"] // 3, f"{room}")
         restart(cluster, lambda name, _: cluster.set(name, "capacity", "100MB"))
-        wait_until(lambda: cluster.status()["room"]["usable_bytes"] == 190_000_000, 30, "a third of six times 95 MB")
+        usable = 6 * (95_000_000 - 2 * (256 << 10)) // 3  # each server has a reserve of 5%, and two logs of 256 KiB
+        wait_until(lambda: cluster.status()["room"]["usable_bytes"] == usable, 30, "a third of the space is usable")
         expect(cluster.json("status")["room"]["capacity_bytes"] == 600_000_000, "capacities add up")
-        expect(cluster.json("df")["usable"] == 190_000_000, "dfs df agrees")
+        expect(cluster.json("df")["usable"] == usable, "dfs df agrees")
 
 
 if __name__ == "__main__":
