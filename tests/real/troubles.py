@@ -254,7 +254,9 @@ TROUBLES = (
     Trouble("the disk of a data server is full", configured("d2", lambda cluster: {"capacity": "1MB"}), ("SERVER_FULL", "d2", "free some space"), slow=True),
     Trouble("the disk of a data server is gone", files_moved_away("d2"), ("SERVER_DISK", "d2", "mount"), slow=True),
     Trouble("the disk of a data server is read-only", read_only("d2"), ("SERVER_DISK", "d2", "rejects writes", "mount"), slow=True),
-    Trouble("too few data servers are left", ends("d1"), ("FEW_SERVERS", "2 data servers accept blocks, but 3", "start the data servers"), slow=True),
+    Trouble("too few data servers are left", ends("d1", "d2"),
+            ("FEW_SERVERS", "files cannot be stored: 1 ", "but 2 are required", "start the data servers"),
+            slow=True),
     Trouble("one copy is left", ends("d1", "d2"), ("ONE_COPY", "one replica", "keep all data servers running"), slow=True),
     Trouble("all data servers are gone", ends(*SERVERS), ("NO_SERVERS", "no data servers", "start the data servers"), slow=True),
     Trouble("blocks are lost", ends(*SERVERS), ("LOST_BLOCKS", "no replica", "dfs fsck"), slow=True),
@@ -294,7 +296,8 @@ def find_alarm(cluster: Cluster, words: tuple[str, ...]) -> tuple[str | None, st
 
 
 def all_is_well(cluster: Cluster) -> bool:
-    return cluster.dfs("status")[0] == 0
+    """With ack available, a cluster is healthy while one server is stopped, so their states count too."""
+    return cluster.dfs("status")[0] == 0 and set(cluster.states().values()) == {"ACTIVE"}
 
 
 def try_one(cluster: Cluster, trouble: Trouble) -> tuple[str, float, float]:
