@@ -32,7 +32,8 @@ list(TRANSFORM names REPLACE "[ ;]" "")
 list(JOIN names "\n" names)
 file(CONFIGURE OUTPUT ${exported} CONTENT "${names}\n")
 add_custom_command(OUTPUT ${archive}
-  COMMAND ${CMAKE_LINKER} -r -o dfs.o $<TARGET_OBJECTS:dfs_lib> $<TARGET_FILE:dfs_apps_common> $<TARGET_FILE:dfs_net_real> $<TARGET_FILE:dfs_core>
+  COMMAND ${CMAKE_LINKER} -r -o dfs.o $<FILTER:$<TARGET_OBJECTS:dfs_lib>,EXCLUDE,cmake_pch>
+    $<TARGET_FILE:dfs_apps_common> $<TARGET_FILE:dfs_net_real> $<TARGET_FILE:dfs_core>
   COMMAND ${CMAKE_OBJCOPY} --keep-global-symbols=${exported} dfs.o
   COMMAND ${CMAKE_COMMAND} -E rm -f ${archive}
   COMMAND ${CMAKE_AR} rcs ${archive} dfs.o
