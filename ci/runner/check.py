@@ -14,15 +14,15 @@ import same
 import schedule
 import suite
 
-CORE = ("story", "sim/quick", "lint/pure", "lint/calls")
+CORE = ("story", "sim/quick", "sim/swarm/more", "lint/pure", "lint/calls")
 CORE_UNITS = tuple(f"unit/{area}" for area in "base env wire conf auth client data meta files".split())
-SIMULATOR = ("story", "sim/quick/scenarios", "sim/language", "sim/junit", "sim/outputs")
+SIMULATOR = ("story", "sim/quick/scenarios", "sim/quick/scripts", "sim/language", "sim/junit", "sim/outputs")
 ALWAYS = tuple(f"lint/{name}" for name in "layers text links format width flake8 mypy shellcheck mutants".split())
 
 # The generated reference, and the sources of the programs that it describes.
 REFERENCE = r"docs/.*|(apps|core|sim)/.*\.(c|h|def)"
 
-# The first row that matches a changed path names its tests. A path that matches none needs the whole quick group.
+# The first row that matches a changed path names its tests. A path that matches none needs the whole quick tier.
 # Real tests are added by their COVERS, and clang-tidy for any C file.
 ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"sim/scenarios/README\.md", ("sim/language",)),
@@ -37,8 +37,8 @@ ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"sim/search/.*", ("unit/sim/search", "unit/sim/job", "sim/why", "sim/junit", "sim/explore/copy-losses")),
     (r"sim/real/.*|tests/real/scenarios/.*", ("real/scenarios",)),
     (r"sim/report/.*", ("unit/sim/[!s]*", "sim/page", "sim/pcap", "sim/perfetto", "sim/junit")),
-    (r"sim/.*\.(c|h|json)", (*SIMULATOR, "unit/sim", "sim/quick/swarm")),
-    (r"net_sim/.*\.[ch]", (*SIMULATOR, "unit/net_sim", "sim/quick/swarm")),
+    (r"sim/.*\.(c|h|json)", (*SIMULATOR, "unit/sim", "sim/quick/swarm", "sim/swarm/more")),
+    (r"net_sim/.*\.[ch]", (*SIMULATOR, "unit/net_sim", "sim/quick/swarm", "sim/swarm/more")),
     (r"net_real/etcd/.*\.(c|h|proto)", ("unit/etcd",)),
     (r"net_real/.*\.[ch]", ("unit/net_real",)),
     (r"apps/packages/.*|tests/packages\.py", ("packages/contents",)),
@@ -121,7 +121,7 @@ def main() -> int:
     known = suite.everything(base)
     if unknown:
         print(f"{unknown[0]} can affect anything, so all quick tests run too", file=sys.stderr, flush=True)
-        patterns |= {test.name for test in known if test.group == "quick"}
+        patterns |= {test.name for test in known if test.tier == "quick"}
     tests = schedule.with_needs(schedule.matching(known, patterns), suite.builds() + known)
     if options.list:
         print(*(test.name for test in tests), sep="\n")

@@ -7,10 +7,10 @@ import sys
 import time
 
 import change
-import gate
 import schedule
 import soak
 import suite
+import tiers
 from schedule import Test
 
 
@@ -19,8 +19,8 @@ def parse() -> tuple[argparse.ArgumentParser, argparse.Namespace]:
     which = parser.add_mutually_exclusive_group()
     which.add_argument("names", nargs="*", default=[], metavar="NAME",
                        help="only these tests, directories of tests (unit/meta) or globs, of any group")
-    which.add_argument("--gate", action="store_true", help="part of every group: what continuous integration runs")
-    which.add_argument("--all", action="store_true", help="every test of every group: what a release must pass")
+    which.add_argument("--gate", action="store_true", help="the second tier too: what continuous integration runs")
+    which.add_argument("--all", action="store_true", help="all three tiers: what a release must pass")
     which.add_argument("--group", action="append", choices=suite.GROUPS, help="only this group; may be repeated")
     which.add_argument("--failed", action="store_true", help="only the tests that have failed and not passed since")
     parser.add_argument("--list", action="store_true", help="print the names instead of running")
@@ -57,16 +57,15 @@ def main() -> int:
         if not schedule.matching(known, [name]):
             parser.error(f"no such test: {name}; see ci/test --all --list")
     groups = list(suite.GROUPS) if options.all else options.group or []
-    if not (groups or options.names or options.failed or options.gate):
-        groups = ["quick"]
+    tier = "gate" if options.gate else None if groups or options.names or options.failed else "quick"
     if options.failed:
         failed = schedule.failed_names()
         tests = [test for test in known if test.name in failed]
-    elif options.gate:
-        tests = gate.tests(base)
+    elif tier:
+        tests = tiers.tests(tier, base)
     else:
         tests = schedule.matching(known, options.names) + of_groups(everything, groups, base)
-    tests = schedule.with_needs(tests, known + tests)  # the gate's shorter tests replace those of the same name
+    tests = schedule.with_needs(tests, known + tests)  # a tier's check of paths replaces that of the same name
     if options.list:
         print("".join(f"{test.name}\n" for test in tests), end="")
         return 0
@@ -78,9 +77,9 @@ def main() -> int:
     results = schedule.run(tests)
     if groups:
         print_groups(tests, groups, everything)
-    if options.gate:
+    if tier:
         print(f"\n{sum(schedule.cpu_of(test.name) or 0 for test in tests):.0f} CPU seconds, with a budget of "
-              f"{gate.BUDGET_S}; ci/test --all runs every test")
+              f"{tiers.BUDGETS_S[tier]}; {'ci/test --gate' if tier == 'quick' else 'ci/soak'} runs the next tier")
     good = schedule.summarize(results, started, slowest=10 if options.all or options.gate else 0)
     doubtful = any(result.outcome in ("skipped", "flaky") for result in results)
     return 0 if good and not (options.strict and doubtful) else 1

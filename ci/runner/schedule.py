@@ -26,6 +26,7 @@ HANG_S = 2400  # ten times what the slowest test takes
 FAILURE_LINES = 60
 REASON_CHARACTERS = 400
 QUICK_FIRST = 10000  # above any cost
+TIERS = ("quick", "gate", "soak")  # see tiers.py
 
 # A test with real daemons is repeated only after one of these, and never after one of the second kind.
 RETRIED = re.compile(r"not within \d+ s: |TimeoutExpired|local up: exit|still running after|Address already in use")
@@ -42,6 +43,9 @@ class Test:
     tools: tuple[str, ...] = ()  # it is skipped without these programs
     limit_s: int = HANG_S  # of CPU time for one that computes, unless it sleeps
     group: str = "quick"  # of suite.GROUPS, and of ci/packages
+    tier: str = "soak"  # the first of TIERS that runs it
+    replaces: tuple[str, ...] = ()  # tests that the gate leaves out because it runs this one
+    sources: tuple[str, ...] = ()  # the gate also runs it if a file has changed that matches one of these
 
 
 @dataclasses.dataclass(frozen=True)
@@ -59,6 +63,11 @@ def log_of(name: str) -> str:
     return os.path.join(WORK, "log", f"{name}.log")
 
 
+def paths_of(test: Test) -> str:
+    """The directory in which the test records transitions. Its command finds it in $PATHS."""
+    return f"{PATHS}/{test.tier}-{test.group}"
+
+
 def cpu_of(name: str) -> float | None:
     """The CPU seconds of the test's last run."""
     try:
@@ -71,7 +80,7 @@ def cpu_of(name: str) -> float | None:
 def cost_of(test: Test) -> float:
     # A build's last run may have had nothing to do, and a cluster mostly sleeps.
     measured = None if test.name.startswith("build/") or test.waits else cpu_of(test.name)
-    return (test.cost if measured is None else measured) + (QUICK_FIRST if test.group == "quick" else 0)
+    return (test.cost if measured is None else measured) + (QUICK_FIRST if test.tier == "quick" else 0)
 
 
 def matching(tests: Iterable[Test], patterns: Iterable[str]) -> list[Test]:
@@ -110,6 +119,7 @@ def write_project(folder: str, tests: list[Test]) -> None:
                 quoted(test.name),
                 quoted("WORKING_DIRECTORY", ROOT, "COST", cost_of(test), "SKIP_RETURN_CODE", SKIPPED,
                        "TIMEOUT", 0, "FIXTURES_SETUP", test.name, "FIXTURES_REQUIRED", ";".join(test.needs),
+                       "ENVIRONMENT", f"PATHS={paths_of(test)}",
                        "RESOURCE_GROUPS", "clusters:1" if test.waits else "cores:1")))
     slots = {"cores": CORES, "clusters": CLUSTERS_PER_CORE * CORES}
     with open(os.path.join(folder, "resources.json"), "w", encoding="utf-8") as file:
@@ -160,7 +170,7 @@ def run_ctest(tests: list[Test], report: str) -> list[Result]:
         os.remove(report)
     write_project(folder, tests)
     environment = {**os.environ, "PATH": f"{os.environ['PATH']}:/usr/sbin:/sbin:{ROOT}/build/tools/usr/bin",
-                   **{f"BUILD_{tree.upper()}": f"{WORK}/{tree}" for tree in ("release", "asan")}}
+                   **{f"BUILD_{tree.upper()}": f"{ROOT}/build/{tree}" for tree in ("release", "asan")}}
     command = ["ctest", "--test-dir", folder, "-j", str(CORES * (1 + CLUSTERS_PER_CORE)), "--output-junit", report,
                "--resource-spec-file", os.path.join(folder, "resources.json")]
     others = show_progress(command, environment)
@@ -212,8 +222,8 @@ def run(tests: list[Test], retries: bool = True) -> list[Result]:
             print("waiting for another run in this checkout to finish", flush=True)
             fcntl.flock(lock, fcntl.LOCK_EX)
         shutil.rmtree(os.path.join(ROOT, PATHS), ignore_errors=True)
-        for group in {test.group for test in tests}:
-            os.makedirs(os.path.join(ROOT, PATHS, group))
+        for directory in set(map(paths_of, tests)):
+            os.makedirs(os.path.join(ROOT, directory))
         by_name = {test.name: test for test in tests}
         results = [retry(by_name[result.name]) if retries and may_retry(by_name[result.name], result) else result
                    for result in run_ctest(tests, os.path.join(WORK, "junit.xml"))]

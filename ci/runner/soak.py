@@ -25,14 +25,21 @@ DEEP_SCOPES = ("one-put.json", "one-overwrite.json --from 10s", "one-repair.json
                "one-checkpoint.json --from 4s", "one-takeover.json --from 20.01s")
 DEEP_FAULTS = ("--crashes 2 --losses 0", "--losses 2 --crashes 0 --fault-overtakes 1", "--fault-overtakes 1",
                "--losses 0 --fault-overtakes 2", "--late --losses 0", "--timeouts 1")
-TOO_MANY_ORDERS = ("two-edits", "two-appends", "commit-and-put")  # two whole uploads interleave
+
+
+def all_orders(name: str, options: str = "") -> str:
+    return f"{name} --from {suite.SHARED_FILES[name]} --disks fast --crashes 0 --losses 0 {options}"
+
+
+# Where two whole uploads interleave, there are too many orders to try them all.
 LARGE_SCOPES = {"overwrite": "one-overwrite --from 10s --disks fast",
                 "failover": "one-takeover --from 20.01s --overtakes 0 --hosts meta",
                 "repair": "one-repair --from 24.9s --crashes 0 --overtakes 0 --fault-overtakes 2",
-                **{f"{name}-any-order": f"{name} --from {start} --disks fast --crashes 0 --losses 0"
-                   for name, start in suite.SHARED_FILES.items() if name not in TOO_MANY_ORDERS},
-                **{f"{name}-overtakes": f"{name} --from {suite.SHARED_FILES[name]} --disks fast --crashes 0 --losses 0 "
-                   "--overtakes 3" for name in TOO_MANY_ORDERS}}
+                **{f"{name}-any-order": all_orders(name) for name in ("commit-and-rename", "renames-that-recall")},
+                **{f"{name}-any-order": all_orders(name, "--recommended")
+                   for name in ("two-creates", "open-and-purge", "lock-handover", "commit-and-unlink")},
+                **{f"{name}-overtakes": all_orders(name, "--overtakes 3") for name in ("two-edits", "two-appends")},
+                "commit-and-put-overtakes": all_orders("commit-and-put", "--overtakes 3 --recommended")}
 FLAKY_ROUNDS = 20
 THREADED = ("unit/net_real/*", "unit/apps/*", "unit/etcd/*")
 
@@ -47,6 +54,9 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
     now = int(time.time())
     seeds = f"--seeds {now * 1000}..{now * 1000 + 10**9}"
     units = suite.unit_names()
+    # The parts tidy and mutants do the whole of what these two sample.
+    last_tier = [test for test in suite.everything("")
+                 if test.tier == "soak" and test.name not in ("lint/tidy", "mutants")]
 
     def one(name: str, command: str, needs: tuple[str, ...] = RELEASE, tools: tuple[str, ...] = ()) -> list[Test]:
         return [Test(f"soak/{name}", f"set -x; {command}", needs, tools=tools)]
@@ -60,19 +70,20 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
 
     return {
         "tidy": ("clang-tidy on every file", one("tidy", "ci/check_tidy.py")),
-        "unit": ("the slowest unit tests with sanitizers",
-                 [suite.unit(name, "asan", f"soak/{name}") for name in units
-                  if suite.matches(name, suite.UNSANITIZED)]),
+        "tests": ("the tests that ci/test --all adds to the gate, except those of the parts unit and packages",
+                  [test for test in last_tier if not suite.matches(test.name, ("unit-asan/*", "packages/*"))]),
+        "unit": ("the unit tests that are too slow for the gate with sanitizers",
+                 schedule.matching(last_tier, ["unit-asan"])),
         "flaky": (f"the quick tests with real daemons, {FLAKY_ROUNDS} times each beside busy loops",
                   [dataclasses.replace(test, name=f"soak/{test.name}", command=under_load(test.command))
-                   for test in suite.real_clusters() if test.group == "quick"]),
+                   for test in suite.real_clusters() if test.tier == "quick"]),
         "limits": ("the documented limits that take minutes and 5 GB to reach",
                    [dataclasses.replace(test, command=f"DFS_SLOW_LIMITS=1 {test.command}")
                     for name in units if suite.matches(name, ("unit/meta/limits/*", "unit/files/limits"))
                     for test in [suite.unit(name, "release", f"soak/{name}")]]),
         "compilers": ("gcc -O0 and clang -O2 give the same traces as gcc -O2",
-                      [test for tree in ("o0", "clang") for test in
-                       one(f"compilers/{tree}", f"tests/perturbed {SIM} build/ci/{tree}/bin/dfs-sim {SCENARIOS} "
+                      [test for tree in ("dev", "clang") for test in
+                       one(f"compilers/{tree}", f"tests/perturbed {SIM} build/{tree}/bin/dfs-sim {SCENARIOS} "
                            f"{REGRESSIONS} swarm", (*RELEASE, f"build/{tree}"))]),
         "scenarios": ("all scenarios and scripts with the seeds up to 20 that ci/test leaves out",
                       [*scenarios("scenarios", "--seeds 3..20"),
@@ -142,7 +153,9 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "write-behind": ("swarm seeds and traces with write-behind, and faults under a writing program for TIME",
                          [*one("write-behind-swarm", f"{SIM} sweep --write-behind --seeds {now}..{now + 2999}"),
                           *real("write-behind-traces",
-                                f"mount_traces.py --write-behind --seeds {now}..{now + 499}"),
+                                f"mount_traces.py --write-behind --posix --seeds {now}..{now + 499}"),
+                          *real("write-behind-private-traces",
+                                f"mount_traces.py --write-behind --seeds {now}..{now + 99}"),
                           *real("write-behind-faults", f"mount_write_behind.py --seconds {seconds} --seed {now}")]),
         "mount-failures": ("programs share files on three mounts while hosts and the leader fail, for TIME",
                            real("mount-failures", f"mount_failures.py --seconds {seconds} --seed {now}")),
@@ -172,10 +185,9 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "recovery": ("etcd loses its data under load, 20 times",
                      [dataclasses.replace(test, waits=True) for test in
                       one("recovery", "DFS_RECOVERY_ROUNDS=20 python3 tests/real/recovery.py test_under_load")]),
-        "files": ("open files on two hosts, five new seeds for each second of TIME",
-                  [test for name in ("random", "crowd", "patterns") for test in
-                   one(f"files/{name}", f"DFS_FILES_SEEDS={now}..{now + seconds * 5} "
-                       f"build/ci/release/tests/unit/files/tests {name}", ("build/unit/files",))]),
+        "files": ("the cost of access patterns of open files, five new seeds for each second of TIME",
+                  one("files/patterns", f"DFS_FILES_SEEDS={now}..{now + seconds * 5} "
+                      "build/release/tests/unit/files/tests patterns", ("build/unit/files",))),
         "sweep": ("random simulated clusters (the swarm) with new seeds, for TIME",
                   one("sweep", f"{SIM} sweep {seeds} --time {seconds * 2 // 3 + 1}s; first=$?; "
                       f"{SIM} sweep {seeds} --time {seconds // 3 + 1}s --metadata 2 && exit $first")),

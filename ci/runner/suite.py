@@ -1,4 +1,4 @@
-"""The tests of ci/test, in groups. ci/check and ci/soak choose from them, and add their own."""
+"""The tests of ci/test, with their tiers and groups. ci/check and ci/soak choose from them, and add their own."""
 
 from __future__ import annotations
 
@@ -10,12 +10,14 @@ import glob
 import os
 import re
 import sys
+import zlib
 from collections.abc import Iterable
+from typing import Any
 
 from change import ROOT
-from schedule import PATHS, Test
+from schedule import PATHS, TIERS, Test, paths_of
 
-SIM = "build/ci/release/bin/dfs-sim"
+SIM = "build/release/bin/dfs-sim"
 SCENARIOS = "sim/scenarios/*.json"
 REGRESSIONS = "sim/scenarios/regressions/*.json"
 SCRIPTS = "sim/scenarios/scripts/*/*.json"
@@ -29,21 +31,17 @@ class Group:
     budget_s: int  # of CPU time in a fresh clone, with its builds
 
 
+# The group quick is the tier of that name. The others divide the remaining tests by the packages that they need.
 GROUPS = {
-    "quick": Group("unit tests, each scenario once, and the main features on real daemons", 900),
+    "quick": Group("unit tests, each scenario once, and the main features on real daemons", 600),
     "sanitize": Group("unit tests, daemons and fuzzing with sanitizers", 1600),
-    "sim": Group("more seeds and settings, exhaustive searches, reports and mutants", 1200),
+    "sim": Group("the simulator's own tests, more seeds and settings, searches, reports and mutants", 1800),
     "real": Group("all features on real daemons, upgrades and packages", 1500),
     "lint": Group("formatters, linters and the tests of the scripts in ci/", 1200),
 }
 
-# The tests with real daemons in the quick group. `ci/soak flaky` must pass before one is added.
-QUICK_REAL = (
-    "real/quick_start/tutorial", "real/round_trip/*", "real/library/*", "real/kills/metadata", "real/mount/two_hosts",
-    "real/mount/ends", "real/mount_durability/*", "real/mount_locks/locks", "real/mount_sharing/appends",
-    "real/two_metadata/*", "real/backup/backup_and_restore", "real/cluster_backup/restore_at_a_new_address",
-    "real/first_store/journal", "real/second_store/etcd_sealed", "real/third_store/local", "real/version/*",
-    "real/s3/requests")
+# Scenarios that decline the recommended settings still get the features of a new cluster.
+RECOMMENDED = "--recommended --features"
 
 # The sanitizer runtimes of Debian 12 do not start under a widely randomized address space.
 SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
@@ -51,12 +49,15 @@ SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
 # These expect something that holds only with one metadata server, or only with three.
 FIXED_METADATA = ("bad-before-commit|backup-for-good|failed-operations|folders-outlive-metadata|three-takeovers|"
                   "control-hosts-replaced|data-servers-away-together|secret-on-some-servers|"
-                  "metadata-disks-fill-in-turn|udp-closed-on-two-leaders")
+                  "journal-room-is-used-up|metadata-disks-fill-in-turn|udp-closed-on-two-leaders")
 
-# Tests that take a minute or more each under sanitizers. ci/soak runs them that way.
-UNSANITIZED = ("unit/sim/search/*", "unit/sim/holds", "unit/sim/settings", "unit/net_sim/partition",
-               "unit/net_sim/chaos", "unit/meta/limits/sessions")
+# Besides the main pass, the gate runs each scenario in one of these, and the soak in the others.
+VARIANTS = {"failover": f"{RECOMMENDED} --metadata 3", "features": "--features", "old": "",
+            "two-metadata": "--metadata 2", "sealed": "--sealed"}
 
+PERTURBED_PART = 8  # in the gate, one in this many scenarios runs again in another environment
+
+PATH_CHECKS = {"quick": "sim/quick/paths", "gate": "sim/paths"}
 PATHS_PERCENT = 75  # of the reachable transitions, which the tests must take
 
 # The unit tests whose transitions coverage/paths counts.
@@ -79,36 +80,70 @@ SHARED_FILES = {"two-creates": "1s", "two-appends": "1s", "two-edits": "1s", "co
                 "renames-that-recall": "3s"}  # scope -> when its race begins
 LOCK_AND_PAUSE = "lock-and-pause --from 1s --disks fast --overtakes 0 --hosts clients --crashes 0 --losses 0"
 LOCK_AND_FAILOVER = "lock-and-failover --from 1s --disks fast --overtakes 0 --hosts meta"
+
+
+@dataclasses.dataclass(frozen=True)
+class Scope:
+    words: str
+    tier: str  # with the recommended settings
+    old_tier: str = "soak"  # with the released defaults
+    old_options: str = ""  # by default, that cluster also lacks the features
+
+
+def orders(name: str, tier: str, old_tier: str = "soak") -> dict[str, Scope]:
+    """The crashes run without features, so the private mode has them here."""
+    words = f"{name} --from {SHARED_FILES[name]} --disks fast --crashes 0 --overtakes 2"
+    return {name: Scope(words, tier, old_tier, "--features")}
+
+
+def crashes(name: str, tier: str, old_tier: str = "soak") -> dict[str, Scope]:
+    return {f"{name}-crashes": Scope(f"{name} --from {SHARED_FILES[name]} --losses 0 --overtakes 0", tier, old_tier)}
+
+
+# The quick ones take about two CPU seconds each. The gate has one for each scenario of sim/scenarios/explore.
 SCOPES = {
-    "put": "one-put --disks fast",
-    "put-overtakes": "one-put --overtakes 2 --losses 0",
-    "put-losses": "one-put --overtakes 0 --crashes 0 --fault-overtakes 1",
-    "overwrite": "one-overwrite --from 10s --disks fast --losses 0",
-    "overwrite-slow-disks": "one-overwrite --from 10s --disks slow --overtakes 0 --losses 0",
-    "overwrite-losses": "one-overwrite --from 10s --disks fast --overtakes 0 --crashes 0 --fault-overtakes 1",
-    "checkpoint": "one-checkpoint --from 4s",
-    "checkpoint-crashes": "one-checkpoint --from 4s --overtakes 0 --losses 0 --fault-overtakes 1",
-    "checkpoint-any-order": f"one-checkpoint --from 4s --disks fast --losses 0 {ANY_ORDER}",
-    "renames": "two-renames --from 10s",
-    **{name: f"{name} --from {start} --disks fast --crashes 0 --overtakes 2" for name, start in SHARED_FILES.items()},
-    **{f"{name}-crashes": f"{name} --from {start} --losses 0 --overtakes 0" for name, start in SHARED_FILES.items()},
+    "put": Scope("one-put --disks fast", "soak"),
+    "put-overtakes": Scope("one-put --overtakes 2 --losses 0", "soak"),
+    "put-losses": Scope("one-put --overtakes 0 --crashes 0 --fault-overtakes 1", "gate"),
+    "overwrite": Scope("one-overwrite --from 10s --disks fast --losses 0", "quick", "gate"),
+    "overwrite-slow-disks": Scope("one-overwrite --from 10s --disks slow --overtakes 0 --losses 0", "gate"),
+    "overwrite-losses": Scope("one-overwrite --from 10s --disks fast --overtakes 0 --crashes 0 --fault-overtakes 1",
+                              "soak"),
+    "checkpoint": Scope("one-checkpoint --from 4s", "soak"),
+    "checkpoint-crashes": Scope("one-checkpoint --from 4s --overtakes 0 --losses 0 --fault-overtakes 1", "gate"),
+    "checkpoint-any-order": Scope(f"one-checkpoint --from 4s --disks fast --losses 0 {ANY_ORDER}", "soak"),
+    "renames": Scope("two-renames --from 10s", "gate"),
+    **orders("two-creates", "soak"), **crashes("two-creates", "gate"),
+    **orders("two-appends", "soak"), **crashes("two-appends", "gate"),
+    **orders("two-edits", "soak"), **crashes("two-edits", "gate"),
+    **orders("commit-and-rename", "soak"), **crashes("commit-and-rename", "quick"),
+    **orders("commit-and-unlink", "soak"), **crashes("commit-and-unlink", "gate"),
+    **orders("commit-and-put", "soak"), **crashes("commit-and-put", "gate", old_tier="gate"),
+    **orders("open-and-purge", "quick", old_tier="gate"), **crashes("open-and-purge", "soak"),
+    **orders("lock-handover", "soak"), **crashes("lock-handover", "quick"),
+    **orders("renames-that-recall", "soak"), **crashes("renames-that-recall", "quick"),
     # The mount keeps its session after the first pause, may lose it with the second, and loses it with the third.
-    **{f"lock-and-pause-{pause}": f"{LOCK_AND_PAUSE} --pause {pause}" for pause in ("3s", "60s", "70s")},
-    "lock-and-failover-pauses": f"{LOCK_AND_FAILOVER} --crashes 0 --losses 0 --pause 5s",
-    "lock-and-failover-crashes": f"{LOCK_AND_FAILOVER} --losses 0 --unsynced lose",
-    "failover-losses": "one-takeover --from 20.01s --crashes 0 --overtakes 1",
-    "failover-crashes": "one-takeover --from 20.01s --disks fast --losses 0 --overtakes 1",
-    "copy-losses": f"one-copy --disks fast --crashes 0 {ANY_ORDER}",
-    "copy-crashes": f"one-copy --disks fast --losses 0 {ANY_ORDER}",
-    "repair": "one-repair --from 24.9s",
-    "repair-crashes": "one-repair --from 24.9s --until 26s --overtakes 0 --losses 0",
-    "repair-losses": "one-repair --from 24.9s --crashes 0",
+    "lock-and-pause-3s": Scope(f"{LOCK_AND_PAUSE} --pause 3s", "quick"),
+    "lock-and-pause-60s": Scope(f"{LOCK_AND_PAUSE} --pause 60s", "soak"),
+    "lock-and-pause-70s": Scope(f"{LOCK_AND_PAUSE} --pause 70s", "soak"),
+    "lock-and-failover-pauses": Scope(f"{LOCK_AND_FAILOVER} --crashes 0 --losses 0 --pause 5s", "gate"),
+    "lock-and-failover-crashes": Scope(f"{LOCK_AND_FAILOVER} --losses 0 --unsynced lose", "soak"),
+    "failover-losses": Scope("one-takeover --from 20.01s --crashes 0 --overtakes 1", "gate"),
+    "failover-crashes": Scope("one-takeover --from 20.01s --disks fast --losses 0 --overtakes 1", "soak"),
+    "copy-losses": Scope(f"one-copy --disks fast --crashes 0 {ANY_ORDER}", "gate"),
+    "copy-crashes": Scope(f"one-copy --disks fast --losses 0 {ANY_ORDER}", "soak"),
+    "repair": Scope("one-repair --from 24.9s", "soak"),
+    "repair-crashes": Scope("one-repair --from 24.9s --until 26s --overtakes 0 --losses 0", "quick"),
+    "repair-losses": Scope("one-repair --from 24.9s --crashes 0", "gate"),
 }
 
-# The cheapest, at two CPU seconds or less each.
-QUICK_SCOPES = ("overwrite", "overwrite-slow-disks", "repair-crashes", "repair-losses", "open-and-purge",
-                "lock-and-pause-3s", "lock-handover-crashes", "renames-that-recall-crashes",
-                "commit-and-rename-crashes", "commit-and-put-crashes")
+# The line above main() in each unit test.
+UNIT_TIER = re.compile(r"^/\* Tier: (\w+)(?:; with sanitizers: (gate|soak))?\. \*/$", re.MULTILINE)
+
+PAGES = ("sim/report/*.html", "sim/report/*.css", "sim/report/*.js", "sim/report/html*", "sim/report/coverage_page.*",
+         "tests/page/*")
+CAPTURES = ("sim/report/pcap.*", "sim/report/dissector.*", "tests/wireshark/*", "ci/stages/pcap.sh",
+            "core/wire/schema*")
 
 
 def matches(path: str, patterns: Iterable[str]) -> bool:
@@ -119,8 +154,15 @@ def files(pattern: str) -> list[str]:
     return sorted(glob.glob(pattern, root_dir=ROOT, recursive=True))
 
 
-def in_group(group: str, *tests: Test) -> list[Test]:
-    return [dataclasses.replace(test, group=group) for test in tests]
+def part_of(scenario: str, parts: int) -> int:
+    """It depends only on the name, so that no other change moves a scenario to another part."""
+    return zlib.crc32(os.path.basename(scenario).encode()) % parts
+
+
+def in_tier(tier: str, group: str, *tests: Test) -> list[Test]:
+    """`group` applies unless the tier is quick."""
+    assert tier in TIERS and group in GROUPS
+    return [dataclasses.replace(test, tier=tier, group="quick" if tier == "quick" else group) for test in tests]
 
 
 def unit_names() -> list[str]:
@@ -129,59 +171,84 @@ def unit_names() -> list[str]:
             for path in files("tests/unit/**/test_*.c") + files("tests/story/test_*.c")]
 
 
+def unit_tiers(name: str) -> tuple[str, str]:
+    """The tiers of the test without sanitizers, and with them."""
+    path = f"tests/{os.path.dirname(name)}/test_{os.path.basename(name)}.c"
+    with open(os.path.join(ROOT, path), encoding="utf-8") as file:
+        found = UNIT_TIER.search(file.read())
+    if found is None or found[1] not in TIERS:
+        sys.exit(f"{path} names no tier; write /* Tier: quick. */ above main() (see tests/README.md)")
+    return found[1], found[2] or ("soak" if found[1] == "soak" else "gate")
+
+
 def builds() -> list[Test]:
     folders = sorted({os.path.dirname(name) for name in unit_names()})
     return [
-        Test("build/release", "ci/build release programs decode log_verbs reference-facts", cost=1000),
-        Test("build/asan", "ci/build asan programs test-programs", cost=900, group="sanitize"),
+        Test("build/release", "ci/build release programs decode log_verbs reference-facts", cost=1000, tier="quick"),
+        Test("build/asan", "ci/build asan programs", cost=900, group="sanitize"),
         Test("build/clang", "ci/build clang all", cost=300, group="sanitize"),
-        Test("build/o0", "ci/build o0 dfs-sim", cost=300),
-        Test("build/tsan", "ci/build tsan programs test-programs", cost=900, group="sanitize"),
-        *(Test(f"build/{folder}", f"ci/build release tests/{folder}/tests", RELEASE, cost=200) for folder in folders),
+        Test("build/dev", "ci/build dev dfs-sim", cost=300),
+        Test("build/tsan", "ci/build tsan programs", cost=900, group="sanitize"),
+        *(Test(f"build/{folder}", f"ci/build release tests/{folder}/tests", RELEASE, cost=200, tier="quick")
+          for folder in folders),
+        *(Test(f"build/{tree}-{folder}", f"ci/build {tree} tests/{folder}/tests", (f"build/{tree}",), cost=200,
+               group="sanitize") for tree in ("asan", "tsan") for folder in folders),
     ]
 
 
-def gates(base: str) -> list[Test]:
+def linters(base: str) -> list[Test]:
     """`base`: where the change starts; "": unknown."""
+    tidy = Test("lint/tidy", f"ci/check_tidy.py {f'--since {base}' if base else ''}", RELEASE, 100, limit_s=14400)
     return [
-        Test("lint/layers", "ci/check_layers.py"),
-        Test("lint/handover", "ci/check_handover.py"),
-        Test("lint/text", "ci/check_text.sh"),
-        Test("lint/links", "ci/check_links.py"),
-        Test("lint/width", "ci/check_lint.py width"),
-        Test("lint/reference", "ci/reference --check --build build/ci/release", RELEASE, cost=5),
-        Test("lint/pure", "ci/check_pure.sh build/ci/release", RELEASE),
-        Test("lint/calls", "ci/check_layers.py --calls build/ci/release", RELEASE),
-        *in_group("lint",
-                  Test("lint/format", "ci/check_format.sh", cost=10),
-                  *(Test(f"lint/{tool}", f"ci/check_lint.py {tool}") for tool in ("flake8", "mypy", "shellcheck")),
-                  Test("lint/mutants", "tests/mutants/run --check", cost=5),
-                  tidy(base)),
+        *in_tier("quick", "lint",
+                 Test("lint/layers", "ci/check_layers.py"),
+                 Test("lint/handover", "ci/check_handover.py"),
+                 Test("lint/text", "ci/check_text.sh"),
+                 Test("lint/links", "ci/check_links.py"),
+                 Test("lint/width", "ci/check_lint.py width"),
+                 Test("lint/reference", "ci/reference --check --build build/release", RELEASE, cost=5),
+                 Test("lint/pure", "ci/check_pure.sh build/release", RELEASE),
+                 Test("lint/calls", "ci/check_layers.py --calls build/release", RELEASE)),
+        *in_tier("gate", "lint",
+                 Test("lint/format", "ci/check_format.sh", cost=10),
+                 *(Test(f"lint/{tool}", f"ci/check_lint.py {tool}") for tool in ("flake8", "mypy", "shellcheck")),
+                 Test("lint/mutants", "tests/mutants/run --check", cost=5),
+                 Test("lint/benches", "ci/build release benches", RELEASE, cost=5),
+                 dataclasses.replace(tidy, name="lint/tidy-fast", command=f"{tidy.command} --no-analyzer"),
+                 *self_tests()),
+        *in_tier("soak", "lint", tidy),
     ]
 
 
 def self_tests() -> list[Test]:
-    """Each gate plants violations and must report them. tests/ci does the same for the other scripts."""
-    return [*(Test(f"self-test/{gate.split('.')[0]}", f"ci/check_{gate} --self-test")
-              for gate in ("layers.py", "text.sh", "format.sh", "pure.sh")),
+    """Each linter plants violations and must report them. tests/ci does the same for the other scripts."""
+    return [*(Test(f"self-test/{linter.split('.')[0]}", f"ci/check_{linter} --self-test")
+              for linter in ("layers.py", "text.sh", "format.sh", "pure.sh")),
             *(Test(f"self-test/{os.path.basename(path)[5:-3]}", f"python3 {path}", cost=5)
               for path in files("tests/ci/test_*.py"))]
 
 
-def unit(name: str, tree: str, called: str = "", paths_of: str = "") -> Test:
-    """`paths_of`: the group among whose transitions those of this test are recorded."""
+def unit(name: str, tree: str, called: str = "") -> Test:
     folder, noun = os.path.split(name)
-    command = f"{'' if tree == 'release' else SANITIZED} build/ci/{tree}/tests/{folder}/tests {noun}"
-    if paths_of and matches(name, PATH_TESTS):
-        file = f"{PATHS}/{paths_of}/{'stories' if folder == 'story' else 'units'}.paths"
-        command = f"DFS_PATHS_FILE=$PWD/{file} {command}"
-    return Test(called or name, command, (f"build/{folder if tree == 'release' else tree}",),
+    command = f"{'' if tree == 'release' else SANITIZED} build/{tree}/tests/{folder}/tests {noun}"
+    if matches(name, PATH_TESTS):
+        command = f"DFS_PATHS_FILE=$PWD/$PATHS/{'stories' if folder == 'story' else 'units'}.paths {command}"
+    return Test(called or name, command, (f"build/{folder}" if tree == "release" else f"build/{tree}-{folder}",),
                 cost=10 if matches(name, ("unit/sim/*", "unit/net_*", "unit/files/*")) else 2)
 
 
-def sweep(group: str, name: str, words: str, cost: int) -> Test:
-    return Test(f"sim/{name}", f"{SIM} sweep {words} --coverage {PATHS}/{group}/{name.replace('/', '-')}.paths",
-                RELEASE, cost, group=group)
+def units() -> list[Test]:
+    tests = []
+    for name in unit_names():
+        tier, sanitized_tier = unit_tiers(name)
+        sanitized = unit(name, "asan", f"unit-asan/{name.removeprefix('unit/')}")
+        tests += in_tier(tier, "sim", unit(name, "release"))
+        tests += in_tier(sanitized_tier, "sanitize", dataclasses.replace(sanitized, replaces=(name,)))
+    return tests
+
+
+def sweep(name: str, words: str, cost: int) -> Test:
+    return Test(f"sim/{name}", f"{SIM} sweep {words} --coverage $PATHS/{name.replace('/', '-')}.paths", RELEASE, cost)
 
 
 def may_be_vacuous(test: Test) -> Test:
@@ -189,86 +256,90 @@ def may_be_vacuous(test: Test) -> Test:
     return dataclasses.replace(test, command=f"{test.command} || [ $? = 3 ]")
 
 
-def paths(name: str, group: str, sources: list[Test]) -> Test:
-    """No transition of coverage/paths.baseline is missing from those that `sources` took, and none is undeclared."""
-    sources = [test for test in sources if PATHS in test.command]
-    folders = " ".join(sorted({f"{PATHS}/{test.group}" for test in sources}))
-    taken = " ".join(f"{folder}/*.paths" for folder in folders.split())
-    threshold = f"{SIM} coverage {taken} --fail-under {PATHS_PERCENT} -o {PATHS}/{group}.html"
-    return Test(name, f"coverage/paths --build build/ci/release --from {folders} && {threshold}",
-                tuple(test.name for test in sources), group=group)
+def paths(tier: str, tests: list[Test]) -> Test:
+    """The tests up to this tier take no undeclared transition. Those of the gate take all of paths.baseline."""
+    sources = [test for test in tests if "$PATHS" in test.command and TIERS.index(test.tier) <= TIERS.index(tier)]
+    directories = sorted(set(map(paths_of, sources)))
+    command = f"coverage/paths --build build/release --from {' '.join(directories)}"
+    taken = " ".join(f"{directory}/*.paths" for directory in directories)
+    threshold = f"{SIM} coverage {taken} --fail-under {PATHS_PERCENT} -o {PATHS}/report.html"
+    [test] = in_tier(tier, "sim", Test(PATH_CHECKS[tier], f"{command} --partial", tuple(t.name for t in sources)))
+    if tier == "quick":
+        return test
+    return dataclasses.replace(test, command=f"{command} && {threshold}", replaces=(PATH_CHECKS["quick"],))
 
 
-def stage(name: str, cost: int, tools: tuple[str, ...] = ()) -> Test:
-    return Test(f"sim/{name}", f"ci/stages/{name}.sh", RELEASE, cost, tools=tools)
+def stage(name: str, cost: int, tools: tuple[str, ...] = (), sources: tuple[str, ...] = ()) -> Test:
+    return Test(f"sim/{name}", f"ci/stages/{name}.sh", RELEASE, cost, tools=tools, sources=sources)
 
 
-def explore(name: str) -> Test:
-    return Test(f"sim/explore/{name}", f"ci/stages/explore.sh {SCOPES[name]} --features", RELEASE, 15)
+def searches() -> list[Test]:
+    def search(name: str, words: str) -> Test:
+        return Test(f"sim/{name}", f"ci/stages/explore.sh {words}", RELEASE, 15)
+
+    tests = []
+    for name, scope in SCOPES.items():
+        tests += in_tier(scope.tier, "sim", search(f"explore/{name}", f"{scope.words} --recommended"))
+        tests += in_tier(scope.old_tier, "sim", search(f"explore-old/{name}", f"{scope.words} {scope.old_options}"))
+    return tests
 
 
-def explore_old(name: str) -> Test:
-    """The same in a cluster without features."""
-    return Test(f"sim/explore-old/{name}", f"ci/stages/explore.sh {SCOPES[name]}", RELEASE, 15)
+def variants_of(scenario: str) -> list[str]:
+    """The names of the variants that it allows, beginning with that of the gate."""
+    is_fixed = re.fullmatch(rf".*/({FIXED_METADATA})[.]json", scenario)
+    names = [name for name, options in VARIANTS.items() if not (is_fixed and "--metadata" in options)]
+    first = part_of(scenario, len(names))
+    return names[first:] + names[:first]
 
 
-def variants(old: list[str], two_metadata: list[str], sealed: list[str]) -> list[Test]:
-    """These scenarios in a cluster without features: as they are, with two metadata servers, and with sealed files."""
-    return [sweep("sim", f"scenarios/{name}", f"{' '.join(scenarios)} --seeds 1 {options}", 60)
-            for name, scenarios, options in (("old", old, ""), ("two-metadata", two_metadata, "--metadata 2"),
-                                             ("sealed", sealed, "--sealed"))]
-
-
-def allows_two_metadata(scenario: str) -> bool:
-    return not re.fullmatch(rf".*/({FIXED_METADATA})[.]json", scenario)
-
-
-def determinism(scenarios: list[str]) -> Test:
-    return Test("sim/determinism", f"ci/stages/determinism.sh {' '.join(scenarios)}", (*RELEASE, "build/asan"), 100,
-                group="sanitize")
-
-
-def tidy(base: str, options: str = "") -> Test:
-    return Test("lint/tidy", f"ci/check_tidy.py {f'--since {base}' if base else ''} {options}", RELEASE, cost=100,
-                limit_s=14400, group="lint")
-
-
-def quick_simulator() -> list[Test]:
-    return [
-        sweep("quick", "quick/scenarios", f"{SCENARIOS} {SCRIPTS} {SMALL_SCENARIOS} --seeds 1 --features", 80),
-        sweep("quick", "quick/regressions", f"{REGRESSIONS} --seeds own", 20),
-        sweep("quick", "quick/swarm", "--seeds 1..200", 40),
-        *map(explore, QUICK_SCOPES),
-    ]
+def variants() -> list[Test]:
+    tests = []
+    for name, options in VARIANTS.items():
+        allowed = [path for path in files(SCENARIOS) if name in variants_of(path)]
+        first = [path for path in allowed if variants_of(path)[0] == name]
+        rest = [path for path in allowed if path not in first] + ([SMALL_SCENARIOS] if name == "old" else [])
+        tests += in_tier("gate", "sim", sweep(f"scenarios/{name}", f"{' '.join(first)} --seeds 1 {options}", 20))
+        tests += in_tier("soak", "sim", sweep(f"scenarios/{name}-rest", f"{' '.join(rest)} --seeds 1 {options}", 60))
+    return tests
 
 
 def simulator(base: str) -> list[Test]:
-    return in_group(
-        "sim",
-        sweep("sim", "scenarios/plain", f"{SCENARIOS} --seeds 2", 60),
-        *variants([SCENARIOS, SMALL_SCENARIOS], list(filter(allows_two_metadata, files(SCENARIOS))), [SCENARIOS]),
-        may_be_vacuous(sweep("sim", "scenarios/regressions", f"{REGRESSIONS} --seeds 1", 20)),
-        sweep("sim", "scenarios/old-scripts", f"{SCRIPTS} --seeds 1", 30),
-        sweep("sim", "scenarios/scripts", f"{SCRIPTS} --seeds 2..3", 30),
-        sweep("sim", "swarm/plain", "--seeds 201..600", 70),
-        sweep("sim", "swarm/two-metadata", "--seeds 1..100 --metadata 2", 30),
-        sweep("sim", "swarm/three-metadata", "--seeds 101..150 --metadata 3", 20),
-        *(explore(name) for name in SCOPES if name not in QUICK_SCOPES),
-        *map(explore_old, SCOPES),
-        stage("reach", 3),
-        stage("language", 20),
-        stage("why", 20),
-        Test("sim/risk", f"tests/risk/run.py {SIM}", RELEASE, 10),
-        Test("sim/drill", f"tests/drill/run.py {SIM}", RELEASE, 40),
-        stage("junit", 2, tools=("xmllint",)),
-        stage("exemptions", 6),
-        stage("outputs", 30),
-        stage("pcap", 50, tools=("tshark",)),
-        stage("perfetto", 3),
-        Test("sim/page", f"tests/page/run {SIM} && tests/page/coverage {SIM}", RELEASE, 30, tools=("chromium",)),
-        Test("sim/drill-page", f"tests/page/drill {SIM}", RELEASE, 10, tools=("chromium",)),
-        Test("mutants", "tests/mutants/run --without swarm exec --most 20" +
-             (f" --changed {base} --sample 4" if base else ""), RELEASE, 80))
+    changed = f" --changed {base} --sample 4" if base else ""
+    return [
+        *in_tier("quick", "sim",
+                 sweep("quick/scenarios", f"{SCENARIOS} {SMALL_SCENARIOS} --seeds 1 {RECOMMENDED}", 80),
+                 sweep("quick/scripts", f"{SCRIPTS} --seeds 1 {RECOMMENDED}", 40),
+                 sweep("quick/regressions", f"{REGRESSIONS} --seeds own", 20),
+                 sweep("quick/swarm", "--seeds 1..40", 15)),
+        *in_tier("gate", "sim",
+                 sweep("scenarios/old-scripts", f"{SCRIPTS} --seeds 1", 30),
+                 sweep("swarm/more", "--seeds 41..200", 60),
+                 sweep("swarm/two-metadata", "--seeds 1..100 --metadata 2", 30),
+                 stage("reach", 3),
+                 stage("language", 20),
+                 stage("why", 20),
+                 stage("junit", 2, tools=("xmllint",)),
+                 stage("exemptions", 6),
+                 stage("outputs", 30),
+                 stage("perfetto", 3),
+                 Test("sim/risk", f"tests/risk/run.py {SIM}", RELEASE, 10),
+                 Test("mutants-few", "tests/mutants/run --without swarm explore unit exec --most 5", RELEASE, 20)),
+        *in_tier("soak", "sim",
+                 sweep("scenarios/plain", f"{SCENARIOS} --seeds 2", 60),
+                 may_be_vacuous(sweep("scenarios/regressions", f"{REGRESSIONS} --seeds 1", 20)),
+                 sweep("scenarios/features-scripts", f"{SCRIPTS} --seeds 1 --features", 30),
+                 sweep("scenarios/scripts", f"{SCRIPTS} --seeds 2..3", 30),
+                 sweep("swarm/plain", "--seeds 201..600", 70),
+                 sweep("swarm/three-metadata", "--seeds 101..150 --metadata 3", 20),
+                 stage("pcap", 50, tools=("tshark",), sources=CAPTURES),
+                 Test("sim/drill", f"tests/drill/run.py {SIM}", RELEASE, 40),
+                 Test("sim/page", f"tests/page/run {SIM} && tests/page/coverage {SIM}", RELEASE, 30,
+                      tools=("chromium",), sources=PAGES),
+                 Test("sim/drill-page", f"tests/page/drill {SIM}", RELEASE, 10, tools=("chromium",),
+                      sources=(*PAGES, "sim/drill/*")),
+                 Test("mutants", f"tests/mutants/run --without swarm exec --most 20{changed}", RELEASE, 80)),
+        *variants(), *searches(),
+    ]
 
 
 @functools.cache
@@ -281,9 +352,21 @@ def syntax(script: str) -> ast.Module:
             sys.exit(f"{path}:{error.lineno}: {error.msg}")
 
 
-def functions(script: str) -> list[str]:
-    return [node.name for node in syntax(script).body
-            if isinstance(node, ast.FunctionDef) and node.name.startswith("test_")]
+def functions(script: str) -> list[ast.FunctionDef]:
+    return [node for node in syntax(script).body if isinstance(node, ast.FunctionDef) and node.name.startswith("test_")]
+
+
+def literal(script: str, node: ast.expr) -> Any:
+    try:
+        return ast.literal_eval(node)
+    except ValueError:
+        sys.exit(f"tests/real/{script}.py:{node.lineno}: this must be a literal, because ci/runner reads it")
+
+
+def constant(script: str, name: str) -> Any:
+    """The value that the script assigns to this name, or None."""
+    return next((literal(script, node.value) for node in syntax(script).body
+                 if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == name), None)
 
 
 def real_scripts() -> dict[str, list[str]]:
@@ -291,48 +374,79 @@ def real_scripts() -> dict[str, list[str]]:
     found = {}
     for path in files("tests/real/*.py"):
         script = os.path.basename(path)[:-3]
-        body = syntax(script).body
-        for node in body:
-            if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == "COVERS":
-                try:
-                    found[script] = ast.literal_eval(node.value)
-                except ValueError:
-                    sys.exit(f"{path}:{node.lineno}: COVERS must be a plain list of strings")
-        has_main = any(isinstance(node, ast.If) and "__main__" in ast.unparse(node.test) for node in body)
+        if (covers := constant(script, "COVERS")) is not None:
+            found[script] = covers
+        has_main = any(isinstance(node, ast.If) and "__main__" in ast.unparse(node.test)
+                       for node in syntax(script).body)
         is_listed = script in (*found, *REAL_ELSEWHERE)
         if (has_main or is_listed or functions(script)) and not (has_main and is_listed):
             sys.exit(f"{path} would never run: it needs both COVERS and a __main__ block (see tests/README.md)")
     return found
 
 
+def real_tier(script: str, function: ast.FunctionDef | None, sanitized: bool) -> str | None:
+    """The tier from the function's @harness.tier, or else from the script. None: it never runs with sanitizers."""
+    tier = constant(script, "SANITIZED_TIER" if sanitized else "TIER")
+    for call in function.decorator_list if function else ():
+        if isinstance(call, ast.Call) and ast.unparse(call.func) == "harness.tier":
+            nodes = [word.value for word in call.keywords] if sanitized else call.args
+            tier = literal(script, nodes[0]) if nodes else tier
+    if tier not in TIERS and not (sanitized and tier is None):
+        sys.exit(f"tests/real/{script}.py names no valid tier; set TIER to one of {', '.join(TIERS)}")
+    return None if tier is None else str(tier)
+
+
+def real_test(script: str, function: ast.FunctionDef | None, tree: str, prefix: str) -> Test:
+    name = function.name if function else ""
+    command = f"DFS_BIN=build/{tree}/bin {'' if tree == 'release' else SANITIZED} python3 tests/real/{script}.py {name}"
+    return Test(f"{prefix}{script}/{name[5:]}".rstrip("/"), command, (f"build/{tree}",), cost=20 if name else 400,
+                waits=True)
+
+
+def cases(script: str) -> list[ast.FunctionDef | None]:
+    """Each function test_NAME is a test. A script without them is one test."""
+    return [*functions(script)] or [None]
+
+
 def real(script: str, tree: str = "release", prefix: str = "real/") -> list[Test]:
-    """A test for each function test_NAME of the script, or one for all of a script without them."""
-    command = f"DFS_BIN=build/ci/{tree}/bin {'' if tree == 'release' else SANITIZED} python3 tests/real/{script}.py"
-    return [Test(f"{prefix}{script}/{name[5:]}".rstrip("/"), f"{command} {name}", (f"build/{tree}",),
-                 cost=20 if name else 400, waits=True) for name in functions(script) or [""]]
+    return [real_test(script, function, tree, prefix) for function in cases(script)]
 
 
 def library(tree: str, sanitizers: str, name: str) -> Test:
-    return Test(name, f"BUILD_ASAN=build/ci/{tree} SANITIZERS={sanitizers} python3 tests/real/library_sanitized.py",
+    return Test(name, f"BUILD_ASAN=build/{tree} SANITIZERS={sanitizers} python3 tests/real/library_sanitized.py",
                 (*RELEASE, f"build/{tree}"), 10, waits=True)
 
 
 def real_clusters() -> list[Test]:
-    tests = [*(test for script in real_scripts() for test in real(script)),
-             Test("real/scenarios", "ci/stages/scenarios-real.sh", RELEASE, 40, waits=True)]
-    return [dataclasses.replace(test, group="quick" if matches(test.name, QUICK_REAL) else "real") for test in tests]
+    [traces] = real("mount_traces")  # without extents, it needs an older release
+    tests = in_tier("gate", "real",
+                    dataclasses.replace(traces, name=f"{traces.name}-extents", command=f"{traces.command} --extents on"),
+                    Test("real/scenarios", "ci/stages/scenarios-real.sh", RELEASE, 40, waits=True))
+    for script in real_scripts():
+        for function in cases(script):
+            plain = real_test(script, function, "release", "real/")
+            tests += in_tier(str(real_tier(script, function, sanitized=False)), "real", plain)
+            if tier := real_tier(script, function, sanitized=True):
+                sanitized = real_test(script, function, "asan", "real-asan/")
+                tests += in_tier(tier, "sanitize", dataclasses.replace(sanitized, replaces=(plain.name,)))
+    return tests
+
+
+def determinism(name: str, scenarios: list[str]) -> Test:
+    return Test(name, f"ci/stages/determinism.sh {' '.join(scenarios)}", (*RELEASE, "build/asan"), 100)
 
 
 def sanitized() -> list[Test]:
-    return in_group(
-        "sanitize",
-        *(unit(name, "asan", f"unit-asan/{name.removeprefix('unit/')}", "sanitize")
-          for name in unit_names() if not matches(name, UNSANITIZED)),
-        Test("sim/swarm/sanitized", f"{SANITIZED} $BUILD_ASAN/bin/dfs-sim sweep --seeds 601..612", ("build/asan",), 20),
-        determinism([SCENARIOS, REGRESSIONS]),
-        *(test for script in ("round_trip", "move_journal", "mount") for test in real(script, "asan", "real-asan/")),
-        library("asan", "address,undefined", "real-asan/library"),
-        Test("fuzz", "ci/fuzz --quick", ("build/asan",), 30))
+    some = [path for path in files(SCENARIOS) + files(REGRESSIONS) if part_of(path, PERTURBED_PART) == 0]
+    return [
+        *in_tier("gate", "sanitize",
+                 Test("sim/swarm/sanitized", f"{SANITIZED} $BUILD_ASAN/bin/dfs-sim sweep --seeds 601..612",
+                      ("build/asan",), 20),
+                 determinism("sim/determinism", some),
+                 library("asan", "address,undefined", "real-asan/library"),
+                 Test("fuzz", "ci/fuzz --quick", ("build/asan",), 30)),
+        *in_tier("soak", "sanitize", determinism("sim/determinism-all", [SCENARIOS, REGRESSIONS])),
+    ]
 
 
 def hosts(name: str, script: str, environment: str = "") -> Test:
@@ -346,12 +460,11 @@ def fresh_systems() -> list[Test]:
 
 
 def everything(base: str) -> list[Test]:
-    quick = [*(unit(name, "release", paths_of="quick") for name in unit_names()), *quick_simulator()]
-    more = simulator(base)
-    return [
-        *gates(base), *in_group("lint", *self_tests()),
-        *quick, paths("sim/quick/paths", "quick", quick), *more, paths("sim/paths", "sim", quick + more),
-        *sanitized(), *real_clusters(),
-        *in_group("real", *fresh_systems(),
-                  Test("packages/contents", "python3 tests/packages.py", RELEASE, 10, tools=("dpkg-deb",))),
+    tests = [
+        *linters(base), *units(), *simulator(base), *sanitized(), *real_clusters(),
+        *in_tier("gate", "real", Test("packages/contents", "python3 tests/packages.py", RELEASE, 10,
+                                      tools=("dpkg-deb",))),
+        *in_tier("soak", "real", *fresh_systems()),
     ]
+    unsanitized = [test for test in tests if test.group != "sanitize"]
+    return [*tests, *(paths(tier, unsanitized) for tier in PATH_CHECKS)]

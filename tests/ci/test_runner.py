@@ -14,10 +14,10 @@ from rig import ROOT, Checkout
 
 import change
 import check
-import gate
 import schedule
 import soak
 import suite
+import tiers
 from schedule import Test
 
 
@@ -85,8 +85,8 @@ class Selection(unittest.TestCase):
         known = suite.builds() + suite.everything("")
         self.assertEqual(len({test.name for test in known}), len(known))
         self.assertEqual({test.group for test in known}, set(suite.GROUPS))
-        for pattern in suite.QUICK_REAL:
-            self.assertTrue(schedule.matching(known, [pattern]), pattern)
+        for test in suite.everything(""):
+            self.assertEqual(test.group == "quick", test.tier == "quick", test.name)
 
     def test_the_quick_group_needs_no_other(self) -> None:
         known = suite.everything("")
@@ -100,50 +100,78 @@ class Selection(unittest.TestCase):
             self.assertEqual(re.findall(r"seed.*(?:time[.]time|date [+]%|[$]RANDOM)|Random[(][)]", text), [], path)
 
 
-class Gate(unittest.TestCase):
+class Tiers(unittest.TestCase):
     def setUp(self) -> None:
-        self.tests = {test.name: test for test in gate.tests("")}
         self.everything = suite.everything("")
+        self.quick, self.gate = ({test.name: test for test in tiers.tests(tier, "")} for tier in ("quick", "gate"))
 
-    def test_it_is_a_part_of_all_and_needs_nothing_else(self) -> None:
-        self.assertLess(set(self.tests), {test.name for test in self.everything})
-        self.assertTrue(schedule.with_needs(self.tests.values(), [*suite.builds(), *self.tests.values()]))
-        self.assertEqual({test.group for test in self.tests.values()}, set(suite.GROUPS))
+    def test_each_tier_has_the_one_before_and_needs_nothing_else(self) -> None:
+        replaced = {name for test in self.gate.values() for name in test.replaces}
+        self.assertLess(set(self.quick), set(self.gate) | replaced)
+        self.assertLess(set(self.gate) | replaced, {test.name for test in self.everything})
+        for tests in (self.quick.values(), self.gate.values()):
+            self.assertTrue(schedule.with_needs(tests, [*suite.builds(), *tests]))
+        self.assertEqual({test.group for test in self.gate.values()}, set(suite.GROUPS))
 
-    def test_every_name_and_glob_matches_something(self) -> None:
-        for pattern in (*gate.DEFERRED, *gate.UNSANITIZED, *gate.SOURCES, *(test.name for test in gate.shorter(""))):
-            self.assertTrue(schedule.matching(self.everything, [pattern]), pattern)
-        self.assertLessEqual({*gate.SCOPES, *gate.OLD_SCOPES}, set(suite.SCOPES))
-        for glob in {glob for globs in gate.SOURCES.values() for glob in globs}:
+    def test_the_soak_runs_what_the_gate_leaves_out(self) -> None:
+        soaked = {test.name for _, tests in soak.parts(1).values() for test in tests}
+        left_out = {test.name for test in self.everything if test.tier == "soak"}
+        self.assertEqual(left_out - soaked, {"lint/tidy", "mutants"}, "the parts tidy and mutants replace these")
+
+    def test_a_test_without_a_tier_is_refused(self) -> None:
+        for text in ("COVERS = []\n", "TIER = 'nightly'\n"):
+            with mock.patch.object(suite, "syntax", lambda _: ast.parse(text)):
+                self.assertRaisesRegex(SystemExit, "names no valid tier", suite.real_tier, "new", None, False)
+        with mock.patch("builtins.open", mock.mock_open(read_data="int main(void)\n")):
+            self.assertRaisesRegex(SystemExit, "names no tier", suite.unit_tiers, "unit/base/new")
+
+    def test_a_function_overrides_the_tier_of_its_script(self) -> None:
+        text = "TIER = 'gate'\nSANITIZED_TIER = 'gate'\ndef test_a(): pass\n" \
+               "@harness.tier('quick')\ndef test_b(): pass\n@harness.tier(sanitized='soak')\ndef test_c(): pass\n"
+        with mock.patch.object(suite, "syntax", lambda _: ast.parse(text)):
+            self.assertEqual([[suite.real_tier("new", case, sanitized) for sanitized in (False, True)]
+                              for case in suite.cases("new")], [["gate", "gate"], ["quick", "gate"], ["gate", "soak"]])
+
+    def test_every_source_matches_something(self) -> None:
+        for glob in {glob for test in self.everything for glob in test.sources}:
             self.assertTrue(suite.files(glob), glob)
 
-    def test_each_unit_test_runs_once(self) -> None:
+    def test_the_gate_runs_each_unit_test_once(self) -> None:
         for name in suite.unit_names():
-            self.assertEqual(len({name, f"unit-asan/{name.removeprefix('unit/')}"} & set(self.tests)), 1, name)
+            self.assertEqual(len({name, f"unit-asan/{name.removeprefix('unit/')}"} & set(self.gate)), 1, name)
 
-    def test_each_scenario_runs_with_features_and_in_one_variant(self) -> None:
-        self.assertLessEqual({suite.SCENARIOS, suite.SCRIPTS, "--features"},
-                             set(self.tests["sim/quick/scenarios"].command.split()))
-        words = [word for test in gate.variants() for word in self.tests[test.name].command.split()]
+    def test_each_scenario_runs_with_the_recommended_settings_and_in_one_variant(self) -> None:
+        for name, pattern in (("scenarios", suite.SCENARIOS), ("scripts", suite.SCRIPTS)):
+            self.assertLessEqual({pattern, "--recommended"}, set(self.gate[f"sim/quick/{name}"].command.split()))
+        self.assertIn("sim/quick/scenarios", self.quick)
+        words = [word for name in suite.VARIANTS for word in self.gate[f"sim/scenarios/{name}"].command.split()]
         self.assertEqual(sorted(word for word in words if word.endswith(".json")), suite.files(suite.SCENARIOS))
 
-    def test_each_small_scenario_is_searched_with_features(self) -> None:
-        commands = [test.command.split() for test in schedule.matching(self.tests.values(), ["sim/explore"])]
-        self.assertEqual({f"sim/scenarios/explore/{words[1]}.json" for words in commands if "--features" in words},
+    def test_each_small_scenario_is_searched_with_the_recommended_settings(self) -> None:
+        commands = [test.command.split() for test in schedule.matching(self.gate.values(), ["sim/explore"])]
+        self.assertEqual({f"sim/scenarios/explore/{words[1]}.json" for words in commands if "--recommended" in words},
                          set(suite.files(suite.SMALL_SCENARIOS)))
 
-    def test_stored_data_and_the_previous_release_stay(self) -> None:
+    def test_half_of_the_searches_with_mounts_use_the_posix_mode(self) -> None:
+        for tests in (self.quick.values(), self.gate.values(), [*self.everything, *soak.parts(1)["scopes"][1]]):
+            searches = [(test.command, (ROOT / f"sim/scenarios/explore/{found[1]}.json").read_text(encoding="utf-8"))
+                        for test in tests if (found := re.search(r"explore[.]sh (\S+)", test.command))]
+            is_posix = ["--recommended" in command and "mount_mode" not in text and "posix" not in text
+                        for command, text in searches if '"mounts"' in text]
+            self.assertGreaterEqual(2 * sum(is_posix), max(len(is_posix), 1))
+
+    def test_stored_data_and_the_previous_release_stay_in_the_gate(self) -> None:
         wanted = schedule.matching(self.everything, ["real/*_store"])
-        self.assertLessEqual({"real/upgrade/from_0_4", *(test.name for test in wanted)}, set(self.tests))
+        self.assertLessEqual({"real/upgrade/from_0_5", *(test.name for test in wanted)}, set(self.gate))
 
     def test_only_reports_depend_on_the_change(self) -> None:
         def names(*changed: str) -> set[str]:
             with mock.patch.object(change, "changed", lambda _: set(changed)):
-                return {test.name for test in gate.tests("HEAD")}
+                return {test.name for test in tiers.tests("gate", "HEAD")}
 
         self.assertEqual(names("CMakeLists.txt", "apps/packages/postinst", "core/meta/meta.c"), names())
         self.assertEqual(names("sim/report/pcap.c") - names(), {"sim/pcap"})
-        self.assertEqual(set(self.tests) - names(), set(gate.SOURCES))
+        self.assertEqual(set(self.gate) - names(), {"sim/page", "sim/drill-page", "sim/pcap"})
 
 
 class Usage(Checkout):

@@ -16,6 +16,7 @@ from harness import Cluster, expect, program, run, wait_until
 from hostile import tls
 
 COVERS = ["apps/dfs_auth.c", "apps/common/auth/auth_control.*", "core/auth/access.*", "core/auth/token_jwt.*"]
+TIER = "gate"
 
 STATUS, LOGIN, REFRESH, TOKEN, KEEP, ACCESS_KEY, ACCESS_KEY_DONE = 1, 10, 11, 12, 142, 243, 244
 SECRET = 'a "secret\\ of ann'
@@ -108,6 +109,7 @@ def test_commands():
         expect(list(keys(cluster)) == [other["key"]], "a gateway's keys are removed with it")
 
 
+@harness.tier("soak")
 def test_released_servers():
     """Data servers accept the token of an access key, and the auth server neither renews nor exchanges it."""
     old = releases.old_programs(releases.THIRD)

@@ -14,6 +14,7 @@ from s3_harness import Client, S3Cluster
 
 COVERS = ["apps/dfs_auth.c", "apps/common/auth/auth_control.*", "apps/common/os/password.*",
           "core/s3/server/accounts.*"]
+TIER = "gate"
 
 SHORT_TOKENS = [NEVER_EVICTS, "token_lifetime=10s", "token_leeway=1s"]
 

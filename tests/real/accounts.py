@@ -13,6 +13,7 @@ from harness import Cluster, digest, expect, program, run, wait_until
 
 COVERS = ["apps/dfs_auth.c", "apps/cli/cmd_login.c", "apps/common/auth/auth_control.*", "apps/common/os/password.*",
           "apps/common/*/ask*", "apps/common/daemon/kept_file.*"]
+TIER = "gate"
 
 
 def auth(cluster, *words):

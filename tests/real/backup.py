@@ -15,6 +15,7 @@ from harness import NEVER_EVICTS, Cluster, expect, wait_until
 
 COVERS = ["apps/cli/admin/cmd_meta.c", "apps/cli/backup/take.*", "apps/common/backup/restore.*", "core/wire/tar.*",
           "core/client/backup.*", "core/meta/journal/archive.*"]
+TIER = "gate"
 
 
 def put(cluster, names):
@@ -38,6 +39,7 @@ def start_metadata(cluster):
     wait_until(lambda: cluster.dfs("nodes")[0] == 0 and set(cluster.states().values()) == {"ACTIVE"}, 30, "all data servers follow")
 
 
+@harness.tier("quick")
 def test_backup_and_restore():
     """Metadata loses its directory. A backup brings back its files. The newest directory, when it is found again, brings back all."""
     with Cluster(data=3, config=(NEVER_EVICTS, "repair_grace=0s")) as cluster:

@@ -18,6 +18,7 @@ from setup import Site
 
 COVERS = ["apps/cli/setup/cmd_join.c", "apps/cli/setup/cmd_ca.c", "apps/cli/admin/host_session.*",
           "apps/common/auth/renewal.*", "apps/common/auth/roster.*", "core/auth/enroll.*", "net_real/ca.*"]
+TIER = "gate"
 
 DAY_S = 86400
 FAKETIME = next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), "")

@@ -24,6 +24,7 @@ from harness import EVICTS, Cluster, Failed, end_in_order, wait_until
 from model import Client, Model, at_work, check_everything
 
 COVERS = ["net_real/disk*", "net_real/real.*"]
+TIER = "gate"
 
 CONFIG = (EVICTS, "repair_grace=0s", "trash_keep=5s", "upload_lease=10s", "scrub_interval=1m", "checkpoint_every=1MB", "request_timeout=5s", "hop_timeout=2s", "connect_timeout=2s")
 DATA_SERVERS = 5

@@ -12,6 +12,7 @@ from mount_rig import Mount, expect_content, read, skip_without_fuse, write
 
 COVERS = ["apps/cli/transfer/cmd_cp.c", "apps/lib/copy.c", "apps/mount/handles.c", "core/client/clone*",
           "core/files/calls/copy.*", "core/meta/content/*clon*"]
+TIER = "gate"
 
 MIB = 1 << 20
 SIZE = 24 * MIB + 123

@@ -20,6 +20,7 @@ from harness import expect, program, run, wait_until
 from mount_released import released
 
 COVERS = ["apps/cli/backup/*", "apps/common/backup/*", "apps/cli/setup/cmd_cluster.c", "apps/control/restored.*"]
+TIER = "gate"
 ECDSA_KEY = ("ecdsa-sha2-nistp256 AAAAE2VjZHNhLXNoYTItbmlzdHAyNTYAAAAIbmlzdHAyNTYAAABBBPqPNwVZ"
              "syp7B0EXLoudHn+yTvCEbBPC76MVT7+V3CsW8NYfBQZ5fEo57tOaoZ7vfkXzSXSq527cn2quP0p3lgE=")
 
@@ -51,6 +52,7 @@ def expect_service(site: Site, host: Host) -> None:
     expect(site.client("get", "sealed", "-") == pathlib.Path(__file__).read_text(), "the old login reads the file")
 
 
+@harness.tier("quick")
 def test_restore_at_a_new_address() -> None:
     with Site() as site:
         first, new, foreign = start_with_a_sealed_file(site), site.host("new"), site.host("foreign")
@@ -155,6 +157,7 @@ def check_outdated_accounts(primary: Host, current: Host, behind: Host, recipien
     current.good(*backup)
 
 
+@harness.tier("soak")
 def test_former_host_returns() -> None:
     if not is_installed():
         raise harness.Skipped("etcd is not installed")
@@ -217,6 +220,7 @@ def test_former_host_runs_beside_the_restored_one() -> None:
             former = new
 
 
+@harness.tier("soak")
 def test_own_metadata_server_is_down() -> None:
     """It has not saved the others' addresses, so only the control agent's list has them."""
     if not is_installed():
@@ -234,6 +238,7 @@ def test_own_metadata_server_is_down() -> None:
         h1.good("cluster", "verify", site.top / "backup", "--identity", site.top / "key")
 
 
+@harness.tier("soak")
 def test_old_metadata_server() -> None:
     programs = released()
     with Site() as site:

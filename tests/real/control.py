@@ -24,6 +24,7 @@ from harness import expect, program, run, wait_until
 from mount_released import released
 
 COVERS = ["apps/control/*", "apps/common/control/*", "apps/cli/setup/*control*", "apps/common/daemon/orders.*"]
+TIER = "soak"
 
 
 class Host:
@@ -166,6 +167,7 @@ class Site:
         return self.first
 
 
+@harness.tier("gate")
 def test_refusals() -> None:
     with Site() as site:
         h1, h2, h3, foreign = site.start(), site.host("h2"), site.host("h3"), site.host("foreign")
@@ -229,6 +231,7 @@ def test_refusals() -> None:
         wait_until(lambda: h1.hosts()["h2"]["state"] == "up", 10, "a host that missed its removal joins again")
 
 
+@harness.tier("gate")
 def test_restores() -> None:
     with Site() as site:
         h1 = site.start()
@@ -281,6 +284,7 @@ def test_failover_right_after_joining() -> None:
         expect("before" in site.client("ls"), h2.log("meta"))
 
 
+@harness.tier("gate")
 def test_full_etcd_and_revoked_certificates() -> None:
     """h2's connections come from 127.0.0.1, which is not the address in its certificate."""
     with Site() as site:
@@ -360,6 +364,7 @@ def test_recovery_without_etcd() -> None:
         expect(listed == ["before/", "newest/", "second/", "third/"], f"{listed}")
 
 
+@harness.tier("gate")
 def test_recovery_loses_nothing_unasked() -> None:
     with Site() as site:
         h1, data = site.start(), site.host("data")
@@ -486,6 +491,7 @@ def test_all_certificates_expire_while_the_hosts_are_off() -> None:
         site.client("mkdir", "after")
 
 
+@harness.tier("gate")
 def test_join_waits_for_a_leader() -> None:
     with Site() as site:
         h1, h2 = site.start(), site.host("h2")
@@ -497,6 +503,7 @@ def test_join_waits_for_a_leader() -> None:
         wait_until(lambda: run(program("dfs"), *words, "--config-dir", h2.etc)[0] == 0, 30, "the same token joins h2")
 
 
+@harness.tier("gate")
 def test_witness_and_secrets() -> None:
     with Site() as site:
         site.first.configure("auth", certificate_lifetime="1m")
@@ -676,6 +683,7 @@ def test_removal_warns_of_lost_account_changes() -> None:
         expect(b"no running host has the latest account changes" in said, f"no warning: {said!r}")
 
 
+@harness.tier("gate")
 def test_handover_of_the_primary_auth_server() -> None:
     with Site() as site:
         h1 = site.start()

@@ -16,6 +16,7 @@ from harness import Skipped, expect, program, run, wait_until
 from sandbox import examples, output
 
 COVERS = ["apps/csi/*"]
+TIER = "gate"
 
 
 def new_cluster():

@@ -18,6 +18,7 @@ from mount_rig import skip_without_fuse
 
 COVERS = ["apps/dfs_*.c", "apps/common/daemon/daemon.*", "apps/common/log*", "apps/common/daemon/http.*",
           "apps/common/daemon/notify.*", "apps/common/address*", "apps/common/os/waiting.*", "net_real/names.*"]
+TIER = "gate"
 
 
 def start(cluster, name, *options, **streams):

@@ -13,6 +13,7 @@ import harness
 from harness import NEVER_EVICTS, Cluster, expect, program
 
 COVERS = ["apps/common/daemon/data_dir.*", "apps/common/daemon/daemon.*", "net_real/disk*"]
+TIER = "gate"
 
 SERVERS = ("auth", "meta", "d1")
 

@@ -23,6 +23,7 @@ from sealed import new_secret, sealing
 from two_metadata import SERVERS
 
 COVERS = ["apps/common/map_file.*", "apps/cli/admin/cmd_leader.c", "net_real/learned.*", "net_real/etcd/member*"]
+TIER = "soak"
 
 SMALL = (NEVER_EVICTS, "replication=1")
 
@@ -115,6 +116,7 @@ def test_handover_and_a_clone() -> None:
         expect(cluster.setting("clone", "listen") in check(cluster, "DUPLICATE_SERVER")["text"], "the clone is named")
 
 
+@harness.tier("gate")
 def test_every_etcd_member_is_replaced() -> None:
     def members() -> list[str]:
         return sorted(member["name"] for member in cluster.status()["etcd"] if member["failure"] is None)

@@ -11,6 +11,7 @@ from harness import NEVER_EVICTS, Cluster, expect, wait_until
 
 COVERS = ["core/meta/nodes/*.c", "core/meta/copies/rebalance.c", "core/meta/copies/repair_domains.c",
           "core/meta/admin/fsck.c", "apps/cli/admin/cmd_health.c", "apps/dfs_data.c"]
+TIER = "gate"
 
 FILES = 30
 GROUPS = (("d1", "d2"), ("d3", "d4"), ("d5", "d6"))

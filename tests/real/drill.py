@@ -17,6 +17,7 @@ from harness import NEVER_EVICTS, Cluster, Skipped, expect, program, run, wait_u
 from releases import FIRST, SECOND, THIRD, old_programs
 
 COVERS = ["apps/cli/admin/cmd_scenario.c", "apps/cli/admin/survey.*", "core/meta/admin/census.c"]
+TIER = "gate"
 
 PLACES = {"d1": ("<script>", "left", "rack \"1\""), "d2": ("zone-0", "left", "rack \"1\""),
           "d3": ("é" * 32, "right", "\\"), "d4": ("d1", "right", "\\")}
@@ -58,6 +59,7 @@ def test_export_and_drill() -> None:
         servers = [host for host in words["hosts"] if "stored" in host]
         expect({(one["label"], one["machine"], one["zone_label"]) for one in servers} == set(PLACES.values()), servers)
         expect((words["data"], words["zones"], words["metadata"], words["features"]) == (4, 2, 1, True), words)
+        expect([words.get(key) for key in ("recommended", "acls", "packs")] == [True] * 3, words)
         expect([words["config"][key] for key in ("repair_bandwidth", "heartbeat_interval", "replication")]
                == ["3MB/s", "5s", 2], words["config"])
         expect(words["holds"]["groups"] == [{"files": 2, "file": "15B", "block": "15B", "replication": 2},
@@ -92,6 +94,7 @@ def test_shared_disk_and_stopped_server() -> None:
         expect(scenario["cluster"]["data"] == 3 and "left out 1 data server that is down" in notes, notes)
 
 
+@harness.tier("soak")
 def test_control_hosts() -> None:
     """Two control hosts and a witness, all on the data server's machine."""
     if not is_installed():
@@ -128,6 +131,7 @@ def test_control_hosts() -> None:
         expect("are down" in json.loads(site.client("cluster", "scenario"))["description"], "a note says so")
 
 
+@harness.tier("soak")
 def test_older_servers() -> None:
     for commit in (FIRST, SECOND, THIRD):
         release = old_programs(commit)

@@ -20,6 +20,7 @@ from packs import wait_for_logs
 from replica_rig import BLOCK_FILE
 
 COVERS = ["net_real/disk*"]
+TIER = "gate"
 
 CALLS = "openat,fdatasync,fsync,renameat2,linkat,epoll_wait,epoll_pwait,pwrite64,sync_file_range"
 LINE = re.compile(r"^(?:\[pid\s+)?(\d+)\]?\s+(\d+\.\d+)\s+(\w+)\((.*)$")

@@ -14,6 +14,7 @@ from harness import expect, wait_until
 from ports import free_ports
 
 COVERS = ["net_real/etcd/*", "tests/real/log_verbs.c"]
+TIER = "gate"
 
 TOOL = os.path.join(os.path.dirname(harness.BIN), "tests", "real", "log_verbs")
 CLUSTER = "6fa459ea-ee8a-4ca4-894e-db77e160355e"

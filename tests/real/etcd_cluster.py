@@ -17,6 +17,7 @@ from harness import Cluster, expect, wait_until
 
 COVERS = ["net_real/etcd/*", "core/meta/journal/lead.*", "core/meta/failover/servers.*", "core/meta/failover/history.*",
           "core/meta/failover/agreement.*"]
+TIER = "soak"
 
 MB = 1000 * 1000
 SERVERS = ("meta", "meta2")
@@ -158,6 +159,7 @@ def issue_for_etcd(cluster, days):
             cluster.path("ca.key"), "-set_serial", days, "-days", days, "-out", cluster.path("journal.pem"))
 
 
+@harness.tier("gate")
 def test_a_standby_that_differs():
     """Status names a standby's differing settings and its expiring certificate for etcd, until they are fixed."""
     def restart(**settings):

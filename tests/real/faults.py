@@ -9,6 +9,7 @@ from harness import EVICTS, Cluster, expect, wait_until
 
 COVERS = ["apps/common/daemon/faults.*", "apps/common/daemon/events.*", "apps/common/daemon/line_socket.*",
           "net_real/fault*"]
+TIER = "gate"
 
 CONFIG = (EVICTS, "repair_grace=0s")
 

@@ -20,6 +20,7 @@ from releases import FIRST, old_programs
 COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/transfer/*", "apps/lib/files.c", "core/files/commit/patch.*",
           "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*"]
+TIER = "soak"
 
 
 def old_server(cluster: Cluster, source: Path) -> None:

@@ -30,6 +30,7 @@ COVERS = ["apps/cli/backup/*", "apps/cli/snapshot/*", "apps/cli/sync/*", "apps/c
           "apps/common/daemon/config.*", "apps/common/daemon/data_dir.*", "core/auth/store*", "core/data/store/*",
           "core/meta/journal/*", "core/meta/persist/*", "core/s3/rules/*", "core/s3/server/settings.*",
           "tests/golden/*store*"]
+TIER = "gate"
 
 DATA_SERVERS = ("d1", "d2", "d3")
 

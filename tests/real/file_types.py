@@ -19,6 +19,7 @@ from harness import NEVER_EVICTS, Cluster, expect
 
 COVERS = ["apps/cli/transfer/*", "apps/cli/files/*", "apps/cli/sync/*", "core/sync/*",
           "apps/lib/files.c", "net_real/sparse.*", "core/meta/tree/links.*", "core/meta/names/*"]
+TIER = "gate"
 
 MIB = 1 << 20
 ODD = os.fsdecode(b"\x1b[2J\n\xe4")

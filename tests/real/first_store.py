@@ -20,6 +20,7 @@ import harness
 from harness import NEVER_EVICTS, Cluster, expect, wait_until
 
 COVERS = ["apps/common/daemon/config.*", "apps/common/daemon/data_dir.*", "net_real/disk*", "tests/golden/*store*"]
+TIER = "gate"
 
 ARCHIVE = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "golden", "first-store.tar.xz")
 
@@ -109,6 +110,7 @@ def open_and_go_on(state: str) -> None:
         expect_in_trash(cluster, expected)
 
 
+@harness.tier("quick")
 def test_journal() -> None:
     """Metadata was killed before it wrote a checkpoint."""
     open_and_go_on("journal")

@@ -11,6 +11,7 @@ from harness import Cluster, expect, tree
 
 COVERS = ["apps/cli/sync/*", "apps/cli/files/below.*", "apps/cli/files/cmd_rm.c",
           "apps/cli/trash/cmd_trash.c", "apps/cli/trash/cmd_restore.c", "apps/cli/trash/trash.*"]
+TIER = "gate"
 
 FILES = {"1": b"one", "sub/2": b"two", "sub/deep/empty": b"", "sub-3": b"three", "\u00fcber/4": bytes(3_000_000)}
 

@@ -34,6 +34,7 @@ from third_store import TOPS
 COVERS = ["apps/cli/backup/*", "apps/cli/snapshot/*", "apps/common/backup/*", "apps/common/daemon/config.*",
           "apps/common/daemon/data_dir.*", "core/auth/store*", "core/data/store/*", "core/meta/journal/*",
           "core/meta/persist/*", "core/s3/operations/*", "core/wire/xattrs.*", "tests/golden/*store*"]
+TIER = "gate"
 
 STORES = ("local", "etcd-sealed", "backup-sealed")
 

@@ -58,6 +58,11 @@ class Skipped(Exception):
     """The machine lacks something that the test needs."""
 
 
+def tier(name=None, sanitized=None):
+    """Marks a test whose tier differs from its script's TIER or SANITIZED_TIER. ci/runner reads it from the source."""
+    return lambda function: function
+
+
 def expect(condition, words):
     if not condition:
         raise Failed(words)

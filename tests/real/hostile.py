@@ -11,6 +11,7 @@ import harness
 from harness import Cluster, expect, wait_until
 
 COVERS = ["net_real/net*", "apps/common/daemon/http.*"]
+TIER = "gate"
 
 CONFIG = ("request_timeout=5s", "hop_timeout=2s", "connect_timeout=3s")
 

@@ -21,6 +21,7 @@ from harness import Cluster, expect, wait_until
 from mount_rig import Mount, read, skip_without_fuse, write
 
 COVERS = ["net_real/*", "apps/mount/calls.c", "core/client/frame.c"]
+TIER = "soak"
 
 THREADS = 4
 MIB = 1 << 20

@@ -13,6 +13,7 @@ import harness
 from harness import EVICTS, NEVER_EVICTS, Cluster, expect, wait_for_handler, wait_until
 
 COVERS = ["net_real/real.*", "net_real/disk*"]
+TIER = "gate"
 
 TIMEOUTS = ("request_timeout=10s", "hop_timeout=2s", "connect_timeout=2s")
 CONFIG = (EVICTS, "repair_grace=0s") + TIMEOUTS
@@ -113,6 +114,7 @@ def test_data_server():
         load.check()
 
 
+@harness.tier("quick")
 def test_metadata():
     with Cluster(data=4, config=(NEVER_EVICTS, "repair_grace=0s") + TIMEOUTS) as cluster:
         with Load(cluster) as load:

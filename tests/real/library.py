@@ -13,6 +13,7 @@ from harness import Cluster, expect, run
 from releases import current_version
 
 COVERS = ["apps/lib/*", "tests/real/library/*"]
+TIER = "quick"
 
 BUILD = os.path.dirname(harness.BIN)
 HERE = os.path.dirname(os.path.abspath(__file__))

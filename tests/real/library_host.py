@@ -10,6 +10,7 @@ import harness
 from harness import Cluster, expect, run
 
 COVERS = ["apps/lib/connect.c", "apps/lib/process.*", "apps/lib/open.c", "tests/real/library/host.c"]
+TIER = "gate"
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 LIB = os.path.join(harness.BIN, "..", "lib")

@@ -12,6 +12,7 @@ import ports
 from harness import NEVER_EVICTS, Cluster, expect, program, run, wait_until
 
 COVERS = ["core/base/limits.h", "core/auth/store.h", "core/meta/failover/servers.c", "apps/common/auth/*"]
+TIER = "gate"
 
 ACCOUNTS = 10_000
 SECRETS = 64
@@ -132,6 +133,7 @@ def add_accounts(cluster, count, scope):
     write(path, text + json_line({**trailer, "bytes": len(text), "crc32c": crc32c(text.encode())}))
 
 
+@harness.tier("soak")
 def test_accounts():
     with Cluster(data=1, config=[NEVER_EVICTS, "replication=1"]) as cluster:
         def auth(*words):
@@ -175,6 +177,7 @@ def tenth_server(cluster):
     return cluster.children[-1]
 
 
+@harness.tier("soak")
 def test_metadata_servers():
     with Cluster(data=1, config=[NEVER_EVICTS, "replication=1"], metadata=9) as cluster:
         def listed():

@@ -16,6 +16,7 @@ from harness import Cluster, expect
 
 COVERS = ["net_real/local_file*", "apps/cli/transfer/transfer.*", "apps/cli/transfer/cmd_put.c",
           "apps/cli/transfer/cmd_get.c", "apps/cli/sync/*"]
+TIER = "gate"
 
 # Every command that prints, with what it needs.
 PRINTING = (["ls"], ["ls", "-l", "-r"], ["stat", "kept/a"], ["versions", "kept/a"], ["nodes"], ["status"], ["fsck"], ["explain", "kept/a"],

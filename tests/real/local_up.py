@@ -13,6 +13,7 @@ import harness
 from harness import Cluster, expect, program
 
 COVERS = ["apps/cli/local/cmd_local.c"]
+TIER = "gate"
 
 
 def test_restart() -> None:

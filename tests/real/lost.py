@@ -10,6 +10,7 @@ import harness
 from harness import NEVER_EVICTS, Cluster, expect, program, run, wait_until
 
 COVERS = ["apps/cli/admin/cmd_lost.c"]
+TIER = "gate"
 
 PIECE = 100_000
 

@@ -20,6 +20,7 @@ from model import Client, Model, at_work, check_everything
 from second_metadata import add_second, start
 
 COVERS = ["net_real/etcd/*"]
+TIER = "soak"
 
 CLIENTS = 3
 QUIET_S = 4  # between two troubles: the server that was lost follows again

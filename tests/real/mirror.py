@@ -26,6 +26,7 @@ from harness import Cluster, Skipped, expect, program, run, wait_until
 from mount_rig import Mount, expect_content, read, skip_without_fuse, write
 
 COVERS = ["apps/cli/snapshot/*", "apps/cli/sync/*", "apps/cli/transfer/cmd_cp.c", "core/sync/*"]
+TIER = "gate"
 
 MB = 1000 * 1000
 DOCS = "/usr/share/doc"
@@ -178,6 +179,7 @@ def fill_and_kill(source: Cluster, top: str, targets: list[tuple[str, ...]], exp
     return names
 
 
+@harness.tier("soak")
 def test_killed_mirrors_survive_the_source() -> None:
     with new_cluster() as second, new_cluster() as third:
         local, expected = second.file("local"), second.file("expected")

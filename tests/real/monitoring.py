@@ -13,6 +13,7 @@ from harness import expect
 from s3_harness import S3Cluster
 
 COVERS = ["apps/packages/alerts.yml", "apps/packages/dashboard.json", "apps/common/daemon/http.*"]
+TIER = "gate"
 
 FOLDER = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))), "apps", "packages")
 

@@ -23,6 +23,8 @@ from mount_rig import Mount, expect_error, is_mounted, read, skip_without_fuse, 
 
 COVERS = ["apps/mount/*", "apps/cli/cmd_mount.c", "apps/lib/account.*", "apps/lib/keeper.c", "core/files/*",
           "tests/mounted/*"]
+TIER = "gate"
+SANITIZED_TIER = "gate"
 
 # The checks of tests/mounted that find most in a second. ci/soak makes all of them.
 PROGRAMS = ("cp_a", "mv", "tar", "git", "sqlite_rollback", "sqlite_wal", "editor", "sed", "append", "append_together", "seek_and_write", "mmap",
@@ -75,6 +77,7 @@ def test_mistakes() -> None:
     expect(code == 2 and b"/tmp is not a dfs mount" in err, f"dfs umount of a plain folder: exit {code}: {err.decode()}")
 
 
+@harness.tier(sanitized="soak")
 def test_programs() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
         mount.programs(*PROGRAMS)
@@ -136,6 +139,7 @@ def mode_after_a_late_chmod(writer: Mount, changer: Mount) -> int:
     return stat.S_IMODE(os.stat(changer.file("late")).st_mode)
 
 
+@harness.tier("quick")
 def test_two_hosts() -> None:
     two_hosts(released_defaults=False)
 
@@ -302,6 +306,7 @@ def test_idle_in_outage() -> None:
                 expect(mount.wait() == 0 and not is_mounted(mount.path), f"{mount.path} stops: {mount.log()}")
 
 
+@harness.tier("quick")
 def test_ends() -> None:
     """What a program has written and not closed is stored when the mount is ended by a signal. A mount that was killed can be mounted again."""
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:

@@ -24,6 +24,7 @@ from releases import THIRD
 COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/sync/attributes.c", "core/sync/write.c",
           "apps/mount/*", "core/files/behind/*", "core/files/cache/*", "core/files/calls/*", "core/meta/names/*",
           "core/wire/acl.*"]
+TIER = "gate"
 
 ACCESS, DEFAULT = "system.posix_acl_access", "system.posix_acl_default"
 TAGS = {"u": 1, "g": 4, "m": 16, "o": 32}
@@ -186,6 +187,7 @@ def protocols_without_acls(cluster: Cluster) -> list[int]:
     return sorted(mount["protocol"] for mount in cluster.json("features")["mounts_without_acls"])
 
 
+@harness.tier("soak")
 def test_feature() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster:
         local_directory(cluster, "local")

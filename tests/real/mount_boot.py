@@ -19,6 +19,7 @@ from mount import HASTY, profile_with
 from mount_rig import Mount, expect_content, expect_error, mounts_at, read, skip_without_fuse, unmounts, write
 
 COVERS = ["apps/mount/*", "apps/cli/cmd_mount.c", "core/files/calls/defaults.c"]
+TIER = "gate"
 
 ACL = "system.posix_acl_access"
 DENIED, ALLOWED = 1234, 1235

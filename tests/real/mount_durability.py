@@ -20,6 +20,7 @@ from harness import PATIENCE_S, Cluster, expect, wait_until
 from mount_rig import PRIVATE, Mount, skip_without_fuse, write
 
 COVERS = ["apps/mount/*", "core/files/drain.*", "core/files/dirty/pages.*", "core/files/*/write*"]
+TIER = "quick"
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 PAGE = 4096

@@ -30,6 +30,7 @@ from two_metadata import killed
 
 COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*", "tests/real/mount_workloads.py"]
+TIER = "soak"
 
 HOSTS = 3
 

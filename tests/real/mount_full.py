@@ -12,6 +12,7 @@ from harness import Cluster, expect, wait_until
 from mount_rig import Mount, expect_error, skip_without_fuse
 
 COVERS = ["apps/cli/files/cmd_df.c", "core/files/calls/space.c"]
+TIER = "gate"
 
 RECORD = b"x" * 1_000_000
 

@@ -13,6 +13,7 @@ from harness import Cluster, expect
 from mount_rig import Mount, skip_without_fuse
 
 COVERS = ["apps/mount/attributes.c"]
+TIER = "gate"
 
 AT_FDCWD = -100
 HANDLE_BYTES = 128

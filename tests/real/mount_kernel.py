@@ -23,6 +23,7 @@ from mount_rig import (POSIX, PRIVATE, Mount, Place, expect_content, expect_erro
 
 COVERS = ["apps/mount/*", "core/files/dirty/pages.c", "core/files/fence.c", "core/files/locks/*",
           "core/files/calls/xattrs.c"]
+TIER = "gate"
 
 PAGES, STEP = 1000, 8192
 

@@ -21,6 +21,7 @@ from trace_host import Host
 
 COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*"]
+TIER = "gate"
 
 
 def on_two_mounts(*cases, private=()) -> None:
@@ -151,6 +152,7 @@ def reserved(path: str) -> Iterator[None]:
         expect((error := host.run({"call": "close", "handle": 1})) is None, f"close of {path}: {error}")
 
 
+@harness.tier("quick")
 def test_locks() -> None:
     on_two_mounts(locked_file_has_one_content, lock_shows_truncation,
                   flock_excludes_other_host, lock_survives_replacement, unlock_commits_for_waiter, signal_ends_wait,

@@ -13,6 +13,7 @@ from mount_rig import Mount, read, skip_without_fuse, sync_directory, write
 
 COVERS = ["apps/mount/*", "core/files/cache/evict.*", "core/files/state/nodes.*",
           "core/files/cache/dircache.*", "core/files/cache/prefetch.*"]
+TIER = "soak"
 
 NAMES = sorted(map(str, range(200)))
 # A name that stays cached takes over 400 bytes.

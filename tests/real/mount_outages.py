@@ -19,6 +19,7 @@ from mount import HASTY, profile_with
 from mount_rig import Mount, expect_content, expect_error, is_mounted, skip_without_fuse, write
 
 COVERS = ["apps/mount/*", "core/client/command.c", "core/files/calls/lookup.c", "core/files/state/request.c"]
+TIER = "gate"
 
 # Each prepares, reports that, and makes a call that needs the metadata server after a line of input.
 WAITER = """

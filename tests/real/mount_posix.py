@@ -21,6 +21,7 @@ from mount_rig import Mount, Place, expect_content, expect_error, run_cases, run
 
 COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*", "tests/mounted/*"]
+TIER = "gate"
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 KEEP_SIZE, PUNCH_HOLE, COLLAPSE_RANGE, ZERO_RANGE = 1, 2, 8, 16

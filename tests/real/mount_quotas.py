@@ -14,6 +14,7 @@ from harness import Cluster, expect
 from mount_rig import Mount, Place, expect_content, expect_error, read, run_cases, skip_without_fuse, write
 
 COVERS = ["core/meta/content/quota.c", "core/files/calls/space.c", "core/files/*/write*.c", "apps/mount/attributes.c"]
+TIER = "gate"
 
 RECORD = 40_960
 FITTING = 60

@@ -22,6 +22,7 @@ from trace_host import Host
 COVERS = ["apps/mount/*", "apps/lib/*", "core/files/*", "core/wire/version.*", "core/meta/admit/*",
           "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*"]
+TIER = "soak"
 
 
 def released(commit: str = SECOND) -> str:
@@ -224,6 +225,7 @@ def test_upgrade_under_mounts_of_0_4() -> None:
     upgrade_under_mounts(released(FOURTH))
 
 
+@harness.tier("gate")
 def test_upgrade_under_mounts_of_0_5() -> None:
     upgrade_under_mounts(released(FIFTH), recommended=True)
 

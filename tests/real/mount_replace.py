@@ -22,6 +22,7 @@ from mount import profile_with
 from mount_rig import Mount, expect_content, expect_error, is_mounted, read, skip_without_fuse, unmounts, write
 
 COVERS = ["apps/mount/*", "apps/lib/account.*", "apps/lib/profile.*", "core/files/handover*"]
+TIER = "gate"
 
 # A separate process holds the pending writes, because each child of the test would flush its descriptors.
 WRITER = """

@@ -20,6 +20,7 @@ from mount_rig import Mount, expect_content, skip_without_fuse, write
 from ports import free_ports
 
 COVERS = ["apps/mount/xattrs.c"]
+TIER = "gate"
 
 MANUAL = pathlib.Path(__file__).parents[2] / "docs" / "nfs.md"
 USER, UID = "daemon", 1

@@ -21,6 +21,7 @@ from harness import COMMAND_S, expect, program, run, wait_until
 from mount_rig import skip_without_fuse
 
 COVERS = ["sim/real/*", "sim/workload/programs.*", "sim/model/closes.*", "tests/real/scenarios/mount-*"]
+TIER = "gate"
 
 FAILOVER = Path(__file__).parent / "scenarios" / "mount-failover.json"
 
@@ -36,7 +37,7 @@ class Site:
 
     def scenario(self, duration: str, *workload: dict[str, Any]) -> Path:
         path = self.top / "scenario.json"
-        cluster = {"data": 3, "clients": 2, "config": {"heartbeat_interval": "10s", "scrypt_n": 16}}
+        cluster = {"recommended": True, "data": 3, "clients": 2, "config": {"heartbeat_interval": "10s"}}
         path.write_text(json.dumps({"dfs_scenario": 1, "duration": duration, "settle": "10m", "cluster": cluster,
                                     "workload": workload}))
         return path
@@ -71,6 +72,7 @@ def clean_site() -> Iterator[Site]:
         wait_until(site.is_clean, 60, "no mount, process or file of the run is left")
 
 
+@harness.tier("soak")
 def test_failover() -> None:
     if shutil.which("etcd") is None:
         raise harness.Skipped("etcd is not installed")

@@ -16,6 +16,7 @@ from status_page import page_json, page_token
 from trace_host import Host
 
 COVERS = ["apps/cli/admin/cmd_sessions.c", "core/meta/admin/sessions_page.c", "core/meta/admin/checks.c"]
+TIER = "gate"
 
 # More than one page of the reply.
 LOCKED_FILES = 40
@@ -76,6 +77,7 @@ def test_bad_input() -> None:
         cluster.bad(3, "NOT_FOUND", "sessions", "end", "--yes", "1")
 
 
+@harness.tier("soak")
 def test_old_client() -> None:
     old = old_programs(SECOND, "mount.dfs")
     if old is None:

@@ -26,6 +26,7 @@ from mount_rig import (POSIX, PRIVATE, Mount, Place, expect_content, expect_erro
 
 COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*"]
+TIER = "gate"
 
 # Of d_name in struct dirent.
 NAME_OFFSET = 19
@@ -325,6 +326,7 @@ def lost_commit_reply(place: Place) -> None:
     expect(found in ([b"a1", b"b1", b"a2"], [b"a1", b"a2", b"b1"]), f"the log has {found}")
 
 
+@harness.tier("quick")
 def test_appends() -> None:
     in_both = many_appenders, open_log_is_committed, reader_sees_edits, rotation_sees_pending_lines
     on_two_mounts(*in_both, rotated_log, all_follow_truncation, lost_commit_reply,

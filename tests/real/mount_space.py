@@ -16,6 +16,7 @@ from harness import COMMAND_S, Cluster, expect
 from mount_rig import Mount, Place, expect_content, read, run_cases, skip_without_fuse, write
 
 COVERS = ["apps/mount/*", "core/files/*"]
+TIER = "gate"
 
 CACHE = "32MB"
 LARGER_THAN_CACHE = 75_000_000

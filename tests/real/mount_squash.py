@@ -17,6 +17,7 @@ from harness import Cluster, expect
 from mount_rig import Mount, expect_error, read, skip_without_fuse, write
 
 COVERS = ["core/files/calls/squash.c"]
+TIER = "gate"
 
 NOBODY = 65534
 ROUNDS = 30

@@ -12,6 +12,7 @@ from harness import Cluster, expect
 from mount_rig import Mount, skip_without_fuse, write
 
 COVERS = ["apps/mount/predecessor.*", "core/files/cache/predecessor.*", "core/meta/sharing/reclaim.c"]
+TIER = "gate"
 
 
 def die_with_lock(mount: Mount, name: str) -> None:

@@ -15,6 +15,7 @@ from mount_rig import Mount, skip_without_fuse
 
 COVERS = ["apps/mount/env_file.*", "apps/mount/main.c", "apps/mount/options.*", "apps/common/os/file.*",
           "apps/common/os/password.*", "apps/lib/profile.*", "apps/packages/dfs-mount@.service"]
+TIER = "gate"
 
 OTHER_USER = 1234
 

@@ -28,6 +28,7 @@ from harness import Cluster, expect, run, wait_until
 from mount_rig import Mount, end_write_leases, expect_error, is_mounted, read, skip_without_fuse, sync_directory, write
 
 COVERS = ["apps/mount/*", "apps/cli/cmd_mount.c", "core/files/*", "core/meta/sessions/write_lease.*"]
+TIER = "gate"
 
 FAULTS = ("kill the mount", "end its session", "pause the mount", "kill meta", "kill d1")
 QUEUE_MAX = 512

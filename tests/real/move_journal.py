@@ -14,6 +14,8 @@ from etcd_rig import Etcd, is_installed
 from harness import Cluster, expect, program, run, wait_until
 
 COVERS = ["apps/dfs_meta.c", "core/meta/journal/check.*", "net_real/etcd/*"]
+TIER = "gate"
+SANITIZED_TIER = "gate"
 
 
 def files_of(cluster: Cluster) -> dict[str, str]:
@@ -49,6 +51,7 @@ def use_none(cluster: Cluster) -> None:
         json.dump({key: value for key, value in config.items() if not key.startswith("journal")}, file)
 
 
+@harness.tier(sanitized="soak")
 def test_there_and_back() -> None:
     with Etcd() as etcd, Cluster(data=3) as cluster:
         for number in range(20):
@@ -82,6 +85,7 @@ def test_there_and_back() -> None:
         expect(files_of(cluster) == there, "the journal moves into the same etcd a second time")
 
 
+@harness.tier(sanitized="soak")
 def test_backup() -> None:
     """A backup of a server with a shared journal is one like any other."""
     with Etcd(members=1) as etcd, Cluster(data=3) as cluster:

@@ -18,6 +18,7 @@ from harness import Cluster, expect
 COVERS = ["apps/cli/files/cmd_names.c", "apps/cli/files/cmd_attributes.c", "apps/cli/files/cmd_ls.c",
           "apps/cli/files/cmd_df.c", "apps/cli/files/entry.*", "apps/cli/files/link.*", "apps/cli/files/paths.*",
           "apps/common/os/mode.*"]
+TIER = "gate"
 
 # 2001-02-03 04:05:06 and some nanoseconds.
 LONG_AGO_NS = 981173106_123456789

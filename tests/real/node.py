@@ -11,6 +11,7 @@ from harness import NEVER_EVICTS, Cluster, expect, wait_until
 from troubles import files_moved_away
 
 COVERS = ["apps/cli/admin/cmd_node.c", "apps/cli/admin/cmd_rebalance.c", "apps/cli/admin/servers.*"]
+TIER = "gate"
 
 
 def restart_as(cluster, name, called):

@@ -17,6 +17,7 @@ from harness import EVICTS, NEVER_EVICTS, Cluster, expect, wait_for_handler, wai
 
 COVERS = ["apps/cli/admin/cmd_health.c", "apps/cli/files/cmd_stat.c", "apps/cli/transfer/cmd_bench.c",
           "apps/dfs_data.c"]
+TIER = "gate"
 
 
 def test_a_node_is_lost():

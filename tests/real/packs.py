@@ -13,6 +13,7 @@ from disk_rig import own_disk
 from harness import NEVER_EVICTS, Cluster, expect, program, run, tree, wait_until
 
 COVERS = ["core/data/store/*", "core/meta/copies/packing.*"]
+TIER = "gate"
 
 
 def make_files(cluster: Cluster, name: str, count: int, size: int) -> str:
@@ -75,6 +76,7 @@ def test_a_full_disk_can_delete() -> None:
         expect_files(cluster, "in")
 
 
+@harness.tier("soak")
 def test_release_4_needs_unpacking() -> None:
     old = releases.old_programs(releases.FOURTH)
     if old is None:

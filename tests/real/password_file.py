@@ -14,6 +14,7 @@ from mount_rig import Mount, skip_without_fuse, write
 from s3_harness import S3Cluster
 
 COVERS = ["apps/lib/account.*", "apps/mount/login.*", "core/client/identity.*", "core/client/session.c"]
+TIER = "gate"
 
 LIFETIME_S = 10
 

@@ -30,6 +30,7 @@ from mount_released import released
 
 COVERS = ["apps/common/daemon/http.*", "apps/common/daemon/metrics_access.*", "apps/common/status/targets.*",
           "core/meta/targets.*", "apps/packages/alerts.yml"]
+TIER = "gate"
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 ALERTS = TOP / "apps" / "packages" / "alerts.yml"
@@ -192,6 +193,7 @@ def test_setting_in_the_file_without_a_control_agent() -> None:
                 wait_for_list([h1], targets_of(hosts))
 
 
+@harness.tier("soak")
 def test_released_data_server() -> None:
     programs = released("825c8e7")
     with Site(released_defaults=True) as site:
@@ -209,6 +211,7 @@ def test_released_data_server() -> None:
         expect(is_closed(target(data, "data")), "it ignores the setting")
 
 
+@harness.tier("soak")
 def test_joins_failover_and_removals() -> None:
     if not is_installed():
         raise harness.Skipped("no etcd")
@@ -254,6 +257,7 @@ def write_manual_configuration(directory: pathlib.Path, hosts: list[Host]) -> No
     shutil.copy(ALERTS, directory / "dfs-alerts.yml")
 
 
+@harness.tier("soak")
 def test_prometheus() -> None:
     need_prometheus()
     if not is_installed():

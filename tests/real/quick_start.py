@@ -22,6 +22,7 @@ from harness import COMMAND_S, PATIENCE_S, expect
 from mount_rig import is_mounted, skip_without_fuse
 
 COVERS = ["apps/cli/*", "apps/mount/*.[ch]"]
+TIER = "gate"
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = "ci/setup build && cmake --workflow --preset local"
@@ -103,6 +104,7 @@ def test_readme() -> None:
     follow((ROOT / "README.md").read_text(encoding="utf-8"), *private)
 
 
+@harness.tier("quick")
 def test_tutorial() -> None:
     follow((ROOT / "docs/quick-start.md").read_text(encoding="utf-8"))
 

@@ -10,6 +10,7 @@ import harness
 from harness import Cluster, expect
 
 COVERS = ["apps/cli/files/cmd_du.c", "apps/cli/files/cmd_quota.c", "apps/cli/files/usage.*", "apps/lib/quotas.c"]
+TIER = "gate"
 
 
 def check_du(cluster: Cluster) -> None:

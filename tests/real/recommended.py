@@ -18,6 +18,7 @@ from setup import Site
 
 COVERS = ["apps/cli/admin/recommend.*", "apps/cli/admin/cmd_config.c", "apps/cli/local/*local.*", "apps/dfs_meta.c",
           "apps/cli/setup/cmd_cluster.c", "core/setup/recommended.*", "core/meta/persist/settings.*"]
+TIER = "gate"
 
 ALL = {"mount_mode": "posix", "acls": "enabled", "ack": "available", "trash_when_full": "expire", "packs": "enabled"}
 HINT = "dfs: hint: this cluster was created without --recommended; to compare, run: dfs config recommend\n"

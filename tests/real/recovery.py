@@ -20,6 +20,7 @@ from two_metadata import SERVERS, leader
 
 COVERS = ["core/meta/journal/mirror.*", "core/meta/failover/recovery.*", "apps/common/backup/mirror_copy.*",
           "apps/common/backup/restore.*"]
+TIER = "gate"
 
 MEMBERS = ("etcd1", "etcd2", "etcd3")
 ROUNDS = int(os.environ.get("DFS_RECOVERY_ROUNDS", "2"))
@@ -148,6 +149,7 @@ def let_standby_catch_up(cluster, clients):
         client.paused = False
 
 
+@harness.tier("soak")
 def test_under_load():
     draws = random.Random(1)
     everybody = []

@@ -20,6 +20,7 @@ from mount_rig import write
 from stepping_rig import run_in_steps
 
 COVERS = ["apps/cli/files/below.*", "apps/cli/transfer/*", "apps/cli/sync/*", "core/sync/*", "core/wire/acl.*"]
+TIER = "gate"
 
 # A request that the test holds back must not time out on a busy machine.
 PATIENT = [harness.NEVER_EVICTS, "request_timeout=5m", "connect_timeout=5m"]

@@ -26,6 +26,7 @@ from harness import expect, program, run, wait_until
 
 COVERS = ["apps/common/daemon/re*", "apps/common/daemon/daemon.c",
           "apps/common/daemon/dial.*", "apps/common/os/owner.*"]
+TIER = "gate"
 
 USER = 4242
 DAMAGE: dict[str, Callable[[pathlib.Path], object]] = {

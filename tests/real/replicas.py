@@ -13,6 +13,7 @@ from harness import NEVER_EVICTS, PATIENCE_S, Cluster, expect, program, run, wai
 
 COVERS = ["apps/cli/admin/cmd_fsck.c", "apps/cli/admin/deep_check.c", "apps/cli/admin/findings.*",
           "apps/cli/admin/resolve.c", "core/data/blocks/digest.*", "core/meta/members/duplicate.*"]
+TIER = "gate"
 
 CONFIG = [NEVER_EVICTS, "repair_grace=0s", "block_min=1MB"]
 
@@ -96,6 +97,7 @@ def test_sealed_minority_wins():
         expect(cluster.good("get", "--prefer", "d1", "f", "-") == content, "the forgery is replaced")
 
 
+@harness.tier("soak")
 def test_released_servers_abstain():
     old = releases.old_programs(releases.THIRD)
     if old is None:

@@ -20,6 +20,7 @@ from trash import groups, put, remove
 
 COVERS = ["apps/cli/trash/*", "apps/cli/files/cmd_rm.c", "apps/cli/files/cmd_du.c", "apps/cli/operand.c",
           "apps/cli/snapshot/cmd_snapshot.c", "apps/cli/snapshot/listing.*", "core/meta/names/trash.c"]
+TIER = "gate"
 
 ACL = struct.pack("<I" + "HHi" * 5, 2, 1, 7, -1, 2, 5, 1234, 4, 0, -1, 16, 5, -1, 32, 0, -1)
 DAY_MS = 86_400_000

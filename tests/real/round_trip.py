@@ -8,6 +8,8 @@ import harness
 from harness import Cluster, expect
 
 COVERS = ["apps/*.[ch]", "net_real/*"]
+TIER = "quick"
+SANITIZED_TIER = "gate"
 
 SIZES = (0, 1, 65536, 100_000, 250_000, 1_000_000, 25_000_000)
 BLOCKS = {0: 0, 1: 1, 65536: 1, 100_000: 1, 250_000: 2, 1_000_000: 4, 25_000_000: 4}

@@ -33,6 +33,7 @@ from harness import expect, program, run, wait_until
 from s3_harness import UNSIGNED, Client, S3Cluster, client_of
 
 COVERS = ["apps/s3/*", "apps/cli/local/*"]
+TIER = "gate"
 
 MIB = 1 << 20
 EXPECT = "Expect: 100-continue\r\n"
@@ -128,6 +129,7 @@ def check_early_errors(client: Client) -> None:
         one.expect_closed()
 
 
+@harness.tier("quick")
 def test_requests() -> None:
     with S3Cluster() as cluster:
         for check in (check_keep_alive, check_bodies, check_expect, check_early_errors):

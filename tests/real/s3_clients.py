@@ -20,6 +20,7 @@ from harness import Skipped, expect, run, wait_until
 from s3_harness import S3Cluster
 
 COVERS = ["apps/s3/*", "core/s3/*"]
+TIER = "gate"
 
 MB = 1000 * 1000
 PYTHON = os.environ.get("DFS_S3_PYTHON", sys.executable)

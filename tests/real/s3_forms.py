@@ -13,6 +13,7 @@ from harness import expect
 from s3_harness import S3Cluster
 
 COVERS = ["core/s3/*", "apps/s3/*"]
+TIER = "gate"
 
 SCOPE = "20260101/us-east-1/s3/aws4_request"
 TYPE = {"content-type": "multipart/form-data; boundary=edge"}

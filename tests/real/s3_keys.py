@@ -12,6 +12,7 @@ from s3 import begin_upload
 from s3_harness import S3Cluster, quote
 
 COVERS = ["core/s3/format/*", "core/s3/operations/*"]
+TIER = "gate"
 ESCAPES = {code: 0x10FF00 + code for code in (*range(1, 32), 127)}
 BEYOND_XML = {code: escape for code, escape in ESCAPES.items() if chr(code) not in "\t\n\r\x7f"}
 LETTERS = "\x01\n\r\x1f!a~\x7fä\U0010FF00\U0010FF41\U0010FFFF"

@@ -10,6 +10,7 @@ from s3 import client_with_scope
 from s3_harness import S3Cluster
 
 COVERS = ["core/s3/operations/*", "core/meta/content/multipart*", "core/meta/content/quota*"]
+TIER = "gate"
 MB = 1000000
 
 

@@ -10,6 +10,7 @@ from harness import expect, wait_until
 from s3_harness import S3Cluster
 
 COVERS = ["core/meta/state/arrival.*", "core/meta/tree/*", "core/meta/names/*"]
+TIER = "gate"
 
 TAGS = b"<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"
 

@@ -14,6 +14,7 @@ from s3 import begin_upload, expect_object, keys
 from s3_harness import Client, Response, S3Cluster, quote
 
 COVERS = ["core/s3/operations/*", "core/s3/format/head.*"]
+TIER = "gate"
 
 
 def expect_texts(response: Response, **wanted: list[str]) -> None:

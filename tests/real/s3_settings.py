@@ -18,6 +18,7 @@ from s3_forms import post
 from s3_harness import S3Cluster
 
 COVERS = ["core/s3/*", "core/auth/access.c", "apps/s3/*", "apps/cli/local/local_s3*"]
+TIER = "gate"
 PAST = "<Expiration><Date>2001-01-01T00:00:00Z</Date></Expiration>"
 WAIT_S = 120
 
@@ -257,6 +258,7 @@ def test_days():
                        WAIT_S, f"only the short rule applies to {target}")
 
 
+@harness.tier("soak")
 def test_older_servers():
     old = releases.old_programs(releases.FOURTH)
     if not old:

@@ -16,6 +16,7 @@ from s3_harness import UNSIGNED, Client, S3Cluster
 from s3_settings import allow, put_policy
 
 COVERS = ["core/s3/*", "apps/s3/*", "apps/cli/local/local_s3*"]
+TIER = "gate"
 
 
 def send(client, head, body=b""):

@@ -20,6 +20,7 @@ from s3_harness import S3Cluster
 from s3_settings import allow, put_cors, put_policy
 
 COVERS = ["apps/s3/*", "core/s3/*"]
+TIER = "gate"
 
 
 def require(name):

@@ -14,6 +14,7 @@ from mount_rig import Mount, skip_without_fuse
 from s3_harness import S3Cluster
 
 COVERS = ["apps/cli/*", "apps/lib/files.c", "apps/lib/profile.c", "core/sync/*", "apps/common/setup/local_directory.c"]
+TIER = "gate"
 
 
 def expect_output(result, code, *parts):

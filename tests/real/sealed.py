@@ -19,6 +19,7 @@ from mount_rig import Mount
 
 COVERS = ["apps/cli/setup/cluster_secret.*", "apps/common/daemon/secrets.*", "net_real/net_clear*",
           "apps/cli/cmd_login.c", "apps/cli/files/cmd_stat.c"]
+TIER = "gate"
 
 SEALED = (NEVER_EVICTS, "data_transport=sealed")
 

@@ -15,6 +15,7 @@ from ports import free_ports
 from move_journal import files_of, share_journal
 
 COVERS = ["apps/cli/setup/cluster_metadata.*", "apps/cli/setup/cluster_files.*"]
+TIER = "gate"
 
 
 def add(cluster: Cluster, name: str) -> str:

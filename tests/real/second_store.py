@@ -26,6 +26,7 @@ from harness import NEVER_EVICTS, Cluster, expect, wait_until
 COVERS = ["apps/common/daemon/config.*", "apps/common/daemon/data_dir.*", "apps/common/backup/restore.*",
           "core/base/seal.*", "core/data/store/*", "core/meta/journal/*", "core/meta/persist/*", "net_real/disk*",
           "net_real/etcd/*", "tests/golden/*store*"]
+TIER = "gate"
 
 GOLDEN = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "golden")
 
@@ -174,6 +175,7 @@ def test_etcd() -> None:
     check("etcd")
 
 
+@harness.tier("quick")
 def test_etcd_sealed() -> None:
     check("etcd-sealed")
 

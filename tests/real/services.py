@@ -19,6 +19,7 @@ from status_page import browser, fetch, page_json, page_token, unlock, wait_for_
 
 COVERS = ["apps/cli/admin/services.*", "apps/common/status/services.*", "apps/s3/reporter.*",
           "core/meta/admin/services.*", "apps/cli/snapshot/cmd_mirror.c"]
+TIER = "gate"
 
 
 def wait_for(cluster: Cluster, state: str) -> Any:
@@ -87,6 +88,7 @@ def test_mirror() -> None:
         expect(entry["state"] == "ok" and entry["due_ms"] == entry["succeeded_ms"] + 3_600_000, f"{entry}")
 
 
+@harness.tier("soak")
 def test_older_metadata_server() -> None:
     """Release 0.4 reads a journal with reports, and is sent none."""
     old = released(FOURTH)

@@ -16,6 +16,7 @@ from sealed import blocks_with, new_secret, sealing, start_metadata
 
 COVERS = ["apps/cli/admin/cmd_config.c", "apps/cli/admin/setting_value.*", "apps/common/daemon/secrets.*",
           "apps/cli/admin/cmd_replication.c", "apps/lib/replication.c"]
+TIER = "gate"
 
 ACCEPTED = {
     "trash_keep 7 days": "7d", "Trash-Keep=2weeks": "14d", "trash_keep = 1 Hour 30 min": "90m", "trash_keep 0": "0s",

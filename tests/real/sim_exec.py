@@ -17,6 +17,7 @@ import harness
 from harness import expect
 
 COVERS = ["sim/exec/*", "sim/commands/command_exec.*", "apps/mount/*.[ch]", "tests/exec/*"]
+TIER = "gate"
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 JOBS = ROOT / "tests/exec"

@@ -20,6 +20,7 @@ from replica_rig import BLOCK_FILE, LOGS, PACK_FILE
 
 COVERS = ["core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*"]
+TIER = "gate"
 
 FULL = bool(os.environ.get("DFS_FULL_SIZE"))
 MIB = 1 << 20

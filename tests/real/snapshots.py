@@ -19,6 +19,7 @@ from mount_rig import Mount, expect_content, expect_error, read, skip_without_fu
 
 COVERS = ["apps/cli/snapshot/cmd_snapshot.c", "apps/cli/snapshot/listing.c", "core/files/calls/read_only.*",
           "core/meta/snapshots/*", "core/meta/tree/view.*", "core/meta/names/look_past.*"]
+TIER = "gate"
 
 
 def put(cluster: Cluster, path: str, content: bytes, profile: str | None = None) -> None:

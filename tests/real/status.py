@@ -18,6 +18,7 @@ from harness import NEVER_EVICTS, Cluster, expect, wait_until
 
 COVERS = ["apps/cli/admin/cmd_health.c", "apps/common/os/deadline.*", "apps/lib/account.*", "core/client/cause.*",
           "core/meta/dispatch.c"]
+TIER = "gate"
 
 
 def expect_status(cluster: Cluster, codes: tuple[int, ...], *words: str, **keys: object) -> None:

@@ -22,6 +22,7 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "
 from browser import Browser, Page  # noqa: E402
 
 COVERS = ["apps/common/status/*", "apps/common/daemon/http.*", "core/meta/status.*", "core/meta/metrics.c"]
+TIER = "gate"
 
 SECRET = "secret<b>plans"
 

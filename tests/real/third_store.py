@@ -27,6 +27,7 @@ from trace_host import Host
 COVERS = ["apps/cli/backup/*", "apps/common/backup/*", "apps/common/daemon/config.*", "apps/common/daemon/data_dir.*",
           "apps/control/restored.*", "core/base/seal.*", "core/data/store/*", "core/meta/journal/*",
           "core/meta/persist/*", "core/wire/xattrs.*", "net_real/disk*", "net_real/etcd/*", "tests/golden/*store*"]
+TIER = "gate"
 
 STORES = ("local", "etcd-sealed", "backup-sealed")
 
@@ -149,6 +150,7 @@ def expected_after_restore(cluster: Cluster) -> dict[str, Any]:
     return expected
 
 
+@harness.tier("quick")
 def test_local() -> None:
     check("local")
 

@@ -16,6 +16,7 @@ from harness import Cluster, expect
 
 COVERS = ["apps/cli/trash/cmd_restore.c", "apps/cli/files/cmd_rm.c", "apps/cli/trash/removals.*",
           "apps/cli/trash/trash.*", "apps/cli/files/older_versions.*"]
+TIER = "gate"
 
 
 def put(cluster: Any, *paths: str) -> None:

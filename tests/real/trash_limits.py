@@ -9,6 +9,7 @@ import harness
 from harness import Cluster, expect, wait_until
 
 COVERS = ["core/meta/reclaim/*", "core/meta/content/shortage.*", "apps/cli/files/cmd_quota.c", "apps/cli/trash/gaps.*"]
+TIER = "gate"
 
 
 def check_directory(cluster: Cluster) -> None:

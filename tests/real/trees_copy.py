@@ -26,6 +26,7 @@ from trees_rig import (LARGE, PRIVATE, changes, counts, describe, download, ends
                        store, unchanged)
 
 COVERS = ["core/sync/*", "apps/cli/sync/*", "apps/cli/transfer/*", "apps/cli/snapshot/subject.*"]
+TIER = "gate"
 
 CAP_NET_RAW = struct.pack("<5I", 0x02000001, 1 << 13, 0, 0, 0)
 

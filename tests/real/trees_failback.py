@@ -22,6 +22,7 @@ from mount_rig import Mount, skip_without_fuse, write
 from trees_rig import Mirror, ends, expect_copy, make, make_share, site
 
 COVERS = ["core/sync/*", "apps/cli/sync/*", "apps/cli/snapshot/*", "apps/cli/transfer/*"]
+TIER = "gate"
 
 FILES = int(os.environ.get("DFS_FAILBACK_FILES", "300"))
 PER_DIRECTORY = min(100, FILES // 10)

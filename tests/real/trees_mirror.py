@@ -22,6 +22,7 @@ from trees_rig import (DOOMED, LARGE, Mirror, both_mirrors, changes, counts, dow
                        outlast_snapshot, run_cases, same, site, snapshots, store, unchanged)
 
 COVERS = ["core/sync/*", "apps/cli/sync/*", "apps/cli/snapshot/*", "apps/cli/transfer/tree_options.*"]
+TIER = "gate"
 
 KEEP = ("--keep", "1s")
 
@@ -214,6 +215,7 @@ def test_scattered_changes() -> None:
         expect(second.good("get", f"{mirror.tree}/db", "-") == content, "the mirror differs")
 
 
+@harness.tier("soak")
 def test_link_limit() -> None:
     with site() as cluster:
         source, mirror = make_share(cluster.file("source")), Mirror(cluster, "data")
@@ -451,6 +453,7 @@ def work_area_moved_back(first: Cluster, second: Cluster, name: str) -> None:
     same([copy for copy in mirror.copies() if copy.startswith("before")], [], "copies of the replaced state")
 
 
+@harness.tier("soak")
 def test_adopt() -> None:
     run_cases(work_area_moved_back, new_cluster, adopt_twice, both_sides_changed, no_common_snapshot, sites=2)
 

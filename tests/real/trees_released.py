@@ -20,6 +20,7 @@ from trees_rig import (DOOMED, LARGE, Mirror, both_mirrors, changes, counts, dow
                        lose_doomed_blocks, make, make_share, run_cases, same, site, store)
 
 COVERS = ["core/sync/*", "apps/cli/sync/*", "apps/cli/snapshot/*"]
+TIER = "soak"
 
 FILES = 80  # more than release 0.4 transfers at once
 FILE_BYTES = 1000
@@ -149,6 +150,7 @@ def incomplete_copy(first: Cluster, second: Cluster, name: str, old: str) -> Non
         same(tree(mirror.copy("u1")), {"report": b"2", "scratch": b"3"}, "the next copy of 0.4")
 
 
+@harness.tier("gate")
 def test_mirrors_of_0_5() -> None:
     run_with(released(FIFTH), taking_turns, work_on_an_old_mirror)
 
@@ -198,6 +200,7 @@ def check_mirrors(old: Cluster) -> None:
             expect_copy(download(first, name), download(second, name))
 
 
+@harness.tier("gate")
 def test_servers_of_0_5() -> None:
     skip_without_fuse()
     with Cluster(data=1, config=[*PATIENT, "replication=1"], folder=released(FIFTH)) as old:

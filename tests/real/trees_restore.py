@@ -15,6 +15,7 @@ from trees_rig import (DOOMED, LARGE, changes, counts, download, ends, exists, e
                        unchanged)
 
 COVERS = ["core/sync/*", "apps/cli/sync/*", "apps/cli/snapshot/*", "core/meta/snapshots/*", "core/meta/tree/clone.*"]
+TIER = "soak"
 
 RESTORE = ("snapshot", "restore")
 
@@ -128,6 +129,7 @@ def lost_version(cluster: Cluster, name: str) -> None:
     expect_files(cluster, name, {"file": b"readable"})
 
 
+@harness.tier("gate")
 def test_restores() -> None:
     run_cases(dry_run_and_rename, removals_come_last, deleted_project, expiring_snapshot, account_quota,
               directory_quota, lost_version)

@@ -26,6 +26,7 @@ import harness
 from harness import Cluster, Failed, expect, wait_until
 
 COVERS = ["apps/cli/admin/cmd_health.c"]
+TIER = "gate"
 
 Mend = Callable[[], object]
 

@@ -12,6 +12,7 @@ from harness import expect, program, run, wait_until
 from setup import Site
 
 COVERS = ["apps/cli/setup/cluster_auth.*", "apps/dfs_auth.c"]
+TIER = "gate"
 
 
 class Pair(Site):

@@ -10,6 +10,7 @@ from etcd_rig import is_installed
 from harness import Cluster, expect, wait_until
 
 COVERS = ["apps/cli/local/*", "apps/dfs_meta.c"]
+TIER = "quick"
 
 SERVERS = ("meta", "meta2")
 

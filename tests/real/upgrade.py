@@ -36,6 +36,7 @@ from releases import FIFTH, FIRST, FOURTH, NUMBERS, SECOND, THIRD, current_versi
 COVERS = ["core/wire/version.*", "core/meta/journal/record.*", "core/wire/release.*",
           "core/meta/access/releases.*", "apps/common/status/versions.*", "apps/mount/handover.*",
           "core/files/handover*"]
+TIER = "soak"
 
 # "-d1": this server goes back to the old program. Metadata does not, once a newer one has written its journal.
 ORDERS = {
@@ -302,10 +303,12 @@ def replace_mount(mount: Mount, folder: str, versions: tuple[str, str]) -> None:
     expect(logged[-1:] == [versions], f"{mount.path} has logged the replacements {logged}")
 
 
+@harness.tier("gate")
 def test_from_0_5() -> None:
     upgrade("fifth release", WHOLE_ORDER, FIFTH, CONFIG, metadata_servers(), recommended=True)
 
 
+@harness.tier("gate")
 def test_mounts_from_0_5() -> None:
     """As in the manual, the servers are upgraded first. Each mount then returns to the release."""
     skip_without_fuse()

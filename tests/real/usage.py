@@ -11,6 +11,7 @@ import harness
 from harness import expect, program, run
 
 COVERS = ["apps/cli/*", "apps/options/*", "apps/common/daemon/config.*", "core/conf/*"]
+TIER = "gate"
 
 # Command line -> the line.
 USAGE = (

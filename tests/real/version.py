@@ -15,6 +15,7 @@ from status_page import fetch
 COVERS = ["CMakeLists.txt", "apps/common/release.*", "apps/common/status/versions.*", "apps/common/daemon/monitor.*",
           "apps/cli/admin/cmd_health.c", "apps/cli/admin/cmd_node.c", "apps/mount/options.c", "core/wire/release.*",
           "core/meta/access/releases.*"]
+TIER = "quick"
 
 VERSION = current_version()
 

@@ -57,6 +57,7 @@ static void metadata_forgets_the_upload(void **state)
     story_is(&story, FOLDER);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -97,6 +97,7 @@ static void a_copy_rots(void **state)
     story_is(&story, FOLDER);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

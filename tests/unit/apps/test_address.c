@@ -71,6 +71,7 @@ static void a_long_text_is_refused(void **state)
     assert_int_equal(dfs_address_check(text, NULL), DFS_BAD_CONFIG);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

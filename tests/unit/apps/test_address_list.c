@@ -89,6 +89,7 @@ static void gives_the_first_address_and_the_others(void **state)
     assert_string_equal(at.others.at[1].name, "127.0.0.1:3");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -178,6 +178,7 @@ static void takes_its_identity_from_the_certificate(void **state)
     dfs_cert_close(&ca);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -239,6 +239,7 @@ static void discards_etcd_only_before_the_move(void **state)
     assert_int_equal(late.hosts.at[1].member, UINT64_MAX - 2);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

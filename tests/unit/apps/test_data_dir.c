@@ -83,6 +83,7 @@ static void files_of_others_are_refused(void **state)
     scratch_end(&scratch);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -245,6 +245,7 @@ static void answers_over_a_socket(void **state)
     scratch_end(&scratch);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

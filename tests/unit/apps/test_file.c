@@ -129,6 +129,7 @@ static void paths_are_joined_and_split(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

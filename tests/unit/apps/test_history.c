@@ -62,6 +62,7 @@ static void only_the_last_hour_is_kept(void **state)
     json_decref(json);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -198,6 +198,7 @@ static void nobody_reads(void **state)
     assert_int_equal(heard.missed, dropped);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

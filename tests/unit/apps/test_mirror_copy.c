@@ -73,6 +73,7 @@ static void continues_only_the_same_history(void **state)
     assert_int_equal(unlink(mirror) | unlink(newer) | rmdir(directory), 0);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(continues_only_the_same_history)};

@@ -66,6 +66,7 @@ static void prints_as_ls_does(void **state)
     assert_string_equal(dfs_mode_print(07000, text), "--S--S--T");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -101,6 +101,7 @@ static void an_unknown_option_gets_a_suggestion(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

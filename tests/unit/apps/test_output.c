@@ -140,6 +140,7 @@ static void the_exit_code_is_kept(void **state)
     (void)close(null);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -255,6 +255,7 @@ static void a_directory_of_metadata_is_a_backup_too(void **state)
     dfs_free(to);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

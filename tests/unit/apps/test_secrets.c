@@ -138,6 +138,7 @@ static void a_new_secret_has_the_next_number(void **state)
     assert_int_equal(dfs_data_secrets_next(&secrets), 0);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -51,6 +51,7 @@ static void only_a_packaged_unit_must_be_enabled(void **state)
     scratch_end(&scratch);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(only_a_packaged_unit_must_be_enabled)};

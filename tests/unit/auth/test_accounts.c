@@ -156,6 +156,7 @@ static void invalid_account_lines_are_refused(void **state)
 #undef TAIL
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -1179,6 +1179,7 @@ static void the_most_accounts_with_the_longest_texts_survive_a_restart(void **st
     assert_string_equal(claims.scope, scope);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -140,6 +140,7 @@ static void a_reload_recovers_after_a_damaged_rank_file_is_removed(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

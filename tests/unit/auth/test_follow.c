@@ -695,6 +695,7 @@ static void a_promoted_server_learns_of_a_later_promotion(void **state)
 
 #define STORY(name) cmocka_unit_test_setup_teardown(name, open_town, close_town)
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

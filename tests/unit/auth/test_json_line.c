@@ -141,6 +141,7 @@ static void hex_is_exact(void **state)
     assert_false(dfs_auth_hex_parse("gbcd", bytes, 2));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

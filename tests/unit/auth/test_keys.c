@@ -137,6 +137,7 @@ static void invalid_key_lines_are_refused(void **state)
     EVP_PKEY_free(other);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

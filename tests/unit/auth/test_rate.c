@@ -71,6 +71,7 @@ static void the_table_is_bounded(void **state)
     dfs_auth_rate_close(&rate);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

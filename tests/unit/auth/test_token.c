@@ -469,6 +469,7 @@ static void an_invalid_scope_is_refused_with_a_reason(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

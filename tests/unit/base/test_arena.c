@@ -140,6 +140,7 @@ static void the_largest_chunk_is_reused(void **state)
     dfs_arena_close(&arena);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -74,6 +74,7 @@ static void without_a_hook_a_panic_is_silent(void **state)
     assert_false(panics(panic_without_a_hook, "silent"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

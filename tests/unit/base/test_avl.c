@@ -222,6 +222,7 @@ static void removing_from_an_empty_tree_panics(void **state)
     assert_true(panics(remove_from_an_empty_tree, "tree->count > 0"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

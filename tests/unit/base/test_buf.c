@@ -425,6 +425,7 @@ static void misuse_of_buffers_panics(void **state)
     assert_true(panics(ask_for_more_than_a_frame, "DFS_FRAME_BULK_BYTES_MAX"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -226,6 +226,7 @@ static void more_chunks_than_results_panic(void **state)
     assert_true(panics(sum_two_chunks_into_one_place, "crcs_max"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

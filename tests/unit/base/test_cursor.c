@@ -196,6 +196,7 @@ static void written_values_are_read_back(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

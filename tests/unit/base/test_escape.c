@@ -81,6 +81,7 @@ static void all_short_names_survive_both_round_trips(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -66,6 +66,7 @@ static void an_edge_that_is_not_listed_panics(void **state)
     assert_true(panics(stay, "edges"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -80,6 +80,7 @@ static void the_alignment_of_the_bytes_does_not_matter(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

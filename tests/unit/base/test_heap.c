@@ -191,6 +191,7 @@ static void an_item_that_is_not_in_this_heap_panics(void **state)
     assert_true(panics(remove_from_another_heap, "place_of"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

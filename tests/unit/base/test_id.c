@@ -160,6 +160,7 @@ static void ids_are_ordered_as_bytes_and_zero_means_none(void **state)
     assert_false(dfs_id_is_zero(&id));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -95,6 +95,7 @@ static void an_item_may_be_removed_during_iteration(void **state)
     check_names(&list, "c");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -246,6 +246,7 @@ static void wiping_a_secret_leaves_its_neighbours_unchanged(void **state)
     assert_memory_equal(bytes, expected, sizeof bytes);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -332,6 +332,7 @@ static void a_duplicate_key_or_a_null_value_panics(void **state)
     assert_true(panics(insert_nothing, "value != NULL"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -93,6 +93,7 @@ static void an_invalid_alignment_panics(void **state)
     assert_true(panics(align_a_part_of_a_page, "dfs_alloc_aligned"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

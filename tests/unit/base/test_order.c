@@ -138,6 +138,7 @@ static void iteration_visits_each_remaining_item_once_in_order(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -156,6 +156,7 @@ static void the_format_stays(void **state)
     drop(&s);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

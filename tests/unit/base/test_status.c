@@ -63,6 +63,7 @@ static void only_success_exits_with_zero_and_a_mistake_of_the_user_with_two(void
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

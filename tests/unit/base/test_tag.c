@@ -48,6 +48,7 @@ static void a_tag_fits_nothing_else(void **state)
     dfs_tagger_close(&tagger);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -24,6 +24,7 @@ static void never_is_later_than_anything(void **state)
     assert_int_equal(dfs_time_max(3, 4), 4);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -49,6 +49,7 @@ static void times_are_counted_up_to_each_bound(void **state)
                                     "x_ms_count{operation=\"put\"} 5\n");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(times_are_counted_up_to_each_bound)};

@@ -223,6 +223,7 @@ static void auth_does_not_renew_an_expired_token(void **state)
     ask_in_vain(r, DFS_TIMEOUT, ": timed out waiting for a response", "start dfs-auth there");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -604,6 +604,7 @@ static void a_slow_sink_is_waited_for(void **state)
     client_rig_check_sink(r, 0, 5000000);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

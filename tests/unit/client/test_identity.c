@@ -321,6 +321,7 @@ static void a_client_logs_in_when_auth_is_back(void **state)
     assert_ok(r, 3);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

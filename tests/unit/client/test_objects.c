@@ -148,6 +148,7 @@ static void invalid_fields_are_refused_before_anything_is_sent(void **state)
     assert_int_equal(r->asked[DFS_MSG_PUT_OPEN], 0);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

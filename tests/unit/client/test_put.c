@@ -151,6 +151,7 @@ static void a_stall_of_the_client_does_not_count_as_a_server_failure(void **stat
     assert_int_equal(r->file.placed[0].generation, 1);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -480,6 +480,7 @@ static void invalid_plans_fail_the_put(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

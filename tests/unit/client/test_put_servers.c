@@ -272,6 +272,7 @@ static void a_block_may_get_stuck_at_a_server_that_answers_others(void **state)
     assert_int_equal(r->file.placed[0].generation, 2);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

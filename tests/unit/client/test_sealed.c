@@ -250,6 +250,7 @@ static int open_rig_with_threads(void **state)
 #name "_with_threads", name, open_rig_with_threads, close_rig, NULL \
     }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

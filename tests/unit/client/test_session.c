@@ -172,6 +172,7 @@ static void a_command_fails_at_once_when_all_hosts_are_wrong(void **state)
     assert_ok(r, 2);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -457,6 +457,7 @@ static void a_thousand_questions_share_a_window(void **state)
     assert_int_equal(r->asked[DFS_MSG_REMOVE], 1200);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

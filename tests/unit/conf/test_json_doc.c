@@ -288,6 +288,7 @@ static void values_described(void **state)
     described("null", "null");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

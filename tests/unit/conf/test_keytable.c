@@ -612,6 +612,7 @@ static void schema_of_a_scenario(void **state)
     json_decref(schema);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -238,6 +238,7 @@ static void help_and_schema(void **state)
     json_decref(schema);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

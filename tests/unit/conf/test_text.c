@@ -85,6 +85,7 @@ static void long_reasons_are_cut(void **state)
     dfs_why_set(NULL, "%s", "nobody asks");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -235,6 +235,7 @@ static void every_share_survives_a_double(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

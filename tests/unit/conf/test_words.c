@@ -92,6 +92,7 @@ static void words_between_bars(void **state)
     assert_string_equal(dfs_words_suggest_bars("42", bars).text, "; expected one of all, quorum, none");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

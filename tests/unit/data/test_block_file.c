@@ -158,6 +158,7 @@ static void test_cut_and_foreign_files_are_refused(void **state)
     assert_false(dfs_block_file_check(file, count, &other, &length, &crc));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -257,6 +257,7 @@ static void test_many_readers_share_a_small_pool(void **state)
     down(s);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

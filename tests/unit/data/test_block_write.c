@@ -660,6 +660,7 @@ static void test_frames_out_of_order_close_the_connection(void **state)
     rig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

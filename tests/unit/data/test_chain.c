@@ -680,6 +680,7 @@ static void test_server_in_the_middle_tells_of_its_own_copy(void **state)
     free(c);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

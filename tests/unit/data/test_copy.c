@@ -255,6 +255,7 @@ static void test_target_accepts_only_the_source_of_the_order(void **state)
     down(s);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

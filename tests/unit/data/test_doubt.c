@@ -172,6 +172,7 @@ static void an_unreadable_copy_is_replaced_by_a_new_write(void **state)
     rig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -226,6 +226,7 @@ static void test_orders_end_with_their_connection(void **state)
     rig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

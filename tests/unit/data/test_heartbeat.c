@@ -251,6 +251,7 @@ static void test_wrong_acknowledgements_change_nothing(void **state)
     rig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

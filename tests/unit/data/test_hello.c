@@ -62,6 +62,7 @@ static void a_peer_without_a_common_version_is_refused(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

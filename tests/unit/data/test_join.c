@@ -626,6 +626,7 @@ static void test_leave_without_metadata_is_at_once(void **state)
     rig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -230,6 +230,7 @@ static void clients_are_answered_in_each_phase(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

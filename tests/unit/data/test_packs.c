@@ -386,6 +386,7 @@ static void test_the_stored_format_opens(void **state)
     rig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

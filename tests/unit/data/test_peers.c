@@ -328,6 +328,7 @@ static void test_requests_cut_anywhere_are_the_same(void **state)
     rig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -124,6 +124,7 @@ static void a_user_cannot_use_up_all_reads(void **state)
     assert_true(data_user_may_read(sending(), &peers[0]->share));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

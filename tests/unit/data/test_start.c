@@ -417,6 +417,7 @@ static void test_room_follows_the_disk(void **state)
     rig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

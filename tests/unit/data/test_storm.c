@@ -430,6 +430,7 @@ static void test_many_random_operations_leak_nothing(void **state)
     assert_true(stored > 2 * SEEDS); /* otherwise the test would prove nothing */
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -204,6 +204,7 @@ static void tags_of_each_attempt_are_forwarded(void **state)
     rig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -302,6 +302,7 @@ static void test_scrub_without_blocks_is_done_each_interval(void **state)
     rig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

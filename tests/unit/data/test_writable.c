@@ -180,6 +180,7 @@ static void a_full_disk_does_not_count_as_broken(void **state)
     rig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

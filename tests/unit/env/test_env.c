@@ -112,6 +112,7 @@ static void the_tolerance_is_never_more_than_a_tenth_of_the_interval(void **stat
     assert_int_equal(stall.tolerance_ns, DFS_STALL_TOLERANCE_NS);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -43,6 +43,7 @@ static void a_note_carries_a_status_and_words(void **state)
     assert_null(last.text2);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

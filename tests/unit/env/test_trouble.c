@@ -77,6 +77,7 @@ static void addresses_have_every_group(void **state)
     assert_string_equal(dfs_host_text("name:80", &v6, text), "name:80");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

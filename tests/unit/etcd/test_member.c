@@ -108,6 +108,7 @@ static void a_release_with_stale_reads_is_named(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_member_that_refuses_status_is_present_and_has_a_size),

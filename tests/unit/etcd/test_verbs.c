@@ -532,6 +532,7 @@ static void a_trim_makes_nobody_count_a_long_journal(void **state)
     assert_int_equal(etcd.widest, 10);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -312,6 +312,7 @@ static void a_file_that_is_being_linked_is_removed_synchronously(void **state)
 
 #define leased(name) cmocka_unit_test_setup_teardown(name, set_up_leased, tear_down)
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

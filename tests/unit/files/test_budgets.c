@@ -345,6 +345,7 @@ static void random_access(void **state)
     assert_ok(host_close(&large));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

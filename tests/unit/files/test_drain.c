@@ -178,6 +178,7 @@ static void pages_lost_after_munmap_are_reported(void **state)
     assert_stop_reports_a_loss("table");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -282,6 +282,7 @@ static void files_that_fill_the_cache_together_are_spilled(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -401,6 +401,7 @@ static void the_first_question_for_space_does_not_wait_long(void **state)
     assert_ok(host_end(host_begin(ann, DFS_FILES_SPACE, NULL, 0)));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

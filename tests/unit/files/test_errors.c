@@ -309,6 +309,7 @@ static void a_retried_commit_does_not_hide_a_later_version(void **state)
     assert_string_equal(host_get(ann, "file"), "bob's");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

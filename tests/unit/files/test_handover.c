@@ -263,6 +263,7 @@ static void many_inodes_are_restored(void **state)
     dfs_free(saved);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

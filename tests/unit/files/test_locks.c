@@ -358,6 +358,7 @@ static void invalid_locks_and_too_many_are_refused(void **state)
     assert_ok(lock_byte(&bobs, 0));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

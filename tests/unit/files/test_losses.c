@@ -35,6 +35,7 @@ static void losses_beyond_the_limit_are_still_reported(void **state)
     assert_false(dfs_files_losses_settle(&losses, path));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -93,6 +93,7 @@ static void each_byte_is_that_of_its_last_commit(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_byte_is_that_of_its_last_commit)};

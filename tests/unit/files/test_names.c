@@ -514,6 +514,7 @@ static void programs_go_on_in_a_folder_that_is_being_renamed(void **state)
     assert_ok(host_remove_folder(bob, "new/inside"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -166,6 +166,7 @@ static void an_open_file_stays_with_the_replaced_inode(void **state)
     assert_int_equal(properties_of("k"), 1);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -371,6 +371,7 @@ static void a_closed_handle_is_refused(void **state)
     assert_status(host_flush(&file), DFS_BAD_USAGE);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -86,6 +86,7 @@ static void a_host_without_sync_does_not_repeat_synced_files(void **state)
     assert_int_equal(sent_bytes, 6);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

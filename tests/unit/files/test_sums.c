@@ -136,6 +136,7 @@ static void a_sum_equals_its_parts(void **state)
     assert_true(moved > SEEDS);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_sum_equals_its_parts)};

@@ -54,6 +54,7 @@ static void a_durable_close_of_a_small_change_covers_the_file(void **state)
     assert_survives_a_power_failure();
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -400,6 +400,7 @@ static void a_host_that_is_killed_at_any_moment_of_a_close_leaves_one_whole_vers
     assert_in_range(news, 1, 1000);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -585,6 +585,7 @@ static void a_file_that_grows_after_a_sync_has_few_blocks(void **state)
     assert_in_range(after - before, 3, 20); /* three copies of a few blocks */
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -151,6 +151,7 @@ static void a_key_is_signed_without_its_private_half(void **state)
     toy_cluster_close(&cluster);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -231,6 +231,7 @@ static void an_expired_certificate_is_named(void **state)
     issued_close(&data_cert);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

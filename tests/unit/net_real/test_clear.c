@@ -295,6 +295,7 @@ static void an_unknown_mark_is_refused(void **state)
     assert_int_equal(dfs_clear_read(&server.stream, &mark, 1, &got), DFS_TLS_BROKEN);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

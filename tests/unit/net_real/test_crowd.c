@@ -140,6 +140,7 @@ static void some_are_told_why(void **state)
     toy_stop(&meta);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

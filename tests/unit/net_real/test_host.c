@@ -467,6 +467,7 @@ static void endpoints_are_read_and_printed(void **state)
     assert_non_null(why);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -480,6 +480,7 @@ static void a_port_without_a_listener_is_unreachable(void **state)
     toy_stop(&meta);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -58,6 +58,7 @@ static void says_what_is_wrong(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(reads_a_list), cmocka_unit_test(says_what_is_wrong)};

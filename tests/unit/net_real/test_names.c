@@ -186,6 +186,7 @@ static void nobody_waits_for_a_name_server(void **state)
     (void)sem_post(&name_server);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

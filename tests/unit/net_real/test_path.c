@@ -277,6 +277,7 @@ static void a_client_gets_many_sealed_buffers(void **state)
     assert_int_equal(conn->crc, crc);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -48,6 +48,7 @@ static void a_failed_seek_is_not_a_hole(void **state)
     assert_int_equal(close(ends[1]), 0);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

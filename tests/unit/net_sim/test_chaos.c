@@ -544,6 +544,7 @@ static void test_chaos(void **state)
     assert_true(promises > seeds * 50);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

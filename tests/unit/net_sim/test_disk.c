@@ -1076,6 +1076,7 @@ static void test_the_disk_of_a_paused_host_works_on_and_answers_late(void **stat
     rig_close(&rig);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -409,6 +409,7 @@ static void test_a_slow_host_needs_time_for_each_event(void **state)
     stage_close(stage);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

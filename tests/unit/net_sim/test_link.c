@@ -430,6 +430,7 @@ static void test_draws_are_uniform(void **state)
     assert_true(sim_hits(UINT64_MAX, SIM_PPB_ONE));
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -768,6 +768,7 @@ static void test_acknowledged_batches_stay_under_all_faults(void **state)
     assert_int_not_equal(crowd_run(7), crowd_run(8));
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -246,6 +246,7 @@ static void test_a_reset_behind_a_cut_is_lost(void **state)
     net_close(&net);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

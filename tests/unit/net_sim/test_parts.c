@@ -270,6 +270,7 @@ static void test_transfers_round_down_at_any_size(void **state)
     assert_true(sim_transfer_ns(UINT64_MAX, DFS_SECONDS) == UINT64_MAX);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -322,6 +322,7 @@ static void test_buffers_come_back_when_the_receiver_refuses(void **state)
     net_close(&net);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

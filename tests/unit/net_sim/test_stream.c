@@ -852,6 +852,7 @@ static void test_a_digest_stands_for_the_bytes_of_a_head(void **state)
     assert_int_not_equal(hashes[0], hashes[2]);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

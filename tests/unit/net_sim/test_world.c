@@ -749,6 +749,7 @@ static void test_local_files_are_pulled_and_pushed(void **state)
     sim_world_free(world);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -107,6 +107,7 @@ static void checksums_have_one_spelling(void **state)
     assert_int_equal(s3_algorithm_find("MD5"), S3_NO_ALGORITHM);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

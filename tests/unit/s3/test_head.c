@@ -161,6 +161,7 @@ static void a_place_lies_below_the_root(void **state)
     s3_text_close(&key);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -63,6 +63,7 @@ static void a_page_does_not_repeat_the_prefix_that_ended_the_last(void **state)
     gateway_close(&s3);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_page_does_not_repeat_the_prefix_that_ended_the_last)};

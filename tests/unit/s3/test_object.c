@@ -195,6 +195,7 @@ static void parts_are_found_by_number(void **state)
     s3_object_close(&object);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

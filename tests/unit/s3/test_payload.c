@@ -185,6 +185,7 @@ static void a_body_of_unknown_length_is_limited(void **state)
     assert_int_equal(decode(head, body, BYTES_MAX + 1, 5000, body), S3_TOO_LARGE);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

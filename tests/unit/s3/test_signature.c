@@ -159,6 +159,7 @@ static void a_key_id_is_printable_ascii(void **state)
     s3_head_close(&head);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -145,6 +145,7 @@ static void bytes_pass_through_the_window_unchanged(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

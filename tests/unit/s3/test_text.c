@@ -155,6 +155,7 @@ static void any_text_becomes_well_formed_xml(void **state)
     s3_text_close(&text);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

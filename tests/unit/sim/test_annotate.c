@@ -81,6 +81,7 @@ static void other_annotations_are_one_line(void **state)
     free(text);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -346,6 +346,7 @@ static void a_file_that_only_a_snapshot_keeps_counts(void **state)
     assert_int_equal(verdict_of(IN_SNAPSHOT "; d1 damage *-00000000-* -1; d1 delete *-00000000-*\"]}"), SIM_FAIL);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

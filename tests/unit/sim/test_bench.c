@@ -49,6 +49,7 @@ static void test_cases_have_names(void **state)
             assert_string_not_equal(sim_bench_case_name(i), sim_bench_case_name(k));
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

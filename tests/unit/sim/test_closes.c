@@ -100,6 +100,7 @@ static void each_line_of_a_log_is_there_once(void **state)
     assert_null(log_read_at(15, first, second, sizeof first));
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

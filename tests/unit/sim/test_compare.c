@@ -102,6 +102,7 @@ static void refusals_are_not_failures(void **state)
     json_decref(now);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

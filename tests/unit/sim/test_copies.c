@@ -161,6 +161,7 @@ static void faults_excuse_the_copies_that_they_destroyed(void **state)
     }
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

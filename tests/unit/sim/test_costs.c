@@ -95,6 +95,7 @@ static void a_diff_shows_lines_of_one_text_under_their_heading(void **state)
     assert_string_equal(text, "+ a\n");
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

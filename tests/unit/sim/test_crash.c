@@ -152,6 +152,7 @@ static void the_report_of_an_aborted_run_has_the_stack(void **state)
     (void)close(fds[1]);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -196,6 +196,7 @@ static void balance_ignores_a_failed_server_before_its_eviction(void **state)
 #undef EMPTY
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

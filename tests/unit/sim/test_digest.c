@@ -165,6 +165,7 @@ static void nonces_do_not_reach_the_hash(void **state)
     assert_true(one == two);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -145,6 +145,7 @@ static void file_count_sets_the_size_of_an_archive(void **state)
     }
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

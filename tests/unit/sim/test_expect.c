@@ -148,6 +148,7 @@ static void a_script_fails_at_its_first_wrong_step(void **state)
 #undef SCRIPT
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

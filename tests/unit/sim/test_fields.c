@@ -96,6 +96,7 @@ static void omitted_values_are_counted(void **state)
     json_decref(whole);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -76,6 +76,7 @@ static void test_parts_are_zeroed_aligned_and_separate(void **state)
     sim_files_close(&files);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

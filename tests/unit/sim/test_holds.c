@@ -244,6 +244,7 @@ static void what_cannot_be_held_is_refused(void **state)
     refused("{\"holds\":{\"data\":\"1GB\",\"block\":\"20MB\"}}", "exceed 10MB");
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -116,6 +116,7 @@ static void several_metadata_servers_come_after_all_others(void **state)
     assert_false(sim_host_ref_is_there((struct sim_host_ref){.kind = SIM_HOST_META, .index = 1}, counts));
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

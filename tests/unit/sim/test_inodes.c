@@ -290,6 +290,7 @@ static void bytes_keep_their_replicas_and_encryption(void **state)
     assert_false(sim_inodes_judge_block(content, (struct dfs_w_span){0, 4}, (struct sim_protection){3, false}, &why));
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -437,6 +437,7 @@ static int teardown(void **state)
     return system(line);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -671,6 +671,7 @@ static void a_run_that_is_stuck_counts_its_losses(void **state)
         SIM_FAIL, "\"lost\":[{");
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

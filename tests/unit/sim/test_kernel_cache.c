@@ -41,6 +41,7 @@ static void only_unnamed_inodes_are_candidates(void **state)
     sim_world_free(run.world);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(only_unnamed_inodes_are_candidates)};

@@ -452,6 +452,7 @@ static void answers_are_counted_by_status_and_time(void **state)
     assert_int_equal(answers->unanswered, 1);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

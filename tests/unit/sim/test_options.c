@@ -267,6 +267,7 @@ static void no_output_overwrites_an_input(void **state)
     assert_int_equal(unlink(other), 0);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

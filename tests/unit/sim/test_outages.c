@@ -85,6 +85,7 @@ static void the_survivor_recovers_the_journal_and_crashed_servers_stay_down(void
     sim_scenario_close(&scenario);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -154,6 +154,7 @@ static void a_mount_reads_around_the_life_of_a_snapshot(void **state)
             PASS);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

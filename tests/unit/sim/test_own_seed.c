@@ -103,6 +103,7 @@ static void commands_use_the_seed_of_the_file(void **state)
     assert_int_equal(system(line), 0);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -130,6 +130,7 @@ static void every_event_has_a_description(void **state)
     json_decref(machines);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -463,6 +463,7 @@ static void a_request_is_printed_as_it_is_read(void **state)
     assert_string_equal(sim_posix_request_parse("fsync ; close", &request), "close");
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -77,6 +77,7 @@ static void a_call_returns_the_exit_code(void **state)
     assert_int_equal(WEXITSTATUS(status), 42);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

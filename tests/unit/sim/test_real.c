@@ -395,6 +395,7 @@ static void deadlines_and_windows_are_judged_by_the_times_of_events(void **state
     assert_false(is_met("{\"event\": \"repair_done\", \"from\": \"20s\", \"at_least\": 0, \"at_most\": 0}"));
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -188,6 +188,7 @@ static void half_of_the_swarm_is_recommended_and_half_of_that_has_failover(void 
     assert_in_range(with_failover, recommended / 2, recommended * 57 / 100);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

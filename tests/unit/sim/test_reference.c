@@ -188,6 +188,7 @@ static void an_unknown_word_is_answered_with_the_nearest(void **state)
     assert_int_equal(text.count, 0);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -340,6 +340,7 @@ static void limits_of_the_model_are_noted(void **state)
     assert_null(strstr(report, "  note "));
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -125,6 +125,7 @@ static void surplus_follows_the_replication_of_the_block(void **state)
     assert_int_equal(f->block.risk.over_since, 20);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

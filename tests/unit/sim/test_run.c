@@ -1139,6 +1139,7 @@ static void unread_rot_does_not_make_a_run_stuck(void **state)
 #undef ROT
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -151,6 +151,7 @@ static void every_size_and_rate_of_the_settings_is_covered(void **state)
     }
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -645,6 +645,7 @@ static void texts_stay_on_one_line(void **state)
     sim_scenario_close(&scenario);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -177,6 +177,7 @@ static void the_table_has_every_setting(void **state)
     }
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

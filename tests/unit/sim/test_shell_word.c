@@ -53,6 +53,7 @@ static void a_word_without_end_is_cut(void **state)
     assert_in_range(strlen(said.text), SIM_SHELL_WORD_BYTES / 2, SIM_SHELL_WORD_BYTES - 1);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -383,6 +383,7 @@ static void some_seeds_seal_and_some_of_these_hold_plain_files(void **state)
     assert_in_range(beside_plain, 10, sealed);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -109,6 +109,7 @@ static void a_directory_has_room_for_the_largest_default_acl(void **state)
     assert_true(dfs_xattrs_find(dfs_xattrs_view(&child), DFS_XATTR_DEFAULT_ACL, &found));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -61,6 +61,7 @@ static void every_name_of_a_list_is_visited(void **state)
     assert_null(rest);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -149,6 +149,7 @@ static void a_full_list_has_room_for_the_hint(void **state)
     assert_int_equal(dfs_finder_addr(&rig.finder)->port, 10);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

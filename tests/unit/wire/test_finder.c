@@ -85,6 +85,7 @@ static void long_reasons_leave_room_for_the_others(void **state)
     assert_int_equal(finder.said[strlen(finder.said) - 1], ')');
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

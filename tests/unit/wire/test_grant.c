@@ -244,6 +244,7 @@ static void a_digest_does_not_depend_on_the_order_of_blocks(void **state)
     assert_true(dfs_block_digest(&a, 5) == dfs_block_digest(&a, 5));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

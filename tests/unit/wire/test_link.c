@@ -424,6 +424,7 @@ static void only_heartbeats_travel_as_datagrams(void **state)
 
 #define story(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

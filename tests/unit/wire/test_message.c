@@ -405,6 +405,7 @@ static void the_encoding_of_every_message_is_unchanged(void **state)
     assert_int_equal(fclose(file), 0);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

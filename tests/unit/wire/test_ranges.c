@@ -133,6 +133,7 @@ static void inverted_overlapping_unsorted_and_unlocked_ranges_are_invalid(void *
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

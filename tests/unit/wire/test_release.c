@@ -30,6 +30,7 @@ static void every_number_has_a_text(void **state)
     expect_text(UINT32_MAX, "4294.967.295");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

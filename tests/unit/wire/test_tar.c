@@ -115,6 +115,7 @@ static void only_plain_files_are_taken(void **state)
     assert_int_equal(dfs_tar_decode(header, &back), DFS_TAR_BAD);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

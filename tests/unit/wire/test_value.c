@@ -147,6 +147,7 @@ static void the_largest_page_of_a_commit_fits_a_frame(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -80,6 +80,7 @@ static void malformed_attributes_are_refused(void **state)
     assert_int_equal(dfs_xattr_encode("security.a", "", 0, &all), DFS_BAD_REQUEST);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -203,6 +203,7 @@ static void a_block_takes_less_than_290_bytes_with_its_file_and_its_path(void **
     meta_namespace_close(&ns);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -257,6 +257,7 @@ static void after_many_failures_all_blocks_have_their_copies(void **state)
     assert_in_range(sum.safe_modes, 1, UINT64_MAX);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

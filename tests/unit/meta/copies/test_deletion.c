@@ -203,6 +203,7 @@ static void after_a_start_no_change_is_made_before_half_have_joined(void **state
     assert_null(meta_no_changes_now(r.meta));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

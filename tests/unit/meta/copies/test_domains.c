@@ -125,6 +125,7 @@ static void moving_begins_as_soon_as_a_target_is_there(void **state)
     assert_int_equal(replicas_on(4, 4), BLOCKS);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -924,6 +924,7 @@ static void every_queue_has_a_description(void **state)
         assert_true(strlen(meta_queue_words((enum meta_queue_name)queue)) > 3);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -125,6 +125,7 @@ static void an_orphan_that_was_committed_meanwhile_is_adopted(void **state)
     nrig_assert_quiet(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

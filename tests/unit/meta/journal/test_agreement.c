@@ -34,6 +34,7 @@ static void only_settings_that_both_know_and_should_share_are_named(void **state
     assert_string_equal(names + strlen(names) - strlen(", ..."), ", ...");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(only_settings_that_both_know_and_should_share_are_named)};

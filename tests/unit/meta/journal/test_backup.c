@@ -249,6 +249,7 @@ static void incarnations_go_on_after_a_restore(void **state)
     assert_true(r.n.nodes[0].incarnation > newest);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

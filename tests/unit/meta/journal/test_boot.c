@@ -73,6 +73,7 @@ static void a_shared_journal_in_a_newer_format_is_refused(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

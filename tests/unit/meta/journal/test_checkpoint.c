@@ -440,6 +440,7 @@ static void the_disk_usage_stays_limited_while_files_come_and_go(void **state)
     assert_int_equal(r.n.meta->outcomes->count, META_OUTCOMES_MAX);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

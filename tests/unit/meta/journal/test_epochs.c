@@ -90,6 +90,7 @@ static void the_oldest_epochs_are_forgotten(void **state)
     assert_non_null(meta_epochs_find(&epochs, MARK(100)));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

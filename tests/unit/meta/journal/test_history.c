@@ -91,6 +91,7 @@ static void it_starts_again_when_the_engine_was_restored(void **state)
     assert_int_equal(step(2, 10, DFS_OK), 10);
 }
 
+/* Tier: quick. */
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -439,6 +439,7 @@ static void a_commit_sent_again_is_answered_as_it_was(void **state)
     assert_int_equal(r.status, DFS_UPLOAD_LOST);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -298,6 +298,7 @@ static void a_batch_with_a_wrong_tag_is_refused(void **state)
     assert_false(meta_shared_check(&r->journal, r->sent, length, MARK));
 }
 
+/* Tier: quick. */
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

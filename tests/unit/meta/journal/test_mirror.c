@@ -140,6 +140,7 @@ static void a_disk_that_hangs_takes_bounded_memory(void **state)
     assert_true(mirror.pool.bytes_peak <= (size_t)32 * 1024 * 1024);
 }
 
+/* Tier: quick. */
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

@@ -113,6 +113,7 @@ static void the_bytes_of_a_start_record_are_fixed(void **state)
     assert_memory_equal(bytes, golden, sizeof golden);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

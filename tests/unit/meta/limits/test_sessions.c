@@ -247,6 +247,7 @@ static void a_file_has_the_most_locked_ranges(void **state)
     }
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -198,6 +198,7 @@ static void metrics_count_events(void **state)
     assert_in_range(emitted, 40, 300);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -298,6 +298,7 @@ static void a_file_cannot_be_made_of_what_is_not_there(void **state)
     assert_int_equal(crig_version(&r, ann, "b"), 1);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

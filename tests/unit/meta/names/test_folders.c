@@ -641,6 +641,7 @@ static void space_counts_the_copies_that_are_wanted(void **state)
     assert_in_range(after.usable_bytes, 1, r.n.nodes[0].capacity_bytes * 4 / 3);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

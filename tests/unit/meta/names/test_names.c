@@ -404,6 +404,7 @@ static void stat_tells_where_copies_are(void **state)
     assert_int_equal(in.body->stat_done.created_ms, UINT64_C(1700000000001));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

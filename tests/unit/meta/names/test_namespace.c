@@ -459,6 +459,7 @@ static void random_changes_keep_the_namespace_consistent(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

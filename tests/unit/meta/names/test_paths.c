@@ -218,6 +218,7 @@ static void consecutive_numbers_make_short_chains(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -162,6 +162,7 @@ static void many_files_keep_their_own_properties(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -1089,6 +1089,7 @@ static void a_random_source_that_repeats_itself_overwrites_nothing(void **state)
     assert_int_equal(crig_put(&r, ann, "b", 0), DFS_OK);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

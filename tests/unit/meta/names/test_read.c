@@ -253,6 +253,7 @@ static void fsck_goes_through_everything_in_pages(void **state)
     assert_in_range(pages, 2, 10);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -584,6 +584,7 @@ static void a_journal_that_makes_a_link_of_a_file_is_refused(void **state)
     assert_refused("invalid record");
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

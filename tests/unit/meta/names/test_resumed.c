@@ -228,6 +228,7 @@ static void a_commit_is_refused_when_its_receipts_need_too_much_memory(void **st
     assert_int_equal(crig_commit(&r, ann, NULL), DFS_OK);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

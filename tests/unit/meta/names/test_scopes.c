@@ -162,6 +162,7 @@ static void a_repeated_commit_describes_only_what_the_account_could_have_stored(
     assert_int_equal(item_after_repeated_commit(bob, "inbox/link").target.count, 0);
 }
 
+/* Tier: quick. */
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

@@ -401,6 +401,7 @@ static void a_lost_secret_locks_only_its_own_files(void **state)
     assert_int_equal(fsck_status(), DFS_OK);
 }
 
+/* Tier: quick. */
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_sealed, tear_down)

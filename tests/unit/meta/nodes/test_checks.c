@@ -163,6 +163,7 @@ static void what_can_be_stored_counts_the_copies(void **state)
     meta_rooms_close(&rooms);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

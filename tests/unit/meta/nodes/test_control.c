@@ -199,6 +199,7 @@ static void a_join_that_waited_for_the_journal_is_not_held_against_the_node(void
     assert_int_equal(nrig_state(&r, 4), DFS_NODE_ACTIVE);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

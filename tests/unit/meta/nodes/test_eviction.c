@@ -134,6 +134,7 @@ static void a_node_that_never_finishes_joining_does_not_delay_repair(void **stat
     nrig_assert_quiet(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

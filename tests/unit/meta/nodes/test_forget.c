@@ -48,6 +48,7 @@ static void a_copy_that_is_drained_or_in_doubt_does_not_help(void **state)
     assert_int_equal(without(other, 1).unreadable, 0); /* it has none of these blocks */
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -178,6 +178,7 @@ static void without_a_connection_there_is_no_lease(void **state)
     assert_int_equal(nrig_state(&r, 1), DFS_NODE_ACTIVE);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

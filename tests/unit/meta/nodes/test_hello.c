@@ -504,6 +504,7 @@ static void nothing_is_served_before_the_journal_is_read(void **state)
     assert_int_equal(r.status, DFS_NOT_FOUND);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

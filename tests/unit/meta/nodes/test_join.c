@@ -490,6 +490,7 @@ static void blocks_committed_during_the_inventory_are_added(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -356,6 +356,7 @@ static void misuse_is_a_panic(void **state)
     assert_true(panics(remove_absent, "dfs_keyring_has"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

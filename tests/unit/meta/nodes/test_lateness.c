@@ -99,6 +99,7 @@ static void a_server_that_answers_late_every_time_is_last(void **state)
     assert_int_equal(meta_lateness_rank(&nodes[0]), 0);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -428,6 +428,7 @@ static void metadata_that_stops_tells_its_position_before_the_last_checkpoint(vo
     nrig_close(&r);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -251,6 +251,7 @@ static void safe_mode_needs_a_share_and_a_number_of_lost_nodes(void **state)
                          rows[i].pulls);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -88,6 +88,7 @@ static void everybody_may_know_names_and_an_operator_the_rest(void **state)
     assert_true(server.capacity_bytes > 0 && server.incarnation > 0);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -116,6 +116,7 @@ static void views_are_in_order_of_id(void **state)
     assert_int_equal(dfs_meta_keyring(r.meta)->members_count, 6);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -252,6 +252,7 @@ static void a_holder_that_is_stopped_still_uses_its_host(void **state)
     dfs_keyring_close(&ring);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -63,6 +63,7 @@ static void a_join_is_refused_while_the_journal_has_no_space(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_started, tear_down)
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

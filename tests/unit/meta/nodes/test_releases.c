@@ -106,6 +106,7 @@ static void an_unnumbered_auth_server_sends_the_first_encoding(void **state)
     expect_auth_release((struct dfs_m_keys){.is_extended = false}, DFS_RELEASE_BEFORE_0_4);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

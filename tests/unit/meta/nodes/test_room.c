@@ -102,6 +102,7 @@ static void small_zones_fill_up_first(void **state)
     assert_int_equal(meta_rooms_usable(&rooms, &ring, 3), 300);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -40,6 +40,7 @@ static void an_upload_under_way_is_committed_when_there_is_room(void **state)
     assert_int_equal(crig_commit(&r, ann, NULL), DFS_OK);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -88,6 +88,7 @@ static void a_target_that_is_down_stays_until_it_is_forgotten(void **state)
     assert_int_equal(targets().count, 0);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -227,6 +227,7 @@ static void a_spill_and_an_edit_of_a_removed_file_publish_nothing(void **state)
     assert_unchanged();
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

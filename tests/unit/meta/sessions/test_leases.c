@@ -123,6 +123,7 @@ static void only_others_wait_for_the_cached_name_of_a_moved_directory(void **sta
     assert_non_null(current("dir/file"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

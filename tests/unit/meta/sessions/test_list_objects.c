@@ -187,6 +187,7 @@ static void a_recursive_listing_waits_for_write_leases_below(void **state)
 
 #define object_test(name) cmocka_unit_test_setup_teardown(name, set_up_tree, tear_down)
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -237,6 +237,7 @@ static void ranges_are_limited_per_session_also_when_unlocking_splits_them(void 
     assert_status(mount_lock(&one, files[FILES - 1], SHARED(0, 0)), DFS_QUOTA_EXCEEDED);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -605,6 +605,7 @@ static void properties_survive_compaction(void **state)
 
 #define object_test(name) cmocka_unit_test_setup_teardown(name, set_up_objects, tear_down)
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -107,6 +107,7 @@ static void a_long_path_is_cut_between_characters(void **state)
     assert_non_null(strstr(words, "x uses 9.2 EB of 0 B"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -173,6 +173,7 @@ static void a_restart_after_a_busy_checkpoint_changes_nothing(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -279,6 +279,7 @@ static void each_change_is_applied_once_across_a_failover(void **state)
     }
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -210,6 +210,7 @@ static void a_reused_operation_id_shows_a_writer_no_link_target(void **state)
     assert_int_equal(crig_ask(&r, guest.conn, DFS_MSG_CREATE, &create).body->made.item.target.count, 0);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

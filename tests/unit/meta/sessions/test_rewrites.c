@@ -29,6 +29,7 @@ static void a_version_outside_the_scope_counts_as_expired(void **state)
     assert_int_equal(copies_for("w:/", 6), copies);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -361,6 +361,7 @@ static void a_new_setting_is_not_stored_while_a_standby_cannot_read_it(void **st
     assert_int_equal(meta_seal_format(r.n.meta), META_FORMAT_ACLS);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

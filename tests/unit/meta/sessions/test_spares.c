@@ -107,6 +107,7 @@ static void a_spare_counts_as_opened_when_it_is_used(void **state)
     assert_false(upload_of(&use)->is_overtaken);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -204,6 +204,7 @@ static void missing_members_and_a_nearly_full_etcd_are_reported(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_pair, tear_down)
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

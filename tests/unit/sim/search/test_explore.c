@@ -458,6 +458,7 @@ static void a_vacuous_search_says_why(void **state)
     assert_non_null(strstr(result.words, "never triggered"));
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -438,6 +438,7 @@ static void a_passing_run_is_not_shrunk(void **state)
     assert_int_not_equal(access(record, F_OK), 0);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

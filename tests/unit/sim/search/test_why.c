@@ -162,6 +162,7 @@ static void a_broken_scenario_is_refused(void **state)
     dfs_free(result);
 }
 
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {
