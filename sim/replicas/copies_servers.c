@@ -189,6 +189,7 @@ void sim_servers_on_trace(struct sim_copies *copies, struct sim_host *host, cons
         return;
     case DFS_TRACE_PUBLISHED:
         holder_add(copies, &trace->block, data_index(run, host));
+        sim_forged_replaced(run, &trace->block, data_index(run, host));
         return;
     case DFS_TRACE_DELETED:
         holder_gone(copies, &trace->block, data_index(run, host));

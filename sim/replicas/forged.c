@@ -155,6 +155,20 @@ void sim_forged_reported(struct sim_run *run, const struct sim_block *block, uin
                                    .at = sim_world_now(run->world)};
 }
 
+void sim_forged_replaced(struct sim_run *run, const struct dfs_block_id *id, uint32_t data)
+{
+    struct sim_forged *forged = &run->copies->forged;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < forged->reports_count; i++) {
+        const struct sim_forged_report *report = &forged->reports[i];
+
+        if (report->data != data || memcmp(&report->block->id, id, sizeof *id) != 0)
+            forged->reports[kept++] = *report;
+    }
+    forged->reports_count = kept;
+}
+
 void sim_forged_metadata_stopped(struct sim_run *run)
 {
     struct sim_forged *forged = &run->copies->forged;

@@ -30,6 +30,8 @@ bool sim_forged_is_file(const struct sim_forged *forged, const struct sim_block 
 
 /* A reader's report about this data server's replica has reached metadata. */
 void sim_forged_reported(struct sim_run *run, const struct sim_block *block, uint32_t data);
+/* The data server has stored the block again. A packed replacement with equal bytes has an equal version. */
+void sim_forged_replaced(struct sim_run *run, const struct dfs_block_id *id, uint32_t data);
 /* Metadata has stopped. It may not have passed on the newest reports. */
 void sim_forged_metadata_stopped(struct sim_run *run);
 
