@@ -98,6 +98,7 @@ static int run_real(const struct run_options *options, const char *program)
     struct dfs_why why;
     char self[4096];
     char repeat[SIM_REPEAT_BYTES];
+    char changes[SIM_SOURCE_WORDS_BYTES];
     int code = 2;
     const ssize_t count = readlink("/proc/self/exe", self, sizeof self - 1);
 
@@ -116,8 +117,9 @@ static int run_real(const struct run_options *options, const char *program)
         (void)fprintf(stderr, "dfs-sim: %s: %s\n", options->job.source->file, why.text);
         return code;
     }
-    (void)snprintf(repeat, sizeof repeat, "%s run %s --seed %" PRIu64 " --real", sim_shell_word(program).text,
-                   sim_shell_word(options->job.source->file).text, options->job.seed);
+    sim_source_words(options->job.source, changes);
+    (void)snprintf(repeat, sizeof repeat, "%s run %s --seed %" PRIu64 "%s --real", sim_shell_word(program).text,
+                   sim_shell_word(options->job.source->file).text, options->job.seed, changes);
     if (options->json) {
         (void)json_dumpf(result, stdout, JSON_INDENT(2));
         (void)putchar('\n');

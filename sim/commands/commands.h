@@ -57,8 +57,8 @@
 #define SIM_OPTION_RECOMMENDED(at, swarm) \
     { \
         .name = "recommended", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "start with the recommended settings, except those that SCENARIO sets; it has no effect on\n" \
-                "a scenario about an upgrade, or with \"recommended\": false" swarm \
+        .help = "start with the recommended settings, except those that SCENARIO sets, unless it turns\n" \
+                "\"recommended\" or the features off, or has an older \"protocol\"" swarm \
     }
 #define SIM_RECOMMENDED_OF_SWARM ";\nthe swarm then generates only such clusters"
 

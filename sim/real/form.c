@@ -239,7 +239,7 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
     }
     if (scenario->cluster.packs != scenario->cluster.recommended ||
         scenario->cluster.acls != scenario->cluster.recommended) {
-        dfs_why_set(ret_why, "--real does not support the key \"%s\"; use \"recommended\" instead",
+        dfs_why_set(ret_why, "--real does not support the key \"%s\"; remove it, and choose with \"recommended\" alone",
                     scenario->cluster.packs != scenario->cluster.recommended ? "packs" : "acls");
         return DFS_BAD_CONFIG;
     }

@@ -107,9 +107,10 @@ static bool start(struct sim_real_mounts *mounts, uint32_t number, struct dfs_wh
     char path[SIM_REAL_PATH_BYTES];
     char cache[SIM_REAL_PATH_BYTES];
     char log[SIM_REAL_PATH_BYTES];
-    const char *words[] = {"dfs", "mount",          path,  "--foreground", "--cache",
-                           cache, "--timed-commit", timed, outage,         number < mounts->posix ? "--posix" : NULL,
-                           NULL};
+    const char *words[] = {
+        "dfs", "mount",          path,  "--foreground", "--cache",
+        cache, "--timed-commit", timed, outage,         number < mounts->posix ? "--posix" : "--no-posix",
+        NULL};
 
     sim_real_mount_path(site, number, path);
     sim_real_path(site, cache, "cache-%u", number + 1);

@@ -1,6 +1,8 @@
 /* Warns where a result does not mean what the scenario's author probably expects. */
 #include "sim/report/report.h"
 
+#include "core/setup/recommended.h"
+
 static bool inflates_latency(const struct sim_run *run)
 {
     const struct sim_cluster_words *cluster = &run->scenario->cluster;
@@ -69,6 +71,20 @@ static bool changes_mount_mode(const struct sim_run *run)
     return false;
 }
 
+static bool declines_recommended(const struct sim_run *run)
+{
+    return run->scenario->cluster.declines_recommended;
+}
+
+/* `scale` and the mounts have notes of their own. */
+static bool overrides_recommended(const struct sim_run *run)
+{
+    const struct sim_cluster_words *cluster = &run->scenario->cluster;
+    const uint32_t features = sim_scenario_features(run->scenario) | (cluster->packs ? DFS_FEATURE_PACKS : 0);
+
+    return cluster->recommended && !dfs_is_recommended(features, &cluster->settings);
+}
+
 static bool scale_disables_packs(const struct sim_run *run)
 {
     return run->scenario->cluster.packs && !sim_scenario_has_packs(run->scenario);
@@ -88,6 +104,9 @@ json_t *sim_notes_json(const struct sim_run *run)
         {restores_beside_etcd,
          "\"restored\" does not roll back etcd; to simulate a restore, use a single metadata server"},
         {mounts_lack_features, "features are off, as after an upgrade; for a new cluster, set \"recommended\": true"},
+        {declines_recommended, "--recommended had no effect, because the scenario turns it or the features off, or has "
+                               "an older protocol"},
+        {overrides_recommended, "other keys of \"cluster\" override some of the recommended settings"},
         {overrides_mount_mode, "some mounts are private, because \"posix\" in \"mount\" overrides mount_mode"},
         {changes_mount_mode, "mounts keep their mode when \"set\" changes mount_mode; set it in \"config\" instead"},
         {scale_disables_packs, "packs are off, because \"scale\" would make large blocks look small"},

@@ -252,9 +252,8 @@ static const struct dfs_conf_key mount_rows[] = {
      .type = DFS_KEY_FLAG,
      .offset = offsetof(struct sim_mount_words, hard),
      .default_text = "false",
-     .help =
-         "Wait through outages of any length, as `dfs mount --hard` does. If the setting `mount_mode` is posix, the "
-         "default is true, unless `posix` is 0."},
+     .help = "Wait through outages of any length, as `dfs mount --hard` does. If `mount_mode` is posix and this "
+             "object has no `posix`, the default is true."},
     {.name = "posix",
      .type = DFS_KEY_COUNT,
      .offset = offsetof(struct sim_mount_words, posix),

@@ -245,7 +245,8 @@ struct sim_cluster_words {
     uint16_t *zone_of; /* by sim_host_place; NULL: no entry of "hosts" gives a zone */
     int64_t scale;
     struct sim_holds_words holds;
-    bool recommended; /* only changes the defaults of other keys; see sim_scenario_is_recommended */
+    bool recommended;          /* only changes the defaults of other keys; see sim_scenario_is_recommended */
+    bool declines_recommended; /* the option --recommended was given, and does not apply */
     bool features;
     bool acls;
     bool packs; /* see sim_scenario_has_packs */

@@ -1,6 +1,7 @@
 /* The keys of "cluster" whose defaults depend on "recommended" and on the setting mount_mode. */
 #include "core/base/assert.h"
 #include "core/setup/recommended.h"
+#include "core/wire/capability.h"
 #include "core/wire/schema/parts.h"
 #include "sim/scenario/scenario_internal.h"
 
@@ -43,23 +44,49 @@ static void recommend(struct sim_cluster_words *cluster, const struct dfs_json_d
     }
 }
 
-/* As with dfs mount, an explicit mode overrides the setting, and mounts that adopt the posix mode are hard. */
+/* A real cluster stores the recommended values, so unsetting one brings back the released default. Here they are part
+ * of the configuration, so the fault has to store that default. */
+static void unset_to_defaults(struct sim_scenario *scenario, const struct dfs_json_doc *doc,
+                              const struct dfs_json_node *config)
+{
+    struct dfs_settings released;
+
+    dfs_settings_init(&released);
+    struct dfs_settings recommended = released;
+
+    dfs_recommend_settings(&recommended);
+    for (size_t i = 0; i < scenario->faults_count; i++) {
+        struct sim_changes *stored = &scenario->faults[i].stored;
+
+        for (uint32_t k = 0; k < stored->count; k++) {
+            const struct dfs_conf_key *row = &dfs_settings_table.rows[stored->at[k].setting];
+            const bool is_recommended =
+                child(doc, config, row->name) == NULL && dfs_key_get(row, &recommended) != dfs_key_get(row, &released);
+
+            if (stored->at[k].is_unset && is_recommended) {
+                stored->at[k].is_unset = false;
+                stored->at[k].value = dfs_key_get(row, &released);
+            }
+        }
+    }
+}
+
+/* Mounts that adopt the posix mode are hard, as with dfs mount. A scenario that chooses the modes keeps its own. */
 static void adopt_mount_mode(struct sim_mount_words *mount, int64_t mode, const struct dfs_json_doc *doc,
                              const struct dfs_json_node *node)
 {
-    if (mode != DFS_MOUNT_POSIX)
+    if (mode != DFS_MOUNT_POSIX || child(doc, node, "posix") != NULL)
         return;
-    if (child(doc, node, "posix") == NULL)
-        mount->posix = SIM_MOUNTS_ALL;
+    mount->posix = SIM_MOUNTS_ALL;
     if (child(doc, node, "hard") == NULL)
-        mount->hard = mount->posix > 0;
+        mount->hard = true;
 }
 
 /* Such a scenario is about an upgrade, so its cluster was created without the recommended settings. */
 static bool has_older_host(const struct sim_cluster_words *cluster)
 {
     for (size_t i = 0; i < cluster->owns_count; i++) {
-        if (cluster->owns[i].protocol != 0)
+        if (cluster->owns[i].protocol != 0 && cluster->owns[i].protocol < DFS_PROTOCOL_MOST)
             return true;
     }
     return false;
@@ -76,12 +103,15 @@ enum dfs_status sim_recommended_settle(struct dfs_key_reader *reader, const stru
 
     if (reading->overrides.recommended && !is_upgraded && child(reader->doc, node, "recommended") == NULL)
         cluster->recommended = true;
+    cluster->declines_recommended = reading->overrides.recommended && !cluster->recommended;
     if (cluster->recommended && refuses_features)
         return dfs_key_refuse(reader, features,
                               "the recommended settings need the features; remove this key, or "
                               "\"recommended\"");
-    if (cluster->recommended)
+    if (cluster->recommended) {
         recommend(cluster, reader->doc, node);
+        unset_to_defaults(scenario, reader->doc, child(reader->doc, node, "config"));
+    }
     adopt_mount_mode(&cluster->mount, cluster->settings.mount_mode, reader->doc, child(reader->doc, node, "mount"));
     return DFS_OK;
 }
@@ -91,7 +121,7 @@ void sim_recommended_defaults(const struct sim_cluster_words *cluster, struct si
     if (cluster->recommended)
         recommend(defaults, NULL, NULL);
     adopt_mount_mode(&defaults->mount, cluster->settings.mount_mode, NULL, NULL);
-    defaults->mount.hard = defaults->mount.hard && cluster->mount.posix > 0;
+    defaults->mount.hard = defaults->mount.hard && cluster->mount.posix == SIM_MOUNTS_ALL;
 }
 
 void sim_scenario_recommend(struct sim_scenario *scenario)

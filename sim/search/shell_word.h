@@ -10,7 +10,7 @@
 #define SIM_SHELL_WORD_BYTES 8192
 
 /* Room for a command with two such words: the program and the scenario. */
-#define SIM_REPEAT_BYTES (2 * SIM_SHELL_WORD_BYTES + 128)
+#define SIM_REPEAT_BYTES (2 * SIM_SHELL_WORD_BYTES + 256)
 
 struct sim_shell_word {
     char text[SIM_SHELL_WORD_BYTES];

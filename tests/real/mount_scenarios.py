@@ -110,6 +110,22 @@ def test_mount_fails() -> None:
     expect(b"mount 2 exited with code 3: not permitted" in err, err.decode())
 
 
+def test_mounts_have_the_scenarios_modes() -> None:
+    """The cluster's mount_mode must not decide. The command that repeats a failure keeps the option."""
+    with clean_site() as site:
+        site.intercept('mount*) echo "$*" >>"$0.mounts" ;;')
+        path = site.top / "modes.json"
+        path.write_text(json.dumps({
+            "dfs_scenario": 1, "duration": "1s", "settle": "10m",
+            "cluster": {"data": 3, "mount": {"posix": 1}, "config": {"heartbeat_interval": "10s"}},
+            "workload": [{"at": "0s", "edit": "a"}, {"at": "0s", "get": "missing", "id": "read"}],
+            "expect": [{"operation": "read", "is": "OK"}]}))
+        code, out, err = run(site.sim, "run", path, "--real", "--recommended", env={"TMPDIR": str(site.scratch)})
+        modes = [line.split()[-1] for line in (site.top / "dfs.mounts").read_text().splitlines()]
+    expect(code == 1 and b"--seed 1 --recommended --real\n" in out, f"exit {code}: {err.decode()}{out.decode()}")
+    expect(modes[:2] == ["--posix", "--no-posix"], modes)
+
+
 def test_start_fails() -> None:
     message = "a long explanation, " * 10 + "and what to do"
     with clean_site() as site:

@@ -48,6 +48,19 @@ static void read_cluster(const char *keys, struct sim_scenario *scenario)
     sim_scenario_close(&first);
 }
 
+static bool has_note(const struct sim_scenario *scenario, const char *words)
+{
+    struct sim_run *run = sim_run_new(scenario, &(struct sim_run_options){.seed = 1});
+    json_t *notes = sim_notes_json(run);
+    bool found = false;
+
+    for (size_t i = 0; i < json_array_size(notes); i++)
+        found |= strstr(json_string_value(json_array_get(notes, i)), words) != NULL;
+    json_decref(notes);
+    sim_run_free(run);
+    return found;
+}
+
 static void the_key_gives_a_run_every_row_of_the_table(void **state)
 {
     struct sim_scenario scenario;
@@ -83,6 +96,7 @@ static void other_keys_override_single_rows(void **state)
         (void)snprintf(keys, sizeof keys, "\"recommended\": true, %s", overrides[i]);
         read_cluster(keys, &scenario);
         assert_false(sim_scenario_is_recommended(&scenario));
+        assert_true(has_note(&scenario, "override") || has_note(&scenario, "packs are off"));
         assert_true(scenario.cluster.features && (scenario.cluster.acls || scenario.cluster.packs));
         sim_scenario_close(&scenario);
     }
@@ -98,7 +112,7 @@ static void mounts_follow_mount_mode_unless_the_scenario_chooses(void **state)
     } cases[] = {
         {"\"config\": {\"mount_mode\": \"posix\"}", SIM_MOUNTS_ALL, true, false},
         {"\"config\": {\"mount_mode\": \"posix\"}, \"mount\": {\"hard\": false}", SIM_MOUNTS_ALL, false, false},
-        {"\"config\": {\"mount_mode\": \"posix\"}, \"mount\": {\"posix\": 1}", 1, true, true},
+        {"\"config\": {\"mount_mode\": \"posix\"}, \"mount\": {\"posix\": 1}", 1, false, true},
         {"\"config\": {\"mount_mode\": \"posix\"}, \"mount\": {\"posix\": 0}", 0, false, true},
         {"\"config\": {\"mount_mode\": \"posix\"}, \"mount\": {\"posix\": 0, \"hard\": true}", 0, true, true},
         {"\"mount\": {\"posix\": 2}", 2, false, false},
@@ -112,15 +126,7 @@ static void mounts_follow_mount_mode_unless_the_scenario_chooses(void **state)
         read_cluster(cases[i].keys, &scenario);
         assert_int_equal(scenario.cluster.mount.posix, cases[i].posix);
         assert_int_equal(scenario.cluster.mount.hard, cases[i].is_hard);
-        struct sim_run *run = sim_run_new(&scenario, &(struct sim_run_options){.seed = 1});
-        json_t *notes = sim_notes_json(run);
-        bool has_note = false;
-
-        for (size_t k = 0; k < json_array_size(notes); k++)
-            has_note |= strstr(json_string_value(json_array_get(notes, k)), "mount_mode") != NULL;
-        assert_int_equal(has_note, cases[i].has_note);
-        json_decref(notes);
-        sim_run_free(run);
+        assert_int_equal(has_note(&scenario, "mount_mode"), cases[i].has_note);
         sim_scenario_close(&scenario);
     }
 }
@@ -137,6 +143,7 @@ static void the_option_spares_upgrades_and_released_defaults(void **state)
         {"\"features\": false", "", false},
         {"\"recommended\": false", "", false},
         {"\"hosts\": [{\"host\": \"d1\", \"protocol\": 7}]", "", false},
+        {"\"hosts\": [{\"host\": \"d1\", \"protocol\": 8}]", "", true},
         {"", ", \"operator\": {\"features\": \"5s\"}", false},
     };
 
@@ -147,9 +154,27 @@ static void the_option_spares_upgrades_and_released_defaults(void **state)
 
         assert_int_equal(read_with(cases[i].keys, cases[i].rest, true, &scenario, &error), DFS_OK);
         assert_int_equal(sim_scenario_is_recommended(&scenario), cases[i].is_recommended);
-        assert_int_equal(scenario.cluster.recommended, cases[i].is_recommended);
+        assert_int_equal(has_note(&scenario, "--recommended had no effect"), !cases[i].is_recommended);
         sim_scenario_close(&scenario);
     }
+}
+
+static void unsetting_a_recommended_setting_restores_the_released_default(void **state)
+{
+    struct dfs_conf_error error;
+    struct sim_scenario scenario;
+
+    (void)state;
+    assert_int_equal(read_with("\"recommended\": true",
+                               ", \"faults\": [{\"at\": \"1s\", \"set\": {\"ack\": null, \"replication\": null}}]",
+                               false, &scenario, &error),
+                     DFS_OK);
+    const struct sim_changes *stored = &scenario.faults[0].stored;
+
+    assert_false(stored->at[0].is_unset);
+    assert_int_equal(stored->at[0].value, DFS_SETTING_ACK_ALL);
+    assert_true(stored->at[1].is_unset);
+    sim_scenario_close(&scenario);
 }
 
 static void contradictions_are_refused(void **state)
@@ -196,6 +221,7 @@ int main(void)
         cmocka_unit_test(other_keys_override_single_rows),
         cmocka_unit_test(mounts_follow_mount_mode_unless_the_scenario_chooses),
         cmocka_unit_test(the_option_spares_upgrades_and_released_defaults),
+        cmocka_unit_test(unsetting_a_recommended_setting_restores_the_released_default),
         cmocka_unit_test(contradictions_are_refused),
         cmocka_unit_test(half_of_the_swarm_is_recommended_and_half_of_that_has_failover),
     };
