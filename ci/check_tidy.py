@@ -78,7 +78,7 @@ def check(tool: str, build: str, path: str, command: str, analyze: bool) -> str:
 
 
 def copy_database(database: str, directory: str) -> dict[str, str]:
-    """Writes it to `directory` without the precompiled headers, which clang cannot read. Returns each file's command."""
+    """Writes it to `directory` without the precompiled headers, which clang cannot read. Returns the commands."""
     entries = [{**entry, "command": without_precompiled(entry["command"])} for entry in json.loads(content(database))]
     os.makedirs(directory, exist_ok=True)
     copy = os.path.join(directory, os.path.basename(database))

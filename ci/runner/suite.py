@@ -419,8 +419,8 @@ def library(tree: str, sanitizers: str, name: str) -> Test:
 
 def real_clusters() -> list[Test]:
     [traces] = real("mount_traces")  # without extents, it needs an older release
-    tests = in_tier("gate", "real",
-                    dataclasses.replace(traces, name=f"{traces.name}-extents", command=f"{traces.command} --extents on"),
+    extents = dataclasses.replace(traces, name=f"{traces.name}-extents", command=f"{traces.command} --extents on")
+    tests = in_tier("gate", "real", extents,
                     Test("real/scenarios", "ci/stages/scenarios-real.sh", RELEASE, 40, waits=True))
     for script in real_scripts():
         for function in cases(script):

@@ -93,9 +93,8 @@ static int command_shrink(const struct sim_command *command, const char *program
 
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
-    .line =
-        "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] [--s3] "
-        "[--trees] [--mounts] [--packs] [-j N] [--time 50s]",
+    .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--recommended] [--features] [--sealed] "
+            "[--write-behind] [--s3] [--trees] [--mounts] [--packs] [-j N] [--time 50s]",
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"

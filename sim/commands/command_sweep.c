@@ -198,10 +198,8 @@ static int command_sweep(const struct sim_command *command, const char *program,
 
 const struct sim_command sim_command_sweep = {
     .name = "sweep",
-    .line =
-        "sweep [SCENARIO...] --seeds A..B [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] [--s3] [--trees] "
-        "[--mounts] [--packs] [-j N] [--time 60s] [--first] [--shard I/N] "
-        "[--json] [--junit FILE]",
+    .line = "sweep [SCENARIO...] --seeds A..B [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] "
+            "[--s3] [--trees] [--mounts] [--packs] [-j N] [--time 60s] [--first] [--shard I/N] [--json] [--junit FILE]",
     .run = command_sweep,
     SIM_OPTIONS(options),
     .before = "dfs-sim sweep [SCENARIO...] --seeds A..B [options]\n\n"
