@@ -175,7 +175,6 @@ def test_etcd() -> None:
     check("etcd")
 
 
-@harness.tier("quick")
 def test_etcd_sealed() -> None:
     check("etcd-sealed")
 

@@ -150,7 +150,6 @@ def expected_after_restore(cluster: Cluster) -> dict[str, Any]:
     return expected
 
 
-@harness.tier("quick")
 def test_local() -> None:
     check("local")
 

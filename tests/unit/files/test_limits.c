@@ -159,7 +159,7 @@ static void a_mount_tracks_the_most_inodes(void **state)
 
 #define test_shared(name) cmocka_unit_test_setup_teardown(name, set_up_shared, tear_down)
 
-/* Tier: quick. */
+/* Tier: gate. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -334,7 +334,7 @@ static void tiny_extents_fit_into_the_configured_memory(void **state)
     }
 }
 
-/* Tier: quick. */
+/* Tier: gate. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(traffic_is_bounded_by_what_a_pattern_needs),

@@ -913,7 +913,7 @@ static void many_streams_open_and_close(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
-/* Tier: quick. */
+/* Tier: gate. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -207,7 +207,7 @@ static void a_numbered_name_ends_between_characters(void **state)
 
 #define snapshot_test(name) cmocka_unit_test_setup_teardown(name, set_up_snapshots, tear_down)
 
-/* Tier: quick. */
+/* Tier: gate. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {
