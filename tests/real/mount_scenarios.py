@@ -35,9 +35,9 @@ class Site:
         self.scratch.mkdir()
         self.sim = program("dfs-sim")
 
-    def scenario(self, duration: str, *workload: dict[str, Any]) -> Path:
+    def scenario(self, duration: str, *workload: dict[str, Any], **settings: str) -> Path:
         path = self.top / "scenario.json"
-        cluster = {"recommended": True, "data": 3, "clients": 2, "config": {"heartbeat_interval": "10s"}}
+        cluster = {"recommended": True, "data": 3, "clients": 2, "config": {"heartbeat_interval": "10s", **settings}}
         path.write_text(json.dumps({"dfs_scenario": 1, "duration": duration, "settle": "10m", "cluster": cluster,
                                     "workload": workload}))
         return path
@@ -85,7 +85,8 @@ def test_failover() -> None:
 
 
 def test_damage_is_found() -> None:
-    """dfs-sim runs `dfs nodes` between the workload and the audit."""
+    """dfs-sim runs `dfs nodes` between the workload and the audit. Only the private mode makes the content of a
+    file that is edited in place predictable."""
     with clean_site() as site:
         site.intercept("""
             mount*/mount-1\\ *) echo $$ >"$0.pid" ;;
@@ -95,7 +96,7 @@ def test_damage_is_found() -> None:
                         kill -9 "$(cat "$0.pid")"
                     fi >&2 ;;""")
         steps = [("database", "overwritten"), ("log", "emptied"), ("edit", "removed"), ("edit", "intact")]
-        scenario = site.scenario("1s", *({"at": "0s", kind: path} for kind, path in steps))
+        scenario = site.scenario("1s", *({"at": "0s", kind: path} for kind, path in steps), mount_mode="private")
         violations = json.loads(site.run(scenario, 1)[0])["violations"]
     found = sorted((each["checker"], each["message"]) for each in violations)
     wanted = [("append_once", '"emptied"'), ("close_to_open", '"overwritten"'), ("close_told", '"removed"'),
