@@ -299,8 +299,8 @@ def metadata_servers() -> int:
 def replace_mount(mount: Mount, folder: str, versions: tuple[str, str]) -> None:
     """Installs the mount.dfs of this folder, and switches to it from the first of the versions to the second."""
     mount_replace.replace(mount, program("mount.dfs", folder))
-    logged = re.findall(r"replaced version ([\d.]+).* with ([\d.]+)", mount.log())
-    expect(logged[-1:] == [versions], f"{mount.path} has logged the replacements {logged}")
+    wait_until(lambda: re.findall(r"replaced version ([\d.]+).* with ([\d.]+)", mount.log())[-1:] == [versions], 5,
+               f"{mount.path} logs the replacement {versions}")
 
 
 @harness.tier("gate")
