@@ -73,9 +73,10 @@ struct sim_host_counts {
 };
 
 /* A set of hosts, one bit for each in that order, SIM_HOSTS_MAX in all. */
-#define SIM_DATA_MAX 4000  /* metadata can hold DFS_NODES_MAX; the rest of the 4096 is for the simulator */
-#define SIM_CLIENTS_MAX 64 /* more than any test needs */
-#define SIM_GATEWAYS_MAX 4 /* they count as clients */
+#define SIM_DATA_MAX 4000   /* metadata can hold DFS_NODES_MAX; the rest of the 4096 is for the simulator */
+#define SIM_CLIENTS_MAX 64  /* more than any test needs */
+#define SIM_MOUNTS_ALL 1000 /* as a number of mounts: all, also those that a script adds */
+#define SIM_GATEWAYS_MAX 4  /* they count as clients */
 #define SIM_METADATA_MAX 5
 #define SIM_AUTH_MAX 2
 #define SIM_JOURNAL_PLACES_MAX 3 /* one for each member */

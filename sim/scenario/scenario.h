@@ -37,9 +37,6 @@
 /* Entries of one array. A recorded run has some thousand. */
 #define SIM_ENTRIES_MAX 100000
 
-/* As `posix` of the mounts: more than any cluster has. */
-#define SIM_MOUNTS_ALL 1000
-
 /* Largest `scale`: a block of 10 MB has 1,000 bytes then. */
 #define SIM_SCALE_MAX 10000
 
