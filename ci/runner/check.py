@@ -14,7 +14,7 @@ import same
 import schedule
 import suite
 
-CORE = ("story", "sim/quick", "sim/swarm/more", "lint/pure", "lint/calls")
+CORE = ("story", "sim/quick", "sim/regressions", "sim/swarm/more", "lint/pure", "lint/calls")
 CORE_UNITS = tuple(f"unit/{area}" for area in "base env wire conf auth client data meta files".split())
 SIMULATOR = ("story", "sim/quick/scenarios", "sim/quick/scripts", "sim/language", "sim/junit", "sim/outputs")
 ALWAYS = tuple(f"lint/{name}" for name in "layers text links format width flake8 mypy shellcheck mutants".split())
@@ -33,7 +33,7 @@ ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"core/client/.*\.[ch]", (*CORE, "unit/client", "unit/files")),
     (r"core/(\w+)/.*\.[ch]", (*CORE, r"unit/\1")),
     (r"sim/scenarios/explore/.*", ("sim/explore", "sim/explore-old", "sim/reach")),
-    (r"sim/scenarios/.*|coverage/path.*", ("sim/quick", "sim/language")),
+    (r"sim/scenarios/.*|coverage/path.*", ("sim/quick", "sim/regressions", "sim/language")),
     (r"sim/search/.*", ("unit/sim/search", "unit/sim/job", "sim/why", "sim/junit", "sim/explore/copy-losses")),
     (r"sim/real/.*|tests/real/scenarios/.*", ("real/scenarios",)),
     (r"sim/report/.*", ("unit/sim/[!s]*", "sim/page", "sim/pcap", "sim/perfetto", "sim/junit")),

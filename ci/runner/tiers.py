@@ -9,7 +9,7 @@ import change
 import suite
 from schedule import TIERS, Test
 
-BUDGETS_S = {"quick": 600, "gate": 2400}  # of CPU time in a fresh clone
+BUDGETS_S = {"quick": 600, "gate": 3200}  # of CPU time in a fresh clone
 
 
 def is_due(test: Test, tier: str, changed: set[str] | None) -> bool:
