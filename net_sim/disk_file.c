@@ -496,7 +496,7 @@ size_t sim_file_read(const struct sim_file *file, enum sim_view view, uint64_t o
 }
 
 /* Most pages of a new log have never been written. */
-static uint64_t empty_page_fingerprint(void)
+uint64_t sim_empty_page_fingerprint(void)
 {
     static const uint8_t zeros[SIM_PAGE_BYTES];
     static uint64_t fingerprint;
@@ -518,7 +518,7 @@ uint64_t sim_file_page_fingerprint(const struct sim_file *file, enum sim_view vi
     if (page != NULL && page->interned && page->count == count)
         return page->hash;
     if (page == NULL && count == SIM_PAGE_BYTES)
-        return empty_page_fingerprint();
+        return sim_empty_page_fingerprint();
     page_read(page, 0, bytes, count);
     return sim_digest(count, bytes, count);
 }

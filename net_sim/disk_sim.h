@@ -150,6 +150,9 @@ uint64_t sim_file_version(const struct sim_file *file);
 /* A digest of the page that begins at `offset`, a multiple of SIM_PAGE_BYTES within the file. */
 uint64_t sim_file_page_fingerprint(const struct sim_file *file, enum sim_view view, uint64_t offset);
 
+/* That digest for a whole page of zeros. */
+uint64_t sim_empty_page_fingerprint(void);
+
 /* These change whenever the content of the file in this view does, or any name or content of the disk in either. */
 uint64_t sim_file_stamp(const struct sim_file *file, enum sim_view view);
 uint64_t sim_disk_stamp(const struct sim_disk *disk);

@@ -18,10 +18,7 @@
 
 const struct sim_file *sim_block_file(const struct sim_disk *disk, enum sim_view view, const struct sim_block *block)
 {
-    char name[DFS_FILE_NAME_BYTES_MAX];
-
-    dfs_block_name(&block->id, name);
-    return sim_store_find(disk, view, name);
+    return sim_store_find_block(disk, view, &block->id);
 }
 
 /* Members ------------------------------------------------------------------------------------------------------------------ */

@@ -111,7 +111,7 @@ static void add_records(const struct view *view, struct container *container, st
 
     (void)sim_file_read(container->file, view->which, range.from, bytes, range.to - range.from);
     while (data_entry_find(bytes + (at - range.from), range.to - at, at, container->header.salt, &record.entry)) {
-        at = end_of(&record.entry);
+        at = container->parsed_to = end_of(&record.entry);
         record.excerpt = NULL;
         if (at > range.to)
             break;
@@ -124,8 +124,26 @@ static void add_records(const struct view *view, struct container *container, st
         container->records = dfs_grow_array(container->records, container->count, sizeof record);
         container->records[container->count++] = record;
     }
-    container->parsed_to = at;
     dfs_free(bytes);
+}
+
+/* Most pages of a log are empty. No entry begins in them, because no salt begins with a zero. */
+static void add_written_records(const struct view *view, struct container *container, struct range range)
+{
+    const uint32_t record_max = data_record_bytes(DFS_BLOCK_BYTES_MIN);
+    struct range part = {.from = range.from, .to = range.from + record_max};
+
+    for (uint32_t page = range.from - range.from % SIM_PAGE_BYTES; page < range.to; page += SIM_PAGE_BYTES) {
+        if (container->pages[page / SIM_PAGE_BYTES] == sim_empty_page_fingerprint())
+            continue;
+        if (page > part.to) {
+            add_records(view, container, part);
+            part.from = page;
+        }
+        part.to = page + SIM_PAGE_BYTES + record_max;
+    }
+    part.to = (uint32_t)dfs_min(part.to, range.to);
+    add_records(view, container, part);
 }
 
 static void parse(const struct view *view, struct container *container)
@@ -146,8 +164,10 @@ static void parse(const struct view *view, struct container *container)
     /* A record that overlaps the changed pages may begin before them, and end after them. */
     range.from = (uint32_t)dfs_max(kept_to + record_max, range.from) - record_max;
     range.to = (uint32_t)dfs_min(size, dfs_max(dfs_max(range.from, range.to), container->parsed_to) + record_max);
-    if (is_valid)
-        add_records(view, container, range);
+    if (!is_valid)
+        return;
+    container->parsed_to = range.from;
+    add_written_records(view, container, range);
 }
 
 static void free_containers(const struct view *view, struct container *container)
@@ -306,6 +326,19 @@ const struct sim_file *sim_store_find(const struct sim_disk *disk, enum sim_view
     struct record *record = find_name(packed, name);
 
     return record != NULL ? excerpt_of(packed, record) : sim_disk_find(disk, view, name);
+}
+
+const struct sim_file *sim_store_find_block(const struct sim_disk *disk, enum sim_view view,
+                                            const struct dfs_block_id *block)
+{
+    const struct view *packed = view_of(disk, view);
+    struct record *record = packed != NULL ? find_block(packed, block) : NULL;
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    if (record != NULL)
+        return excerpt_of(packed, record);
+    dfs_block_name(block, name);
+    return sim_disk_find(disk, view, name);
 }
 
 struct walk {

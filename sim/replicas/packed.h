@@ -11,6 +11,8 @@
 
 /* As the functions of disk_sim.h, with packed blocks. sim_store_each shows these last, and only SIM_NOW. */
 const struct sim_file *sim_store_find(const struct sim_disk *disk, enum sim_view view, const char *name);
+const struct sim_file *sim_store_find_block(const struct sim_disk *disk, enum sim_view view,
+                                            const struct dfs_block_id *block);
 void sim_store_each(const struct sim_disk *disk, bool (*each)(void *arg, const char *name, const struct sim_file *file),
                     void *arg);
 bool sim_store_flip(struct sim_disk *disk, const char *name, uint64_t offset, unsigned bit);
