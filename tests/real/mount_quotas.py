@@ -47,6 +47,7 @@ def writers_fill_an_account(place: Place) -> None:
 
 
 def overwrites_fill_an_account(place: Place) -> None:
+    """The trash keeps the overwritten data. If it could expire, a slow enough writer would never be refused."""
     def used() -> int:
         return int(place.cluster.json("du", "--account", "admin")[0]["size"])
 
@@ -58,6 +59,7 @@ def overwrites_fill_an_account(place: Place) -> None:
             os.fsync(file)
 
     draw, content = random.Random(1), bytearray(b"x" * 2_000_000)
+    place.cluster.good("config", "set", "trash_when_full", "keep")
     write(place.a("f"), bytes(content))
     limit = used() + FITTING * RECORD
     place.cluster.good("quota", "set", "--account", "admin", "--size", f"{limit}B")
@@ -72,6 +74,7 @@ def overwrites_fill_an_account(place: Place) -> None:
     os.unlink(place.a("f"))
     usage = place.cluster.json("du", "--account", "admin")[0]
     expect(0 < usage["trash"] <= usage["size"], f"the trash is a part of the account's usage: {usage}")
+    place.cluster.good("config", "set", "trash_when_full", "expire")
 
 
 def writers_fill_a_directory(place: Place) -> None:
