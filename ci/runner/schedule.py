@@ -113,7 +113,7 @@ def write_project(folder: str, tests: list[Test]) -> None:
             # Real clusters depend on timely heartbeats, so they get the processor first. Everything waits for builds.
             priority = [] if test.waits or test.name.startswith("build/") else ["nice"]
             file.write("add_test({})\nset_tests_properties({} PROPERTIES {})\n".format(
-                quoted(test.name, sys.executable, os.path.join(ROOT, "ci/runner/one.py"), log_of(test.name),
+                quoted(test.name, sys.executable, "-S", os.path.join(ROOT, "ci/runner/one.py"), log_of(test.name),
                        test.limit_s, "waits" if test.waits else "computes", " ".join(test.tools),
                        *priority, "bash", "-o", "pipefail", "-c", test.command),
                 quoted(test.name),

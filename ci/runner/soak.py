@@ -85,9 +85,11 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                       [test for tree in ("dev", "clang") for test in
                        one(f"compilers/{tree}", f"tests/perturbed {SIM} build/{tree}/bin/dfs-sim {SCENARIOS} "
                            f"{REGRESSIONS} swarm", (*RELEASE, f"build/{tree}"))]),
-        "scenarios": ("all scenarios and scripts with the seeds up to 20 that ci/test leaves out",
-                      [*scenarios("scenarios", "--seeds 3..20"),
-                       *one("scripts", f"{SIM} sweep {suite.SCRIPTS} --seeds 4..20")]),
+        "scenarios": ("all scenarios and scripts with the seeds up to 20, half of them with the recommended settings",
+                      [*one("scenarios-recommended", f"{SIM} sweep {SCENARIOS} --seeds 2..10 {suite.RECOMMENDED}"),
+                       *one("scripts-recommended", f"{SIM} sweep {suite.SCRIPTS} --seeds 2..10 {suite.RECOMMENDED}"),
+                       *scenarios("scenarios", "--seeds 11..20"),
+                       *one("scripts", f"{SIM} sweep {suite.SCRIPTS} --seeds 11..20")]),
         "shared-files": ("5,000 random traces of system calls with faults",
                          one("shared-files", f"{SIM} sweep sim/scenarios/shared-calls-*.json --seeds 1..1000")),
         "scenarios-sealed": ("all scenarios with seeds 5 to 20 and client-side encryption",

@@ -9,6 +9,7 @@ import functools
 import glob
 import os
 import re
+import shlex
 import sys
 import zlib
 from collections.abc import Iterable
@@ -23,6 +24,7 @@ REGRESSIONS = "sim/scenarios/regressions/*.json"
 SCRIPTS = "sim/scenarios/scripts/*/*.json"
 SMALL_SCENARIOS = "sim/scenarios/explore/*.json"
 RELEASE = ("build/release",)
+PYTHON = shlex.quote(sys.executable)  # a version manager's python3 costs more than many tests
 
 
 @dataclasses.dataclass(frozen=True)
@@ -398,7 +400,8 @@ def real_tier(script: str, function: ast.FunctionDef | None, sanitized: bool) ->
 
 def real_test(script: str, function: ast.FunctionDef | None, tree: str, prefix: str) -> Test:
     name = function.name if function else ""
-    command = f"DFS_BIN=build/{tree}/bin {'' if tree == 'release' else SANITIZED} python3 tests/real/{script}.py {name}"
+    command = (f"DFS_BIN=build/{tree}/bin {'' if tree == 'release' else SANITIZED} {PYTHON} "
+               f"tests/real/{script}.py {name}")
     return Test(f"{prefix}{script}/{name[5:]}".rstrip("/"), command, (f"build/{tree}",), cost=20 if name else 400,
                 waits=True)
 

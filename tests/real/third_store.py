@@ -42,7 +42,8 @@ def tree_of(directory: str) -> dict[str, Any]:
     with Host() as host:
         host.run({"call": "enter", "path": directory})
         tree = host.run({"call": "tree"})
-    expect(isinstance(tree, dict), f"reading {directory}: {tree}")
+    if not isinstance(tree, dict):  # printing a tree with its contents would take seconds
+        raise harness.Failed(f"reading {directory}: {tree}")
     return dict(json.loads(json.dumps(tree, default=sha256)))
 
 
