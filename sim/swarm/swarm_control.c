@@ -18,6 +18,10 @@
 #define AUTH_HANDOVER_PERCENT 25
 #define AUTH_DISK_PERCENT 25 /* of those */
 
+/* Only where accounts change can an outdated auth server be noticed. */
+#define ACCOUNTS_HANDOVER_PERCENT 75
+#define AUTH_ISOLATION_PERCENT 40 /* of those */
+
 /* A stream of random values of its own. Compilers evaluate arguments in different orders, so only one may roll. */
 struct dice {
     struct swarm swarm;
@@ -220,6 +224,18 @@ static void fail_auth(struct dice *dice, uint32_t server, int64_t at_ns, int64_t
         sim_host_refs_add(&fault->groups[1], SIM_HOST_AUTH, 1 - server);
 }
 
+/* For longer than its lease, while clients still reach it. */
+static void isolate_secondary(struct dice *dice, int64_t at_ns)
+{
+    struct sim_fault *fault = sim_swarm_fault(&dice->swarm, SIM_FAULT_PARTITION, at_ns, MS(roll(dice, 9000, 16000)));
+
+    fault->groups_count = 2;
+    sim_host_refs_add(&fault->groups[0], SIM_HOST_AUTH, 1);
+    sim_host_refs_add(&fault->groups[1], SIM_HOST_AUTH, 0);
+    if (hits(dice, 60))
+        sim_host_refs_add(&fault->groups[1], SIM_HOST_ALL_META, 0);
+}
+
 static void hand_auth_over(struct dice *dice)
 {
     struct sim_scenario *scenario = dice->swarm.scenario;
@@ -239,6 +255,10 @@ static void hand_auth_over(struct dice *dice)
         /* A primary that stays in office shows only after the handover is overdue. */
         if (scenario->duration_ns < S(35))
             scenario->duration_ns = S(35);
+        return;
+    }
+    if (scenario->admin.accounts_ns > 0 && hits(dice, AUTH_ISOLATION_PERCENT)) {
+        isolate_secondary(dice, at_ns);
         return;
     }
     fail_auth(dice, 0, at_ns, MS(roll(dice, 9000, 16000)));
@@ -292,7 +312,7 @@ void sim_swarm_control_metadata(const struct swarm *swarm)
     }
     struct dice auth_dice = {.swarm = {.scenario = swarm->scenario, .key = sim_mix(dice.swarm.key, 1)}};
 
-    if (hits(&auth_dice, AUTH_HANDOVER_PERCENT))
+    if (hits(&auth_dice, swarm->scenario->admin.accounts_ns > 0 ? ACCOUNTS_HANDOVER_PERCENT : AUTH_HANDOVER_PERCENT))
         hand_auth_over(&auth_dice);
     /* Old releases learn no addresses, and neither does a client whose first contact is too late. */
     cluster->one_address = hits(&dice, ONE_ADDRESS_PERCENT) && keeps_first && cluster->auth == 1;
