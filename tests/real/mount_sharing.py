@@ -317,7 +317,8 @@ def lost_commit_reply(place: Place) -> None:
     expect(place.cluster.fault("meta", {"delay": {"message": "PUT_DONE_2", "nth": 1, "by": "20s"}})["ok"], "delay")
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         writer = pool.submit(first_host)
-        wait_until(lambda: os.path.exists(place.b("log")), 5, "the first commit is applied")
+        wait_until(lambda: os.path.exists(place.b("log")) and os.path.getsize(place.b("log")) > 0, 5,
+                   "the first commit is applied")
         write(place.b("log"), b"b1\n", "ab")
         expect(place.cluster.fault("meta", {"reset": {"addr": "127.0.0.1:0"}})["ok"], "reset")
         writer.result()
