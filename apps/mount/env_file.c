@@ -6,11 +6,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 /* Far more than the longest list of options. */
 #define FILE_BYTES_MAX 65536
 
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define EXPORT "export"
 #define BLANKS " \t\r"
 #define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 
@@ -44,34 +45,87 @@ static char *cut(char **at, const char *ends, bool quotes)
     return quote == '\0' ? start : NULL;
 }
 
-static enum dfs_status set_variables(const char *path, char *at, struct dfs_why *ret_why)
+/* Whether a word of the text begins with a dash, also after a quote or an equals sign. */
+static bool has_option(const char *text, size_t bytes)
 {
-    while (*(at += strspn(at, BLANKS "\n")) != '\0') {
+    for (size_t i = 0; i + 1 < bytes; i++) {
+        const bool begins_word = i == 0 || strchr(BLANKS "\n=\"'", text[i - 1]) != NULL;
+
+        if (begins_word && text[i] == '-' && strchr(BLANKS, text[i + 1]) == NULL)
+            return true;
+    }
+    return false;
+}
+
+/* Without those options, the mount might show the whole cluster, or allow writes. */
+static enum dfs_status refuse_options(const char *path, const char *text, size_t bytes, struct dfs_why *ret_why)
+{
+    dfs_why_set(ret_why, "%.200s: the options in \"%s\" would be ignored; write all options in one line OPTIONS=...",
+                path, dfs_quote(text, bytes).text);
+    return DFS_BAD_CONFIG;
+}
+
+/* Sets the variable of the assignment at *at, and moves *at to the next line. */
+static enum dfs_status set_variable(const char *path, char **at, struct dfs_why *ret_why)
+{
+    const char *name = cut(at, "=", false);
+
+    *at += strspn(*at, BLANKS);
+    const char *value = cut(at, "\n", **at == '"' || **at == '\'');
+
+    if (value == NULL || setenv(name, value, 1) != 0) {
+        dfs_why_set(ret_why, "%.200s: invalid line for \"%s\"; write NAME=VALUE, and close all quotes", path,
+                    dfs_quote_text(name).text);
+        return DFS_BAD_CONFIG;
+    }
+    if (strcmp(name, "OPTIONS") == 0)
+        return DFS_OK;
+    if (value[0] == '-')
+        return refuse_options(path, name, strlen(name), ret_why);
+    if (strcasestr(name, "OPT") != NULL)
+        (void)fprintf(stderr, "dfs: mount: %s: the variable %s has no effect; did you mean OPTIONS?\n", path, name);
+    return DFS_OK;
+}
+
+static char *skip_export(char *at)
+{
+    const size_t blanks = strncmp(at, EXPORT, strlen(EXPORT)) == 0 ? strspn(at + strlen(EXPORT), BLANKS) : 0;
+
+    return blanks > 0 ? at + strlen(EXPORT) + blanks : at;
+}
+
+static enum dfs_status set_variables(const char *path, char *at, size_t bytes, struct dfs_why *ret_why)
+{
+    enum dfs_status status = DFS_OK;
+    uint32_t option_lines = 0;
+
+    if (strlen(at) != bytes) {
+        dfs_why_set(ret_why, "%.200s: the file contains zero bytes; save it as UTF-8, not UTF-16", path);
+        return DFS_BAD_CONFIG;
+    }
+    if (strncmp(at, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
+        at += strlen(BYTE_ORDER_MARK);
+    while (status == DFS_OK && *(at += strspn(at, BLANKS "\n")) != '\0') {
+        at = skip_export(at);
         const size_t line_bytes = strcspn(at, "\n");
         const size_t name_bytes = strspn(at, NAME_CHARS);
         const bool is_comment = *at == '#' || *at == ';';
 
-        if (is_comment || at[name_bytes + strspn(at + name_bytes, BLANKS)] != '=') {
-            if (!is_comment) /* systemd ignored such a line too, so it must not stop a mount that worked */
-                (void)fprintf(stderr, "dfs: mount: %s: ignoring \"%s\": expected NAME=VALUE\n", path,
-                              dfs_quote(at, line_bytes).text);
-            at += line_bytes;
+        if (!is_comment && at[name_bytes + strspn(at + name_bytes, BLANKS)] == '=') {
+            option_lines += name_bytes == strlen("OPTIONS") && strncmp(at, "OPTIONS", name_bytes) == 0;
+            status = set_variable(path, &at, ret_why);
             continue;
         }
-        const char *name = cut(&at, "=", false);
-
-        if (strcmp(name, "OPTIONS") != 0 && strncasecmp(name, "OPT", 3) == 0)
-            (void)fprintf(stderr, "dfs: mount: %s: the variable %s has no effect; did you mean OPTIONS?\n", path, name);
-        at += strspn(at, BLANKS);
-        const char *value = cut(&at, "\n", *at == '"' || *at == '\'');
-
-        if (value == NULL || setenv(name, value, 1) != 0) {
-            dfs_why_set(ret_why, "%.200s: invalid line for \"%s\"; write NAME=VALUE, and close all quotes", path,
-                        dfs_quote_text(name).text);
-            return DFS_BAD_CONFIG;
-        }
+        if (!is_comment && has_option(at, line_bytes))
+            return refuse_options(path, at, line_bytes, ret_why);
+        if (!is_comment) /* systemd ignored such a line too, so it must not stop a mount that worked */
+            (void)fprintf(stderr, "dfs: mount: %s: ignoring \"%s\": expected NAME=VALUE\n", path,
+                          dfs_quote(at, line_bytes).text);
+        at += line_bytes;
     }
-    return DFS_OK;
+    if (status == DFS_OK && option_lines > 1)
+        (void)fprintf(stderr, "dfs: mount: %s: OPTIONS is set several times, and only the last line counts\n", path);
+    return status;
 }
 
 static enum dfs_status insert_options(const char *path, int argc, char **argv, struct mount_command_line *line,
@@ -102,10 +156,11 @@ enum dfs_status mount_env_file_read(const char *path, int argc, char **argv, str
                                     struct dfs_why *ret_why)
 {
     char *text = NULL;
-    enum dfs_status status = dfs_file_read(path, FILE_BYTES_MAX, &text, NULL, ret_why);
+    size_t bytes = 0;
+    enum dfs_status status = dfs_file_read(path, FILE_BYTES_MAX, &text, &bytes, ret_why);
 
     if (status == DFS_OK)
-        status = set_variables(path, text, ret_why);
+        status = set_variables(path, text, bytes, ret_why);
     dfs_free(text);
     if (status != DFS_OK && status != DFS_NOT_FOUND)
         return DFS_BAD_CONFIG;

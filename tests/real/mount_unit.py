@@ -44,14 +44,16 @@ def test_options_are_read_as_systemd_reads_them() -> None:
         etc = etc_of_a_server(cluster)
         cluster.good("put", "-", "my albums/x", stdin=b"1")
         for text in ('OPTIONS=--path "my albums" --uid 77',
+                     '\ufeffexport OPTIONS=--path "my albums" --uid 77',
                      "# it's a comment\n OPTIONS=\"'my albums' \\\n -o uid=77\" "):
             (etc / "mount.env").write_text(f"{text}\r\nDFS_PROFILE={etc}/profile.json\n")
             with Mount(cluster, "--env-file", etc / "mount.env", profile="/nonexistent") as mount:
                 seen = os.listdir(mount.path), os.stat(mount.path).st_uid
                 expect(seen == (["x"], 77), f"{text}: the mount shows {seen}")
-        (etc / "mount.env").write_text("export OPTIONS=-r\nOPTION=-r\n")
+        (etc / "mount.env").write_text("the albums - for now\nMOUNT_OPTIONS=ro\nOPTIONS=--nope\nOPTIONS=\n")
         with Mount(cluster, "--env-file", etc / "mount.env", profile=str(etc / "profile.json")) as mount:
-            expect("ignoring" in mount.log() and "did you mean" in mount.log(), f"no warnings: {mount.log()}")
+            expect(all(words in mount.log() for words in ("ignoring", "did you mean", "only the last line")),
+                   f"no warnings: {mount.log()}")
         with Mount(cluster, "--env-file", etc / "missing.env", profile=str(etc / "profile.json")) as mount:
             expect(os.listdir(mount.path) == ["my albums"], "without the file, all of the cluster is mounted")
 
@@ -88,6 +90,11 @@ def test_files_of_other_users_are_refused() -> None:
         refused(etc / "mount.env", "with an open quote")
         (etc / "mount.env").write_text("OPTIONS=--nope\n")
         refused(etc / "mount.env", "with an unknown option")
+        for text in ("OPTIONS=-r\n--path albums", "OPTIONS+=--path albums", "MOUNT_OPTIONS='--path albums'", "-r"):
+            (etc / "mount.env").write_text(f"{text}\nDFS_PROFILE={etc}/profile.json\n")
+            refused(etc / "mount.env", f"with {text}")
+        (etc / "mount.env").write_text("OPTIONS=-r\n", encoding="utf-16")
+        refused(etc / "mount.env", "in UTF-16")
 
 
 if __name__ == "__main__":
