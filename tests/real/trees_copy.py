@@ -188,6 +188,13 @@ def killed_download(cluster: Cluster, name: str) -> None:
         kill_when(cluster, ("get", "-r", name, copy), lambda: list(Path(copy).glob("team/.dfs-part-*")))
         cluster.good("get", "-r", *options, name, copy)
         expect_merged(copy, source)
+    with subprocess.Popen([program("dfs"), "--version"], stdout=subprocess.DEVNULL) as zombie:
+        os.waitid(os.P_PID, zombie.pid, os.WEXITED | os.WNOWAIT)
+        make(copy, {f".dfs-part-{pid}-1-0": b"part" for pid in (zombie.pid, os.getpid())})
+        code, _, err = run("sh", "-c", 'touch "$1/.dfs-part-$$-1-0" && exec "$0" get -r --update "$2" "$1"',
+                           program("dfs"), copy, name, env={"DFS_PROFILE": cluster.path("profile.json")})
+    left = list(Path(copy).glob(".dfs-part-*"))
+    expect(code == 0 and not left, f"parts of a zombie or of a reused process ID: exit {code}, {left}: {err!r}")
     cluster.good("rm", "-r", "--yes", name)  # despite the temporary snapshots of the killed runs
 
 

@@ -47,6 +47,11 @@ void names_from_local(struct local *local, int parent, char name[DFS_TREE_PATH_B
 /* Returns a descriptor of the mirror that the directory is in, or -1. */
 int names_find_mirror(const char *directory);
 
+/* temporary.c: a new name that begins with LOCAL_TEMPORARY, and whether the run that made such a name has ended.
+ * `directory` is empty, or ends in '/'. */
+void temporary_name(const char *directory, char *ret_name, size_t bytes);
+bool temporary_is_abandoned(const char *name);
+
 /* properties.c */
 #define PROPERTIES_VALUE_BYTES (DFS_PROPERTIES_BYTES_MAX + 2 * DFS_PROPERTIES_MAX + 64)
 struct properties {

@@ -83,7 +83,7 @@ static void add_name(struct local *local, struct local_names *names, int parent,
 
     (void)snprintf(name, sizeof name, "%s", found->d_name);
     if (local->is_written && local->mirror < 0 && strncmp(name, LOCAL_TEMPORARY, strlen(LOCAL_TEMPORARY)) == 0) {
-        if (kill((pid_t)strtol(name + strlen(LOCAL_TEMPORARY), NULL, 10), 0) != 0 && errno == ESRCH)
+        if (temporary_is_abandoned(name))
             (void)unlinkat(parent, name, is_directory ? AT_REMOVEDIR : 0);
         return;
     }

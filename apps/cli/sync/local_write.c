@@ -31,7 +31,6 @@ int local_stage_descriptor(uint64_t stage)
 
 static enum dfs_status open_stage(struct local *local, const struct dfs_tree_op *op, struct stage *stage)
 {
-    static unsigned long long count;
     char text[PATH_MAX];
 
     if (op->verb == DFS_TREE_MAKE && op->path[0] == '\0' && snprintf(text, sizeof text, "%s", op->root) > 0)
@@ -41,8 +40,7 @@ static enum dfs_status open_stage(struct local *local, const struct dfs_tree_op 
     stage->fd = -1;
     stage->is_marked = false;
     stage->parent = local->mirror >= 0 ? local->mirror : stage->place.parent;
-    (void)snprintf(stage->name, NAME_BYTES, "%s" LOCAL_TEMPORARY "%d-%llx-%llu",
-                   local->mirror >= 0 ? LOCAL_STAGING "/" : "", getpid(), (unsigned long long)time(NULL), count++);
+    temporary_name(local->mirror >= 0 ? LOCAL_STAGING "/" : "", stage->name, NAME_BYTES);
     if (local->mirror >= 0 && op->verb == DFS_TREE_STAGE) {
         dfs_id_print(&op->entry->item.file, text);
         (void)snprintf(stage->name, NAME_BYTES, LOCAL_STAGING "/%.36s-%llu", text,
