@@ -22,6 +22,14 @@ _dfs() {
 # What begins with the word: a folder is offered with its '/', and its content then.
 _dfs_paths() {
     local word=$1 above='' path
+    # bash passes the word as it was typed. zsh and fish have removed its quotes already.
+    if [ "${BASH_SOURCE[0]}" != "$0" ]; then
+        case $word in
+        \'*) word=${word//\'/} ;;
+        \"*) word=${word//\"/} ;;
+        *) IFS= read word <<<"$word" ;; # removes the backslashes
+        esac
+    fi
     [[ $word == */* ]] && above=${word%/*}/
     while IFS= read -r path; do
         [[ $path == "$word"* ]] && COMPREPLY+=("$path")

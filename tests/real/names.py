@@ -304,6 +304,9 @@ def completion(cluster: Cluster) -> None:
     expect("--parents" in completed(cluster, "mkdir", "--pa"), "options")
     expect(completed(cluster, "ls", "c/o") == ["c/one two", "c/other"], f"paths: {completed(cluster, 'ls', 'c/o')}")
     expect(completed(cluster, "rm", "c/d") == ["c/d/"], "folders")
+    cluster.good("touch", "c/my dir/report")
+    for typed in (r"c/my\ dir/re", '"c/my dir/re', "'c/my dir/re", '"c/my dir"/re'):
+        expect(completed(cluster, "get", typed) == ["c/my dir/report"], f"{typed}: {completed(cluster, 'get', typed)}")
     cluster.good("rm", "-r", "c", "--yes")
 
 
