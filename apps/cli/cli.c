@@ -1,5 +1,6 @@
 #include "apps/cli/cli.h"
 
+#include "apps/common/os/shell.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/conf/settings.h"
@@ -14,6 +15,8 @@
 #include <strings.h>
 #include <time.h>
 #include <unistd.h>
+
+#define ZONE_OFFSET_S_LIMIT (24L * 3600)
 
 /* Options ---------------------------------------------------------------------------------------------------------- */
 
@@ -51,6 +54,16 @@ int cli_read_word(const struct cli_options *cli, const char *option, const char 
     return -1;
 }
 
+/* Reads "Z", "+01", "+0100" or "+01:00", with or without a space before it. Returns false if `text` is anything else. */
+static bool read_zone(const char *text, long *ret_offset_s)
+{
+    struct tm zone = {.tm_gmtoff = 0};
+    const char *end = strptime(text, "%z", &zone);
+
+    *ret_offset_s = zone.tm_gmtoff;
+    return end != NULL && *end == '\0' && labs(zone.tm_gmtoff) < ZONE_OFFSET_S_LIMIT;
+}
+
 static int read_time(const struct cli_options *cli, const char *option, bool is_signed, struct timespec *ret_time)
 {
     static const char *const formats[] = {"%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d"};
@@ -69,13 +82,16 @@ static int read_time(const struct cli_options *cli, const char *option, bool is_
             ms += unit * (uint64_t)(*end++ - '0');
     }
     const int day = tm.tm_mday; /* mktime would take February 31 for a day in March */
-    const time_t seconds = mktime(&tm);
+    const bool has_clock = tried < sizeof formats / sizeof formats[0];
+    long offset_s = 0;
+    const bool has_zone = end != NULL && has_clock && read_zone(end, &offset_s);
+    const time_t seconds = has_zone ? timegm(&tm) - offset_s : mktime(&tm);
 
-    if (end == NULL || *end != '\0' || (seconds < 0 && !is_signed) || tm.tm_mday != day)
-        return cli_bad_usage(
-            cli,
-            "--%s: invalid time \"%s\": expected \"2026-03-01\", \"2026-03-01 12:00:00\" or \"2026-03-01 12:00:00.250\"",
-            option, dfs_quote_text(cli->options.value).text);
+    if (end == NULL || (*end != '\0' && !has_zone) || (seconds < 0 && !is_signed) || tm.tm_mday != day)
+        return cli_bad_usage(cli,
+                             "--%s: invalid time \"%s\": expected \"2026-03-01\", \"2026-03-01 12:00:00\" or "
+                             "\"2026-03-01 12:00:00.250+01:00\"",
+                             option, dfs_quote_text(cli->options.value).text);
     *ret_time = (struct timespec){.tv_sec = seconds, .tv_nsec = (long)(ms * DFS_MILLISECONDS)};
     return -1;
 }
@@ -393,21 +409,16 @@ const char *cli_shown(const char *text, char ret_text[CLI_SHOWN_BYTES])
 
 const char *cli_shell_word(const char *text, char ret_text[CLI_SHOWN_BYTES])
 {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+,:@%";
     char shown[CLI_SHOWN_BYTES];
-    char *at = ret_text;
 
-    (void)cli_shown(text, shown);
-    if (shown[0] != '\0' && shown[strspn(shown, plain)] == '\0')
-        return strcpy(ret_text, shown);
-    *at++ = '\'';
-    for (const char *from = shown; *from != '\0' && at + 8 < ret_text + CLI_SHOWN_BYTES; from++)
-        if (*from == '\'') /* ends the quotation, and begins another one behind it */
-            at = stpcpy(at, "'\\''");
-        else
-            *at++ = *from;
-    (void)strcpy(at, "'");
-    return ret_text;
+    return dfs_shell_word(cli_shown(text, shown), ret_text, CLI_SHOWN_BYTES);
+}
+
+const char *cli_shell_path(const char *path, char ret_text[CLI_SHOWN_BYTES])
+{
+    char shown[CLI_SHOWN_BYTES];
+
+    return dfs_shell_path(cli_shown(path, shown), ret_text, CLI_SHOWN_BYTES);
 }
 
 uint64_t cli_size_add(uint64_t sum, uint64_t bytes)
@@ -458,6 +469,17 @@ const char *cli_time_exact(uint64_t ms, char ret_text[CLI_TIME_BYTES])
 
     if (ret_text[0] != '-')
         (void)snprintf(ret_text + bytes, CLI_TIME_BYTES - bytes, ".%03u", (unsigned)(ms % 1000));
+    return ret_text;
+}
+
+const char *cli_time_zoned(uint64_t ms, char ret_text[CLI_TIME_BYTES])
+{
+    const size_t bytes = strlen(cli_time_exact(ms, ret_text));
+    const time_t seconds = (time_t)(ms / 1000);
+    struct tm tm;
+
+    if (ret_text[0] != '-' && localtime_r(&seconds, &tm) != NULL)
+        (void)strftime(ret_text + bytes, CLI_TIME_BYTES - bytes, "%z", &tm);
     return ret_text;
 }
 

@@ -273,6 +273,7 @@ const char *cli_shown(const char *text, char ret_text[CLI_SHOWN_BYTES]);
 
 /* The same as a word that can be typed in a shell. */
 const char *cli_shell_word(const char *text, char ret_text[CLI_SHOWN_BYTES]);
+const char *cli_shell_path(const char *path, char ret_text[CLI_SHOWN_BYTES]); /* it cannot be taken for an option */
 
 /* The ending of a regular noun after `count`: "" or "s". */
 const char *cli_plural(uint64_t count);
@@ -284,9 +285,10 @@ const char *cli_size(uint64_t bytes, char ret_text[CLI_SIZE_BYTES]);
 uint64_t cli_size_add(uint64_t sum, uint64_t bytes);
 
 /* "2026-03-01 12:00:00" in local time; "-" for 0. */
-#define CLI_TIME_BYTES 24
+#define CLI_TIME_BYTES 32
 const char *cli_time(uint64_t ms, char ret_text[CLI_TIME_BYTES]);
 const char *cli_time_exact(uint64_t ms, char ret_text[CLI_TIME_BYTES]); /* with milliseconds */
+const char *cli_time_zoned(uint64_t ms, char ret_text[CLI_TIME_BYTES]); /* and the zone, for an option's value */
 const char *cli_mtime(uint64_t ns, char ret_text[CLI_TIME_BYTES]);      /* signed, and 0 is a time */
 
 /* Shows progress on standard error if that is a terminal, otherwise nothing. */

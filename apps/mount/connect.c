@@ -2,6 +2,7 @@
 
 #include "apps/common/daemon/notify.h"
 #include "apps/common/log.h"
+#include "apps/common/os/shell.h"
 
 #include <stdio.h>
 
@@ -24,10 +25,11 @@ static void describe(struct mount *mount, const struct dfs_files_result *result)
 {
     const struct dfs_quoted folder = dfs_quote_text(mount->options->folder);
     char *words = mount->connect.words;
+    char operand[DFS_WORDS_BYTES_MAX / 2];
 
     if (result->status == DFS_NOT_FOUND)
         (void)snprintf(words, DFS_WORDS_BYTES_MAX, "directory \"%s\" does not exist; create it with: dfs mkdir -p %s",
-                       folder.text, folder.text);
+                       folder.text, dfs_shell_path(mount->options->folder, operand, sizeof operand));
     else if (result->status == DFS_NOT_A_FOLDER)
         (void)snprintf(words, DFS_WORDS_BYTES_MAX, "\"%s\" is a file in the cluster, not a directory", folder.text);
     else

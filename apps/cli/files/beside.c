@@ -19,7 +19,7 @@ static void beside_warn(const char *source, const char *path)
         "dfs: %s: warning: \"%s\" is now a file beside the directory \"%s/\", and any earlier such file is in "
         "the trash. To move it into the directory: dfs mv %s %s\n",
         cli_running()->command->name, dfs_quote_text(path).text, dfs_quote_text(path).text,
-        cli_shell_word(path, words[0]), cli_shell_word(inside, words[1]));
+        cli_shell_path(path, words[0]), cli_shell_path(inside, words[1]));
     dfs_free(name);
 }
 

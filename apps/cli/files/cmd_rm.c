@@ -220,9 +220,9 @@ static void say_removed(const struct rm *rm, const char *typed, uint64_t since_m
     if (files->done == 0 || rm->cli.json || (files->skips_missing && since_ms == 0 && !files->gone_is_done))
         return;
     (void)printf("%zu file%s removed; to undo: dfs restore -r %s", files->done, files->done == 1 ? "" : "s",
-                 cli_shell_word(typed, folder));
+                 cli_shell_path(typed, folder));
     if (since_ms > 0)
-        (void)printf(" --since \"%s\"", cli_time_exact(since_ms, since));
+        (void)printf(" --since \"%s\"", cli_time_zoned(since_ms, since));
     (void)printf("\n");
 }
 

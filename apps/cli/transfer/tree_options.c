@@ -49,5 +49,9 @@ int tree_options_run(struct tree_run *run, unsigned options)
     if (rc == 0 && HAS(VERIFY) && tree_run_changes(run) == 0 && !run->json)
         (void)printf("verified %s: no differences in %llu entries\n", cli_shown(run->shown, text),
                      (unsigned long long)run->view.seen);
+    else if (HAS(VERIFY) && run->view.status == DFS_OK && run->view.counts[DFS_SYNC_OMITTED] > 0 && !run->json)
+        (void)printf("partly verified %s: %llu could not be compared; the other entries have %llu difference%s\n",
+                     cli_shown(run->shown, text), (unsigned long long)run->view.counts[DFS_SYNC_OMITTED],
+                     (unsigned long long)tree_run_changes(run), cli_plural(tree_run_changes(run)));
     return rc == 0 && HAS(VERIFY) ? tree_run_changes(run) > 0 : rc;
 }

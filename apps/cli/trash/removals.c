@@ -124,7 +124,7 @@ void removals_print(const struct removals *removals, size_t skipped, FILE *to)
         char since[CLI_TIME_BYTES];
         char path[CLI_SHOWN_BYTES];
 
-        (void)fprintf(to, "  --since \"%s\"  %zu file%s:", cli_time_exact(removals_since_ms(removals, group), since),
+        (void)fprintf(to, "  --since \"%s\"  %zu file%s:", cli_time_zoned(removals_since_ms(removals, group), since),
                       count, count == 1 ? "" : "s");
         for (size_t i = 0; i < count && i < PATHS_SHOWN; i++)
             (void)fprintf(to, " %s", cli_shell_word(removals->files[first + count - 1 - i]->path, path));
