@@ -132,6 +132,7 @@ struct sync_job {
     char *previous;                               /* name in the source */
     uint8_t prefixes[DFS_PATH_BYTES_MAX / 8 + 1]; /* a bit for each length of it that was the name of a file */
     bool is_blind, is_spared, is_touched;
+    bool keeps_entries; /* of the target that are excluded, so it cannot be removed */
     struct sync_note *move;
     const struct sync_pin *quota;
     uint64_t grown[SYNC_UNITS], shrunk[SYNC_UNITS];
@@ -271,6 +272,11 @@ const char *sync_target_path(const struct sync_job *job, char ret_path[DFS_TREE_
 void sync_request(struct sync_job *job);
 void sync_put_part(struct sync_job *job, struct dfs_client_put put);
 void sync_set_attributes(struct sync_job *job, uint32_t sets, uint32_t mode_mask);
+
+/* select.c: what the policy leaves alone. Those that take a decision report it in the pass COPY. */
+bool sync_select(struct sync_job *job); /* false: skip the entry, and all below it */
+bool sync_is_boundary(const struct sync_job *job, enum dfs_sync_side side); /* a mount point that is not entered */
+bool sync_keeps_newer(const struct sync_job *job);
 
 /* older.c: the same result, by the requests of servers before protocol 8. */
 void sync_request_older(struct sync_job *job);

@@ -53,6 +53,10 @@ struct dfs_sync_policy {
     const struct dfs_sync_tree *copies; /* earlier ones at the target's site, newest first, to take content from */
     size_t copies_count;
     const char *only; /* a file or directory in the trees, without a slash at the end; NULL: everything */
+    /* An entry for whose path this is true is neither copied, compared nor removed, nor is anything below it. It is not
+     * asked about the top. NULL: nothing is excluded. */
+    bool (*excludes)(const void *ctx, const char *path);
+    const void *excludes_ctx;
     /* Makes it a mirror, which records origins, reuses content and continues large files. In a cluster, their parts are
      * in this directory, which no walk enters. Locally, any text will do. */
     const char *staging;
@@ -74,6 +78,8 @@ struct dfs_sync_policy {
     bool removes;          /* what the source lacks */
     bool overwrites;       /* writes every file, and needs no right to read the target */
     bool by_time;          /* files with equal sizes and times are equal, except those that the target's base has */
+    bool keeps_newer;      /* leaves files of the target alone that have a later time than the source's */
+    bool one_file_system;  /* a mount point is not entered in the source, and is skipped in the target */
     bool reads_all;        /* does not skip what the bases prove to be unchanged */
     bool repairs;          /* only replaces files with lost blocks */
     bool revives;          /* the source is a snapshot of the target; with `undo`, moved directories are renamed back */

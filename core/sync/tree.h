@@ -27,6 +27,7 @@ struct dfs_tree_entry {
     uint32_t foreign_xattrs;      /* local ones of no class, which `details` lacks */
     bool has_excess_xattrs;       /* local ones beyond the limits, likewise */
     bool has_holes;
+    bool is_mount_point;      /* a local directory on another device than its parent */
     struct dfs_w_state state; /* in a cluster */
     bool lacks_details;       /* an older server has listed it */
     bool is_implied;          /* a directory that exists only while it is not empty */

@@ -219,7 +219,7 @@ static void descend(struct sync_job *job)
     struct dfs_sync *sync = job->sync;
 
     sync->has_skipped |= job->is_directory && job->is_proved;
-    if (job->is_directory &&
+    if (job->is_directory && !sync_is_boundary(job, DFS_SOURCE) &&
         (!job->is_proved || (sync->pass == SYNC_SEARCH && (sync->unsettled > 0 || sync->credit_bytes > 0))))
         sync_walk(job);
 }
@@ -246,7 +246,8 @@ static void survey(struct sync_job *job)
 /* After an omission, the extra name may be all that is left of a renamed file. */
 static void remove_extra(struct sync_job *job)
 {
-    if (job->sync->view.has_kept_extras && changes_target(job))
+    job->parent->keeps_entries |= job->keeps_entries;
+    if (job->keeps_entries || (job->sync->view.has_kept_extras && changes_target(job)))
         return;
     SYNC_DO(job, report_change);
     if (changes_target(job))
@@ -408,6 +409,8 @@ static void examine(struct sync_job *job)
     if (!job->is_directory && sync_exists(job->at[DFS_SOURCE]) && sync->view.source_tick == 0 &&
         (sync->pass == SYNC_SURVEY || sync->pass == SYNC_COPY))
         sync->paths ^= dfs_hash64(0, job->path, strlen(job->path));
+    if (sync_keeps_newer(job))
+        return;
     job->is_proved = sync_is_proved(job);
     if (job->policy->repairs && job->is_directory)
         SYNC_DO(job, sync_walk, sweep);
@@ -484,20 +487,6 @@ static void end(struct sync_job *job)
 
 /* The beginning ---------------------------------------------------------------------------------------------------- */
 
-static bool is_selected(const struct sync_job *job)
-{
-    const struct dfs_sync_policy *policy = job->policy;
-    char path[DFS_TREE_PATH_BYTES];
-
-    if (job->is_directory && policy->staging != NULL && !sync_is_local(job, DFS_TARGET) &&
-        strcmp(sync_target_path(job, path), policy->staging) == 0)
-        return false;
-    if (policy->only == NULL || (job->is_directory && strncmp(policy->only, job->path, strlen(job->path)) == 0))
-        return true;
-    return policy->mode == DFS_SYNC_LIST ? strncmp(job->path, policy->only, strlen(policy->only)) == 0
-                                         : dfs_tree_contains(policy->only, job->path);
-}
-
 static void look_base(struct sync_job *job)
 {
     sync_look(job, DFS_TARGET, &job->policy->trees[DFS_TARGET_BASE], job->path, &job->at[DFS_TARGET_BASE]);
@@ -505,7 +494,7 @@ static void look_base(struct sync_job *job)
 
 void sync_visit(struct sync_job *job)
 {
-    if (!is_selected(job))
+    if (!sync_select(job))
         return;
     sync_catch(job, end);
     if (job->policy->mode == DFS_SYNC_LIST) {

@@ -52,12 +52,43 @@ void trees_violation(struct trees_attempt *attempt, const char *checker, const c
                       attempt->is_old ? " with protocol 7" : "", attempt->policy.trees[DFS_TARGET].path, path, text);
 }
 
+bool trees_has_name(const void *name, const char *path)
+{
+    const size_t bytes = strlen(name);
+
+    for (const char *at = path; *at != '\0'; at += strcspn(at, "/"), at += *at == '/') {
+        if (strncmp(at, name, bytes) == 0 && (at[bytes] == '/' || at[bytes] == '\0'))
+            return true;
+    }
+    return false;
+}
+
+/* Whether the path is excluded, is a newer file that is kept, or is an extra directory with excluded entries. */
+static bool is_left_alone(const struct trees_attempt *attempt, const char *path)
+{
+    const char *excluded = attempt->policy.excludes_ctx;
+    const struct trees_inode *source = trees_image_find(&attempt->source, path);
+    const struct trees_inode *old = trees_image_find(&attempt->before, path);
+
+    if (excluded != NULL && trees_has_name(excluded, path))
+        return true;
+    TREES_EACH (entry, &attempt->before) {
+        if (excluded != NULL && source == NULL && trees_is_within(entry->path, path) &&
+            trees_has_name(excluded, entry->path))
+            return true;
+    }
+    return attempt->policy.keeps_newer && source != NULL && old != NULL && !dfs_tree_is_directory(path) &&
+           (int64_t)old->attributes.modified_ns > (int64_t)source->attributes.modified_ns;
+}
+
 bool trees_is_wanted(const struct trees_attempt *attempt, const char *path)
 {
     const struct dfs_sync_policy *policy = &attempt->policy;
     const struct trees_inode *source = trees_image_find(&attempt->source, path);
     const struct trees_inode *old = trees_image_find(&attempt->before, path);
 
+    if (is_left_alone(attempt, path))
+        return false;
     if (policy->repairs)
         return old != NULL && old->content != NULL && old->content->is_lost;
     if (policy->only != NULL && !dfs_tree_contains(policy->only, path))

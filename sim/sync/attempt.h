@@ -76,6 +76,8 @@ static inline bool trees_is_one_site(const struct trees_attempt *attempt)
 void trees_violation(struct trees_attempt *attempt, const char *checker, const char *path, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
+/* For `excludes` of a policy: whether the entry, or a directory above it, has this name. */
+bool trees_has_name(const void *name, const char *path);
 /* Whether the policy tells the run to bring this path up to date. */
 bool trees_is_wanted(const struct trees_attempt *attempt, const char *path);
 /* Whether the source has changed there, or under another name of that inode, during the run. */

@@ -98,9 +98,13 @@ static void judge_moved(struct trees_attempt *attempt, const struct trees_entry 
         return;
     const struct trees_inode *parent = trees_image_find(&attempt->source, trees_parent(attempt->store, entry->path));
     const char *name = entry->path + strlen(trees_parent(attempt->store, entry->path));
+    const char *excluded = attempt->policy.excludes_ctx;
 
     TREES_EACH (moved, &attempt->later) {
-        if (parent != NULL && moved->is.number == parent->number &&
+        const bool is_excluded =
+            excluded != NULL && (trees_has_name(excluded, entry->path) || trees_has_name(excluded, moved->path));
+
+        if (parent != NULL && moved->is.number == parent->number && !is_excluded &&
             trees_image_find(&attempt->now, trees_text(attempt->store, "%s%s", moved->path, name)) == NULL)
             trees_violation(attempt, CHECKER, entry->path, "was silently skipped when its directory was renamed");
     }

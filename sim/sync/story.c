@@ -4,6 +4,7 @@
 #define BRIEF_MS 1000 /* the life of a snapshot that is about to expire */
 #define UNDO_MS (UINT64_C(24) * 3600 * 1000)
 #define ROUNDS_MAX 5
+#define SELECTIONS 12 /* of so many imports, two exclude a name, and one keeps newer files */
 
 static bool one_in(struct sim_trees *self, uint64_t count)
 {
@@ -161,7 +162,13 @@ static void transfer(struct sim_trees *self)
     const bool archives = one_in(self, 2);
     const bool updates = !one_in(self, 3);
     const bool deletes = one_in(self, 2);
+    /* It depends on the number of runs, so it changes none of the other draws. */
+    const uint64_t selection = sim_mix(self->host.store.stream, self->runs) % SELECTIONS;
+    const char *excluded = selection == 0 ? "a" : selection == 1 ? "b" : NULL;
     const struct dfs_sync_policy policy = {.trees = {self->story.first, self->story.second},
+                                           .excludes = excluded != NULL ? trees_has_name : NULL,
+                                           .excludes_ctx = excluded,
+                                           .keeps_newer = selection == 2,
                                            .spares = archives ? DFS_SPARES_NONE : DFS_SPARES_TOP,
                                            .drops_xattrs = archives ? 0 : DFS_XATTRS_TRUSTED | DFS_XATTRS_CAPABILITY,
                                            .drops_owners = downloads && !archives,
@@ -172,8 +179,10 @@ static void transfer(struct sim_trees *self)
                                            .overwrites = !updates,
                                            .by_time = updates,
                                            .freezes = downloads};
-    const char *name = trees_text(&self->host.store, "%s -r%s%s%s", downloads ? "get" : "put",
-                                  archives ? " --archive" : "", updates ? " --update" : "", deletes ? " --delete" : "");
+    const char *name =
+        trees_text(&self->host.store, "%s -r%s%s%s%s%s%s", downloads ? "get" : "put", archives ? " --archive" : "",
+                   updates ? " --update" : "", deletes ? " --delete" : "", policy.keeps_newer ? " --keep-newer" : "",
+                   excluded != NULL ? " --exclude " : "", excluded != NULL ? excluded : "");
 
     trees_command(self, &(struct trees_attempt){name, .policy = policy});
 }

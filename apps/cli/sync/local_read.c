@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #define PAGE_ENTRIES 256
@@ -34,6 +35,14 @@ static uint8_t kind_of(mode_t mode)
 static uint64_t time_of(struct statx_timestamp time)
 {
     return dfs_local_time_ns(&(struct timespec){time.tv_sec, time.tv_nsec});
+}
+
+static bool is_mount_point(const struct place *place, const struct statx *is)
+{
+    struct stat parent;
+
+    return S_ISDIR(is->stx_mode) && fstat(place->parent, &parent) == 0 &&
+           parent.st_dev != makedev(is->stx_dev_major, is->stx_dev_minor);
 }
 
 /* NULL: there is no entry of the kind that `name` asks for; an empty name accepts any. */
@@ -66,6 +75,7 @@ static struct dfs_tree_entry *describe(const struct local *local, const struct p
     entry.details.origin = manifest_find(local, &is);
     entry.other_names = item->kind != DFS_KIND_FOLDER && is.stx_nlink > 0 ? is.stx_nlink - 1 : 0;
     entry.has_holes = item->kind == DFS_KIND_FILE && is.stx_blocks * 512 < is.stx_size;
+    entry.is_mount_point = is_mount_point(place, &is);
     properties_decode(&properties, &entry);
     return dfs_tree_entry_copy(&entry);
 }

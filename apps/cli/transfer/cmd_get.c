@@ -39,7 +39,7 @@ struct get {
     struct dfs_get_options how;
     bool recursive;
     const char *prefer;
-    unsigned tree_options;
+    struct tree_options tree;
     struct transfer outcomes; /* of a tree: only the counts */
     bool has_range;
     bool json;
@@ -85,8 +85,7 @@ static int take_option(struct get *get, struct cli_options *cli, int at)
         return cli_read_parallel(cli);
     default:
         get->how.sync |= at == GET_SYNC;
-        get->tree_options |= at >= GET_TREE ? 1u << (at - GET_TREE) : 0;
-        return -1;
+        return at >= GET_TREE ? tree_options_take(cli, &get->tree, at - GET_TREE) : -1;
     }
 }
 
@@ -278,7 +277,7 @@ static int write_tree(struct get *get, struct cli_session *session, const char *
                            .syncs = get->how.sync,
                            .report = entry_done,
                            .ctx = get};
-    int rc = subject_check_path(&run.remote, path) ? tree_options_run(&run, get->tree_options)
+    int rc = subject_check_path(&run.remote, path) ? tree_options_run(&run, &get->tree, "")
                                                    : dfs_status_exit_code(DFS_EXISTS);
     const int fd = run.syncs && run.view.has_changed ? open(local, O_RDONLY | O_CLOEXEC) : -1;
 
@@ -300,8 +299,7 @@ static int check_folder(const struct get *get, const struct cli_options *cli)
     if (get->prefer != NULL)
         return cli_bad_usage(cli, "--prefer cannot be used with -r");
     /* To cp and rsync, "DIR/" and "." mean "into", so the user may not mean this directory itself. */
-    if ((get->tree_options & 1u << TREE_DELETE) != 0 &&
-        (dfs_tree_is_directory(local) || local[strlen(local) - 1] == '.'))
+    if ((get->tree.given & 1u << TREE_DELETE) != 0 && (dfs_tree_is_directory(local) || local[strlen(local) - 1] == '.'))
         return cli_bad_usage(
             cli, "--delete would remove everything else in \"%s\"; name the copy itself, without a final slash or dot",
             dfs_quote_text(local).text);
@@ -337,37 +335,47 @@ static int get_folder(struct get *get, const struct cli_options *cli)
         rc = write_tree(get, &session, folder, cli->options.arguments[1], false);
     else if (status != DFS_OK && status != DFS_REFUSED)
         rc = fault_report("GET", folder);
+    else if (patterns_exclude(&get->tree.patterns, strrchr(folder, '/') != NULL ? strrchr(folder, '/') + 1 : folder))
+        rc = 0;
     else if ((rc = collect(cli, &single)) < 0 && single.count > 0 &&
-             (entry.state.has_xattrs != 0 || get->tree_options != 0))
+             (entry.state.has_xattrs != 0 || get->tree.given != 0))
         rc = write_tree(get, &session, folder, single.files[0].local, true);
     transfer_close(&single);
     cli_session_close(&session);
     return rc < 0 ? get_files(get, cli) : rc;
 }
 
-int cli_get(int argc, char **argv)
+static int run_command(struct get *get, int argc, char **argv)
 {
-    struct get get = {.how = {.size = sizeof get.how}};
     struct cli_options cli;
     int at;
     int rc;
 
     cli_options_init(&cli, "get", get_list, sizeof get_list / sizeof get_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
-        rc = take_option(&get, &cli, at);
+        rc = take_option(get, &cli, at);
         if (rc >= 0)
             return rc;
     }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    get.json = cli.json;
-    rc = cli_check_arguments(&cli, 2, get.recursive ? 2 : INT32_MAX,
+    get->json = cli.json;
+    rc = cli_check_arguments(&cli, 2, get->recursive ? 2 : INT32_MAX,
                              cli.options.arguments_count == 0 ? "argument PATH" : "argument LOCAL");
-    if (rc >= 0 || (rc = tree_options_check(&cli, get.tree_options, get.recursive)) >= 0)
+    if (rc >= 0 || (rc = tree_options_check(&cli, &get->tree, get->recursive)) >= 0)
         return rc;
-    if (get.recursive)
-        return get_folder(&get, &cli);
-    if (get.how.version != 0 && cli.options.arguments_count > 2)
+    if (get->recursive)
+        return get_folder(get, &cli);
+    if (get->how.version != 0 && cli.options.arguments_count > 2)
         return cli_bad_usage(&cli, "--version cannot be used with several paths");
-    return get_files(&get, &cli);
+    return get_files(get, &cli);
+}
+
+int cli_get(int argc, char **argv)
+{
+    struct get get = {.how = {.size = sizeof get.how}};
+    const int rc = run_command(&get, argc, argv);
+
+    patterns_close(&get.tree.patterns);
+    return rc;
 }

@@ -52,7 +52,8 @@ struct put {
     struct transfer trees;           /* directories, and files that need the tree engine */
     struct transfer names;           /* all files that are known before the upload */
     struct transfer_left_out left_out[2];
-    unsigned tree_options;
+    struct tree_options tree;
+    bool nests; /* the sources go below the target, under their own names */
     struct dfs_put_options how;
     bool recursive;
     bool json;
@@ -101,8 +102,7 @@ static int take_option(struct put *put, struct cli_options *cli, int at)
     case PUT_PARALLEL:
         return cli_read_parallel(cli);
     default:
-        put->tree_options |= 1u << (at - PUT_TREE);
-        return -1;
+        return tree_options_take(cli, &put->tree, at - PUT_TREE);
     }
 }
 
@@ -137,7 +137,7 @@ static int check_overlap(struct put *put, const struct cli_options *cli, struct 
                         dfs_tree_contains(
                             put->trees.files[i].path,
                             (k < put->trees.count ? put->trees.files[k] : put->files.files[k - put->trees.count]).path);
-    if (overlaps && (put->tree_options & 1u << TREE_DELETE) != 0)
+    if (overlaps && (put->tree.given & 1u << TREE_DELETE) != 0)
         return cli_bad_usage(cli, "with --delete, each directory needs a target of its own");
     for (size_t i = 0; overlaps && i < put->trees.count; i++)
         (void)tree_run(
@@ -156,6 +156,28 @@ static bool has_name(const char *base)
     return base[0] != '\0' && strcmp(base, ".") != 0 && strcmp(base, "..") != 0;
 }
 
+/* As with rsync, patterns see a directory's own name if it is stored under that name, and was typed without a slash. */
+static const char *top_of(const struct put *put, const char *local, char ret_top[PATH_MAX])
+{
+    char *base = dfs_path_base(local);
+    const bool is_named = put->nests && has_name(base) && !dfs_tree_is_directory(local);
+
+    (void)snprintf(ret_top, PATH_MAX, "%s%s", is_named ? base : "", is_named ? "/" : "");
+    dfs_free(base);
+    return ret_top;
+}
+
+static bool is_excluded(const struct put *put, const char *local)
+{
+    char *base = dfs_path_base(local);
+    char top[PATH_MAX];
+    const char *name = dfs_directory_exists(local) ? top_of(put, local, top) : base;
+    const bool is_excluded = name[0] != '\0' && patterns_exclude(&put->tree.patterns, name);
+
+    dfs_free(base);
+    return is_excluded;
+}
+
 /* Names the targets as cp does: several files, or a path that ends in "/", go below the path under their own names.
  * Returns -1, or the exit code. */
 static int collect(struct put *put, const struct cli_options *cli)
@@ -170,8 +192,12 @@ static int collect(struct put *put, const struct cli_options *cli)
 
     if (is_folder && rc < 0)
         path = folder;
+    put->nests = is_below;
     for (int i = 0; i < locals && rc < 0; i++) {
         const char *local = cli->options.arguments[i];
+
+        if (put->tree.patterns.count > 0 && is_excluded(put, local))
+            continue;
         const bool is_input = strcmp(local, "-") == 0;
         char *base = dfs_path_base(local);
         const bool is_directory = !is_input && dfs_directory_exists(local);
@@ -189,7 +215,7 @@ static int collect(struct put *put, const struct cli_options *cli)
                                dfs_quote_text(path).text);
         else if (is_directory && !put->recursive)
             rc = cli_bad_usage(cli, "%s is a directory; use -r to upload it", dfs_quote_text(local).text);
-        else if (is_directory || put->tree_options != 0 ||
+        else if (is_directory || put->tree.given != 0 ||
                  (put->recursive && !is_input && size_of(local) != DFS_SIZE_UNKNOWN && listxattr(local, NULL, 0) > 0))
             transfer_add(&put->trees, !is_directory && realpath(local, name) != NULL ? name : local, target,
                          !is_directory);
@@ -258,7 +284,7 @@ static void print_file(const struct put *put, const char *path, const struct dfs
             "version", cli_json_number(entry->version), "size", cli_json_number(result->count), "blocks",
             cli_json_number(entry->blocks), "replicas_durable", is_file ? cli_json_number(result->copies) : NULL,
             "kind", is_file ? NULL : entry_kind_name(entry), "ms", cli_json_number(ms)));
-    else if (is_file && result->copies == 0 && put->tree_options != 0)
+    else if (is_file && result->copies == 0 && put->tree.given != 0)
         (void)printf("%s  version %llu, %s, %llu ms\n", cli_shown(path, shown), (unsigned long long)entry->version,
                      cli_size(result->count, size), (unsigned long long)ms);
     else if (is_file)
@@ -313,7 +339,8 @@ static int put_tree(struct put *put, struct cli_session *session, const struct t
                            .grows = how->growing,
                            .report = entry_done,
                            .ctx = put};
-    const int rc = tree_options_run(&run, put->tree_options);
+    char top[PATH_MAX];
+    const int rc = tree_options_run(&run, &put->tree, top_of(put, tree->local, top));
 
     if (run.view.status != DFS_OK && run.view.entries_planned > run.view.entries_done)
         put->outcomes.count += run.view.entries_planned - run.view.entries_done;
@@ -342,9 +369,8 @@ static int put_all(struct put *put, struct cli_session *session)
     return (int)worst;
 }
 
-int cli_put(int argc, char **argv)
+static int run_command(struct put *put, int argc, char **argv)
 {
-    struct put put = {.left_out = {{0, "devices"}, {0, "links, FIFOs or sockets"}}, .how = {.size = sizeof put.how}};
     struct cli_session session;
     char what[TRANSFER_WHAT_BYTES];
     struct cli_options cli;
@@ -353,25 +379,34 @@ int cli_put(int argc, char **argv)
 
     cli_options_init(&cli, "put", put_list, sizeof put_list / sizeof put_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
-        rc = take_option(&put, &cli, at);
+        rc = take_option(put, &cli, at);
         if (rc >= 0)
             return rc;
     }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    put.json = cli.json;
+    put->json = cli.json;
     rc = cli_check_arguments(&cli, 2, INT32_MAX, cli.options.arguments_count == 0 ? "argument LOCAL" : "argument PATH");
-    if (rc >= 0 || (rc = tree_options_check(&cli, put.tree_options, put.recursive)) >= 0)
+    if (rc >= 0 || (rc = tree_options_check(&cli, &put->tree, put->recursive)) >= 0)
         return rc;
-    rc = collect(&put, &cli);
-    (void)snprintf(what, sizeof what, "PUT %s", put.files.count > 0 ? put.files.files[0].path : "");
+    rc = collect(put, &cli);
+    (void)snprintf(what, sizeof what, "PUT %s", put->files.count > 0 ? put->files.files[0].path : "");
     if (rc < 0 && (rc = cli_session_open(&session, &cli, true, what)) == 0) {
-        rc = check_overlap(&put, &cli, &session);
-        rc = rc < 0 ? put_all(&put, &session) : rc;
+        rc = check_overlap(put, &cli, &session);
+        rc = rc < 0 ? put_all(put, &session) : rc;
         cli_session_close(&session);
     }
+    return rc;
+}
+
+int cli_put(int argc, char **argv)
+{
+    struct put put = {.left_out = {{0, "devices"}, {0, "links, FIFOs or sockets"}}, .how = {.size = sizeof put.how}};
+    const int rc = run_command(&put, argc, argv);
+
     transfer_close(&put.files);
     transfer_close(&put.trees);
     transfer_close(&put.names);
+    patterns_close(&put.tree.patterns);
     return rc;
 }

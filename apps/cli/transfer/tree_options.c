@@ -1,24 +1,53 @@
 #include "apps/cli/transfer/tree_options.h"
 
+#include "apps/cli/transfer/excludes.h"
+#include "core/base/escape.h"
 #include "net_real/os.h"
 
 #include <stdlib.h>
 
-#define HAS(option) ((options & 1u << TREE_##option) != 0)
+#define HAS(option) ((options->given & 1u << TREE_##option) != 0)
 
-int tree_options_check(const struct cli_options *cli, unsigned options, bool is_recursive)
+struct exclusion {
+    const struct patterns *patterns;
+    const char *top;
+};
+
+int tree_options_take(const struct cli_options *cli, struct tree_options *options, int option)
+{
+    options->given |= 1u << option;
+    if (option == TREE_EXCLUDE)
+        return excludes_add(cli, &options->patterns, cli->options.value);
+    return option == TREE_EXCLUDE_FROM ? excludes_read(cli, &options->patterns, cli->options.value) : -1;
+}
+
+static bool is_excluded(const void *ctx, const char *path)
+{
+    const struct exclusion *exclusion = ctx;
+    const size_t top_bytes = strlen(exclusion->top);
+    char whole[DFS_TREE_PATH_BYTES + PATH_MAX];
+
+    (void)snprintf(whole, sizeof whole, "%s%s", exclusion->top, path);
+    (void)dfs_path_unescape(whole + top_bytes);
+    return patterns_exclude(exclusion->patterns, whole);
+}
+
+int tree_options_check(const struct cli_options *cli, const struct tree_options *options, bool is_recursive)
 {
     static const struct dfs_option list[] = {TREE_OPTIONS, {.name = "repair"}};
 
-    if (options != 0 && !is_recursive)
-        return cli_bad_usage(cli, "--%s needs -r", list[__builtin_ctz(options)].name);
+    if (options->given != 0 && !is_recursive)
+        return cli_bad_usage(cli, "--%s needs -r", list[__builtin_ctz(options->given)].name);
     if (HAS(REPAIR) && (HAS(UPDATE) || HAS(DELETE) || HAS(VERIFY)))
         return cli_bad_usage(cli, "--repair replaces only lost files; omit --update, --delete and --verify");
+    if (HAS(REPAIR) && (HAS(KEEP_NEWER) || HAS(ONE_FILE_SYSTEM)))
+        return cli_bad_usage(cli, "--repair replaces all lost files; omit --keep-newer and --one-file-system");
     return -1;
 }
 
-int tree_options_run(struct tree_run *run, unsigned options)
+int tree_options_run(struct tree_run *run, const struct tree_options *options, const char *top)
 {
+    const struct exclusion exclusion = {&options->patterns, top};
     struct dfs_sync_policy *policy = &run->policy;
     const struct dfs_sync_tree *source = &policy->trees[DFS_SOURCE];
     char text[PATH_MAX > CLI_SHOWN_BYTES ? PATH_MAX : CLI_SHOWN_BYTES];
@@ -30,6 +59,10 @@ int tree_options_run(struct tree_run *run, unsigned options)
     policy->mode = HAS(VERIFY) ? DFS_SYNC_VERIFY : HAS(DRY_RUN) ? DFS_SYNC_DRY_RUN : DFS_SYNC_COPY;
     policy->overwrites = !HAS(UPDATE) && !HAS(VERIFY) && !HAS(REPAIR);
     policy->by_time = HAS(UPDATE);
+    policy->keeps_newer = HAS(KEEP_NEWER);
+    policy->one_file_system = HAS(ONE_FILE_SYSTEM);
+    policy->excludes = options->patterns.count > 0 ? is_excluded : NULL;
+    policy->excludes_ctx = &exclusion;
     policy->removes = HAS(DELETE);
     policy->repairs = HAS(REPAIR);
     policy->inherits = policy->tolerates = !HAS(ARCHIVE) && !HAS(REPAIR);
@@ -44,7 +77,8 @@ int tree_options_run(struct tree_run *run, unsigned options)
     run->report = run->lists ? NULL : run->report;
     const int rc = tree_run(run);
 
-    if (run->view.status == DFS_OK && !run->lists && (options & ~(1u << TREE_ARCHIVE)) != 0)
+    policy->excludes_ctx = NULL;
+    if (run->view.status == DFS_OK && !run->lists && (options->given & ~(1u << TREE_ARCHIVE)) != 0)
         tree_run_print(run, "updated", policy->trees[DFS_TARGET].path, json_pack("{s:s}", "updated", run->shown));
     if (rc == 0 && HAS(VERIFY) && tree_run_changes(run) == 0 && !run->json)
         (void)printf("verified %s: no differences in %llu entries\n", cli_shown(run->shown, text),
