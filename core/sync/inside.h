@@ -264,6 +264,12 @@ void sync_describe(struct sync_job *job); /* completes the entries of older serv
 void sync_read_extents(struct sync_job *job, enum dfs_sync_side side, struct dfs_spans_list *into);
 void sync_read_changes(struct sync_job *job, const struct dfs_id *other); /* into content.changed */
 
+/* select.c: what the policy leaves alone. Those that take a decision report it in the pass COPY. */
+bool sync_is_excluded(const struct sync_job *job);
+bool sync_select(struct sync_job *job); /* false: skip the entry, and all below it */
+bool sync_is_boundary(const struct sync_job *job, enum dfs_sync_side side); /* a mount point that is not entered */
+bool sync_keeps_newer(const struct sync_job *job);
+
 /* walk.c: gives each name in the job's directory a job that begins with sync->visit, and waits for them. */
 void sync_walk(struct sync_job *job);
 
@@ -272,11 +278,6 @@ const char *sync_target_path(const struct sync_job *job, char ret_path[DFS_TREE_
 void sync_request(struct sync_job *job);
 void sync_put_part(struct sync_job *job, struct dfs_client_put put);
 void sync_set_attributes(struct sync_job *job, uint32_t sets, uint32_t mode_mask);
-
-/* select.c: what the policy leaves alone. Those that take a decision report it in the pass COPY. */
-bool sync_select(struct sync_job *job); /* false: skip the entry, and all below it */
-bool sync_is_boundary(const struct sync_job *job, enum dfs_sync_side side); /* a mount point that is not entered */
-bool sync_keeps_newer(const struct sync_job *job);
 
 /* older.c: the same result, by the requests of servers before protocol 8. */
 void sync_request_older(struct sync_job *job);

@@ -16,10 +16,10 @@ static bool is_staging(const struct sync_job *job)
     char path[DFS_TREE_PATH_BYTES];
 
     return job->is_directory && job->policy->staging != NULL && !sync_is_local(job, DFS_TARGET) &&
-           strcmp(sync_target_path(job, path), job->policy->staging) == 0;
+           strcmp(dfs_tree_path(job->policy->trees[DFS_TARGET].path, job->path, path), job->policy->staging) == 0;
 }
 
-static bool is_excluded(const struct sync_job *job)
+bool sync_is_excluded(const struct sync_job *job)
 {
     const struct dfs_sync_policy *policy = job->policy;
 
@@ -36,7 +36,7 @@ bool sync_select(struct sync_job *job)
 {
     if (is_staging(job) || !is_within_only(job))
         return false;
-    if (!is_excluded(job)) {
+    if (!sync_is_excluded(job)) {
         if (!sync_is_boundary(job, DFS_TARGET))
             return true;
         if (job->sync->pass == SYNC_COPY && sync_exists(job->at[DFS_SOURCE]))

@@ -34,7 +34,7 @@ static void spawn(struct sync_job *job, const char *name)
         sync_keep(child, &child->at[DFS_TARGET_BASE], child->at[DFS_TARGET]);
     if (job->place != NULL)
         sync_set_text(&child->place, job->place, name);
-    if (job->sync->pass == SYNC_SURVEY && sync_exists(child->at[DFS_SOURCE]))
+    if (job->sync->pass == SYNC_SURVEY && sync_exists(child->at[DFS_SOURCE]) && !sync_is_excluded(child))
         sync_note_name(job, child->at[DFS_SOURCE]->item.name);
     child->inherits =
         job->inherits &&
