@@ -97,7 +97,7 @@ static char *skip_export(char *at)
 static enum dfs_status set_variables(const char *path, char *at, size_t bytes, struct dfs_why *ret_why)
 {
     enum dfs_status status = DFS_OK;
-    uint32_t option_lines = 0;
+    size_t option_lines = 0;
 
     if (strlen(at) != bytes) {
         dfs_why_set(ret_why, "%.200s: the file contains zero bytes; save it as UTF-8, not UTF-16", path);

@@ -24,7 +24,8 @@ enum {
     {"archive", 0, NULL, "with -r: copy all attributes exactly, also those of the top directory"}, \
     {"delete", 0, NULL, "with -r: remove from the target what the source lacks"}, \
     {"dry-run", 0, NULL, "with -r: list what would be added (+), modified (M) or removed (-), and change nothing"}, \
-    {"verify", 0, NULL, "with -r: only compare all bytes and attributes, list the differences, and exit with 1 if any"}, \
+    {"verify", 0, NULL, \
+     "with -r: only compare all bytes and attributes, list the differences, and exit with 1 if any"}, \
     {"keep-newer", 0, NULL, "with -r: leave files alone that are newer in the target, as rsync -u does"}, \
     {"exclude", 0, "PATTERN", "with -r: neither copy nor delete what matches this rsync pattern; may be repeated"}, \
     {"exclude-from", 0, "FILE", "with -r: read such patterns from FILE, one in each line"}, \
