@@ -96,7 +96,7 @@ def files_from_windows(cluster: Cluster, name: str) -> None:
         file.write_bytes("a\r\n\r\n# c\r\n; d\r\n\u00e4".encode(encoding))
         found = changes(ends(cluster, 0, "put", "-r", "--dry-run", "--exclude-from", file, source, name))
         expect(len(found) == 3 and found[-1].endswith("b"), f"{encoding}: {found}")
-    for pattern in ("a\\b", "./a", "a ", "!a", "*.{a,b}", "[a", "a//b", "~/a", "/", "a" * 1025):
+    for pattern in ("a\\b", "x\\ y", "./a", "a ", "!a", "*.{a,b}", "[a", "a//b", "~/a", "/", "a" * 1025):
         file.write_text(f"b\r\n{pattern}\r\n", encoding="utf-8")
         cluster.bad(2, ":2: invalid pattern", "put", "-r", "--exclude-from", file, source, name)
         cluster.bad(2, "invalid pattern", "get", "-r", f"--exclude={pattern}", name, source)

@@ -14,7 +14,7 @@ struct pattern {
     bool is_anchored;
     bool needs_directory;
     bool spans_directories; /* otherwise it is compared with the last name alone */
-    bool has_wildcards;     /* otherwise a backslash is an ordinary character */
+    bool has_wildcards;
 };
 
 /* Matching --------------------------------------------------------------------------------------------------------- */
@@ -132,8 +132,10 @@ bool patterns_exclude(const struct patterns *patterns, const char *path)
 
 static const char *check_wildcards(const char *text)
 {
+    const char *quoted = strpbrk(text, WILDCARDS) != NULL ? WILDCARDS "]" : "";
+
     for (const char *at = text; *at != '\0';) {
-        if (*at == '\\' && (at[1] == '\0' || strchr(WILDCARDS "]\\ #;!{}", at[1]) == NULL))
+        if (*at == '\\' && (at[1] == '\0' || strchr(quoted, at[1]) == NULL))
             return "separate directories with \"/\"; a backslash only quotes a wildcard";
         at = *at == '[' ? skip_class(at) : at + 1 + (*at == '\\');
         if (at == NULL)
