@@ -59,13 +59,14 @@ void sync_put_part(struct sync_job *job, struct dfs_client_put put)
     dfs_free(patches);
 }
 
-/* Programs that have a replaced file open keep the old one, and so do its other names. A repair reaches them all. */
+/* Like cp, a copy overwrites a file under the programs that have it open, and a repair under all its names. A restore
+ * and a mirror leave them the old one. */
 static uint8_t separation(const struct sync_job *job)
 {
     if (job->policy->repairs || job->policy->put.precondition == DFS_IF_VERSION ||
         sync_lacks(job, DFS_TARGET, DFS_SINCE_REWRITES))
         return 0;
-    return DFS_SEPARATES_ALL;
+    return job->policy->revives || job->policy->staging != NULL ? DFS_SEPARATES_ALL : 1;
 }
 
 /* `how` has what all new entries have in common. */

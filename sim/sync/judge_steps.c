@@ -28,14 +28,6 @@ static const char *deviation(const struct trees_attempt *attempt, const struct t
     return what;
 }
 
-static bool is_overwritten(const struct trees_attempt *attempt, const struct trees_entry *entry)
-{
-    const struct trees_inode *previous = trees_image_find(&attempt->now, entry->path);
-
-    return previous != NULL && previous->number == entry->is.number && previous->content != NULL &&
-           entry->is.content != NULL && !trees_content_equal(previous->content, entry->is.content);
-}
-
 static void judge_written(struct trees_attempt *attempt, const struct trees_entry *entry)
 {
     const struct trees_inode *source = trees_image_find(&attempt->source, entry->path);
@@ -49,8 +41,6 @@ static void judge_written(struct trees_attempt *attempt, const struct trees_entr
     if (what != NULL && !is_old(attempt, entry) && !trees_is_unsteady(attempt, entry->path))
         trees_violation(attempt, CHECKER, entry->path, "is neither old nor new: it differs from the source in its %s",
                         what);
-    if (is_overwritten(attempt, entry))
-        trees_violation(attempt, CHECKER, entry->path, "got new content under the programs that may have it open");
     if (attempt->policy.revives && attempt->removed != NULL && entry->is.kind != DFS_KIND_FOLDER &&
         !attempt->is_cramped)
         trees_violation(attempt, CHECKER, entry->path, "was restored only after the removal of \"%s\"",

@@ -235,23 +235,6 @@ def listing_fails_once(cluster: Cluster, name: str) -> None:
     expect_files(cluster, name, {"sub/kept": b"1"})
 
 
-def test_open_files_stay_whole() -> None:
-    if not os.access("/dev/fuse", os.R_OK | os.W_OK):
-        raise harness.Skipped("no /dev/fuse")
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
-        old, new = b"o" * 5_000_000, b"n" * 5_000_001
-        source = make(cluster.file("source"), {"file": new})
-        cluster.good("put", "-r", source, "source")
-        for words in (("put", "-r", source), ("put", "-r", "--update", source), ("cp", "-r", "source/.")):
-            cluster.good("put", "-", "app/file", stdin=old)
-            wait_until(lambda: os.path.exists(mount.file("app/file")) and
-                       os.path.getsize(mount.file("app/file")) == len(old), 5, "the mount shows the old file")
-            with open(mount.file("app/file"), "rb") as reader:
-                cluster.good(*words, "app")
-                wait_until(lambda: Path(mount.file("app/file")).read_bytes() == new, 5, "the mount shows the new file")
-                expect(reader.read() == old, f"{words} has changed the file under its reader")
-
-
 def test_transient_errors() -> None:
     if shutil.which("strace") is None:
         raise harness.Skipped("strace is not installed")
