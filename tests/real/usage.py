@@ -39,7 +39,7 @@ USAGE = (
     ("dfs set a b", 'dfs: set: invalid property "b": expected NAME=VALUE, or NAME= to remove it'),
     ("dfs touch --date now a",
      'dfs: touch: --date: invalid time "now": expected "2026-03-01", "2026-03-01 12:00:00" or '
-     '"2026-03-01 12:00:00.250"'),
+     '"2026-03-01 12:00:00.250+01:00"'),
     ("dfs help putt", 'dfs: unknown command "putt"; did you mean "put"?'),
     ("dfs rm a ..", None),
     ("dfs get a/b/ -", 'dfs: get: invalid path "a/b/"; did you mean "a/b"?'),
