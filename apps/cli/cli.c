@@ -86,8 +86,10 @@ static int read_time(const struct cli_options *cli, const char *option, bool is_
     long offset_s = 0;
     const bool has_zone = end != NULL && has_clock && read_zone(end, &offset_s);
     const time_t seconds = has_zone ? timegm(&tm) - offset_s : mktime(&tm);
+    const bool is_parsed = end != NULL && (*end == '\0' || has_zone);
+    const bool is_in_range = (seconds >= 0 || is_signed) && tm.tm_mday == day;
 
-    if (end == NULL || (*end != '\0' && !has_zone) || (seconds < 0 && !is_signed) || tm.tm_mday != day)
+    if (!is_parsed || !is_in_range)
         return cli_bad_usage(cli,
                              "--%s: invalid time \"%s\": expected \"2026-03-01\", \"2026-03-01 12:00:00\" or "
                              "\"2026-03-01 12:00:00.250+01:00\"",

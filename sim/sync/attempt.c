@@ -77,7 +77,9 @@ static bool is_left_alone(const struct trees_attempt *attempt, const char *path)
             trees_has_name(excluded, entry->path))
             return true;
     }
-    return attempt->policy.keeps_newer && source != NULL && old != NULL && !dfs_tree_is_directory(path) &&
+    const bool has_two_files = source != NULL && old != NULL && !dfs_tree_is_directory(path);
+
+    return attempt->policy.keeps_newer && has_two_files &&
            (int64_t)old->attributes.modified_ns > (int64_t)source->attributes.modified_ns;
 }
 
