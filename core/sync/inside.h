@@ -132,7 +132,7 @@ struct sync_job {
     char *previous;                               /* name in the source */
     uint8_t prefixes[DFS_PATH_BYTES_MAX / 8 + 1]; /* a bit for each length of it that was the name of a file */
     bool is_blind, is_spared, is_touched;
-    bool keeps_entries; /* of the target that are excluded, so it cannot be removed */
+    bool keeps_entries; /* the target has excluded entries below it, so it must not be removed */
     struct sync_note *move;
     const struct sync_pin *quota;
     uint64_t grown[SYNC_UNITS], shrunk[SYNC_UNITS];
@@ -264,7 +264,7 @@ void sync_describe(struct sync_job *job); /* completes the entries of older serv
 void sync_read_extents(struct sync_job *job, enum dfs_sync_side side, struct dfs_spans_list *into);
 void sync_read_changes(struct sync_job *job, const struct dfs_id *other); /* into content.changed */
 
-/* select.c: what the policy leaves alone. Those that take a decision report it in the pass COPY. */
+/* select.c: what the policy leaves alone. In the pass COPY, skipped mount points and newer files get a warning. */
 bool sync_is_excluded(const struct sync_job *job);
 bool sync_select(struct sync_job *job); /* false: skip the entry, and all below it */
 bool sync_is_boundary(const struct sync_job *job, enum dfs_sync_side side); /* a mount point that is not entered */

@@ -53,8 +53,8 @@ struct dfs_sync_policy {
     const struct dfs_sync_tree *copies; /* earlier ones at the target's site, newest first, to take content from */
     size_t copies_count;
     const char *only; /* a file or directory in the trees, without a slash at the end; NULL: everything */
-    /* An entry for whose path this is true is neither copied, compared nor removed, nor is anything below it. It is not
-     * asked about the top. NULL: nothing is excluded. */
+    /* Returns true to exclude a path: that entry, and all below it, is neither copied, compared nor removed. It is
+     * never called for the top. NULL: nothing is excluded. */
     bool (*excludes)(const void *ctx, const char *path);
     const void *excludes_ctx;
     /* Makes it a mirror, which records origins, reuses content and continues large files. In a cluster, their parts are
