@@ -59,6 +59,9 @@ class Gateway:
             os.makedirs(os.path.dirname(self.file(f"tree/{name}")), exist_ok=True)
             with open(self.file(f"tree/{name}"), "wb") as file:
                 file.write(os.urandom(size))
+            # Listings have whole seconds, as on AWS. A file that is uploaded in the second of its last change would
+            # look newer than its object.
+            os.utime(self.file(f"tree/{name}"), (time.time() - 60,) * 2)
         return self.file("tree")
 
     def expect_tree(self, name):
