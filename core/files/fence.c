@@ -6,7 +6,7 @@
 #include "core/files/behind/queue.h"
 #include "core/files/cache/session.h"
 #include "core/files/behind/write_leases.h"
-#include "core/files/commit/writeback.h"
+#include "core/files/commit/failure.h"
 
 #include <stdio.h>
 
@@ -80,7 +80,7 @@ static void discard_writes(struct dfs_files *files, const struct files_fences *l
         const bool is_fenced = dfs_files_fences_stop(lost, &dirty->authors, node->entry);
 
         if (is_fenced || is_reserved(node))
-            dfs_files_writeback_discard(dirty, DFS_SESSION_ENDED, is_fenced ? dfs_files_fenced_words : LOST_WORDS);
+            dfs_files_discard(dirty, DFS_SESSION_ENDED, is_fenced ? dfs_files_fenced_words : LOST_WORDS);
         if (is_reserved(node)) {
             node->state.is_removed = 1;
             dfs_files_node_unname(&files->nodes, node);

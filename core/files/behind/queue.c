@@ -6,6 +6,7 @@
 #include "core/files/cache/dircache.h"
 #include "core/files/dirty/dirty.h"
 #include "core/files/cache/session.h"
+#include "core/files/commit/failure.h"
 #include "core/files/commit/writeback.h"
 #include "core/wire/value.h"
 
@@ -178,7 +179,7 @@ static void lose_node(struct dfs_files *files, struct files_node *node)
         }
     }
     if (node->dirty != NULL)
-        dfs_files_writeback_discard(node->dirty, files->queue.error, NULL);
+        dfs_files_discard(node->dirty, files->queue.error, NULL);
     node->state.is_removed = 1;
     dfs_files_node_unname(&files->nodes, node);
     dfs_files_dircache_drop(node);

@@ -3,7 +3,7 @@
 #include "core/base/minmax.h"
 #include "core/files/cache/session.h"
 #include "core/files/calls/write.h"
-#include "core/files/commit/writeback.h"
+#include "core/files/commit/phase.h"
 #include "core/files/dirty/fill.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/dirty/upload.h"
@@ -89,7 +89,7 @@ static void on_cloned(struct files_upload *upload, const struct dfs_client_resul
     /* A spill that is not used expires by itself. */
     if (result->status != DFS_OK || copy == NULL || dirty->change != upload->change) {
         dfs_files_upload_free(upload);
-        dfs_files_writeback_enter(dirty, FILES_DIRTY_IDLE, "failed");
+        dfs_files_phase_enter(dirty, FILES_DIRTY_IDLE, "failed");
         return;
     }
     const struct dfs_w_span range = {copy->wanted.offset, copy->wanted.offset + copy->wanted.bytes};
@@ -98,7 +98,7 @@ static void on_cloned(struct files_upload *upload, const struct dfs_client_resul
     const bool extends = range.to > dirty->size_bytes;
 
     take_spill(upload, result->message, range);
-    dfs_files_writeback_enter(dirty, FILES_DIRTY_IDLE, "put_done");
+    dfs_files_phase_enter(dirty, FILES_DIRTY_IDLE, "put_done");
     if (copy->base.uid != 0)
         dfs_files_clear_set_id(dirty);
     dfs_files_dirty_note_handle(dirty, handle, overwrites, extends);
@@ -127,9 +127,9 @@ static void begin(struct copy *copy, struct files_dirty *dirty)
     dfs_files_dirty_touch(dirty, 0);
     request->handle->change = dirty->change;
     dirty->fill_status = DFS_OK;
-    dfs_files_writeback_enter(dirty, FILES_DIRTY_PREPARING, "command");
+    dfs_files_phase_enter(dirty, FILES_DIRTY_PREPARING, "command");
     dfs_files_upload_clone(dirty, &source, copy->wanted.offset, on_cloned);
-    dfs_files_writeback_enter(dirty, FILES_DIRTY_UPLOADING, "ready");
+    dfs_files_phase_enter(dirty, FILES_DIRTY_UPLOADING, "ready");
     copy->upload = dirty->upload->number;
     request->progress = progress_of;
     dfs_list_push(&dirty->idle, &request->waits);

@@ -13,6 +13,8 @@
 #include "core/files/calls/read.h"
 #include "core/files/calls/write.h"
 #include "core/files/commit/compact.h"
+#include "core/files/commit/failure.h"
+#include "core/files/commit/private/stream.h"
 #include "core/files/commit/writeback.h"
 #include "core/files/commit/writers.h"
 #include "core/files/dirty/by_path.h"
@@ -71,7 +73,7 @@ void dfs_files_handle_count(const struct files_handle *handle, bool opens)
 /* The new mode is committed together with the new content. */
 static void truncate_at_open(struct files_dirty *dirty, const struct dfs_files_access *access)
 {
-    dfs_files_writeback_before_change(dirty, 0, UINT64_MAX);
+    dfs_files_stream_before_change(dirty, 0, UINT64_MAX);
     if (access->is_unprivileged)
         dfs_files_clear_set_id(dirty);
     dfs_files_dirty_truncate(dirty, 0);
@@ -108,7 +110,7 @@ static void shown(struct files_request *request, enum dfs_status status, const c
         return;
     }
     if (status != DFS_OK && handle->target != NULL && handle->target->dirty != NULL)
-        dfs_files_writeback_discard(handle->target->dirty, status, words);
+        dfs_files_discard(handle->target->dirty, status, words);
     dfs_files_on_release(request->files, &(struct dfs_files_handle){.handle = handle->number});
     dfs_files_end_status(request, status == DFS_OK ? DFS_ABORTED : status, words);
 }
@@ -701,7 +703,7 @@ void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle
     dfs_list_push(&files->released, &handle->link);
     dfs_files_write_is_complete(handle);
     if (handle->has_failed_close && dfs_files_has_kernel(files))
-        dfs_files_writeback_retract(handle);
+        dfs_files_retract(handle);
     dfs_files_unlock_handle(files, handle);
     for (size_t i = 0; i < 2; i++) {
         if (nodes[i] != NULL && nodes[i]->dirty != NULL)

@@ -565,9 +565,9 @@ static void dirty_read(struct read *read, struct files_dirty *dirty)
     uint64_t from;
     uint64_t to;
 
-    if (read->offset < dirty->sent_to &&
+    if (read->offset < dirty->stream.sent_to &&
         dfs_files_runs_always(dirty->files)) { /* readable once the stream is committed */
-        dirty->wants_sent = true;
+        dirty->stream.wants_sent = true;
         dfs_list_push(&dirty->idle, &read->base.waits);
         dfs_files_dirty_due(dirty);
         return;

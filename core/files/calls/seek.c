@@ -82,8 +82,8 @@ static struct stretch stretch_at(const struct seek *seek, uint64_t offset)
     const struct files_extent *extent =
         dfs_files_extents_find(dirty->upload != NULL ? &dirty->extents : &dirty->edits.written, offset);
 
-    if (offset < dirty->sent_to)
-        return (struct stretch){dirty->sent_to, false};
+    if (offset < dirty->stream.sent_to)
+        return (struct stretch){dirty->stream.sent_to, false};
     if (extent != NULL && extent->from <= offset)
         return (struct stretch){extent->to, dfs_files_extent_is_zeros(extent)};
     if (offset >= dirty->base_bytes)

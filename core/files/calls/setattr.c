@@ -8,6 +8,8 @@
 #include "core/files/calls/current.h"
 #include "core/files/calls/lookup.h"
 #include "core/files/calls/write.h"
+#include "core/files/commit/failure.h"
+#include "core/files/commit/private/stream.h"
 #include "core/files/commit/writeback.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/state/barrier.h"
@@ -33,7 +35,7 @@ static void set_end(struct files_request *request, enum dfs_status status, const
     if (edited != NULL) {
         /* Otherwise another writer's close would commit a truncation that has failed. */
         if (status != DFS_OK && edited->dirty != NULL && edited->dirty->change == set->last_change)
-            dfs_files_writeback_discard(edited->dirty, status, words);
+            dfs_files_discard(edited->dirty, status, words);
         edited->writers--;
         if (edited->dirty != NULL)
             dfs_files_dirty_due(edited->dirty);
@@ -60,10 +62,10 @@ static bool change_content(const struct set *set, struct files_dirty *dirty)
     const uint64_t base_bytes = dirty->base_bytes;
 
     if (extends(set, dirty->node)) {
-        dfs_files_writeback_before_hole(dirty, wanted->size_bytes);
+        dfs_files_stream_before_hole(dirty, wanted->size_bytes);
         dfs_files_dirty_extend(dirty, wanted->size_bytes);
     } else if (!wanted->only_extends) {
-        dfs_files_writeback_before_change(dirty, wanted->size_bytes, UINT64_MAX);
+        dfs_files_stream_before_change(dirty, wanted->size_bytes, UINT64_MAX);
         dfs_files_dirty_truncate(dirty, wanted->size_bytes);
         return wanted->size_bytes < base_bytes;
     }
@@ -71,8 +73,8 @@ static bool change_content(const struct set *set, struct files_dirty *dirty)
 
     if (wanted->zeros.from >= to)
         return false;
-    dfs_files_writeback_before_change(dirty, wanted->zeros.from, wanted->zeros.to);
-    dfs_files_writeback_before_hole(dirty, UINT64_MAX);
+    dfs_files_stream_before_change(dirty, wanted->zeros.from, wanted->zeros.to);
+    dfs_files_stream_before_hole(dirty, UINT64_MAX);
     dfs_files_dirty_zero(dirty, wanted->zeros.from, to);
     return wanted->zeros.from < base_bytes;
 }

@@ -5,6 +5,8 @@
 #include "core/files/cache/session.h"
 #include "core/files/calls/current.h"
 #include "core/files/calls/space.h"
+#include "core/files/commit/failure.h"
+#include "core/files/commit/private/stream.h"
 #include "core/files/commit/writeback.h"
 #include "core/files/dirty/appends.h"
 #include "core/files/dirty/backpressure.h"
@@ -301,8 +303,8 @@ static void try_write(struct files_request *request, enum dfs_status status, con
     dfs_files_dirty_note_authors(dirty, &write->authors);
     write->dirty = dirty;
     write->join = (struct files_join){.open = 1, .done = on_written};
-    dfs_files_writeback_before_change(dirty, placed.offset, placed.offset + placed.bytes);
-    dfs_files_writeback_before_hole(dirty, placed.offset);
+    dfs_files_stream_before_change(dirty, placed.offset, placed.offset + placed.bytes);
+    dfs_files_stream_before_hole(dirty, placed.offset);
     if (dfs_files_dirty_write(dirty, &placed, &write->join) != DFS_OK) {
         note_waiting_for_room(write);
         dfs_files_backpressure_wait(request);

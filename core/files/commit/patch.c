@@ -2,6 +2,11 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/files/commit/policy.h"
+#include "core/files/commit/retry.h"
+#include "core/files/commit/strategy.h"
+#include "core/files/commit/success.h"
+#include "core/files/commit/whole.h"
 #include "core/files/dirty/backpressure.h"
 
 #include <stdio.h>
@@ -9,7 +14,9 @@
 /* The share of bounds.whole up to which a file is tiny. */
 #define TINY_SHARE 32
 
-bool dfs_files_patch_is_wanted(const struct files_dirty *dirty)
+/* Files that are tiny or completely rewritten, and appends to whole blocks, are stored without slices, so that older
+ * clients can read them. */
+static bool is_wanted(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
     /* Output that extends a committed file may be committed after every line. */
@@ -43,7 +50,8 @@ static void on_unsynced(struct files_call *call, const struct dfs_client_result 
     }
 }
 
-bool dfs_files_patch_has_unsynced(struct files_dirty *dirty)
+/* false: the unsynced ranges of the base are being fetched. The file is then due again; a failure is in fill_status. */
+static bool has_unsynced(struct files_dirty *dirty)
 {
     if (dirty->unsynced_to >= dirty->base_bytes)
         return true;
@@ -139,7 +147,8 @@ static void plan_exact(const struct files_dirty *dirty, struct files_plan *ret_p
     dfs_files_extents_close(&changed);
 }
 
-void dfs_files_patch_plan(const struct files_dirty *dirty, enum dfs_edit kind, struct files_plan *ret_plan)
+/* The plan includes dirty->unsynced. `kind` is not APPEND. */
+static void plan_patch(const struct files_dirty *dirty, enum dfs_edit kind, struct files_plan *ret_plan)
 {
     const struct dfs_files_config *config = &dirty->files->config;
     const bool may_merge = kind == DFS_EDIT_CHANGE && dfs_files_merges_edits(dirty->files) &&
@@ -151,3 +160,23 @@ void dfs_files_patch_plan(const struct files_dirty *dirty, enum dfs_edit kind, s
     ret_plan->is_patch = true;
     add_range(ret_plan, dirty->edits.append_from, dirty->size_bytes);
 }
+
+enum dfs_edit dfs_files_patch_plan_edits(struct files_dirty *dirty, struct files_plan *ret_plan)
+{
+    if (!is_wanted(dirty))
+        return dfs_files_whole_plan(dirty, ret_plan);
+    if (!dfs_files_may_reuse(dirty) && !has_unsynced(dirty))
+        return DFS_EDIT_NONE;
+    if (dirty->unsynced.bytes > 0)
+        dirty->reuse = FILES_REUSE_SYNCED;
+    plan_patch(dirty, dfs_files_policy_upload_kind(dirty), ret_plan);
+    return dfs_files_policy_upload_kind(dirty);
+}
+
+static enum dfs_edit plan_patches(struct files_dirty *dirty, struct files_plan *ret_plan)
+{
+    return dfs_files_whole_appends(dirty) ? dfs_files_whole_plan_append(dirty, ret_plan)
+                                          : dfs_files_patch_plan_edits(dirty, ret_plan);
+}
+
+const struct files_strategy dfs_files_by_patches = {plan_patches, dfs_files_take_commit, dfs_files_retry};

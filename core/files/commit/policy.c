@@ -1,6 +1,5 @@
 #include "core/files/commit/policy.h"
 
-#include "core/files/cache/session.h"
 #include "core/files/dirty/backpressure.h"
 #include "core/files/dirty/by_path.h"
 #include "core/files/state/mode.h"
@@ -153,26 +152,6 @@ bool dfs_files_policy_wants_upload(const struct files_dirty *dirty)
 {
     return dfs_files_policy_wants_commit(dirty) || dfs_files_policy_is_heavy(dirty) ||
            dfs_files_policy_spills_for_handover(dirty);
-}
-
-bool dfs_files_policy_wants_stream(const struct files_dirty *dirty)
-{
-    const struct dfs_files *files = dirty->files;
-    const struct files_extent *first = dfs_files_extents_find(&dirty->extents, 0);
-
-    if (dfs_files_runs_always(files) &&
-        (dfs_files_policy_only_appends(dirty) || dirty->node->is_scratch || dirty->node->unready > 0))
-        return false;
-    if (!dfs_files_mode_uploads_privately(files) || (dfs_files_by_entry(dirty) && !dfs_files_session_is_usable(files)))
-        return false;
-    if (dirty->node->merges) /* a conflict needs the bytes again */
-        return false;
-    if (dirty->failed == dirty->change) /* after a failed close, nothing would end the stream */
-        return false;
-    return dirty->base_bytes == 0 && dirty->node->writers > 0 && dfs_files_has_changes(dirty->node) &&
-           dirty->lost == DFS_OK && first != NULL && !dfs_files_extent_is_zeros(first) && first->from == 0 &&
-           first->to == dirty->size_bytes && first->to >= files->config.bounds.stream &&
-           first->to >= dirty->stream_from;
 }
 
 enum dfs_edit dfs_files_policy_upload_kind(const struct files_dirty *dirty)

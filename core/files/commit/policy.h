@@ -28,9 +28,6 @@ bool dfs_files_policy_wants_commit(const struct files_dirty *dirty);
 /* A commit or a spill. */
 bool dfs_files_policy_wants_upload(const struct files_dirty *dirty);
 
-/* It is written from its beginning, and there is enough to begin with. */
-bool dfs_files_policy_wants_stream(const struct files_dirty *dirty);
-
 bool dfs_files_policy_spills_for_handover(const struct files_dirty *dirty);
 
 /* Whether a program can still read or link it. */

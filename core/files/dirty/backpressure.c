@@ -24,8 +24,9 @@ static bool is_coming(struct dfs_files *files)
             comes = comes || dirty->phase != FILES_DIRTY_IDLE || dirty->pins > 0 || !dfs_list_empty(&dirty->fills);
         } else if (dfs_files_upload_give(dirty->upload)) {
             comes = true;
-        } else if (dfs_files_runs_always(files) && files->stages.bytes >= files->blocked_bytes && !dirty->wants_sent) {
-            dirty->wants_sent = true; /* it is stuck at a hole, or the stage is smaller than a block */
+        } else if (dfs_files_runs_always(files) && files->stages.bytes >= files->blocked_bytes &&
+                   !dirty->stream.wants_sent) {
+            dirty->stream.wants_sent = true; /* it is stuck at a hole, or the stage is smaller than a block */
             dfs_files_dirty_due(dirty);
             comes = true;
         }

@@ -44,7 +44,7 @@ bool dfs_files_by_path_takes_over(struct files_dirty *dirty, enum dfs_status sta
 void dfs_files_by_path_fall_back(struct files_dirty *dirty, enum dfs_edit kind)
 {
     dirty->by_path.falls_back = true;
-    if (dirty->sent_to > 0)
+    if (dirty->stream.sent_to > 0)
         dirty->by_path.has_spilled_appends = kind == DFS_EDIT_APPEND;
 }
 

@@ -107,7 +107,7 @@ void dfs_files_dirty_reset(struct files_dirty *dirty)
     dirty->committed = dirty->change;
     dirty->spill.state = FILES_SPILL_NONE;
     dirty->lost = DFS_OK;
-    dirty->sent_to = 0;
+    dirty->stream.sent_to = 0;
     dirty->has_refused_write = false;
     dfs_files_origin_on_settled(dirty);
     dirty->refusal = DFS_OK;
@@ -260,9 +260,9 @@ static void give(struct files_dirty *dirty, uint64_t from, uint64_t to)
 
 void dfs_files_dirty_give(struct files_dirty *dirty, uint64_t to)
 {
-    give(dirty, dirty->sent_to, to);
+    give(dirty, dirty->stream.sent_to, to);
     dfs_files_extents_cut(&dirty->extents, 0, to);
-    dirty->sent_to = to;
+    dirty->stream.sent_to = to;
 }
 
 /* These bytes are right now, so they are not lost any more. What lies between two lost parts counts as lost until it is

@@ -54,7 +54,7 @@ enum files_announcement {
     FILES_ANNOUNCEMENT_COUNT
 };
 
-/* A truncation to zero bytes that is not committed yet (commit/truncation.h). */
+/* A truncation to zero bytes that is not committed yet (commit/private/truncation.h). */
 struct files_truncation {
     enum files_announcement announcement;
     struct files_call call;
@@ -68,12 +68,20 @@ struct files_truncation {
     uint64_t recut_bytes; /* the shortest length to which the file was truncated afterward; 0: none */
 };
 
+/* An upload that runs while the file is written (commit/private/stream.h). The posix mode has none. */
+struct files_stream {
+    uint64_t sent_to;     /* bytes below were dropped from the stage; if the stream fails, they are lost */
+    bool wants_sent;      /* a program needs some of them, so the stream must end in a spill */
+    bool is_long;         /* there is no room for the whole file */
+    uint64_t least_bytes; /* a size below which streaming is not worthwhile */
+};
+
 enum files_spill_state {
     FILES_SPILL_NONE,
     FILES_SPILL_MOVABLE,    /* it can be applied to another version */
     FILES_SPILL_CONFLICTED, /* it has to be */
     FILES_SPILL_FIXED,      /* it cannot, because it includes appends */
-    FILES_SPILL_PARKED,     /* movable, and only a handover needed it (commit/unpark.h) */
+    FILES_SPILL_PARKED,     /* movable, and only a handover needed it (commit/private/unpark.h) */
     FILES_SPILL_RETURNING,  /* from there into the stage */
 };
 
@@ -148,10 +156,6 @@ struct files_dirty {
     uint64_t lost_to;
     enum dfs_status lost; /* OK: none */
 
-    /* Bytes below were dropped from the stage because a stream has sent them. If it fails, they are lost. */
-    uint64_t sent_to;
-    bool wants_sent; /* a program needs some of them, so the stream must end in a spill */
-
     /* The kernel splits a cached append after its first page. A commit must not fall between the two parts. */
     uint64_t split_handle; /* 0: none is incomplete */
     struct client_timer split_timer;
@@ -185,8 +189,7 @@ struct files_dirty {
 
     struct files_by_path by_path;
     struct files_upload *upload;
-    bool is_long;         /* there is no room for the whole file */
-    uint64_t stream_from; /* a size below which streaming is not worthwhile */
+    struct files_stream stream;
 };
 
 /* The dirty file of the node; made now if it has none. */
@@ -248,7 +251,7 @@ static inline bool dfs_files_dirty_may_rebase(const struct files_dirty *dirty)
 
 static inline bool dfs_files_dirty_is_lost(const struct files_dirty *dirty, uint64_t from, uint64_t to)
 {
-    return from < dirty->sent_to || (dirty->lost != DFS_OK && from < dirty->lost_to && to > dirty->lost_from);
+    return from < dirty->stream.sent_to || (dirty->lost != DFS_OK && from < dirty->lost_to && to > dirty->lost_from);
 }
 
 /* Whether the cluster can store the file after another change that ends here. */

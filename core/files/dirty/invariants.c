@@ -7,7 +7,8 @@ static void assert_front_end(const struct files_dirty *dirty)
     if (dfs_files_names_entries(files))
         DFS_ASSERT(!dirty->by_path.falls_back && dirty->by_path.seen == FILES_PATH_UNSEEN);
     if (!dfs_files_runs_always(files))
-        DFS_ASSERT(!dirty->wants_sent && !dirty->must_yield && !dirty->has_refused_write && !dirty->is_commit_due);
+        DFS_ASSERT(!dirty->stream.wants_sent && !dirty->must_yield && !dirty->has_refused_write &&
+                   !dirty->is_commit_due);
     if (!dfs_files_merges_edits(files))
         DFS_ASSERT(dirty->truncation.session == 0 && dirty->spill.state != FILES_SPILL_CONFLICTED);
     if (!dfs_files_has_kernel(files))
@@ -32,7 +33,7 @@ static void assert_commit(const struct files_dirty *dirty)
     const bool commits = dirty->phase == FILES_DIRTY_PREPARING || dirty->phase == FILES_DIRTY_UPLOADING;
 
     DFS_ASSERT(sends == (dirty->upload != NULL));
-    DFS_ASSERT(sends || (dirty->sent_to == 0 && !dirty->wants_sent));
+    DFS_ASSERT(sends || (dirty->stream.sent_to == 0 && !dirty->stream.wants_sent));
     DFS_ASSERT(commits || dirty->tail_merge != FILES_TAIL_MERGE_RUNNING);
     DFS_ASSERT(dirty->rebase == NULL || dirty->spill.state == FILES_SPILL_CONFLICTED);
     DFS_ASSERT(dirty->refuses_until == 0 || dirty->refusal != DFS_OK);
@@ -59,7 +60,7 @@ static void assert_snapshot_is_complete(const struct files_dirty *dirty)
 
 static void assert_nothing_is_sent(const struct files_dirty *dirty)
 {
-    DFS_ASSERT(dirty->sent_to == 0 && !dirty->wants_sent);
+    DFS_ASSERT(dirty->stream.sent_to == 0 && !dirty->stream.wants_sent);
     DFS_ASSERT(dirty->tail_merge != FILES_TAIL_MERGE_RUNNING && dirty->by_path.seen == FILES_PATH_UNSEEN);
     /* A spill has fixed the offsets, and only an upload takes that fact along. */
     DFS_ASSERT(dfs_files_edits_have_offsets(&dirty->edits) || !dfs_files_dirty_is_spilled(dirty));

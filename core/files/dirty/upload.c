@@ -35,7 +35,7 @@ static bool is_kept(const struct files_upload *upload)
 static uint64_t bytes_there(const struct files_upload *upload)
 {
     const struct files_dirty *dirty = upload->dirty;
-    const uint64_t known = dirty->sent_to > upload->pulled_to ? dirty->sent_to : upload->pulled_to;
+    const uint64_t known = dirty->stream.sent_to > upload->pulled_to ? dirty->stream.sent_to : upload->pulled_to;
     uint64_t from;
     uint64_t to;
 
@@ -58,7 +58,7 @@ static void on_pull(struct files_pipe *pipe, const struct files_pull *pull)
     if (upload->pulled_to < pull->offset + pulling->count)
         upload->pulled_to = pull->offset + pulling->count;
     dirty->pins++;
-    if (pull->offset < dirty->sent_to) { /* the PUT begins again, which it cannot */
+    if (pull->offset < dirty->stream.sent_to) { /* the PUT begins again, which it cannot */
         dfs_files_joined(&pulling->join, DFS_NO_SPACE);
         return;
     }
@@ -167,7 +167,7 @@ bool dfs_files_upload_give(struct files_upload *upload)
     uint64_t stored;
     const bool is_sending = dfs_client_put_stored(dirty->files->adapter.client, upload->call.number, &stored);
 
-    if (!is_kept(upload) && stored > dirty->sent_to) {
+    if (!is_kept(upload) && stored > dirty->stream.sent_to) {
         dfs_files_dirty_give(dirty, stored);
         dfs_client_put_gave(dirty->files->adapter.client, upload->call.number);
     }

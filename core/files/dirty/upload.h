@@ -40,6 +40,12 @@ struct files_upload {
     struct dfs_m_put_done reply; /* without its texts, while `call` asks whether the file still has a name */
 };
 
+/* Whether it makes or changes a version that consists of slices. */
+static inline bool dfs_files_upload_has_slices(const struct files_upload *upload)
+{
+    return upload->is_patch || (upload->reuses_blocks && upload->dirty->node->state.is_sliced != 0);
+}
+
 /* Makes dirty->upload. `plan` NULL and `kind` NONE: a stream. A failure: the file has no path, and there is no upload. */
 enum dfs_status
 dfs_files_upload_start(struct files_dirty *dirty, const struct files_plan *plan, enum dfs_edit kind, bool is_sync,

@@ -57,7 +57,7 @@ static void carry_truncation(struct files_codec *codec, struct files_truncation 
 
 /* Omitted from files_dirty:
  *   rebuilt: files link due stage commit_timer
- *   idle: phase rebase rebased pins must_yield sent_to wants_sent fills waiting idle flushes preparing fill_status
+ *   idle: phase rebase rebased pins must_yield fills waiting idle flushes preparing fill_status
  *     fill_words upload
  *   no append is pending: split_handle split_timer may_be_gathered gather_timer has_gathered appends
  *   no handover takes place with these: lost lost_from lost_to by_path
@@ -86,8 +86,8 @@ static void carry_dirty(struct files_codec *codec, struct files_dirty *dirty)
     CARRY(codec, dirty->refuses_until);
     CARRY(codec, dirty->is_commit_due);
     CARRY(codec, dirty->is_behind);
-    CARRY(codec, dirty->is_long);
-    CARRY(codec, dirty->stream_from);
+    CARRY(codec, dirty->stream.is_long);
+    CARRY(codec, dirty->stream.least_bytes);
 }
 
 static bool is_consistent(const struct files_dirty *dirty)

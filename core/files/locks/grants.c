@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/cache/session.h"
+#include "core/files/commit/failure.h"
 #include "core/files/commit/writeback.h"
 
 /* After a conflict with another host, nothing is kept for this long. */
@@ -180,7 +181,7 @@ static void mapped_committed(struct files_request *request, enum dfs_status stat
     struct files_locks *locks = dfs_container_of(request, struct flush, base)->locks;
 
     if (status != DFS_OK && request->node->dirty != NULL)
-        dfs_files_writeback_discard(request->node->dirty, status, words);
+        dfs_files_discard(request->node->dirty, status, words);
     locks->flushing = NULL;
     locks->is_flushed = true;
     dfs_files_locks_due(locks);

@@ -8,6 +8,7 @@
 #include "core/files/dirty/pages.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
+#include "core/files/commit/failure.h"
 #include "core/files/commit/writeback.h"
 
 #define WAITS_MAX 1024
@@ -624,7 +625,7 @@ static void release(struct files_request *base, enum dfs_status status, const ch
     if (request->status == DFS_OK && base->id != 0 && base->handle->is_fenced) /* while it waited for the queue */
         request->status = DFS_SESSION_ENDED;
     if (dirty != NULL && status != DFS_OK) {
-        dfs_files_writeback_discard(dirty, status, base->text);
+        dfs_files_discard(dirty, status, base->text);
         dirty = uncommitted(request);
     }
     if (dirty != NULL) {

@@ -1,4 +1,4 @@
-#include "core/files/commit/truncation.h"
+#include "core/files/commit/private/truncation.h"
 
 #include "core/files/cache/session.h"
 #include "core/files/dirty/origin.h"

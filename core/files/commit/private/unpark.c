@@ -1,6 +1,7 @@
-#include "core/files/commit/unpark.h"
+#include "core/files/commit/private/unpark.h"
 
 #include "core/files/cache/refresh.h"
+#include "core/files/commit/policy.h"
 #include "core/files/dirty/backpressure.h"
 #include "core/files/dirty/fill.h"
 
@@ -43,7 +44,7 @@ static void dissolve(struct files_dirty *dirty)
         dfs_files_refresh_later(dirty->files, dirty->node);
 }
 
-bool dfs_files_unpark(struct files_dirty *dirty)
+static bool take_back(struct files_dirty *dirty)
 {
     struct dfs_w_span first = {0, 0};
 
@@ -62,4 +63,13 @@ bool dfs_files_unpark(struct files_dirty *dirty)
         dirty->fill_status = DFS_OK;
     }
     return true;
+}
+
+bool dfs_files_unpark(struct files_dirty *dirty)
+{
+    /* Clients of 0.1 must be able to read a small file, so it must not consist of a spill's blocks. */
+    if (dirty->spill.state == FILES_SPILL_PARKED && dirty->upload == NULL && dirty->files->lacks_extents &&
+        dfs_files_policy_wants_commit(dirty) && dirty->size_bytes <= dirty->files->config.bounds.whole)
+        dirty->spill.state = FILES_SPILL_RETURNING;
+    return dirty->spill.state != FILES_SPILL_RETURNING || dirty->upload != NULL || take_back(dirty);
 }

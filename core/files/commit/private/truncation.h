@@ -4,8 +4,8 @@
  * Its commit replaces the file, and would erase what other hosts have appended or written under a lock meanwhile. So
  * the server commits an announced truncation before such a change. No call waits for the announcement.
  */
-#ifndef DFS_CORE_FILES_COMMIT_TRUNCATION_H
-#define DFS_CORE_FILES_COMMIT_TRUNCATION_H
+#ifndef DFS_CORE_FILES_COMMIT_PRIVATE_TRUNCATION_H
+#define DFS_CORE_FILES_COMMIT_PRIVATE_TRUNCATION_H
 
 #include "core/files/dirty/dirty.h"
 

@@ -1,0 +1,35 @@
+/*
+ * strategy.h - how a dirty file is uploaded. Each attempt uses the strategy that fits its machine and its cluster:
+ *
+ *     patches      a mount in a cluster with extents, as every recommended one is (patch.c)
+ *     blocks       a mount in a cluster without extents (blocks.c)
+ *     library      libdfs, which may have to commit by path (library.c)
+ */
+#ifndef DFS_CORE_FILES_COMMIT_STRATEGY_H
+#define DFS_CORE_FILES_COMMIT_STRATEGY_H
+
+#include "core/files/dirty/upload.h"
+
+struct files_strategy {
+    /* Returns the kind of the upload, and a plan that the caller closes. NONE: there is no plan yet, because something
+     * is being fetched; the file then becomes due again. */
+    enum dfs_edit (*plan)(struct files_dirty *dirty, struct files_plan *ret_plan);
+    /* The server has accepted an upload that is no spill. Frees it, now or after a further request. */
+    void (*committed)(struct files_upload *upload, const struct dfs_m_put_done *done);
+    /* The server has not applied the upload. Returns whether another attempt can succeed, which is then arranged. */
+    bool (*failed)(const struct files_upload *upload, enum dfs_status status);
+};
+
+extern const struct files_strategy dfs_files_by_patches;
+extern const struct files_strategy dfs_files_by_blocks;
+extern const struct files_strategy dfs_files_by_library;
+
+/* A mount changes its strategy when the cluster's features are enabled. */
+static inline const struct files_strategy *dfs_files_strategy(const struct dfs_files *files)
+{
+    if (!dfs_files_names_entries(files))
+        return &dfs_files_by_library;
+    return files->lacks_extents ? &dfs_files_by_blocks : &dfs_files_by_patches;
+}
+
+#endif
