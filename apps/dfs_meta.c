@@ -30,7 +30,7 @@ static void recommend(const struct dfs_daemon_start *start, const struct dfs_rec
         config->initial_features |= start->no_features ? 0 : recommendation->feature;
         return;
     }
-    if (recommendation->needs_format_7 && start->no_features)
+    if (recommendation->needs_feature && start->no_features)
         return;
     const struct dfs_conf_key *row = dfs_recommended_setting(recommendation, &value);
 

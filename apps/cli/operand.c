@@ -5,50 +5,16 @@
  * cluster. Translating it could make an existing script delete other files, so it only causes a warning.
  */
 #include "apps/cli/cli.h"
-#include "apps/mount/place.h"
+#include "apps/cli/mounts.h"
 
 #include <string.h>
 
 #define FSTAB_PREFIX "dfs:"
 
-/* The mounts of dfs. A command can have thousands of operands, so the table is read once. */
-static const struct mount_entry *mounts_of_dfs(size_t *ret_count)
-{
-    static struct mount_entry mounts[64];
-    static size_t count;
-    static bool is_read;
-    FILE *table = is_read ? NULL : fopen("/proc/self/mountinfo", "re");
-
-    while (table != NULL && count < sizeof mounts / sizeof mounts[0] && mount_next(table, &mounts[count]))
-        count += mounts[count].is_dfs;
-    if (table != NULL)
-        (void)fclose(table);
-    is_read = true;
-    *ret_count = count;
-    return mounts;
-}
-
-/* The innermost mount that contains the absolute path, or NULL. */
-static const struct mount_entry *mount_around(const char *path)
-{
-    size_t count;
-    const struct mount_entry *mounts = mounts_of_dfs(&count);
-    const struct mount_entry *found = NULL;
-
-    for (size_t i = 0; i < count; i++) {
-        const size_t bytes = strlen(mounts[i].place);
-
-        if (strncmp(path, mounts[i].place, bytes) == 0 && (path[bytes] == '/' || path[bytes] == '\0') &&
-            (found == NULL || bytes >= strlen(found->place)))
-            found = &mounts[i];
-    }
-    return found;
-}
-
 /* Returns whether the operand probably means another path than it names, after saying so. */
 static bool warn(const char *typed)
 {
-    const struct mount_entry *mount = typed[0] == '/' ? mount_around(typed) : NULL;
+    const struct mount_entry *mount = typed[0] == '/' ? mounts_around(typed) : NULL;
     char whole[DFS_PATH_BYTES_MAX + 1];
     char meant[DFS_PATH_BYTES_MAX + 1];
     char named[DFS_PATH_BYTES_MAX + 1];

@@ -84,9 +84,9 @@ bool csi_copy_tree(struct csi_call *call, const char *from, const char *to)
 {
     struct dfs_fault fault;
 
-    return csi_step(call,
-                    csi_command(call->config->profile, (const char *[]){"cp", "-r", "--", from, to, NULL}, &fault),
-                    DFS_OK, &fault);
+    return csi_step(
+        call, csi_command(call->config->profile, (const char *[]){"cp", "-r", "--force", "--", from, to, NULL}, &fault),
+        DFS_OK, &fault);
 }
 
 static bool has_no_files(const struct csi_call *call, const char *path)

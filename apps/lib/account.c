@@ -3,6 +3,7 @@
 
 #include "apps/common/os/file.h"
 #include "apps/common/os/password.h"
+#include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/setup/setup.h"
 
@@ -274,4 +275,9 @@ void lib_account_login(const struct lib_account *account, struct dfs_real *real)
     const struct dfs_client_token token = lib_account_token(account);
 
     dfs_real_command(real, 0, DFS_CLIENT_SET_TOKEN, &token);
+}
+
+uint64_t lib_account_cluster(const struct lib_account *account)
+{
+    return dfs_hash64(0, account->map_key.cluster, strlen(account->map_key.cluster));
 }

@@ -59,4 +59,7 @@ struct dfs_client_token lib_account_token(const struct lib_account *account);
 /* Gives that to the client machine of this host. */
 void lib_account_login(const struct lib_account *account, struct dfs_real *real);
 
+/* Tells clusters apart, by a hash of the CA certificate. */
+uint64_t lib_account_cluster(const struct lib_account *account);
+
 #endif

@@ -180,6 +180,7 @@ static enum dfs_status start(struct dfs *dfs, const struct lib_account *account,
 {
     enum dfs_status status = make_host(dfs, account, ret_fault);
 
+    dfs->cluster = lib_account_cluster(account);
     /* The host creates it again when data has to go there. Until then, a program that is killed leaves nothing. */
     lib_stage_clear(dfs->stage);
     if (status == DFS_OK)

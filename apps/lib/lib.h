@@ -30,6 +30,7 @@ struct lib_keeper {
 };
 
 struct dfs {
+    uint64_t cluster;     /* lib_account_cluster */
     struct dfs_list link; /* of all connections (process.h) */
     struct dfs_real *real;
     struct dfs_files *files; /* the machine; NULL: it is a client without open files, as `dfs` needs none */

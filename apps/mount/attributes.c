@@ -39,9 +39,19 @@ static uint64_t accessed_ns(const struct dfs_files_attributes *from)
     return (int64_t)from->modified_ns > (int64_t)from->changed_ns ? from->modified_ns : from->changed_ns;
 }
 
+/* The entries of directories differ from those of files only in a high bit, and both are counted from 1. */
+uint64_t mount_inode_number(const struct mount *mount, uint64_t entry)
+{
+    const uint64_t half = UINT64_C(1) << 31;
+
+    if (!mount->options->has_small_inodes || entry < half)
+        return entry;
+    return half + (entry ^ (entry >> 32) * UINT64_C(0x9e3779b1)) % half;
+}
+
 static struct stat stat_of(const struct mount *mount, const struct dfs_files_attributes *from)
 {
-    return (struct stat){.st_ino = from->entry,
+    return (struct stat){.st_ino = mount_inode_number(mount, from->entry),
                          .st_mode = type_of(from->kind) | (from->mode & 07777),
                          .st_nlink = from->links,
                          .st_uid = from->uid,

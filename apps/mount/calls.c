@@ -104,18 +104,19 @@ void mount_call_enlist(struct mount_call *call, enum dfs_files_command code)
         fuse_req_interrupt_func(call->request, mount_on_interrupt, call);
 }
 
-static void set_caller(struct mount *mount, uint32_t uid)
+static void set_caller(struct mount *mount, const struct fuse_ctx *caller)
 {
-    if (uid == mount->caller)
+    if (caller->uid == mount->caller && (uint32_t)caller->pid == mount->caller_pid)
         return;
-    mount->caller = uid;
-    mount_host_command(mount, 0, DFS_FILES_SET_CALLER, &(struct dfs_files_caller){uid});
+    mount->caller = caller->uid;
+    mount->caller_pid = (uint32_t)caller->pid;
+    mount_host_command(mount, 0, DFS_FILES_SET_CALLER, &(struct dfs_files_caller){mount->caller, mount->caller_pid});
 }
 
 void mount_call_start(struct mount_call *call, enum dfs_files_command code, const void *argument)
 {
     if (call->request != NULL)
-        set_caller(call->mount, fuse_req_ctx(call->request)->uid);
+        set_caller(call->mount, fuse_req_ctx(call->request));
     mount_call_enlist(call, code);
     mount_host_command(call->mount, call->id, (uint32_t)code, argument);
 }

@@ -123,6 +123,7 @@ void mount_on_flock(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *
 {
     const struct dfs_files_lock argument = {.handle = file->fh,
                                             .owner = file->lock_owner,
+                                            .pid = (uint32_t)fuse_req_ctx(request)->pid,
                                             .range = {.lock_class = DFS_LOCK_FLOCK,
                                                       .type = (operation & LOCK_EX) != 0   ? DFS_LOCK_EXCLUSIVE
                                                               : (operation & LOCK_SH) != 0 ? DFS_LOCK_SHARED

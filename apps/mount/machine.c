@@ -1,5 +1,6 @@
 #include "apps/mount/machine.h"
 
+#include "apps/mount/processes.h"
 #include "apps/common/log.h"
 #include "apps/mount/early.h"
 #include "apps/mount/kernel.h"
@@ -70,7 +71,7 @@ static enum dfs_status make_host(struct mount *mount, const struct lib_account *
     return status;
 }
 
-static struct dfs_files_config config_of(const struct mount *mount)
+static struct dfs_files_config config_of(struct mount *mount)
 {
     const struct mount_options *options = mount->options;
 
@@ -91,7 +92,8 @@ static struct dfs_files_config config_of(const struct mount *mount)
                                      .commits_all_by_time = options->commits_all_by_time,
                                      .writes_behind = options->writes_behind,
                                      .follows_loss = mount->stage.is_marked,
-                                     .cached_names = options->cached_names};
+                                     .cached_names = options->cached_names,
+                                     .processes = {mount, mount_process_examine}};
 }
 
 enum dfs_status mount_machine_prepare(struct mount *mount, const struct lib_account *account, const char *directory,
@@ -113,7 +115,7 @@ enum dfs_status mount_machine_prepare(struct mount *mount, const struct lib_acco
     /* The loop would wait for itself if it wrote the record through its own mount. */
     if (directory != NULL && !mount->stage.is_hidden)
         config->predecessor = mount_predecessor_open(&mount->predecessor, mount->stage.folder);
-    mount->cluster_hash = dfs_hash64(0, account->map_key.cluster, strlen(account->map_key.cluster));
+    mount->cluster_hash = lib_account_cluster(account);
     mount->connect.soft_timeout_ns = config->client.give_up_after_ns;
     mount_receiver_init(mount, 2 * config->memory_bytes);
     return DFS_OK;
@@ -157,6 +159,7 @@ void mount_free(struct mount *mount)
         mount_calls_abort(mount);
         mount_invalidator_close(mount);
         dfs_files_free(mount->files);
+        dfs_free(mount->processes);
         mount_receiver_close(mount);
     }
     if (mount->session != NULL)

@@ -109,7 +109,9 @@ struct mount {
     struct dfs_list running;      /* the same ones */
     struct dfs_list interrupted;  /* those whose program has received a signal */
     dfs_time_ns interrupts_due;
-    struct dfs_list empty_reads;           /* calls beyond the end of a file, which wait for the reads before them */
+    struct dfs_list empty_reads;       /* calls beyond the end of a file, which wait for the reads before them */
+    struct mount_processes *processes; /* processes.h; NULL: none has been examined */
+    uint32_t caller_pid;
     uint32_t caller;                       /* the user whom the machine was last told of */
     struct dfs_list invalidated;           /* jobs of the invalidator that wait for the kernel's queued WRITEs */
     struct dfs_buf *received;              /* of the request that is being handled */
@@ -247,5 +249,8 @@ void mount_receiver_pause(struct mount *mount, bool is_paused);
 
 /* Whether every request that the kernel has released so far has been handled. */
 bool mount_receiver_is_idle(struct mount *mount);
+
+/* st_ino. */
+uint64_t mount_inode_number(const struct mount *mount, uint64_t entry);
 
 #endif

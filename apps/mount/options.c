@@ -41,6 +41,7 @@ enum {
     XATTRS,
     ACL,
     ROOT_SQUASH,
+    INODE32,
     BG,
     FOREGROUND,
     KERNEL,
@@ -91,6 +92,8 @@ static const struct dfs_option list[] = {
                 "support user.*, trusted.* and security.capability attributes; slows down small writes"},
     [ACL] = {"acl", 0, NULL, "enforce POSIX ACLs; implies --xattrs; default: on if the cluster has the feature acls"},
     [ROOT_SQUASH] = {"root-squash", 0, NULL, "give root only the rights of the user nobody (65534), as NFS does"},
+    [INODE32] = {"inode32", 0, NULL,
+                 "show inode numbers of 32 bits, for old 32-bit programs; two files may then share one"},
     [BG] = {"bg", 0, NULL, "mount even if the cluster is unreachable, and let programs wait for it; for use at boot"},
     [FOREGROUND] = {"foreground", 0, NULL, "stay in the foreground and log to standard error"},
     [KERNEL] = {"options", 'o', "LIST", "mount(8) options, such as ro,uid=1000,allow_other"},
@@ -281,6 +284,9 @@ static int take_option(struct mount_options *options, int at, const char *value)
         return -1;
     case ACL:
         options->has_acls = true;
+        return -1;
+    case INODE32:
+        options->has_small_inodes = true;
         return -1;
     case ROOT_SQUASH:
         options->squashes_root = true;

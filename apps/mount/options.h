@@ -39,6 +39,7 @@ struct mount_options {
     uint32_t cached_names; /* 0: the default */
     bool has_xattrs;
     bool squashes_root;
+    bool has_small_inodes;
     bool has_acls;
     bool no_atime;
     bool remounts;

@@ -1,8 +1,10 @@
 /* The requests and capabilities that the mount offers to the kernel. */
 #include "apps/mount/requests.h"
 
+#include "apps/mount/place.h"
 #include "core/base/minmax.h"
 
+#include <errno.h>
 #include <string.h>
 
 /* From the kernel's protocol. The opcode follows the length of a request. */
@@ -26,23 +28,35 @@ static void on_init(void *ctx, struct fuse_conn_info *kernel)
                             (mount->options->writeback ? FUSE_CAP_WRITEBACK_CACHE : 0);
 
     /* Not AUTO_INVAL_DATA: it misses a change that keeps size and time, so the machine invalidates pages itself. */
-    kernel->want = kernel->capable & wanted;
+    kernel->want = kernel->capable & (wanted | FUSE_CAP_IOCTL_DIR);
     kernel->max_write = MOUNT_TRANSFER_BYTES;
     if (mount->options->writes_behind) /* libfuse requires the same value as in MOUNT_WRITE_BEHIND_MARK */
         kernel->max_read = MOUNT_TRANSFER_BYTES;
     /* max_readahead stays at the kernel's 128 KiB, which it also reads around every fault of a mapped page. */
     kernel->max_background = MOUNT_BACKGROUND;
     kernel->congestion_threshold = 48;
-    mount->init.capabilities = kernel->want;
+    mount->init.capabilities = kernel->capable & wanted; /* the kernel is not told of IOCTL_DIR */
     mount->init.bytes = dfs_min(mount->request->size, sizeof mount->init.request);
     memcpy(mount->init.request, mount->request->mem, mount->init.bytes);
+}
+
+static void on_ioctl(fuse_req_t request, fuse_ino_t node, unsigned command, void *argument, struct fuse_file_info *file,
+                     unsigned flags, const void *in, size_t in_bytes, size_t out_bytes)
+{
+    const struct mount *mount = fuse_req_userdata(request);
+
+    (void)node, (void)argument, (void)file, (void)flags, (void)in, (void)in_bytes;
+    if (command == MOUNT_IOCTL_CLUSTER && out_bytes == sizeof mount->cluster_hash)
+        (void)fuse_reply_ioctl(request, 0, &mount->cluster_hash, sizeof mount->cluster_hash);
+    else
+        (void)fuse_reply_err(request, ENOTTY);
 }
 
 /* libfuse answers ENOSYS to the rest, and the kernel does not ask again, as it would for xattrs before each write. */
 struct fuse_lowlevel_ops mount_requests(const struct mount *mount)
 {
     struct fuse_lowlevel_ops ops = {
-        .init = on_init, .getlk = mount_on_getlk, .setlk = mount_on_setlk, .flock = mount_on_flock};
+        .init = on_init, .getlk = mount_on_getlk, .setlk = mount_on_setlk, .flock = mount_on_flock, .ioctl = on_ioctl};
 
     mount_attributes_register(&ops);
     mount_directories_register(&ops);

@@ -16,8 +16,7 @@
 #define SLEEP_TRIES 200
 #define SLEEP_POLL_NS 50000
 
-/* NULL also if /proc shows another PID namespace, where the number means something else. */
-static FILE *open_proc(pid_t thread, const char *name)
+FILE *mount_thread_open(pid_t thread, const char *name)
 {
     char text[64] = "";
 
@@ -39,7 +38,7 @@ enum mount_thread_fate mount_thread_fate(pid_t thread)
     uint64_t pending = 0;
     char line[256];
     const size_t label = strlen("SigPnd:");
-    FILE *status = open_proc(thread, "status");
+    FILE *status = mount_thread_open(thread, "status");
 
     if (status == NULL)
         return MOUNT_THREAD_HIDDEN;
@@ -56,7 +55,7 @@ enum mount_thread_fate mount_thread_fate(pid_t thread)
 
 uint32_t *mount_thread_groups(pid_t thread, gid_t primary, size_t *ret_count)
 {
-    FILE *status = open_proc(thread, "status");
+    FILE *status = mount_thread_open(thread, "status");
     uint32_t *groups = dfs_grow_array(NULL, 0, sizeof *groups);
     char *line = NULL;
     size_t room = 0;
@@ -95,7 +94,7 @@ static struct system_call system_call_of(pid_t thread)
     for (unsigned tries = 0; strncmp(line, "running", strlen("running")) == 0; tries++) {
         if (tries > 0)
             (void)nanosleep(&(struct timespec){.tv_nsec = SLEEP_POLL_NS}, NULL);
-        FILE *file = tries < SLEEP_TRIES ? open_proc(thread, "syscall") : NULL;
+        FILE *file = tries < SLEEP_TRIES ? mount_thread_open(thread, "syscall") : NULL;
         const bool is_read = file != NULL && fgets(line, sizeof line, file) != NULL;
 
         if (file != NULL)

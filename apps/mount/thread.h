@@ -9,7 +9,12 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <sys/types.h>
+
+/* Opens one of its files in /proc. NULL also if /proc shows another PID namespace, where the number means something
+ * else. */
+FILE *mount_thread_open(pid_t thread, const char *name);
 
 enum mount_thread_fate { MOUNT_THREAD_HIDDEN, MOUNT_THREAD_LIVES, MOUNT_THREAD_DIES };
 

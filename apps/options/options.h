@@ -12,7 +12,7 @@
 #include <stddef.h>
 
 /* Of the longest list (dfs put) and some more. */
-#define DFS_OPTIONS_MAX 32
+#define DFS_OPTIONS_MAX 48
 
 struct dfs_option {
     const char *name;  /* without "--" */

@@ -12,6 +12,7 @@
 #include "core/files/drain.h"
 #include "core/files/cache/evict.h"
 #include "core/files/fence.h"
+#include "core/files/handover/cargo.h"
 #include "core/files/handover/leaves.h"
 #include "core/files/handover/suspend.h"
 #include "core/files/cache/predecessor.h"
@@ -153,6 +154,7 @@ void dfs_files_free(struct dfs_files *files)
     dfs_files_nodes_close(&files->nodes);
     dfs_files_adapter_close(&files->adapter);
     dfs_files_stages_close(&files->stages);
+    dfs_files_cargoes_close(files);
     dfs_map_close(&files->handles);
     dfs_client_clock_close(&files->clock);
     dfs_free(files->root);
@@ -261,6 +263,7 @@ static bool is_told(struct dfs_files *files, uint32_t code, const void *argument
         return true;
     case DFS_FILES_SET_CALLER:
         files->caller = ((const struct dfs_files_caller *)argument)->uid;
+        files->caller_pid = ((const struct dfs_files_caller *)argument)->pid;
         return true;
     case DFS_FILES_RESUME:
         dfs_files_suspension_end(files);
@@ -414,9 +417,11 @@ static void step_event(struct dfs_files *files, const struct dfs_event *event)
 
 static bool has_work(const struct dfs_files *files)
 {
-    return !dfs_list_empty(&files->adapter.posts) || !dfs_list_empty(&files->due) ||
-           !dfs_list_empty(&files->due_locks) || !dfs_list_empty(&files->due_nodes) || files->session.is_lost ||
-           files->queue.is_due;
+    const bool has_session_work =
+        !dfs_list_empty(&files->due) || !dfs_list_empty(&files->due_locks) || files->session.is_lost;
+
+    return !dfs_list_empty(&files->adapter.posts) || !dfs_list_empty(&files->due_nodes) || files->queue.is_due ||
+           (has_session_work && files->session.heir != FILES_HEIR_SOUGHT);
 }
 
 /* Advances all that may have something to do, until nothing has. A lost session comes first: nothing that was written

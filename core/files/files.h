@@ -49,6 +49,20 @@
 /* Whether calls wait through an outage of any length (hard), or fail after the client's timeout (soft). */
 enum dfs_files_outage { DFS_FILES_OUTAGE_BY_MODE, DFS_FILES_OUTAGE_HARD, DFS_FILES_OUTAGE_SOFT };
 
+struct dfs_files_process {
+    uint32_t id;     /* of the process, if a thread was asked for */
+    uint32_t parent; /* 0: none */
+    uint32_t group;  /* its process group; 0: unknown */
+    bool has_open;   /* the file that was asked for */
+};
+
+/* The processes of a mount's host. They are examined only after locks were lost (fence.h). */
+struct dfs_files_processes {
+    void *ctx;
+    /* false: it has exited, or cannot be seen. May be NULL. It must not use the mount. */
+    bool (*examine)(void *ctx, uint32_t pid, uint64_t entry, struct dfs_files_process *ret_process);
+};
+
 struct dfs_files_config {
     struct dfs_client_config client;
     const char *root; /* the folder that is DFS_NODE_ROOT, "": all; copied */
@@ -76,7 +90,8 @@ struct dfs_files_config {
     uint64_t predecessor;     /* the last dfs_files_session_to_record of the previous mount here; 0: none */
     uint32_t cached_names;    /* beyond so many nodes, the least recently used are evicted; 0: DFS_FILES_CACHED_NAMES */
     char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* identifies the session to operators */
-    struct dfs_files_bounds bounds;         /* zeros: DFS_FILES_BOUNDS */
+    struct dfs_files_processes processes;
+    struct dfs_files_bounds bounds; /* zeros: DFS_FILES_BOUNDS */
 };
 
 struct dfs_files;
@@ -142,6 +157,7 @@ enum dfs_files_command {
 
 struct dfs_files_caller {
     uint32_t uid;
+    uint32_t pid; /* of the process or thread; 0: not known */
 };
 
 struct dfs_files_name {
@@ -242,7 +258,7 @@ struct dfs_files_open {
 struct dfs_files_lock {
     uint64_t handle;
     uint64_t owner;           /* the process, or the open file description; a holder never conflicts with itself */
-    uint32_t pid;             /* reported by TEST_LOCK */
+    uint32_t pid;             /* of the locker, which TEST_LOCK reports; 0: not known */
     struct dfs_w_range range; /* type NONE unlocks; an flock covers 0..UINT64_MAX */
     bool waits;
     bool is_ofd; /* many threads can act for its owner, so a cycle of waits through it is no deadlock */

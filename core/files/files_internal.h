@@ -43,6 +43,9 @@ struct files_stamp {
     dfs_time_ns at;
 };
 
+/* The search for the heir of a lost session, which has the locks that nobody else wanted (fence.h). */
+enum files_heir_search { FILES_HEIR_UNSOUGHT, FILES_HEIR_SOUGHT, FILES_HEIR_FOUND, FILES_HEIR_NONE };
+
 struct files_session {
     uint64_t id;            /* 0: there is none */
     struct files_call call; /* SESSION_OPEN or RENEW */
@@ -58,9 +61,11 @@ struct files_session {
     struct files_fences unlocked; /* what the loss of those locks would fence, without their files */
     uint64_t sequence;            /* of the last LOCK, CREATE or ABANDON */
     uint32_t block_bytes;
-    bool is_refused; /* the last SESSION_OPEN was: some metadata server is too old */
-    bool is_lost;    /* it has ended, or must end; fence.c has yet to draw the consequences */
-    uint8_t traced;  /* core/env/derived.h */
+    bool is_refused;                  /* the last SESSION_OPEN was: some metadata server is too old */
+    bool is_lost;                     /* it has ended, or must end; fence.c has yet to draw the consequences */
+    enum files_heir_search heir;      /* while it is lost */
+    struct dfs_m_session_opened next; /* the reply to that search, without its list; zeros: none */
+    uint8_t traced;                   /* core/env/derived.h */
 
     /* The RENEW in progress. */
     struct dfs_w_pin *pins;
@@ -189,7 +194,8 @@ struct dfs_files {
     struct dfs_map handles;
     struct dfs_list handles_all;
     uint64_t handle_last;
-    uint32_t caller;            /* the user whose commands arrive */
+    uint32_t caller; /* the user whose commands arrive */
+    uint32_t caller_pid;
     struct files_fences fences; /* each lasts while a fenced handle has its file open */
     struct files_lost_names lost_names;
     uint32_t discards;                 /* of all nodes' pages (pages.h) */
@@ -227,7 +233,10 @@ struct dfs_files {
     struct files_ahead *scans; /* NULL: no file was read lately */
     uint64_t seed;
     struct files_space space;
+    uint64_t grown_bytes;                /* by which writes have extended any files */
+    bool has_quotas;                     /* as in RENEWED */
     struct files_suspension *suspension; /* NULL: no handover is being prepared */
+    struct files_cargoes *cargoes;       /* handover/cargo.h; NULL: there have been none */
     bool is_dormant;                     /* it was restored, and has had no command yet */
     bool is_over;                        /* it is being freed: nobody gets an answer */
     struct files_drain drain;

@@ -56,7 +56,9 @@ struct dfs_data_secret {
     X(checkpoint_copies, checkpoint_copies, 0) \
     X(mount_mode, mount_mode, 0) \
     X(metrics_access, shares_metrics, 0) \
-    X(trash_when_full, trash_yields, 0)
+    X(trash_when_full, trash_yields, 0) \
+    X(risky_copies, refuses_risks, 0) \
+    X(snapshots_directory, indexes_only_top, 0)
 
 enum dfs_meta_setting {
     DFS_META_SETTING_data_transport,
@@ -123,8 +125,10 @@ struct dfs_meta_config {
     uint32_t token_cache;
     uint64_t checkpoint_every_bytes;
     enum dfs_mount_mode mount_mode;
-    bool shares_metrics; /* metrics_access is "network" */
-    bool shared_metrics; /* it was, in the last cluster map that the host has learned */
+    bool refuses_risks;    /* risky_copies is "refuse" */
+    bool indexes_only_top; /* snapshots_directory is "top" */
+    bool shares_metrics;   /* metrics_access is "network" */
+    bool shared_metrics;   /* it was, in the last cluster map that the host has learned */
     /* Where this server and the auth server of its host offer their metrics (core/meta/targets.h). */
     struct dfs_addr http;
     struct dfs_addr auth_http;

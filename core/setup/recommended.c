@@ -32,7 +32,7 @@ const struct dfs_recommendation dfs_recommendations[] = {
         .effect = "writes continue on a majority of the replicas while a host is down, and repair completes them",
         .prepare = "enable format7",
         .risk = "until that host returns, a cluster without a spare data server has two replicas of new blocks",
-        .needs_format_7 = true,
+        .needs_feature = true,
     },
     {
         .name = "trash_when_full",
@@ -40,7 +40,7 @@ const struct dfs_recommendation dfs_recommendations[] = {
         .effect = "the trash makes room when disks or an account's quota fill up, and thins out overwritten versions",
         .prepare = "enable format7",
         .risk = "deleted files, and files of the last backup, can expire before trash_keep has passed",
-        .needs_format_7 = true,
+        .needs_feature = true,
     },
     {
         .name = "packs",
@@ -48,6 +48,21 @@ const struct dfs_recommendation dfs_recommendations[] = {
         .effect = "small files take less time, space and inodes on data servers, and are repaired faster",
         .prepare = "upgrade metadata servers to 0.5 or later; data servers begin when they are upgraded",
         .risk = "cannot be undone; a data server returns to 0.4 only after dfs-data --unpack",
+    },
+    {
+        .name = "format8",
+        .feature = DFS_FEATURE_FORMAT_8,
+        .effect = "the cluster can store the settings of 0.6",
+        .prepare = "upgrade metadata servers to 0.6 or later",
+        .risk = "cannot be undone, and metadata servers cannot return to 0.5",
+    },
+    {
+        .name = "risky_copies",
+        .value = "refuse",
+        .effect = "a tree copy that looks like a mistake, such as --delete with an empty source, changes nothing",
+        .prepare = "enable format8; clients before 0.6 ignore it",
+        .risk = "scripts that intend such copies fail until they use --force",
+        .needs_feature = true,
     },
 };
 

@@ -18,7 +18,7 @@ struct dfs_recommendation {
     const char *effect;  /* what users notice */
     const char *prepare; /* what an existing cluster must upgrade or remount */
     const char *risk;    /* the protection that it gives up, or what cannot be undone; NULL: --yes is not required */
-    bool needs_format_7; /* a cluster that is created without features cannot store this setting */
+    bool needs_feature;  /* a cluster that is created without features cannot store this setting */
 };
 
 extern const struct dfs_recommendation dfs_recommendations[];

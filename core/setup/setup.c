@@ -86,6 +86,8 @@ void dfs_setup_meta(const struct dfs_settings *settings, struct dfs_meta_config 
     config->checkpoint_every_bytes = (uint64_t)settings->checkpoint_every_bytes;
     config->mount_mode = (enum dfs_mount_mode)settings->mount_mode;
     config->trash_yields = settings->trash_when_full != 0;
+    config->refuses_risks = settings->risky_copies != 0;
+    config->indexes_only_top = settings->snapshots_directory != 0;
     config->shares_metrics = settings->metrics_access != 0;
     config->lead_timeout_ns = (dfs_duration_ns)settings->lead_timeout_ns;
     config->checkpoint_copies = (uint32_t)settings->checkpoint_copies;

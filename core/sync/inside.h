@@ -132,7 +132,9 @@ struct sync_job {
     char *previous;                               /* name in the source */
     uint8_t prefixes[DFS_PATH_BYTES_MAX / 8 + 1]; /* a bit for each length of it that was the name of a file */
     bool is_blind, is_spared, is_touched;
-    bool keeps_entries; /* the target has excluded entries below it, so it must not be removed */
+    bool keeps_entries;          /* the target has excluded entries below it, so it must not be removed */
+    bool has_extras, has_common; /* the survey has met entries that only the target has, or both sides */
+    bool seeks_extras;           /* the survey must know whether the target has entries that the source lacks */
     struct sync_note *move;
     const struct sync_pin *quota;
     uint64_t grown[SYNC_UNITS], shrunk[SYNC_UNITS];
@@ -184,6 +186,12 @@ struct dfs_sync {
     uint64_t paths;       /* likewise for its other entries, as the XOR of the hashes of their paths */
     int64_t credit_bytes; /* for searching, which must cost less than sending */
     bool has_extras, has_moves, has_namesakes, has_skipped, is_tight;
+    bool has_gaps; /* the survey could not examine some entry that a later pass may copy */
+    struct dfs_sync_risk risks[DFS_RISK_KINDS];
+    uint64_t source_files, common_files, renamed_files, looks_beside;
+    uint64_t reverted_files;     /* older ones that came into a local source after the target's were stored */
+    struct dfs_sync_tree parent; /* of a target that the policy nests */
+    char *parent_path;
 };
 
 static inline bool sync_exists(const struct dfs_tree_entry *entry)
@@ -298,7 +306,16 @@ void sync_note_wanted(struct sync_job *job);
 void sync_note_donors(struct sync_job *job);
 void sync_build(struct sync_job *job); /* writes anything but a directory, as a new inode or a link into a copy */
 
-/* plan.c: what a restore must know before its first change. */
+/* risks.c: signs of a mistake, which the survey collects if the policy weighs them. */
+void sync_risk_add(struct dfs_sync *sync, enum dfs_sync_risk_kind kind, const char *example);
+void sync_risks_note_extra(struct sync_job *job); /* an entry that only the target has, even if it stays */
+void sync_risks_note(struct sync_job *job);       /* any entry that has been compared */
+void sync_risks_note_end(struct sync_job *job);   /* the same, after all that is below it */
+void sync_risks_ask(struct sync_job *job);        /* for the job of the run */
+void sync_risks_close(struct dfs_sync *sync);
+
+/* plan.c: what a run must know before its first change. */
+bool sync_is_planned(const struct sync_job *job);
 void sync_read_pins(struct sync_job *job);
 void sync_refuse(struct sync_job *job, enum dfs_status status, const char *words);
 bool sync_follow_move(struct sync_job *job); /* false: this is the old name of a moved directory */

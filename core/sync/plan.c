@@ -1,4 +1,4 @@
-/* What a run with an undo snapshot checks before its first change, and the directories that a restore renames back. */
+/* How a run affects quotas, what else a restore checks first, and the directories that it renames back. */
 #include "core/sync/inside.h"
 
 /* Of each side. Further moved directories are restored file by file. */
@@ -72,7 +72,19 @@ static void read_snapshots(struct sync_job *job)
 void sync_read_pins(struct sync_job *job)
 {
     job->sync->listing = (struct dfs_m_snapshots){.path = {"", 0}, .is_all = 1};
-    SYNC_DO(job, read_quotas, read_snapshots);
+    if (job->policy->undo != NULL) {
+        SYNC_DO(job, read_quotas, read_snapshots);
+    } else {
+        sync_catch(job, sync_ignore); /* the server enforces them anyway */
+        SYNC_DO(job, read_quotas);
+    }
+}
+
+bool sync_is_planned(const struct sync_job *job)
+{
+    const bool may_have_quotas = !sync_is_local(job, DFS_TARGET) && !sync_lacks(job, DFS_TARGET, DFS_SINCE_SESSIONS);
+
+    return job->policy->undo != NULL || (job->policy->weighs_risks && may_have_quotas && !job->is_blind);
 }
 
 static struct dfs_text present_path(const struct sync_job *job, char ret_path[DFS_TREE_PATH_BYTES])
@@ -161,7 +173,7 @@ void sync_plan_entry(struct sync_job *job)
 
     if (pin != NULL && pin->is_quota)
         job->quota = pin;
-    if (pin == NULL || sync_exists(source))
+    if (pin == NULL || sync_exists(source) || job->policy->undo == NULL)
         return;
     (void)snprintf(text, sizeof text, "the snapshot lacks this directory, which has %s; first move it elsewhere",
                    pin->what);
@@ -184,13 +196,14 @@ static void check_quota(struct sync_job *job, struct dfs_text path)
 
         if (job->grown[unit] == 0 || most <= pin->max[unit])
             continue;
-        job->sync->is_tight = true;
-        (void)snprintf(words, sizeof words,
-                       "/%.*s would have %llu %s, but its quota allows %llu; raise it, or restore less",
+        job->sync->is_tight |= job->policy->undo != NULL || (job->policy->removes && last <= pin->max[unit]);
+        (void)snprintf(words, sizeof words, "/%.*s would have %llu %s, but its quota allows %llu; raise it, or %s less",
                        (int)path.count, path.at, (unsigned long long)last, unit == SYNC_BYTES ? "bytes" : "files",
-                       (unsigned long long)pin->max[unit]);
-        if (last > pin->max[unit])
+                       (unsigned long long)pin->max[unit], job->policy->undo != NULL ? "restore" : "copy");
+        if (last > pin->max[unit] && job->policy->undo != NULL)
             sync_refuse(job, DFS_QUOTA_EXCEEDED, words);
+        else if (last > pin->max[unit])
+            sync_risk_add(job->sync, DFS_RISK_QUOTA, words);
     }
 }
 

@@ -37,9 +37,14 @@ bool sync_select(struct sync_job *job)
     if (is_staging(job) || !is_within_only(job))
         return false;
     if (!sync_is_excluded(job)) {
-        if (!sync_is_boundary(job, DFS_TARGET))
+        const bool is_own_mount = job->at[DFS_SOURCE]->is_own_mount || job->at[DFS_TARGET]->is_own_mount;
+
+        /* The attributes of such a mount point are those of a directory in the cluster. */
+        if (!sync_is_boundary(job, DFS_TARGET) && (!is_own_mount || job->path[0] == '\0'))
             return true;
-        if (job->sync->pass == SYNC_COPY && sync_exists(job->at[DFS_SOURCE]))
+        if (job->sync->pass == SYNC_COPY && is_own_mount)
+            sync_report(job, DFS_SYNC_WARNING, DFS_OK, "skipped, because the cluster itself is mounted there");
+        else if (job->sync->pass == SYNC_COPY && sync_exists(job->at[DFS_SOURCE]))
             sync_report(job, DFS_SYNC_WARNING, DFS_OK, "skipped, because another file system is mounted there");
     }
     job->parent->keeps_entries |= sync_exists(job->at[DFS_TARGET]);

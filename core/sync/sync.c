@@ -154,7 +154,7 @@ static void prepare(struct sync_job *job)
             DFS_XATTRS_ALL & ~(sync_lacks(job, DFS_TARGET, DFS_SINCE_XATTRS) ? 0 : DFS_XATTRS_USER);
     if (sync_is_local(job, DFS_TARGET) && !sync_exists(job->at[DFS_TARGET]))
         job->sync->policy.spares = DFS_SPARES_NONE; /* not even what an earlier pass makes */
-    if (policy->undo != NULL)
+    if (sync_is_planned(job))
         sync_read_pins(job);
     if (policy->repairs && sync_lacks(job, DFS_TARGET, DFS_SINCE_EXACT_COPIES))
         sync_fail(job, DFS_REFUSED, "the metadata server is too old to tell which files are lost; upgrade it");
@@ -242,6 +242,11 @@ static void next_pass(struct sync_job *job)
     sync->pass = (enum sync_pass)sync->passes++;
     sync->view.is_planned = sync->pass > SYNC_SEARCH;
     SYNC_DO(job, next_pass);
+    if (sync->pass == SYNC_SURVEY)
+        SYNC_DO(job, sync_risks_ask);
+    /* Without an undo snapshot, an extra file may be the only copy of one that cannot be read. */
+    if (sync->pass == SYNC_FREE && job->policy->undo == NULL)
+        sync->is_tight &= sync->has_extras && !sync->has_gaps && sync->risks[DFS_RISK_QUOTA].count == 0;
     if (!is_needed(job, sync->pass))
         return;
     if (sync->pass == SYNC_CHECK) {
@@ -306,6 +311,7 @@ struct dfs_sync *dfs_sync_new(const struct dfs_sync_policy *policy, const struct
     const struct dfs_sync_limits *given = &policy->limits;
     struct dfs_list *const lists[] = {&sync->all, &sync->ready, &sync->parked, &sync->sleeping, &sync->blocked};
 
+    DFS_ASSERT(!policy->weighs_risks || (policy->undo == NULL && policy->guard == DFS_GUARD_NONE && host->ask != NULL));
     *sync = (struct dfs_sync){.policy = *policy, .host = *host, .visit = sync_visit, .renews_at = DFS_NEVER};
     sync->policy.limits = (struct dfs_sync_limits){
         .window = given->window != 0 ? given->window : 32,
@@ -340,6 +346,7 @@ void dfs_sync_free(struct dfs_sync *sync)
     dfs_map_close(&sync->jobs);
     dfs_map_close(&sync->notes);
     dfs_free(sync->filter);
+    sync_risks_close(sync);
     dfs_free(sync);
 }
 

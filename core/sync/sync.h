@@ -71,6 +71,7 @@ struct dfs_sync_policy {
     enum dfs_sync_spares spares;
     unsigned drops_xattrs; /* classes that are neither copied nor compared */
     uint32_t umask;        /* for a plain download of an entry whose mode nobody chose */
+    uint32_t uid;          /* who owns the files of such a download */
     bool is_file;          /* the source and the target are no directories, but one file each */
     bool drops_owners;     /* neither are owners, nor the set-ID bits of files */
     bool inherits;         /* an entry without an ACL may inherit or keep one of the target's own */
@@ -84,6 +85,9 @@ struct dfs_sync_policy {
     bool repairs;          /* only replaces files with lost blocks */
     bool revives;          /* the source is a snapshot of the target; with `undo`, moved directories are renamed back */
     bool shares_all;       /* as in dfs_client_clone */
+    bool weighs_risks;     /* asks the host for consent if the survey finds any; not with `undo` or `guard` */
+    bool nests;            /* the target, in a cluster, is a directory that the user named plus the source's name */
+    bool may_be_itself;    /* the local tree is on a mount of the cluster, and overlaps the other tree */
     bool freezes;          /* reads a live source from a temporary snapshot, if it may take one */
 };
 
@@ -119,6 +123,29 @@ struct dfs_sync_report {
     dfs_duration_ns took_ns;
 };
 
+/* Signs that a run is a mistake. The comments say what is counted. */
+enum dfs_sync_risk_kind {
+    DFS_RISK_ITSELF,         /* 1, for policy.may_be_itself */
+    DFS_RISK_FILLS_PARENT,   /* 1, if the target has a directory with the source's own name */
+    DFS_RISK_EMPTIES,        /* removed files, if they are all or most of the target, and were not just renamed */
+    DFS_RISK_REPLACES_NEWER, /* files that are replaced by older ones */
+    DFS_RISK_REMOVES_NEWER,  /* removed files that no copy has put there */
+    DFS_RISK_TAKES_OVER,     /* directories in use that get another owner or other permissions */
+    DFS_RISK_DISOWNS,        /* replaced files of other users, with policy.drops_owners */
+    DFS_RISK_NESTS,          /* entries of the source that exist beside the new target already */
+    DFS_RISK_ENTERS_MOUNT,   /* mount points below which everything is removed */
+    DFS_RISK_QUOTA,          /* quotas that the result exceeds; the examples are whole sentences */
+    DFS_RISK_KINDS
+};
+
+#define DFS_RISK_EXAMPLES 5
+#define DFS_RISK_REFUSED_WORDS "nothing was changed; if this is what you want, repeat it with --force"
+
+struct dfs_sync_risk {
+    uint64_t count;
+    char *examples[DFS_RISK_EXAMPLES]; /* the first paths in byte order, and then NULL */
+};
+
 /* The source of a PUT or the sink of a GET, whose number the host fills in. Valid until the answer, which comes when
  * the host no longer uses it. */
 struct dfs_sync_data {
@@ -137,6 +164,8 @@ struct dfs_sync_host {
                     const struct dfs_sync_data *data);
     void (*local)(void *ctx, uint64_t id, const struct dfs_tree_op *op);
     void (*report)(void *ctx, const struct dfs_sync_report *report);
+    /* At most once, before the first change, and also in a dry run. The risks stay valid until dfs_sync_consent. */
+    void (*ask)(void *ctx, const struct dfs_sync_risk risks[DFS_RISK_KINDS]);
 };
 
 struct dfs_sync_view {
@@ -166,7 +195,8 @@ void dfs_sync_free(struct dfs_sync *sync); /* at any time at which the host no l
 /* These only take note, so they may be called from within a client's step or the machine's own. A step must follow. */
 void dfs_sync_answer(struct dfs_sync *sync, uint64_t id, const struct dfs_client_result *result);
 void dfs_sync_answer_local(struct dfs_sync *sync, uint64_t id, const struct dfs_tree_done *done);
-void dfs_sync_cancel(struct dfs_sync *sync); /* the host cancels the commands that are running */
+void dfs_sync_consent(struct dfs_sync *sync, bool consents); /* answers `ask`; without it, the run is REFUSED */
+void dfs_sync_cancel(struct dfs_sync *sync);                 /* the host cancels the commands that are running */
 
 /* Returns the time of the next step if no answer comes before. Not to be called from within a client's step. */
 dfs_time_ns dfs_sync_step(struct dfs_sync *sync, dfs_time_ns now);

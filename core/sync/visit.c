@@ -237,10 +237,10 @@ static void survey(struct sync_job *job)
         sync_refuse(job, DFS_PRECONDITION_FAILED, CONFLICT_WORDS);
     if (job->policy->staging != NULL && (job->differs & DFS_DIFFERS_CONTENT) != 0 && sync->pass == SYNC_SURVEY)
         sync_note_wanted(job);
-    if (job->policy->undo != NULL)
-        SYNC_DO(job, sync_plan_entry, descend, sync_plan_end);
+    if (sync_is_planned(job))
+        SYNC_DO(job, sync_risks_note, sync_plan_entry, descend, sync_plan_end, sync_risks_note_end);
     else
-        descend(job);
+        SYNC_DO(job, sync_risks_note, descend, sync_risks_note_end);
 }
 
 /* After an omission, the extra name may be all that is left of a renamed file. */
@@ -266,8 +266,10 @@ static void act(struct sync_job *job)
     const enum sync_pass pass = job->sync->pass;
     const bool has_source = sync_exists(job->at[DFS_SOURCE]);
 
-    job->is_counted =
-        (pass >= SYNC_COPY || (pass == SYNC_FREE && !job->sync->is_tight)) && is_counted(job, &job->planned_bytes);
+    /* With an undo snapshot, a later pass meets the removed files again. */
+    const bool frees_for_good = pass == SYNC_FREE && (!job->sync->is_tight || job->policy->undo == NULL);
+
+    job->is_counted = (pass >= SYNC_COPY || frees_for_good) && is_counted(job, &job->planned_bytes);
     if (pass <= SYNC_CHECK)
         survey(job);
     else if (pass == SYNC_SEARCH)
@@ -370,7 +372,7 @@ static bool is_concerned(const struct sync_job *job)
                                     : pass != SYNC_COPY || !sync_is_local(job, DFS_TARGET) ||
                                           strstr(job->path, DFS_TREE_SHORTENED) == NULL);
     if (pass == SYNC_FREE && !job->is_directory)
-        return job->sync->is_tight && source->item.size_bytes < target->item.size_bytes;
+        return job->sync->is_tight && job->policy->undo != NULL && source->item.size_bytes < target->item.size_bytes;
     return pass < SYNC_DIRECTORIES || pass == SYNC_COPY ||
            (job->is_directory && (pass == SYNC_DIRECTORIES || sync_exists(target) || job->sync->has_moves));
 }
@@ -394,6 +396,8 @@ static void examine(struct sync_job *job)
     /* If a live source has renamed this since the copy, the pass removes the only name that the target has for it. */
     sync->directories += sync->pass == SYNC_REMOVE && sync->view.source_tick == 0 && item->kind == DFS_KIND_FOLDER &&
                          !sync_exists(job->at[DFS_TARGET]);
+    if (!sync_exists(job->at[DFS_SOURCE]))
+        sync_risks_note_extra(job);
     if (!sync_follow_move(job) || !is_concerned(job))
         return;
     if (has_vanished(job)) {
@@ -441,6 +445,7 @@ static void on_failure(struct sync_job *job)
     const bool is_final = job->status == DFS_DATA_LOST || job->status == DFS_TOO_LARGE ||
                           job->status == DFS_READ_ONLY || source->item.kind == DFS_KIND_DEVICE;
 
+    sync->has_gaps |= sync->pass <= SYNC_CHECK && !is_final;
     /* What a survey could not list may have names that the source lacks, and later passes may succeed. */
     sync->has_extras |= sync->pass <= SYNC_CHECK && job->is_directory && job->policy->removes && !is_final;
     if ((job->path[0] == '\0' && !source->has_excess_xattrs) || (is_outage(job) && sync->pass < SYNC_DIRECTORIES)) {

@@ -10,7 +10,7 @@ static const char *next_name(const struct sync_job *job, enum dfs_sync_side side
 
 static bool needs_extras(const struct sync_job *job)
 {
-    return job->policy->removes || job->policy->repairs;
+    return job->policy->removes || job->policy->repairs || job->seeks_extras;
 }
 
 /* Whether one listing serves for the target and its base. A live target may change after this has been decided. */

@@ -8,8 +8,9 @@
 #define DFS_PROTOCOL_6 6
 #define DFS_PROTOCOL_7 7
 #define DFS_PROTOCOL_8 8
+#define DFS_PROTOCOL_9 9
 #define DFS_PROTOCOL_LEAST DFS_PROTOCOL_1
-#define DFS_PROTOCOL_MOST DFS_PROTOCOL_8
+#define DFS_PROTOCOL_MOST DFS_PROTOCOL_9
 
 /* A peer has a capability if the version of its connection is at least this. */
 enum dfs_capability {
@@ -49,6 +50,9 @@ enum dfs_capability {
     DFS_SINCE_ACK_AVAILABLE = DFS_PROTOCOL_8, /* that value of enum dfs_ack */
     DFS_SINCE_OUTLOOK = DFS_PROTOCOL_8,       /* WITHOUT judges whole hosts */
     DFS_SINCE_PACKS = DFS_PROTOCOL_8,         /* PACKING */
+
+    DFS_SINCE_FORMAT_8 = DFS_PROTOCOL_9,     /* the feature of that name */
+    DFS_SINCE_QUOTA_CHECKS = DFS_PROTOCOL_9, /* QUOTA_CHECK */
 };
 
 /* The version that a request needs, by its column in schema.h. 0: it can be sent before the version is known. */
@@ -58,5 +62,6 @@ enum dfs_capability {
 #define DFS_LEAST_V6 DFS_PROTOCOL_6
 #define DFS_LEAST_V7 DFS_PROTOCOL_7
 #define DFS_LEAST_V8 DFS_PROTOCOL_8
+#define DFS_LEAST_V9 DFS_PROTOCOL_9
 
 #endif

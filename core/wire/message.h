@@ -60,6 +60,7 @@ DFS_PART_MAP(X)
 #define DFS_S_V6 DFS_S_V1
 #define DFS_S_V7 DFS_S_V1
 #define DFS_S_V8 DFS_S_V1
+#define DFS_S_V9 DFS_S_V1
 #define DFS_S_BOTH(NAME, name) /* its EXTENDED row declares the struct */
 #define X(number, NAME, name, versions, ...) DFS_S_##versions(NAME, name)
 DFS_MESSAGE_MAP(X)

@@ -5,7 +5,7 @@
  * metadata server, printers, goldens and the Wireshark dissector are generated from them. Numbers never change, so a new
  * message goes at the end. core/README.md has the recipe for a new request.
  *
- * The protocol has versions 1 and 5 to 8. The fields of version 1 messages never change. Later messages can grow: a new
+ * The protocol has versions 1 and 5 to 9. The fields of version 1 messages never change. Later messages can grow: a new
  * field goes at the end and must allow zero. A reader ignores fields that it does not know, and reads zeros (empty texts
  * and lists) for fields that an older sender left out.
  *
@@ -53,7 +53,7 @@
  *
  *   MESSAGE(number, NAME, name, versions, description)
  *       Declares DFS_MSG_NAME and `struct dfs_m_name`, which has the fields DFS_FIELDS_M_NAME.
- *       versions: V1, V5, V6, V7, V8, or BOTH for a message of version 1 that also has an EXTENDED row.
+ *       versions: V1, V5 to V9, or BOTH for a message of version 1 that also has an EXTENDED row.
  *   REPLY(the same)
  *       A message that the metadata server sends to a client.
  *   REQUEST(the same, REPLY, admission, flags, verb)
@@ -388,7 +388,11 @@
     REQUEST(265, WRITING, writing, V8, "A mount reports that it writes a file, or has committed it after a RECALL.", \
             STATUS, INTENT, DFS_QUIET, "announce writer") \
     /* Version 8: small blocks */ \
-    MESSAGE(266, PACKING, packing, V8, "The metadata server lets a data server store small blocks in packs.")
+    MESSAGE(266, PACKING, packing, V8, "The metadata server lets a data server store small blocks in packs.") \
+    /* Version 9: mounts */ \
+    REQUEST(267, QUOTA_CHECK, quota_check, V9, "A mount asks whether a write fits the quotas.", \
+            QUOTA_CHECKED, ANY, DFS_QUIET, "write") \
+    REPLY(268, QUOTA_CHECKED, quota_checked, V9, "The write fits the quotas.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

@@ -2,14 +2,10 @@
 
 static uint16_t choose(uint16_t least, uint16_t most)
 {
-    if (least <= DFS_PROTOCOL_8 && most >= DFS_PROTOCOL_8)
-        return DFS_PROTOCOL_8;
-    if (least <= DFS_PROTOCOL_7 && most >= DFS_PROTOCOL_7)
-        return DFS_PROTOCOL_7;
-    if (least <= DFS_PROTOCOL_6 && most >= DFS_PROTOCOL_6)
-        return DFS_PROTOCOL_6;
-    if (least <= DFS_PROTOCOL_5 && most >= DFS_PROTOCOL_5)
-        return DFS_PROTOCOL_5;
+    const uint16_t newest = most < DFS_PROTOCOL_MOST ? most : DFS_PROTOCOL_MOST;
+
+    if (newest >= DFS_PROTOCOL_5 && newest >= least)
+        return newest;
     return least == DFS_PROTOCOL_1 ? DFS_PROTOCOL_1 : 0;
 }
 

@@ -1,6 +1,7 @@
 /*
  * Three mounts write new files until a quota is full, while the leader may crash. Usage only grows, so a refusal is
- * unjust if the file would fit beside those that were stored or being written before its close returned.
+ * unjust if the file would fit beside those that were stored or being written before its close returned. In
+ * the posix mode, a file that could not fit when it was created must fail at its write, because programs ignore close.
  */
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
@@ -28,8 +29,10 @@ struct writer {
     uint32_t files;
     char name[32];
     struct dfs_buf *buf;
-    uint64_t bytes;  /* of the open file */
-    uint64_t beside; /* the most that the others were writing meanwhile, plus what was stored by then */
+    uint64_t bytes;   /* of the open file */
+    bool is_hopeless; /* the file did not fit when it was created */
+    bool is_refused;  /* its write was */
+    uint64_t beside;  /* the most that the others were writing meanwhile, plus what was stored by then */
 };
 
 struct sim_quota_race {
@@ -107,6 +110,7 @@ static void create(struct sim_quota_race *race, struct writer *writer)
 
     writer->bytes = 1 + draw(race, FILE_BYTES_MAX);
     writer->beside = 0;
+    writer->is_hopeless = race->stored + writer->bytes > race->limit;
     (void)snprintf(writer->name, sizeof writer->name, "%u-%u", (unsigned)(writer - race->writers), writer->files++);
     start(writer, DFS_FILES_CREATE, &make, sizeof make);
     uint64_t all = race->stored;
@@ -121,7 +125,7 @@ static void closed(struct sim_quota_race *race, struct writer *writer)
 {
     const struct dfs_files_handle handle = {.handle = writer->handle};
 
-    if (writer->result.status == DFS_OK) {
+    if (writer->result.status == DFS_OK && !writer->is_refused) {
         race->stored += writer->bytes;
         SIM_WITHIN(race->console, race->stored, 0, race->limit);
     } else {
@@ -135,7 +139,13 @@ static void closed(struct sim_quota_race *race, struct writer *writer)
 /* The writer's last command has ended. */
 static void advance(struct sim_quota_race *race, struct writer *writer)
 {
-    if (writer->code != DFS_FILES_FLUSH || writer->result.status != DFS_QUOTA_EXCEEDED)
+    const bool checks_write = writer->code == DFS_FILES_WRITE && writer->node.config.files.is_posix;
+
+    if (writer->code == DFS_FILES_WRITE)
+        writer->is_refused = writer->result.status == DFS_QUOTA_EXCEEDED;
+    if (checks_write && writer->is_hopeless)
+        (void)sim_console_status(race->console, "a write beyond the quota", writer->result.status, DFS_QUOTA_EXCEEDED);
+    else if ((writer->code != DFS_FILES_FLUSH && !checks_write) || writer->result.status != DFS_QUOTA_EXCEEDED)
         (void)sim_console_status(race->console, "a call on a mount", writer->result.status, DFS_OK);
     if (writer->code == DFS_FILES_FLUSH)
         closed(race, writer);

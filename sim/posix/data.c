@@ -71,6 +71,12 @@ static bool is_replacement(const struct change *change)
     return change->kind == PUT || (change->kind == TRUNCATION && change->from == 0) || change->may_revive;
 }
 
+/* Whether the reader keeps its content after this change. In the posix mode, it follows all that programs do. */
+static bool freezes(const struct change *change, const struct sim_posix_call *reader)
+{
+    return reader->is_posix ? change->kind == PUT : is_replacement(change);
+}
+
 static bool is_before(const struct change *a, const struct change *b)
 {
     return !a->is_doubtful &&
@@ -104,10 +110,10 @@ static bool may_be_frozen(const struct check *check, const struct sim_posix_call
 {
     const uint64_t since = revalidated_at(check->history, call);
 
-    for (size_t i = 0; i < check->count && !call->is_posix; i++) {
+    for (size_t i = 0; i < check->count; i++) {
         const struct change *other = check->file[i];
 
-        if (is_replacement(other) && !is_same_node(other->call, call) && other->may_at < until &&
+        if (freezes(other, call) && !is_same_node(other->call, call) && other->may_at < until &&
             (other->is_doubtful || other->certain_at > since))
             return true;
     }
@@ -697,14 +703,17 @@ static uint64_t pinned_at(const struct sim_posix_history *history, const struct 
     return at;
 }
 
-/* As on a local disk, a reader sees its own host's truncation, even one through another kernel inode of the file. */
-static bool may_be_replaced_locally(const struct check *check, const struct sim_posix_call *read)
+/* As on a local disk, a reader sees its own host's truncation, even one through another kernel inode of the file. In
+ * the posix mode, it sees that of any host. */
+static bool may_follow_replacement(const struct check *check, const struct sim_posix_call *read)
 {
     for (size_t i = 0; i < check->count; i++) {
         const struct change *change = check->file[i];
+        const bool is_seen = read->is_posix ? is_replacement(change) && !freezes(change, read)
+                                            : change->kind == TRUNCATION && change->from == 0 && is_local(change, read);
 
-        if (change->kind == TRUNCATION && change->from == 0 && is_local(change, read) &&
-            change->call->began < read->ended && change->certain_at > check->history->calls[read->open].began)
+        if (is_seen && change->call->began < read->ended &&
+            change->certain_at > check->history->calls[read->open].began)
             return true;
     }
     return false;
@@ -715,7 +724,7 @@ static enum sim_posix_verdict check_old_content(const struct check *check, const
     const struct sim_posix_call *read = view->call;
     const uint64_t pinned = pinned_at(check->history, read);
 
-    if (read->is_posix || may_be_replaced_locally(check, read))
+    if (may_follow_replacement(check, read))
         return SIM_POSIX_HOLDS;
     if (pinned < read->began && view->ends_file && view->to == 0)
         return sim_posix_violated(

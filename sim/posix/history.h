@@ -33,8 +33,10 @@ struct sim_posix_run {
 
 struct sim_posix_call {
     struct sim_posix_request request;
-    uint32_t host; /* a restarted host is another one */
-    uint32_t open; /* on a descriptor: the index of its OPEN */
+    uint32_t host;    /* a restarted host is another one */
+    uint32_t process; /* 0: it cannot be told from the other processes of its host */
+    uint32_t parent;  /* 0: none. It held a lock when it started this process, as flock(1) does */
+    uint32_t open;    /* on a descriptor: the index of its OPEN */
     uint64_t began;
     uint64_t ended;
     enum sim_posix_result result;
@@ -46,6 +48,7 @@ struct sim_posix_call {
     bool is_torn;            /* READ: the file changed meanwhile */
     bool has_uploaded_early; /* its host has uploaded large changes before their commit */
     bool uses_library;       /* libdfs: `node` is one version, and all changes but appends are replacements */
+    bool is_fenced;          /* a change that its mount refused at once, because of some lost lock */
     bool is_posix;           /* its mount has --posix */
     struct {
         uint64_t changed_ns; /* 0: not known */

@@ -1,8 +1,9 @@
 /*
  * Checks that conflicting locks exclude each other, and that a lock is refused or delayed only for a reason.
  *
- * A host can lose its locks in a fault without knowing it. Then it is fenced, so of two conflicting holders at most one
- * may change anything. That locks revalidate and unlocks commit is part of data.c.
+ * A host can lose its locks in a fault without knowing it. Then the holder and its children are fenced, so of two
+ * conflicting holders at most one may change anything. Its other processes must go on. That locks revalidate and
+ * unlocks commit is part of data.c.
  */
 #include "sim/posix/history.h"
 
@@ -68,14 +69,23 @@ static struct lock lock_of(const struct sim_posix_history *history, const struct
     return lock;
 }
 
-/* Returns a change that the holder's host began after `since` and completed while it believed that it had the lock. */
+/* Whether the lock guards what this call does. */
+static bool is_guarded(const struct sim_posix_call *call, const struct sim_posix_call *lock)
+{
+    const bool is_related = call->process == lock->process || call->parent == lock->process;
+    const bool is_of_file = sim_posix_uses_descriptor(call->request.kind) && call->entry == lock->entry;
+
+    return call->host == lock->host && (lock->process == 0 || is_related || is_of_file);
+}
+
+/* Returns a guarded change that the holder's host began after `since` and completed under the supposed lock. */
 static const struct sim_posix_call *unfenced_change(const struct sim_posix_history *history, const struct lock *lock,
                                                     uint64_t since)
 {
     for (const struct sim_posix_call *call = lock->call; call < history->calls + history->calls_count; call++) {
         const enum sim_posix_kind kind = call->request.kind;
 
-        if (call->host != lock->call->host || call->began < since || call->ended > lock->held_until ||
+        if (!is_guarded(call, lock->call) || call->began < since || call->ended > lock->held_until ||
             call->result != SIM_POSIX_OK)
             continue;
         const struct sim_posix_call *commit =
@@ -200,6 +210,23 @@ static enum sim_posix_verdict check_progress(const struct sim_posix_history *his
     return SIM_POSIX_HOLDS;
 }
 
+/* Whether the process or its parent has opened a file that some process of its host has tried to lock. */
+static bool may_rely_on_lock(const struct sim_posix_history *history, const struct lock *locks, size_t count,
+                             const struct sim_posix_call *call)
+{
+    for (const struct sim_posix_call *open = history->calls; open < history->calls + history->calls_count; open++) {
+        const bool is_related = open->process == call->process || (open->process == call->parent && call->parent != 0);
+
+        if (open->request.kind != SIM_POSIX_OPEN || !is_related || open->began > call->ended)
+            continue;
+        for (const struct lock *lock = locks; lock < locks + count && lock->call->began < call->ended; lock++) {
+            if (lock->call->host == call->host && lock->call->entry == open->entry)
+                return true;
+        }
+    }
+    return false;
+}
+
 enum sim_posix_verdict sim_posix_check_locks(const struct sim_posix_history *history, struct sim_posix_violation *ret)
 {
     struct lock *locks = sim_posix_alloc(history->calls_count, sizeof *locks);
@@ -217,6 +244,13 @@ enum sim_posix_verdict sim_posix_check_locks(const struct sim_posix_history *his
             verdict = check_granted(history, locks, count, &locks[i], ret);
         if (verdict == SIM_POSIX_HOLDS && call->ended < history->delays_from)
             verdict = check_progress(history, locks, count, call, ret);
+    }
+    for (const struct sim_posix_call *call = history->calls;
+         call < history->calls + history->calls_count && verdict == SIM_POSIX_HOLDS; call++) {
+        if (call->is_fenced && call->process != 0 && !may_rely_on_lock(history, locks, count, call))
+            verdict = sim_posix_violated(
+                history, call, ret,
+                "was refused because of a lost lock, although its process has not relied on any lock");
     }
     free(locks);
     return verdict;

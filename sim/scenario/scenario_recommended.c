@@ -12,10 +12,11 @@ static const struct dfs_json_node *child(const struct dfs_json_doc *doc, const s
     return object != NULL ? dfs_json_get(doc, object, key) : NULL;
 }
 
-/* Each feature that a new cluster lacks by default has a key of its own. Returns NULL for all other rows. */
+/* Each feature that a new cluster lacks by default has a key of its own, except the journal's format, which follows
+ * "recommended". Returns NULL for all other rows. */
 static const struct dfs_conf_key *feature_key(const struct dfs_recommendation *recommendation)
 {
-    if ((recommendation->feature & ~DFS_FEATURES_DEFAULT) == 0)
+    if ((recommendation->feature & ~(DFS_FEATURES_DEFAULT | DFS_FEATURE_FORMAT_8)) == 0)
         return NULL;
     const struct dfs_conf_key *key = dfs_keytable_find(sim_scenario_part("cluster"), recommendation->name);
 
@@ -149,5 +150,6 @@ bool sim_scenario_has_packs(const struct sim_scenario *scenario)
 uint32_t sim_scenario_features(const struct sim_scenario *scenario)
 {
     return DFS_FEATURES_DEFAULT | (scenario->cluster.acls ? DFS_FEATURE_ACLS : 0) |
-           (sim_scenario_has_packs(scenario) ? DFS_FEATURE_PACKS : 0);
+           (sim_scenario_has_packs(scenario) ? DFS_FEATURE_PACKS : 0) |
+           (scenario->cluster.recommended ? DFS_FEATURE_FORMAT_8 : 0);
 }

@@ -105,7 +105,7 @@ static const struct dfs_layout files_write =
 static const struct dfs_layout files_read_folder = LAYOUT(NUM(handle), NUM(cookie), NUM(most), NUM(looks));
 #undef TYPE
 #define TYPE struct dfs_files_caller
-static const struct dfs_layout files_caller = LAYOUT(NUM(uid));
+static const struct dfs_layout files_caller = LAYOUT(NUM(uid), NUM(pid));
 #undef TYPE
 #define TYPE struct dfs_files_interrupt
 static const struct dfs_layout files_interrupt = LAYOUT(NUM(command), NUM(is_fatal));

@@ -54,6 +54,7 @@ struct trees_attempt {
     uint64_t sent_bytes;
     uint64_t needed_bytes;
     const char *removed; /* the first entry that it has removed; NULL: none */
+    unsigned risks;      /* a bit for each kind that it has asked about */
     bool has_failed;     /* a check */
 };
 
@@ -95,6 +96,8 @@ bool trees_is_known_copy(const struct trees_attempt *attempt, const struct trees
 
 /* judge_steps.c: judges the next state of the target, and makes it `now`. It takes the image. */
 void trees_judge_step(struct trees_attempt *attempt, struct trees_image next);
+/* judge_steps.c: the run asks for consent. */
+void trees_judge_risks(struct trees_attempt *attempt, const struct dfs_sync_risk risks[DFS_RISK_KINDS]);
 /* judge_result.c: when the run has ended or was killed, and none of its requests can still arrive. */
 void trees_judge_result(struct trees_attempt *attempt);
 /* judge_reports.c: of a complete run. */

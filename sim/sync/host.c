@@ -541,6 +541,15 @@ static void on_report(void *arg, const struct dfs_sync_report *report)
         (struct trees_report){report->news, report->status, trees_text(&host->store, "%s", report->path), words};
 }
 
+/* Commands run as with --force. */
+static void on_ask(void *arg, const struct dfs_sync_risk risks[DFS_RISK_KINDS])
+{
+    struct trees_host *host = arg;
+
+    trees_judge_risks(&host->attempt, risks);
+    dfs_sync_consent(host->engine, true);
+}
+
 /* Attempts --------------------------------------------------------------------------------------------------------- */
 
 static void close_attempt(struct trees_attempt *attempt)
@@ -624,7 +633,7 @@ void trees_host_start(struct trees_host *host, const struct trees_attempt *wante
                       attempt->snapshots[DFS_SOURCE] != NULL ? attempt->snapshots[DFS_SOURCE]->name
                                                              : policy->trees[DFS_SOURCE].path,
                       policy->trees[DFS_TARGET].path, policy->only != NULL ? policy->only : "");
-    host->engine = dfs_sync_new(policy, &(struct dfs_sync_host){host, on_command, on_local, on_report});
+    host->engine = dfs_sync_new(policy, &(struct dfs_sync_host){host, on_command, on_local, on_report, on_ask});
     step_soon(host);
 }
 

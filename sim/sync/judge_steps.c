@@ -28,11 +28,50 @@ static const char *deviation(const struct trees_attempt *attempt, const struct t
     return what;
 }
 
+/* Whether the run has seen this path as the judges do, and has not asked about this kind of risk. */
+static bool has_not_asked(const struct trees_attempt *attempt, enum dfs_sync_risk_kind kind, const char *path)
+{
+    return attempt->policy.weighs_risks && (attempt->risks & 1u << kind) == 0 && !attempt->has_trouble &&
+           !attempt->is_source_changing && !trees_is_unsteady(attempt, path);
+}
+
+static bool is_newer(const struct trees_inode *a, const struct trees_inode *b)
+{
+    return (int64_t)a->attributes.modified_ns > (int64_t)b->attributes.modified_ns;
+}
+
+void trees_judge_risks(struct trees_attempt *attempt, const struct dfs_sync_risk risks[DFS_RISK_KINDS])
+{
+    const char *path = risks[DFS_RISK_REPLACES_NEWER].examples[0];
+    const struct trees_inode *source = path != NULL ? trees_image_find(&attempt->source, path) : NULL;
+    const struct trees_inode *old = path != NULL ? trees_image_find(&attempt->before, path) : NULL;
+
+    if (path != NULL && has_not_asked(attempt, DFS_RISK_REPLACES_NEWER, path) &&
+        (source == NULL || old == NULL || !is_newer(old, source)))
+        trees_violation(attempt, CHECKER, path, "is reported as newer than the source, but is not");
+    if (trees_image_change(&attempt->before, &attempt->now) != NULL)
+        trees_violation(attempt, CHECKER, "", "was changed before the run asked for consent");
+    for (unsigned kind = 0; kind < DFS_RISK_KINDS; kind++)
+        attempt->risks |= (unsigned)(risks[kind].count > 0) << kind;
+}
+
+static void judge_replaced(struct trees_attempt *attempt, const struct trees_entry *entry)
+{
+    const struct trees_inode *source = trees_image_find(&attempt->source, entry->path);
+    const struct trees_inode *old = trees_image_find(&attempt->before, entry->path);
+    const bool has_files = source != NULL && old != NULL && old->content != NULL && entry->is.content != NULL;
+
+    if (has_files && old->content->size != entry->is.content->size && is_newer(old, source) &&
+        has_not_asked(attempt, DFS_RISK_REPLACES_NEWER, entry->path))
+        trees_violation(attempt, CHECKER, entry->path, "was newer than the source, and was replaced without consent");
+}
+
 static void judge_written(struct trees_attempt *attempt, const struct trees_entry *entry)
 {
     const struct trees_inode *source = trees_image_find(&attempt->source, entry->path);
     const char *what = deviation(attempt, entry);
 
+    judge_replaced(attempt, entry);
     if (what == NULL && source != NULL && entry->is.content != NULL && attempt->policy.staging != NULL)
         entry->is.content->original = source->content;
     /* Protocol 7 needs several requests, and a repair reaches all names of a file. */
@@ -51,6 +90,9 @@ static void judge_removed(struct trees_attempt *attempt, const struct trees_entr
 {
     const struct trees_inode *source = trees_image_find(&attempt->source, entry->path);
 
+    if (attempt->source.count == 1 && entry->is.kind != DFS_KIND_FOLDER &&
+        has_not_asked(attempt, DFS_RISK_EMPTIES, entry->path))
+        trees_violation(attempt, CHECKER, entry->path, "was removed without consent, although the source is empty");
     if (entry->is.is_implied || (source != NULL && source->is_implied) || attempt->is_old ||
         trees_is_unsteady(attempt, entry->path))
         return;

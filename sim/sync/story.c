@@ -128,6 +128,7 @@ static void copy(struct sim_trees *self)
                                            .spares = is_exact ? DFS_SPARES_NONE : DFS_SPARES_ALL,
                                            .removes = is_exact,
                                            .overwrites = true,
+                                           .weighs_risks = true,
                                            .freezes = true};
 
     trees_command(self, &(struct trees_attempt){"cp -r", policy,
@@ -151,7 +152,7 @@ static void verify(struct sim_trees *self)
     command.policy.guard = DFS_GUARD_NONE;
     command.policy.undo = NULL;
     command.policy.removes = true;
-    command.policy.overwrites = command.policy.by_time = command.policy.repairs = false;
+    command.policy.overwrites = command.policy.by_time = command.policy.repairs = command.policy.weighs_risks = false;
     if (last->name != NULL && one_in(self, 4))
         trees_command(self, &command);
 }
@@ -178,6 +179,7 @@ static void transfer(struct sim_trees *self)
                                            .removes = deletes,
                                            .overwrites = !updates,
                                            .by_time = updates,
+                                           .weighs_risks = true,
                                            .freezes = downloads};
     const char *name =
         trees_text(&self->host.store, "%s -r%s%s%s%s%s%s", downloads ? "get" : "put", archives ? " --archive" : "",

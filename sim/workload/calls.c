@@ -25,6 +25,8 @@
 /* Random calls go on for this long after the workload. With lost data, each of them can take until its timeout. */
 #define OVERTIME_NS (20 * DFS_SECONDS)
 
+#define PROCESS_USER 1000
+
 #define AUDIT_FILE(path) "open " path " r; read 0 67108864; close;"
 #define AUDIT_DIRECTORY(prefix) AUDIT_FILE(prefix "a") AUDIT_FILE(prefix "b") AUDIT_FILE(prefix "c")
 #define AUDIT_SCRIPT "readdir .;" AUDIT_DIRECTORY("") AUDIT_DIRECTORY("d/") AUDIT_DIRECTORY("e/")
@@ -56,6 +58,7 @@ struct process {
     struct directory *directory;
     size_t directory_index;
     uint32_t host;
+    uint32_t parent; /* its pid; 0: none */
     struct sim_posix_process chooser;
     struct sim_posix_request request;
     bool has_begun; /* the directory exists */
@@ -252,6 +255,15 @@ static uint64_t parent_of(const struct process *process, uint64_t entry)
     return entry == process->directory->entry ? 0 : entry;
 }
 
+/* Otherwise a lost lock may rightly fence every process. */
+static bool has_only_known_lockers(const struct process *process)
+{
+    const struct sim_calls *calls = process->calls;
+    const uint32_t client = process->operation->client;
+
+    return !sim_kernel_has_hidden_lockers(calls->kernels[client]) && !calls->run->cluster->options.mount.writes_behind;
+}
+
 static void on_step_begins(struct sim_call *call)
 {
     struct process *process = call->arg;
@@ -277,8 +289,10 @@ static void on_step_ends(struct sim_call *call, const struct sim_name_step *ende
         name == SIM_POSIX_NAMES)
         return;
     /* A fenced mount refuses a change without sending it, so it cannot happen later. */
-    if (ended->status == DFS_SESSION_ENDED && sim_run_time(process->calls->run) <= process->step_began)
+    if (ended->status == DFS_SESSION_ENDED && sim_run_time(process->calls->run) <= process->step_began) {
+        running_call(process)->is_fenced = process->has_begun && has_only_known_lockers(process);
         return;
+    }
     const enum sim_posix_kind kind = is_lookup ? SIM_POSIX_STAT : process->request.kind;
     const bool makes =
         ended->code == DFS_FILES_MAKE_FOLDER || ended->code == DFS_FILES_MAKE_SPECIAL || ended->code == DFS_FILES_LINK;
@@ -349,6 +363,8 @@ static void begin_call(struct process *process)
     *call = (struct sim_posix_call){.request = *request, .host = process->host, .open = process->index, .began = began};
     call->uses_library = process->chooser.has_library;
     call->is_posix = process->chooser.is_posix;
+    call->process = process->call.caller.pid;
+    call->parent = process->parent;
     if (sim_posix_uses_descriptor(request->kind)) {
         call->open = process->opens[request->descriptor];
         call->entry = process->files[request->descriptor].entry;
@@ -403,6 +419,51 @@ static void end_call(struct process *process, enum sim_posix_result result, enum
 }
 
 /* Processes -------------------------------------------------------------------------------------------------------- */
+
+static const struct process *process_with(const struct sim_calls *calls, uint32_t pid)
+{
+    dfs_list_each(at, &calls->processes)
+    {
+        const struct process *process = dfs_container_of(at, struct process, link);
+
+        if (process->call.caller.pid == pid)
+            return process;
+    }
+    return NULL;
+}
+
+/* As /proc does. An orphan has no parent. */
+static bool examine(void *ctx, uint32_t pid, uint64_t entry, struct dfs_files_process *ret_process)
+{
+    const struct process *process = process_with(ctx, pid);
+
+    if (process == NULL)
+        return false;
+    *ret_process = (struct dfs_files_process){.id = pid};
+    if (process->parent != 0 && process_with(ctx, process->parent) != NULL)
+        ret_process->parent = process->parent;
+    for (size_t i = 0; i < SIM_POSIX_DESCRIPTORS; i++)
+        ret_process->has_open |= process->chooser.opened[i] != 0 && process->files[i].entry == entry;
+    return true;
+}
+
+/* All processes of a mount in the posix mode belong to one user. Every second one that starts while another holds a
+ * lock in its directory is that one's child. */
+static void give_identity(struct process *process)
+{
+    const uint32_t pid = (uint32_t)process->operation->number + 1;
+
+    process->calls->run->cluster->processes = (struct dfs_files_processes){process->calls, examine};
+    process->call.caller = (struct dfs_files_caller){PROCESS_USER, pid};
+    dfs_list_each(at, &process->calls->processes)
+    {
+        const struct process *other = dfs_container_of(at, struct process, link);
+        const bool is_neighbor = other->directory == process->directory && other->host == process->host;
+
+        if (is_neighbor && other->chooser.is_locked && other->parent == 0 && pid % 2 == 0)
+            process->parent = other->call.caller.pid;
+    }
+}
 
 static void process_free(struct process *process)
 {
@@ -806,6 +867,8 @@ void sim_calls_begin(struct sim_calls *calls, struct sim_operation *operation)
                                       .step_ends = on_step_ends,
                                       .arg = process};
     (void)snprintf(process->call.path, sizeof process->call.path, "%s", operation->path->name);
+    if (process->chooser.is_posix)
+        give_identity(process);
     dfs_list_push(&calls->processes, &process->link);
     if (process->chooser.has_mount)
         sim_kernel_call(calls->kernels[operation->client], &process->call);

@@ -153,11 +153,11 @@ static void check_fenced(struct exercise_mount *mount, uint64_t guard, uint64_t 
 /* The lost lock was root's, so another user is fenced only if it was exclusive. */
 static void check_other_user(struct exercise_mount *mount, enum dfs_status expected)
 {
-    exercise_notify(mount, DFS_FILES_SET_CALLER, ARGUMENT(caller, 1000));
+    exercise_notify(mount, DFS_FILES_SET_CALLER, ARGUMENT(caller, .uid = 1000));
     EXPECT(mount, expected, MAKE_FOLDER, make, .parent = mount->top, .name = "other");
     if (expected == DFS_OK)
         EXPECT(mount, DFS_OK, REMOVE_FOLDER, name, mount->top, "other");
-    exercise_notify(mount, DFS_FILES_SET_CALLER, ARGUMENT(caller, 0));
+    exercise_notify(mount, DFS_FILES_SET_CALLER, ARGUMENT(caller, .uid = 0));
 }
 
 /* The lock file now belongs to the other host. */

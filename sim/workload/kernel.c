@@ -70,14 +70,27 @@ static void run_calls(struct sim_kernel *kernel)
 void sim_kernel_send(struct sim_kernel *kernel, struct sim_call *call, uint32_t code, const void *argument,
                      size_t bytes)
 {
+    const bool only_looks = code == DFS_FILES_LOOKUP || code == DFS_FILES_GET_ATTRIBUTES || code == DFS_FILES_READ;
+    const bool names_caller = call->caller.pid != 0 && !only_looks;
+
     DFS_ASSERT(call->state.command == 0);
+    kernel->has_hidden_lockers |= code == DFS_FILES_LOCK && !names_caller;
+    if (names_caller)
+        sim_kernel_notify(kernel, DFS_FILES_SET_CALLER, &call->caller, sizeof call->caller);
     call->state.code = code;
     call->state.clock = ++kernel->clock;
     call->state.command = sim_client_command(kernel->run->cluster, kernel->client, code, argument, bytes);
+    if (names_caller) /* other workloads send their commands directly */
+        sim_kernel_notify(kernel, DFS_FILES_SET_CALLER, &(struct dfs_files_caller){0}, sizeof call->caller);
     if (call->state.command == 0)
         sim_kernel_finish(kernel, call, DFS_ABORTED);
     else
         dfs_map_insert(&kernel->by_command, call);
+}
+
+bool sim_kernel_has_hidden_lockers(const struct sim_kernel *kernel)
+{
+    return kernel->has_hidden_lockers;
 }
 
 void sim_kernel_notify(struct sim_kernel *kernel, uint32_t code, const void *argument, size_t bytes)

@@ -107,6 +107,7 @@ struct sim_call {
     /* The machine's latest answer about the file at `path`. OPEN and xattr calls fail with BAD_REQUEST if it is a FIFO or socket. */
     struct dfs_files_attributes found;
     bool is_torn; /* after READ: the cached file changed during the call, so the bytes may be of two versions */
+    struct dfs_files_caller caller; /* zeros: root, in a process that the machine cannot see */
     void (*done)(struct sim_call *call, enum dfs_status status);
     /* Both may be NULL. A READDIR has one step for each name that it lists. */
     void (*step_begins)(struct sim_call *call);
@@ -160,6 +161,9 @@ void sim_kernel_intercept(struct sim_kernel *kernel,
 /* The same for a real kernel that takes this one's place. Changes that write-behind loses are still counted. */
 void sim_kernel_replace(struct sim_kernel *kernel,
                         bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result), void *arg);
+
+/* Whether such a process has ever asked for a lock. */
+bool sim_kernel_has_hidden_lockers(const struct sim_kernel *kernel);
 
 /* Makes sim_kernel_lost_since work. `kernels`: one for each mount, borrowed. */
 void sim_kernels_watch(struct sim_run *run, struct sim_kernel **kernels);

@@ -265,8 +265,11 @@ void sim_data_advance(struct sim_kernel *kernel, struct sim_call *call)
 {
     struct inode *inode = sim_inode_get(kernel, call->file.node);
     const struct dfs_files_handle handle = {.handle = call->file.handle, .owner = call->file.handle};
-    const struct dfs_files_lock lock = {
-        .handle = handle.handle, .owner = handle.owner, .pid = 1, .range = call->range, .waits = call->waits};
+    const struct dfs_files_lock lock = {.handle = handle.handle,
+                                        .owner = handle.owner,
+                                        .pid = call->caller.pid,
+                                        .range = call->range,
+                                        .waits = call->waits};
     const struct dfs_files_set set = {
         .node = inode->node, .handle = handle.handle, .sets = DFS_FILES_SETS_SIZE, .size_bytes = call->offset};
     const struct dfs_files_seek seek = {handle.handle, call->offset, call->kind == SIM_CALL_SEEK_HOLE};

@@ -51,6 +51,7 @@ struct dentry {
 };
 
 struct sim_kernel {
+    bool has_hidden_lockers;
     struct sim_run *run;
     uint32_t client;
     struct dfs_list dentries;

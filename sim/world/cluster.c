@@ -361,6 +361,13 @@ static struct dfs_files_bounds mount_bounds(const struct sim_cluster_mount *moun
     return bounds;
 }
 
+static bool examine_process(void *ctx, uint32_t pid, uint64_t entry, struct dfs_files_process *ret_process)
+{
+    const struct dfs_files_processes *processes = &((const struct sim_cluster *)ctx)->processes;
+
+    return processes->examine != NULL && processes->examine(processes->ctx, pid, entry, ret_process);
+}
+
 struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *cluster,
                                                  const struct dfs_client_config *client)
 {
@@ -513,6 +520,8 @@ static void configure(struct sim_cluster *cluster)
             node->config.client = config;
         if (i < cluster->options.mounts && i < cluster->options.mount.posix)
             node->config.files.is_posix = true;
+        if (node->is_mount)
+            node->config.files.processes = (struct dfs_files_processes){cluster, examine_process};
     }
 }
 

@@ -131,6 +131,7 @@ struct sim_cluster {
     struct sim_world *world;
     struct sim_cluster_options options;
     struct sim_client_hooks hooks;
+    struct dfs_files_processes processes; /* of all mounts' hosts; zeros: none can be seen */
     struct dfs_id id;
     struct dfs_key root;
     struct dfs_key data_secret; /* from which the keys of sealed files come */

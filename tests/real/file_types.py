@@ -175,7 +175,7 @@ def test_trees() -> None:
         for run in range(3):
             if run == 2:
                 change_tree(source)
-            copy(cluster, "put", "-r", source, "t")
+            copy(cluster, "put", "-r", "--force", source, "t")
             expect_download(cluster, source, back)
         expect(os.getxattr(back, "user.a") == b"\0\xff", "the attributes of the top directory")
         unprivileged = ["setpriv", "--bounding-set=-dac_override"] if os.getuid() == 0 else []

@@ -90,7 +90,7 @@ def places_that_are_taken(cluster):
     write(os.path.join(out, "1"), b"the old one, which is longer")
     os.symlink(outside, os.path.join(out, "sub"))
     os.symlink(os.path.join(outside, "3"), os.path.join(out, "sub-3"))
-    code, _, err = cluster.dfs("get", "-r", "a", out)
+    code, _, err = cluster.dfs("get", "-r", "--force", "a", out)
     expect(code == 3 and b"3 written, 1 not written (1 failed)" in err and err.count(b"but found a link") == 1,
            f"taken places: {code}: {err.decode()}")
     expect(os.listdir(outside) == [] and tree(out) == {name: FILES[name] for name in ("1", "sub-3", "\u00fcber/4")}, f"{tree(out).keys()}")

@@ -835,7 +835,7 @@ def test_bad_input() -> None:
         cluster.bad(2, "name one of them", "cp", "-r", "data/.snapshots", "all")
         cluster.bad(3, "use -r", "cp", "data", "copy")
         cluster.bad(3, "NOT_FOUND", "cp", "-r", "missing/", "copy")
-        cluster.bad(3, "READ_ONLY", "cp", "-r", "data", "other/.snapshots/s")
+        cluster.bad(3, "READ_ONLY", "cp", "-r", "--force", "data", "other/.snapshots/s")
         code, _, err = cluster.dfs("cp", "-r", "--if-absent", "data/.", "other")
         expect(code == 3 and b"EXISTS" in err, f"exit {code}: {err!r}")
 

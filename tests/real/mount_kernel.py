@@ -214,7 +214,7 @@ def test_fence_spares_other_users() -> None:
     def makes_directory(user: int, name: str) -> bool:
         return subprocess.run(["mkdir", name], cwd=mount.path, user=user, stderr=subprocess.DEVNULL).returncode == 0
 
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, *PRIVATE) as mount:
         os.chmod(mount.path, 0o777)
         write(mount.file("lock"), b"")
         with subprocess.Popen(["flock", "--shared", "lock", "sh", "-c", "echo; read -r _"], cwd=mount.path, user=5001,

@@ -11,7 +11,7 @@ import sys
 
 import harness
 from harness import Cluster, expect
-from mount_rig import Mount, Place, expect_content, expect_error, read, run_cases, skip_without_fuse, write
+from mount_rig import Mount, Place, expect_content, expect_error, run_cases, skip_without_fuse, write
 
 COVERS = ["core/meta/content/quota.c", "core/files/calls/space.c", "core/files/*/write*.c", "apps/mount/attributes.c"]
 TIER = "gate"
@@ -118,11 +118,12 @@ def endless_writer_is_stopped(place: Place) -> None:
     file = os.open(place.a("f"), os.O_WRONLY | os.O_TRUNC)
     expect_error(errno.EDQUOT, lambda: [os.write(file, b"x" * 1_000_000) for _ in range(150)], "write")
     write(place.mounts[0].file("other"), b"y" * 35_000_000)
-    expect_error(errno.EDQUOT, lambda: os.close(file), "close")
     if place.is_private():
+        expect_error(errno.EDQUOT, lambda: os.close(file), "close")
         expect_content(place.b("f"), b"old")
     else:
-        expect(set(found := read(place.b("f"))) <= set(b"x") and len(found) <= 25_000_000, f"{len(found)} bytes")
+        os.close(file)
+        expect_content(place.b("f"), b"x" * 25_000_000)
     expect_content(place.mounts[1].file("other"), b"y" * 35_000_000)
     write(place.a("f"), b"z" * 25_000_000)
 

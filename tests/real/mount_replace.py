@@ -149,9 +149,10 @@ def rejected_states(mount: Mount) -> None:
 
 def full_quota(mount: Mount) -> None:
     os.mkdir(mount.file("full"))
-    mount.cluster.good("quota", "set", "full", "--size", "1000B")
     with pending_write(mount, "full/f"):
-        refused(mount, "quota")
+        mount.cluster.good("quota", "set", "full", "--size", "1000B")
+        replace(mount)
+        replace(mount)
         mount.cluster.good("quota", "unset", "full")
 
 

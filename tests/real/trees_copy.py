@@ -79,7 +79,7 @@ def upload_options(cluster: Cluster, name: str) -> None:
 
 def download_options(cluster: Cluster, name: str) -> None:
     source, copy = cluster.file(name), cluster.file(f"{name}-copy")
-    check_options(cluster, source, ("get", "-r", name, copy),
+    check_options(cluster, source, ("get", "-r", "--force", name, copy),
                   lambda: cluster.good("put", "-r", "--archive", "--delete", source, name), lambda: copy,
                   lambda: locally_unchanged(copy))
     same(snapshots(cluster, name), {}, "temporary snapshots")
@@ -280,9 +280,9 @@ def local_links(cluster: Cluster, name: str) -> None:
         cluster.good("get", "-r", "--archive", f"{name}-first", copy)
         expect_copy(copy, links)
         for options in ((), ("--archive", "--update")):
-            ends(cluster, 3, "get", "-r", *options, name, copy, says=("way", "was-file", "was-directory"))
+            ends(cluster, 3, "get", "-r", "--force", *options, name, copy, says=("way", "was-file", "was-directory"))
             same(tree(copy), tree(links) | {"file": b"5"}, "beside the names that are taken")
-        cluster.good("get", "-r", "--archive", "--delete", name, copy)
+        cluster.good("get", "-r", "--archive", "--delete", "--force", name, copy)
         expect_copy(copy, source)
 
 

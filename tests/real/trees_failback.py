@@ -127,7 +127,7 @@ def fail_over_again(second: Cluster, copy: str, reference: str) -> None:
     second.good("chmod", "777", "projects", "projects/archived")
     second.bad(2, "outside the target", "cp", "-r", "--exact", "projects/gone/.", "projects")
     second.bad(2, "a single source", "cp", "-r", "--exact", copy, copy, "projects")
-    second.good("cp", "-r", "--exact", "--share-all", copy, "projects")
+    second.good("cp", "-r", "--exact", "--share-all", "--force", copy, "projects")
     with Mount(second, "--xattrs") as mount:
         expect_equal(reference, mount.file("projects"))
 

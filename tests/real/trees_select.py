@@ -72,7 +72,7 @@ def deletion_spares(cluster: Cluster, name: str) -> None:
     source = make(cluster.file(name), {"a": b"1", "new.log": b"0"})
     copy = make(cluster.file(f"{name}-copy"), {**kept, "gone/deep/extra": b"4", "empty/extra": b"5"})
     cluster.good("put", "-r", copy, name)
-    options = ("-r", "--update", "--delete", "--exclude", "*.log")
+    options = ("-r", "--update", "--delete", "--force", "--exclude", "*.log")
     cluster.good("put", *options, source, name)
     expect_files(cluster, name, kept)
     cluster.good("put", *options, "--verify", source, name)
@@ -88,6 +88,8 @@ def operands_are_matched(cluster: Cluster, name: str) -> None:
     cluster.good("put", "-r", "--exclude=*.o", "--exclude=tmp/", "--exclude=/src/gen", *Path(source).iterdir(),
                  f"{name}/")
     expect_files(cluster, name, {"a.c": b"", "src/x": b""})
+    cluster.good("put", "-rau", "--include=*.c", "--exclude=*", source, f"{name}-c")
+    expect_files(cluster, f"{name}-c", {"a.c": b""})
 
 
 def files_from_windows(cluster: Cluster, name: str) -> None:

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FEATURES "extents|acls|snapshots|format7|packs"
+#define FEATURES "extents|acls|snapshots|format7|packs|format8"
 
 json_t *cli_old_client_json(const struct dfs_w_old_client *client)
 {
@@ -35,14 +35,15 @@ static void take_report(void *ctx, const struct dfs_client_result *result)
     if (result->status != DFS_OK || result->number != DFS_MSG_FEATURES_DONE)
         return;
     (void)json_object_update_new(
-        ctx, json_pack("{s:{s:b, s:b, s:b, s:b, s:b}, s:o, s:o, s:b, s:o, s:b}", "features", "extents",
-                       (done->features & DFS_FEATURE_EXTENTS) != 0, "acls", (done->features & DFS_FEATURE_ACLS) != 0,
-                       "snapshots", (done->features & DFS_FEATURE_SNAPSHOTS) != 0, "format7",
-                       (done->features & DFS_FEATURE_FORMAT_7) != 0, "packs", (done->features & DFS_FEATURE_PACKS) != 0,
-                       "since_ms", cli_json_number(done->since_ms), "old_clients",
-                       clients_json(done->clients, done->clients_count), "more_old_clients", done->more != 0,
-                       "mounts_without_acls", clients_json(done->mounts, done->mounts_count),
-                       "more_mounts_without_acls", done->more_mounts != 0));
+        ctx,
+        json_pack("{s:{s:b, s:b, s:b, s:b, s:b, s:b}, s:o, s:o, s:b, s:o, s:b}", "features", "extents",
+                  (done->features & DFS_FEATURE_EXTENTS) != 0, "acls", (done->features & DFS_FEATURE_ACLS) != 0,
+                  "snapshots", (done->features & DFS_FEATURE_SNAPSHOTS) != 0, "format7",
+                  (done->features & DFS_FEATURE_FORMAT_7) != 0, "packs", (done->features & DFS_FEATURE_PACKS) != 0,
+                  "format8", (done->features & DFS_FEATURE_FORMAT_8) != 0, "since_ms", cli_json_number(done->since_ms),
+                  "old_clients", clients_json(done->clients, done->clients_count), "more_old_clients", done->more != 0,
+                  "mounts_without_acls", clients_json(done->mounts, done->mounts_count), "more_mounts_without_acls",
+                  done->more_mounts != 0));
 }
 
 /* Enables these features, if any, and updates the report. Returns the exit code. */
@@ -109,8 +110,10 @@ static void print_report(json_t *report)
                  is_enabled(report, "snapshots") ? "enabled" : "disabled");
     (void)printf("format7: %s (journal format 7: holds on snapshots, and whole trees in the trash)\n",
                  is_enabled(report, "format7") ? "enabled" : "disabled");
-    (void)printf("packs: %s (small blocks share files and syncs on data servers; includes format7)\n\n",
+    (void)printf("packs: %s (small blocks share files and syncs on data servers; includes format7)\n",
                  is_enabled(report, "packs") ? "enabled" : "disabled");
+    (void)printf("format8: %s (journal format 8: the settings of 0.6; includes format7)\n\n",
+                 is_enabled(report, "format8") ? "enabled" : "disabled");
     print_clients(stdout, report);
     print_mounts(stdout, report);
     if (!is_enabled(report, "extents"))
@@ -143,6 +146,8 @@ static int enable(const struct cli_options *cli, const char *feature, bool yes, 
 {
     if (strcmp(feature, "format7") == 0)
         return request(cli, DFS_FEATURE_FORMAT_7, report);
+    if (strcmp(feature, "format8") == 0)
+        return request(cli, DFS_FEATURE_FORMAT_8, report);
     if (strcmp(feature, "packs") == 0)
         return request(cli, DFS_FEATURE_PACKS, report);
     if (strcmp(feature, "acls") == 0)

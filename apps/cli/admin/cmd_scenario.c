@@ -293,14 +293,14 @@ static void add_files(struct export *export, json_t *cluster)
 
 /* The command ------------------------------------------------------------------------------------------------------ */
 
-/* The mounts of the scenario take their mode from mount_mode in "config". */
+/* The mounts of the scenario take their mode from mount_mode in "config". The journal's format has no key. */
 static void add_features(const struct cli_survey *survey, json_t *cluster)
 {
     if (dfs_is_recommended(survey->features, &survey->values))
         (void)json_object_set_new(cluster, "recommended", json_true());
     (void)json_object_set_new(cluster, "features", json_boolean((survey->features & DFS_FEATURE_EXTENTS) != 0));
     for (size_t i = 0; i < dfs_recommendations_count && (survey->features & DFS_FEATURE_EXTENTS) != 0; i++) {
-        if ((dfs_recommendations[i].feature & survey->features & ~DFS_FEATURES_DEFAULT) != 0)
+        if ((dfs_recommendations[i].feature & survey->features & ~(DFS_FEATURES_DEFAULT | DFS_FEATURE_FORMAT_8)) != 0)
             (void)json_object_set_new(cluster, dfs_recommendations[i].name, json_true());
     }
 }

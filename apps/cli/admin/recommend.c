@@ -89,10 +89,11 @@ static void take_features(void *ctx, const struct dfs_client_result *result)
     for (size_t i = 0; i < dfs_recommendations_count; i++) {
         const uint32_t feature = dfs_recommendations[i].feature;
         const bool is_enabled = (done->features & feature) != 0;
-        const bool is_of_servers = (feature & (DFS_FEATURE_FORMAT_7 | DFS_FEATURE_PACKS)) != 0; /* no client notices */
+        const bool is_of_servers = (feature & DFS_FEATURE_ACLS) == 0; /* no client notices */
+        const enum dfs_capability since = feature == DFS_FEATURE_FORMAT_8 ? DFS_SINCE_FORMAT_8 : DFS_SINCE_FORMAT_7;
         json_t *row = json_array_get(ctx, i);
 
-        if (feature == 0 || (is_of_servers && result->protocol < DFS_SINCE_FORMAT_7))
+        if (feature == 0 || (is_of_servers && result->protocol < since))
             continue;
         (void)json_object_update_new(row, json_pack("{s:s, s:s, s:s}", "value", is_enabled ? ENABLED : "disabled",
                                                     "source", is_enabled ? "cluster" : "default", "state",
@@ -155,7 +156,7 @@ json_t *cli_recommend_initial(bool has_features)
 
     for (size_t i = 0; i < dfs_recommendations_count; i++)
         if (!is_default(i) &&
-            (has_features || (dfs_recommendations[i].feature == 0 && !dfs_recommendations[i].needs_format_7)))
+            (has_features || (dfs_recommendations[i].feature == 0 && !dfs_recommendations[i].needs_feature)))
             (void)json_object_set_new(stored, dfs_recommendations[i].name,
                                       json_string(recommended_text(&dfs_recommendations[i])));
     return stored;

@@ -1,6 +1,8 @@
 /* dfs stat, versions: facts, for people and as JSON. */
 #include "apps/cli/files/entry.h"
 #include "apps/cli/files/older_versions.h"
+#include "apps/cli/trash/backup_name.h"
+#include "core/base/mem.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/files/xattrs.h"
 
@@ -342,6 +344,21 @@ static void take_versions(void *ctx, const struct dfs_client_result *result)
     }
 }
 
+static void print_backups(struct cli_session *session, const char *path)
+{
+    struct backup_name backup;
+    char size[CLI_SIZE_BYTES];
+    char times[2][CLI_TIME_BYTES];
+    char shown[CLI_SHOWN_BYTES];
+
+    backup_name_read(session, path, &backup);
+    for (const struct backup_version *at = backup.versions; at != NULL && at < backup.versions + backup.count; at++)
+        (void)printf("%8llu  %10s  %s  removed %s as %s\n", (unsigned long long)at->number,
+                     cli_size(at->size_bytes, size), cli_time(at->created_ms, times[0]),
+                     cli_time(at->removed_ms, times[1]), cli_shown(backup.path, shown));
+    dfs_free(backup.versions);
+}
+
 int cli_versions(int argc, char **argv)
 {
     const char *path = NULL;
@@ -387,6 +404,8 @@ int cli_versions(int argc, char **argv)
                          removed_ms != 0 ? "replaced or removed " : "current",
                          removed_ms != 0 ? cli_time(removed_ms, removed) : "");
         }
+    if (rc == 0 && !cli.json)
+        print_backups(&session, path);
     json_decref(list);
     cli_session_close(&session);
     return rc;

@@ -22,6 +22,7 @@ struct local {
     const struct remote *remote; /* runs during a long copy */
     void (*warn)(struct local *local, const char *path, const char *words);
     int source_mirror; /* the descriptor of the mirror that contains a local source, or -1 */
+    uint64_t cluster;  /* lib_account_cluster, whose mounts are not entered */
 
     struct local_names *listings;
     struct manifest_record *unsynced;

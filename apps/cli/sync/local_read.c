@@ -1,4 +1,5 @@
 /* LOOK, LIST, EXTENTS and READ in a local tree. */
+#include "apps/cli/mounts.h"
 #include "apps/cli/sync/local.h"
 #include "apps/lib/lib.h"
 #include "core/base/escape.h"
@@ -76,6 +77,9 @@ static struct dfs_tree_entry *describe(const struct local *local, const struct p
     entry.other_names = item->kind != DFS_KIND_FOLDER && is.stx_nlink > 0 ? is.stx_nlink - 1 : 0;
     entry.has_holes = item->kind == DFS_KIND_FILE && is.stx_blocks * 512 < is.stx_size;
     entry.is_mount_point = is_mount_point(place, &is);
+    entry.is_own_mount =
+        entry.is_mount_point &&
+        mounts_are_own(place->parent, place->name, makedev(is.stx_dev_major, is.stx_dev_minor), local->cluster);
     properties_decode(&properties, &entry);
     return dfs_tree_entry_copy(&entry);
 }

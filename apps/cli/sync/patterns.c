@@ -128,6 +128,19 @@ bool patterns_exclude(const struct patterns *patterns, const char *path)
     return false;
 }
 
+const char *patterns_find_below(const struct patterns *patterns, const char *directory)
+{
+    const size_t bytes = strlen(directory);
+
+    for (size_t i = 0; i < patterns->count; i++) {
+        const struct pattern *pattern = &patterns->at[i];
+
+        if (pattern->is_anchored && strncmp(pattern->text, directory, bytes) == 0 && pattern->text[bytes] == '/')
+            return pattern->text;
+    }
+    return NULL;
+}
+
 /* Parsing ---------------------------------------------------------------------------------------------------------- */
 
 static const char *check_wildcards(const char *text)

@@ -20,6 +20,9 @@ const char *patterns_add(struct patterns *patterns, const char *text);
  * that matches decides. Directories above the path are not tested. */
 bool patterns_exclude(const struct patterns *patterns, const char *path);
 
+/* The first anchored pattern that begins with this directory, or NULL. Neither has a slash at its ends. */
+const char *patterns_find_below(const struct patterns *patterns, const char *directory);
+
 void patterns_close(struct patterns *patterns);
 
 #endif

@@ -1,6 +1,7 @@
 #include "apps/cli/sync/run.h"
 
 #include "apps/cli/sync/local.h"
+#include "apps/cli/sync/risks.h"
 #include "apps/common/os/output.h"
 #include "apps/lib/inside.h"
 #include "core/base/hash.h"
@@ -23,6 +24,7 @@ struct host {
     struct dfs_list calls;
     struct cli_progress progress;
     dfs_time_ns syncs_at, cancels_at;
+    const struct dfs_sync_risk *risks; /* for which the engine awaits consent; or NULL */
     const char *warnings[WARNINGS_MAX];
     uint64_t warned[WARNINGS_MAX];
     char **lines; /* each a sign, a path, and for a move a newline and the old path */
@@ -161,6 +163,11 @@ static void on_report(void *ctx, const struct dfs_sync_report *report)
     }
 }
 
+static void on_ask(void *ctx, const struct dfs_sync_risk risks[DFS_RISK_KINDS])
+{
+    ((struct host *)ctx)->risks = risks;
+}
+
 static int by_path(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a + 1, *(char *const *)b + 1);
@@ -228,6 +235,11 @@ static bool loop(struct host *host)
     bool is_good = true;
 
     while (!view->is_over || !dfs_list_empty(&host->calls)) {
+        if (host->risks != NULL) {
+            cli_progress_end(&host->progress);
+            dfs_sync_consent(host->sync, risks_are_accepted(host->run, host->risks));
+            host->risks = NULL;
+        }
         is_good = is_good && tend(host);
         const dfs_time_ns now = dfs_real_mono();
 
@@ -246,8 +258,9 @@ static bool loop(struct host *host)
 
         if (host->progress.is_on)
             show_progress(host, view);
-        remote_poll(remote,
-                    view->is_over || next == now ? 0 : (int)dfs_min((next - now) / DFS_MILLISECONDS + 1, POLL_MS));
+        remote_poll(remote, view->is_over || next == now || host->risks != NULL
+                                ? 0
+                                : (int)dfs_min((next - now) / DFS_MILLISECONDS + 1, POLL_MS));
     }
     host->syncs_at = 0;
     return is_good && tend(host);
@@ -273,10 +286,11 @@ int tree_run(struct tree_run *run)
     uint64_t more = 0;
 
     host.local.source_mirror = source->site == DFS_SITE_LOCAL ? names_find_mirror(source->path) : -1;
+    host.local.cluster = run->remote.session->dfs->cluster;
     choose_holder(&run->policy);
     dfs_list_init(&host.calls);
     cli_progress_begin(&host.progress, !run->json);
-    host.sync = dfs_sync_new(&run->policy, &(struct dfs_sync_host){&host, on_command, on_local, on_report});
+    host.sync = dfs_sync_new(&run->policy, &(struct dfs_sync_host){&host, on_command, on_local, on_report, on_ask});
     const bool is_good = loop(&host);
 
     cli_progress_end(&host.progress);

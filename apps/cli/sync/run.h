@@ -17,10 +17,11 @@ struct tree_run {
     const char *shown;
     const int *mirror; /* the descriptor of a local mirror's directory; NULL: it is none */
     bool json;
-    bool lists;    /* prints the changes, sorted, as dfs snapshot diff does */
-    bool is_quiet; /* leaves omissions and warnings to `report` */
-    bool grows;    /* local files may, while they are uploaded */
-    bool syncs;    /* downloads */
+    bool lists;     /* prints the changes, sorted, as dfs snapshot diff does */
+    bool is_quiet;  /* leaves omissions and warnings to `report` */
+    bool grows;     /* local files may, while they are uploaded */
+    bool is_forced; /* consents to all risks */
+    bool syncs;     /* downloads */
     /* Each may be NULL. `tend` runs before each step, and may make blocking calls; its failure stops the run. */
     void (*report)(struct tree_run *run, const struct dfs_sync_report *report);
     enum dfs_status (*tend)(void *tend_ctx);

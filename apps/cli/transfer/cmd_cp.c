@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { CP_RECURSIVE, CP_SHARE_ALL, CP_EXACT, CP_IF_ABSENT, CP_DURABILITY, CP_PARALLEL };
+enum { CP_RECURSIVE, CP_SHARE_ALL, CP_EXACT, CP_IF_ABSENT, CP_DURABILITY, CP_FORCE, CP_PARALLEL };
 
 static const struct dfs_option cp_list[] = {
     [CP_RECURSIVE] = {"recursive", 'r', NULL, "copy directories, with all attributes and hard links"},
@@ -18,6 +18,8 @@ static const struct dfs_option cp_list[] = {
     [CP_IF_ABSENT] = {"if-absent", 0, NULL, "fail if the target already exists"},
     [CP_DURABILITY] = {"durability", 0, "sync|async",
                        "async: also share data that is not synced to disk; default: the cluster's setting"},
+    [CP_FORCE] = {"force", 0, NULL,
+                  "with -r: continue although the copy looks like a mistake, as with --exact and an empty source"},
     [CP_PARALLEL] = CLI_OPTION_PARALLEL,
     CLI_OPTIONS,
 };
@@ -29,6 +31,7 @@ struct cp {
     unsigned flags;
     bool is_recursive;
     bool is_exact;
+    bool is_forced;
     struct transfer transfer;
     struct transfer directories;
 };
@@ -44,6 +47,8 @@ static int take_option(struct cp *cp, int at)
         cp->flags |= DFS_COPY_SHARE_ALL;
     } else if (at == CP_EXACT) {
         cp->is_exact = true;
+    } else if (at == CP_FORCE) {
+        cp->is_forced = true;
     } else if (at == CP_IF_ABSENT) {
         cp->how.if_absent = true;
     } else if (at == CP_DURABILITY) {
@@ -120,7 +125,8 @@ static int add_any(struct cp *cp, struct cli_session *session, char *typed, cons
     if (cp->is_exact && tree_is_incomplete(path))
         return cli_bad_usage(&cp->cli,
                              "the source is an incomplete copy of a mirror; omit --exact, and use a new target");
-    (void)transfer_add(&cp->directories, path, to_path, 0);
+    transfer_add(&cp->directories, path, to_path, 0)->is_nested =
+        !is_contents && path[0] != '\0' && dfs_tree_is_directory(target);
     return -1;
 }
 
@@ -251,11 +257,14 @@ static int copy_tree(const struct cp *cp, struct cli_session *session, const str
          .is_file = tree->bytes != 0,
          .overwrites = true,
          .shares_all = (cp->flags & DFS_COPY_SHARE_ALL) != 0,
+         .weighs_risks = true,
+         .nests = tree->is_nested,
          .freezes = true},
         {session, NULL},
         "COPY",
         tree->path,
         .json = cp->cli.json,
+        .is_forced = cp->is_forced,
         .report = tree->bytes != 0 ? keep_report : NULL,
         .ctx = &last};
     const int rc = subject_check_path(&run.remote, tree->local) ? tree_run(&run) : dfs_status_exit_code(DFS_EXISTS);
@@ -316,6 +325,8 @@ int cli_cp(int argc, char **argv)
         return rc;
     if (cp.is_exact && (!cp.is_recursive || cp.how.if_absent || cp.cli.options.arguments_count > 2))
         return cli_bad_usage(&cp.cli, "--exact needs -r and a single source, and cannot be used with --if-absent");
+    if (cp.is_forced && !cp.is_recursive)
+        return cli_bad_usage(&cp.cli, "--force needs -r");
     rc = cli_session_open(&session, &cp.cli, true, "COPY");
     if (rc != 0)
         return rc;

@@ -218,7 +218,8 @@ static int collect(struct put *put, const struct cli_options *cli)
         else if (is_directory || put->tree.given != 0 ||
                  (put->recursive && !is_input && size_of(local) != DFS_SIZE_UNKNOWN && listxattr(local, NULL, 0) > 0))
             transfer_add(&put->trees, !is_directory && realpath(local, name) != NULL ? name : local, target,
-                         !is_directory);
+                         !is_directory)
+                ->is_nested = is_below && has_name(base);
         else
             transfer_add(&put->files, local, target, size_of(local));
         if (!is_directory)
@@ -331,7 +332,8 @@ static int put_tree(struct put *put, struct cli_session *session, const struct t
                                                                            : DFS_IF_ANY,
                                     .if_version = how->if_version,
                                     .block_size_bytes = how->block_bytes},
-                            .is_file = tree->bytes != 0},
+                            .is_file = tree->bytes != 0,
+                            .nests = tree->is_nested},
                            {session, NULL},
                            "PUT",
                            tree->path,
@@ -342,7 +344,7 @@ static int put_tree(struct put *put, struct cli_session *session, const struct t
     char top[PATH_MAX];
     const int rc = tree_options_run(&run, &put->tree, top_of(put, tree->local, top));
 
-    if (run.view.status != DFS_OK && run.view.entries_planned > run.view.entries_done)
+    if (run.view.status != DFS_OK && run.view.status != DFS_REFUSED && run.view.entries_planned > run.view.entries_done)
         put->outcomes.count += run.view.entries_planned - run.view.entries_done;
     return run.view.status == DFS_OK && run.view.counts[DFS_SYNC_OMITTED] > 0 && put->outcomes.failed == 0 && !run.lists
                ? 1

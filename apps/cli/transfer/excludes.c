@@ -10,13 +10,17 @@
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
-int excludes_add(const struct cli_options *cli, struct patterns *patterns, const char *text)
+int excludes_add(const struct cli_options *cli, struct patterns *patterns, const char *text, bool includes)
 {
-    const char *objection = patterns_add(patterns, text);
+    char rule[PATTERN_BYTES_MAX + sizeof "+ ."]; /* a pattern that is cut is still too long */
+
+    (void)snprintf(rule, sizeof rule, "%s%s", includes ? "+ " : "", text);
+    const char *objection = patterns_add(patterns, rule);
 
     if (objection == NULL)
         return -1;
-    return cli_bad_usage(cli, "--exclude: invalid pattern \"%s\": %s", dfs_quote_text(text).text, objection);
+    return cli_bad_usage(cli, "--%s: invalid pattern \"%s\": %s", includes ? "include" : "exclude",
+                         dfs_quote_text(text).text, objection);
 }
 
 /* `ret_text` has room for twice the bytes. PowerShell and Notepad write UTF-16. */

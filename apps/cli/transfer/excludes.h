@@ -1,11 +1,11 @@
-/* excludes.h - reads the values of --exclude and --exclude-from. Each function returns -1, or the exit code. */
+/* excludes.h - reads the values of --exclude, --include and --exclude-from. Both return -1, or the exit code. */
 #ifndef DFS_APPS_CLI_TRANSFER_EXCLUDES_H
 #define DFS_APPS_CLI_TRANSFER_EXCLUDES_H
 
 #include "apps/cli/cli.h"
 #include "apps/cli/sync/patterns.h"
 
-int excludes_add(const struct cli_options *cli, struct patterns *patterns, const char *text);
+int excludes_add(const struct cli_options *cli, struct patterns *patterns, const char *text, bool includes);
 
 /* The file has one pattern in each line, in UTF-8 or UTF-16. "-" is standard input. */
 int excludes_read(const struct cli_options *cli, struct patterns *patterns, const char *path);

@@ -19,6 +19,7 @@ struct transfer_file {
     char *local; /* "-": standard input or output */
     char *path;
     uint64_t bytes; /* DFS_SIZE_UNKNOWN: not known before it is transferred */
+    bool is_nested; /* a directory that goes into the one that the user named, under its own name */
     enum { TRANSFER_PENDING, TRANSFER_DONE, TRANSFER_FAILED } state;
 };
 

@@ -15,21 +15,25 @@ enum {
     TREE_KEEP_NEWER,
     TREE_EXCLUDE,
     TREE_EXCLUDE_FROM,
+    TREE_INCLUDE,
     TREE_ONE_FILE_SYSTEM,
+    TREE_FORCE,
     TREE_REPAIR
 };
 /* clang-format off */
 #define TREE_OPTIONS \
     {"update", 0, NULL, "with -r: skip files that have the same size and modification time, and no lost blocks"}, \
-    {"archive", 0, NULL, "with -r: copy all attributes exactly, also those of the top directory"}, \
+    {"archive", 'a', NULL, "with -r: copy all attributes exactly, also those of the top directory"}, \
     {"delete", 0, NULL, "with -r: remove from the target what the source lacks"}, \
-    {"dry-run", 0, NULL, "with -r: list what would be added (+), modified (M) or removed (-), and change nothing"}, \
+    {"dry-run", 'n', NULL, "with -r: list what would be added (+), modified (M) or removed (-), and change nothing"}, \
     {"verify", 0, NULL, \
      "with -r: only compare all bytes and attributes, list the differences, and exit with 1 if any"}, \
-    {"keep-newer", 0, NULL, "with -r: leave files alone that are newer in the target, as rsync -u does"}, \
+    {"keep-newer", 'u', NULL, "with -r: leave files alone that are newer in the target, as rsync -u does"}, \
     {"exclude", 0, "PATTERN", "with -r: neither copy nor delete what matches this rsync pattern; may be repeated"}, \
     {"exclude-from", 0, "FILE", "with -r: read such patterns from FILE, one in each line"}, \
-    {"one-file-system", 'x', NULL, "with -r: do not enter other file systems that are mounted in the local tree"}
+    {"include", 0, "PATTERN", "with -r: make an exception to later patterns"}, \
+    {"one-file-system", 'x', NULL, "with -r: do not enter other file systems that are mounted in the local tree"}, \
+    {"force", 0, NULL, "continue although the copy looks like a mistake, as with --delete and an empty source"}
 /* clang-format on */
 
 /* Empty when zeroed. The command closes the patterns. */

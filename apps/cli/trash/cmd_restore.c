@@ -1,4 +1,5 @@
 /* dfs restore: brings back one version from the trash, or a removed tree. */
+#include "apps/cli/trash/backup_name.h"
 #include "apps/cli/trash/gaps.h"
 #include "apps/cli/trash/removals.h"
 #include "apps/cli/trash/tree.h"
@@ -277,9 +278,10 @@ static int restore_file(struct restore *restore)
 {
     struct removed version = {.path = restore->path, .version = restore->version};
     const struct trash one = {.versions = &version, .count = 1};
+    const int rc = backup_name_restore(&restore->session, &restore->cli, restore->path, restore->version);
     size_t done;
 
-    return trash_change(&restore->session, &restore->cli, DFS_CLIENT_RESTORE, &one, &done);
+    return rc >= 0 ? rc : trash_change(&restore->session, &restore->cli, DFS_CLIENT_RESTORE, &one, &done);
 }
 
 /* Returns an exit code, or -1 to continue. */

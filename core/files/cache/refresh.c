@@ -110,7 +110,7 @@ static bool must_freeze(const struct dfs_files *files, const struct files_node *
         return false;
     if (files->config.has_writeback_cache)
         return node->size_bytes > 0 || seen->item->size_bytes > 0;
-    if (!dfs_files_mode_freezes(files) || seen->state->generation == node->state.generation || !has_old_bytes ||
+    if (!dfs_files_mode_freezes(files, node->state.generation, seen->state->generation) || !has_old_bytes ||
         node->lockers > 0 || node->followers > 0 || node->must_follow)
         return false;
     if (node->dirty == NULL || !dfs_files_edits_have_offsets(&node->dirty->edits))

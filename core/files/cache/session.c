@@ -7,6 +7,7 @@
 #include "core/files/cache/refresh.h"
 #include "core/files/dirty/upload.h"
 #include "core/files/cache/listed.h"
+#include "core/files/state/mode.h"
 
 #include <string.h>
 
@@ -37,7 +38,7 @@ static const uint32_t state_edges[SESSION_STATE_COUNT] = {
     [SESSION_OPENING] = TO(NONE) | TO(OPEN),
     [SESSION_OPEN] = TO(NONE) | TO(RENEWING) | TO(LOST),
     [SESSION_RENEWING] = TO(NONE) | TO(OPEN) | TO(LOST),
-    [SESSION_LOST] = TO(NONE),
+    [SESSION_LOST] = TO(NONE) | TO(OPEN),
 };
 static const struct dfs_path paths[] = {
     {SESSION_NONE, "request timeout", TO(OPENING)},
@@ -50,7 +51,8 @@ static const struct dfs_path paths[] = {
     {SESSION_RENEWING, "failover error", TO(OPEN)},
     {SESSION_RENEWING, "SESSION_ENDED DENIED uncertain", TO(LOST)},
     {SESSION_RENEWING, "stop", TO(NONE)},
-    {SESSION_LOST, "discarded", TO(NONE)},
+    {SESSION_LOST, "discarded stop", TO(NONE)},
+    {SESSION_LOST, "session_opened", TO(OPEN)},
 };
 #undef TO
 const struct dfs_gate dfs_files_session_gate = {
@@ -269,6 +271,7 @@ static void on_renewed(struct files_call *call, const struct dfs_client_result *
         return;
     }
     note_features(files, renewed->features);
+    files->has_quotas = renewed->has_quotas != 0;
     note_changed(files, renewed);
     note_repeatable(session, renewed);
     if ((session->is_repeat && renewed->was_repeated == 0) ||
@@ -290,6 +293,21 @@ static void on_renewed(struct files_call *call, const struct dfs_client_result *
 
 /* Opening and closing ---------------------------------------------------------------------------------------------- */
 
+static void begin(struct dfs_files *files, const struct dfs_m_session_opened *opened)
+{
+    struct files_session *session = &files->session;
+
+    session->id = opened->session;
+    session->unlocked_at = 0;
+    session->block_bytes = opened->block_bytes;
+    note_features(files, opened->features);
+    files->has_quotas = opened->has_quotas != 0;
+    session->alive_at = session->sent_at;
+    session->newest = session->echoed = (struct files_stamp){.at = files->clock.now};
+    session->retry_at = 0;
+    schedule(files);
+}
+
 static void on_opened(struct files_call *call, const struct dfs_client_result *result)
 {
     struct files_session *session = dfs_container_of(call, struct files_session, call);
@@ -298,14 +316,7 @@ static void on_opened(struct files_call *call, const struct dfs_client_result *r
 
     session->is_refused = result->status == DFS_REFUSED;
     if (result->status == DFS_OK && opened->block_bytes > 0) {
-        session->id = opened->session;
-        session->unlocked_at = 0;
-        session->block_bytes = opened->block_bytes;
-        note_features(files, opened->features);
-        session->alive_at = session->sent_at;
-        session->newest = session->echoed = (struct files_stamp){.at = files->clock.now};
-        session->retry_at = 0;
-        schedule(files);
+        begin(files, opened);
     } else {
         session->retry_at = files->clock.now + (result->status == DFS_REFUSED ? RETRY_REFUSED_NS : RETRY_NS);
         dfs_client_timer_set(&session->timer, session->retry_at);
@@ -314,15 +325,38 @@ static void on_opened(struct files_call *call, const struct dfs_client_result *r
     wake_waiting(session, result);
 }
 
-static void open_session(struct dfs_files *files, const char *event)
+void dfs_files_session_ask(struct dfs_files *files,
+                           void (*done)(struct files_call *call, const struct dfs_client_result *result))
 {
     const struct dfs_m_session_open wanted = {.host = dfs_text_of(files->config.host),
-                                              .is_mount = dfs_files_holds_leases(files)};
+                                              .is_mount = dfs_files_holds_leases(files),
+                                              .wants_heir = dfs_files_mode_keeps_locks(files),
+                                              .succeeds = files->session.id};
 
+    dfs_files_call_drop(&files->adapter, &files->session.call);
     dfs_client_timer_stop(&files->session.timer);
     files->session.sent_at = files->clock.now;
-    dfs_files_call_start(&files->adapter, &files->session.call, DFS_CLIENT_SESSION_OPEN, &wanted, on_opened);
+    dfs_files_call_start(&files->adapter, &files->session.call, DFS_CLIENT_SESSION_OPEN, &wanted, done);
+}
+
+static void open_session(struct dfs_files *files, const char *event)
+{
+    DFS_ASSERT(files->session.id == 0);
+    dfs_files_session_ask(files, on_opened);
     trace_state(files, event);
+}
+
+void dfs_files_session_succeed(struct dfs_files *files)
+{
+    struct files_session *session = &files->session;
+
+    DFS_ASSERT(session->is_lost && session->next.session != 0);
+    dfs_client_timer_stop(&session->timer);
+    session->is_lost = false;
+    session->heir = FILES_HEIR_UNSOUGHT;
+    begin(files, &session->next);
+    session->next.session = 0;
+    trace_state(files, "session_opened");
 }
 
 uint64_t dfs_files_session_leave(struct dfs_files *files, const char *event)
@@ -334,6 +368,7 @@ uint64_t dfs_files_session_leave(struct dfs_files *files, const char *event)
     dfs_client_timer_stop(&session->timer);
     session->id = 0;
     session->is_lost = false;
+    session->heir = FILES_HEIR_UNSOUGHT;
     session->retry_at = 0;
     trace_state(files, event);
     return id;
@@ -504,6 +539,8 @@ void dfs_files_session_check(struct dfs_files *files, uint64_t session, enum dfs
 
 void dfs_files_session_abandon(struct dfs_files *files, uint64_t session)
 {
+    if (session != 0 && session == files->session.id) /* the program must not go on as if its commit had failed */
+        files->session.heir = FILES_HEIR_NONE;
     lose(files, session, "uncertain");
 }
 

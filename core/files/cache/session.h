@@ -45,6 +45,13 @@ void dfs_files_session_doubt(struct dfs_files *files);
 /* Forgets the session, and returns its ID for a SESSION_CLOSE. `event` is the reason, for the trace. */
 uint64_t dfs_files_session_leave(struct dfs_files *files, const char *event);
 
+/* Sends SESSION_OPEN in session.call, for the heir of the lost session if there is one. */
+void dfs_files_session_ask(struct dfs_files *files,
+                           void (*done)(struct files_call *call, const struct dfs_client_result *result));
+
+/* Replaces the lost session by session.next. */
+void dfs_files_session_succeed(struct dfs_files *files);
+
 /* A change may still be applied later, which only the end of this session prevents. */
 void dfs_files_session_abandon(struct dfs_files *files, uint64_t session);
 

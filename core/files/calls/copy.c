@@ -123,7 +123,7 @@ static void begin(struct copy *copy, struct files_dirty *dirty)
     const struct dfs_w_source source = {request->other->file, copy->wanted.from_offset, copy->wanted.bytes};
 
     /* From here on, it is a change that a fence can discard, and a new file is a replacement. */
-    dfs_files_dirty_note_authors(dirty, &(struct files_users){1, {request->uid}});
+    dfs_files_dirty_note_authors(dirty, dfs_files_request_user(request));
     dfs_files_dirty_touch(dirty, 0);
     request->handle->change = dirty->change;
     dirty->fill_status = DFS_OK;

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/files/dirty/room.h"
 #include "core/files/behind/behind.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/cache/refresh.h"
@@ -124,10 +125,11 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
 
     handle->access = access;
     handle->uid = open->base.uid;
+    handle->pid = open->base.pid;
     if (access.writes)
-        dfs_files_users_add(&node->openers, handle->uid);
+        dfs_files_users_add(&node->openers, dfs_files_handle_opener(handle));
     if (is_new || access.truncates)
-        dfs_files_dirty_note_authors(dfs_files_dirty_of(files, node), &(struct files_users){1, {handle->uid}});
+        dfs_files_dirty_note_authors(dfs_files_dirty_of(files, node), dfs_files_request_user(&open->base));
     handle->has_overwritten = is_new || open->has_created; /* all earlier versions are its own */
     dfs_files_handle_count(handle, true);
     dfs_files_writers_open(files, handle);
@@ -374,6 +376,7 @@ static void on_reserved(struct files_call *call, const struct dfs_client_result 
         dfs_files_end_status(&open->base, DFS_UNAVAILABLE, FILES_TOO_MANY_NODES);
         return;
     }
+    dfs_files_room_note(files, node, made->quota_size);
     open->base.other = folder;
     open->base.node = node;
     open->base.has_asked_acl = false;
@@ -666,7 +669,7 @@ static void drop_refused_pages(struct dfs_files *files, const struct files_handl
     struct files_node *node = handle->node;
 
     if (!handle->access.writes || !dfs_files_pages_may_be_modified(files, node) ||
-        !dfs_files_fences_stop(&files->fences, &(struct files_users){1, {handle->uid}}, node->entry))
+        !dfs_files_fences_stop(&files->fences, &files->config.processes, dfs_files_handle_opener(handle), node->entry))
         return;
     if (node->handles - node->viewers > 1)
         dfs_files_pages_discard(files, node, &files->fences);
@@ -687,7 +690,7 @@ static void recount_openers(struct dfs_files *files, struct files_node *node)
         const struct files_handle *other = dfs_container_of(at, struct files_handle, link);
 
         if (other->node == node && other->access.writes)
-            dfs_files_users_add(&node->openers, other->uid);
+            dfs_files_users_add(&node->openers, dfs_files_handle_opener(other));
     }
 }
 

@@ -161,7 +161,7 @@ static struct files_node *node_to_truncate(struct set *set, const struct files_h
 
 static void apply_truncation(const struct set *set, struct files_handle *handle, struct files_dirty *dirty)
 {
-    dfs_files_dirty_note_authors(dirty, &(struct files_users){1, {set->base.uid}});
+    dfs_files_dirty_note_authors(dirty, dfs_files_request_user(&set->base));
     if (change_content(set, dirty) && (handle == NULL || !handle->has_overwritten))
         dirty->edits.keeps_previous = true;
     if (set->base.uid != 0)
@@ -390,7 +390,7 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
         const uint32_t later =
             node->state.is_reserved != 0 ? DFS_SETS_ALL : node->dirty->edits.sets | DFS_SETS_MODIFIED;
 
-        dfs_files_dirty_note_authors(node->dirty, &(struct files_users){1, {request->uid}});
+        dfs_files_dirty_note_authors(node->dirty, dfs_files_request_user(request));
         dfs_files_dirty_set(node->dirty, there.sets & later, &there.attributes);
         request->change = node->dirty->change;
         there.sets &= node->state.is_reserved != 0 || changes_nothing(files, node, &there) ? 0 : ~DFS_SETS_MODIFIED;

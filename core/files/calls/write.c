@@ -4,6 +4,7 @@
 #include "core/base/minmax.h"
 #include "core/files/cache/session.h"
 #include "core/files/calls/current.h"
+#include "core/files/calls/quota.h"
 #include "core/files/calls/space.h"
 #include "core/files/commit/failure.h"
 #include "core/files/commit/private/stream.h"
@@ -38,6 +39,7 @@ struct write {
     uint64_t content; /* of the node, when the write arrived */
     bool may_lose_pages;
     bool holds_reads;
+    bool has_checked_quota;
     struct files_dirty *dirty; /* pinned while the stage is written */
 };
 
@@ -244,6 +246,24 @@ static void note_waiting_for_room(struct write *write)
     node->held.to = write->wanted.offset + write->wanted.bytes;
 }
 
+/* false: the write waits for the metadata server's figures. */
+static bool knows_room(struct write *write, const struct files_dirty *dirty)
+{
+    const uint64_t end = write->offset + write->wanted.bytes;
+
+    if (!dfs_files_space_admits(&write->base)) {
+        note_waiting_for_room(write);
+        return false;
+    }
+    if (write->has_checked_quota || dirty->files->clock.now < dirty->refuses_until ||
+        !dfs_files_quota_is_near(dirty, end))
+        return true;
+    write->has_checked_quota = true;
+    note_waiting_for_room(write);
+    dfs_files_quota_check(&write->base, dirty, end, write->wanted.bytes);
+    return false;
+}
+
 static void try_write(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct write *write = dfs_container_of(request, struct write, base);
@@ -251,9 +271,15 @@ static void try_write(struct files_request *request, enum dfs_status status, con
     /* Appends continue after lost writes, which fsync or close reports. Other files must not commit with a hole. */
     const enum dfs_status error =
         write->wanted.appends && !request->handle->is_broken ? DFS_OK : request->handle->error;
-    const bool is_fenced = dfs_files_fences_stop(&files->fences, &write->authors, request->node->entry) ||
-                           (request->node->discards > 0 && dfs_files_is_writeback(files, &write->wanted));
+    const bool is_fenced =
+        dfs_files_fences_stop(&files->fences, &files->config.processes, write->authors, request->node->entry) ||
+        (request->node->discards > 0 && dfs_files_is_writeback(files, &write->wanted));
 
+    /* A program may close its lock file, which lifts the fence, and then retry what it had written under the lock. */
+    if (is_fenced && !write->wanted.appends && !dfs_files_is_writeback(files, &write->wanted)) {
+        request->handle->error = DFS_SESSION_ENDED;
+        request->handle->is_broken = true;
+    }
     if (is_fenced || error != DFS_OK) {
         answer(request, error != DFS_OK ? error : DFS_SESSION_ENDED,
                is_fenced ? dfs_files_fenced_words : "earlier writes to this file were lost; see the mount's log");
@@ -275,10 +301,8 @@ static void try_write(struct files_request *request, enum dfs_status status, con
 
     placed.offset = write->offset = write->wanted.appends ? dirty->size_bytes : write->wanted.offset;
     if (status == DFS_OK && may_be_refused(write, dirty)) {
-        if (!dfs_files_space_admits(request)) {
-            note_waiting_for_room(write);
+        if (!knows_room(write, dirty))
             return;
-        }
         status = refusal_of(write, dirty);
         words = status != DFS_OK ? dfs_files_refusal_words(status) : words;
     }
@@ -299,8 +323,9 @@ static void try_write(struct files_request *request, enum dfs_status status, con
     }
     const bool overwrites = placed.offset < dirty->base_bytes;
     const bool extends = dfs_files_runs_always(files) && placed.offset + placed.bytes > dirty->size_bytes;
+    const uint64_t size_before = dirty->size_bytes;
 
-    dfs_files_dirty_note_authors(dirty, &write->authors);
+    dfs_files_dirty_note_authors(dirty, write->authors);
     write->dirty = dirty;
     write->join = (struct files_join){.open = 1, .done = on_written};
     dfs_files_stream_before_change(dirty, placed.offset, placed.offset + placed.bytes);
@@ -313,6 +338,7 @@ static void try_write(struct files_request *request, enum dfs_status status, con
     /* While it waited for room, the kernel may have dropped the written pages and read the old bytes again. */
     if ((write->may_lose_pages || write->content != request->node->content) && request->node->readers > 0)
         dfs_files_pages_stale(files, request->node);
+    files->grown_bytes += dirty->size_bytes - size_before;
     dirty->pins++;
     note_written(write, overwrites, extends);
     dfs_files_joined(&write->join, DFS_OK);
@@ -357,7 +383,7 @@ void dfs_files_on_write(struct dfs_files *files, uint64_t id, const struct dfs_f
     write->base.buf = dfs_buf_ref(wanted->buf);
     write->wanted = *wanted;
     write->authors =
-        dfs_files_is_writeback(files, wanted) ? handle->node->openers : (struct files_users){1, {write->base.uid}};
+        dfs_files_is_writeback(files, wanted) ? handle->node->openers : dfs_files_request_user(&write->base);
     write->content = handle->node->content;
     write_go(&write->base, DFS_OK, NULL);
 }

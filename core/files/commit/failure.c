@@ -36,7 +36,8 @@ void dfs_files_fail(struct files_dirty *dirty, enum dfs_status status, const cha
 {
     const bool is_refused = dirty->refusal != DFS_OK && status == dirty->refusal;
 
-    dfs_files_suspension_refuse(dirty->files, dirty->node, words != NULL ? words : dfs_status_words(status));
+    if (!is_refused || !dfs_files_policy_is_refused(dirty))
+        dfs_files_suspension_refuse(dirty->files, dirty->node, words != NULL ? words : dfs_status_words(status));
     dirty->failed = dirty->change;
     dirty->is_commit_due = false;
     dfs_files_by_path_end(dirty);

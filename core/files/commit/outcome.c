@@ -5,6 +5,7 @@
 #include "core/files/commit/compact.h"
 #include "core/files/commit/failure.h"
 #include "core/files/commit/phase.h"
+#include "core/files/commit/policy.h"
 #include "core/files/commit/strategy.h"
 #include "core/files/commit/success.h"
 #include "core/files/dirty/origin.h"
@@ -76,6 +77,8 @@ void dfs_files_outcome_note_refusal(struct files_dirty *dirty, enum dfs_status s
     dirty->refusal = dfs_files_is_refusal(status) ? status : DFS_OK;
     if (dirty->refusal == DFS_OK)
         dirty->refuses_until = 0;
+    if (dirty->refusal == DFS_QUOTA_EXCEEDED)
+        dirty->files->has_quotas = true;
 }
 
 void dfs_files_outcome_take(struct files_upload *upload, const struct dfs_client_result *result)
@@ -84,9 +87,12 @@ void dfs_files_outcome_take(struct files_upload *upload, const struct dfs_client
 
     DFS_ASSERT(dirty->phase == FILES_DIRTY_UPLOADING);
     dfs_files_session_check(dirty->files, upload->session, result->status);
+    if (dfs_files_is_refusal(result->status))
+        dirty->refused_change = dirty->change;
     if (upload->is_optional && (dfs_files_is_refusal(result->status) || dfs_client_is_outage(result->status))) {
-        dfs_files_suspension_refuse(dirty->files, dirty->node, result->words);
         dfs_files_phase_abort_upload(dirty);
+        if (!dfs_files_policy_is_refused(dirty))
+            dfs_files_suspension_refuse(dirty->files, dirty->node, result->words);
         dfs_files_phase_enter(dirty, FILES_DIRTY_IDLE, "failed");
         return;
     }

@@ -74,12 +74,19 @@ bool dfs_files_policy_may_store(const struct files_dirty *dirty)
            dirty->size_bytes == dirty->edits.append_from;
 }
 
+bool dfs_files_policy_is_refused(const struct files_dirty *dirty)
+{
+    return dirty->refused_change == dirty->change && dirty->edits.written.bytes > 0 && dirty->lost == DFS_OK;
+}
+
 bool dfs_files_policy_must_store(const struct files_dirty *dirty)
 {
     const struct files_suspension *suspension = dirty->files->suspension;
     const struct files_node *node = dirty->node;
 
     if (suspension == NULL || !dfs_files_has_changes(node) || dirty->committed >= suspension->store_to)
+        return false;
+    if (dfs_files_policy_is_refused(dirty))
         return false;
     if (dfs_files_policy_is_timed(dirty))
         return true;

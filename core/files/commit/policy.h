@@ -50,6 +50,10 @@ bool dfs_files_policy_is_timed(const struct files_dirty *dirty);
 bool dfs_files_policy_may_store(const struct files_dirty *dirty);
 bool dfs_files_policy_must_store(const struct files_dirty *dirty);
 
+/* Whether it has written bytes, and the cluster or a quota has refused an upload since the last change. A handover
+ * then takes them along. */
+bool dfs_files_policy_is_refused(const struct files_dirty *dirty);
+
 /* Whether another change of this kind must wait until the running upload has ended. */
 bool dfs_files_policy_throttles(const struct files_dirty *dirty, enum files_edits_kind kind);
 

@@ -1,5 +1,6 @@
 #include "core/files/commit/success.h"
 
+#include "core/files/dirty/room.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/commit/compact.h"
 #include "core/files/commit/phase.h"
@@ -94,6 +95,7 @@ void dfs_files_take_commit(struct files_upload *upload, const struct dfs_m_put_d
         dirty->node->is_synced = is_durable;
         dirty->node->is_unsynced = !is_durable;
     }
+    dfs_files_room_note(files, node, done->quota_size);
     node->is_transient = done->state.is_removed != 0;
     if (done->may_compact != 0)
         dfs_files_compact_after_commit(files, dirty->node);

@@ -1,5 +1,5 @@
 /*
- * whole.h - plans that send whole blocks, so that the version needs no slices. Each returns as a strategy's `plan` does.
+ * whole.h - plans that send whole blocks, so that the version needs no slices. Each returns as a strategy's `plan`.
  *
  * Appends, tiny files and files that were completely rewritten are stored in this way in every cluster.
  */

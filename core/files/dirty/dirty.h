@@ -149,6 +149,7 @@ struct files_dirty {
 
     enum dfs_status refusal;   /* NO_SPACE or QUOTA_EXCEEDED, if the last upload ended with that; otherwise OK */
     bool must_yield;           /* it was refused, and other writes need its space in the stage */
+    uint64_t refused_change;   /* the last change when an upload ended with one of these; 0: none */
     dfs_time_ns refuses_until; /* writes fail with `refusal` before this time */
 
     /* Bytes that were to be written, and are not in the stage. Until they are written again, nothing is committed. */
@@ -210,11 +211,11 @@ static inline void dfs_files_note_shown(const struct files_node *node)
 }
 
 /* Call this before a change, so that a fence can tell whose it is. */
-static inline void dfs_files_dirty_note_authors(struct files_dirty *dirty, const struct files_users *users)
+static inline void dfs_files_dirty_note_authors(struct files_dirty *dirty, struct files_users users)
 {
     if (dirty->change == dirty->committed)
         dirty->authors.count = 0;
-    dfs_files_users_add_all(&dirty->authors, users);
+    dfs_files_users_add(&dirty->authors, users);
 }
 
 static inline bool dfs_files_dirty_is_spilled(const struct files_dirty *dirty)

@@ -217,7 +217,7 @@ void dfs_files_pages_discard(struct dfs_files *files, struct files_node *node, c
     const bool is_queued = node->discards > 0 && node->wants_writes; /* its invalidation has yet to begin */
 
     if (!has_kernel(files) || is_queued || node->openers.count == 0 || !dfs_files_pages_may_be_modified(files, node) ||
-        !dfs_files_fences_stop(fences, &node->openers, node->entry))
+        !dfs_files_fences_stop(fences, &files->config.processes, node->openers, node->entry))
         return;
     struct files_request *request = dfs_files_request_new(files, 0, DFS_FILES_FLUSH, sizeof *request);
 

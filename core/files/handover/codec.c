@@ -114,6 +114,8 @@ void dfs_files_carry_id(struct files_codec *codec, struct dfs_id *id)
     carry_bytes(codec, id->bytes, sizeof id->bytes, "file ID");
 }
 
+/* Omitted from files_users:
+ *   they count as unknown: pids may_map */
 void dfs_files_carry_users(struct files_codec *codec, struct files_users *users)
 {
     CARRY_UP_TO(codec, users->count, FILES_USERS_MAX + 1);

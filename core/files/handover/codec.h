@@ -12,6 +12,9 @@
 /* A number takes 7 bits in each byte. */
 #define FILES_NUMBER_BYTES_MAX 10
 
+/* The version that can hold fences and refused writes. */
+#define FILES_STATE_WITH_FAULTS 2
+
 struct files_codec {
     struct dfs_files *files;
     bool loads;

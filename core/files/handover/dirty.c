@@ -1,6 +1,8 @@
-/* Carries the files that are being written. Their bytes are on the servers, either committed or in a spill. */
+/* Carries the files that are being written. Their bytes are committed, in a spill, or in a cargo. */
 #include "core/files/dirty/dirty.h"
 
+#include "core/base/mem.h"
+#include "core/files/handover/cargo.h"
 #include "core/files/handover/sections.h"
 
 /* A range is saved as its distance from the previous one, its length, and whether it is a hole. */
@@ -55,13 +57,25 @@ static void carry_truncation(struct files_codec *codec, struct files_truncation 
     CARRY(codec, truncation->recut_bytes);
 }
 
+static void carry_appends(struct files_codec *codec, struct files_appends *appends)
+{
+    appends->count = dfs_files_carry_count(codec, appends->count, SIZE_MAX, "number of appends");
+    for (size_t i = 0; i < appends->count; i++) {
+        if (codec->loads)
+            appends->at = dfs_grow_array(appends->at, i, sizeof *appends->at);
+        appends->at[i].handle = dfs_files_carry(codec, codec->loads ? 0 : appends->at[i].handle, UINT64_MAX, "append");
+        appends->at[i].bytes = dfs_files_carry(codec, codec->loads ? 0 : appends->at[i].bytes, UINT32_MAX, "append");
+    }
+}
+
 /* Omitted from files_dirty:
  *   rebuilt: files link due stage commit_timer
  *   idle: phase rebase rebased pins must_yield fills waiting idle flushes preparing fill_status
  *     fill_words upload
- *   no append is pending: split_handle split_timer may_be_gathered gather_timer has_gathered appends
+ *   no append is pending: split_handle split_timer may_be_gathered gather_timer has_gathered
  *   no handover takes place with these: lost lost_from lost_to by_path
- *   the next commit finds them out again: layout tail_merge conflicts reuse unsynced unsynced_to unsynced_call */
+ *   the next commit finds them out again: layout tail_merge conflicts reuse unsynced unsynced_to unsynced_call
+ *     refused_change */
 static void carry_dirty(struct files_codec *codec, struct files_dirty *dirty)
 {
     carry_edits(codec, &dirty->edits);
@@ -88,6 +102,26 @@ static void carry_dirty(struct files_codec *codec, struct files_dirty *dirty)
     CARRY(codec, dirty->is_behind);
     CARRY(codec, dirty->stream.is_long);
     CARRY(codec, dirty->stream.least_bytes);
+    if (codec->version >= FILES_STATE_WITH_FAULTS && dirty->edits.written.bytes > 0) {
+        carry_appends(codec, &dirty->appends);
+        dfs_files_cargo_carry(codec, dirty);
+    }
+}
+
+/* Appended bytes must be in the cargo, and have a handle. */
+static bool has_its_bytes(const struct files_codec *codec, const struct files_dirty *dirty)
+{
+    const struct files_edits *edits = &dirty->edits;
+    uint64_t appended_bytes = 0;
+    uint64_t gap[2];
+
+    if (edits->written.bytes == 0)
+        return edits->append_from == dirty->size_bytes;
+    for (size_t i = 0; i < dirty->appends.count; i++)
+        appended_bytes += dirty->appends.at[i].bytes;
+    return codec->version >= FILES_STATE_WITH_FAULTS && edits->append_from <= dirty->size_bytes &&
+           dirty->size_bytes - edits->append_from <= appended_bytes &&
+           !dfs_files_extents_gap(&edits->written, edits->append_from, dirty->size_bytes, &gap[0], &gap[1]);
 }
 
 static bool is_consistent(const struct files_dirty *dirty)
@@ -98,8 +132,7 @@ static bool is_consistent(const struct files_dirty *dirty)
     if (edits->least_bytes > (dfs_files_edits_have_offsets(edits) ? edits->append_from : 0) ||
         (dirty->spill.state == FILES_SPILL_FIXED && dirty->spill.edits.written.all.count > 0))
         return false;
-    return edits->written.bytes == 0 && edits->append_from == dirty->size_bytes &&
-           dirty->base_bytes <= dirty->size_bytes &&
+    return dirty->base_bytes <= dirty->size_bytes &&
            dfs_files_extents_find(&edits->written, dirty->size_bytes) == NULL &&
            (dfs_files_edits_have_offsets(edits) || !dfs_files_dirty_is_spilled(dirty)) &&
            (is_refused || (dirty->refusal == DFS_OK && dirty->refuses_until == 0)) &&
@@ -118,8 +151,13 @@ static void load_dirty(struct files_codec *codec)
 
     dfs_list_remove(&dirty->due); /* until the machine takes over */
     carry_dirty(codec, dirty);
-    if (dfs_files_codec_expect(codec, is_consistent(dirty), "written file")) /* only holes are left */
-        dfs_files_extents_copy(&dirty->extents, &dirty->edits.written, 0, UINT64_MAX, 0);
+    if (!dfs_files_codec_expect(codec, is_consistent(dirty) && has_its_bytes(codec, dirty), "written file"))
+        return;
+    for (const struct files_extent *range = dfs_files_extents_find(&dirty->edits.written, 0); range != NULL;
+         range = dfs_files_extents_next(range)) {
+        if (dfs_files_extent_is_zeros(range))
+            dfs_files_extents_put(&dirty->extents, range->from, range->to, range->position);
+    }
 }
 
 void dfs_files_carry_dirty_files(struct files_codec *codec)

@@ -37,7 +37,8 @@ static void carry_listing(struct files_codec *codec, struct files_listing *listi
 /* Omitted from files_handle:
  *   rebuilt: link uses
  *   caches: reader spans
- *   no handover takes place with these: is_released is_fenced */
+ *   no handover takes place with this: is_released
+ *   it counts as unknown: pid */
 static void carry_handle(struct files_codec *codec, struct files_handle *handle)
 {
     struct files_node *target = dfs_files_carry_node(codec, handle->target);
@@ -55,6 +56,8 @@ static void carry_handle(struct files_codec *codec, struct files_handle *handle)
     CARRY(codec, handle->is_broken);
     CARRY(codec, handle->has_unreported_loss);
     CARRY(codec, handle->errors_seen);
+    if (codec->version >= FILES_STATE_WITH_FAULTS)
+        CARRY(codec, handle->is_fenced);
     if (handle->listing != NULL)
         carry_listing(codec, handle->listing);
 }

@@ -100,7 +100,7 @@ static void carry_waits(struct files_codec *codec, struct files_locks *locks)
 
 /* Omitted from files_locks:
  *   rebuilt: files link due uses timer timer_at
- *   idle: settling flushing is_flushed
+ *   idle: settling flushing is_flushed is_inherited
  *   the message in flight is abandoned: asking asked is_test may_be_parked answered */
 static void carry_locks(struct files_codec *codec, struct files_locks *locks)
 {

@@ -10,6 +10,7 @@
 /* Omitted from dfs_files_config:
  *   options, which the caller passes again: client root ack durability outage stage_bytes memory_bytes uid gid keep_ns
  *     is_mount adopts_mode commits_all_by_time writes_behind cached_names host bounds cache_name squashes_root
+ *     processes
  *   only read at the start: follows_loss predecessor */
 static void carry_config(struct files_codec *codec, struct dfs_files_config *config)
 {
@@ -30,10 +31,27 @@ static void carry_fence(struct files_codec *codec, struct files_fence *fence)
     CARRY(codec, fence->entry);
     CARRY(codec, fence->uid);
     CARRY(codec, fence->is_total);
+    if (codec->version >= FILES_STATE_WITH_FAULTS)
+        CARRY(codec, fence->pid);
+}
+
+/* Omitted from files_fences:
+ *   rebuilt: room */
+static void carry_fences(struct files_codec *codec, struct files_fences *fences)
+{
+    const size_t count = dfs_files_carry_count(codec, fences->count, UINT32_MAX, "number of lost locks");
+
+    for (size_t i = 0; i < count; i++) {
+        struct files_fence fence = codec->loads ? (struct files_fence){.entry = 0} : fences->at[i];
+
+        carry_fence(codec, &fence);
+        if (codec->loads)
+            dfs_files_fences_add(fences, fence);
+    }
 }
 
 /* Omitted from files_session:
- *   idle: waiting is_lost
+ *   idle: waiting is_lost heir next
  *   the successor sends a RENEW of its own: call timer sent_at retry_at is_refused traced pins entries watchers
  *     pins_count pins_room page digest is_repeat round repeatable repeatable_epoch */
 static void carry_session(struct files_codec *codec, struct files_session *session)
@@ -47,15 +65,7 @@ static void carry_session(struct files_codec *codec, struct files_session *sessi
     CARRY(codec, session->block_bytes);
     (void)dfs_files_codec_expect(codec, session->id == 0 || session->block_bytes > 0, "block size");
     CARRY(codec, session->unlocked_at);
-    const size_t count = dfs_files_carry_count(codec, session->unlocked.count, UINT32_MAX, "number of unlocks");
-
-    for (size_t i = 0; i < count; i++) {
-        struct files_fence fence = codec->loads ? (struct files_fence){.entry = 0} : session->unlocked.at[i];
-
-        carry_fence(codec, &fence);
-        if (codec->loads)
-            dfs_files_fences_add(&session->unlocked, fence);
-    }
+    carry_fences(codec, &session->unlocked);
 }
 
 /* Omitted from files_predecessor:
@@ -130,11 +140,11 @@ static void carry_experience(struct files_codec *codec, struct dfs_client_experi
 }
 
 /* Omitted from dfs_files:
- *   other sections: nodes handles handles_all dirty_files locks locks_all lock_waits requests writers
- *   of one process: env clock stages seed suspension is_dormant invalidations
- *   idle: fences lost_names discards awaiting_discards blocked blocked_bytes due due_locks due_nodes released is_over
+ *   other sections: nodes handles handles_all dirty_files locks locks_all lock_waits requests writers cargoes
+ *   of one process: env clock stages seed suspension is_dormant invalidations caller_pid
+ *   idle: lost_names discards awaiting_discards blocked blocked_bytes due due_locks due_nodes released is_over
  *     drain is_stopping closing closing_timer stop
- *   assumed, or learned again: listed has_packs
+ *   assumed, or learned again: listed has_packs has_quotas grown_bytes
  *   abandoned: compaction prefetch lock_parked ahead_bytes ahead readers guesses scans */
 static void carry_files(struct files_codec *codec, struct dfs_files *files)
 {
@@ -160,6 +170,8 @@ static void carry_files(struct files_codec *codec, struct dfs_files *files)
     carry_exclusions(codec, &files->exclusions);
     carry_space(codec, &files->space);
     carry_experience(codec, &experience);
+    if (codec->version >= FILES_STATE_WITH_FAULTS)
+        carry_fences(codec, &files->fences);
     if (!codec->loads)
         return;
     (void)snprintf(files->stop_words, sizeof files->stop_words, "%s", stop_words != NULL ? stop_words : "");

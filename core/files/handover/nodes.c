@@ -106,7 +106,7 @@ static void carry_kernel_view(struct files_codec *codec, struct files_node *node
 
 /* Omitted from files_node:
  *   rebuilt: link uses handles readers writers viewers followers lockers dirty
- *   the cache starts empty: is_listed cache cached_at turn xattrs pin_round
+ *   the cache starts empty: is_listed cache cached_at turn xattrs pin_round quota
  *   only libdfs: merges
  *   the next invalidation covers the whole file: tail
  *   idle: due compacts is_refreshing queued unready is_closing invalidating comparison held discards awaiting_pages */

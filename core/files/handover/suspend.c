@@ -6,6 +6,7 @@
 #include "core/files/cache/session.h"
 #include "core/files/commit/compact.h"
 #include "core/files/commit/writeback.h"
+#include "core/files/handover/cargo.h"
 #include "core/files/handover/leaves.h"
 #include "core/files/locks/grants.h"
 #include "core/files/locks/locks.h"
@@ -70,14 +71,15 @@ static const char *why_writer_is_needed(const struct files_dirty *dirty)
     const bool may_be_partial = dirty->may_be_gathered && dirty->size_bytes > dirty->edits.append_from &&
                                 files->clock.now < files->suspension->prepared_at + GATHER_NS;
 
-    if (dirty->edits.written.bytes > 0 && !dfs_files_policy_may_store(dirty))
+    if (dirty->edits.written.bytes > 0 && !dfs_files_policy_may_store(dirty) && !dfs_files_policy_is_refused(dirty))
         return "the file is partly written, and cannot be handed over until its program closes or syncs it";
     return dirty->split_handle != 0 || may_be_partial ? "an append to the file is incomplete" : NULL;
 }
 
 static const char *why_busy(const struct files_dirty *dirty)
 {
-    const bool is_quiet = dirty->phase == FILES_DIRTY_IDLE && dirty->edits.written.bytes == 0 && dirty->pins == 0 &&
+    const bool is_portable = dirty->edits.written.bytes == 0 || dfs_files_cargo_is_ready(dirty);
+    const bool is_quiet = dirty->phase == FILES_DIRTY_IDLE && is_portable && dirty->pins == 0 &&
                           dfs_list_empty(&dirty->fills) && !dfs_files_call_runs(&dirty->truncation.call);
 
     return is_quiet ? NULL : "its changes are still being uploaded; try again, or see dfs status";
@@ -88,7 +90,7 @@ static struct obstacle permanent_obstacle(const struct dfs_files *files)
 {
     if (dfs_files_is_ending(files))
         return (struct obstacle){.words = FILES_STOPPING_WORDS};
-    if (files->fences.count > 0)
+    if (files->fences.count > 0 && !dfs_list_empty(&files->lost_names.list))
         return (struct obstacle){"the lock on this file was lost; restart the program that has it open",
                                  dfs_files_node_primary(&files->nodes, files->fences.at[0].entry)};
     return find_dirty(files, why_lost);
@@ -145,7 +147,7 @@ static struct obstacle obstacle_to_saving(const struct dfs_files *files)
         return (struct obstacle){.words = "the kernel has not finished dropping cached pages"};
     if (files->stages.ios.count > 0)
         return (struct obstacle){.words = "the disk of the cache directory has not responded"};
-    if (opens_session || has_untracked_commands)
+    if (opens_session || files->session.is_lost || has_untracked_commands)
         return (struct obstacle){.words = SERVERS_WORDS};
     return find_dirty(files, why_busy);
 }
@@ -160,6 +162,8 @@ static void store_changes(struct dfs_files *files)
 
         if (dirty->phase != FILES_DIRTY_UPLOADING && dfs_files_policy_must_store(dirty))
             dfs_files_dirty_due(dirty);
+        if (dfs_files_is_pausing(files) && dirty->phase == FILES_DIRTY_IDLE && dfs_files_policy_is_refused(dirty))
+            dfs_files_cargo_collect(dirty);
     }
     if (files->queue.count > 0)
         files->queue.is_urgent = files->queue.is_due = true;
@@ -206,6 +210,7 @@ void dfs_files_suspension_end(struct dfs_files *files)
         return;
     files->suspension = NULL;
     dfs_client_timer_stop(&suspension->timer);
+    dfs_files_cargoes_drop(files);
     if (suspension->refusal[0] != '\0')
         dfs_files_answer_status(files, suspension->id, DFS_REFUSED, suspension->refusal);
     else
@@ -292,6 +297,7 @@ void dfs_files_take_over(struct dfs_files *files)
     {
         struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
 
+        dfs_files_cargo_unload(dirty);
         dfs_files_dirty_due(dirty);
         if (dfs_files_has_changes(dirty->node))
             dfs_files_dirty_schedule_commit(dirty);

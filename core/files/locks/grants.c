@@ -164,8 +164,10 @@ void dfs_files_grants_recall(struct files_locks *locks)
 void dfs_files_grants_forget(struct files_locks *locks)
 {
     dfs_files_grants_cancel(locks);
-    dfs_ranges_clear(&locks->granted);
-    locks->must_report = false;
+    if (!locks->is_inherited)
+        dfs_ranges_clear(&locks->granted);
+    locks->must_report = locks->is_inherited;
+    locks->is_inherited = false;
     locks->is_exact = false;
 }
 

@@ -29,8 +29,9 @@ struct files_locks {
     struct dfs_ranges used;   /* by all owners together */
 
     struct dfs_ranges granted;
-    bool is_exact;    /* the server was told that all of `granted` is used */
-    bool must_report; /* the server may believe something else, or has recalled the ranges */
+    bool is_exact;     /* the server was told that all of `granted` is used */
+    bool must_report;  /* the server may believe something else, or has recalled the ranges */
+    bool is_inherited; /* by the heir of the lost session */
     dfs_time_ns contended_until;
     dfs_time_ns release_at; /* unused ranges are kept until then */
     dfs_time_ns retry_at;   /* of a release that has failed */
@@ -69,7 +70,7 @@ bool dfs_files_grants_release(struct files_locks *locks);
 /* Another host wants some of the ranges. */
 void dfs_files_grants_recall(struct files_locks *locks);
 
-/* The session has ended. */
+/* The session has ended. Inherited ranges stay, and are reported in the next one. */
 void dfs_files_grants_forget(struct files_locks *locks);
 
 #endif

@@ -119,14 +119,44 @@ static void note_unlock(const struct files_locks *locks, const struct files_owne
     dfs_files_fences_add(&session->unlocked, fence);
 }
 
-void dfs_files_locks_fences(const struct dfs_files *files, uint64_t entry, struct files_fences *fences)
+void dfs_files_locks_fences(const struct dfs_files *files, uint64_t entry, bool is_open, struct files_fences *fences)
 {
     const struct files_locks *locks = dfs_map_find(&files->locks, &entry);
 
     if (locks == NULL)
         return;
-    for (const struct dfs_list *at = locks->owners.next; at != &locks->owners; at = at->next)
-        dfs_files_fences_add(fences, fence_of(locks, dfs_container_of_const(at, struct files_owner, link)));
+    for (const struct dfs_list *at = locks->owners.next; at != &locks->owners; at = at->next) {
+        const struct files_owner *owner = dfs_container_of_const(at, struct files_owner, link);
+        struct files_fence fence = fence_of(locks, owner);
+
+        /* Only open descriptors show which processes rely on the lock. */
+        fence.pid = is_open && files->config.is_posix ? owner->pid : 0;
+        dfs_files_fences_add(fences, fence);
+    }
+}
+
+void dfs_files_locks_inherit(struct dfs_files *files, uint64_t entry)
+{
+    dfs_files_locks_of(files, entry)->is_inherited = true;
+}
+
+bool dfs_files_locks_are_inherited(const struct dfs_files *files, uint64_t entry)
+{
+    const struct files_locks *locks = dfs_map_find(&files->locks, &entry);
+
+    return locks != NULL && locks->is_inherited;
+}
+
+bool dfs_files_locks_lost_unlock(const struct dfs_files *files)
+{
+    dfs_list_each(at, &files->locks_all)
+    {
+        const struct files_locks *locks = dfs_container_of(at, struct files_locks, link);
+
+        if (!locks->is_inherited && locks->release_at >= files->session.alive_at + FILES_KEEP_UNUSED_NS)
+            return true;
+    }
+    return false;
 }
 
 static void owner_free(struct files_locks *locks, struct files_owner *owner)
@@ -782,7 +812,8 @@ void dfs_files_locks_forget(struct dfs_files *files)
         struct files_locks *locks = dfs_container_of(file, struct files_locks, link);
         struct dfs_list waiting;
 
-        owners_free(locks);
+        if (!locks->is_inherited)
+            owners_free(locks);
         dfs_list_init(&waiting);
         dfs_list_each(at, &locks->queue)
         {

@@ -13,7 +13,7 @@
 #include "core/files/state/request.h"
 
 void dfs_files_locks_init(struct dfs_files *files);
-/* Forgets all locks and ends the waits, because the session has ended. */
+/* Forgets the locks that are not inherited and ends the waits, because the session has ended. */
 void dfs_files_locks_forget(struct dfs_files *files);
 void dfs_files_locks_close(struct dfs_files *files);
 
@@ -36,8 +36,15 @@ void dfs_files_locks_advance(struct dfs_files *files);
 /* What the loss of such a lock fences (fence.h). */
 struct files_fence dfs_files_fence_of(const struct dfs_files *files, uint64_t entry, uint32_t uid, bool is_exclusive);
 
-/* Adds that for each lock that programs hold on this file. */
-void dfs_files_locks_fences(const struct dfs_files *files, uint64_t entry, struct files_fences *fences);
+/* Adds that for each lock that programs hold on this file. `is_open`: it has handles. */
+void dfs_files_locks_fences(const struct dfs_files *files, uint64_t entry, bool is_open, struct files_fences *fences);
+
+/* The heir of the lost session has the locks on this file, so dfs_files_locks_forget spares them. */
+void dfs_files_locks_inherit(struct dfs_files *files, uint64_t entry);
+bool dfs_files_locks_are_inherited(const struct dfs_files *files, uint64_t entry);
+
+/* Whether a program may have released a lock that was already lost. */
+bool dfs_files_locks_lost_unlock(const struct dfs_files *files);
 
 extern const struct dfs_gate dfs_files_lock_gate;
 

@@ -4,8 +4,7 @@
 #ifndef DFS_CORE_FILES_STATE_FENCES_H
 #define DFS_CORE_FILES_STATE_FENCES_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "core/files/files.h"
 
 #define FILES_USERS_MAX 4
 
@@ -13,15 +12,17 @@
 struct files_users {
     uint32_t count;
     uint32_t uids[FILES_USERS_MAX];
+    uint32_t pids[FILES_USERS_MAX]; /* the only process or thread of each user; 0: there may be others */
+    bool may_map;                   /* their children can write too, through inherited mappings */
 };
 
-void dfs_files_users_add(struct files_users *users, uint32_t uid);
-void dfs_files_users_add_all(struct files_users *users, const struct files_users *more);
+void dfs_files_users_add(struct files_users *users, struct files_users more);
 
 /* A lock that a user has lost. */
 struct files_fence {
     uint64_t entry; /* of the locked file */
     uint32_t uid;
+    uint32_t pid;  /* of the locker; 0: it stops all processes of the user */
     bool is_total; /* it stops all users */
 };
 
@@ -36,9 +37,11 @@ void dfs_files_fences_add(struct files_fences *fences, struct files_fence fence)
 void dfs_files_fences_lift(struct files_fences *fences, uint64_t entry); /* all of that file */
 void dfs_files_fences_clear(struct files_fences *fences);                /* also frees the memory */
 
+bool dfs_files_fences_have(const struct files_fences *fences, uint64_t entry);
 bool dfs_files_fences_are_total(const struct files_fences *fences);
 
 /* Whether one of these users must not change that file or directory. */
-bool dfs_files_fences_stop(const struct files_fences *fences, const struct files_users *users, uint64_t entry);
+bool dfs_files_fences_stop(const struct files_fences *fences, const struct dfs_files_processes *processes,
+                           struct files_users users, uint64_t entry);
 
 #endif

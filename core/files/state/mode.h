@@ -2,7 +2,7 @@
  * mode.h - all that differs between a default mount and one with `is_posix`.
  *
  * By default, what one open writes is private until its commit, and readers keep a content that another host replaces.
- * With `is_posix` the private period is as short as possible, and every descriptor follows its inode.
+ * With `is_posix` the private period is as short as possible, and every descriptor follows what mounts do to its inode.
  */
 #ifndef DFS_CORE_FILES_STATE_MODE_H
 #define DFS_CORE_FILES_STATE_MODE_H
@@ -21,10 +21,23 @@ static inline bool dfs_files_mode_shows_at_once(const struct dfs_files *files, c
     return node->state.is_reserved != 0 ? dfs_files_mode_publishes(files) : files->config.is_posix && !node->is_scratch;
 }
 
+/* Whether locks that nobody else wanted can outlive the session. Otherwise its end may lose names or files that their
+ * holders believe to exist. */
+static inline bool dfs_files_mode_keeps_locks(const struct dfs_files *files)
+{
+    return dfs_files_mode_publishes(files);
+}
+
 /* Whether the timer commits every change. */
 static inline bool dfs_files_mode_times_all(const struct dfs_files *files)
 {
     return files->config.is_posix || files->config.commits_all_by_time;
+}
+
+/* Whether a write is checked against the quotas. A private file that is refused does not appear at all. */
+static inline bool dfs_files_mode_checks_quotas(const struct dfs_files *files)
+{
+    return files->config.is_posix;
 }
 
 /* Whether large changes are streamed or spilled. Otherwise they are committed in parts. */
@@ -33,10 +46,10 @@ static inline bool dfs_files_mode_uploads_privately(const struct dfs_files *file
     return !files->config.is_posix;
 }
 
-/* Whether readers keep the old content when another host replaces a file. */
-static inline bool dfs_files_mode_freezes(const struct dfs_files *files)
+/* Whether readers keep the content of this generation when the file has a later one. */
+static inline bool dfs_files_mode_freezes(const struct dfs_files *files, uint32_t generation, uint32_t later)
 {
-    return !files->config.is_posix;
+    return files->config.is_posix ? dfs_generations_have_swap(generation, later) : later != generation;
 }
 
 #endif

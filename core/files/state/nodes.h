@@ -125,6 +125,11 @@ struct files_node {
     uint64_t overridden;    /* a version that was seen while uncommitted changes overrode it; 0: none */
     bool must_follow;       /* those changes were discarded, and programs may have opened it since that version */
 
+    struct {
+        uint64_t fits_until;  /* writes fit while the machine's grown_bytes do not exceed this */
+        dfs_time_ns known_at; /* 0: never */
+    } quota;
+
     struct files_xattrs *xattrs; /* NULL: not cached */
     bool has_stale_acl;          /* the kernel may have cached an older one, which it drops at a GETATTR */
 

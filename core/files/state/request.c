@@ -66,6 +66,7 @@ void *dfs_files_request_new(struct dfs_files *files, uint64_t id, uint32_t code,
     request->id = id;
     request->code = code;
     request->uid = files->caller;
+    request->pid = files->caller_pid;
     request->turn = files->nodes.turn;
     request->asked_at = files->clock.now;
     dfs_list_init(&request->waits);
@@ -139,7 +140,9 @@ void dfs_files_requests_drop(struct dfs_files *files)
 
 bool dfs_files_request_is_fenced(const struct files_request *request)
 {
-    return dfs_files_fences_stop(&request->files->fences, &(struct files_users){1, {request->uid}},
+    const struct dfs_files *files = request->files;
+
+    return dfs_files_fences_stop(&files->fences, &files->config.processes, dfs_files_request_user(request),
                                  request->node->entry);
 }
 

@@ -22,6 +22,7 @@ struct files_handle {
     uint32_t uses;             /* by requests */
     struct dfs_files_access access;
     uint32_t uid; /* who has opened it */
+    uint32_t pid;
     bool has_overwritten;
     bool has_committed;       /* a close or fsync of it has, so its writes need not appear all at once */
     bool has_failed_close;    /* and no later close or fsync has succeeded */
@@ -44,6 +45,7 @@ struct files_request {
     uint64_t id; /* 0: it was answered, or nobody asked */
     uint32_t code;
     uint32_t uid;                 /* of the caller, if it is a command */
+    uint32_t pid;                 /* the same */
     struct client_timer patience; /* after an INTERRUPT */
     /* A figure that changes while the work gets on; then an interrupted program waits on. NULL: none. */
     uint64_t (*progress)(const struct files_request *request);
@@ -107,7 +109,17 @@ static inline bool dfs_files_request_is_abandoned(const struct files_request *re
 }
 void dfs_files_requests_drop(struct dfs_files *files); /* all, without an answer */
 
-/* Whether a lost lock forbids the request's user to change request->node, or the names in it. */
+static inline struct files_users dfs_files_request_user(const struct files_request *request)
+{
+    return (struct files_users){1, {request->uid}, {request->pid}, .may_map = false};
+}
+
+static inline struct files_users dfs_files_handle_opener(const struct files_handle *handle)
+{
+    return (struct files_users){1, {handle->uid}, {handle->pid}, .may_map = true};
+}
+
+/* Whether a lost lock forbids the request's caller to change request->node, or the names in it. */
 bool dfs_files_request_is_fenced(const struct files_request *request);
 
 /* Calls `go` of all that wait there. They may wait there again. */

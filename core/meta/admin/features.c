@@ -12,6 +12,8 @@
 
 static uint32_t format_of(uint32_t features)
 {
+    if ((features & DFS_FEATURE_FORMAT_8) != 0)
+        return META_FORMAT_8;
     if ((features & (DFS_FEATURE_FORMAT_7 | DFS_FEATURE_PACKS)) != 0)
         return META_FORMAT_7;
     if ((features & DFS_FEATURE_SNAPSHOTS) != 0)
@@ -39,6 +41,8 @@ static void enable(struct dfs_meta *meta, const struct meta_request *request, ui
         meta_audit(meta, request->peer, "feature enabled", "snapshots", strlen("snapshots"));
     if ((features & DFS_FEATURE_FORMAT_7) != 0)
         meta_audit(meta, request->peer, "feature enabled", "format7", strlen("format7"));
+    if ((features & DFS_FEATURE_FORMAT_8) != 0)
+        meta_audit(meta, request->peer, "feature enabled", "format8", strlen("format8"));
     if ((features & DFS_FEATURE_PACKS) != 0) {
         meta_audit(meta, request->peer, "feature enabled", "packs", strlen("packs"));
         meta_packing_tell_all(meta);
@@ -59,8 +63,9 @@ struct meta_result meta_on_features(struct dfs_meta *meta, struct meta_request *
                                     const struct dfs_m_features *body)
 {
     const struct meta_clients *clients = meta->clients;
-    const uint32_t wanted = body->enable | ((body->enable & DFS_FEATURE_SNAPSHOTS) != 0 ? DFS_FEATURE_EXTENTS : 0) |
-                            ((body->enable & DFS_FEATURE_PACKS) != 0 ? DFS_FEATURE_FORMAT_7 : 0);
+    const uint32_t wanted =
+        body->enable | ((body->enable & DFS_FEATURE_SNAPSHOTS) != 0 ? DFS_FEATURE_EXTENTS : 0) |
+        ((body->enable & (DFS_FEATURE_PACKS | DFS_FEATURE_FORMAT_8)) != 0 ? DFS_FEATURE_FORMAT_7 : 0);
     struct dfs_w_old_client listed[2][DFS_OLD_CLIENTS_MAX];
 
     if ((body->enable & ~DFS_FEATURES_ALL) != 0)

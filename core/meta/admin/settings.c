@@ -38,7 +38,8 @@ struct meta_result meta_on_mount_defaults(struct dfs_meta *meta, struct meta_req
     (void)body;
     return meta_answer(meta, request,
                        &(struct dfs_m_mount_defaults_done){.mode = (uint8_t)meta->config.mount_mode,
-                                                           .features = meta->records->features});
+                                                           .features = meta->records->features,
+                                                           .refuses_risks = meta->config.refuses_risks});
 }
 
 /* NULL: all metadata servers could read sealed files. */
@@ -80,6 +81,8 @@ static const char *objection(const struct dfs_meta *meta, enum dfs_meta_setting 
         return NULL;
     if (body->value < meta->config.ranges[setting].min || body->value > meta->config.ranges[setting].max)
         return "the value is out of range; see dfs-meta --help-config";
+    if (meta_setting_format(setting) == META_FORMAT_8 && (meta->records->features & DFS_FEATURE_FORMAT_8) == 0)
+        return META_NEEDS_FORMAT_8;
     if (!meta_has_format_7(meta) &&
         (meta_setting_format(setting) == META_FORMAT_7 ||
          (setting == DFS_META_SETTING_ack && DFS_ACK_ALL + body->value == DFS_ACK_AVAILABLE)))

@@ -190,6 +190,8 @@ static uint32_t generation_of(const struct dfs_meta *meta, const struct meta_upl
 
     if (!replaces(upload, &commit->body->edit) || repeats_content(upload, commit))
         return previous->generation;
+    if (upload->entry == 0 && previous->size_bytes > 0)
+        return dfs_generation_swapped(previous->generation);
     while (hold != NULL && (!hold->reserves || hold->session == upload->session))
         hold = meta_holds_of_entry(meta->sessions, previous->entry, hold->session);
     return hold != NULL ? previous->generation % META_GENERATION_MASK + 1 : meta_generation_after(previous);

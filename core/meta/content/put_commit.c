@@ -88,6 +88,7 @@ static void done_send(struct dfs_meta *meta, const struct asker *asker, struct d
         meta_item_of_version(meta, asker->peer, version, meta_claims_name(meta, asker->peer, "w", version),
                              &done->item);
         done->state = meta_state_of(meta, version);
+        done->quota_size = asker->is_edit ? meta_quota_size(meta, asker->peer, version) : 0;
         /* Before a commit is repeated, others may have replaced its version in a file that still has a name. */
         if (version->trash != 0 && dfs_id_is_zero(&done->previous)) {
             const struct meta_version *newest = meta_namespace_entry(meta->ns, version->entry);

@@ -483,3 +483,53 @@ enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_uploa
     add_upload(&change, upload, commit->composition->size_bytes);
     return decide(&change, ret_words);
 }
+
+/* Writes that are not committed yet ---------------------------------------------------------------------- */
+
+static void add_growth(struct change *change, const struct meta_version *file, uint64_t growth_bytes)
+{
+    struct meta_usage usage = meta_usage_of_name(file);
+
+    usage.bytes += growth_bytes;
+    if (change->meta->ns->folders.quotas.count > 0)
+        add_content(change, file, usage);
+}
+
+enum dfs_status meta_quota_growth(struct dfs_meta *meta, const struct meta_peer *peer,
+                                  const struct meta_growth *growths, size_t count, const char **ret_words)
+{
+    struct change change = {.meta = meta, .peer = peer};
+    uint32_t own_effects = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        DFS_ASSERT(growths[i].new_bytes <= growths[i].bytes);
+        change.charged.bytes += growths[i].new_bytes;
+        add_growth(&change, growths[i].file, growths[i].bytes);
+        own_effects = i == 0 ? change.count : own_effects;
+    }
+    change.count = own_effects;
+    return decide(&change, ret_words);
+}
+
+bool meta_quota_may_apply(const struct dfs_meta *meta, const struct meta_peer *peer)
+{
+    return meta->ns->folders.quotas.count > 0 || account_of(meta, peer)->limits.bytes != META_UNLIMITED;
+}
+
+uint64_t meta_quota_size(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *file)
+{
+    const struct meta_account *account = account_of(meta, peer);
+    const struct meta_usage nothing = {.bytes = 0};
+    struct change change = {.meta = meta, .peer = peer, .left_bytes = META_UNLIMITED};
+    struct meta_usage used = account->usage;
+
+    if (meta->config.trash_yields)
+        used.bytes -= meta_quota_of_account(account).trash_bytes;
+    (void)excess_of(&change, used, nothing, account->limits);
+    add_growth(&change, file, 0);
+    (void)exceeds_directory(&change);
+    dfs_free(change.effects);
+    if (change.left_bytes == META_UNLIMITED)
+        return 0;
+    return meta_total_saturated(file->size_bytes + (change.left_bytes > 0 ? change.left_bytes : 0) + 1);
+}

@@ -42,6 +42,23 @@ enum dfs_status meta_quota_open(struct dfs_meta *meta, const struct meta_peer *p
 enum dfs_status meta_quota_place(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_upload *upload,
                                  uint32_t *count, const char **ret_words) DFS_MUST_CHECK;
 
+struct meta_growth {
+    const struct meta_version *file;
+    uint64_t bytes;
+    uint64_t new_bytes; /* those that are no holes */
+};
+
+/* QUOTA_CHECK. Judges the first growth; the others only use up its quotas. */
+enum dfs_status meta_quota_growth(struct dfs_meta *meta, const struct meta_peer *peer,
+                                  const struct meta_growth *growths, size_t count,
+                                  const char **ret_words) DFS_MUST_CHECK;
+
+/* The field has_quotas of RENEWED. */
+bool meta_quota_may_apply(const struct dfs_meta *meta, const struct meta_peer *peer);
+
+/* The field quota_size of QUOTA_CHECKED. */
+uint64_t meta_quota_size(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *file);
+
 /* `hides_previous`: the result of meta_commit_hides_previous. */
 enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_upload *upload,
                                   const struct meta_commit *commit, bool hides_previous,

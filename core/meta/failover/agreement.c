@@ -43,7 +43,9 @@
     X(journal_room, meta_allowance_make(config->journal_room_bytes).least_bytes) /* 512MiB was the default */ \
     X(mount_mode, config->mount_mode) \
     X(metrics_access, config->shares_metrics) \
-    X(trash_when_full, config->trash_yields)
+    X(trash_when_full, config->trash_yields) \
+    X(risky_copies, config->refuses_risks) \
+    X(snapshots_directory, config->indexes_only_top)
 
 static const char *const names[] = {
 #define X(name, value) #name,

@@ -69,8 +69,10 @@
  *      snapshots
  *   7  holds, undo and temporary snapshots, postponed expiry, directories in the trash, limits on the trash,
  *      trash_when_full and DISPUTED; only DFS_FEATURE_FORMAT_7 converts a journal to it
+ *   8  the settings risky_copies and snapshots_directory; only DFS_FEATURE_FORMAT_8 converts a journal to it
  */
-#define META_FORMAT 7
+#define META_FORMAT 8
+#define META_FORMAT_8 8
 #define META_FORMAT_7 7
 #define META_FORMAT_ACLS 6
 #define META_FORMAT_REPLICATION 6
@@ -258,11 +260,12 @@
     ID(S, file) LIST(S, properties, property, DFS_PROPERTIES_MAX) PART(S, origin, origin)
 
 /* A session of a client with open files. bearer: the fingerprint of its certificate. An ended one loses its holds.
- * first_entry: as in WRITE_LEASED; 0: it has never had a write lease. */
+ * first_entry: as in WRITE_LEASED; 0: it has never had a write lease. wants_heir: as in SESSION_OPEN; an older reader
+ * ends the session without one. */
 #define META_FIELDS_R_SESSION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, id) DFS_BOOL(NUM, S, ended) TEXT(S, user, DFS_USER_BYTES_MAX) FIXED(S, bearer, DFS_FINGERPRINT_BYTES) \
     TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_BOOL(NUM, S, is_mount) \
-    DFS_U64(NUM, S, first_entry)
+    DFS_U64(NUM, S, first_entry) DFS_BOOL(NUM, S, wants_heir)
 
 /* All that a known session holds on one file: a share in its reservation, and locks.
  * The reservation of a directory is its write lease. */

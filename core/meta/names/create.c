@@ -98,6 +98,7 @@ static struct meta_result answer(struct dfs_meta *meta, const struct meta_reques
     if (name != NULL) {
         meta_item_of_version(meta, peer, version, name, &made.item);
         made.state = meta_state_of(meta, version);
+        made.quota_size = meta_quota_size(meta, peer, version);
     }
     if (made.item.kind != DFS_KIND_ANY && version->trash == 0 && is_first)
         made.lease = meta_lease_grant(

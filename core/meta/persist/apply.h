@@ -65,5 +65,6 @@ static inline bool meta_has_format_7(const struct dfs_meta *meta)
     return (meta->records->features & DFS_FEATURE_FORMAT_7) != 0;
 }
 #define META_NEEDS_FORMAT_7 "this needs journal format 7; an administrator can run: dfs features enable format7"
+#define META_NEEDS_FORMAT_8 "this needs journal format 8; an administrator can run: dfs features enable format8"
 
 #endif

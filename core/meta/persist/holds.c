@@ -9,7 +9,8 @@ struct meta_r_session meta_session_record(const struct meta_session *session)
                                     .user = dfs_text_of(session->user),
                                     .host = dfs_text_of(session->host),
                                     .is_mount = session->is_mount,
-                                    .first_entry = session->first_entry};
+                                    .first_entry = session->first_entry,
+                                    .wants_heir = session->wants_heir};
 
     memcpy(record.bearer, session->bearer, sizeof record.bearer);
     return record;
@@ -39,6 +40,7 @@ enum dfs_status meta_session_apply(struct meta_sessions *sessions, const struct 
     memcpy(session->bearer, record->bearer, sizeof session->bearer);
     session->is_mount = record->is_mount != 0;
     session->first_entry = record->first_entry;
+    session->wants_heir = record->wants_heir != 0;
     return DFS_OK;
 }
 

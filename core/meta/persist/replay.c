@@ -148,6 +148,8 @@ void meta_epoch_begin(struct dfs_meta *meta)
                                                                                          : META_FORMAT_SESSIONS);
         if ((meta->config.initial_features & DFS_FEATURE_FORMAT_7) != 0)
             meta_append_format(meta, META_FORMAT_7);
+        if ((meta->config.initial_features & DFS_FEATURE_FORMAT_8) != 0)
+            meta_append_format(meta, META_FORMAT_8);
         meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->config.initial_features});
     }
     if (is_new_cluster)

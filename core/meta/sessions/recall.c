@@ -189,7 +189,7 @@ dfs_time_ns meta_write_lease_recall(struct dfs_meta *meta, uint64_t folder, uint
     struct meta_session *holder = meta_sessions_find(meta->sessions, hold->session);
 
     if (holder->has_lapsed && meta_no_changes_now(meta) == NULL) {
-        meta_session_end(meta, holder, "wanted");
+        meta_session_give_way(meta, holder, folder, "wanted");
         return meta->now; /* that has changed the namespace */
     }
     if (hold->recalled_at == 0 || meta->now - hold->recalled_at >= RECALL_AGAIN_NS) {
@@ -352,7 +352,7 @@ static bool reclaim(struct dfs_meta *meta, const struct meta_version *version, u
 
         holder = hold->session;
         if (hold->reserves && session->has_lapsed && holder != changer)
-            meta_session_end(meta, session, "wanted");
+            meta_session_give_way(meta, session, entry, "wanted");
     }
     meta_reservation_settle(meta, entry); /* a crash may have cut the end of its session short */
     return !meta_version_is_reserved(version);

@@ -18,6 +18,13 @@
 /* A lapsed session keeps its locks, reservations and pins for this long if nobody else wants them. */
 #define LAPSED_NS (24 * 3600 * DFS_SECONDS)
 
+/* A session that wants an heir keeps its locks for this long. They cost no space, and give way at once. */
+#define LOCKS_KEPT_NS (30 * LAPSED_NS)
+
+/* An heir has the next odd ID. IDs are random otherwise, so a session this close is a descendant. */
+#define HEIR_STEP 2
+#define HEIRS_SPAN (UINT64_C(1) << 20)
+
 void meta_clients_init(struct dfs_meta *meta)
 {
     meta->clients = dfs_alloc_zero(sizeof *meta->clients);
@@ -149,6 +156,75 @@ void meta_session_end(struct dfs_meta *meta, struct meta_session *session, const
     meta_parked_wake(meta);
 }
 
+static bool is_inheritable(const struct meta_hold *hold, uint64_t wanted_entry)
+{
+    return hold->entry != wanted_entry && !hold->reserves && hold->locks.count > 0;
+}
+
+static void append_heir(struct dfs_meta *meta, const struct meta_session *lapsed, const struct meta_r_hold *holds,
+                        uint32_t count)
+{
+    struct meta_r_session record = meta_session_record(lapsed);
+
+    record.id += HEIR_STEP;
+    record.first_entry = 0;
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_SESSION, &record);
+    struct meta_session *heir = meta_sessions_find(meta->sessions, record.id);
+
+    if (heir == NULL) /* the journal has failed */
+        return;
+    heir->renewed_at = lapsed->renewed_at;
+    heir->reported_at = meta->now;
+    meta_session_set_lapsed(heir, true);
+    meta_session_trace(meta, META_SESSION_NONE, heir, "session_over");
+    for (uint32_t i = 0; i < count; i++) {
+        meta_append_group(meta);
+        meta_append(meta, META_RECORD_HOLD, &holds[i]);
+        meta_grant_trace(meta, META_GRANT_NONE, meta_holds_find(meta->sessions, record.id, holds[i].entry), "lock");
+    }
+}
+
+/* The end is journaled first. After a crash in between, the heir lacks locks, which its mount takes as lost. */
+void meta_session_give_way(struct dfs_meta *meta, struct meta_session *session, uint64_t entry, const char *event)
+{
+    const struct meta_session lapsed = *session;
+
+    DFS_ASSERT(session->has_lapsed);
+    if (!lapsed.wants_heir || lapsed.ranges > DFS_INHERITED_RANGES_MAX ||
+        meta_sessions_find(meta->sessions, lapsed.id + HEIR_STEP) != NULL) {
+        meta_session_end(meta, session, event);
+        return;
+    }
+    struct meta_r_hold *holds = dfs_alloc_zero_array((size_t)lapsed.locked_files + 1, sizeof *holds);
+    struct dfs_w_range *ranges = dfs_alloc_zero_array((size_t)lapsed.ranges + 1, sizeof *ranges);
+    struct dfs_w_range *next = ranges;
+    uint32_t count = 0;
+
+    for (const struct meta_hold *hold = meta_holds_of_session(meta->sessions, lapsed.id, 0); hold != NULL;
+         hold = meta_holds_of_session(meta->sessions, lapsed.id, hold->entry)) {
+        if (!is_inheritable(hold, entry))
+            continue;
+        holds[count] = meta_hold_record(hold);
+        holds[count].session += HEIR_STEP;
+        holds[count++].locks = memcpy(next, hold->locks.at, hold->locks.count * sizeof *next);
+        next += hold->locks.count;
+    }
+    meta_session_end(meta, session, event);
+    if (count > 0)
+        append_heir(meta, &lapsed, holds, count);
+    dfs_free(ranges);
+    dfs_free(holds);
+}
+
+struct meta_session *meta_session_heir(const struct dfs_meta *meta, const struct meta_peer *peer, uint64_t id)
+{
+    struct meta_session *next = id != 0 ? meta_sessions_after(meta->sessions, id) : NULL;
+    const bool descends = next != NULL && next->wants_heir && next->id - id <= HEIRS_SPAN;
+
+    return descends && meta_session_is_own(next, peer) ? next : NULL;
+}
+
 bool meta_may_append(struct dfs_meta *meta)
 {
     return meta_no_changes_now(meta) == NULL && !meta_journal_is_full(meta->journal);
@@ -189,9 +265,14 @@ static void time_out(struct dfs_meta *meta, struct meta_session *session)
         return;
     if (!session->has_lapsed)
         lapse(meta, session);
-    const bool holds = session->locked_files > 0 || session->reservations > 0 || session->pins.count > 0;
+    const bool keeps_files = session->reservations > 0 || session->pins.count > 0;
+    const bool keeps_locks = session->locked_files > 0 && silent_ns < (session->wants_heir ? LOCKS_KEPT_NS : LAPSED_NS);
 
-    if ((!holds || silent_ns >= LAPSED_NS) && meta_may_append(meta))
+    if ((keeps_files ? silent_ns < LAPSED_NS : keeps_locks) || !meta_may_append(meta))
+        return;
+    if (keeps_locks)
+        meta_session_give_way(meta, session, 0, "timeout");
+    else
         meta_session_end(meta, session, "timeout");
 }
 

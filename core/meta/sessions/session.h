@@ -109,6 +109,13 @@ bool meta_may_append(struct dfs_meta *meta);
  * reason, for the trace. */
 void meta_session_end(struct dfs_meta *meta, struct meta_session *session, const char *event);
 
+/* Ends a lapsed session because its hold on this entry is wanted; 0: none is. Its other locks pass to an heir, if it
+ * wants one. The new ID keeps every request of the old session from being applied. */
+void meta_session_give_way(struct dfs_meta *meta, struct meta_session *session, uint64_t entry, const char *event);
+
+/* The session that descends from this one, if it belongs to the peer; or NULL. */
+struct meta_session *meta_session_heir(const struct dfs_meta *meta, const struct meta_peer *peer, uint64_t id);
+
 /* Sends a RECALL, if the session has a connection. */
 void meta_session_recall(struct dfs_meta *meta, const struct meta_session *session, uint64_t entry, uint64_t lease);
 /* The same for one name. */

@@ -7,7 +7,7 @@ static const char *const state_names[META_SESSION_STATE_COUNT] = {"NONE",    "JO
 
 #define TO(state) (1u << META_SESSION_##state)
 static const uint32_t state_edges[META_SESSION_STATE_COUNT] = {
-    [META_SESSION_NONE] = TO(ACTIVE),
+    [META_SESSION_NONE] = TO(ACTIVE) | TO(LAPSED),
     [META_SESSION_JOURNALED] = TO(INHERITED),
     [META_SESSION_INHERITED] = TO(ACTIVE) | TO(PINNING) | TO(PROBATION) | TO(LAPSED) | TO(ENDED),
     [META_SESSION_ACTIVE] = TO(PINNING) | TO(PROBATION) | TO(LAPSED) | TO(ENDED),
@@ -17,6 +17,7 @@ static const uint32_t state_edges[META_SESSION_STATE_COUNT] = {
 };
 static const struct dfs_path paths[] = {
     {META_SESSION_NONE, "session_open", TO(ACTIVE)},
+    {META_SESSION_NONE, "session_over", TO(LAPSED)},
     {META_SESSION_JOURNALED, "failover", TO(INHERITED)},
     {META_SESSION_INHERITED, "renew", TO(INHERITED) | TO(ACTIVE) | TO(PINNING) | TO(PROBATION)},
     {META_SESSION_INHERITED, "timeout", TO(LAPSED)},

@@ -140,7 +140,7 @@ static void find_conflict(struct dfs_meta *meta, const struct dfs_m_lock *body, 
         if (holder == body->session || conflict == NULL)
             continue;
         if (session->has_lapsed) {
-            meta_session_end(meta, session, "wanted");
+            meta_session_give_way(meta, session, body->entry, "wanted");
             continue;
         }
         const enum meta_grant_state from = meta_grant_state(hold);

@@ -30,6 +30,8 @@ struct meta_result meta_on_session_reclaim(struct dfs_meta *meta, struct meta_re
     struct dfs_m_session_reclaimed reply = {.retry_ms = 0};
 
     if (session == NULL)
+        session = meta_session_heir(meta, request->peer, body->session);
+    if (session == NULL)
         return meta_answer(meta, request, &reply);
     /* A new process may have a new certificate, so only the account counts. */
     if (!session->is_mount || strcmp(session->user, request->peer->claims.subject) != 0)

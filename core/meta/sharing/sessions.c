@@ -4,6 +4,7 @@
 #include "core/base/hash.h"
 #include "core/meta/access/audit.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/quota.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/sessions/features.h"
@@ -33,6 +34,8 @@ struct meta_result meta_on_session_close(struct dfs_meta *meta, struct meta_requ
 {
     struct meta_session *session = meta_sessions_find(meta->sessions, body->session);
 
+    if (session == NULL)
+        session = meta_session_heir(meta, request->peer, body->session);
     if (session == NULL)
         return meta_status(DFS_NOT_FOUND, "no such session; it may have ended already");
     /* The command line of the mount's host may have the same account and certificate, but not the same connection. */
@@ -95,8 +98,11 @@ static void note_heard(const struct dfs_meta *meta, struct meta_session *session
 static void session_begin(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_session_open *body,
                           uint64_t id)
 {
-    struct meta_r_session record = {
-        .id = id, .user = dfs_text_of(peer->claims.subject), .host = body->host, .is_mount = body->is_mount};
+    struct meta_r_session record = {.id = id,
+                                    .user = dfs_text_of(peer->claims.subject),
+                                    .host = body->host,
+                                    .is_mount = body->is_mount,
+                                    .wants_heir = body->wants_heir};
 
     memcpy(record.bearer, peer->link.peer.fingerprint, sizeof record.bearer);
     meta_append_group(meta);
@@ -115,6 +121,35 @@ static void session_begin(struct dfs_meta *meta, const struct meta_peer *peer, c
     meta->clients->due = dfs_time_min(meta->clients->due, meta->now + META_SESSIONS_EXAMINE_NS);
 }
 
+/* The client may use versions at once that it has yet to pin, so this cannot wait for meta_sessions_step. */
+static void revive(const struct dfs_meta *meta, struct meta_session *session)
+{
+    meta_session_set_lapsed(session, false);
+    meta->clients->reported_at = dfs_time_min(meta->clients->reported_at, session->reported_at);
+}
+
+/* This counts as a renewal, so the listed locks last for as long as the mount trusts the reply. */
+static struct meta_result open_heir(struct dfs_meta *meta, struct meta_request *request, struct meta_session *heir,
+                                    struct dfs_m_session_opened opened)
+{
+    const enum meta_session_state from = meta_session_state(heir);
+    struct dfs_w_inode inherited[DFS_INHERITED_RANGES_MAX];
+
+    opened.session = heir->id;
+    opened.inherited = inherited;
+    for (const struct meta_hold *hold = meta_holds_of_session(meta->sessions, heir->id, 0);
+         hold != NULL && opened.inherited_count < DFS_INHERITED_RANGES_MAX;
+         hold = meta_holds_of_session(meta->sessions, heir->id, hold->entry))
+        inherited[opened.inherited_count++].entry = hold->entry;
+    heir->peer = meta_peer_name_of(request->peer);
+    heir->renewed_at = meta->fair;
+    heir->is_on_probation = false;
+    note_heard(meta, heir);
+    revive(meta, heir);
+    meta_session_trace(meta, from, heir, "renew");
+    return meta_answer(meta, request, &opened);
+}
+
 struct meta_intent meta_intent_session_open(struct dfs_m_session_open *body)
 {
     return (struct meta_intent){.operation = &body->operation,
@@ -130,9 +165,13 @@ struct meta_result meta_on_session_open(struct dfs_meta *meta, struct meta_reque
     const struct dfs_m_session_opened opened = {
         .session = dfs_hash64(0, &body->operation, sizeof body->operation) >> 11 | 1,
         .features = meta->records->features,
+        .has_quotas = meta_quota_may_apply(meta, request->peer),
         .block_bytes =
             dfs_seal_plain_bytes(meta->config.block_max_bytes)}; /* sealing may be enabled during the session */
+    struct meta_session *heir = meta_session_heir(meta, request->peer, body->succeeds);
 
+    if (heir != NULL)
+        return open_heir(meta, request, heir, opened);
     if (request->earlier == NULL && meta_sessions_find(meta->sessions, opened.session) == NULL) {
         if (!make_room(meta, request->peer))
             return meta_status(DFS_UNAVAILABLE,
@@ -145,13 +184,6 @@ struct meta_result meta_on_session_open(struct dfs_meta *meta, struct meta_reque
 }
 
 /* RENEW -------------------------------------------------------------------------------------------------- */
-
-/* The client may use versions at once that it has yet to pin, so this cannot wait for meta_sessions_step. */
-static void revive(const struct dfs_meta *meta, struct meta_session *session)
-{
-    meta_session_set_lapsed(session, false);
-    meta->clients->reported_at = dfs_time_min(meta->clients->reported_at, session->reported_at);
-}
 
 /* The first RENEW after a long silence can only echo an old stamp, but the client trusts its answer. */
 static void begin_probation(const struct dfs_meta *meta, struct meta_session *session)
@@ -201,7 +233,10 @@ struct meta_result meta_on_renew(struct dfs_meta *meta, struct meta_request *req
 {
     struct meta_session *session = request->session;
     const enum meta_session_state from = meta_session_state(session);
-    struct dfs_m_renewed renewed = {.epoch = meta->epoch, .stamp = meta->now, .features = meta->records->features};
+    struct dfs_m_renewed renewed = {.epoch = meta->epoch,
+                                    .stamp = meta->now,
+                                    .features = meta->records->features,
+                                    .has_quotas = meta_quota_may_apply(meta, request->peer)};
 
     note_heard(meta, session);
     if (session->is_mount && body->has_acls == 0)

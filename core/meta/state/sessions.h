@@ -60,6 +60,7 @@ struct meta_session {
     uint8_t bearer[DFS_FINGERPRINT_BYTES];
     char host[DFS_HOST_NAME_BYTES_MAX + 1];
     bool is_mount;
+    bool wants_heir; /* as in SESSION_OPEN */
     uint32_t ranges; /* of all its holds */
     uint32_t locked_files;
     uint32_t reservations;

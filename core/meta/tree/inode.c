@@ -199,7 +199,7 @@ uint64_t meta_inode_revive(struct dfs_meta *meta, const struct meta_request *req
     const bool reverts = meta_inode_reverts(meta, request->peer, version, path);
     const bool is_newest = meta_namespace_entry(meta->ns, version->entry) == version;
     /* Never 0, which would mean the one that it had. */
-    const uint32_t generation = reverts ? current->generation % META_GENERATION_MASK + 1 : version->generation;
+    const uint32_t generation = reverts ? dfs_generation_swapped(current->generation) : version->generation;
 
     DFS_ASSERT(meta_request_changes(request, path) && version->trash != 0 && meta_version_is_public(version));
     if (current != NULL)

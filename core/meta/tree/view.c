@@ -198,6 +198,8 @@ bool meta_view_split(const struct dfs_meta *meta, struct dfs_text path, struct m
             folder = meta_folder_at(&ns->folders, next->current);
             continue;
         }
+        if (meta->config.indexes_only_top && meta_snapshots_of_folder(&ns->snapshots, folder->number, 0) == NULL)
+            return false;
         *ret_index = meta_view_of_index(folder);
         *ret_above = (size_t)(name.at - path.at);
         return dfs_text_equal(name, dfs_text_of(DFS_SNAPSHOTS_NAME)) && shown_name(ns, folder, false, name) == NULL &&

@@ -115,13 +115,14 @@
  * previous: the version to which an edit was applied; zeros in the reply to a repeated commit.
  * may_compact: enough has changed that the client should ask EXTENTS for fragmented ranges. words: may explain a
  * refusal.
- * touched_ns: the new time of the directory, in which the file has become visible; or 0. */
+ * touched_ns: the new time of the directory, in which the file has become visible; or 0.
+ * quota_size: as in QUOTA_CHECKED, for a commit by entry. */
 #define DFS_FIELDS_M_PUT_DONE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_STATUS_FIELD(NUM, S, status) ID(S, file) \
     DFS_U64(NUM, S, version) DFS_U32(NUM, S, blocks) DFS_U8(NUM, S, replicas_durable) LIST(S, lost, number, 1024) \
     PART(S, item, item) PART(S, state, state) ID(S, previous) \
     DFS_BOOL(NUM, S, may_compact) \
-    TEXT(S, words, DFS_WORDS_BYTES_MAX) DFS_U64(NUM, S, touched_ns)
+    TEXT(S, words, DFS_WORDS_BYTES_MAX) DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, quota_size)
 #define DFS_FIELDS_M_PUT_ABORT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, epoch)
 

@@ -136,6 +136,20 @@ static inline uint32_t dfs_generation_truncated(uint32_t generation)
     return (generation + 0x800000u) % 0xffffffu + 1;
 }
 
+/* A file is swapped when it gets a whole new content by its path, as from dfs put. That takes this longer step, so that
+ * a mount can tell it from any likely number of truncations. */
+#define DFS_GENERATION_SWAP 0x1000u
+
+static inline uint32_t dfs_generation_swapped(uint32_t generation)
+{
+    return (generation + DFS_GENERATION_SWAP - 1) % 0xffffffu + 1;
+}
+
+static inline bool dfs_generations_have_swap(uint32_t earlier, uint32_t later)
+{
+    return (later + 0xffffffu - earlier) % 0xffffffu % 0x800000u >= DFS_GENERATION_SWAP;
+}
+
 /* How many inodes a data server's file system has left. Each replica needs one. */
 enum dfs_inodes { DFS_INODES_PLENTY, DFS_INODES_FEW, DFS_INODES_NONE };
 
@@ -181,9 +195,10 @@ enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
 #define DFS_FEATURE_EXTENTS 1u
 #define DFS_FEATURE_ACLS 2u
 #define DFS_FEATURE_SNAPSHOTS 4u
-#define DFS_FEATURE_FORMAT_7 8u /* all that needs this format of the journal (core/meta/journal/record.h) */
-#define DFS_FEATURE_PACKS 16u   /* data servers store small blocks in packs; it implies FORMAT_7 */
-#define DFS_FEATURES_ALL (DFS_FEATURES_DEFAULT | DFS_FEATURE_ACLS | DFS_FEATURE_PACKS)
+#define DFS_FEATURE_FORMAT_7 8u  /* all that needs this format of the journal (core/meta/journal/record.h) */
+#define DFS_FEATURE_PACKS 16u    /* data servers store small blocks in packs; it implies FORMAT_7 */
+#define DFS_FEATURE_FORMAT_8 32u /* as FORMAT_7, which it implies */
+#define DFS_FEATURES_ALL (DFS_FEATURES_DEFAULT | DFS_FEATURE_ACLS | DFS_FEATURE_PACKS | DFS_FEATURE_FORMAT_8)
 #define DFS_FEATURES_DEFAULT (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7) /* of a new cluster */
 
 /* Flags of a control host. WITNESS: it runs only etcd. PRIMARY: its auth server is the primary. JOINING: it has not
@@ -240,7 +255,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(DISK, disk) X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
     X(RELEASE_COUNT, release_count) X(LINKS, links) X(FILE_CLASS, file_class) X(DOMAIN, domain) X(INODE, inode) \
     X(SERVICE_REPORT, service_report) X(SERVICE_ENTRY, service_entry) X(TRASH_LIMIT, trash_limit) \
-    X(TRASH_STATE, trash_state) \
+    X(TRASH_STATE, trash_state) X(GROWTH, growth) \
     X(SOURCE, source) X(PAST, past) X(SNAPSHOT, snapshot) X(SCHEDULE, schedule) X(OBJECT, object) \
     X(HOLDER, holder) X(FINDING, finding) \
     X(ORIGIN, origin) X(EXACT, exact) X(DETAILS, details) X(RETENTION, retention) X(DELETION, deletion) \
@@ -432,6 +447,11 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 #define DFS_FIELDS_PIN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file)
 #define DFS_FIELDS_INODE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U64(NUM, S, entry)
+
+/* Uncommitted writes that extend the file `entry` to `size_bytes`, by at most `growth_bytes`, and store `new_bytes`. */
+#define DFS_FIELDS_GROWTH(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, entry) DFS_U64(NUM, S, size_bytes) DFS_U64(NUM, S, growth_bytes) DFS_U64(NUM, S, new_bytes)
+#define DFS_GROWTHS_MAX 32
 
 /* A lock on the bytes first..last. */
 #define DFS_FIELDS_RANGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

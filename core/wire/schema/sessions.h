@@ -4,17 +4,24 @@
 
 #include "core/wire/schema/parts.h"
 
+/* A session with more locked ranges has no heir. */
+#define DFS_INHERITED_RANGES_MAX 1024
+
 /* clang-format off */
 
 /* A session belongs to an account and a certificate, and outlives connections and failovers. host: for operators.
- * is_mount: it takes leases, locks and reservations; otherwise it only pins versions. */
+ * is_mount: it takes leases, locks and reservations; otherwise it only pins versions.
+ * wants_heir: if it lapses and must end, its uncontested locks pass to a new session, its heir.
+ * succeeds: a session that has ended. If it has an heir, that is opened instead of a new one. */
 #define DFS_FIELDS_M_SESSION_OPEN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    ID(S, operation) TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_BOOL(NUM, S, is_mount)
+    ID(S, operation) TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_BOOL(NUM, S, is_mount) \
+    DFS_BOOL(NUM, S, wants_heir) DFS_U64(NUM, S, succeeds)
 
-/* block_bytes: the most bytes of a file that one block holds. */
+/* block_bytes: the most bytes of a file that one block holds. inherited: the files whose locks an heir has. No other
+ * session has had a conflicting lock on them in between. */
 #define DFS_FIELDS_M_SESSION_OPENED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, session) DFS_U32(NUM, S, block_bytes) \
-    DFS_U32(NUM, S, features)
+    DFS_U32(NUM, S, features) LIST(S, inherited, inode, DFS_INHERITED_RANGES_MAX) DFS_BOOL(NUM, S, has_quotas)
 
 /* Lists all versions that the client needs, in pages 0, 1, ...; the list replaces the previous one when its last page
  * arrives. A pin keeps that version and the newest one of its entry. epoch and stamp repeat a RENEWED that the client
@@ -32,7 +39,8 @@
  * time. */
 #define DFS_FIELDS_M_RENEWED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, stamp) LIST(S, changed, number, DFS_PINS_PAGE_MAX) \
-    DFS_U32(NUM, S, features) DFS_BOOL(NUM, S, was_repeated) DFS_BOOL(NUM, S, may_repeat)
+    DFS_U32(NUM, S, features) DFS_BOOL(NUM, S, was_repeated) DFS_BOOL(NUM, S, may_repeat) \
+    DFS_BOOL(NUM, S, has_quotas) /* the account has one on its size, or some directory has one */
 
 /* Another account's session needs mode 'a' on the whole cluster. NOT_FOUND: it has already ended. */
 #define DFS_FIELDS_M_SESSION_CLOSE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -138,9 +146,9 @@
 #define DFS_FIELDS_M_MOUNT_DEFAULTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U8(NUM, S, reserved)
 
-/* mode: enum dfs_mount_mode. features: DFS_FEATURE_... */
+/* mode: enum dfs_mount_mode. features: DFS_FEATURE_... refuses_risks: the setting risky_copies is "refuse". */
 #define DFS_FIELDS_M_MOUNT_DEFAULTS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U8(NUM, S, mode) DFS_U32(NUM, S, features)
+    DFS_U8(NUM, S, mode) DFS_U32(NUM, S, features) DFS_BOOL(NUM, S, refuses_risks)
 
 /* clang-format on */
 

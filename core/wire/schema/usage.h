@@ -40,6 +40,15 @@
     DFS_U64(NUM, S, next) LIST(S, quotas, quota, DFS_QUOTAS_PAGE_MAX) LIST(S, links, links, DFS_QUOTAS_PAGE_MAX) \
     LIST(S, trash_limits, trash_limit, DFS_QUOTAS_PAGE_MAX)
 
+/* Answers as the commit of `own` would after those of the `others`. It reserves nothing. A write for which the trash
+ * makes room fits. */
+#define DFS_FIELDS_M_QUOTA_CHECK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    PART(S, own, growth) LIST(S, others, growth, DFS_GROWTHS_MAX)
+
+/* quota_size: the smallest size of the file that a quota might refuse now; 0: no quota limits it. */
+#define DFS_FIELDS_M_QUOTA_CHECKED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, quota_size)
+
 /* clang-format on */
 
 #endif

@@ -520,7 +520,11 @@ static void check_mount(struct recount *recount, const struct dfs_files *files)
     check_client(recount, files->adapter.client);
     EQUAL(files->nodes.by_number.count, LENGTH(files->nodes.all));
     EQUAL(files->locks.count, LENGTH(files->locks_all));
-    EQUAL(LENGTH(files->adapter.posts) + LENGTH(files->due) + LENGTH(files->due_locks), 0);
+    EQUAL(LENGTH(files->adapter.posts), 0);
+    if (files->session.heir == FILES_HEIR_SOUGHT) /* commits and locks wait for that reply */
+        EQUAL(dfs_files_call_runs(&files->session.call), true);
+    else
+        EQUAL(LENGTH(files->due) + LENGTH(files->due_locks), 0);
     check_nodes(recount, files);
     check_locks(recount, files);
     check_write_behind(recount, &files->queue, &files->write_leases);

@@ -5,6 +5,7 @@
 #include "core/base/cursor.h"
 #include "core/files/calls/listing.h"
 #include "core/files/dirty/dirty.h"
+#include "core/files/handover/cargo.h"
 #include "core/files/handover/leaves.h"
 #include "core/files/locks/owners.h"
 #include "net_sim/replace.h"
@@ -13,7 +14,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#define GOLDEN DFS_TESTS_DIR "/golden/mount-state-1.bin"
+#define GOLDEN DFS_TESTS_DIR "/golden/mount-state-%u.bin"
 #define SAMPLE_BYTES_MAX 4096
 
 static char words[DFS_WORDS_BYTES_MAX];
@@ -86,6 +87,24 @@ static void assert_is_sample(const uint8_t *saved, size_t bytes)
     dfs_files_free(files);
 }
 
+static FILE *open_golden(uint32_t version, const char *mode)
+{
+    char path[sizeof GOLDEN + 16];
+
+    (void)snprintf(path, sizeof path, GOLDEN, version);
+    return fopen(path, mode);
+}
+
+/* The file of a released format must never change. */
+static void write_golden(const uint8_t *saved, size_t bytes)
+{
+    if (getenv("DFS_GOLDEN_WRITE") == NULL)
+        return;
+    FILE *file = open_golden(dfs_load_be32(saved + 4), "wb");
+
+    assert_true(file != NULL && fwrite(saved, 1, bytes, file) == bytes && fclose(file) == 0);
+}
+
 static void the_current_format_is_restored(void **state)
 {
     size_t bytes;
@@ -93,20 +112,14 @@ static void the_current_format_is_restored(void **state)
 
     (void)state;
     assert_is_sample(saved, bytes);
-    if (getenv("DFS_GOLDEN_WRITE") != NULL) { /* the file of a released format must never change */
-        char path[sizeof GOLDEN + 16];
-
-        (void)snprintf(path, sizeof path, DFS_TESTS_DIR "/golden/mount-state-%u.bin", dfs_load_be32(saved + 4));
-        FILE *file = fopen(path, "wb");
-
-        assert_true(file != NULL && fwrite(saved, 1, bytes, file) == bytes && fclose(file) == 0);
-    }
+    assert_int_equal(dfs_load_be32(saved + 4), 1);
+    write_golden(saved, bytes);
     dfs_free(saved);
 }
 
-static size_t read_golden(uint8_t ret_saved[SAMPLE_BYTES_MAX])
+static size_t read_golden(uint32_t version, uint8_t ret_saved[SAMPLE_BYTES_MAX])
 {
-    FILE *file = fopen(GOLDEN, "rb");
+    FILE *file = open_golden(version, "rb");
 
     assert_non_null(file);
     const size_t bytes = fread(ret_saved, 1, SAMPLE_BYTES_MAX, file);
@@ -120,7 +133,38 @@ static void format_1_is_restored(void **state)
     uint8_t saved[SAMPLE_BYTES_MAX];
 
     (void)state;
-    assert_is_sample(saved, read_golden(saved));
+    assert_is_sample(saved, read_golden(1, saved));
+}
+
+static void assert_has_refused_writes(const uint8_t *saved, size_t bytes)
+{
+    struct dfs_files *files = dfs_files_restore(&offline_config, &offline_env, saved, bytes, words);
+
+    assert_non_null(files);
+    assert_true(dfs_files_cargoes_exist(files));
+    assert_int_equal(dfs_files_handle_find(files, 1)->target->dirty->edits.written.bytes, strlen("refused"));
+    assert_non_null(memmem(saved, bytes, "refused", strlen("refused")));
+    dfs_files_free(files);
+}
+
+static void format_2_has_refused_writes(void **state)
+{
+    const struct dfs_m_set_quota quota = {.path = dfs_text_of("d"), .sets_bytes = 1, .bytes_max = 1};
+    uint8_t golden[SAMPLE_BYTES_MAX];
+    struct host_file file;
+    size_t bytes;
+
+    (void)state;
+    assert_ok(host_make_folder(bob, "d"));
+    assert_ok(host_open(ann, "d/f", RIG_CREATES | RIG_WRITES, &file));
+    assert_ok(host_write(&file, 0, "refused", strlen("refused")));
+    assert_ok(host_end(host_begin(bob, DFS_CLIENT_SET_QUOTA, &quota, sizeof quota)));
+    uint8_t *saved = dfs_files_save(suspend(), &bytes);
+
+    assert_has_refused_writes(saved, bytes);
+    write_golden(saved, bytes);
+    dfs_free(saved);
+    assert_has_refused_writes(golden, read_golden(2, golden));
 }
 
 static void seal(uint8_t *saved, size_t bytes)
@@ -138,7 +182,7 @@ static void assert_rejected(const struct dfs_files_config *config, const uint8_t
 static void an_unsuitable_state_is_rejected(void **state)
 {
     uint8_t saved[SAMPLE_BYTES_MAX];
-    const size_t bytes = read_golden(saved);
+    const size_t bytes = read_golden(1, saved);
     struct dfs_files_config config = offline_config;
 
     (void)state;
@@ -160,7 +204,7 @@ static void what_passes_the_check_is_restored(void **state)
 {
     static const uint8_t values[] = {0, 1, 2, 3, 4, 0x7F, 0x80};
     uint8_t saved[SAMPLE_BYTES_MAX];
-    const size_t bytes = read_golden(saved);
+    const size_t bytes = read_golden(1, saved);
 
     (void)state;
     for (size_t at = 0; at < bytes - 4; at++) {
@@ -269,6 +313,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(the_current_format_is_restored),
         cmocka_unit_test(format_1_is_restored),
+        test(format_2_has_refused_writes),
         cmocka_unit_test(an_unsuitable_state_is_rejected),
         cmocka_unit_test(what_passes_the_check_is_restored),
         test(requests_are_served_while_an_invalidation_is_blocked),

@@ -142,8 +142,8 @@ static void the_option_spares_upgrades_and_released_defaults(void **state)
         {"\"features\": true", "", true},
         {"\"features\": false", "", false},
         {"\"recommended\": false", "", false},
-        {"\"hosts\": [{\"host\": \"d1\", \"protocol\": 7}]", "", false},
-        {"\"hosts\": [{\"host\": \"d1\", \"protocol\": 8}]", "", true},
+        {"\"hosts\": [{\"host\": \"d1\", \"protocol\": 8}]", "", false},
+        {"\"hosts\": [{\"host\": \"d1\", \"protocol\": 9}]", "", true},
         {"", ", \"operator\": {\"features\": \"5s\"}", false},
     };
 

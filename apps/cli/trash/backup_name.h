@@ -1,0 +1,27 @@
+/*
+ * backup_name.h - the earlier versions of a file that an editor has saved.
+ *
+ * vim renames FILE to FILE~, writes a new FILE, and deletes FILE~. The trash then has the old content under that name.
+ */
+#ifndef DFS_APPS_CLI_TRASH_BACKUP_NAME_H
+#define DFS_APPS_CLI_TRASH_BACKUP_NAME_H
+
+#include "apps/cli/cli.h"
+
+struct backup_name {
+    char path[DFS_PATH_BYTES_MAX + 2];
+    bool exists; /* a file has this name now */
+    struct backup_version {
+        uint64_t number, size_bytes, created_ms, removed_ms;
+    } * versions; /* in the trash, newest first; for dfs_free */
+    size_t count;
+};
+
+/* Any failure leaves the list empty. */
+void backup_name_read(struct cli_session *session, const char *path, struct backup_name *ret_backup);
+
+/* If only the backup name has this version (0: any) of `path` in the trash, makes it the current one and returns the
+ * exit code. Otherwise returns -1. */
+int backup_name_restore(struct cli_session *session, const struct cli_options *cli, const char *path, uint64_t version);
+
+#endif

@@ -1,0 +1,19 @@
+/*
+ * quota.h - fails a write that a quota will refuse, because programs often ignore the result of close.
+ *
+ * The replies to a creation and to a commit tell how large the file may become. If there are quotas, a write asks the
+ * metadata server when that figure is old, or when this mount may have used up the room. Other hosts can still do so
+ * before the commit, which then fails.
+ */
+#ifndef DFS_CORE_FILES_CALLS_QUOTA_H
+#define DFS_CORE_FILES_CALLS_QUOTA_H
+
+#include "core/files/dirty/dirty.h"
+
+/* Whether a write that ends at this offset needs a check. */
+bool dfs_files_quota_is_near(const struct files_dirty *dirty, uint64_t end);
+
+/* Checks that write, and calls request->go with QUOTA_EXCEEDED, or with OK, also if the server cannot tell. */
+void dfs_files_quota_check(struct files_request *request, const struct files_dirty *dirty, uint64_t end, size_t bytes);
+
+#endif
