@@ -22,6 +22,8 @@
 #define STEPS_PER_TIMEOUT 10
 /* Submit times are kept for so many operations of each disk. A longer queue is overload. */
 #define DISK_QUEUE_MAX 64
+/* Such a log is emptied after every few blocks, which takes several syncs, so writes can queue up on a fast disk. */
+#define TINY_LOG_BYTES 32768
 
 /* NULL matches everything. */
 static const struct transition {
@@ -201,6 +203,11 @@ static bool is_any_of(const struct dfs_trace *trace, const struct transition *ro
     return false;
 }
 
+static bool waits_for_tiny_log(const struct dfs_data *data)
+{
+    return data->server.config.bounds.log_bytes <= TINY_LOG_BYTES && !dfs_list_empty(&data->store.log.waiting);
+}
+
 /* The limits that no status or transition reveals. */
 static bool has_hit_limit(const struct sim_run *run)
 {
@@ -212,7 +219,7 @@ static bool has_hit_limit(const struct sim_run *run)
     for (uint32_t i = 0; i < run->cluster->options.data; i++) {
         const struct dfs_data *data = sim_host_machine(run->cluster->data[i].host);
 
-        has_hit |= data != NULL && data->server.counters.peers_refused > 0;
+        has_hit |= data != NULL && (data->server.counters.peers_refused > 0 || waits_for_tiny_log(data));
     }
     return has_hit;
 }
