@@ -247,6 +247,7 @@ static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const 
     upload->composed = body->composed != 0;
     upload->is_patch = body->is_patch != 0;
     upload->is_compaction = meta_is_compaction(body);
+    upload->has_old_base = meta_rewrites_old_version(meta, body);
     upload->precondition = body->precondition;
     upload->if_version = body->if_version;
     cut(&meta->config, upload, body->block_size_bytes);

@@ -363,7 +363,7 @@ static enum dfs_status decide_early(struct change *change, const struct meta_upl
     change->charged.bytes = upload->pending_bytes;
     if (upload->account->limits.bytes != META_UNLIMITED)
         change->pending_bytes = meta_account_pending(change->meta, upload->account) - upload->pending_bytes;
-    if (upload->folder == 0 || !has_moved(change->meta->ns, upload))
+    if (!upload->has_old_base && (upload->folder == 0 || !has_moved(change->meta->ns, upload)))
         add_upload(change, upload, upload->pending_bytes);
     return decide(change, ret_words);
 }

@@ -12,6 +12,13 @@ bool meta_is_compaction(const struct dfs_m_put_open *body)
     return body->at != 0 && body->is_patch != 0 && body->block_size_bytes != 0;
 }
 
+bool meta_rewrites_old_version(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
+{
+    const struct meta_version *newest = body->at != 0 ? meta_namespace_entry(meta->ns, body->at) : NULL;
+
+    return newest != NULL && !dfs_id_is_zero(&body->rewrites) && !dfs_id_equal(&body->rewrites, &newest->file.id);
+}
+
 /* The version whose bytes the upload may store again, or NULL. One outside the scope counts as expired. */
 static const struct meta_version *rewritten(const struct dfs_meta *meta, const struct meta_peer *peer,
                                             const struct dfs_m_put_open *body)

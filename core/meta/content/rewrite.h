@@ -18,6 +18,9 @@ struct meta_protection {
 /* As far as PUT_OPEN can tell. The commit may turn out to be another edit. */
 bool meta_is_compaction(const struct dfs_m_put_open *body);
 
+/* Whether it edits a file, and has bytes of another version than the newest. */
+bool meta_rewrites_old_version(const struct dfs_meta *meta, const struct dfs_m_put_open *body);
+
 /* For a new upload with this `ack`: the settings, raised for a rewrite. Costs as much as meta_version_traits. */
 struct meta_protection meta_protection_for(const struct dfs_meta *meta, const struct meta_peer *peer,
                                            const struct dfs_m_put_open *body, uint8_t ack);

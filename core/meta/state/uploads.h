@@ -96,6 +96,7 @@ struct meta_upload {
     bool is_exact;      /* as in PUT_OPEN_2 */
     bool is_patch;      /* the commit says where in the file its bytes go (content/patch.h) */
     bool is_compaction; /* by its PUT_OPEN */
+    bool has_old_base;  /* likewise; its commit may meet a conflict, after which the client sends another size */
     bool is_spare;      /* it has no file yet (enum dfs_spare) */
     bool is_overtaken;  /* its session has committed a later upload to the same entry */
     uint8_t replaces;   /* as in PUT_OPEN_2, like the next two */
