@@ -267,7 +267,10 @@ static void on_replied(struct files_call *call, const struct dfs_client_result *
     if (result->status == DFS_OK && change->code == DFS_CLIENT_UNLINK) /* a commit before it has said otherwise */
         change->base.node->state.is_removed = made->names_left == 0;
     change->base.node->turn = ++files->nodes.turn;
-    finish(&change->base, result->status, result->words);
+    if (result->status == DFS_OK && change->code == DFS_CLIENT_CREATE && made->state.is_removed != 0)
+        finish(&change->base, DFS_IO, "its name expired before the metadata server's reply arrived");
+    else
+        finish(&change->base, result->status, result->words);
 }
 
 /* Sending ---------------------------------------------------------------------------------------------------------- */

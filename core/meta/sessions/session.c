@@ -52,6 +52,15 @@ static void trace_inherited(const struct dfs_meta *meta, const struct meta_sessi
     }
 }
 
+/* The reply to a CREATE may have been lost, and the mount cannot pin the file before it has repeated the request. */
+static void renew_reservations(const struct dfs_meta *meta, const struct meta_session *session)
+{
+    struct meta_hold *hold = session->reservations > 0 ? meta_holds_of_session(meta->sessions, session->id, 0) : NULL;
+
+    for (; hold != NULL; hold = meta_holds_of_session(meta->sessions, session->id, hold->entry))
+        hold->reserved_at = meta->now;
+}
+
 void meta_clients_start(struct dfs_meta *meta)
 {
     meta->clients->begun_at = meta->fair;
@@ -61,6 +70,7 @@ void meta_clients_start(struct dfs_meta *meta)
         const uint64_t id = session->id;
 
         trace_inherited(meta, session);
+        renew_reservations(meta, session);
         if (session->is_mount)
             meta->clients->leases_end = meta->now + DFS_LEASE_NS + DFS_LEASE_NS / 10;
         if (meta->restored) /* its locks and open files belong to a state that is gone */
