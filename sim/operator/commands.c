@@ -1,5 +1,7 @@
 /* Random commands on a few files, one at a time. A model of versions, trash and properties predicts every reply. */
 #include "core/base/mem.h"
+#include "core/meta/copies/repair.h"
+#include "core/meta/server/server.h"
 #include "net_sim/prf.h"
 #include "sim/operator/activities.h"
 #include "sim/replicas/copies.h"
@@ -187,6 +189,18 @@ static void remove_file(struct model *model, struct file *file)
     file->exists = false;
 }
 
+/* Its replicas do not count as available. */
+static bool has_unfit_server(const struct sim_run *run)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+
+    for (uint32_t i = 0; meta != NULL && i < meta->repair->rooms->count; i++) {
+        if (meta_room_fitness(meta->repair->rooms, (uint16_t)i) == META_UNFIT)
+            return true;
+    }
+    return false;
+}
+
 static void explain(struct model *model, struct file *file)
 {
     struct sim_console *console = model->console;
@@ -201,7 +215,8 @@ static void explain(struct model *model, struct file *file)
     for (uint32_t i = 0; i < page->blocks_count; i++) {
         SIM_EQUAL(console, page->blocks[i].index, first + i);
         SIM_EQUAL(console, page->blocks[i].wanted, (uint64_t)console->run->cluster->options.settings.replication);
-        SIM_WITHIN(console, page->blocks[i].copies, sim_text_is(page->blocks[i].queue, "warm-up") ? 0 : 1,
+        SIM_WITHIN(console, page->blocks[i].copies,
+                   sim_text_is(page->blocks[i].queue, "warm-up") || has_unfit_server(console->run) ? 0 : 1,
                    console->run->cluster->options.data);
     }
 }
