@@ -109,7 +109,10 @@ void sim_swarm_metadata(const struct swarm *drawn)
     scenario->cluster.metadata = servers;
     if (servers > 1 && chance(&swarm, DRAW_METADATA, 4, QUOTA_PERCENT))
         small_quota(&swarm);
-    if (servers < 2 || sim_swarm_storm_metadata(&swarm))
+    /* A gateway's fault has a trigger too, but must not bring a storm to a day that loses several servers. */
+    const bool needs_calm = drawn->meta_has_its_day && !may_have_troubles(scenario);
+
+    if (servers < 2 || (!needs_calm && sim_swarm_storm_metadata(&swarm)))
         return;
     if (!may_have_troubles(scenario)) {
         shorten_pauses(scenario);

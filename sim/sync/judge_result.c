@@ -173,6 +173,9 @@ static bool may_omit(const struct trees_attempt *attempt, const struct trees_rep
         return true;
     if (trees_is_local(attempt, DFS_TARGET) && trees_image_find(&attempt->source, twin) != NULL)
         return true;
+    /* Protocol 7 makes a directory by a rename, which gives a removed one of that name longer paths in the trash. */
+    if (attempt->is_old && report->status == DFS_TOO_LARGE && dfs_tree_is_directory(report->path))
+        return true;
     return lacks_space(attempt, report->status) || is_too_long(attempt, report->path) ||
            (!attempt->policy.removes && trees_image_find(&attempt->before, twin) != NULL);
 }
