@@ -1,6 +1,6 @@
 # For a Makefile: `include dfs-sim.mk`, then `make dfs-sim` runs the scenarios that changed since they last passed.
 SEEDS ?= 1..100
-SCENARIOS := $(wildcard scenarios/*.json)
+SCENARIOS := $(filter-out %.schema.json,$(wildcard scenarios/*.json))
 
 .PHONY: dfs-sim
 dfs-sim: $(SCENARIOS:.json=.passed)

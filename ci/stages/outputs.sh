@@ -71,12 +71,23 @@ sed -n 's/^    //p' out | bash -e >/dev/null
 schema=$(python3 -c 'import json; print(json.load(open("a folder/first.json"))["$schema"])')
 "$sim" schema | cmp - "a folder/$schema"
 ends 2 "already exists" "$sim" init "a folder/first.json"
+ends 0 "" "$sim" check "a folder"/*.json
+ends 0 "" "$sim" sweep "a folder/first.json" "a folder/$schema" --seeds 1
 
 # --timeout ends a run that needs too long, and the sweep goes on.
 echo '{"dfs_scenario": 1, "duration": "30d", "workload": [{"from": "0s", "rate": 1000, "clients": "all"}]}' >long.json
 ends 6 "" "$sim" sweep long.json b_file --seeds 1 --timeout 1s
 grep -q "after 1 s of CPU time" out && grep -q "^2 seeds, 1 failed" out || { echo "--timeout says nothing"; cat out; exit 1; }
 ends 6 "" "$sim" run long.json --timeout 1s
+
+# A sweep that is cut short names the files that it has not run, and still writes its report.
+ends 3 "b_file was not run: --time ended first" "$sim" sweep b_file --seeds 1 --time 1ns --junit cut.xml
+grep -q 'skipped="1"' cut.xml
+"$sim" sweep b_file long.json --seeds 1 -j 1 --junit stopped.xml >out 2>err &
+until [ -e stopped.xml ]; do sleep 0.01; done
+kill -TERM $!
+ends 143 "" wait $!
+grep -q '<skipped' stopped.xml
 
 # Nothing of a dfs-sim that was killed goes on.
 alive() { { cat /proc/[0-9]*/stat 2>/dev/null || true; } | awk -v group="$1" '{ sub(/.*\) /, ""); if ($3 == group && $1 != "Z") count++ } END { print count + 0 }'; }

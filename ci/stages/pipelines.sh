@@ -15,7 +15,6 @@ mkdir -p "$team/tools" "$team/scenarios"
 mv "$work"/packages/dfs-sim_*.deb "$team/tools"
 
 "$BUILD_RELEASE/bin/dfs-sim" init "$team/scenarios/first.json" >/dev/null
-mv "$team/scenarios/dfs-scenario.schema.json" "$team"
 sed -n 's/^      - run: //p' ci/github/workflow.yml >"$team/github.sh"
 sed -n '/^  script:/,/^  [a-z]*:$/s/^    - //p' ci/gitlab/gitlab-ci.yml >"$team/gitlab.sh"
 cp ci/make/dfs-sim.mk "$team/Makefile"

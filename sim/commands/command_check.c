@@ -121,6 +121,7 @@ static int command_check(const struct sim_command *command, const char *program,
         return sim_options_code(end);
     if (first == argc)
         return sim_usage_error("check requires at least one SCENARIO");
+    argc = sim_command_skip_schemas(first, argc, argv);
     for (int i = first; i < argc; i++) {
         const int code = check_file(argv[i]);
 

@@ -11,9 +11,6 @@
 
 #define FILE_DEFAULT "scenario.json"
 
-/* The "$schema" of the first scenario is this name. */
-#define SCHEMA_NAME "dfs-scenario.schema.json"
-
 #define PATH_BYTES 4096
 
 static int cannot_write(const char *file)
@@ -54,6 +51,19 @@ static int write_schema(const char *file)
     return close_whole(stream) ? 0 : cannot_write(file);
 }
 
+int sim_command_skip_schemas(int first, int argc, char **argv)
+{
+    int kept = first;
+
+    for (int i = first; i < argc; i++) {
+        const char *slash = strrchr(argv[i], '/');
+
+        if (strcmp(slash != NULL ? slash + 1 : argv[i], SIM_SCHEMA_NAME) != 0)
+            argv[kept++] = argv[i];
+    }
+    return kept > first ? kept : argc;
+}
+
 static int command_init(const struct sim_command *command, const char *program, int argc, char **argv)
 {
     char schema[PATH_BYTES];
@@ -68,7 +78,7 @@ static int command_init(const struct sim_command *command, const char *program, 
     const char *slash = strrchr(file, '/');
     const int folder = slash != NULL ? (int)(slash - file) + 1 : 0;
 
-    if (snprintf(schema, sizeof schema, "%.*s%s", folder, file, SCHEMA_NAME) >= (int)sizeof schema)
+    if (snprintf(schema, sizeof schema, "%.*s%s", folder, file, SIM_SCHEMA_NAME) >= (int)sizeof schema)
         return sim_usage_error("the file name is too long");
     int code = write_scenario(file);
 
@@ -88,6 +98,6 @@ const struct sim_command sim_command_init = {
     .line = "init [FILE]",
     .run = command_init,
     .before = "dfs-sim init [FILE]    write an example scenario (default " FILE_DEFAULT
-              ")\n\nThe command also writes " SCHEMA_NAME
+              ")\n\nThe command also writes " SIM_SCHEMA_NAME
               " to the same directory, for validation and completion in editors.\n",
 };

@@ -160,7 +160,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
         return sim_usage_error("an open-ended --seeds range requires --time");
     if (wanted.sweep.own_seeds && (argc == first || wanted.sweep.shards > 1))
         return sim_usage_error("\"--seeds own\" requires a SCENARIO and cannot be combined with --shard");
-    const size_t given = (size_t)(argc - first);
+    const size_t given = (size_t)(sim_command_skip_schemas(first, argc, argv) - first);
     struct sim_source *sources = dfs_alloc_zero_array(given + 1, sizeof *sources);
 
     struct sim_mistake *mistakes = dfs_alloc_zero_array(given + 1, sizeof *mistakes);

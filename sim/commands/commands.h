@@ -134,4 +134,10 @@ extern const struct sim_command sim_command_replay;
 /* All commands; NULL ends the list. */
 extern const struct sim_command *const sim_commands[];
 
+/* `init` writes this file beside the first scenario, whose "$schema" names it. */
+#define SIM_SCHEMA_NAME "dfs-scenario.schema.json"
+
+/* Removes it from the arguments, unless there are no others, because a shell's pattern matches it too. Returns argc. */
+int sim_command_skip_schemas(int first, int argc, char **argv);
+
 #endif

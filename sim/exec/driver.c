@@ -27,6 +27,7 @@ struct phase {
     dfs_time_ns deadline;
     const char *advice; /* for missing it */
     bool is_abandoned;
+    bool has_called; /* a mount */
 };
 
 /* Time ------------------------------------------------------------------------------------------------------------- */
@@ -152,6 +153,7 @@ static void admit(struct phase *phase, struct exec_mount *mount, const struct ex
 
     if (exec_request_is_call(request->bytes)) {
         phase->exec->used |= 1u << mount->index;
+        phase->has_called = true;
         if (mount->is_down && !phase->exec->has_lost_client)
             kill_program(phase->exec);
         if (!run->over) {
@@ -274,6 +276,9 @@ static void run_check(struct sim_run *run, void *arg)
     ask_mounts(&check, DFS_FILES_STOP, on_unmounted);
     close_mounts(exec, true);
     run_phase(&check);
+    if (!check.has_called)
+        sim_run_verdict(run, SIM_VACUOUS,
+                        "the check never used a mount; it must look in $DFS_MOUNT, so put it in single quotes");
 }
 
 /* The extension of the job ----------------------------------------------------------------------------------------- */

@@ -229,6 +229,15 @@ void sim_copies_look_on(struct sim_run *run, const char *path, const struct sim_
     const uint32_t count = sim_host_set_count(servers);
 
     look(run, path, servers, count > 0 ? count : 1, ret_count);
+    for (const struct sim_version *at = NULL;
+         path == NULL && (at = sim_copies_version_next(run->copies, at)) != NULL;) {
+        const bool is_only_kept = at->committed && at->removed && sim_copies_are_kept(run, at);
+
+        for (uint32_t i = 0; is_only_kept && i < at->blocks_count; i++) {
+            if (at->blocks[i] != NULL && at->blocks[i]->live == 0)
+                look_at_block(run, at, at->blocks[i], servers, count > 0 ? count : 1, ret_count);
+        }
+    }
 }
 
 uint32_t sim_copies_each(struct sim_run *run,

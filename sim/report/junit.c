@@ -82,16 +82,28 @@ void sim_junit_mistake(struct sim_junit *junit, const char *file, const char *me
     (void)fputs("\"/>\n  </testcase>\n", junit->cases);
 }
 
+void sim_junit_skip(struct sim_junit *junit, const char *file, const char *message)
+{
+    junit->tests_count++;
+    junit->skipped_count++;
+    (void)fputs("  <testcase classname=\"", junit->cases);
+    sim_xml_text(junit->cases, file);
+    (void)fputs("\" name=\"run\" time=\"0\">\n    <skipped message=\"", junit->cases);
+    sim_xml_text(junit->cases, message);
+    (void)fputs("\"/>\n  </testcase>\n", junit->cases);
+}
+
 bool sim_junit_close(struct sim_junit *junit, double seconds, const char *facts)
 {
     bool written = fclose(junit->cases) == 0; /* this completes cases_text */
 
-    written = fprintf(junit->file,
-                      "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-                      "<testsuite name=\"dfs-sim\" tests=\"%" PRIu64 "\" failures=\"%" PRIu64 "\" errors=\"%" PRIu64
-                      "\" skipped=\"0\" time=\"%.3f\">\n",
-                      junit->tests_count, junit->failures_count, junit->errors_count, seconds) > 0 &&
-              written;
+    written =
+        fprintf(junit->file,
+                "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
+                "<testsuite name=\"dfs-sim\" tests=\"%" PRIu64 "\" failures=\"%" PRIu64 "\" errors=\"%" PRIu64
+                "\" skipped=\"%" PRIu64 "\" time=\"%.3f\">\n",
+                junit->tests_count, junit->failures_count, junit->errors_count, junit->skipped_count, seconds) > 0 &&
+        written;
     written = fwrite(junit->cases_text, 1, junit->cases_bytes, junit->file) == junit->cases_bytes && written;
     facts_write(junit->file, "  ", facts);
     written = fputs("</testsuite>\n", junit->file) >= 0 && written;

@@ -20,6 +20,7 @@ struct sim_junit {
     uint64_t tests_count;
     uint64_t failures_count;
     uint64_t errors_count;
+    uint64_t skipped_count;
 };
 
 /* false: the file cannot be written, errno says why. */
@@ -37,6 +38,9 @@ void sim_junit_fail_end(struct sim_junit *junit, bool aborted, const char *facts
 
 /* A file that could not be run is an error. */
 void sim_junit_mistake(struct sim_junit *junit, const char *file, const char *message);
+
+/* A file for which there was no time. */
+void sim_junit_skip(struct sim_junit *junit, const char *file, const char *message);
 
 /* Writes everything and closes the file. `facts` are lines about the whole sweep. false: that failed, errno says why, and the file is no valid report. */
 bool sim_junit_close(struct sim_junit *junit, double seconds, const char *facts);

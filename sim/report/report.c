@@ -250,6 +250,34 @@ static void print_s3(FILE *out, const json_t *s3)
             (long long)integer(s3, "uncertain"), (long long)integer(s3, "objects"));
 }
 
+void sim_report_faults(FILE *out, const char *head, const json_t *result)
+{
+    enum { HOSTS_SHOWN = 8 };
+    const json_t *faults = json_object_get(json_object_get(result, "stats"), "faults");
+
+    for (size_t i = 0; i < json_array_size(faults); i++) {
+        const json_t *fault = json_array_get(faults, i);
+        const json_t *hosts = json_object_get(fault, "hosts");
+        const bool has_ended = json_object_get(fault, "to_ms") != NULL;
+
+        (void)fprintf(out, "%s%s (line %lld): ", head, text(fault, "kind"), (long long)integer(fault, "line"));
+        for (size_t k = 0; k < json_array_size(hosts) && k < HOSTS_SHOWN; k++)
+            (void)fprintf(out, "%s, ", json_string_value(json_array_get(hosts, k)));
+        if (json_array_size(hosts) > HOSTS_SHOWN)
+            (void)fprintf(out, "and %zu more, ", json_array_size(hosts) - HOSTS_SHOWN);
+        if (integer(fault, "times") > 1)
+            (void)fprintf(out, "%lld times ", (long long)integer(fault, "times"));
+        if (integer(fault, "times") == 0)
+            (void)fputs("never began", out);
+        else
+            (void)fprintf(out, "%s %.3f s", has_ended || integer(fault, "times") > 1 ? "from" : "at",
+                          (double)integer(fault, "from_ms") / 1e3);
+        if (has_ended)
+            (void)fprintf(out, " to %.3f s", (double)integer(fault, "to_ms") / 1e3);
+        (void)fputc('\n', out);
+    }
+}
+
 static void print_random_faults(FILE *out, const json_t *faults)
 {
     const long long asked = integer(faults, "asked");
@@ -386,6 +414,7 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
     print_operations(out, json_object_get(result, "operations"));
     sim_report_times(out, "  latency      ", json_object_get(result, "operations"));
     print_s3(out, json_object_get(stats, "s3"));
+    sim_report_faults(out, "  fault        ", result);
     print_random_faults(out, json_object_get(stats, "random_faults"));
     print_leaders(out, json_object_get(result, "leaders"));
     print_evictions(out, json_object_get(result, "evictions"));

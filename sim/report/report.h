@@ -23,6 +23,7 @@ json_t *sim_run_json(const struct sim_run *run);
 
 /* The result's `notes`, and how to print them, one per line after `head`. */
 json_t *sim_notes_json(const struct sim_run *run);
+void sim_report_faults(FILE *out, const char *head, const json_t *result);
 void sim_report_notes(FILE *out, const char *head, const json_t *result);
 
 /* JSON Schema of results (result.schema.json). */

@@ -5,6 +5,7 @@
 #include "sim/report/report.h"
 #include "sim/run/audit.h"
 #include "sim/run/expect.h"
+#include "sim/run/fault_records.h"
 #include "sim/run/run.h"
 #include "sim/s3/s3.h"
 #include "sim/world/exemptions.h"
@@ -236,6 +237,7 @@ static json_t *stats_json(const struct sim_run *run)
                                         (json_int_t)(risk.one_ns / DFS_MILLISECONDS), "one_copy_longest_ms",
                                         (json_int_t)(risk.one_longest_ns / DFS_MILLISECONDS)));
     (void)json_object_set_new(stats, "disks", disks_json(run));
+    (void)json_object_set_new(stats, "faults", sim_fault_records_json(run));
     const struct sim_random_account random = sim_nemesis_random_account(run->nemesis);
 
     if (random.asked > 0)

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/meta/state/namespace.h"
+#include "core/wire/snapshot.h"
 #include "sim/replicas/copies.h"
 #include "sim/run/audit_internal.h"
 #include "sim/run/balance.h"
@@ -41,6 +42,7 @@ struct reading {
 struct period {
     dfs_time_ns from;
     dfs_time_ns to;
+    bool is_counted; /* one of them was not refused with a correct error */
 };
 
 struct state {
@@ -81,6 +83,8 @@ struct sim_expects {
     size_t count;
     dfs_time_ns look_from; /* copies are first counted at this time of the scenario, after the planned faults */
     uint64_t s3_failures;  /* that no expectation covers */
+    uint64_t failures;     /* the same of other operations */
+    enum sim_operation_kind failed_kind; /* the first of them */
     struct sim_shortfall shortfall;
 };
 
@@ -452,29 +456,48 @@ static void on_asked(struct sim_run *run, void *listener, const struct sim_opera
             continue;
         if (state->service.running == 0) {
             state->attempts = dfs_grow_array(state->attempts, state->attempts_count, sizeof *state->attempts);
-            state->attempts[state->attempts_count++] = (struct period){sim_run_time(run), DFS_NEVER};
+            state->attempts[state->attempts_count++] = (struct period){sim_run_time(run), DFS_NEVER, false};
         }
         sim_service_asked(&state->service, sim_run_time(run));
     }
 }
 
+static bool names_step(const struct sim_scenario *scenario, const struct sim_expect *expect,
+                       const struct sim_operation *operation)
+{
+    return expect->kind == SIM_EXPECT_OPERATION && operation->step < scenario->works_count &&
+           strcmp(scenario->works[operation->step].id, expect->id) == 0;
+}
+
 static void service_answered(struct sim_expects *expects, const struct sim_operation *operation)
 {
     const struct sim_run *run = expects->run;
+    const enum sim_outcome outcome = sim_operation_outcome(operation);
+    const bool is_hand_written = run->scenario->works_count > 0 && run->scenario->works[0].line > 0;
     bool is_covered = false;
 
     for (size_t i = 0; i < expects->count; i++) {
         struct state *state = &expects->states[i];
 
+        is_covered |= names_step(run->scenario, state->expect, operation);
         if (!sim_expect_is_about(state->expect, operation, operation->asked_at - run->zero))
             continue;
+        struct period *attempt = &state->attempts[state->attempts_count - 1];
+
         is_covered = true;
         sim_service_answered(&state->service, operation, sim_expect_within(state->expect), sim_run_time(run));
-        if (state->service.running == 0)
-            state->attempts[state->attempts_count - 1].to = sim_run_time(run);
+        attempt->is_counted |= outcome != SIM_OUTCOME_REFUSED;
+        if (state->service.running > 0)
+            continue;
+        attempt->to = sim_run_time(run);
+        state->attempts_count -= !attempt->is_counted;
     }
-    expects->s3_failures +=
-        !is_covered && sim_operation_is_s3(operation->kind) && sim_operation_outcome(operation) == SIM_OUTCOME_FAILURE;
+    if (is_covered || outcome != SIM_OUTCOME_FAILURE)
+        return;
+    if (sim_operation_is_s3(operation->kind))
+        expects->s3_failures++;
+    else if (is_hand_written && expects->failures++ == 0)
+        expects->failed_kind = operation->kind;
 }
 
 /* A fault without "for" lasts until the end of the workload, or until its hosts are restarted. */
@@ -658,14 +681,24 @@ static void readings_add_committed(struct state *state)
     }
 }
 
+/* The ledger knows only live names. */
+static bool is_of_snapshot(const struct sim_expect *expect)
+{
+    const char *name = expect->all ? NULL : strstr(expect->path, DFS_SNAPSHOTS_NAME "/");
+
+    return name != NULL && (name == expect->path || name[-1] == '/');
+}
+
 static void read_begin(void *arg, struct sim_world *world)
 {
     struct state *state = arg;
-    const struct sim_ledger *ledger = &state->expects->run->ledger;
+    struct sim_ledger *ledger = &state->expects->run->ledger;
 
     (void)world;
     state->begun = true;
     choose_clients(state);
+    if (is_of_snapshot(state->expect))
+        reading_add(state, sim_ledger_path(ledger, state->expect->path), NULL);
     if (ledger->has_folders)
         readings_add_committed(state);
     for (size_t i = 0; i < ledger->paths_count; i++) {
@@ -746,7 +779,7 @@ static void decide_readable(struct state *state)
             const dfs_time_ns at = operation->answered_at - run->zero;
 
             state->at = state->at == DFS_NEVER || at > state->at ? at : state->at;
-        } else if (!is_void(&state->readings[i])) {
+        } else if (is_of_snapshot(state->expect) || !is_void(&state->readings[i])) {
             state->ok = false;
             state->at = operation != NULL ? operation->asked_at - run->zero : (dfs_time_ns)state->expect->at_ns;
             (void)snprintf(state->message, sizeof state->message, "%s was not read within %g s: %s",
@@ -1222,6 +1255,12 @@ void sim_expects_decide(struct sim_expects *expects)
                           "%llu S3 requests failed that no expectation covers; add one such as "
                           "{\"operations\": \"s3\", \"succeed\": 0.9}",
                           (unsigned long long)expects->s3_failures);
+    if (expects->failures > 0)
+        sim_run_unchecked(expects->run, "failures",
+                          "no expectation covers %llu failed operation%s; add one such as "
+                          "{\"operations\": \"%s\", \"succeed\": 0.9}",
+                          (unsigned long long)expects->failures, expects->failures == 1 ? "" : "s",
+                          sim_operation_name(expects->failed_kind));
 }
 
 void sim_expects_decide_audit(struct sim_expects *expects)

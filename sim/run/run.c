@@ -11,6 +11,7 @@
 #include "sim/run/coverage.h"
 #include "sim/world/digest.h"
 #include "sim/run/expect.h"
+#include "sim/run/fault_records.h"
 #include "sim/run/holds.h"
 #include "sim/world/listen.h"
 #include "sim/nemesis/nemesis.h"
@@ -433,6 +434,7 @@ struct sim_run *sim_run_new_at(const struct sim_scenario *scenario, const struct
     run->history = sim_history_new(run);
     run->copies = sim_copies_new(run);
     run->nemesis = sim_nemesis_new(run);
+    run->fault_records = sim_fault_records_new(run);
     run->expects = sim_expects_new(run);
     run->admin = sim_operator_new(run);
     run->s3 = sim_s3_new(run);
@@ -696,6 +698,8 @@ static void conclude(struct sim_run *run, bool is_stuck, const struct sim_driver
         sim_run_unchecked(run, "files", "no file was read back, because the run ended before its audit");
     sim_expects_decide(run->expects);
     sim_nemesis_vacuity(run->nemesis);
+    if (driver == NULL) /* a job ends the workload itself, and reports the faults that it has missed */
+        sim_fault_records_judge(run);
     sim_workload_vacuity(run->workload);
     upgrades_vacuity(run);
     quotas_vacuity(run);

@@ -59,7 +59,7 @@ const char *sim_event_words(enum sim_event event); /* one sentence */
 /* The verb for which a trigger of JOURNAL_OPERATION waits: enum dfs_log_verb. -1: any. */
 int sim_trigger_log_verb(int operation);
 
-/* X(NAME, "key", whether `random` may draw it) */
+/* X(NAME, "key", whether `random` may draw it). Those up to CLOCK are faults of hosts and of the network. */
 #define SIM_FAULT_MAP(X) \
     X(CRASH, "crash", true) \
     X(RESTART, "restart", false) \

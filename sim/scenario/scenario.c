@@ -653,7 +653,8 @@ static const struct dfs_conf_key rows[] = {
      .min = 1,
      .max = TIME_MAX_NS,
      .default_text = DURATION_DEFAULT,
-     .help = "The time at which the workload and all temporary faults end."},
+     .help = "The time at which the workload and all temporary faults end. If a step or fault has a later time, the "
+             "default is 10 s after that."},
     {.name = "settle",
      .type = DFS_KEY_DURATION,
      .offset = AT(settle_ns),
@@ -937,8 +938,16 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
          check_snapshots(reader, object, scenario) != DFS_OK) &&
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
+    if (dfs_json_get(reader->doc, object, "duration") == NULL)
+        sim_implied_duration(scenario, TIME_MAX_NS);
     if (sim_own_settle(reader, cluster, scenario) != DFS_OK && !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
+    for (size_t i = 0; i < scenario->faults_count && reading->cluster_is_read; i++) {
+        if (!sim_implied_zones(&scenario->faults[i], sim_scenario_hosts(scenario)))
+            return dfs_key_refuse(reader, cluster,
+                                  "the zones of the fault on line %u have too many clients; name a site",
+                                  scenario->faults[i].line);
+    }
     if ((reading->cluster_is_read || !has_cluster) && sim_holds_check(reader, object, scenario) != DFS_OK &&
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;

@@ -53,6 +53,7 @@ struct sim_work {
     /* for a step */
     int64_t at_ns;
     struct sim_repeat repeat;
+    bool is_again; /* it and the step before it in the list come from one with "repeat" */
     enum sim_operation_kind kind;
     struct sim_host_ref client;
     char path[DFS_PATH_BYTES_MAX + 1]; /* for a login the user, "" the client's own; for a list the prefix */

@@ -164,6 +164,12 @@ enum dfs_status sim_repeat_faults(struct dfs_key_reader *reader, const struct df
                                   struct sim_scenario *scenario);
 
 /* The check of sim_fault_table. `base` is the struct sim_fault that was read from `object`. */
+/* scenario_implied.c. Extends the default duration beyond the written times, before repetitions are expanded. */
+void sim_implied_duration(struct sim_scenario *scenario, int64_t max_ns);
+
+/* Makes the zones of a fault include their hosts other than data servers. false: a list has no room for them. */
+bool sim_implied_zones(struct sim_fault *fault, struct sim_host_counts counts);
+
 enum dfs_status sim_fault_check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base);
 
 /* Fills a zeroed expectation. */

@@ -202,6 +202,8 @@ static enum dfs_status steps_add(struct dfs_key_reader *reader, const struct sim
         if (status != DFS_OK)
             return status;
     }
+    const size_t made_before = made->works_count;
+
     for (uint64_t n = 1; n <= times; n++) {
         for (uint32_t i = first; i < end; i++) {
             const struct names names = {.number = n, .client = i};
@@ -212,6 +214,7 @@ static enum dfs_status steps_add(struct dfs_key_reader *reader, const struct sim
 
             if (status != DFS_OK)
                 return status;
+            made->works[made->works_count - 1].is_again = times > 1 && made->works_count - 1 > made_before;
         }
     }
     return DFS_OK;

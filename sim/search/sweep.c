@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,6 +52,7 @@ struct state {
     struct worker *workers;
     uint64_t seed; /* the next seed */
     size_t source; /* the next source for that seed */
+    bool *has_run; /* by source: a seed of it has ended */
     bool exhausted;
     bool stopped;
     int error; /* exit code of a run that could not start; 0: none */
@@ -65,6 +67,29 @@ struct state {
     dfs_time_ns progressed;
     bool terminal;
 };
+
+static volatile sig_atomic_t ending_signal;
+static pid_t sweeping_process;
+
+/* The workers inherit this handler. */
+static void on_signal(int number)
+{
+    ending_signal = number;
+    if (getpid() != sweeping_process && signal(number, SIG_DFL) != SIG_ERR)
+        (void)raise(number);
+}
+
+/* A time limit of CI sends SIGTERM, and the results so far must still be written. */
+static void catch_signals(void)
+{
+    static const int numbers[] = {SIGTERM, SIGINT};
+
+    sweeping_process = getpid();
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        if (signal(numbers[i], on_signal) == SIG_IGN)
+            (void)signal(numbers[i], SIG_IGN);
+    }
+}
 
 /* Real time limits the sweep and appears in the figures. The simulation does not see it. */
 static dfs_time_ns real_now(void)
@@ -116,6 +141,7 @@ static char *facts_of(const json_t *result)
 
     DFS_ASSERT(lines != NULL);
     sim_report_times(lines, "", json_object_get(result, "operations"));
+    sim_report_faults(lines, "fault ", result);
     sim_report_without(lines, "without ", json_object_get(result, "without"));
     json_object_foreach(json_object_get(result, "unchecked"), what, words)
     {
@@ -287,6 +313,7 @@ static void take_outcome(struct state *state, struct worker *worker, json_t *out
         verdict != SIM_PASS ? sim_causes_add(&state->causes, job->source->file, job->seed, result) : NULL;
     char repeat[SIM_REPEAT_BYTES];
 
+    state->has_run[job->source - state->sweep->sources] = true;
     add_up(&state->totals, result, verdict);
     junit_case(state, worker, result, cause);
     repeat_command(state, job->source->file, job->seed, repeat, sizeof repeat);
@@ -308,7 +335,7 @@ static bool next_job(struct state *state, struct sim_job *ret_job)
 {
     const struct sim_sweep *sweep = state->sweep;
 
-    if (state->exhausted || state->stopped)
+    if (state->exhausted || state->stopped || ending_signal != 0)
         return false;
     if (sweep->time_ns > 0 && real_now() - state->began >= sweep->time_ns)
         return false;
@@ -365,12 +392,15 @@ static bool wait_workers(struct state *state)
     if (poll(fds, count, 1000) < 0 && errno != EINTR)
         return false;
     for (nfds_t i = 0; i < count; i++) {
+        if (ending_signal != 0)
+            (void)kill(of[i]->child.pid, SIGKILL);
         if (fds[i].revents == 0 || !sim_child_read(&of[i]->child))
             continue;
         of[i]->busy = false;
         json_t *outcome = sim_child_end(&of[i]->child);
 
-        take_outcome(state, of[i], outcome);
+        if (ending_signal == 0)
+            take_outcome(state, of[i], outcome);
         json_decref(outcome);
     }
     return true;
@@ -586,6 +616,25 @@ static int judge_reboots(const struct totals *totals)
     return sim_verdict_exit_code(SIM_VACUOUS);
 }
 
+/* Reports the files that the time limit or a signal has kept from running. Returns whether there are any. */
+static bool tell_skipped(struct state *state)
+{
+    const struct sim_sweep *sweep = state->sweep;
+    const bool is_cut_short = ending_signal != 0 || (!state->exhausted && !state->stopped);
+    const char *why = ending_signal != 0 ? "the sweep was interrupted first" : "--time ended first";
+    bool has_skipped = false;
+
+    for (size_t i = 0; i < sweep->sources_count && is_cut_short; i++) {
+        if (state->has_run[i])
+            continue;
+        has_skipped = true;
+        (void)fprintf(stderr, "dfs-sim: %s was not run: %s\n", dfs_quote_text(sweep->sources[i].file).text, why);
+        if (sweep->junit_file != NULL)
+            sim_junit_skip(&state->junit, sweep->sources[i].file, why);
+    }
+    return has_skipped;
+}
+
 int sim_sweep_run(const struct sim_sweep *sweep)
 {
     struct state state = {
@@ -598,6 +647,7 @@ int sim_sweep_run(const struct sim_sweep *sweep)
         state.exhausted = true;
     else
         state.seed += sweep->shard;
+    catch_signals();
     if (!open_outputs(&state))
         return 7;
     if (sweep->mistakes_count > 0) {
@@ -607,17 +657,25 @@ int sim_sweep_run(const struct sim_sweep *sweep)
         return close_outputs(&state) == 0 ? code : 7;
     }
     state.workers = dfs_alloc_zero_array(sweep->workers, sizeof *state.workers);
+    state.has_run = dfs_alloc_zero_array(sweep->sources_count, sizeof *state.has_run);
     do {
         fill_workers(&state);
         progress(&state);
     } while (wait_workers(&state));
     clear_progress(&state);
+    state.totals.seen[SIM_VACUOUS] |= tell_skipped(&state);
+    dfs_free(state.has_run);
     dfs_free(state.workers);
     sim_causes_sort(&state.causes);
     summarise(&state);
     code = close_outputs(&state);
     sim_causes_close(&state.causes);
     sim_exemption_counts_close(&state.exemptions);
+    if (ending_signal != 0) {
+        (void)fflush(stdout);
+        (void)signal(ending_signal, SIG_DFL);
+        (void)raise(ending_signal);
+    }
     if (state.error != 0)
         return state.error;
     if (code != 0)

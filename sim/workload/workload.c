@@ -938,6 +938,15 @@ bool sim_workload_none_succeeded(const struct sim_workload *workload, enum sim_o
     return ledger->ok[kind] + ledger->failed[kind] > 0 && workload->successes.of[kind].succeeded == 0;
 }
 
+static bool was_ever_issued(const struct sim_workload *workload, size_t first)
+{
+    for (size_t i = first; i < workload->tasks_count && (i == first || workload->tasks[i].work->is_again); i++) {
+        if (workload->tasks[i].operation != NULL)
+            return true;
+    }
+    return false;
+}
+
 void sim_workload_vacuity(struct sim_workload *workload)
 {
     struct sim_run *run = workload->run;
@@ -946,7 +955,7 @@ void sim_workload_vacuity(struct sim_workload *workload)
         const struct task *task = &workload->tasks[i];
 
         /* A step without a line was drawn, so it need not have been asked. */
-        if (!task->work->is_mix && task->operation == NULL && task->work->line > 0)
+        if (!task->work->is_mix && !task->work->is_again && task->work->line > 0 && !was_ever_issued(workload, i))
             sim_run_verdict(
                 run, SIM_VACUOUS,
                 "step %zu (line %u, %s of %s) was never issued: its client was down, or the scenario had ended", i,

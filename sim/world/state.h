@@ -118,6 +118,7 @@ struct sim_run {
     struct sim_trees *trees; /* NULL: the scenario has none, like the next */
     struct sim_mirror *mirror;
     struct sim_nemesis *nemesis;
+    struct sim_fault_records *fault_records;
     struct sim_expects *expects;
     struct sim_history *history;
     struct sim_copies *copies;
