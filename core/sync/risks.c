@@ -162,8 +162,24 @@ static bool changes_access(const struct sync_job *job)
     return has_both && (job->differs & DFS_DIFFERS_ATTRIBUTES) != 0 && (is_top(job) || changes_owner(job));
 }
 
+/* An empty directory protects nothing. */
+static bool reopens(const struct sync_job *job)
+{
+    const struct dfs_tree_entry *source = job->at[DFS_SOURCE];
+    const struct dfs_tree_entry *target = job->at[DFS_TARGET];
+
+    if (!sync_exists(source) || !sync_exists(target) || (job->differs & DFS_DIFFERS_ATTRIBUTES) == 0)
+        return false;
+    const bool widens = (source->item.attributes.mode & ~target->item.attributes.mode & 077) != 0;
+    const bool is_restricted_later = change_time_of(source) != 0 && change_time_of(target) > change_time_of(source);
+
+    return widens && is_restricted_later && (job->is_directory ? job->has_common : target->item.size_bytes > 0);
+}
+
 void sync_risks_note_end(struct sync_job *job)
 {
+    if (weighs(job) && reopens(job))
+        sync_risk_add(job->sync, DFS_RISK_REOPENS, job->path);
     if (!weighs(job) || !job->is_directory)
         return;
     const struct dfs_tree_entry *target = job->at[DFS_TARGET];

@@ -132,6 +132,7 @@ enum dfs_sync_risk_kind {
     DFS_RISK_REMOVES_NEWER,  /* removed files that no copy has put there */
     DFS_RISK_TAKES_OVER,     /* directories in use that get another owner or other permissions */
     DFS_RISK_DISOWNS,        /* replaced files of other users, with policy.drops_owners */
+    DFS_RISK_REOPENS,        /* entries that get wider permissions from a source that has changed less recently */
     DFS_RISK_NESTS,          /* entries of the source that exist beside the new target already */
     DFS_RISK_ENTERS_MOUNT,   /* mount points below which everything is removed */
     DFS_RISK_QUOTA,          /* quotas that the result exceeds; the examples are whole sentences */

@@ -87,6 +87,18 @@ def single_files(cluster: Cluster, name: str) -> None:
     silent(cluster, "get", "--force", f"{name}/a/1", f"{local}/a")
 
 
+def closed_directories(cluster: Cluster, name: str) -> None:
+    local = imported(cluster, name)
+    time.sleep(0.02)  # the kernel's clock advances in ticks
+    os.chmod(f"{local}/a", 0o700)
+    with locally_unchanged(local):
+        refused(cluster, "opened again", "get", *UPDATE, name, local)
+    silent(cluster, "put", *UPDATE, local, name)
+    time.sleep(0.02)
+    os.chmod(f"{local}/a", 0o755)
+    silent(cluster, "put", *UPDATE, local, name)
+
+
 def absolute_patterns(cluster: Cluster, name: str) -> None:
     local = imported(cluster, name)
     cluster.bad(2, "would match nothing", "get", *UPDATE, "--exclude", f"{local}/a", name, local)
@@ -171,8 +183,9 @@ def released_default_warns(cluster: Cluster, name: str) -> None:
 
 
 def test_slips() -> None:
-    run_cases(empty_sources, newer_work, local_originals, single_files, absolute_patterns, parent_as_target,
-              slashes_of_rsync, ordinary_updates, rotations_and_reverts, quotas, terminal_asks, released_default_warns)
+    run_cases(empty_sources, newer_work, local_originals, single_files, closed_directories, absolute_patterns,
+              parent_as_target, slashes_of_rsync, ordinary_updates, rotations_and_reverts, quotas, terminal_asks,
+              released_default_warns)
 
 
 def test_other_users_and_disks() -> None:
@@ -182,7 +195,11 @@ def test_other_users_and_disks() -> None:
             harness.run("chown", "-R", uid, dated(make(cluster.file(name), {".profile": b"1"})))
         silent(cluster, "put", *UPDATE, cluster.file("ann"), "ann")
         refused(cluster, "another owner", "get", "-r", "--archive", "ann", cluster.file("bob"))
-        refused(cluster, "would become yours", "get", "-r", "ann", cluster.file("ann"))
+        refused(cluster, "of other users", "get", "-r", "ann", cluster.file("ann"))
+        silent(cluster, "put", cluster.file("bob/.profile"), "ann/")
+        cluster.good("chmod", "600", "ann/.profile")
+        refused(cluster, "of other users", "put", cluster.file("ann/.profile"), "ann/")
+        silent(cluster, "put", "--force", cluster.file("ann/.profile"), "ann/")
         os.mkdir(f"{disk}/lost+found")
         silent(cluster, "get", "-r", "--archive", "ann", disk)
         cluster.good("mkdir", "-p", "usb/stick")

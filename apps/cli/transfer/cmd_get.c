@@ -2,7 +2,7 @@
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/files/entry.h"
 #include "apps/cli/snapshot/subject.h"
-#include "apps/cli/sync/risks.h"
+#include "apps/cli/transfer/overwrites.h"
 #include "apps/cli/transfer/transfer.h"
 #include "apps/cli/transfer/tree_options.h"
 #include "apps/common/os/file.h"
@@ -221,43 +221,11 @@ static int sync_descriptor(const char *what, const char *local)
 
 /* dfs get ---------------------------------------------------------------------------------------------------------- */
 
-static bool is_newer_here(const struct remote *remote, const struct transfer_file *file)
-{
-    struct dfs_tree_entry stored;
-    struct stat local;
-
-    if (lstat(file->local, &local) != 0 || !S_ISREG(local.st_mode) || local.st_size == 0 ||
-        remote_look(remote, (struct dfs_w_past){.tick = 0}, file->path, DFS_KIND_FILE, &stored) != DFS_OK)
-        return false;
-    const int64_t stored_ns = (int64_t)stored.item.attributes.modified_ns;
-
-    return stored.item.kind == DFS_KIND_FILE && stored_ns != 0 &&
-           (int64_t)dfs_local_time_ns(&local.st_mtim) > stored_ns;
-}
-
-/* A user who names only the directory may not know which files it has. */
-static int check_newer(const struct get *get, struct cli_session *session, const char *local,
-                       const struct transfer *transfer)
-{
-    const struct tree_run run = {.policy.trees[DFS_TARGET] = {DFS_SITE_LOCAL, .path = local},
-                                 .remote = {session, NULL}};
-    struct dfs_sync_risk risks[DFS_RISK_KINDS] = {{0}};
-    struct dfs_sync_risk *newer = &risks[DFS_RISK_REPLACES_NEWER];
-
-    if ((get->tree.given & 1u << TREE_FORCE) != 0 || !dfs_directory_exists(local))
-        return 0;
-    for (size_t i = 0; i < transfer->count; i++) {
-        if (is_newer_here(&run.remote, &transfer->files[i]) && newer->count++ < DFS_RISK_EXAMPLES)
-            newer->examples[newer->count - 1] = transfer->files[i].local;
-    }
-    return newer->count == 0 || risks_are_accepted(&run, risks) ? 0
-                                                                : cli_fail("GET", DFS_REFUSED, DFS_RISK_REFUSED_WORDS);
-}
-
 static int get_files(struct get *get, const struct cli_options *cli)
 {
     static const struct transfer_words words[] = {{DFS_IS_A_FOLDER, "is a directory; use -r to download it"},
                                                   {DFS_OK, NULL}};
+    const char *local = cli->options.arguments[cli->options.arguments_count - 1];
     struct transfer transfer = {.words = words};
     struct cli_session session;
     char what[TRANSFER_WHAT_BYTES];
@@ -270,8 +238,9 @@ static int get_files(struct get *get, const struct cli_options *cli)
         if (rc == 0) {
             if (get->prefer != NULL)
                 rc = cli_server_find_running(&session, what, get->prefer, &session.dfs->prefer);
-            if (rc == 0)
-                rc = check_newer(get, &session, cli->options.arguments[transfer.count], &transfer);
+            /* A user who names only the directory may not know which files it has. */
+            if (rc == 0 && (get->tree.given & 1u << TREE_FORCE) == 0 && dfs_directory_exists(local))
+                rc = overwrites_check_get(&session, &transfer, local);
             if (rc == 0)
                 rc = transfer_run(&session, &transfer, start_file, file_done, get, !cli->json);
             if (rc == 0 && get->how.sync)

@@ -2,6 +2,7 @@
 #include "apps/cli/files/beside.h"
 #include "apps/cli/files/entry.h"
 #include "apps/cli/transfer/tree_options.h"
+#include "apps/cli/transfer/overwrites.h"
 #include "apps/cli/transfer/transfer.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/output.h"
@@ -371,6 +372,16 @@ static int put_all(struct put *put, struct cli_session *session)
     return (int)worst;
 }
 
+/* Returns -1, or the exit code. With -r, files get their owners as part of an import. */
+static int check_owners(const struct put *put, const struct cli_options *cli, struct cli_session *session)
+{
+    const bool may_replace = !put->recursive && !put->how.if_absent && (put->tree.given & 1u << TREE_FORCE) == 0;
+    const char *target = cli->options.arguments[cli->options.arguments_count - 1];
+    const int rc = may_replace ? overwrites_check_put(session, &put->files, target + strspn(target, "/")) : 0;
+
+    return rc != 0 ? rc : -1;
+}
+
 static int run_command(struct put *put, int argc, char **argv)
 {
     struct cli_session session;
@@ -395,6 +406,7 @@ static int run_command(struct put *put, int argc, char **argv)
     (void)snprintf(what, sizeof what, "PUT %s", put->files.count > 0 ? put->files.files[0].path : "");
     if (rc < 0 && (rc = cli_session_open(&session, &cli, true, what)) == 0) {
         rc = check_overlap(put, &cli, &session);
+        rc = rc < 0 ? check_owners(put, &cli, &session) : rc;
         rc = rc < 0 ? put_all(put, &session) : rc;
         cli_session_close(&session);
     }
