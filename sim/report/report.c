@@ -423,12 +423,13 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
     print_risk(out, json_object_get(stats, "under_replicated"));
     print_unrepaired(out, json_object_get(stats, "unrepaired"));
     if (json_is_integer(settled))
-        (void)fprintf(out, "  settled      idle %s at %.3f s; %lld files read back",
+        (void)fprintf(out, "  settled      idle %s at %.3f s; %lld file%s read back",
                       json_is_true(json_object_get(stats, "metadata_down")) ? "without a metadata server"
                       : json_object_get(stats, "unrepaired") != NULL        ? "but under-replicated"
                       : integer(stats, "files_lost") > 0                    ? "but with lost files"
                                                                             : "and fully repaired",
-                      (double)json_integer_value(settled) / 1e3, (long long)integer(stats, "files_read_back"));
+                      (double)json_integer_value(settled) / 1e3, (long long)integer(stats, "files_read_back"),
+                      integer(stats, "files_read_back") == 1 ? "" : "s");
     if (json_is_integer(settled) && integer(stats, "trash_read_back") > 0)
         (void)fprintf(out, ", and %lld versions in the trash", (long long)integer(stats, "trash_read_back"));
     if (json_is_integer(settled))

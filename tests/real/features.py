@@ -69,7 +69,8 @@ def enable(cluster: Cluster) -> None:
     expect(clients == [("admin", "127.0.0.1", 5)] and not any(report["features"].values()), f"{report}")
     expect(0 < report["since_ms"] <= report["old_clients"][0]["seen_ms"], f"{report}")
     features = cluster.json("features", "enable", "--yes")["features"]
-    expect(features == {"extents": True, "acls": False, "snapshots": False, "format7": False, "packs": False},
+    expect(features == {"extents": True, "acls": False, "snapshots": False, "format7": False, "packs": False,
+                        "format8": False},
            f"--yes: {features}")
     expect(b"extents: enabled" in cluster.good("features", "enable"), "a second enable")
 

@@ -89,7 +89,7 @@ def copy(cluster: Cluster, *words: object) -> None:
 
 
 def expect_download(cluster: Cluster, source: Path, target: Path) -> None:
-    copy(cluster, "get", "-r", "--sync", "t", target)
+    copy(cluster, "get", "-r", "--force", "--sync", "t", target)
     wanted, found = describe(source), describe(target)
     wrong = {name: (wanted.get(name), found.get(name)) for name in wanted | found
              if wanted.get(name) != found.get(name)}
@@ -193,7 +193,7 @@ def test_trees() -> None:
         start_metadata(cluster)
         expect_download(cluster, source, Path(cluster.file("restored")))
         expect(cluster.json("features")["features"]
-               == {"extents": True, "acls": True, "snapshots": True, "format7": True, "packs": True},
+               == {"extents": True, "acls": True, "snapshots": True, "format7": True, "packs": True, "format8": True},
                "the features after a restore")
 
         dots = "\U0010ff2e\U0010ff2e"

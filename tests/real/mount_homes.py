@@ -127,7 +127,7 @@ class Program:
 @contextlib.contextmanager
 def started(*words: str) -> Iterator[Program]:
     with subprocess.Popen([*AS_ANN, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                          stderr=subprocess.DEVNULL, bufsize=0) as process:
+                          stderr=subprocess.DEVNULL, bufsize=0, start_new_session=True) as process:
         yield Program(process)
 
 

@@ -373,12 +373,14 @@ static int put_all(struct put *put, struct cli_session *session)
 }
 
 /* Returns -1, or the exit code. With -r, files get their owners as part of an import. */
-static int check_owners(const struct put *put, const struct cli_options *cli, struct cli_session *session)
+static int check_owners(struct put *put, const struct cli_options *cli, struct cli_session *session)
 {
     const bool may_replace = !put->recursive && !put->how.if_absent && (put->tree.given & 1u << TREE_FORCE) == 0;
     const char *target = cli->options.arguments[cli->options.arguments_count - 1];
     const int rc = may_replace ? overwrites_check_put(session, &put->files, target + strspn(target, "/")) : 0;
 
+    if (put->files.failed > 0)
+        transfer_say_missing(&put->files, "put", "stored", put->left_out, 2);
     return rc != 0 ? rc : -1;
 }
 

@@ -49,7 +49,7 @@ static void start(struct cli_session *session, const struct transfer_file *file,
     cli_session_start(session, &ret_look->job, DFS_CLIENT_LOOK, &look, take_item, ret_look);
 }
 
-static int check(struct tree_run *run, const struct transfer *transfer, enum dfs_sync_risk_kind kind,
+static int check(struct tree_run *run, struct transfer *transfer, enum dfs_sync_risk_kind kind,
                  bool (*is_risky)(const struct look *look))
 {
     struct cli_session *session = run->remote.session;
@@ -72,7 +72,8 @@ static int check(struct tree_run *run, const struct transfer *transfer, enum dfs
             const struct dfs_fault *fault = &looks[i].job.result.fault;
 
             /* The transfer would only wait as long again. */
-            if (rc == 0 && (fault->status == DFS_UNREACHABLE || fault->status == DFS_TIMEOUT)) {
+            if (fault->status == DFS_UNREACHABLE || fault->status == DFS_TIMEOUT) {
+                transfer->failed++;
                 (void)snprintf(what, sizeof what, "%s %s", run->verb, files[i].path);
                 rc = cli_fail(what, fault->status, fault->words);
             }
@@ -86,7 +87,7 @@ static int check(struct tree_run *run, const struct transfer *transfer, enum dfs
     return cli_fail(run->verb, DFS_REFUSED, DFS_RISK_REFUSED_WORDS);
 }
 
-int overwrites_check_get(struct cli_session *session, const struct transfer *transfer, const char *target)
+int overwrites_check_get(struct cli_session *session, struct transfer *transfer, const char *target)
 {
     struct tree_run run = {
         .policy.trees[DFS_TARGET] = {DFS_SITE_LOCAL, .path = target}, .remote = {session, NULL}, .verb = "GET"};
@@ -94,7 +95,7 @@ int overwrites_check_get(struct cli_session *session, const struct transfer *tra
     return check(&run, transfer, DFS_RISK_REPLACES_NEWER, replaces_newer);
 }
 
-int overwrites_check_put(struct cli_session *session, const struct transfer *transfer, const char *target)
+int overwrites_check_put(struct cli_session *session, struct transfer *transfer, const char *target)
 {
     struct tree_run run = {
         .policy.trees[DFS_TARGET] = {DFS_SITE_FIRST, .path = target}, .remote = {session, NULL}, .verb = "PUT"};

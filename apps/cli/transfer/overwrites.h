@@ -5,12 +5,12 @@
 #include "apps/cli/transfer/transfer.h"
 
 /* Each reports its risk as a tree copy does, and returns 0 to go on, or the exit code. `target` is what the user has
- * typed. A file that cannot be looked up is no risk. */
+ * typed. A file that cannot be looked up is no risk, but counts as failed if the cluster does not respond. */
 
 /* Local files that are newer than those that would replace them. */
-int overwrites_check_get(struct cli_session *session, const struct transfer *transfer, const char *target);
+int overwrites_check_get(struct cli_session *session, struct transfer *transfer, const char *target);
 
 /* Stored files that would get another owner, although they or their replacements are private. */
-int overwrites_check_put(struct cli_session *session, const struct transfer *transfer, const char *target);
+int overwrites_check_put(struct cli_session *session, struct transfer *transfer, const char *target);
 
 #endif

@@ -276,7 +276,10 @@ static void try_write(struct files_request *request, enum dfs_status status, con
         (request->node->discards > 0 && dfs_files_is_writeback(files, &write->wanted));
 
     /* A program may close its lock file, which lifts the fence, and then retry what it had written under the lock. */
-    if (is_fenced && !write->wanted.appends && !dfs_files_is_writeback(files, &write->wanted)) {
+    const bool may_be_retried = !write->wanted.appends && !dfs_files_is_writeback(files, &write->wanted);
+
+    if (is_fenced && may_be_retried &&
+        dfs_files_fences_bind(&files->fences, &files->config.processes, write->authors)) {
         request->handle->error = DFS_SESSION_ENDED;
         request->handle->is_broken = true;
     }

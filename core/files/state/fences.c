@@ -164,3 +164,15 @@ bool dfs_files_fences_stop(const struct files_fences *fences, const struct dfs_f
     }
     return false;
 }
+
+bool dfs_files_fences_bind(const struct files_fences *fences, const struct dfs_files_processes *processes,
+                           struct files_users users)
+{
+    for (uint32_t i = 0; i < fences->count; i++) {
+        for (uint32_t k = 0; k < users.count && users.count <= FILES_USERS_MAX; k++) {
+            if (relation_of(&fences->at[i], processes, &users, k) == RELATED)
+                return true;
+        }
+    }
+    return false;
+}

@@ -44,4 +44,8 @@ bool dfs_files_fences_are_total(const struct files_fences *fences);
 bool dfs_files_fences_stop(const struct files_fences *fences, const struct dfs_files_processes *processes,
                            struct files_users users, uint64_t entry);
 
+/* Whether one of their processes is known to have relied on a lost lock. */
+bool dfs_files_fences_bind(const struct files_fences *fences, const struct dfs_files_processes *processes,
+                           struct files_users users);
+
 #endif
