@@ -81,7 +81,7 @@ static const struct dfs_conf_key rows[] = {
      .offset = AT(protocol),
      .min = DFS_PROTOCOL_LEAST,
      .max = DFS_PROTOCOL_MOST,
-     .help = "The newest protocol version that these hosts offer: 1, 5, 6, 7 or 8 (the default)."},
+     .help = "The newest protocol version that these hosts offer: 1, or 5 to 9 (the default)."},
     {.name = "upgraded",
      .type = DFS_KEY_DURATION,
      .offset = AT(upgraded_ns),
@@ -97,7 +97,7 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
 
     if (own->protocol > DFS_PROTOCOL_1 && own->protocol < DFS_SINCE_NEGOTIATION)
         return dfs_key_refuse(reader, dfs_json_get(reader->doc, object, "protocol"),
-                              "expected 1, 5, 6, 7 or 8; the other versions were never released");
+                              "expected 1, or 5 to 9; the other versions were never released");
     if (own->upgraded_ns != 0 && own->protocol == 0)
         return dfs_key_refuse(reader, object, "missing key \"protocol\" (the version before the upgrade)");
     if (own->zone_seen && own->zone.kind != SIM_HOST_ZONE)

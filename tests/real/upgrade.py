@@ -370,6 +370,31 @@ def test_format_7() -> None:
         expect(code != 0 and "format 7" in cluster.log(leader), f"0.4 refuses the journal: exit {code}")
 
 
+@harness.tier("gate")
+def test_format_8() -> None:
+    """Only the feature converts the journal, and only once no standby runs 0.5."""
+    old = released(FIFTH)
+    if not etcd_rig.is_installed():
+        raise Skipped("a standby needs etcd")
+    with Cluster(data=4, config=(NEVER_EVICTS,), folder=old, metadata=2) as cluster:
+        first, second = server_of(cluster, "standby"), server_of(cluster, "leader")
+        replace(cluster, first, BIN)
+        cluster.stop(second)
+        cluster.good("put", "-", "f", stdin=b"x")
+        cluster.up_without_waiting(second, folder=old)
+        cluster.bad(3, "standby", "features", "enable", "format8")
+        cluster.bad(3, "dfs features enable format8", "config", "set", "risky_copies", "refuse")
+        replace(cluster, second, BIN)
+        wait_until(lambda: cluster.dfs("features", "enable", "format8")[0] == 0, 10, "the feature is enabled")
+        cluster.good("config", "set", "risky_copies", "refuse")
+        leader = server_of(cluster, "leader")
+        cluster.stop(leader)
+        expect(cluster.good("get", "f", "-", folder=old) == b"x", "a client of 0.5")
+        expect(cluster.json("config", "get", "risky_copies")["value"] == "refuse", "the setting after a failover")
+        code = cluster.up_without_waiting(leader, folder=old).wait(timeout=harness.COMMAND_S)
+        expect(code != 0 and "format 8" in cluster.log(leader), f"0.5 refuses the journal: exit {code}")
+
+
 def test_from_0_3() -> None:
     upgrade("third release", RETURNING_ORDER, THIRD, CONFIG, metadata_servers())
 

@@ -72,7 +72,7 @@ static int check(struct tree_run *run, struct transfer *transfer, enum dfs_sync_
             const struct dfs_fault *fault = &looks[i].job.result.fault;
 
             /* The transfer would only wait as long again. */
-            if (fault->status == DFS_UNREACHABLE || fault->status == DFS_TIMEOUT) {
+            if (fault->status == DFS_UNREACHABLE || fault->status == DFS_TIMEOUT || fault->status == DFS_ABORTED) {
                 transfer->failed++;
                 (void)snprintf(what, sizeof what, "%s %s", run->verb, files[i].path);
                 rc = cli_fail(what, fault->status, fault->words);
