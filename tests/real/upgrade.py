@@ -383,8 +383,9 @@ def test_format_8() -> None:
         cluster.good("put", "-", "f", stdin=b"x")
         cluster.up_without_waiting(second, folder=old)
         cluster.bad(3, "standby", "features", "enable", "format8")
-        cluster.bad(3, "dfs features enable format8", "config", "set", "risky_copies", "refuse")
         replace(cluster, second, BIN)
+        wait_until(lambda: b"dfs features enable format8" in cluster.dfs("config", "set", "risky_copies", "refuse")[2],
+                   10, "the setting needs the feature")
         wait_until(lambda: cluster.dfs("features", "enable", "format8")[0] == 0, 10, "the feature is enabled")
         cluster.good("config", "set", "risky_copies", "refuse")
         leader = server_of(cluster, "leader")
