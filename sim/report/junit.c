@@ -71,26 +71,28 @@ void sim_junit_fail_end(struct sim_junit *junit, bool aborted, const char *facts
     case_end(junit, facts);
 }
 
-void sim_junit_mistake(struct sim_junit *junit, const char *file, const char *message)
+/* A case for a file of which no seed has run. `element` is the name of its outcome, with any other attributes. */
+static void file_case(struct sim_junit *junit, const char *file, const char *name, const char *element,
+                      const char *message)
 {
     junit->tests_count++;
-    junit->errors_count++;
     (void)fputs("  <testcase classname=\"", junit->cases);
     sim_xml_text(junit->cases, file);
-    (void)fputs("\" name=\"read\" time=\"0\">\n    <error type=\"mistake\" message=\"", junit->cases);
+    (void)fprintf(junit->cases, "\" name=\"%s\" time=\"0\">\n    <%s message=\"", name, element);
     sim_xml_text(junit->cases, message);
     (void)fputs("\"/>\n  </testcase>\n", junit->cases);
 }
 
+void sim_junit_mistake(struct sim_junit *junit, const char *file, const char *message)
+{
+    junit->errors_count++;
+    file_case(junit, file, "read", "error type=\"mistake\"", message);
+}
+
 void sim_junit_skip(struct sim_junit *junit, const char *file, const char *message)
 {
-    junit->tests_count++;
     junit->skipped_count++;
-    (void)fputs("  <testcase classname=\"", junit->cases);
-    sim_xml_text(junit->cases, file);
-    (void)fputs("\" name=\"run\" time=\"0\">\n    <skipped message=\"", junit->cases);
-    sim_xml_text(junit->cases, message);
-    (void)fputs("\"/>\n  </testcase>\n", junit->cases);
+    file_case(junit, file, "run", "skipped", message);
 }
 
 bool sim_junit_close(struct sim_junit *junit, double seconds, const char *facts)

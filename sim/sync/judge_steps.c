@@ -31,8 +31,9 @@ static const char *deviation(const struct trees_attempt *attempt, const struct t
 /* Whether the run has seen this path as the judges do, and has not asked about this kind of risk. */
 static bool has_not_asked(const struct trees_attempt *attempt, enum dfs_sync_risk_kind kind, const char *path)
 {
-    return attempt->policy.weighs_risks && (attempt->risks & 1u << kind) == 0 && !attempt->has_trouble &&
-           !attempt->is_source_changing && !trees_is_unsteady(attempt, path);
+    const bool has_seen_it = !attempt->has_trouble && !attempt->is_source_changing && !trees_is_unsteady(attempt, path);
+
+    return attempt->policy.weighs_risks && has_seen_it && (attempt->risks & 1u << kind) == 0;
 }
 
 static bool is_newer(const struct trees_inode *a, const struct trees_inode *b)
@@ -60,9 +61,9 @@ static void judge_replaced(struct trees_attempt *attempt, const struct trees_ent
     const struct trees_inode *source = trees_image_find(&attempt->source, entry->path);
     const struct trees_inode *old = trees_image_find(&attempt->before, entry->path);
     const bool has_files = source != NULL && old != NULL && old->content != NULL && entry->is.content != NULL;
+    const bool is_replaced = has_files && old->content->size != entry->is.content->size;
 
-    if (has_files && old->content->size != entry->is.content->size && is_newer(old, source) &&
-        has_not_asked(attempt, DFS_RISK_REPLACES_NEWER, entry->path))
+    if (is_replaced && is_newer(old, source) && has_not_asked(attempt, DFS_RISK_REPLACES_NEWER, entry->path))
         trees_violation(attempt, CHECKER, entry->path, "was newer than the source, and was replaced without consent");
 }
 
