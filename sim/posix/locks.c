@@ -2,7 +2,7 @@
  * Checks that conflicting locks exclude each other, and that a lock is refused or delayed only for a reason.
  *
  * A host can lose its locks in a fault without knowing it. Then the holder and its children are fenced, so of two
- * conflicting holders at most one may change anything. Its other processes must go on. That locks revalidate and
+ * conflicting holders at most one may change anything. Its other processes must continue. That locks revalidate and
  * unlocks commit is part of data.c.
  */
 #include "sim/posix/history.h"

@@ -1,7 +1,7 @@
 /* What a scenario file means without saying so: its default duration, and the other hosts in a fault's zone. */
 #include "sim/scenario/scenario_internal.h"
 
-/* The workload goes on for so long after the last written time, so that it sees an outage end. */
+/* The workload continues this long after the last written time, so that it sees an outage end. */
 #define AFTERMATH_NS (10 * (int64_t)DFS_SECONDS)
 
 static int64_t last_start(int64_t at_ns, const struct sim_repeat *repeat)

@@ -4,8 +4,8 @@
 
 #include "apps/cli/transfer/transfer.h"
 
-/* Each reports its risk as a tree copy does, and returns 0 to go on, or the exit code. `target` is what the user has
- * typed. A file that cannot be looked up is no risk, but counts as failed if the cluster does not respond. */
+/* Each reports its risk as a tree copy does, and returns 0 to continue, or the exit code. `target` is the operand.
+ * A file that cannot be looked up is no risk, but counts as failed if the cluster does not respond. */
 
 /* Local files that are newer than those that would replace them. */
 int overwrites_check_get(struct cli_session *session, struct transfer *transfer, const char *target);

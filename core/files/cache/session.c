@@ -539,7 +539,7 @@ void dfs_files_session_check(struct dfs_files *files, uint64_t session, enum dfs
 
 void dfs_files_session_abandon(struct dfs_files *files, uint64_t session)
 {
-    if (session != 0 && session == files->session.id) /* the program must not go on as if its commit had failed */
+    if (session != 0 && session == files->session.id) /* the commit may have succeeded, so keep no locks */
         files->session.heir = FILES_HEIR_NONE;
     lose(files, session, "uncertain");
 }
