@@ -43,6 +43,8 @@ class Taken:
                 count, runs = int(said["count"]), int(said["runs"])
             except (ValueError, KeyError) as error:
                 raise SystemExit(f"{file_name}:{number}: invalid path record: {error}") from error
+            if path[0] == "mark":  # `dfs-sim coverage` reports these
+                continue
             self.counts[path] = self.counts.get(path, 0) + count
             by = self.sources.setdefault(path, {})
             by[source] = by.get(source, 0) + runs

@@ -104,7 +104,7 @@ static void env_trace(void *ctx, const struct dfs_trace *trace)
 
     if (trace->kind == DFS_TRACE_STATE)
         sim_trace_mix(world, edge_hash(world, trace), (uint64_t)trace->status << 24 | host->index);
-    else if (trace->kind != DFS_TRACE_AUDIT) /* only observers get those */
+    else if (trace->kind != DFS_TRACE_AUDIT && trace->kind != DFS_TRACE_MARK) /* only observers get those */
         trace_fact(world, host, trace);
     if ((host->hears_traces >> trace->kind & 1) != 0)
         tell_trace(host, trace);

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/client/put_block.h"
+#include "core/env/marks.h"
 #include "core/env/trace.h"
 #include "core/wire/grant.h"
 
@@ -284,8 +285,10 @@ static void resume_answered(struct client_request *request, const struct dfs_inc
             return;
         }
         /* A commit whose answer was lost may have stored the file. Then there is no upload, and the next commit is told so. */
-        if (answer.status == DFS_UPLOAD_LOST && put->phase == CLIENT_PUT_COMMITTING && put->commits_sent > 0)
+        if (answer.status == DFS_UPLOAD_LOST && put->phase == CLIENT_PUT_COMMITTING && put->commits_sent > 0) {
+            DFS_MARK(&put->client->env, CLIENT_STREAM_MAY_BE_STORED);
             return;
+        }
         /* The server tests conditions only after it has found that the upload was not committed. */
         put->is_refused = put->entry == 0 && (answer.status == DFS_EXISTS || answer.status == DFS_NOT_FOUND ||
                                               answer.status == DFS_PRECONDITION_FAILED);
@@ -300,6 +303,7 @@ static void resume_answered(struct client_request *request, const struct dfs_inc
             "the block size changed during the upload, and the source cannot be reread; repeat the upload");
         return;
     }
+    DFS_MARK(&put->client->env, CLIENT_STREAM_RESUMED);
     put->epoch = m->epoch;
     put->lease_ns = m->lease_ns;
     take_replication(put, m);

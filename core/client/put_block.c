@@ -5,6 +5,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
 #include "core/base/seal.h"
+#include "core/env/marks.h"
 #include "core/env/trace.h"
 #include "core/wire/grant.h"
 
@@ -859,10 +860,12 @@ static void recheck_answered(struct client_request *request, const struct dfs_in
  * same block name. */
 static void recheck(struct client_put_block *block)
 {
-    if (block->granted.grant.epoch != block->put->epoch)
+    if (block->granted.grant.epoch != block->put->epoch) {
+        DFS_MARK(&block->put->client->env, CLIENT_BLOCK_MOVED_AFTER_FAILOVER);
         block_failed(block, DFS_GRANT_EXPIRED, 0, "no response since the metadata server changed", NULL, 0, "timeout");
-    else if (!dfs_client_request_is_running(&block->put->resume))
+    } else if (!dfs_client_request_is_running(&block->put->resume)) {
         dfs_client_request_start(&block->recheck);
+    }
 }
 
 /* Time ------------------------------------------------------------------------------------------------------------------------------ */

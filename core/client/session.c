@@ -2,6 +2,7 @@
 #include "core/client/session.h"
 
 #include "core/base/assert.h"
+#include "core/env/marks.h"
 #include "core/env/trace.h"
 #include "core/wire/cause.h"
 #include "core/wire/version.h"
@@ -319,6 +320,7 @@ static void send_or_refuse(struct client_session *session)
 /* Metadata has requests, and is silent. */
 static void leave_silent(struct client_session *session)
 {
+    DFS_MARK(session->env, CLIENT_SERVER_SILENT);
     session->silences++;
     server_failed(session, DFS_TIMEOUT, NULL);
     reset(session, "timeout");

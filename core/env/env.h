@@ -315,6 +315,7 @@ struct dfs_local_ops {
     X(FRAME_BAD, "frame_bad") /* a peer sent a frame that cannot be decoded: status, text */ \
     X(NOTE, "note")           /* for people: text */ \
     X(STAY, "stay")           /* an event did not change a machine's state: texts as STATE; only with `stays` */ \
+    X(MARK, "mark")           /* a = enum dfs_mark_name, text = its name */ \
     X(AUDIT, "audit") /* for people: text = what was done, text2 = user, text3 = from where, text4 = to what; status */
 
 enum dfs_trace_kind {

@@ -1,6 +1,7 @@
 #include "core/files/fence.h"
 
 #include "core/base/assert.h"
+#include "core/env/marks.h"
 #include "core/env/trace.h"
 #include "core/files/locks/locks.h"
 #include "core/files/dirty/pages.h"
@@ -23,8 +24,10 @@ static bool is_reserved(const struct files_node *node)
     const struct files_dirty *dirty = node->dirty;
 
     /* A lookup may have shown the end of the session as a removal of the file. */
-    if (dirty != NULL && dirty->unreserved_at > dirty->files->session.alive_at)
+    if (dirty != NULL && dirty->unreserved_at > dirty->files->session.alive_at) {
+        DFS_MARK(&dirty->files->adapter.env, MOUNT_RESERVATION_LOST);
         return true;
+    }
     return node->state.is_reserved != 0 && node->state.is_removed == 0;
 }
 

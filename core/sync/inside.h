@@ -251,6 +251,7 @@ void sync_call(struct sync_job *job, enum dfs_sync_side side, enum dfs_client_co
                sync_take *take);
 void sync_call_local(struct sync_job *job, struct dfs_tree_op op); /* by default on the job's path in the target */
 void sync_report(const struct sync_job *job, enum dfs_sync_news news, enum dfs_status status, const char *words);
+void sync_mark(const struct sync_job *job, enum dfs_mark_name mark);
 void sync_keep(struct sync_job *job, struct dfs_tree_entry **slot, const struct dfs_tree_entry *entry); /* or NULL */
 void sync_page_add(struct sync_job *job, const struct dfs_tree_entry *entry);
 void sync_content_close(struct sync_job *job);

@@ -262,6 +262,12 @@ void dfs_sync_answer_local(struct dfs_sync *sync, uint64_t id, const struct dfs_
     }
 }
 
+void sync_mark(const struct sync_job *job, enum dfs_mark_name mark)
+{
+    if (job->sync->host.mark != NULL)
+        job->sync->host.mark(job->sync->host.ctx, mark);
+}
+
 void sync_report(const struct sync_job *job, enum dfs_sync_news news, enum dfs_status status, const char *words)
 {
     struct dfs_sync *sync = job->sync;

@@ -163,10 +163,12 @@ static void prepare(struct sync_job *job)
     if (policy->mode != DFS_SYNC_COPY || job->status != DFS_OK)
         return;
     if (policy->undo != NULL && sync_exists(job->at[DFS_TARGET])) {
+        sync_mark(job, DFS_MARK_TREE_UNDO_SNAPSHOT);
         take_snapshot(job, DFS_TARGET, policy->undo, policy->undo_keep_ms,
                       policy->undo_keep_ms != 0 ? DFS_SNAPSHOT_UNDO : DFS_SNAPSHOT_ORDINARY);
     } else if (policy->freezes && job->sync->view.source_tick == 0 && job->is_directory &&
                !sync_lacks(job, DFS_SOURCE, DFS_SINCE_FORMAT_7)) {
+        sync_mark(job, DFS_MARK_TREE_SOURCE_FROZEN);
         sync_catch(job, sync_ignore);
         take_snapshot(job, DFS_SOURCE, TEMPORARY_NAME, dfs_min(TEMPORARY_MS, policy->limits.hold_ms),
                       DFS_SNAPSHOT_TEMPORARY);
@@ -181,6 +183,7 @@ static void await_root(struct sync_job *job)
         return;
     SYNC_DO(job, await_root);
     if (job->sync->now >= job->sync->renews_at) {
+        sync_mark(job, DFS_MARK_TREE_HOLD_RENEWED);
         hold_all(job);
         return;
     }
@@ -235,8 +238,10 @@ static void next_pass(struct sync_job *job)
 {
     struct dfs_sync *sync = job->sync;
 
-    if (sync->passes > SYNC_CHECK && sync->refusals > 0)
+    if (sync->passes > SYNC_CHECK && sync->refusals > 0) {
+        sync_mark(job, DFS_MARK_TREE_REFUSED);
         sync_fail(job, DFS_REFUSED, "nothing was changed");
+    }
     if (sync->passes > SYNC_REMOVE || job->status != DFS_OK || sync->view.status != DFS_OK)
         return;
     sync->pass = (enum sync_pass)sync->passes++;
@@ -253,6 +258,8 @@ static void next_pass(struct sync_job *job)
         sync->refusals = sync->view.entries_planned = sync->view.bytes_planned = 0;
         sync->has_extras = sync->is_tight = false;
     }
+    if (sync->pass == SYNC_FREE && sync->is_tight)
+        sync_mark(job, DFS_MARK_TREE_SPACE_FREED_FIRST);
     if (sync->pass == SYNC_COPY)
         sync->credit_bytes = 0;
     SYNC_DO(job, open_trees, spawn_root, await_root);

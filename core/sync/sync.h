@@ -8,6 +8,7 @@
 #define DFS_CORE_SYNC_SYNC_H
 
 #include "core/client/client.h"
+#include "core/env/marks.h"
 #include "core/sync/tree.h"
 
 /* Files are cloned within a cluster, and transferred between sites. A tree at no site is empty. */
@@ -167,6 +168,7 @@ struct dfs_sync_host {
     void (*report)(void *ctx, const struct dfs_sync_report *report);
     /* At most once, before the first change, and also in a dry run. The risks stay valid until dfs_sync_consent. */
     void (*ask)(void *ctx, const struct dfs_sync_risk risks[DFS_RISK_KINDS]);
+    void (*mark)(void *ctx, enum dfs_mark_name mark); /* may be NULL */
 };
 
 struct dfs_sync_view {

@@ -230,6 +230,8 @@ static void on_part_looked(struct sync_job *job)
     job->stored.file = job->found->item.file;
     if (job->found->item.kind != DFS_KIND_FILE || job->found->details.is_lost)
         SYNC_DO(job, take_buffer, read_part, put_part);
+    else
+        sync_mark(job, DFS_MARK_TREE_PART_RESUMED);
 }
 
 static void upload_parts(struct sync_job *job)
@@ -299,6 +301,7 @@ static void remove_part(struct sync_job *job)
 
     if (!sync_exists(job->found))
         return;
+    sync_mark(job, DFS_MARK_TREE_PART_SWEPT);
     job->sync->view.has_changed = job->is_touched = true;
     SYNC_DO(job, sync_sweep_parts);
     sync_call(

@@ -401,6 +401,7 @@ static void examine(struct sync_job *job)
     if (!sync_follow_move(job) || !is_concerned(job))
         return;
     if (has_vanished(job)) {
+        sync_mark(job, DFS_MARK_TREE_ENTRY_LEFT_SOURCE);
         sync_fail(job, DFS_NOT_FOUND, "it has left the source during the run, and was kept; run the command again");
         return;
     }

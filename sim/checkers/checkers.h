@@ -49,6 +49,7 @@ extern const struct sim_checker sim_checker_standbys;
 extern const struct sim_checker sim_checker_cluster_settings;
 extern const struct sim_checker sim_checker_discovery;
 extern const struct sim_checker sim_checker_mirror;
+extern const struct sim_checker sim_checker_power_cut;
 extern const struct sim_checker sim_checker_sessions;
 extern const struct sim_checker sim_checker_successors;
 extern const struct sim_checker sim_checker_status;
@@ -85,7 +86,8 @@ static inline bool sim_checker_is_late_joined(const struct sim_run *run, const s
 {
     const struct dfs_m_joined *joined = seen->body;
 
-    return joined->incarnation < newest && seen->message->from != sim_cluster_meta_host(run->cluster);
+    return SIM_MARK(run, LATE_JOINED,
+                    joined->incarnation < newest && seen->message->from != sim_cluster_meta_host(run->cluster));
 }
 
 #endif

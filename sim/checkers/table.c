@@ -36,6 +36,7 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_cluster_settings,
     &sim_checker_discovery,
     &sim_checker_mirror,
+    &sim_checker_power_cut,
     &sim_checker_sessions,
     &sim_checker_successors,
     &sim_checker_status,

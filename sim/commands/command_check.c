@@ -2,6 +2,7 @@
 #include "sim/commands/commands.h"
 #include "sim/job/job.h"
 #include "sim/scenario/roles.h"
+#include "sim/search/shell_word.h"
 
 #include <stdio.h>
 
@@ -93,11 +94,11 @@ static int check_file(const char *file)
         status = sim_source_read(&source, seed, &scenario, &error);
         is_for_risk = status != DFS_OK && is_valid_for_risk(&source, seed);
         if (status == DFS_OK && source.bytes != NULL && !has_warned)
-            has_warned = warn_of_times(file, &scenario);
+            has_warned = warn_of_times(sim_printable(file).text, &scenario);
         if (status == DFS_OK && seed == CHECK_SEEDS)
-            (void)printf("%s: %s: %zu workload %s, %zu fault%s, %zu expectation%s\n", file, scenario.name,
-                         scenario.works_count, scenario.works_count == 1 ? "entry" : "entries", scenario.faults_count,
-                         scenario.faults_count == 1 ? "" : "s", scenario.expects_count,
+            (void)printf("%s: %s: %zu workload %s, %zu fault%s, %zu expectation%s\n", sim_printable(file).text,
+                         scenario.name, scenario.works_count, scenario.works_count == 1 ? "entry" : "entries",
+                         scenario.faults_count, scenario.faults_count == 1 ? "" : "s", scenario.expects_count,
                          scenario.expects_count == 1 ? "" : "s");
         sim_scenario_close(&scenario);
     }
@@ -106,7 +107,7 @@ static int check_file(const char *file)
         return 0;
     (void)fprintf(stderr, "%s\n", error.text);
     if (is_for_risk)
-        (void)fprintf(stderr, "%s: too large to run, but valid for `dfs-sim risk`\n", file);
+        (void)fprintf(stderr, "%s: too large to run, but valid for `dfs-sim risk`\n", sim_printable(file).text);
     return EXIT_USAGE;
 }
 

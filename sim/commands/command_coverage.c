@@ -3,6 +3,7 @@
 #include "sim/commands/commands.h"
 #include "sim/report/cobertura.h"
 #include "sim/report/coverage_page.h"
+#include "sim/scenario/marks.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -15,6 +16,7 @@ struct coverage_options {
     const char *cobertura;
     double fail_under; /* percent */
     bool list;
+    bool all_marks;
 };
 
 static bool read_percent(void *base, const char *text, struct dfs_why *ret_why)
@@ -43,10 +45,14 @@ static const struct sim_option options[] = {
      .type = SIM_OPTION_CUSTOM,
      .read = read_percent,
      .help = "exit with 1 if less than PERCENT of the reachable transitions were taken"},
+    {.name = "all-marks",
+     .type = SIM_OPTION_FLAG,
+     .offset = offsetof(struct coverage_options, all_marks),
+     .help = "exit with 1 if a mark was never reached (see `dfs-sim marks`)"},
     {.name = "list",
      .type = SIM_OPTION_FLAG,
      .offset = offsetof(struct coverage_options, list),
-     .help = "print each transition, with the command of a run that takes it"},
+     .help = "print each transition and mark, with the command of a run that takes it"},
 };
 
 static int write_report(const struct sim_coverage_page *page, const char *name,
@@ -73,6 +79,33 @@ static void print_line(const struct sim_coverage_page *page, const char *noticed
     (void)printf("%4zu of %4zu state transitions %s\n", taken, all, words);
 }
 
+static void print_hits(const struct sim_transition *taken)
+{
+    if (taken->hits == 0)
+        (void)puts(taken->is_reachable ? "never taken" : "unreachable");
+    else if (taken->repeat == NULL)
+        (void)printf("%" PRId64 " taken\n", taken->hits);
+    else
+        (void)printf("%" PRId64 " taken; repeat with %s\n", taken->hits, taken->repeat);
+}
+
+/* Returns the number of marks that were reached. */
+static unsigned print_marks(const struct sim_coverage_page *page, const struct coverage_options *wanted)
+{
+    unsigned reached = 0;
+
+    for (unsigned mark = 0; mark < SIM_MARK_COUNT; mark++) {
+        const struct sim_transition taken = sim_coverage_page_mark(page, mark);
+
+        reached += taken.hits > 0;
+        if (wanted->list || (wanted->all_marks && taken.hits == 0)) {
+            (void)printf("mark %s: ", taken.event);
+            print_hits(&taken);
+        }
+    }
+    return reached;
+}
+
 static void print_transitions(const struct sim_coverage_page *page, const json_t *machine)
 {
     for (size_t i = 0; i < json_array_size(json_object_get(machine, "paths")); i++) {
@@ -80,12 +113,7 @@ static void print_transitions(const struct sim_coverage_page *page, const json_t
 
         (void)printf("%s: %s %s -> %s: ", json_string_value(json_object_get(machine, "machine")), transition.from,
                      transition.event, transition.to);
-        if (transition.hits == 0)
-            (void)puts(transition.is_reachable ? "never taken" : "unreachable");
-        else if (transition.repeat == NULL)
-            (void)printf("%" PRId64 " taken\n", transition.hits);
-        else
-            (void)printf("%" PRId64 " taken; repeat with %s\n", transition.hits, transition.repeat);
+        print_hits(&transition);
     }
 }
 
@@ -101,15 +129,22 @@ static int print_summary(const struct sim_coverage_page *page, const struct cove
 
     for (size_t i = 0; wanted->list && i < json_array_size(page->machines); i++)
         print_transitions(page, json_array_get(page->machines, i));
+    const unsigned marks = print_marks(page, wanted);
+
     print_line(page, "clients", "visible to applications");
     print_line(page, "operators", "visible to operators");
     print_line(page, "inside", "internal to the servers");
+    (void)printf("%4u of %4u marks\n", marks, (unsigned)SIM_MARK_COUNT);
     (void)printf("coverage: %.2f%% (%zu of %zu reachable transitions; no scenario can trigger the other %zu)\n",
                  percent, figure.taken, figure.reachable, figure.unreachable);
     (void)printf("%s lists the state transitions that were never taken, and how to reach them\n", wanted->page);
+    (void)fflush(stdout);
+    if (wanted->all_marks && marks < SIM_MARK_COUNT) {
+        (void)fprintf(stderr, "dfs-sim: %u marks were never reached; see %s\n", SIM_MARK_COUNT - marks, wanted->page);
+        return 1;
+    }
     if (percent >= wanted->fail_under)
         return 0;
-    (void)fflush(stdout);
     (void)fprintf(stderr, "dfs-sim: coverage is %.2f%%, below --fail-under %g; see %s for the missing transitions\n",
                   percent, wanted->fail_under, wanted->page);
     return 1;
@@ -148,7 +183,7 @@ static int command_coverage(const struct sim_command *command, const char *progr
 
 const struct sim_command sim_command_coverage = {
     .name = "coverage",
-    .line = "coverage FILE... [-o PAGE] [--cobertura FILE] [--fail-under PERCENT] [--list]",
+    .line = "coverage FILE... [-o PAGE] [--cobertura FILE] [--fail-under PERCENT] [--all-marks] [--list]",
     .run = command_coverage,
     SIM_OPTIONS(options),
     .before = "dfs-sim coverage FILE... [-o PAGE]    write an HTML report of the "

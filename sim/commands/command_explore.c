@@ -442,7 +442,7 @@ static int explore(struct wanted *wanted, const char *file)
     if (sim_source_read(&source, wanted->explore.scope.seed, &scenario, &error) == DFS_OK)
         code = explore_scenario(wanted, &scenario);
     else
-        code = sim_usage_error("%s", error.text);
+        code = sim_scenario_error(error.text);
     wanted->explore.source = NULL;
     sim_scenario_close(&scenario);
     sim_source_close(&source);

@@ -123,6 +123,7 @@ extern const struct sim_command sim_command_bench;
 extern const struct sim_command sim_command_coverage;
 extern const struct sim_command sim_command_paths;
 extern const struct sim_command sim_command_exemptions;
+extern const struct sim_command sim_command_marks;
 extern const struct sim_command sim_command_dissector;
 extern const struct sim_command sim_command_costs;
 extern const struct sim_command sim_command_explore;

@@ -5,10 +5,12 @@
 #include "core/conf/units.h"
 #include "core/conf/words.h"
 #include "apps/options/options.h"
+#include "sim/search/shell_word.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,9 +23,10 @@
 
 static void print_error(const char *format, va_list arguments)
 {
-    (void)fputs("dfs-sim: ", stderr);
-    (void)vfprintf(stderr, format, arguments);
-    (void)fputs("\n", stderr);
+    char text[2 * PATH_MAX];
+
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    (void)fprintf(stderr, "dfs-sim: %s\n", sim_printable(text).text);
 }
 
 int sim_usage_error(const char *format, ...)
@@ -33,6 +36,12 @@ int sim_usage_error(const char *format, ...)
     va_start(arguments, format);
     print_error(format, arguments);
     va_end(arguments);
+    return EXIT_USAGE;
+}
+
+int sim_scenario_error(const char *lines)
+{
+    (void)fprintf(stderr, "dfs-sim: %s\n", lines);
     return EXIT_USAGE;
 }
 

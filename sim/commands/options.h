@@ -88,6 +88,9 @@ bool sim_seeds_read(const char *text, uint64_t *ret_first, uint64_t *ret_last);
 int sim_usage_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int sim_world_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
+/* Prints the errors of a scenario file, whose text the reader has quoted. Returns the exit code. */
+int sim_scenario_error(const char *lines);
+
 /* Flushes standard output. Returns `code`, or 7 instead of 0 if some output could not be written. */
 int sim_command_flush(int code);
 

@@ -257,10 +257,10 @@ static void run_job(struct sim_run *run, void *arg)
     sim_nemesis_job_ended(run->nemesis);
     exec_faults_report(exec);
     if (exec->is_complete && exec->calls == 0)
-        sim_run_verdict(run, SIM_VACUOUS, "the job never used a mount; it must work in $DFS_MOUNT");
+        SIM_NOTHING(run, SIM_OF_WORKLOAD, "job", "the job never used a mount; it must work in $DFS_MOUNT");
     if (!exec->has_check || !exec->is_complete)
-        sim_run_unchecked(run, "job_files", "the contents of the job's files were not verified, because %s",
-                          exec->has_check ? "it did not finish" : "there is no --check");
+        SIM_UNCHECKED(run, "job_files", "the contents of the job's files were not verified, because %s",
+                      exec->has_check ? "it did not finish" : "there is no --check");
 }
 
 static void run_check(struct sim_run *run, void *arg)
@@ -277,8 +277,8 @@ static void run_check(struct sim_run *run, void *arg)
     close_mounts(exec, true);
     run_phase(&check);
     if (!check.has_called)
-        sim_run_verdict(run, SIM_VACUOUS,
-                        "the check never used a mount; it must look in $DFS_MOUNT, so put it in single quotes");
+        SIM_NOTHING(run, SIM_OF_EXPECTATION, "check",
+                    "the check never used a mount; it must look in $DFS_MOUNT, so put it in single quotes");
 }
 
 /* The extension of the job ----------------------------------------------------------------------------------------- */

@@ -331,9 +331,8 @@ struct sim_history *sim_history_new(struct sim_run *run)
 void sim_history_invalidate(struct sim_history *history)
 {
     history->has_failed = true;
-    sim_run_unchecked(
-        history->run, "history",
-        "the script has changed records of the journal, so later replies were not compared with the model");
+    SIM_UNCHECKED(history->run, "history",
+                  "the script has changed records of the journal, so later replies were not compared with the model");
 }
 
 bool sim_history_is_valid(const struct sim_history *history)

@@ -12,6 +12,7 @@
 #include "sim/job/heap.h"
 #include "sim/job/process.h"
 #include "sim/job/record.h"
+#include "sim/scenario/marks.h"
 #include "sim/swarm/swarm.h"
 #include "sim/report/trace_file.h"
 #include "sim/report/report.h"
@@ -63,7 +64,7 @@ static void name_after(const char *file, char name[SIM_NAME_BYTES])
     const char *dot = strrchr(stem, '.');
     const size_t count = dot != NULL && dot != stem ? (size_t)(dot - stem) : strlen(stem);
 
-    (void)snprintf(name, SIM_NAME_BYTES, "%.*s", (int)(count < SIM_NAME_BYTES ? count : SIM_NAME_BYTES - 1), stem);
+    dfs_quote_into(name, SIM_NAME_BYTES, stem, count);
 }
 
 static bool has_wanted(const struct sim_source *source, const struct sim_scenario *scenario)
@@ -183,14 +184,18 @@ static void attach(struct sim_run *run, void *arg)
 
 static json_t *failure(int exit_code, const char *words)
 {
-    return json_pack("{s:s, s:i}", "error", words, "exit", exit_code);
+    json_t *text = json_string(words);
+    char quoted[sizeof(struct dfs_conf_error)];
+
+    dfs_quote_into(quoted, sizeof quoted, words, strlen(words)); /* JSON holds only UTF-8 */
+    return json_pack("{s:o, s:i}", "error", text != NULL ? text : json_string(quoted), "exit", exit_code);
 }
 
 static json_t *cannot_write(const char *file)
 {
     struct dfs_why why;
 
-    dfs_why_set(&why, "cannot write %s: %s", file, strerror(errno));
+    dfs_why_set(&why, "cannot write %s: %s", dfs_quote_text(file).text, strerror(errno));
     return failure(7, why.text);
 }
 
@@ -209,6 +214,11 @@ static json_t *run_scenario(const struct sim_job *job, const struct sim_scenario
 
     sim_run_drive(run, job->extension != NULL ? &job->extension->driver : NULL);
     at_work = NULL;
+    for (unsigned mark = 0; mark < SIM_MARK_COUNT && run->coverage != NULL; mark++) {
+        if (run->marks[mark] > 0)
+            sim_coverage_add(run->coverage, SIM_COVERAGE_MARKS, SIM_COVERAGE_NO_STATE, sim_mark_name(mark),
+                             SIM_COVERAGE_NO_STATE, run->marks[mark]);
+    }
     outcome = json_pack("{s:o, s:o}", "result", sim_run_json(run), "coverage",
                         run->coverage != NULL ? sim_coverage_json(run->coverage) : json_null());
     if (job->html_file != NULL && !sim_html_write(attachments->html, run, job->html_file)) {

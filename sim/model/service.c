@@ -87,6 +87,8 @@ void sim_service_answered(struct sim_service *service, const struct sim_operatio
 
     service->running--;
     service->refused += outcome == SIM_OUTCOME_REFUSED;
+    if (outcome == SIM_OUTCOME_SUCCESS || outcome == SIM_OUTCOME_FAILURE)
+        service->longest_wait = dfs_time_max(service->longest_wait, operation->answered_at - operation->asked_at);
     switch (outcome) {
     case SIM_OUTCOME_SUCCESS:
         service->succeeded += !is_late;

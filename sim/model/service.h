@@ -28,8 +28,9 @@ struct sim_service {
     uint64_t succeeded;
     uint64_t late; /* succeeded, but not within the time */
     uint64_t failed[DFS_STATUS_COUNT];
-    bool has_missed;             /* an operation failed or was late, */
-    dfs_time_ns first_missed_at; /* and the earliest of them was issued at this time */
+    bool has_missed;              /* an operation failed or was late, */
+    dfs_time_ns first_missed_at;  /* and the earliest of them was issued at this time */
+    dfs_duration_ns longest_wait; /* of one counted operation, which other clients' successes may hide from `gap` */
     /* the longest time without a success while somebody wanted one */
     dfs_time_ns gap_from;
     dfs_duration_ns gap;

@@ -216,6 +216,7 @@ struct sim_injection *sim_planned_fire(struct sim_planned *plan, const struct si
     dfs_list_push(&nemesis->injections, &injection->link);
     injection->key = key_of(injection);
     plan->fired = true;
+    sim_planned_note_start(plan);
     if (!sim_fault_is_harmless(injection->fault->kind))
         fault_over(nemesis); /* a fault without an end counts as over when it begins */
     line_of_fault(plan);
@@ -301,6 +302,21 @@ void sim_nemesis_transition(struct sim_nemesis *nemesis, struct sim_host *host, 
 
         if (plan->fault->triggered && on->event == SIM_EVENT_TRANSITION &&
             sim_transition_matches(on, trace->text, trace->text2, trace->text3) && is_about(nemesis, &on->host, host))
+            triggered(plan);
+    }
+}
+
+void sim_nemesis_mark(struct sim_nemesis *nemesis, struct sim_host *host, enum dfs_mark_name mark)
+{
+    if (nemesis->run->zero == DFS_NEVER)
+        return;
+    (void)sim_run_mark(nemesis->run, mark, true);
+    for (size_t i = 0; i < nemesis->planned_count && !nemesis->stopped; i++) {
+        struct sim_planned *plan = &nemesis->planned[i];
+        const struct sim_trigger *on = &plan->fault->on;
+        const bool waits_for_marks = plan->fault->triggered && on->event == SIM_EVENT_MARK;
+
+        if (waits_for_marks && strcmp(on->mark, sim_mark_name(mark)) == 0 && is_about(nemesis, &on->host, host))
             triggered(plan);
     }
 }
@@ -443,6 +459,7 @@ struct sim_nemesis *sim_nemesis_new(struct sim_run *run)
     }
     *(struct sim_nemesis **)sim_listeners_add_owned(run, "nemesis", disk ? &with_disk : &without_disk, sizeof(void *)) =
         nemesis;
+    nemesis->records = sim_fault_records_new(run);
     sim_nemesis_observe(nemesis);
     sim_backups_listen(nemesis);
     return nemesis;
@@ -562,131 +579,4 @@ struct sim_nemesis_account sim_nemesis_account(const struct sim_nemesis *nemesis
         account.effect += injection->effect + sim_injection_hits(injection);
     }
     return account;
-}
-
-/* Why a fault of each kind had no effect. */
-static const char *const nothing[SIM_FAULT_COUNT] = {
-    [SIM_FAULT_CRASH] = "the host was already down",
-    [SIM_FAULT_RESTART] = "the host was already running",
-    [SIM_FAULT_PAUSE] = "the host was already down",
-    [SIM_FAULT_LEAVE] = "the host was already down",
-    [SIM_FAULT_REPLACE_MOUNT] = "the client had no running mount, or the run ended first",
-    [SIM_FAULT_CLONE_MOUNT] = "the client had no mount with a session",
-    [SIM_FAULT_PROMOTE] = "the host was down",
-    [SIM_FAULT_SET] = "the command did not succeed",
-    [SIM_FAULT_REPLICATION] = "the command did not succeed",
-    [SIM_FAULT_QUOTA] = "the command did not succeed",
-    [SIM_FAULT_HAND_OVER] = "the command did not succeed",
-    [SIM_FAULT_CONTROL_HOSTS] = "the command did not succeed",
-    [SIM_FAULT_PARTITION] = "no message was sent between the partitioned groups",
-    [SIM_FAULT_DROP] = "no message matched the fault",
-    [SIM_FAULT_DUPLICATE] = "no datagram matched the fault",
-    [SIM_FAULT_DELAY] = "no message matched the fault",
-    [SIM_FAULT_CORRUPT] = "no message matched the fault",
-    [SIM_FAULT_RESET] = "no connection was open between these hosts",
-    [SIM_FAULT_STALL] = "no connection was open between these hosts",
-    [SIM_FAULT_HALF_OPEN] = "no connection was open between these hosts",
-    [SIM_FAULT_BIT_ROT] = "no data was stored on the host",
-    [SIM_FAULT_DISK_ERROR] = "no disk operation matched the fault",
-    [SIM_FAULT_DISK_STALE] = "the disk was not read",
-    [SIM_FAULT_DISK_MISDIRECT] = "the disk was not read",
-    [SIM_FAULT_SYNC_ERROR] = "the disk was not synced",
-    [SIM_FAULT_FORGE] = "no matching datagram had been sent",
-    [SIM_FAULT_REPLAY] = "no matching datagram had been sent",
-    [SIM_FAULT_START_ON] = "no snapshot of the host's disk had been taken yet",
-    [SIM_FAULT_JOURNAL] = "no journal operation matched the fault, or there was no journal snapshot to restore",
-};
-
-static void say_nothing_happened(const struct sim_planned *plan, size_t index)
-{
-    const enum sim_fault_kind kind = plan->fault->kind;
-    const char *why = plan->error.text[0] != '\0' ? plan->error.text : nothing[kind];
-    struct sim_run *run = plan->nemesis->run;
-
-    if (kind == SIM_FAULT_RANDOM && plan->passed_over > 0)
-        sim_run_verdict(run, SIM_VACUOUS,
-                        "fault %zu (line %u, random) never took effect: all %llu generated faults were skipped, "
-                        "because no host was eligible or the faults could have destroyed a block's last replica",
-                        index, plan->fault->line, (unsigned long long)plan->passed_over);
-    else if (kind == SIM_FAULT_RANDOM && !plan->fired)
-        sim_run_verdict(run, SIM_VACUOUS,
-                        "fault %zu (line %u, random) never took effect: the time between \"from\" and \"to\" is too "
-                        "short to generate any fault at this \"rate\"",
-                        index, plan->fault->line);
-    else if (!plan->fired && plan->fault->at_ns >= run->scenario->duration_ns)
-        sim_run_verdict(run, SIM_VACUOUS,
-                        "fault %zu (line %u, %s) never took effect: it is due at %.3f s, but \"duration\" is %.3f s",
-                        index, plan->fault->line, sim_fault_name(kind), (double)plan->fault->at_ns / 1e9,
-                        (double)run->scenario->duration_ns / 1e9);
-    else
-        sim_run_verdict(run, SIM_VACUOUS, "fault %zu (line %u, %s) never took effect%s%s", index, plan->fault->line,
-                        sim_fault_name(kind), why != NULL ? ": " : "", why != NULL ? why : "");
-}
-
-static void say_never_triggered(const struct sim_planned *plan, size_t index)
-{
-    const struct sim_trigger *on = &plan->fault->on;
-    char which[3 * SIM_STATE_NAME_BYTES + 16] = "";
-
-    if (plan->trigger_seen > 0 && plan->trigger_seen >= (uint64_t)on->nth) {
-        sim_run_verdict(plan->nemesis->run, SIM_VACUOUS,
-                        "fault %zu (line %u, %s) was triggered, but \"after\" delays it beyond \"duration\"", index,
-                        plan->fault->line, sim_fault_name(plan->fault->kind));
-        return;
-    }
-    if (on->event == SIM_EVENT_TRANSITION)
-        (void)snprintf(which, sizeof which, " of %s%s%s%s%s", on->machine, on->leaves[0] != '\0' ? " from " : "",
-                       on->leaves, on->enters[0] != '\0' ? " to " : "", on->enters);
-    sim_run_verdict(plan->nemesis->run, SIM_VACUOUS,
-                    "fault %zu (line %u, %s) was never triggered: %s%s occurred %llu time%s", index, plan->fault->line,
-                    sim_fault_name(plan->fault->kind), sim_event_name(on->event), which,
-                    (unsigned long long)plan->trigger_seen, plan->trigger_seen == 1 ? "" : "s");
-}
-
-static bool is_after_job(const struct sim_planned *plan)
-{
-    if (!plan->nemesis->has_job_ended || plan->fired)
-        return false;
-    if (plan->fault->triggered)
-        return plan->trigger_seen > 0 && plan->trigger_seen >= (uint64_t)plan->fault->on.nth;
-    return plan->fault->kind != SIM_FAULT_RANDOM || (plan->asked > 0 && plan->passed_over == 0);
-}
-
-/* How often a repeated fault had an effect, at all of its times together. */
-static uint64_t effect_of_all(const struct sim_nemesis *nemesis, size_t first)
-{
-    uint64_t effect = nemesis->planned[first].effect;
-
-    for (size_t i = first + 1; i < nemesis->planned_count && nemesis->planned[i].fault->is_again; i++)
-        effect += nemesis->planned[i].effect;
-    return effect;
-}
-
-void sim_nemesis_vacuity(struct sim_nemesis *nemesis)
-{
-    dfs_list_each(at, &nemesis->injections)
-    {
-        struct sim_injection *injection = dfs_container_of(at, struct sim_injection, link);
-
-        injection->plan->effect += sim_injection_hits(injection); /* of faults that are still in force at the end */
-    }
-    for (size_t i = 0; i < nemesis->planned_count; i++) {
-        const struct sim_planned *plan = &nemesis->planned[i];
-
-        if (plan->fault->is_again || effect_of_all(nemesis, i) > 0)
-            continue;
-        if (plan->fault->line == 0)
-            continue; /* the scenario does not name this fault, so it need not have an effect */
-        if (is_after_job(plan))
-            sim_run_verdict(nemesis->run, SIM_VACUOUS,
-                            "fault %zu (line %u, %s) never took effect: the job ended first, at %.3f s; start faults "
-                            "with \"on\": {\"event\": \"call\"}, or use --pace real if the job computes or sleeps",
-                            i, plan->fault->line, sim_fault_name(plan->fault->kind),
-                            (double)nemesis->run->scenario->duration_ns / 1e9);
-        else if (plan->fault->triggered && !plan->fired)
-            say_never_triggered(plan, i);
-        else
-            say_nothing_happened(plan, i);
-    }
-    sim_nemesis_turns_vacuity(nemesis);
 }

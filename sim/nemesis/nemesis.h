@@ -5,6 +5,7 @@
 #ifndef DFS_SIM_NEMESIS_NEMESIS_H
 #define DFS_SIM_NEMESIS_NEMESIS_H
 
+#include "core/env/marks.h"
 #include "sim/world/state.h"
 
 struct sim_nemesis *sim_nemesis_new(struct sim_run *run); /* adds its listener */
@@ -35,6 +36,9 @@ void sim_nemesis_event(struct sim_nemesis *nemesis, enum sim_event event, struct
 
 /* The same for a trace of the kind STATE. */
 void sim_nemesis_transition(struct sim_nemesis *nemesis, struct sim_host *host, const struct dfs_trace *trace);
+
+/* Counts a mark of core, and reports it in the same way. `host` is NULL for the marks of tree commands. */
+void sim_nemesis_mark(struct sim_nemesis *nemesis, struct sim_host *host, enum dfs_mark_name mark);
 
 /* Records the beginning or the end of a fault that the caller injects itself. Ignores hosts outside the scenario. */
 void sim_nemesis_note_fault(struct sim_nemesis *nemesis, const struct sim_host *host, bool begins);
@@ -100,7 +104,10 @@ struct sim_random_account {
 };
 struct sim_random_account sim_nemesis_random_account(const struct sim_nemesis *nemesis);
 
-/* Adds the faults that never had an effect to the run's verdict. */
-void sim_nemesis_vacuity(struct sim_nemesis *nemesis);
+/* Records what became of each written fault, and of the written upgrades. Call it once, after the workload. */
+void sim_nemesis_evidence(struct sim_nemesis *nemesis);
+
+/* The key "faults" of a result's "stats". The repetitions of a fault share one item. The caller owns the array. */
+json_t *sim_nemesis_faults_json(const struct sim_nemesis *nemesis);
 
 #endif

@@ -585,7 +585,9 @@ static void disk_rules(struct sim_injection *injection, struct sim_disk *disk, s
     const struct sim_fault *fault = injection->fault;
     if (fault->ppb_seen && fault->ppb == 0)
         return; /* a probability of 0 hits no operation */
-    struct sim_disk_rule rule = {.ppb = (uint32_t)fault->ppb, .count = (uint64_t)fault->count, .status = DFS_IO};
+    struct sim_disk_rule rule = {.ppb = (uint32_t)fault->ppb,
+                                 .count = (uint64_t)fault->count,
+                                 .status = fault->no_space ? DFS_NO_SPACE : DFS_IO};
 
     switch ((int)fault->kind) {
     case SIM_FAULT_SYNC_ERROR:

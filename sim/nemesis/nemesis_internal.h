@@ -17,11 +17,12 @@ struct sim_planned {
     struct sim_nemesis *nemesis;
     const struct sim_fault *fault;
     size_t index;
-    uint64_t effect;       /* how often it had an effect */
-    uint64_t trigger_seen; /* how many of the events for which it waits have happened */
-    uint64_t asked;        /* RANDOM: faults that its rate or count asks for */
-    uint64_t applied;      /* RANDOM: faults that began */
-    uint64_t passed_over;  /* RANDOM: faults that found no host */
+    uint64_t effect;        /* how often it had an effect */
+    uint64_t trigger_seen;  /* how many of the events for which it waits have happened */
+    uint64_t asked;         /* RANDOM: faults that its rate or count asks for */
+    uint64_t applied;       /* RANDOM: faults that began */
+    uint64_t passed_over;   /* RANDOM: faults that found no host */
+    dfs_time_ns last_start; /* of the scenario; set at the end of the run */
     bool fired;
     struct dfs_why error;              /* the last one that an operator's command returned */
     struct sim_log_snapshot *snapshot; /* JOURNAL, PUT_BACK; NULL: not taken yet */
@@ -102,6 +103,7 @@ struct sim_recovery {
 
 struct sim_nemesis {
     struct sim_run *run;
+    struct sim_fault_records *records;
     struct sim_planned *planned;
     size_t planned_count;
     struct dfs_list injections;
@@ -242,7 +244,8 @@ void sim_nemesis_moments_free(struct sim_nemesis *nemesis);
 
 /* Begins a fault with "in_turn". In nemesis_turn.c. */
 void sim_planned_in_turn(struct sim_planned *plan);
-void sim_nemesis_turns_vacuity(const struct sim_nemesis *nemesis); /* adds the hosts that had no turn to the verdict */
+/* Whether the run ended before the last host had its turn. If so, *ret_why continues a sentence about the fault. */
+bool sim_planned_turns_are_cut(const struct sim_planned *plan, struct dfs_why *ret_why);
 void sim_nemesis_turns_free(struct sim_nemesis *nemesis);
 
 /* A random draw of an injection. It depends on what the fault does, on its hosts and on its time. So removing another
@@ -255,5 +258,11 @@ uint64_t sim_nemesis_draw(const struct sim_nemesis *nemesis, const char *purpose
                           uint64_t count);
 
 struct sim_injection *sim_planned_fire(struct sim_planned *plan, const struct sim_fault *drawn);
+
+/* nemesis_records.c. The run's listeners own the records. */
+struct sim_fault_records *sim_fault_records_new(struct sim_run *run);
+/* Why a fault that was injected has changed nothing all the same; NULL: it may have. */
+const char *sim_planned_idle_words(const struct sim_planned *plan);
+void sim_planned_note_start(const struct sim_planned *plan);
 
 #endif

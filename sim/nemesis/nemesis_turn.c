@@ -83,20 +83,20 @@ void sim_planned_in_turn(struct sim_planned *plan)
     turn_next(turns, nemesis->run->world);
 }
 
-void sim_nemesis_turns_vacuity(const struct sim_nemesis *nemesis)
+bool sim_planned_turns_are_cut(const struct sim_planned *plan, struct dfs_why *ret_why)
 {
-    dfs_list_each(at, &nemesis->turns)
+    dfs_list_each(at, &plan->nemesis->turns)
     {
         const struct sim_turns *turns = dfs_container_of_const(at, struct sim_turns, link);
-        const struct sim_fault *fault = turns->plan->fault;
 
-        if (turns->next < turns->hosts_count && fault->line > 0)
-            sim_run_verdict(nemesis->run, SIM_VACUOUS,
-                            "fault %zu (line %u, %s) was applied to only %u of %u hosts: the scenario ended before "
-                            "\"in_turn\" reached %s",
-                            turns->plan->index, fault->line, sim_fault_name(fault->kind), turns->next,
-                            turns->hosts_count, sim_host_name(sim_run_host(nemesis->run, turns->hosts[turns->next])));
+        if (turns->plan != plan || turns->next == turns->hosts_count)
+            continue;
+        dfs_why_set(ret_why, "was applied to only %u of %u hosts: the scenario ended before \"in_turn\" reached %s",
+                    turns->next, turns->hosts_count,
+                    sim_host_name(sim_run_host(plan->nemesis->run, turns->hosts[turns->next])));
+        return true;
     }
+    return false;
 }
 
 void sim_nemesis_turns_free(struct sim_nemesis *nemesis)

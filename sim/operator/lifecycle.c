@@ -246,8 +246,8 @@ void sim_lifecycle_run(struct sim_lifecycle *life, struct sim_console *owner, ui
     life->settings = life->run->cluster->options.settings;
     sim_console_subject(owner, "preparing the lifecycle");
     if (!sim_access_has_one_primary(life->run) || !sim_quota_has_room(owner, (uint64_t)steps * LIFE_NEW_BYTES_MAX)) {
-        sim_run_unchecked(life->run, "lifecycle",
-                          "\"lifecycle\" was skipped: it needs free space and one primary auth server");
+        SIM_UNCHECKED(life->run, "lifecycle",
+                      "\"lifecycle\" was skipped: it needs free space and one primary auth server");
         return;
     }
     life_set(life, DFS_SETTING_AT_trash_keep, TRASH_KEEP_NS);

@@ -88,7 +88,8 @@ void life_clone(struct sim_lifecycle *life)
     struct sim_console *console = change.is_guest ? &life->guest : life->owner;
 
     change.content = life_content_of(life, clone.bytes, clone.size);
-    change.clones_itself = clones_itself(&clone, &life->model.names[change.name]);
+    change.clones_itself =
+        SIM_MARK(life->run, CLONE_ONTO_ITSELF, clones_itself(&clone, &life->model.names[change.name]));
     life_subject(life, "the %s clones %u ranges to %s", change.is_guest ? "guest" : "owner", clone.count,
                  life->paths[change.name]);
     life_predict(life, &change);

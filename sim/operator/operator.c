@@ -165,7 +165,7 @@ static bool has_enough_servers(struct sim_run *run)
     if (!SIM_EXEMPT(run, OPERATOR_FEW_SERVERS,
                     sim_copies_active(run, &active) < run->cluster->options.settings.replication))
         return true;
-    sim_run_unchecked(run, "operator", "the operator's final writes were skipped, because too few servers were active");
+    SIM_UNCHECKED(run, "operator", "the operator's final writes were skipped, because too few servers were active");
     return false;
 }
 
@@ -192,9 +192,8 @@ bool sim_operator_finish(struct sim_operator *admin)
 
     if (SIM_EXEMPT(run, OPERATOR_LASTING_FAULT, !is_predictable(run))) {
         if (writes || words->status_ns > 0 || words->accounts_ns > 0 || words->shutdown)
-            sim_run_unchecked(
-                run, "operator",
-                "the operator's final steps were skipped, because of a lasting fault or an older protocol");
+            SIM_UNCHECKED(run, "operator",
+                          "the operator's final steps were skipped, because of a lasting fault or an older protocol");
         return false;
     }
     (void)sim_console_call(console, DFS_CLIENT_CLOSE, NULL, 0);
@@ -203,7 +202,7 @@ bool sim_operator_finish(struct sim_operator *admin)
     if (words->status_ns > 0)
         sim_reports_check(console);
     if (words->quotas > 0 && SIM_EXEMPT(run, OPERATOR_LASTING_FAULT, sim_lasting_has_quota(run, NULL))) {
-        sim_run_unchecked(run, "operator", "the operator's \"quotas\" were skipped, because of a lasting quota");
+        SIM_UNCHECKED(run, "operator", "the operator's \"quotas\" were skipped, because of a lasting quota");
     } else if (words->quotas > 0 && has_enough_servers(run)) {
         sim_quotas_check(console, (uint32_t)words->quotas);
         admin->race = sim_quota_race_run(console);

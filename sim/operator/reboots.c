@@ -376,8 +376,7 @@ void sim_reboots_check(struct sim_console *console, uint32_t count)
     const struct dfs_m_health_done *health = can_write ? status(&self) : NULL;
 
     if (health == NULL) {
-        sim_run_unchecked(self.run, "operator",
-                          "no host was rebooted, because of a lasting fault or an older protocol");
+        SIM_UNCHECKED(self.run, "operator", "no host was rebooted, because of a lasting fault or an older protocol");
         return;
     }
     note_working(&self, &working);
@@ -385,7 +384,7 @@ void sim_reboots_check(struct sim_console *console, uint32_t count)
         restart_while_well(&self, &working);
     reboot_in_turn(&self, count);
     if (self.run->safe_stops == 0)
-        sim_run_unchecked(self.run, "operator", "no host was called safe to stop");
+        SIM_UNCHECKED(self.run, "operator", "no host was called safe to stop");
     start_stopped(&self);
     await_return(&self, &working);
     sim_console_report(console, "health");

@@ -411,7 +411,7 @@ static void judge(struct sim_snapshotter *self, const struct meta_namespace *ns)
     const struct dfs_m_looked *looked = console->reply;
 
     if (console->status == DFS_DATA_LOST) /* the snapshot may be deleted before the audit can count the loss */
-        sim_run_unchecked(console->run, "operator", "a read of \"%.100s\" in a snapshot found no replica", self->path);
+        SIM_UNCHECKED(console->run, "operator", "a read of \"%.100s\" in a snapshot found no replica", self->path);
     if (!is_definite(console->status) || self->changes != self->snapshot->changes ||
         (self->is_by_path && self->place != place_of(ns, self->snapshot->taken.folder)))
         return;
@@ -485,7 +485,7 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     const struct meta_namespace *ns = served(run);
 
     if (!self->has_seen_any)
-        sim_run_unchecked(run, "operator", "the operator took no snapshot; that needs \"features\"");
+        SIM_UNCHECKED(run, "operator", "the operator took no snapshot; that needs \"features\"");
     self->cleans_since = self->cleans_since == 0 ? sim_world_now(run->world) : self->cleans_since;
     (void)snprintf(why, room, "the operator is still deleting snapshots");
     return ns == NULL ||

@@ -193,6 +193,8 @@ static const char *unsupported(const struct sim_scenario *scenario, const struct
         return "\"drained\"";
     case SIM_EXPECT_MIRROR_LAG:
         return "\"mirror_lag\"";
+    case SIM_EXPECT_REACHES:
+        return "\"reaches\"";
     case SIM_EXPECT_VERIFIED:
         return "\"verified\"";
     case SIM_EXPECT_LOST:

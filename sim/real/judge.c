@@ -248,6 +248,7 @@ static bool expected(const struct sim_real_course *course, const struct sim_expe
         return served(course, expect, ret_measured, ret_vacuous);
     case SIM_EXPECT_BALANCED: /* sim_real_form refuses these */
     case SIM_EXPECT_DRAINED:
+    case SIM_EXPECT_REACHES:
     case SIM_EXPECT_MIRROR_LAG:
     case SIM_EXPECT_VERIFIED:
     case SIM_EXPECT_COUNT:

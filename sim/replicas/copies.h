@@ -247,6 +247,9 @@ struct sim_block_copies {
     uint64_t places;     /* the good copies, bits by place in `holders` */
 };
 
+/* As sim_copies_look for all files, and for the blocks that only the trash and snapshots keep. */
+void sim_copies_look_kept(struct sim_run *run, struct sim_copies_count *ret_count);
+
 /* Calls `seen` for all blocks, in the order in which their versions became visible. Returns the number of active
  * servers. */
 uint32_t sim_copies_each(struct sim_run *run,

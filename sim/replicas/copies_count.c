@@ -240,6 +240,16 @@ void sim_copies_look_on(struct sim_run *run, const char *path, const struct sim_
     }
 }
 
+void sim_copies_look_kept(struct sim_run *run, struct sim_copies_count *ret_count)
+{
+    struct sim_host_set active;
+
+    if (sim_copies_active(run, &active) > 0)
+        sim_copies_look_on(run, NULL, &active, ret_count);
+    else
+        sim_copies_look(run, NULL, ret_count);
+}
+
 uint32_t sim_copies_each(struct sim_run *run,
                          void (*seen)(void *arg, const struct sim_version *version, const struct sim_block *block,
                                       const struct sim_block_copies *copies),

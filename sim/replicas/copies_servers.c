@@ -71,12 +71,24 @@ static uint64_t bit_of(const struct sim_block *block, uint32_t data)
     return 0;
 }
 
+static bool is_kept(const struct sim_copies *copies, const struct sim_block *block)
+{
+    const struct sim_version *own = sim_copies_version_of(copies, &block->id.file);
+    bool is_needed = own != NULL && sim_copies_are_kept(copies->run, own);
+
+    for (const struct sim_sharer *at = block->sharers; at != NULL && !is_needed; at = at->next)
+        is_needed = sim_copies_are_kept(copies->run, at->version);
+    return is_needed;
+}
+
 static void holder_gone(struct sim_copies *copies, const struct dfs_block_id *id, uint32_t data)
 {
     struct sim_block *block = sim_block_find(copies, id);
 
     if (block == NULL)
         return;
+    if (block->live == 0 && block->risk.live && !is_kept(copies, block))
+        sim_risk_live(copies->risks, block, false, sim_world_now(copies->run->world));
     if (block->risk.live && sim_cluster_meta(copies->run->cluster) != NULL)
         sim_commits_note_wanted(copies, block); /* the replica may be surplus since a moment ago */
     sim_risk_copy_gone(copies->risks, block, data, sim_world_now(copies->run->world));

@@ -27,6 +27,12 @@ bool sim_copies_knows(const struct sim_run *run, const char *path)
     return sim_history_file(run->history, path) != NULL;
 }
 
+static bool is_only_kept(const struct sim_run *run, const struct sim_version *version)
+{
+    return version->committed && version->removed && sim_copies_are_kept(run, version) &&
+           (version->snapshots > 0 || (!version->is_purged && !version->is_hidden));
+}
+
 /* From now on the blocks of this version are wanted, or no longer. */
 void sim_version_count(const struct sim_copies *copies, const struct sim_version *version, bool live)
 {
@@ -38,7 +44,8 @@ void sim_version_count(const struct sim_copies *copies, const struct sim_version
         block->live = live ? block->live + 1 : block->live - 1;
         if (live && block->live == 1)
             sim_commits_note_wanted(copies, block);
-        if (block->live == (live ? 1 : 0)) /* the first one that wants it, or none any more */
+        /* The trash or a snapshot may still keep it. Then its time at risk ends with the first deletion of a replica. */
+        if (live ? block->live == 1 : block->live == 0 && !is_only_kept(copies->run, version))
             sim_risk_live(copies->risks, block, live, sim_world_now(copies->run->world));
     }
 }

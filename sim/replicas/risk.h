@@ -1,6 +1,6 @@
 /*
- * risk.h - measures for how long blocks of live files had too few copies, or only one. These are statistics, not a
- * verdict.
+ * risk.h - measures for how long blocks that dfs must keep had too few copies, or only one. These are statistics,
+ * not a verdict.
  *
  * A copy counts while it is intact, and its server runs and is a member.
  * A change of a copy costs O(1); a server that comes or goes costs
@@ -21,7 +21,7 @@ struct sim_run;
 /* The state of one block. Zeroed, it has no copies and belongs to no live file. */
 struct sim_risk {
     uint32_t copies;       /* on servers that run */
-    bool live;             /* it belongs to a live version */
+    bool live;             /* a file, the trash or a snapshot needs it */
     bool is_under, is_one; /* too few copies, or only one; since when, see below */
     uint8_t wanted;        /* its own replication; 0: that of sim_risks_new */
     uint64_t damaged;      /* copies with wrong data, as bits like those of block->holding */

@@ -4,6 +4,8 @@
 #include "sim/report/html_parts.h"
 #include "sim/report/path_words.h"
 #include "sim/report/paths.h"
+#include "sim/run/coverage.h"
+#include "sim/scenario/marks.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -126,6 +128,19 @@ struct sim_transition sim_coverage_page_transition(const struct sim_coverage_pag
     return transition;
 }
 
+struct sim_transition sim_coverage_page_mark(const struct sim_coverage_page *page, unsigned mark)
+{
+    char key[KEY_BYTES];
+
+    path_key(key, sizeof key, SIM_COVERAGE_MARKS, SIM_COVERAGE_NO_STATE, sim_mark_name(mark), SIM_COVERAGE_NO_STATE);
+    const json_t *taken = json_object_get(page->by_path, key);
+
+    return (struct sim_transition){.event = sim_mark_name(mark),
+                                   .hits = json_integer_value(json_array_get(taken, 4)),
+                                   .repeat = json_string_value(json_array_get(taken, 6)),
+                                   .is_reachable = true};
+}
+
 struct sim_coverage_figure sim_coverage_page_figure(const struct sim_coverage_page *page, const json_t *machine)
 {
     struct sim_coverage_figure figure = {0};
@@ -163,8 +178,8 @@ void sim_coverage_page_write(const struct sim_coverage_page *page, FILE *file)
     json_t *path;
 
     json_object_foreach(page->by_path, key, path)(void) json_array_append(taken, path);
-    json_t *data = json_pack("{s:s, s:O, s:O, s:o}", "version", DFS_VERSION, "files", page->files, "machines",
-                             page->machines, "taken", taken);
+    json_t *data = json_pack("{s:s, s:O, s:O, s:o, s:o}", "version", DFS_VERSION, "files", page->files, "machines",
+                             page->machines, "marks", sim_marks_json(), "taken", taken);
 
     const char *rest = write_until(file, sim_coverage_html, "@DIAGRAM@");
 

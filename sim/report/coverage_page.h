@@ -44,6 +44,9 @@ struct sim_transition {
 struct sim_transition sim_coverage_page_transition(const struct sim_coverage_page *page, const json_t *machine,
                                                    size_t index);
 
+/* `event` is the name of the mark, and there are no states. */
+struct sim_transition sim_coverage_page_mark(const struct sim_coverage_page *page, unsigned mark);
+
 struct sim_coverage_figure {
     size_t taken;
     size_t reachable;

@@ -3,6 +3,8 @@
 
 #include "core/setup/recommended.h"
 
+#define HUGE_BYTES 1000000000
+
 static bool inflates_latency(const struct sim_run *run)
 {
     const struct sim_cluster_words *cluster = &run->scenario->cluster;
@@ -10,6 +12,17 @@ static bool inflates_latency(const struct sim_run *run)
     /* A frame cannot shrink below one chunk. */
     return run->scenario->works_count > 0 && cluster->scale > 1 &&
            cluster->scale * DFS_CHUNK_BYTES > cluster->settings.frame_bytes;
+}
+
+static bool has_huge_files(const struct sim_run *run)
+{
+    const struct sim_scenario *scenario = run->scenario;
+
+    for (size_t i = 0; i < scenario->works_count && scenario->cluster.scale <= 1; i++) {
+        if (scenario->works[i].size.high >= HUGE_BYTES)
+            return true;
+    }
+    return false;
 }
 
 static bool may_time_out(const struct sim_run *run)
@@ -97,6 +110,7 @@ json_t *sim_notes_json(const struct sim_run *run)
         const char *text;
     } notes[] = {
         {inflates_latency, "\"scale\" can make latencies under load far too high; measure them without it"},
+        {has_huge_files, "files of this size are slow to simulate; \"scale\" in \"cluster\" makes the run faster"},
         {may_time_out,
          "large scaled blocks cause false timeouts and losses; reduce \"block\" in \"holds\", or \"scale\""},
         {raises_protocol,

@@ -58,6 +58,11 @@
       + `${count(data.faults.length, 'fault')}, ${count(result.evictions.length, 'eviction')}, ${count(repairs.copies, 'replica')} repaired`
       + (moves.copies ? `, ${moves.copies.toLocaleString('en')} moved` : '') + (failovers ? `, ${count(failovers, 'failover')}` : '')
       + (first ? `; the first failure is ${first.name} ${first.when}.` : '.'));
+    for (const { kind, line, hosts, times, from_ms: from, to_ms: to, succeeded, failed } of (result.stats.faults ?? []).slice(0, 20)) {
+      const when = times ? `${times > 1 ? `${times} times ` : ''}${to === undefined && times === 1 ? 'at' : 'from'} ${from / 1000} s` : 'never began';
+      at('summary').append(element('br'), `Fault ${kind} (line ${line}): ${[...hosts, when].join(', ')}${to === undefined ? '' : ` to ${to / 1000} s`}`
+        + (failed ? `; ${failed} of ${failed + succeeded} operations failed.` : '.'));
+    }
     for (const words of Object.values(result.unchecked ?? {})) at('summary').append(element('br'), `Unchecked: ${words}.`);
     at('description').append(data.description, element('br'), `Seed ${result.seed}, trace hash ${result.trace_hash}.`);
     const cards = [[result.messages.toLocaleString('en'), 'messages'], [result.events.toLocaleString('en'), 'events'],

@@ -245,7 +245,8 @@ static void print_s3(FILE *out, const json_t *s3)
 {
     if (s3 != NULL)
         (void)fprintf(
-            out, "  S3 requests  %lld accepted, %lld refused, %lld failed, %lld uncertain; %lld objects stored\n",
+            out,
+            "  S3 requests  %lld accepted, %lld refused, %lld failed, %lld without a known outcome; %lld objects stored\n",
             (long long)integer(s3, "accepted"), (long long)integer(s3, "refused"), (long long)integer(s3, "failed"),
             (long long)integer(s3, "uncertain"), (long long)integer(s3, "objects"));
 }
@@ -274,7 +275,25 @@ void sim_report_faults(FILE *out, const char *head, const json_t *result)
                           (double)integer(fault, "from_ms") / 1e3);
         if (has_ended)
             (void)fprintf(out, " to %.3f s", (double)integer(fault, "to_ms") / 1e3);
+        if (integer(fault, "failed") > 0)
+            (void)fprintf(out, "; %lld of %lld operations failed", (long long)integer(fault, "failed"),
+                          (long long)(integer(fault, "failed") + integer(fault, "succeeded")));
         (void)fputc('\n', out);
+    }
+}
+
+/* Prints the repeated faults and steps of which only some repetitions had an effect. */
+static void print_partial(FILE *out, const json_t *evidence)
+{
+    for (size_t i = 0, shown = 0; i < json_array_size(evidence) && shown < SHOWN_MAX; i++) {
+        const json_t *item = json_array_get(evidence, i);
+        const json_int_t done = integer(item, "done");
+
+        if (done == 0 || done == integer(item, "asked") || integer(item, "line") == 0)
+            continue;
+        (void)fprintf(out, "  in part      %s (line %lld): %lld of %lld times\n", text(item, "name"),
+                      (long long)integer(item, "line"), (long long)done, (long long)integer(item, "asked"));
+        shown++;
     }
 }
 
@@ -301,7 +320,8 @@ static void print_risk(FILE *out, const json_t *risk)
     (void)fprintf(out, "  at risk      a block was under-replicated for up to %.3f s",
                   (double)integer(risk, "longest_ms") / 1e3);
     if (integer(risk, "one_copy_longest_ms") > 0)
-        (void)fprintf(out, ", and had a single replica for %.3f s", (double)integer(risk, "one_copy_longest_ms") / 1e3);
+        (void)fprintf(out, ", and had at most one replica for %.3f s",
+                      (double)integer(risk, "one_copy_longest_ms") / 1e3);
     (void)fprintf(out, "\n");
 }
 
@@ -416,6 +436,7 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
     print_s3(out, json_object_get(stats, "s3"));
     sim_report_faults(out, "  fault        ", result);
     print_random_faults(out, json_object_get(stats, "random_faults"));
+    print_partial(out, json_object_get(result, "evidence"));
     print_leaders(out, json_object_get(result, "leaders"));
     print_evictions(out, json_object_get(result, "evictions"));
     print_transfers(out, result);
@@ -425,8 +446,8 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
     if (json_is_integer(settled))
         (void)fprintf(out, "  settled      idle %s at %.3f s; %lld file%s read back",
                       json_is_true(json_object_get(stats, "metadata_down")) ? "without a metadata server"
-                      : json_object_get(stats, "unrepaired") != NULL        ? "but under-replicated"
                       : integer(stats, "files_lost") > 0                    ? "but with lost files"
+                      : json_object_get(stats, "unrepaired") != NULL        ? "but under-replicated"
                                                                             : "and fully repaired",
                       (double)json_integer_value(settled) / 1e3, (long long)integer(stats, "files_read_back"),
                       integer(stats, "files_read_back") == 1 ? "" : "s");

@@ -5,7 +5,6 @@
 #include "sim/report/report.h"
 #include "sim/run/audit.h"
 #include "sim/run/expect.h"
-#include "sim/run/fault_records.h"
 #include "sim/run/run.h"
 #include "sim/s3/s3.h"
 #include "sim/world/exemptions.h"
@@ -80,6 +79,17 @@ static json_t *unchecked_json(const struct sim_run *run)
 
     for (size_t i = 0; i < run->unchecked_count; i++)
         (void)json_object_set_new(object, run->unchecked[i].what, text_or_null(run->unchecked[i].text));
+    return object;
+}
+
+static json_t *marks_json(const struct sim_run *run)
+{
+    json_t *object = json_object();
+
+    for (unsigned mark = 0; mark < SIM_MARK_COUNT; mark++) {
+        if (run->marks[mark] > 0)
+            (void)json_object_set_new(object, sim_mark_name(mark), json_integer((json_int_t)run->marks[mark]));
+    }
     return object;
 }
 
@@ -237,7 +247,7 @@ static json_t *stats_json(const struct sim_run *run)
                                         (json_int_t)(risk.one_ns / DFS_MILLISECONDS), "one_copy_longest_ms",
                                         (json_int_t)(risk.one_longest_ns / DFS_MILLISECONDS)));
     (void)json_object_set_new(stats, "disks", disks_json(run));
-    (void)json_object_set_new(stats, "faults", sim_fault_records_json(run));
+    (void)json_object_set_new(stats, "faults", sim_nemesis_faults_json(run->nemesis));
     const struct sim_random_account random = sim_nemesis_random_account(run->nemesis);
 
     if (random.asked > 0)
@@ -288,6 +298,8 @@ json_t *sim_run_json(const struct sim_run *run)
     (void)json_object_set_new(result, "leaders", leaders_json(run));
     (void)json_object_set_new(result, "exemptions", sim_exemptions_json(run));
     (void)json_object_set_new(result, "unchecked", unchecked_json(run));
+    (void)json_object_set(result, "evidence", run->evidence);
+    (void)json_object_set_new(result, "marks", marks_json(run));
     (void)json_object_set_new(result, "notes", sim_notes_json(run));
     (void)json_object_set_new(
         result, "transfers",

@@ -382,7 +382,9 @@ function makeDiagram({ data, messages, failures, canvas, overview, tip, chose, t
     });
   }
   function drawLost(list) {
-    const seen = new Set(), marks = list.filter(i => { const key = `${Math.round(x(messages.sent[i]))} ${messages.from[i]} ${messages.to[i]}`; return !seen.has(key) && seen.add(key); }).slice(0, LOST_MARKS_MAX);
+    const seen = new Set(), all = list.filter(i => { const key = `${Math.round(x(messages.sent[i]))} ${messages.from[i]} ${messages.to[i]}`; return !seen.has(key) && seen.add(key); });
+    // Too many are thinned out evenly, so that they still show how long the loss lasted.
+    const share = Math.min(1, LOST_MARKS_MAX / all.length), marks = all.filter((_, n) => Math.floor((n + 1) * share) > Math.floor(n * share));
     strokeLines(marks, tone('bad'), [3, 3]);
     path(() => marks.forEach(i => {
       const [p, q] = wholeX(i), cx = (p + q) / 2, cy = (line(messages.from[i]) + line(messages.to[i])) / 2;

@@ -55,7 +55,8 @@ static bool has_rejected(struct sim_run *run, const struct sim_version *version,
 
         for (uint32_t k = 0; block != NULL && k < block->holders_count; k++) {
             if (sim_forged_state(run, block, block->holders[k].data) == SIM_FORGED_KNOWN &&
-                !sim_forged_was_reported_since(run, block, block->holders[k].data, at) &&
+                !SIM_MARK(run, REPORT_AFTER_FSCK,
+                          sim_forged_was_reported_since(run, block, block->holders[k].data, at)) &&
                 sim_copies_active_since(run, block->holders[k].data) != DFS_NEVER)
                 return true;
         }

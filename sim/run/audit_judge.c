@@ -280,19 +280,18 @@ static void report_gaps(const struct judging *judging, enum sim_audit_pass pass)
                                                                 : "permanent faults cut off all clients";
 
     if (SIM_EXEMPT(run, AUDIT_CUT_OFF, cut_off->count > 0))
-        sim_run_unchecked(run, names[pass], "%llu %s (such as %s) were not read back, because %s",
-                          (unsigned long long)cut_off->count, subjects[pass], cut_off->example, why);
+        SIM_UNCHECKED(run, names[pass], "%llu %s (such as %s) were not read back, because %s",
+                      (unsigned long long)cut_off->count, subjects[pass], cut_off->example, why);
     if (cut_off->count > 0 && pass == SIM_AUDIT_CURRENT && run->settled)
-        sim_run_verdict(run, SIM_VACUOUS, "%llu stored files (such as %s) could not be verified at the end, because %s",
-                        (unsigned long long)cut_off->count, cut_off->example, why);
+        SIM_NOTHING(run, SIM_OF_AUDIT, "files",
+                    "%llu stored files (such as %s) could not be verified at the end, because %s",
+                    (unsigned long long)cut_off->count, cut_off->example, why);
     if (SIM_EXEMPT(run, AUDIT_OLD_PROTOCOL, judging->too_old.count > 0))
-        sim_run_unchecked(run, "protocol",
-                          "%llu %s (such as %s) were not read back, because they need a newer protocol",
-                          (unsigned long long)judging->too_old.count, subjects[pass], judging->too_old.example);
+        SIM_UNCHECKED(run, "protocol", "%llu %s (such as %s) were not read back, because they need a newer protocol",
+                      (unsigned long long)judging->too_old.count, subjects[pass], judging->too_old.example);
     if (SIM_EXEMPT(run, AUDIT_SAMPLE, judging->unsampled.count > 0))
-        sim_run_unchecked(run, "sample",
-                          "%llu of the %llu preloaded files were checked on the disks, but not read back",
-                          (unsigned long long)judging->unsampled.count, (unsigned long long)run->files_held);
+        SIM_UNCHECKED(run, "sample", "%llu of the %llu preloaded files were checked on the disks, but not read back",
+                      (unsigned long long)judging->unsampled.count, (unsigned long long)run->files_held);
 }
 
 void sim_audit_judge(struct sim_run *run, enum sim_audit_pass pass, const struct sim_audit_readers *readers,
@@ -311,8 +310,8 @@ void sim_audit_judge(struct sim_run *run, enum sim_audit_pass pass, const struct
             lose(run, &(struct sim_audit_file){.path = run->ledger.paths[i]}, DFS_NOT_FOUND);
     }
     if (list->count > 0 && sim_lasting_metadata_is_damaged(run))
-        sim_run_unchecked(run, "metadata",
-                          "the disk of the only metadata server is damaged, so files may not survive its restart");
+        SIM_UNCHECKED(run, "metadata",
+                      "the disk of the only metadata server is damaged, so files may not survive its restart");
     report_gaps(&judging, pass);
 }
 

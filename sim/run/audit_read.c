@@ -84,8 +84,8 @@ void sim_audit_readers_log_in(struct sim_run *run, struct sim_audit_readers *rea
             readers->clients[able++] = readers->clients[i];
     }
     if (able == 0 && readers->count > 0 && run->settled && run->verdict == SIM_PASS)
-        sim_run_verdict(run, SIM_VACUOUS,
-                        "no client could log in to read the files back: the auth server is not responding");
+        SIM_NOTHING(run, SIM_OF_AUDIT, "files",
+                    "no client could log in to read the files back: the auth server is not responding");
     readers->count = able;
 }
 

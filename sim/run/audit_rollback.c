@@ -130,8 +130,11 @@ static void follow(const struct sim_run *run, const struct state *state, struct 
     if (!has_older && !takes_path)
         return;
     mark->by = change;
-    if (mark->path->is_rolled_back && ((has_older && is_edit(state, &change->request.operation)) ||
-                                       (takes_path && is_only_appended(&run->ledger, mark->path))))
+    const bool extends_older =
+        mark->path->is_rolled_back && ((has_older && is_edit(state, &change->request.operation)) ||
+                                       (takes_path && is_only_appended(&run->ledger, mark->path)));
+
+    if (SIM_MARK(run, APPEND_AFTER_ROLLBACK, extends_older))
         mark->older = change->request.operation;
     else if (takes_path)
         mark->path->is_rolled_back = false;
@@ -168,8 +171,8 @@ static void end(struct sim_run *run, void *arg, bool settled)
 {
     (void)settled;
     if (((struct state *)arg)->other != NULL)
-        sim_run_unchecked(run, "rollback",
-                          "the backup may lack changes of directories, attributes or names; only files were compared");
+        SIM_UNCHECKED(run, "rollback",
+                      "the backup may lack changes of directories, attributes or names; only files were compared");
 }
 
 static void close_state(struct sim_run *run, void *arg)

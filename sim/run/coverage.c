@@ -8,7 +8,7 @@
 #include <string.h>
 
 /* Names of machines, states and events are identifiers of this project. */
-#define NAME_BYTES 32
+#define NAME_BYTES 40
 
 struct edge {
     char names[4][NAME_BYTES]; /* machine, from, why, to. It is the key, so unused bytes are 0. */

@@ -13,6 +13,10 @@
 #include <stdint.h>
 #include <stdio.h>
 
+/* A mark is counted as the only transition of its name in this machine, so that all lines of a file have one form. */
+#define SIM_COVERAGE_MARKS "mark"
+#define SIM_COVERAGE_NO_STATE "-"
+
 struct sim_coverage;
 
 struct sim_coverage *sim_coverage_new(void);

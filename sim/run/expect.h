@@ -16,10 +16,10 @@ void sim_expects_free(struct sim_expects *expects);
 void sim_expects_begin(struct sim_expects *expects); /* at time 0 */
 void sim_expects_event(struct sim_expects *expects, enum sim_event event, struct sim_host *host);
 
-/* Decides all expectations but `lost` and `verified`. The run fails if one of them failed. */
+/* Decides all expectations but `lost`, `reaches` and `verified`. The run fails if one of them failed. */
 void sim_expects_decide(struct sim_expects *expects);
 
-/* Decides these two, after the audit's last pass. The run also fails if sim_expects_miss_a_loss. */
+/* Decides these three, after the audit's last pass. The run also fails if sim_expects_miss_a_loss. */
 void sim_expects_decide_audit(struct sim_expects *expects);
 
 /* Whether a file was lost, and the scenario does not allow it. */

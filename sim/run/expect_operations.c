@@ -18,8 +18,7 @@ static bool has_client(const struct sim_host_refs *clients, uint32_t client)
 bool sim_expect_is_about(const struct sim_expect *expect, const struct sim_operation *operation, dfs_time_ns asked_at)
 {
     return expect->kind == SIM_EXPECT_OPERATIONS && !operation->audit &&
-           ((int)operation->kind == expect->operations ||
-            (expect->operations == SIM_OP_S3 && sim_operation_is_s3(operation->kind))) &&
+           sim_operation_includes((unsigned)expect->operations, operation->kind) &&
            asked_at >= (dfs_time_ns)expect->from_ns && asked_at <= (dfs_time_ns)expect->to_ns &&
            has_client(&expect->clients, operation->client);
 }
@@ -64,10 +63,11 @@ dfs_time_ns sim_expect_unserved_at(const struct sim_expect *expect, const struct
 
 static bool judge(const struct sim_expect *expect, const struct sim_service *service, char *text, size_t room)
 {
-    const char *kind = sim_operation_name((enum sim_operation_kind)expect->operations);
+    const char *kind = sim_operation_noun((unsigned)expect->operations);
     const bool has_share = expect->succeed_seen || expect->within_seen || !expect->longest_gap_seen;
     const sim_u128 wanted = (sim_u128)service->judged * (uint64_t)expect->succeed_ppb;
     char causes[256] = "";
+    const char *kinds = expect->operations == SIM_OP_ALL ? "operations" : kind;
     char within[64] = "";
 
     if (has_long_gap(expect, service)) {
@@ -76,19 +76,20 @@ static bool judge(const struct sim_expect *expect, const struct sim_service *ser
         return false;
     }
     if (!has_share) {
-        (void)snprintf(text, room, "at most %.3f s without a successful %s", (double)service->gap / 1e9, kind);
+        (void)snprintf(text, room, "at most %.3f s without a successful %s; the slowest took %.3f s",
+                       (double)service->gap / 1e9, kind, (double)service->longest_wait / 1e9);
         return true;
     }
     if (expect->within_seen)
         (void)snprintf(within, sizeof within, " within %.3f s", (double)expect->within_ns / 1e9);
     if ((sim_u128)service->succeeded * DFS_SHARE_ONE >= wanted) {
         (void)snprintf(text, room, "%llu of %llu %s succeeded%s", (unsigned long long)service->succeeded,
-                       (unsigned long long)service->judged, kind, within);
+                       (unsigned long long)service->judged, kinds, within);
         return true;
     }
     name_causes(service, causes, sizeof causes);
     (void)snprintf(text, room, "%llu of %llu %s succeeded%s, but %g %% were expected%s",
-                   (unsigned long long)service->succeeded, (unsigned long long)service->judged, kind, within,
+                   (unsigned long long)service->succeeded, (unsigned long long)service->judged, kinds, within,
                    (double)expect->succeed_ppb / 1e7, causes);
     return false;
 }
@@ -112,11 +113,11 @@ void sim_expect_operations_vacuity(const struct sim_expect *expect, const struct
 
     if (service->asked == 0)
         (void)snprintf(text, room, "no %s was issued between \"from\" and \"to\"",
-                       sim_operation_name((enum sim_operation_kind)expect->operations));
+                       sim_operation_noun((unsigned)expect->operations));
     else if (service->judged == 0 && !may_all_fail)
         (void)snprintf(text, room,
-                       "all %llu operations were on files that did not exist, so none counts as a success or "
-                       "a failure",
+                       "all %llu operations were correctly refused, as for a missing file, so none counts as a "
+                       "success or a failure",
                        (unsigned long long)service->asked);
     else if (expect->longest_gap_seen && expect->longest_gap_ns >= to - expect->from_ns)
         (void)snprintf(text, room,

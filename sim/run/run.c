@@ -11,7 +11,6 @@
 #include "sim/run/coverage.h"
 #include "sim/world/digest.h"
 #include "sim/run/expect.h"
-#include "sim/run/fault_records.h"
 #include "sim/run/holds.h"
 #include "sim/world/listen.h"
 #include "sim/nemesis/nemesis.h"
@@ -252,6 +251,12 @@ static void on_transition(struct sim_run *run, void *state, struct sim_host *hos
     sim_nemesis_transition(run->nemesis, host, trace);
 }
 
+static void on_mark(struct sim_run *run, void *state, struct sim_host *host, const struct dfs_trace *trace)
+{
+    (void)state;
+    sim_nemesis_mark(run->nemesis, host, (enum dfs_mark_name)trace->a);
+}
+
 /* Transitions are so frequent that only scenarios which name them listen to them. */
 static bool names_transitions(const struct sim_scenario *scenario)
 {
@@ -276,7 +281,7 @@ static bool copies_at_rest(struct sim_run *run, void *state, char *why, size_t r
         (void)snprintf(why, room, "blocks are under-replicated");
         return false;
     }
-    sim_copies_look(run, NULL, &count);
+    sim_copies_look_kept(run, &count);
     if (count.missing == 0)
         return true;
     dfs_block_name(&count.first, name);
@@ -303,6 +308,7 @@ static const struct sim_hooks rejoining_hooks = {.traces = 1u << DFS_TRACE_JOINE
 static const struct sim_hooks coverage_hooks = {.traces = 1u << DFS_TRACE_STATE | 1u << DFS_TRACE_STAY,
                                                 .trace = on_state};
 static const struct sim_hooks transition_hooks = {.traces = 1u << DFS_TRACE_STATE, .trace = on_transition};
+static const struct sim_hooks mark_hooks = {.traces = 1u << DFS_TRACE_MARK, .trace = on_mark};
 static const struct sim_hooks copies_hooks = {.at_rest = copies_at_rest};
 
 static struct sim_world *make_world(const struct sim_scenario *scenario, const struct sim_run_options *options,
@@ -419,6 +425,8 @@ struct sim_run *sim_run_new_at(const struct sim_scenario *scenario, const struct
     run->zero = DFS_NEVER;
     run->fault_last = DFS_NEVER;
     run->exempted = dfs_alloc_zero_array(SIM_EXEMPTION_COUNT, sizeof *run->exempted);
+    run->marks = dfs_alloc_zero_array(SIM_MARK_COUNT, sizeof *run->marks);
+    run->evidence = json_array();
     run->world = make_world(scenario, options, wall);
     sim_ledger_init(&run->ledger);
     run->ledger.has_folders = sim_scenario_has_folders(scenario);
@@ -434,7 +442,6 @@ struct sim_run *sim_run_new_at(const struct sim_scenario *scenario, const struct
     run->history = sim_history_new(run);
     run->copies = sim_copies_new(run);
     run->nemesis = sim_nemesis_new(run);
-    run->fault_records = sim_fault_records_new(run);
     run->expects = sim_expects_new(run);
     run->admin = sim_operator_new(run);
     run->s3 = sim_s3_new(run);
@@ -442,6 +449,7 @@ struct sim_run *sim_run_new_at(const struct sim_scenario *scenario, const struct
     run->mirror = sim_mirror_new(run);
     sim_run_listen(run, "events", &event_hooks, NULL);
     (void)sim_listeners_add_owned(run, "rejoining", &rejoining_hooks, sizeof(struct rejoining));
+    sim_run_listen(run, "marks", &mark_hooks, NULL);
     sim_run_listen(run, "progress", &copies_hooks, NULL);
     sim_audit_fsck_listen(run);
     sim_audit_rollback_listen(run);
@@ -483,6 +491,8 @@ void sim_run_free(struct sim_run *run)
     sim_coverage_free(run->coverage);
     sim_ledger_close(&run->ledger);
     dfs_free(run->exempted);
+    dfs_free(run->marks);
+    json_decref(run->evidence);
     dfs_free(run->evictions);
     dfs_free(run->terms);
     dfs_free(run->unread);
@@ -592,67 +602,6 @@ void sim_run_stop(struct sim_run *run)
     sim_nemesis_stop(run->nemesis);
 }
 
-/* The swarm, its recordings and shrunk files may install a release that no restart picks up. */
-static bool is_generated(const struct sim_scenario *scenario)
-{
-    return strstr(scenario->name, "swarm-") == scenario->name ||
-           strstr(scenario->description, "Shrunk from ") == scenario->description;
-}
-
-static void upgrades_vacuity(struct sim_run *run)
-{
-    const struct sim_cluster *cluster = run->cluster;
-    bool is_planned = false;
-
-    if (run->verdict != SIM_PASS || is_generated(run->scenario))
-        return;
-    for (uint32_t i = 1; i <= sim_cluster_metas(cluster) + cluster->options.data + cluster->options.clients; i++) {
-        const struct sim_node *node = sim_host_user(sim_world_host_get(run->world, i));
-
-        if (node->has.upgraded_ns == 0)
-            continue;
-        if (node->protocol == 0 && sim_host_lives(node->host) > 0)
-            return;
-        is_planned = true;
-    }
-    if (is_planned)
-        sim_run_verdict(run, SIM_VACUOUS,
-                        "no host was upgraded: an upgrade needs a restart after the time given in \"upgraded\"");
-}
-
-static bool is_within(const char *path, const char *directory)
-{
-    const size_t bytes = strlen(directory);
-
-    return strncmp(path, directory, bytes) == 0 && (path[bytes] == '/' || path[bytes] == '\0');
-}
-
-/* Programs such as `untar` write below the path that the ledger has for them. */
-static bool is_quota_used(const struct sim_run *run, const struct sim_quota *quota)
-{
-    bool is_used = strcmp(quota->account, "admin") == 0 || run->s3 != NULL;
-
-    for (uint32_t i = 0; i < run->cluster->options.clients; i++)
-        is_used |= strcmp(quota->account, sim_host_name(run->cluster->clients[i].host)) == 0;
-    for (size_t i = 0; i < run->ledger.paths_count && quota->directory[0] != '\0'; i++) {
-        const char *path = run->ledger.paths[i]->name;
-
-        is_used |= is_within(path, quota->directory) || is_within(quota->directory, path);
-    }
-    return is_used;
-}
-
-static void quotas_vacuity(struct sim_run *run)
-{
-    for (size_t i = 0; i < run->scenario->faults_count && !is_generated(run->scenario); i++) {
-        const struct sim_fault *fault = &run->scenario->faults[i];
-
-        if (fault->kind == SIM_FAULT_QUOTA && fault->line > 0 && !fault->is_again && !is_quota_used(run, &fault->quota))
-            sim_run_verdict(run, SIM_VACUOUS, "fault %zu (line %u, quota) limits nothing: no client uses this %s", i,
-                            fault->line, fault->quota.account[0] != '\0' ? "account" : "directory");
-    }
-}
-
 static bool has_failed(const struct sim_run *run)
 {
     return run->verdict > SIM_VACUOUS;
@@ -666,7 +615,7 @@ static void run_final_steps(struct sim_run *run, bool audits)
 
     if (has_failed(run) || sim_expects_miss_a_loss(run)) {
         if (has_script)
-            sim_run_unchecked(run, "script", "the script was skipped, because the run had not passed until then");
+            SIM_UNCHECKED(run, "script", "the script was skipped, because the run had not passed until then");
         return;
     }
     if (audits)
@@ -695,14 +644,10 @@ static void conclude(struct sim_run *run, bool is_stuck, const struct sim_driver
     if (audits)
         sim_audit(run, SIM_AUDIT_CURRENT);
     else
-        sim_run_unchecked(run, "files", "no file was read back, because the run ended before its audit");
+        SIM_UNCHECKED(run, "files", "no file was read back, because the run ended before its audit");
     sim_expects_decide(run->expects);
-    sim_nemesis_vacuity(run->nemesis);
-    if (driver == NULL) /* a job ends the workload itself, and reports the faults that it has missed */
-        sim_fault_records_judge(run);
-    sim_workload_vacuity(run->workload);
-    upgrades_vacuity(run);
-    quotas_vacuity(run);
+    sim_nemesis_evidence(run->nemesis);
+    sim_workload_evidence(run->workload);
     if (audits)
         sim_audit(run, SIM_AUDIT_TRASH);
     if (audits && driver != NULL)

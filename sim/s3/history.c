@@ -153,6 +153,17 @@ static void tell_changes(struct sim_s3_history *history)
     }
 }
 
+static void set_arrivals(const struct sim_s3_history *history, struct sim_s3_state *state)
+{
+    for (struct sim_s3_name *name = state->names; name != NULL && name < state->names + state->count; name++) {
+        const struct sim_s3_name *before = sim_s3_at(history, sim_s3_now(history), name->path);
+
+        if (!state->is_rolled_back)
+            name->arrived_s =
+                before->file != NULL && before->entry == name->entry ? before->arrived_s : state->wall / DFS_SECONDS;
+    }
+}
+
 static void add_state(struct sim_s3_history *history, struct sim_s3_state state)
 {
     history->states = dfs_grow_array(history->states, history->count, sizeof *history->states);
@@ -173,6 +184,7 @@ static void look(struct sim_s3_history *history, bool is_rolled_back)
         dfs_free(state.names);
         return;
     }
+    set_arrivals(history, &state);
     add_state(history, state);
     tell_changes(history);
 }

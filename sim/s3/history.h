@@ -34,6 +34,7 @@ struct sim_s3_name {
     const struct sim_s3_file *file;
     uint64_t version;
     uint64_t tag;
+    uint64_t arrived_s; /* the leader's time when its inode got this name; 0: unknown */
 };
 
 struct sim_s3_state {

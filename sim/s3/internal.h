@@ -73,13 +73,24 @@ static inline struct sim_s3_dice sim_s3_dice_from(struct sim_s3_dice *dice)
     return (struct sim_s3_dice){.key = sim_s3_roll(dice, UINT64_MAX)};
 }
 
+/* ETags have no quotes, and may be "*". NULL or 0: the request lacks this header. */
+struct sim_s3_conditions {
+    const char *match;
+    const char *none_match;
+    uint64_t modified_since_s;
+    uint64_t unmodified_since_s;
+};
+
+/* What conditions say of an object. These are bits, because its date is known only roughly. */
+enum { SIM_S3_HOLD = 1, SIM_S3_FAIL = 2, SIM_S3_NOT_MODIFIED = 4 };
+
 struct sim_s3_listing {
     const char *prefix;
-    const char *after; /* the last key or common prefix of the previous page; "": none */
-    const char *token; /* of version 2; NULL: none */
+    const char *after;     /* the last key or common prefix of the previous page; "": none */
+    const char *token;     /* of version 2; NULL: none */
+    const char *delimiter; /* NULL: none */
     uint32_t limit;
     bool is_version_2;
-    bool has_delimiter;
     bool is_truncated; /* in the response, which also sets `after` and `token` for the next page */
 };
 
@@ -93,8 +104,9 @@ struct sim_s3_upload {
     const char *id; /* NULL: the creation was not acknowledged */
     struct sim_s3_part parts[SIM_S3_PARTS_MAX];
     uint32_t parts_count;
-    uint32_t pending; /* requests for parts */
-    bool is_ending;   /* `parts` is the list of every Complete now */
+    uint32_t pending;                    /* requests for parts */
+    struct sim_s3_conditions conditions; /* of every Complete */
+    bool is_ending;                      /* `parts` is the list of every Complete now */
     const struct sim_s3_request *aborted_by;
 };
 
@@ -113,9 +125,11 @@ struct sim_s3_request {
     const char *batch[SIM_S3_BATCH_MAX]; /* keys */
     const uint8_t *content;              /* PUT, PUT_PART */
     uint64_t size;
-    const char *if_match; /* without quotes; NULL: none */
-    bool if_absent;
-    bool has_range; /* GET, COPY_PART */
+    const char *batch_etags[SIM_S3_BATCH_MAX]; /* NULL: that key is deleted without a condition */
+    struct sim_s3_conditions conditions;
+    struct sim_s3_conditions source_conditions;
+    const char *if_range; /* an ETag; NULL: none */
+    bool has_range;       /* GET, COPY_PART */
     uint64_t first;
     uint64_t last;
     const char *source; /* the path of a copy's source */
@@ -153,6 +167,7 @@ struct sim_s3_effect {
 /* An object that went from a bucket which only gateways use. */
 struct sim_s3_removal {
     const char *path;
+    const char *etag;
     size_t state; /* the first without it */
 };
 
@@ -189,6 +204,19 @@ void sim_s3_send(struct sim_s3_request *request);
 void sim_s3_send_later(struct sim_s3_request *request, dfs_duration_ns longest);
 const char *sim_s3_path(struct sim_s3 *s3, const char *bucket, const char *key);
 const char *sim_s3_operation(const struct sim_s3_request *request);
+
+/* conditions.c */
+/* An ETag for a condition on this path: mostly that of its object, or else a wrong one. */
+const char *sim_s3_draw_etag(struct sim_s3_request *request, const char *path);
+/* Any combination of headers that are true or false for the path now. Only reads have If-Modified-Since. */
+struct sim_s3_conditions sim_s3_draw_conditions(struct sim_s3_request *request, const char *path, bool is_read);
+void sim_s3_add_conditions(struct sim_s3_draft *draft, const char *prefix, const struct sim_s3_conditions *conditions);
+bool sim_s3_has_conditions(const struct sim_s3_conditions *conditions);
+/* The possible results for what the path has in this state, and in any state during the request. */
+unsigned sim_s3_results_at(const struct sim_s3 *s3, const struct sim_s3_conditions *conditions,
+                           const struct sim_s3_name *name);
+unsigned sim_s3_results(const struct sim_s3_request *request, const struct sim_s3_conditions *conditions,
+                        const char *path);
 
 /* commands.c: runs the world, so it is only for the end of a run. */
 void sim_s3_commands(struct sim_s3 *s3, uint32_t count);

@@ -117,21 +117,42 @@ static void judge_access(const struct sim_s3_request *request)
 
 /* Errors ----------------------------------------------------------------------------------------------------------- */
 
-/* A version that is renamed or linked gets a new number, so a commit that expects the old one fails too. */
+/* A version that is renamed or linked gets a new number, so that counts as a change too. */
+static size_t count_changes(const struct sim_s3_request *request, const char *path)
+{
+    size_t changes = 0;
+
+    for (size_t state = request->from + 1; path != NULL && state <= request->to; state++) {
+        const struct sim_s3_name *before = sim_s3_at(&request->s3->history, state - 1, path);
+        const struct sim_s3_name *name = sim_s3_at(&request->s3->history, state, path);
+
+        changes += name->file != before->file || name->version != before->version || name->kind != before->kind;
+    }
+    return changes;
+}
+
+/* A name that is no object is invisible to conditions, but a write cannot create an object in its place. */
+static bool was_taken(const struct sim_s3_request *request)
+{
+    return sim_s3_was(request, request->path, SIM_S3_RESERVED) || sim_s3_was(request, request->path, SIM_S3_SPECIAL);
+}
+
+static bool may_conflict(const struct sim_s3_request *request)
+{
+    return sim_s3_has_conditions(&request->conditions) &&
+           (count_changes(request, request->path) > 0 || was_taken(request));
+}
+
 static bool may_fail_condition(const struct sim_s3_request *request)
 {
-    const struct sim_s3_history *history = &request->s3->history;
-    const struct sim_s3_name *first = sim_s3_at(history, request->from, request->path);
+    const bool is_read = request->verb == SIM_S3_GET || request->verb == SIM_S3_HEAD;
+    const unsigned failures = SIM_S3_FAIL | (is_read ? 0 : SIM_S3_NOT_MODIFIED);
 
-    if (request->if_absent)
-        return sim_s3_was_not(request, request->path, SIM_S3_ABSENT);
-    for (size_t state = request->from; request->if_match != NULL && state <= request->to; state++) {
-        const struct sim_s3_name *name = sim_s3_at(history, state, request->path);
-
-        if (name->file == NULL || strcmp(name->file->etag, request->if_match) != 0 || name->version != first->version)
-            return true;
-    }
-    return false;
+    if (request->source != NULL &&
+        (sim_s3_results(request, &request->source_conditions, request->source) & failures) != 0)
+        return true;
+    return (sim_s3_results(request, &request->conditions, request->path) & failures) != 0 ||
+           (!is_read && request->conditions.none_match != NULL && was_taken(request));
 }
 
 static bool was_at_most(const struct sim_s3_request *request, const char *path, uint64_t size)
@@ -166,10 +187,10 @@ static bool is_not_found(const struct sim_s3_request *request)
         return true; /* judge_uploads.c */
     if (sim_s3_was(request, request->bucket_path, SIM_S3_ABSENT))
         return true;
-    if (request->source != NULL)
-        return was_missing(request, request->source);
-    const bool needs_key =
-        request->verb <= SIM_S3_GET_TAGS || request->verb == SIM_S3_SET_TAGS || request->if_match != NULL;
+    if (was_missing(request, request->source))
+        return true;
+    const bool needs_key = request->verb <= SIM_S3_GET_TAGS || request->verb == SIM_S3_SET_TAGS ||
+                           (request->conditions.match != NULL && request->verb != SIM_S3_DELETE);
 
     return needs_key && (has_no_code || strcmp(request->code, "NoSuchKey") == 0) && was_missing(request, request->path);
 }
@@ -200,9 +221,24 @@ static bool is_bad_request(const struct sim_s3_request *request)
            (request->flaw == SIM_S3_STALLS || sim_s3_has_fault(request->s3, SIM_FAULT_COUNT));
 }
 
+/* A gateway gives up only after several attempts, each of which a change has overtaken. At most one part of an upload
+ * is sent beside its Complete. */
+static bool blames_changes_wrongly(const struct sim_s3_request *request)
+{
+    const char *message = sim_s3_element(request, "Message");
+
+    if (message == NULL || strstr(message, " changing") == NULL)
+        return false;
+    return request->verb == SIM_S3_COMPLETE ||
+           count_changes(request, request->path) + count_changes(request, request->source) < 2;
+}
+
 static bool has_reason(const struct sim_s3_request *request)
 {
     switch (request->status) {
+    case 304:
+        return request->verb <= SIM_S3_HEAD &&
+               (sim_s3_results(request, &request->conditions, request->path) & SIM_S3_NOT_MODIFIED) != 0;
     case 400:
         return is_bad_request(request);
     case 403:
@@ -210,14 +246,16 @@ static bool has_reason(const struct sim_s3_request *request)
     case 404:
         return is_not_found(request);
     case 409:
-        return request->verb == SIM_S3_DELETE_BUCKET ? was_occupied(request) : may_fail_condition(request);
+        return request->verb == SIM_S3_DELETE_BUCKET ? was_occupied(request) : may_conflict(request);
     case 412:
         return may_fail_condition(request);
     case 416:
         return request->source != NULL ? was_at_most(request, request->source, request->last)
                                        : was_at_most(request, request->path, request->first);
+    case 503:
+        return !blames_changes_wrongly(request);
     default:
-        return request->status == 503 || request->status == 507;
+        return request->status == 507;
     }
 }
 
@@ -266,12 +304,28 @@ static void judge_service(const struct sim_s3_request *request)
 
     if (request->flaw != SIM_S3_SOUND || s3->is_finished || may_have_lost_key(request) || !sim_s3_is_quiet(s3))
         return;
+    /* Without a trash, the version that is being sent may be gone. */
+    if (request->verb == SIM_S3_GET && s3->run->scenario->cluster.settings.trash_keep_ns == 0 &&
+        count_changes(request, request->path) > 0)
+        return;
     s3->has_timed = true;
     if (request->status >= 500 || !request->exchange.is_complete)
         sim_s3_violation(request, "resources", "failed with %u %s before any fault or overload: %s", request->status,
                          request->code, request->code[0] != '\0' ? sim_s3_element(request, "Message") : "-");
     else if (s3->words->within_ns > 0 && took > (dfs_duration_ns)s3->words->within_ns)
         sim_s3_violation(request, "resources", "took %.3f s before any fault or overload", (double)took / 1e9);
+}
+
+/* A silent client must not keep an exchange and its buffers. Only a fault can stop or slow a gateway's timers. */
+static void judge_patience(const struct sim_s3_request *request)
+{
+    const struct sim_s3 *s3 = request->s3;
+    const dfs_duration_ns silence_ns = (dfs_duration_ns)s3->words->silence_ns;
+
+    if (request->exchange.waited_ns > silence_ns + silence_ns / 10 && !sim_s3_has_fault(s3, SIM_FAULT_PAUSE) &&
+        !sim_s3_has_fault(s3, SIM_FAULT_CLOCK) && !sim_s3_has_fault(s3, SIM_FAULT_SLOW))
+        sim_s3_violation(request, "resources", "was not timed out, although its client was silent for %.3f s",
+                         (double)request->exchange.waited_ns / 1e9);
 }
 
 /* Changes ---------------------------------------------------------------------------------------------------------- */
@@ -348,5 +402,6 @@ void sim_s3_judge(struct sim_s3_request *request)
     if (request->upload != NULL)
         sim_s3_judge_upload_response(request);
     judge_service(request);
+    judge_patience(request);
     judge_memory(request);
 }

@@ -51,6 +51,8 @@ void sim_s3_judge_commit(struct sim_s3_request *request, const struct sim_s3_nam
     const struct sim_s3_history *history = &request->s3->history;
     const struct sim_s3_name *before = sim_s3_at(history, sim_s3_now(history) - 1, name->path);
     const char *user = sim_access_keys[request->access].user;
+    const struct sim_s3_conditions *conditions =
+        request->verb == SIM_S3_CREATE_UPLOAD ? &request->upload->conditions : &request->conditions;
 
     sim_s3_add_effect(request, name->file);
     if (strcmp(name->path, request->path) != 0)
@@ -59,10 +61,9 @@ void sim_s3_judge_commit(struct sim_s3_request *request, const struct sim_s3_nam
         sim_s3_violation(request, "s3_object", "has its properties on a new version of an existing inode");
     if (sim_s3_at(history, sim_s3_now(history) - 1, request->bucket_path)->kind == SIM_S3_ABSENT)
         sim_s3_violation(request, "s3_object", "revived a deleted bucket");
-    if (request->if_absent && (before->kind == SIM_S3_OBJECT || before->kind == SIM_S3_RESERVED))
-        sim_s3_violation(request, "linearizable", "was committed although the key existed (If-None-Match)");
-    if (request->if_match != NULL && (before->file == NULL || strcmp(before->file->etag, request->if_match) != 0))
-        sim_s3_violation(request, "linearizable", "was committed although the ETag had changed (If-Match)");
+    if ((sim_s3_results_at(request->s3, conditions, before) & SIM_S3_HOLD) == 0 ||
+        (conditions->none_match != NULL && before->kind == SIM_S3_RESERVED))
+        sim_s3_violation(request, "linearizable", "was committed although its conditions did not hold");
     if (name->file->account[0] != '\0' && strcmp(name->file->account, user) != 0)
         sim_s3_violation(request, "authority", "was committed by the account %s instead of %s", name->file->account,
                          user);
@@ -84,7 +85,10 @@ static bool has_its_content(const struct sim_s3_request *request, const struct s
         return request->content != NULL && sim_s3_file_equals(file, request->content, request->size) &&
                strcmp(file->etag, request->md5) == 0 && file->header == request->number;
     for (size_t state = request->from; request->verb == SIM_S3_COPY && state < history->count; state++) {
-        if (is_copy_of(request, file, sim_s3_at(history, state, request->source)->file))
+        const struct sim_s3_name *source = sim_s3_at(history, state, request->source);
+
+        if (is_copy_of(request, file, source->file) &&
+            (sim_s3_results_at(request->s3, &request->source_conditions, source) & SIM_S3_HOLD) != 0)
             return true;
     }
     return false;
@@ -140,7 +144,8 @@ static void on_removed(void *arg, const struct sim_s3_name *name)
         sim_s3_judge_upload_end(s3, name);
     } else if (!is_shared(name->path)) {
         s3->removals = dfs_grow_array(s3->removals, s3->removals_count, sizeof *s3->removals);
-        s3->removals[s3->removals_count++] = (struct sim_s3_removal){name->path, sim_s3_now(&s3->history)};
+        s3->removals[s3->removals_count++] =
+            (struct sim_s3_removal){name->path, name->file->etag, sim_s3_now(&s3->history)};
     }
 }
 
@@ -171,6 +176,11 @@ struct sim_s3_watcher sim_s3_change_judges(struct sim_s3 *s3)
 
 /* At the end ------------------------------------------------------------------------------------------------------- */
 
+static bool is_meant(const char *etag, const struct sim_s3_removal *removal)
+{
+    return etag == NULL || strcmp(etag, removal->etag) == 0;
+}
+
 static bool may_delete(const struct sim_s3_request *request, const struct sim_s3_removal *removal)
 {
     const bool is_batch = request->verb == SIM_S3_DELETE_BATCH;
@@ -180,10 +190,12 @@ static bool may_delete(const struct sim_s3_request *request, const struct sim_s3
         (request->outcome == SIM_S3_ACCEPTED && !is_batch && request->to < removal->state))
         return false;
     for (size_t i = 0; is_batch && i < SIM_S3_BATCH_MAX; i++) {
-        if (strcmp(sim_s3_path(request->s3, request->bucket, request->batch[i]), removal->path) == 0)
+        if (strcmp(sim_s3_path(request->s3, request->bucket, request->batch[i]), removal->path) == 0 &&
+            is_meant(request->batch_etags[i], removal))
             return true;
     }
-    return request->verb == SIM_S3_DELETE && strcmp(request->path, removal->path) == 0;
+    return request->verb == SIM_S3_DELETE && strcmp(request->path, removal->path) == 0 &&
+           is_meant(request->conditions.match, removal);
 }
 
 static void judge_removal(struct sim_s3 *s3, const struct sim_s3_removal *removal)
@@ -192,7 +204,7 @@ static void judge_removal(struct sim_s3 *s3, const struct sim_s3_removal *remova
         if (may_delete(s3->requests[i], removal))
             return;
     }
-    sim_run_violation(s3->run, "s3_object", NULL, "the object %s has vanished, although no deletion was accepted",
+    sim_run_violation(s3->run, "s3_object", NULL, "the object %s has vanished, although no deletion of it was accepted",
                       removal->path);
 }
 

@@ -26,8 +26,9 @@ static const char *entry_of(const struct sim_s3_request *request, const char *ke
 
     if (strncmp(key, listing->prefix, bytes) != 0)
         return NULL;
-    const char *slash = listing->has_delimiter ? strchr(key + bytes, '/') : NULL;
-    const char *entry = slash == NULL ? key : sim_s3_print(&request->s3->arena, "%.*s", (int)(slash + 1 - key), key);
+    const char *found = listing->delimiter != NULL ? strstr(key + bytes, listing->delimiter) : NULL;
+    const size_t kept = found != NULL ? (size_t)(found - key) + strlen(listing->delimiter) : strlen(key);
+    const char *entry = sim_s3_print(&request->s3->arena, "%.*s", (int)kept, key);
 
     return strcmp(entry, listing->after) > 0 ? entry : NULL;
 }
@@ -45,6 +46,19 @@ static bool had_object(const struct sim_s3_request *request, const char *path, c
 
         if (file != NULL && strcmp(file->etag, etag) == 0 && file->size == strtoull(size, NULL, 10))
             return true;
+    }
+    return false;
+}
+
+static bool had_prefix(const struct sim_s3_request *request, const char *prefix)
+{
+    for (size_t state = request->from; state <= request->to; state++) {
+        const struct sim_s3_state *in = &request->s3->history.states[state];
+
+        for (size_t i = 0; i < in->count; i++) {
+            if (strncmp(in->names[i].path, prefix, strlen(prefix)) == 0)
+                return true;
+        }
     }
     return false;
 }
@@ -67,7 +81,7 @@ static void read_entries(struct page *page, bool are_prefixes)
         }
         const char *path = sim_s3_path(request->s3, request->bucket, key);
 
-        if (are_prefixes ? !sim_s3_was_not(request, path, SIM_S3_ABSENT) : !had_object(request, path, text))
+        if (are_prefixes ? !had_prefix(request, path) : !had_object(request, path, text))
             sim_s3_violation(request, "s3_list", "lists what did not exist during the request: %s", text);
         page->entries = dfs_grow_array(page->entries, page->count, sizeof *page->entries);
         page->entries[page->count++] = previous = key;
@@ -131,7 +145,8 @@ void sim_s3_judge_page(struct sim_s3_request *request)
     read_entries(&page, true);
     if (page.count > listing->limit)
         sim_s3_violation(request, "s3_list", "has %zu entries, but max-keys is %u", page.count, listing->limit);
-    if (listing->is_truncated && token == NULL && (listing->is_version_2 || listing->has_delimiter || page.count == 0))
+    if (listing->is_truncated && token == NULL &&
+        (listing->is_version_2 || listing->delimiter != NULL || page.count == 0))
         sim_s3_violation(request, "s3_list", "is truncated, and does not say where to continue");
     if (!sim_s3_was_not(request, request->bucket_path, SIM_S3_ABSENT))
         sim_s3_violation(request, "s3_list", "lists a bucket that did not exist");

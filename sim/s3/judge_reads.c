@@ -13,19 +13,24 @@ static uint64_t number_of(const char *text)
 }
 
 /* What does not fit the file; NULL: nothing. */
-static const char *find_mismatch(const struct sim_s3_request *request, const struct sim_s3_file *file)
+static const char *find_mismatch(const struct sim_s3_request *request, const struct sim_s3_name *name)
 {
     const struct sim_exchange *response = &request->exchange;
-    const uint64_t first = request->has_range ? request->first : 0;
-    const uint64_t end = request->has_range ? dfs_min(request->last + 1, file->size) : file->size;
+    const struct sim_s3_file *file = name->file;
+    const bool has_range =
+        request->has_range && (request->if_range == NULL || strcmp(request->if_range, file->etag) == 0);
+    const uint64_t first = has_range ? request->first : 0;
+    const uint64_t end = has_range ? dfs_min(request->last + 1, file->size) : file->size;
 
+    if ((sim_s3_results_at(request->s3, &request->conditions, name) & SIM_S3_HOLD) == 0)
+        return "the conditions";
     if (number_of(sim_s3_field(request, "x-amz-meta-write")) != file->header)
         return "the metadata";
-    if (request->status != (request->has_range ? 206 : 200) || (request->has_range && first >= end))
+    if (request->status != (has_range ? 206 : 200) || (has_range && first >= end))
         return "the status";
     if (response->length != end - first)
         return "the length";
-    if (request->has_range) {
+    if (has_range) {
         const char *range = sim_s3_field(request, "content-range");
 
         if (range == NULL || strcmp(range, sim_s3_print(&request->s3->arena, "bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64,
@@ -48,10 +53,10 @@ static void judge_object(const struct sim_s3_request *request)
     const char *mismatch = "the ETag";
 
     for (size_t state = request->from; state <= request->to && mismatch != NULL; state++) {
-        const struct sim_s3_file *file = sim_s3_at(&request->s3->history, state, request->path)->file;
+        const struct sim_s3_name *name = sim_s3_at(&request->s3->history, state, request->path);
 
-        if (file != NULL && strcmp(file->etag, etag) == 0)
-            mismatch = find_mismatch(request, file);
+        if (name->file != NULL && strcmp(name->file->etag, etag) == 0)
+            mismatch = find_mismatch(request, name);
     }
     if (mismatch != NULL)
         sim_s3_violation(request, "s3_object",

@@ -194,6 +194,8 @@ bool sim_site_judge_creation(const struct sim_site *site, const struct sim_s3_na
 {
     if (site == NULL || !begins(name->path, SITE_PATH))
         return false;
+    if (begins(name->path, SITE_PATH SITE_IMPORTED))
+        return true;
     if (!is_requested(site, name->path, SITE_PUT, SITE_COPY) ||
         strcmp(name->file->account, sim_access_keys[SIM_KEY_OWNER].user) != 0)
         violation(site, "authority", name->path, "was written without permission, or not with the author's account");

@@ -78,7 +78,9 @@ static bool is_copied_part(const struct sim_s3_request *request, const struct si
     const uint64_t first = request->has_range ? request->first : 0;
 
     for (size_t state = request->from; state <= request->to; state++) {
-        const struct sim_s3_file *source = sim_s3_at(&request->s3->history, state, request->source)->file;
+        const struct sim_s3_name *name = sim_s3_at(&request->s3->history, state, request->source);
+        const bool is_meant = (sim_s3_results_at(request->s3, &request->source_conditions, name) & SIM_S3_HOLD) != 0;
+        const struct sim_s3_file *source = is_meant ? name->file : NULL;
         const uint64_t end = request->has_range || source == NULL ? request->last + 1 : source->size;
 
         if (source != NULL && end <= source->size &&

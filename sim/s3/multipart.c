@@ -27,6 +27,8 @@ static struct sim_s3_request *part_new(struct sim_s3_request *creation, uint32_t
         return part;
     }
     part->source = sim_s3_path(s3, SIM_S3_SHARED, sim_s3_draw_object(s3, &part->dice, SIM_S3_SHARED));
+    if (sim_s3_chance(&part->dice, 25))
+        part->source_conditions = sim_s3_draw_conditions(part, part->source, true);
     part->has_range = sim_s3_chance(&part->dice, 60);
     part->first = sim_s3_roll(&part->dice, least);
     part->last = part->first + least + sim_s3_roll(&part->dice, least);
@@ -47,9 +49,11 @@ static void end_upload(struct sim_s3_request *creation)
     bool has_part = false;
 
     upload->is_ending = true;
+    if (sim_s3_chance(dice, 25))
+        upload->conditions = sim_s3_draw_conditions(creation, creation->path, false);
     for (uint32_t i = 0; i < upload->parts_count; i++)
         has_part |= upload->parts[i].etag != NULL;
-    if (sim_s3_chance(dice, 35))
+    if (sim_s3_chance(dice, 50))
         sim_s3_send_later(part_new(creation, (uint32_t)sim_s3_roll(dice, upload->parts_count)), RACE_NS);
     if (sim_s3_chance(dice, 30))
         sim_s3_send_later(sim_s3_request_after(creation, SIM_S3_ABORT), 2 * RACE_NS);

@@ -15,13 +15,26 @@ static unsigned kind_of(enum sim_s3_verb verb)
     return verb >= SIM_S3_CREATE_UPLOAD ? SIM_OP_S3_MULTIPART : kinds[verb] != 0 ? kinds[verb] : SIM_OP_S3_OTHER;
 }
 
+static bool has_only_failed_conditions(const struct sim_s3_request *batch)
+{
+    const char *at = (const char *)batch->exchange.bytes;
+
+    for (const char *code; (code = sim_s3_element_next(batch, &at, "Code")) != NULL;) {
+        if (strcmp(code, "PreconditionFailed") != 0)
+            return false;
+    }
+    return true;
+}
+
 /* Only NOT_FOUND, DENIED and PRECONDITION_FAILED count as correct errors. The judges check their reasons. */
 static enum dfs_status status_of(const struct sim_s3_request *request)
 {
     if (request->status < 300 && !request->exchange.is_complete)
         return DFS_UNREACHABLE;
     if (request->verb == SIM_S3_DELETE_BATCH && request->status < 300 && sim_s3_element(request, "Error") != NULL)
-        return request->is_forbidden ? DFS_DENIED : DFS_UNAVAILABLE;
+        return request->is_forbidden                 ? DFS_DENIED
+               : has_only_failed_conditions(request) ? DFS_PRECONDITION_FAILED
+                                                     : DFS_UNAVAILABLE;
     if (request->status < 300)
         return DFS_OK;
     if (request->status >= 500)

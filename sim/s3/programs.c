@@ -5,6 +5,7 @@
 #include "sim/s3/internal.h"
 
 #include "sim/model/content.h"
+#include "sim/s3/site.h"
 #include "sim/workload/kernel.h"
 #include "sim/workload/workload.h"
 
@@ -12,15 +13,19 @@
 #include <string.h>
 
 #define PAUSE_NS (60 * DFS_MILLISECONDS)
+#define LONG_PAUSE_NS (2 * DFS_SECONDS)
 #define WRITE_BYTES_MAX 8000
+#define OLD_DATE_NS (INT64_C(800000000) * 1000000000) /* 1995 */
 
 /*
  * The letters are calls. Open: t truncating, a appending, x exclusively, e to edit, o to read. Then w write, r read,
- * p pause, c close. By name: l link, m move, u unlink. d makes a new directory for the next files, and S lists it
- * by S3.
+ * p pause, P long pause, c close. By name: l link, m move, u unlink, y backdate. d makes a new directory for the next files, and S
+ * lists it by S3. L and M link and move a file into the bucket `site`, where it must not expire early, and D moves the
+ * directory there.
  */
-static const char *const scripts[] = {"twc",  "twpwc", "awc", "awpwc", "xwpc", "ewc",      "epwc",    "orc",
-                                      "oprc", "l",     "l",   "m",     "u",    "dxwcxwcS", "dxwcxwcS"};
+static const char *const scripts[] = {"twc",  "twpwc", "awc", "awpwc", "xwpc", "ewc",      "epwc",     "orc",
+                                      "oprc", "l",     "l",   "m",     "u",    "dxwcxwcS", "dxwcxwcS", "y",
+                                      "ym",   "yl",    "L",   "M",     "yM",   "dxwcyPD"};
 
 struct program {
     struct sim_call call;
@@ -63,13 +68,28 @@ static const char *draw_path(struct program *program)
                            : sim_s3_draw_object(s3, &program->dice, SIM_S3_SHARED));
 }
 
+static const char *draw_target(struct program *program)
+{
+    return sim_s3_path(program->s3, SIM_S3_SHARED, sim_s3_draw_key(&program->dice, SIM_S3_SHARED));
+}
+
 static void call_by_name(struct program *program, enum sim_call_kind kind, unsigned how)
 {
-    const char *target = sim_s3_path(program->s3, SIM_S3_SHARED, sim_s3_draw_key(&program->dice, SIM_S3_SHARED));
-
-    program->path = (how & SIM_OPEN_EXCLUSIVE) != 0 && program->directory == NULL ? target : draw_path(program);
+    program->path =
+        (how & SIM_OPEN_EXCLUSIVE) != 0 && program->directory == NULL ? draw_target(program) : draw_path(program);
     program->offset = 0;
     program->call.how = how;
+    (void)snprintf(program->call.path, sizeof program->call.path, "%s", program->path);
+    call(program, kind);
+}
+
+/* These use the program's last file, if it has one. */
+static void call_on_last(struct program *program, enum sim_call_kind kind, const char *target)
+{
+    if (program->path == NULL)
+        program->path = draw_path(program);
+    program->call.how = 0;
+    program->call.modified_ns = OLD_DATE_NS;
     (void)snprintf(program->call.path, sizeof program->call.path, "%s", program->path);
     (void)snprintf(program->call.to_path, sizeof program->call.to_path, "%s", target);
     call(program, kind);
@@ -113,8 +133,8 @@ static void next(struct program *program)
 {
     const unsigned creates = SIM_OPEN_WRITES | SIM_OPEN_CREATES;
 
-    if (*program->rest == 'p') {
-        program->call.pause_ns = 1 + sim_s3_roll(&program->dice, PAUSE_NS);
+    if (*program->rest == 'p' || *program->rest == 'P') {
+        program->call.pause_ns = 1 + sim_s3_roll(&program->dice, *program->rest == 'p' ? PAUSE_NS : LONG_PAUSE_NS);
         program->rest++;
     }
     switch (*program->rest++) {
@@ -134,10 +154,19 @@ static void next(struct program *program)
         call_by_name(program, SIM_CALL_OPEN, SIM_OPEN_READS);
         break;
     case 'l':
-        call_by_name(program, SIM_CALL_LINK, 0);
-        break;
     case 'm':
-        call_by_name(program, SIM_CALL_RENAME, 0);
+        call_on_last(program, program->rest[-1] == 'l' ? SIM_CALL_LINK : SIM_CALL_RENAME, draw_target(program));
+        break;
+    case 'L':
+    case 'M':
+        call_on_last(program, program->rest[-1] == 'L' ? SIM_CALL_LINK : SIM_CALL_RENAME, SITE_PATH SITE_IMPORTED);
+        break;
+    case 'D':
+        program->path = sim_s3_path(program->s3, SIM_S3_SHARED, program->directory);
+        call_on_last(program, SIM_CALL_RENAME, SITE_PATH SITE_IMPORTED "-tree");
+        break;
+    case 'y':
+        call_on_last(program, SIM_CALL_UTIME, "");
         break;
     case 'u':
         call_by_name(program, SIM_CALL_UNLINK, 0);

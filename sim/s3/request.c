@@ -44,6 +44,8 @@ struct sim_s3_request *sim_s3_request_after(struct sim_s3_request *earlier, enum
 
     request->access = earlier->access;
     request->upload = earlier->upload;
+    if (verb == SIM_S3_COMPLETE)
+        request->conditions = earlier->upload->conditions;
     return request;
 }
 
@@ -98,8 +100,12 @@ static const char *batch_xml(const struct sim_s3_request *request)
     struct dfs_arena *arena = &request->s3->arena;
     const char *xml = "";
 
-    for (size_t i = 0; i < SIM_S3_BATCH_MAX; i++)
-        xml = sim_s3_print(arena, "%s<Object><Key>%s</Key></Object>", xml, request->batch[i]);
+    for (size_t i = 0; i < SIM_S3_BATCH_MAX; i++) {
+        const char *etag = request->batch_etags[i];
+
+        xml = sim_s3_print(arena, "%s<Object><Key>%s</Key>%s</Object>", xml, request->batch[i],
+                           etag != NULL ? sim_s3_print(arena, "<ETag>\"%s\"</ETag>", etag) : "");
+    }
     return sim_s3_print(arena, "<Delete>%s</Delete>", xml);
 }
 
@@ -119,8 +125,8 @@ static void add_listing(struct sim_s3_draft *draft, const struct sim_s3_listing 
 {
     sim_s3_pair(&draft->query, "prefix", listing->prefix);
     sim_s3_pair(&draft->query, "max-keys", sim_s3_print(draft->arena, "%u", listing->limit));
-    if (listing->has_delimiter)
-        sim_s3_pair(&draft->query, "delimiter", "/");
+    if (listing->delimiter != NULL)
+        sim_s3_pair(&draft->query, "delimiter", listing->delimiter);
     if (listing->is_version_2)
         sim_s3_pair(&draft->query, "list-type", "2");
     if (listing->token != NULL)
@@ -146,10 +152,10 @@ static void add_arguments(struct sim_s3_draft *draft, const struct sim_s3_reques
     const enum sim_s3_verb verb = request->verb;
     struct dfs_arena *arena = draft->arena;
 
-    if (request->if_absent)
-        sim_s3_pair(&draft->fields, "if-none-match", "*");
-    if (request->if_match != NULL)
-        sim_s3_pair(&draft->fields, "if-match", sim_s3_print(arena, "\"%s\"", request->if_match));
+    sim_s3_add_conditions(draft, "", &request->conditions);
+    sim_s3_add_conditions(draft, "x-amz-copy-source-", &request->source_conditions);
+    if (request->if_range != NULL)
+        sim_s3_pair(&draft->fields, "if-range", sim_s3_print(arena, "\"%s\"", request->if_range));
     if (request->has_range)
         sim_s3_pair(&draft->fields, verb == SIM_S3_COPY_PART ? "x-amz-copy-source-range" : "range",
                     sim_s3_print(arena, "bytes=%" PRIu64 "-%" PRIu64, request->first, request->last));
@@ -229,7 +235,7 @@ static void set_paces(struct sim_s3_request *request)
     exchange->sending.disconnects = request->flaw == SIM_S3_STOPS_SENDING;
     exchange->reading.disconnects = request->flaw == SIM_S3_STOPS_READING;
     if (request->flaw == SIM_S3_STALLS)
-        stalled->stall_ns = 1 + sim_s3_roll(&request->dice, (uint64_t)words->silence_ns * 5 / 4);
+        stalled->stall_ns = 1 + sim_s3_roll(&request->dice, (uint64_t)words->silence_ns * 2);
 }
 
 /* Sending ---------------------------------------------------------------------------------------------------------- */
@@ -262,7 +268,7 @@ static void build(struct sim_s3_request *request)
 
     draft.encoding =
         (enum sim_s3_encoding)sim_s3_roll(&request->dice, request->content != NULL ? SIM_S3_FORM : SIM_S3_CHUNKS);
-    if (request->verb == SIM_S3_PUT && request->content != NULL && request->if_match == NULL && !request->if_absent &&
+    if (request->verb == SIM_S3_PUT && request->content != NULL && !sim_s3_has_conditions(&request->conditions) &&
         request->key[strlen(request->key) - 1] != '/' && sim_s3_chance(&request->dice, 30))
         draft.encoding = SIM_S3_FORM;
     draft.chunk_bytes = 1 + request->size / 8 + sim_s3_roll(&request->dice, request->size + 1);

@@ -183,16 +183,15 @@ void sim_s3_finish(struct sim_s3 *s3)
 
     /* A cluster may stop storing after a few other files, and then the run tests the gateways' refusals. */
     if (counts.accepted == 0)
-        sim_run_verdict(run, SIM_VACUOUS, "no S3 request succeeded");
+        SIM_NOTHING(run, SIM_OF_WORKLOAD, "s3", "no S3 request succeeded");
     else if (counts.objects == 0 && run->ledger.put_acknowledged == 0)
-        sim_run_verdict(run, SIM_VACUOUS, "no S3 request stored an object with content");
+        SIM_NOTHING(run, SIM_OF_WORKLOAD, "s3", "no S3 request stored an object with content");
     else if (counts.objects == 0)
-        sim_run_unchecked(run, "s3", "no S3 request stored an object with content");
+        SIM_UNCHECKED(run, "s3", "no S3 request stored an object with content");
     if (s3->words->remove_key_ns > 0 && run->cluster->key_removed_at == 0)
-        sim_run_unchecked(run, "s3", "no access key was removed before the end of the workload; see \"remove_key\"");
+        SIM_UNCHECKED(run, "s3", "no access key was removed before the end of the workload; see \"remove_key\"");
     if (s3->words->within_ns > 0 && !s3->has_timed)
-        sim_run_unchecked(run, "s3",
-                          "no request was held to \"within\", because of faults, packet loss or lowered limits");
+        SIM_UNCHECKED(run, "s3", "no request was held to \"within\", because of faults, packet loss or lowered limits");
 }
 
 /* Hooks ------------------------------------------------------------------------------------------------------------ */

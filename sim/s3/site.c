@@ -97,7 +97,7 @@ static const char *describe(struct site_visit *visit, struct sim_s3_draft *draft
         sim_s3_pair(&draft->query, "delete", "");
         for (size_t i = 0; i < COUNT(keys); i++)
             body = TEXT("%s<Object><Key>%s</Key></Object>", body, keys[i]);
-        return TEXT("<Delete>%s</Delete>", body);
+        return TEXT("<Delete>%s<Object><Key>" SITE_IMPORTED "</Key></Object></Delete>", body);
     case SITE_PREFLIGHT:
         sim_s3_pair(&draft->fields, "origin", visit->key);
         sim_s3_pair(&draft->fields, "access-control-request-method", "PUT");

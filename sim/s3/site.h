@@ -9,6 +9,7 @@
 
 #define SITE_PATH SIM_GATEWAY_ROOT "/site/"
 #define SITE_SETTINGS SIM_GATEWAY_UPLOADS "buckets/user-" SIM_GATEWAY_USER "/site/"
+#define SITE_IMPORTED "pub-file" /* begins the keys that mounts write */
 #define SITE_LARGE_BYTES 300
 
 enum site_verb {

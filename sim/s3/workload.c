@@ -57,9 +57,34 @@ static struct sim_s3_request *put_like(struct sim_s3_request *first)
 {
     struct sim_s3_request *put = sim_s3_request_after(first, SIM_S3_PUT);
 
-    put->if_absent = first->if_absent;
-    put->if_match = first->if_match;
+    put->conditions = first->conditions;
     return put;
+}
+
+static const char *path_of(const struct sim_s3_request *request)
+{
+    return sim_s3_path(request->s3, request->bucket, request->key);
+}
+
+static struct sim_s3_request *rival_of(struct sim_s3_request *request)
+{
+    struct sim_s3_request *rival = sim_s3_request_after(request, SIM_S3_PUT);
+
+    sim_s3_request_fill(rival, sim_s3_chance(&rival->dice, 50) ? 16 : sim_s3_draw_size(request->s3, &rival->dice));
+    return rival;
+}
+
+/* Sends the request, and often an upload that replaces its object meanwhile. Races are won by very different margins. */
+static void send_with_rival(struct sim_s3_request *request, uint64_t percent)
+{
+    if (!sim_s3_chance(&request->dice, percent)) {
+        sim_s3_send(request);
+        return;
+    }
+    const dfs_duration_ns within_ns = RACE_NS >> sim_s3_roll(&request->dice, 4);
+
+    sim_s3_send(rival_of(request));
+    sim_s3_send_later(request, within_ns);
 }
 
 static void repeat_put(struct sim_s3_request *first)
@@ -84,11 +109,14 @@ static void put(struct sim_s3_request *request)
 static void race_conditional_puts(struct sim_s3_request *request)
 {
     struct sim_s3 *s3 = request->s3;
-    const char *path = sim_s3_path(s3, request->bucket, request->key);
-    const struct sim_s3_file *file = sim_s3_at(&s3->history, sim_s3_now(&s3->history), path)->file;
+    const struct sim_s3_file *file = sim_s3_at(&s3->history, sim_s3_now(&s3->history), path_of(request))->file;
 
-    request->if_absent = sim_s3_chance(&request->dice, 20) || file == NULL;
-    request->if_match = request->if_absent ? NULL : file->etag;
+    if (sim_s3_chance(&request->dice, 40))
+        request->conditions = sim_s3_draw_conditions(request, path_of(request), false);
+    else if (sim_s3_chance(&request->dice, 20) || file == NULL)
+        request->conditions.none_match = "*";
+    else
+        request->conditions.match = file->etag;
     for (uint64_t rivals = sim_s3_roll(&request->dice, 3); rivals > 0; rivals--) {
         struct sim_s3_request *rival = put_like(request);
 
@@ -104,20 +132,30 @@ static void use_object(struct sim_s3_request *request)
     sim_s3_send(request);
 }
 
-static void get(struct sim_s3_request *request)
+static void read_object(struct sim_s3_request *request)
 {
     const uint64_t high = (uint64_t)request->s3->words->size.high;
 
-    request->has_range = sim_s3_chance(&request->dice, 35);
+    request->key = sim_s3_draw_object(request->s3, &request->dice, request->bucket);
+    request->has_range = request->verb == SIM_S3_GET && sim_s3_chance(&request->dice, 35);
     request->first = sim_s3_roll(&request->dice, high / 4 + 1);
     request->last = request->first + sim_s3_roll(&request->dice, high + 1);
-    use_object(request);
-    if (sim_s3_chance(&request->dice, 30)) { /* the object changes while it is read */
-        struct sim_s3_request *rival = put_like(request);
+    if (sim_s3_chance(&request->dice, 30))
+        request->conditions = sim_s3_draw_conditions(request, path_of(request), true);
+    if (request->has_range && sim_s3_chance(&request->dice, 30))
+        request->if_range = sim_s3_draw_etag(request, path_of(request));
+    send_with_rival(request, 35);
+    if (request->flaw == SIM_S3_STALLS) /* the object is replaced while its reader pauses */
+        sim_s3_send_later(rival_of(request), RETRY_NS / 5);
+}
 
-        sim_s3_request_fill(rival, sim_s3_draw_size(request->s3, &rival->dice));
-        sim_s3_send(rival);
-    }
+static void delete_conditionally(struct sim_s3_request *request)
+{
+    if (sim_s3_chance(&request->dice, 70)) /* there, each removal needs an explanation */
+        request->bucket = SIM_S3_PLAIN;
+    request->key = sim_s3_draw_object(request->s3, &request->dice, request->bucket);
+    request->conditions.match = sim_s3_draw_etag(request, path_of(request));
+    send_with_rival(request, 80);
 }
 
 static void use_directory(struct sim_s3_request *request)
@@ -135,15 +173,23 @@ static void copy(struct sim_s3_request *request)
     request->source = sim_s3_path(request->s3, bucket, sim_s3_draw_object(request->s3, &request->dice, bucket));
     request->copies_headers = sim_s3_chance(&request->dice, 50) &&
                               strcmp(request->source, sim_s3_path(request->s3, request->bucket, request->key)) != 0;
-    sim_s3_send(request);
+    if (sim_s3_chance(&request->dice, 30))
+        request->source_conditions = sim_s3_draw_conditions(request, request->source, true);
+    if (sim_s3_chance(&request->dice, 30))
+        request->conditions = sim_s3_draw_conditions(request, path_of(request), false);
+    send_with_rival(request, 25);
 }
 
 static void delete_batch(struct sim_s3_request *request)
 {
-    for (size_t i = 0; i < SIM_S3_BATCH_MAX; i++)
-        request->batch[i] = i == 1 && sim_s3_chance(&request->dice, 30)
-                                ? draw_directory(&request->dice)
-                                : sim_s3_draw_key(&request->dice, request->bucket);
+    for (size_t i = 0; i < SIM_S3_BATCH_MAX; i++) {
+        const bool is_directory = i == 1 && sim_s3_chance(&request->dice, 30);
+
+        request->key = request->batch[i] =
+            is_directory ? draw_directory(&request->dice) : sim_s3_draw_key(&request->dice, request->bucket);
+        if (!is_directory && sim_s3_chance(&request->dice, 30))
+            request->batch_etags[i] = sim_s3_draw_etag(request, path_of(request));
+    }
     request->key = "";
     if (request->access == SIM_KEY_WRITER) /* a batch would be partly forbidden */
         request->access = SIM_KEY_READER;
@@ -163,11 +209,13 @@ static void next_page(struct sim_s3_request *page)
 
 void sim_s3_list(struct sim_s3_request *request, const char *prefix)
 {
+    static const char *const delimiters[] = {NULL, NULL, NULL, NULL, "/", "/", "/", "0", "1", "0/", "+"};
+
     request->key = "";
     request->listing = (struct sim_s3_listing){.prefix = prefix, .after = "", .limit = 1000};
     request->listing.is_version_2 = sim_s3_chance(&request->dice, 60);
     if (request->closed == NULL) {
-        request->listing.has_delimiter = sim_s3_chance(&request->dice, 40);
+        request->listing.delimiter = delimiters[sim_s3_roll(&request->dice, COUNT(delimiters))];
         request->listing.limit = 1 + (uint32_t)sim_s3_roll(&request->dice, 6);
     }
     request->next = next_page;
@@ -218,11 +266,12 @@ static const struct {
     enum sim_s3_verb verb; /* of the first request */
     void (*begin)(struct sim_s3_request *request);
 } operations[] = {
-    {20, SIM_S3_PUT, put},
+    {17, SIM_S3_PUT, put},
     {8, SIM_S3_PUT, race_conditional_puts},
-    {18, SIM_S3_GET, get},
-    {4, SIM_S3_HEAD, use_object},
-    {5, SIM_S3_DELETE, sim_s3_send},
+    {18, SIM_S3_GET, read_object},
+    {4, SIM_S3_HEAD, read_object},
+    {3, SIM_S3_DELETE, sim_s3_send},
+    {5, SIM_S3_DELETE, delete_conditionally},
     {2, SIM_S3_DELETE_BATCH, delete_batch},
     {3, SIM_S3_PUT, use_directory},
     {2, SIM_S3_HEAD, use_directory},

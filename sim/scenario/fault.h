@@ -6,6 +6,7 @@
 
 #include "core/conf/keytable.h"
 #include "sim/scenario/hosts.h"
+#include "sim/scenario/marks.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -43,7 +44,8 @@
     X(FAILOVER, "failover", "Another metadata server becomes the leader; the event's `host` is the new leader.") \
     X(TRANSITION, "transition", "A state machine changes its state; filter with `machine`, `leaves` and `enters`.") \
     X(CALL, "call", "A mount receives a FUSE request from the job of `dfs-sim exec`.") \
-    X(MOUNT_REPLACED, "mount_replaced", "A new process has taken over a mount, after `replace_mount`.")
+    X(MOUNT_REPLACED, "mount_replaced", "A new process has taken over a mount, after `replace_mount`.") \
+    X(MARK, "mark", "The code reaches the branch that the key `mark` names. Only a trigger can use this event.")
 
 enum sim_event {
 #define X(name, text, words) SIM_EVENT_##name,
@@ -172,6 +174,7 @@ struct sim_trigger {
     char machine[SIM_STATE_NAME_BYTES]; /* TRANSITION */
     char leaves[SIM_STATE_NAME_BYTES];  /* "": any state */
     char enters[SIM_STATE_NAME_BYTES];
+    char mark[SIM_MARK_NAME_BYTES]; /* MARK */
 };
 
 /* Keys of "network" and of `link`. Those that are not given keep the value in force. */
@@ -270,6 +273,7 @@ struct sim_fault {
     bool undetectable;                 /* BIT_ROT: they stay right */
     char prefix[SIM_QUOTA_NAME_BYTES]; /* BIT_ROT: only files whose paths begin with it */
     bool startup;                      /* BIT_ROT: it hits what the next start must read */
+    bool no_space;                     /* DISK_ERROR */
     int operation;                     /* DISK_ERROR: 0 any, else 1 + enum dfs_disk_verb */
     int journal;                       /* JOURNAL: enum sim_journal_trouble */
     int log_operation;                 /* JOURNAL: 0 any, else 1 + enum dfs_log_verb */

@@ -38,15 +38,23 @@ enum {
 #define X(name, text) SIM_OP_##name,
     SIM_S3_OPERATION_MAP(X)
 #undef X
-        SIM_OP_S3_END
+        SIM_OP_S3_END,
+    SIM_OP_ALL = SIM_OP_S3_END /* in expectations: every kind */
 };
 
 static inline bool sim_operation_is_s3(unsigned kind)
 {
-    return kind >= SIM_OP_S3;
+    return kind >= SIM_OP_S3 && kind < SIM_OP_S3_END;
+}
+
+/* Whether the kind that an expectation names includes that of an operation. */
+static inline bool sim_operation_includes(unsigned named, unsigned kind)
+{
+    return named == kind || named == SIM_OP_ALL || (named == SIM_OP_S3 && sim_operation_is_s3(kind));
 }
 
 const char *sim_operation_name(unsigned kind);
+const char *sim_operation_noun(unsigned kind); /* for sentences: SIM_OP_ALL is "operation" */
 
 /* For DIRECTORY/.snapshots/NAME/..., returns the part from NAME on, and the length of DIRECTORY. Otherwise NULL. */
 const char *sim_snapshot_in(const char *path, unsigned *ret_directory_bytes);

@@ -103,6 +103,7 @@ enum sim_expect_kind {
     SIM_EXPECT_DRAINED,
     SIM_EXPECT_VERIFIED,
     SIM_EXPECT_MIRROR_LAG,
+    SIM_EXPECT_REACHES,
     SIM_EXPECT_COUNT
 };
 
@@ -123,7 +124,7 @@ struct sim_expect {
     enum dfs_status statuses[DFS_STATUS_COUNT];
     struct sim_host_refs client; /* READABLE: the client that reads; none: one without faults */
     /* OPERATIONS */
-    int operations; /* enum sim_operation_kind, or a kind of S3 request */
+    int operations; /* enum sim_operation_kind, a kind of S3 request, or SIM_OP_ALL */
     struct sim_host_refs clients;
     int64_t succeed_ppb;
     int64_t within_ns;
@@ -131,6 +132,7 @@ struct sim_expect {
     bool succeed_seen, within_seen, longest_gap_seen;
     int64_t tolerance_ppb; /* BALANCED */
     int64_t lag_ns;        /* MIRROR_LAG */
+    unsigned mark;         /* REACHES */
     int verified;          /* VERIFIED: its only word is "all" */
     int64_t at_least;
     int64_t at_most; /* INT64_MAX: no limit */
@@ -286,6 +288,7 @@ struct sim_cluster_words {
     X(versions) \
     X(exits) \
     X(standbys) \
+    X(power_cut) \
     X(cluster_settings) \
     X(discovery) \
     X(sessions) \

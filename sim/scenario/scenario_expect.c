@@ -22,6 +22,7 @@ static const char *const kind_names[SIM_EXPECT_COUNT] = {
     [SIM_EXPECT_DRAINED] = "drained",
     [SIM_EXPECT_VERIFIED] = "verified",
     [SIM_EXPECT_MIRROR_LAG] = "mirror_lag",
+    [SIM_EXPECT_REACHES] = "reaches",
 };
 
 const char *sim_expect_name(enum sim_expect_kind kind)
@@ -104,7 +105,22 @@ static enum dfs_status event_read(struct dfs_key_reader *reader, const struct df
     struct sim_expect *expect = field;
 
     (void)row;
-    return sim_event_read(reader, node, &expect->event);
+    const enum dfs_status status = sim_event_read(reader, node, &expect->event);
+
+    return status == DFS_OK && expect->event == SIM_EVENT_MARK
+               ? dfs_key_refuse(reader, node, "to expect a mark, write {\"reaches\": NAME}")
+               : status;
+}
+
+static enum dfs_status mark_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
+                                 const struct dfs_json_node *node, void *field)
+{
+    const enum dfs_status status = sim_mark_check(reader, node, SIM_MARK_COUNT);
+
+    (void)row;
+    if (status == DFS_OK)
+        ((struct sim_expect *)field)->mark = sim_mark_find(json_string_value(node->value));
+    return status;
 }
 
 static const struct dfs_conf_key bounds_rows[] = {
@@ -113,14 +129,20 @@ static const struct dfs_conf_key bounds_rows[] = {
 };
 static const struct dfs_keytable bounds_table = {.name = "bounds", SIM_ROWS(bounds_rows)};
 
-/* Reads the path of a file, or how many files. */
+/* Reads the path of a file, or how many files: a number, or its bounds. */
 static enum dfs_status lost_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
                                  const struct dfs_json_node *node, void *field)
 {
     static const struct dfs_conf_key path = {
         .name = "path", .type = DFS_KEY_TEXT, .offset = AT(path), .size = DFS_PATH_BYTES_MAX + 1, .min = 1};
     const struct dfs_key_part part = {row->table, field};
+    struct sim_expect *expect = field;
 
+    if (json_is_integer(node->value) && json_integer_value(node->value) >= 0) {
+        expect->inner_at_least = expect->inner_at_most = json_integer_value(node->value);
+        expect->inner_at_least_seen = expect->inner_at_most_seen = true;
+        return DFS_OK;
+    }
     return json_is_string(node->value) ? dfs_key_read(reader, &path, node, field)
                                        : dfs_keytable_read(reader, node, &part, 1);
 }
@@ -135,7 +157,7 @@ static enum dfs_status lost_read(struct dfs_key_reader *reader, const struct dfs
 /* All operations, in the order of enum sim_operation_kind. */
 #define WORD_BEFORE(name, text) text "|"
 #define WORD_AFTER(name, text) "|" text
-#define OPERATION_WORDS SIM_OPERATION_MAP(WORD_BEFORE) "s3" SIM_S3_OPERATION_MAP(WORD_AFTER)
+#define OPERATION_WORDS SIM_OPERATION_MAP(WORD_BEFORE) "s3" SIM_S3_OPERATION_MAP(WORD_AFTER) "|all"
 
 static const struct dfs_conf_key rows[] = {
     KIND(EVICTED, "evicted", DFS_KEY_CUSTOM, OF_HOSTS,
@@ -156,15 +178,19 @@ static const struct dfs_conf_key rows[] = {
          .help = "The expected number of replicas copied between data servers, by repair or by rebalancing."),
     KIND(EVENT, "event", DFS_KEY_CUSTOM, .offset = 0, .read = event_read, .schema = SIM_EVENT_SCHEMA,
          .help = "An event that must occur at least `at_least` times and at most `at_most` times."),
-    KIND(LOST, "lost", DFS_KEY_CUSTOM, .flags = DFS_KEY_FIXED, .offset = 0, .read = lost_read, .table = &bounds_table,
-         .schema = "{\"anyOf\":[{\"type\":\"string\",\"minLength\":1}," SIM_REF_SCHEMA("bounds") "]}",
-         .help = "Expects data loss. The value is either the path of a file that must be unreadable at the end of "
-                 "the run, or the number of such files. A file also counts if only a version in its trash is lost. "
-                 "Any other unreadable file fails the run."),
+    KIND(
+        LOST, "lost", DFS_KEY_CUSTOM, .flags = DFS_KEY_FIXED, .offset = 0, .read = lost_read, .table = &bounds_table,
+        .schema =
+            "{\"anyOf\":[{\"type\":\"string\",\"minLength\":1},{\"type\":\"integer\",\"minimum\":0}," SIM_REF_SCHEMA(
+                "bounds") "]}",
+        .help =
+            "Expects data loss. The value is either the path of a file that must be unreadable at the end of "
+            "the run, or the number of such files, exactly or as bounds. A file also counts if only a version in its trash is lost. "
+            "Any other unreadable file fails the run."),
     KIND(OPERATIONS, "operations", DFS_KEY_CHOICE, .offset = AT(operations), .words = OPERATION_WORDS,
          .help = "The kind of operation whose success rate (`succeed`) or longest outage (`longest_gap`) is checked "
                  "between `from` and `to`. An error that is the correct answer, such as NOT_FOUND for a missing file, "
-                 "is not a failure. \"s3\" stands for all kinds of S3 requests."),
+                 "is not a failure. \"s3\" stands for all kinds of S3 requests, and \"all\" for these and all others."),
     KIND(BALANCED, "balanced", DFS_KEY_SHARE, .offset = AT(tolerance_ppb),
          SIM_NOT_DRAWN("random scenarios set no deadlines for rebalancing"),
          .help = "Expects the data to be evenly spread at the time `by`. The value is the tolerance: with 0.1, each "
@@ -182,6 +208,9 @@ static const struct dfs_conf_key rows[] = {
          .help =
              "Expects that the snapshot in the newest complete copy of `mirror` is never older than this, between "
              "`from` and `to` and within the scenario's duration. Until the first copy, the lag counts from time 0."),
+    KIND(REACHES, "reaches", DFS_KEY_CUSTOM, .flags = DFS_KEY_FIXED, .offset = 0, .read = mark_read,
+         .schema = "{\"type\":\"string\"}", SIM_NOT_DRAWN("random scenarios need not reach any mark"),
+         .help = "The name of a mark, as listed by `dfs-sim marks`. A run that does not reach it is vacuous."),
     {.name = "succeed",
      .type = DFS_KEY_SHARE,
      .offset = AT(succeed_ppb),
@@ -301,6 +330,7 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
 {
     struct sim_expect *expect = base;
 
+    sim_path_trim(expect->path);
     for (size_t i = 0; i < SIM_EXPECT_COUNT; i++) {
         if (expect->kinds_seen[i])
             expect->kind = (enum sim_expect_kind)i;
@@ -395,6 +425,7 @@ static const struct dfs_key_synonym synonyms[] = {
     {"checked", "verified"},
     {"lag", "mirror_lag"},
     {"rpo", "mirror_lag"},
+    {"mark", "reaches"},
     {NULL, NULL},
 };
 const struct dfs_keytable sim_expect_table = {.name = "expectation",

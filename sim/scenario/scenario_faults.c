@@ -148,12 +148,32 @@ static const struct dfs_conf_key trigger_rows[] = {
      .offset = AT(on.enters),
      .size = SIM_STATE_NAME_BYTES,
      .help = "For the event `transition`: the state that the state machine enters (default: any)."},
+    {.name = "mark",
+     .type = DFS_KEY_TEXT,
+     .flags = DFS_KEY_FIXED,
+     .offset = AT(on.mark),
+     .size = SIM_MARK_NAME_BYTES,
+     .help = "For the event `mark`: its name, as listed by `dfs-sim marks`."},
     {.name = "nth",
      .type = DFS_KEY_COUNT,
      .offset = AT(on.nth),
      .min = 1,
      .help = "Trigger on the nth matching event (default: 1)."},
 };
+
+static enum dfs_status check_mark(struct dfs_key_reader *reader, const struct dfs_json_node *object,
+                                  const struct sim_trigger *on)
+{
+    const struct dfs_json_node *node = dfs_json_get(reader->doc, object, "mark");
+
+    if (node == NULL)
+        return on->event != SIM_EVENT_MARK
+                   ? DFS_OK
+                   : dfs_key_refuse(reader, object, "missing key \"mark\"; `dfs-sim marks` lists the marks");
+    if (on->event != SIM_EVENT_MARK)
+        return dfs_json_refuse_key(reader->doc, node, reader->error, "is only valid for the event \"mark\"");
+    return sim_mark_check(reader, node, DFS_MARK_COUNT);
+}
 
 static enum dfs_status trigger_check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)
 {
@@ -185,7 +205,9 @@ static enum dfs_status trigger_check(struct dfs_key_reader *reader, const struct
                                    is_disk ? "a disk" : "the journal");
     if (fault->on.nth == 0)
         fault->on.nth = 1;
-    return sim_transition_check(reader, object, &fault->on);
+    const enum dfs_status status = check_mark(reader, object, &fault->on);
+
+    return status == DFS_OK ? sim_transition_check(reader, object, &fault->on) : status;
 }
 
 static const struct dfs_keytable trigger_table = {
@@ -306,6 +328,11 @@ static const struct dfs_conf_key disk_error_rows[] = {
      .offset = AT(operation),
      .words = VERB_WORDS,
      .help = "The operations that fail (default: all)."},
+    {.name = "no_space",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(no_space),
+     SIM_NOT_DRAWN("swarm_aimed.c adds this key separately"),
+     .help = "They fail for lack of space, as even writes to reserved space can on a copy-on-write file system."},
 };
 static const struct dfs_keytable disk_error_table = {.name = "disk_error", SIM_ROWS(disk_error_rows)};
 

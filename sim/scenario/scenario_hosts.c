@@ -198,6 +198,35 @@ static enum dfs_status one_of_read(struct dfs_key_reader *reader, const struct d
     return status;
 }
 
+#define MACHINE "machine:"
+
+/* Adds the hosts of each entry of "hosts" that has this machine. */
+static enum dfs_status machine_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
+                                    const struct dfs_json_node *node, struct sim_host_refs *refs)
+{
+    const struct dfs_json_doc *doc = reader->doc;
+    const char *name = json_string_value(node->value) + strlen(MACHINE);
+    const struct dfs_json_node *cluster = dfs_json_get(doc, dfs_json_root(doc), "cluster");
+    const bool has_entries = cluster != NULL && json_is_array(json_object_get(cluster->value, "hosts"));
+    const struct dfs_json_node *entries = has_entries ? dfs_json_get(doc, cluster, "hosts") : NULL;
+    const uint32_t before = refs->count;
+    enum dfs_status status = DFS_OK;
+
+    if (!is_in_faults(doc, node))
+        return dfs_key_refuse(reader, node, "a machine is only valid in \"faults\"; name a host such as \"d1\"");
+    for (const struct dfs_json_node *at = entries != NULL ? dfs_json_first(doc, entries) : NULL;
+         at != NULL && status == DFS_OK; at = dfs_json_next(doc, at)) {
+        const char *machine = json_string_value(json_object_get(at->value, "machine"));
+        const struct dfs_json_node *hosts = machine != NULL ? dfs_json_get(doc, at, "host") : NULL;
+
+        if (hosts != NULL && strcmp(machine, name) == 0)
+            status = sim_hosts_read(reader, row, hosts, refs);
+    }
+    if (status == DFS_OK && refs->count == before)
+        return dfs_key_refuse(reader, node, "no entry of \"hosts\" has the machine \"%s\"", dfs_quote_text(name).text);
+    return status;
+}
+
 enum dfs_status sim_hosts_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
                                const struct dfs_json_node *node, void *field)
 {
@@ -217,6 +246,8 @@ enum dfs_status sim_hosts_read(struct dfs_key_reader *reader, const struct dfs_c
             status = between_read(reader, row, node, list, &ref);
         return status == DFS_OK ? add(reader, node, refs, ref) : status;
     }
+    if (json_is_string(node->value) && strncmp(json_string_value(node->value), MACHINE, strlen(MACHINE)) == 0)
+        return machine_read(reader, row, node, refs);
     if (!json_is_array(node->value)) {
         status = plain_read(reader, row, node, &ref);
         return status == DFS_OK ? add(reader, node, refs, ref) : status;

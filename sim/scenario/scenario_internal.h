@@ -52,6 +52,9 @@ enum dfs_status sim_stored_read(struct dfs_key_reader *reader, const struct dfs_
                                 const struct dfs_json_node *node, void *field);
 json_t *sim_stored_schema(const json_t *settings_schema);
 
+/* Removes a leading slash, as the `dfs` command does. */
+void sim_path_trim(char *path);
+
 /* Reads the name of an event. */
 enum dfs_status sim_event_read(struct dfs_key_reader *reader, const struct dfs_json_node *node,
                                enum sim_event *ret_event);

@@ -61,8 +61,10 @@ static const struct {
      "{\"type\":\"string\",\"pattern\":\"^(auth2?|meta[2-9]?|metadata|leader|standby|journal|data|clients|gateways|all|rest|(zone|site)-(0|[1-9][0-9]{0,3})|[dcg][1-9][0-9]{0,3})$\"}"},
     {"numbered_host", "{\"type\":\"string\",\"pattern\":\"^((zone|site)-(0|[1-9][0-9]{0,3})|[dcg][1-9][0-9]{0,3})$\"}"},
     {"host", ANY_OF(REF("host_name") "," ONE_OF(REF("host_name")) "," BETWEEN(REF("numbered_host")))},
-    {"hosts", ANY_OF(REF("host_name") ",{\"type\":\"array\",\"minItems\":1,\"items\":" REF("hosts") "}," ONE_OF(
-                  REF("hosts")) "," BETWEEN(REF("numbered_host")))},
+    {"hosts",
+     ANY_OF(
+         REF("host_name") ",{\"type\":\"string\",\"pattern\":\"^machine:.\"},{\"type\":\"array\",\"minItems\":1,\"items\":" REF(
+             "hosts") "}," ONE_OF(REF("hosts")) "," BETWEEN(REF("numbered_host")))},
     {"position", ANY_OF("{\"type\":\"integer\",\"minimum\":0}," REF("size") "," ONE_OF(REF("position")) "," BETWEEN(
                      REF("position")))},
     {"path", ANY_OF("{\"type\":\"string\"}," ONE_OF("{\"type\":\"string\"}"))},

@@ -64,6 +64,12 @@ static enum dfs_status path_read(struct dfs_key_reader *reader, const struct dfs
     return dfs_key_read(reader, &path, node, field);
 }
 
+void sim_path_trim(char *path)
+{
+    if (path[0] == '/' && path[1] != '\0' && path[1] != '/')
+        memmove(path, path + 1, strlen(path));
+}
+
 /* Reads a user; true means the client's own. */
 static enum dfs_status user_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
                                  const struct dfs_json_node *node, void *field)
@@ -502,6 +508,10 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
         first = sim_operation_name(work->kind);
     }
     work->line = object->line;
+    sim_path_trim(work->path);
+    sim_path_trim(work->directory);
+    if (work->kind != SIM_OP_LINK) /* its target is any text */
+        sim_path_trim(work->to_path);
     if (first != NULL)
         return check_step(reader, object, work);
     if (!work->mix_seen && !work->rate_seen)

@@ -357,6 +357,9 @@ static json_t *expect_json(const struct sim_expect *expect)
     case SIM_EXPECT_MIRROR_LAG:
         put_duration(object, key, expect->lag_ns);
         break;
+    case SIM_EXPECT_REACHES:
+        put(object, key, json_string(sim_mark_name(expect->mark)));
+        break;
     case SIM_EXPECT_VERIFIED:
         put(object, key, json_string("all"));
         break;

@@ -144,7 +144,7 @@ static void on_trace(void *arg, struct sim_host *host, const struct dfs_trace *t
     struct sim_script *script = arg;
     char line[1024];
 
-    if (trace->kind == DFS_TRACE_STATE || trace->kind == DFS_TRACE_STAY)
+    if (trace->kind == DFS_TRACE_STATE || trace->kind == DFS_TRACE_STAY || trace->kind == DFS_TRACE_MARK)
         return;
     size_t used =
         (size_t)snprintf(line, sizeof line, "%s %s", dfs_trace_name(trace->kind), dfs_status_name(trace->status));

@@ -16,7 +16,11 @@ struct sim_shell_word {
     char text[SIM_SHELL_WORD_BYTES];
 };
 
-/* Puts the word into single quotes if it has characters that a shell would interpret. */
+/* Puts the word into single quotes if it has characters that a shell would interpret. A word with control
+ * characters, or that is not UTF-8, gets the escapes of $'...'. */
 struct sim_shell_word sim_shell_word(const char *word);
+
+/* As dfs_quote_text, with room for file names. */
+struct sim_shell_word sim_printable(const char *text);
 
 #endif

@@ -2,6 +2,7 @@
  * swarm_aimed.c - seeds that test one subsystem: a small cluster, a few busy seconds with tiny files, and a storm on
  * that subsystem's state machines and messages.
  */
+#include "core/meta/failover/servers.h"
 #include "core/wire/message.h"
 #include "sim/swarm/swarm_backups.h"
 #include "sim/swarm/swarm_control.h"
@@ -140,6 +141,36 @@ static void names(struct storm *storm)
     sim_swarm_async(storm->swarm);
 }
 
+/* A standby is away until the journal is trimmed, so it must fetch a checkpoint. Or the disk of the only server fills. */
+static void metadata_store(struct storm *storm)
+{
+    struct sim_scenario *scenario = scenario_of(storm);
+    const bool has_standby = storm->swarm->metadata > 1;
+    const int64_t at_ns = MS(roll(storm, 200, 2000));
+    const int64_t for_ns =
+        has_standby ? (int64_t)META_SERVER_SILENCE_NS + S(roll(storm, 1, 3)) : MS(roll(storm, 50, 3000));
+
+    (void)add_mix(storm, has_standby ? 8 : 30, OP(PUT) | OP(RENAME), OP(GET) | OP(REMOVE) | OP(MKDIR) | OP(ATTRIBUTES));
+    scenario->cluster.settings.checkpoint_every_bytes = 4096 * magnitude(storm, 2);
+    struct sim_fault *fault =
+        sim_swarm_fault(storm->swarm, has_standby ? SIM_FAULT_CRASH : SIM_FAULT_DISK_FULL, at_ns, for_ns);
+
+    if (!has_standby && one_in(storm, 2)) {
+        fault->kind = SIM_FAULT_DISK_ERROR;
+        fault->operation = 1 + DFS_DISK_WRITE;
+        fault->no_space = true;
+    }
+    sim_host_refs_add(&fault->hosts, SIM_HOST_META, storm->swarm->metadata - 1);
+    raise_to(&scenario->duration_ns, at_ns + for_ns + S(3));
+    scenario->works[0].to_ns = scenario->duration_ns;
+    if (has_standby && one_in(storm, 2)) {
+        fault = sim_swarm_fault(storm->swarm, SIM_FAULT_DROP, at_ns + for_ns, S(3));
+        fault->message = one_in(storm, 3) ? DFS_MSG_BACKUP_FILES : DFS_MSG_BACKUP_DATA;
+        fault->count = 1;
+        sim_host_refs_add(&fault->from, SIM_HOST_ALL, 0);
+    }
+}
+
 static void snapshots(struct storm *storm)
 {
     names(storm);
@@ -228,6 +259,15 @@ static void gateways(struct storm *storm)
     scenario_of(storm)->s3.requests = roll(storm, 40, 100);
     scenario_of(storm)->s3.site_requests = one_in(storm, 2) ? roll(storm, 60, 160) : 0;
     scenario_of(storm)->s3.size = (struct dfs_spread){.low = 0, .high = 2000 * magnitude(storm, 4)};
+    if (one_in(storm, 3)) /* a replaced object then vanishes while it is read */
+        scenario_of(storm)->cluster.settings.trash_keep_ns = 0;
+    if (one_in(storm, 2)) { /* uploads are then streamed, and their first blocks are stored while the rest arrives */
+        scenario_of(storm)->cluster.settings.block_max_bytes = scenario_of(storm)->cluster.settings.block_min_bytes;
+        scenario_of(storm)->s3.piece_bytes = scenario_of(storm)->s3.small_bytes = 1000;
+        raise_to(&scenario_of(storm)->s3.size.high, 8000);
+    }
+    if (one_in(storm, 2)) /* downloads then take several rounds */
+        scenario_of(storm)->s3.download_bytes = scenario_of(storm)->s3.piece_bytes;
     sim_swarm_gateways(storm->swarm);
     sim_swarm_async(storm->swarm);
 }
@@ -351,33 +391,35 @@ static const struct topic {
     const char *name;
     void (*draw)(struct storm *storm);
     int64_t weight;
-    const char *machines; /* NULL: it has no storm */
+    const char *machines; /* and areas of marks; NULL: it has no storm */
     uint32_t messages[MESSAGES_MAX];
 } topics[] = {
-    {"transfers", transfers, 10, "put put_block get get_block data_link write pass",
+    {"transfers", transfers, 10, "put put_block get get_block data_link write pass client data pack",
      {M(HELLO), M(WELCOME), M(PUT_OPEN), M(PUT_PLAN), M(PUT_PLACE), M(PUT_PLACED), M(PUT_COMMIT), M(PUT_DONE),
       M(PUT_ABORT), M(GET_OPEN), M(GET_PLAN), M(BLOCK_WRITE), M(BLOCK_DATA), M(BLOCK_WRITTEN), M(BLOCK_READ),
       M(BLOCK_END), M(BLOCK_EVENTS), M(STATUS)}},
-    {"the trash", trash, 6, "checkpoint meta session",
+    {"the trash", trash, 6, "checkpoint meta session journal pack",
      {M(CHANGED), M(CHANGED), M(PUT_DONE), M(STATUS), M(MOVE), M(REMOVE), M(RESTORE), M(PURGE), M(STAT_DONE),
       M(LIST_PAGE), M(REMOVE_BLOCK), M(REMOVE_DONE)}},
-    {"names", names, 9, "checkpoint lead meta meta_peer",
+    {"names", names, 9, "checkpoint lead meta meta_peer journal",
      {M(MADE), M(MADE), M(CHANGED), M(PUT_DONE), M(STATUS), M(MAKE), M(RENAME), M(UNLINK), M(LINK), M(EXCHANGE),
       M(SET_XATTR), M(SET_ATTRIBUTES), M(FOLDER_PAGE), M(BACKUP_DATA)}},
+    {"the metadata store", metadata_store, 6, "checkpoint lead meta journal",
+     {M(BACKUP), M(BACKUP_FILES), M(BACKUP_READ), M(BACKUP_DATA), M(PUT_DONE), M(CHANGED)}},
     {"snapshots and clones", snapshots, 7, "snapshot clone checkpoint lead",
      {M(SET_SNAPSHOT), M(SET_SCHEDULE), M(SNAPSHOTS_PAGE), M(COMPARE), M(PLAN_CLONE), M(PUT_COMMIT),
       M(MADE), M(CHANGED), M(PUT_DONE)}},
-    {"repair", repair, 7, "node lease member",
+    {"repair", repair, 7, "node lease member leader data pack",
      {M(JOIN), M(JOINED), M(RESUME), M(RESUMED), M(INVENTORY), M(INVENTORY_END), M(BLOCK_EVENTS), M(BLOCK_BAD),
       M(COPY), M(COPY_DONE), M(BLOCK_COPY), M(VERIFY), M(VERIFY_DONE), M(REMOVE_BLOCK), M(REMOVE_DONE), M(LOCATE),
       M(LOCATED), M(PROBE), M(PROBED), M(KEYS_UPDATE), M(HEARTBEAT), M(HEARTBEAT_ACK)}},
     {"programs", programs, 16,
-     "lock mount_session compaction write_lease write_behind dirty stage lock_grant meta_session",
+     "lock mount_session compaction write_lease write_behind dirty stage lock_grant meta_session recall mount",
      {M(SESSION_OPENED), M(RENEW), M(RENEWED), M(CREATE), M(ABANDON), M(LOCK), M(LOCKED), M(RECALL), M(LEASE_RETURN),
       M(EXTENTS_PAGE), M(WRITE_LEASED), M(TRUNCATING), M(LOOKED), M(MADE), M(RENAME), M(UNLINK), M(SET_ATTRIBUTES),
       M(FOLDER_PAGE), M(PUT_OPEN), M(PUT_COMMIT), M(PUT_DONE), M(GET_PLAN), M(BLOCK_READ), M(BLOCK_WRITE),
       M(WRITING)}},
-    {"S3", gateways, 13, "s3_request clone put get session",
+    {"S3", gateways, 18, "s3_request clone put get session s3 expiry",
      {M(ACCESS_KEY), M(ACCESS_KEY_DONE), M(OBJECTS_PAGE), M(PLAN_CLONE), M(LOOKED), M(MADE), M(RENAME), M(UNLINK),
       M(PUT_OPEN), M(PUT_COMMIT), M(PUT_DONE), M(GET_PLAN), M(BLOCK_READ), M(BLOCK_WRITE), M(RENEW)}},
     {"accounts", accounts, 7, "auth_role auth_store login",
@@ -390,9 +432,9 @@ static const struct topic {
     {"the lifecycle", lifecycle, 7, NULL, {0}},
     {"mounts", mounts, 9, NULL, {0}},
     {"backups", backups, 2, NULL, {0}},
-    {"a full trash", full_trash, 5, "checkpoint meta put put_block",
+    {"a full trash", full_trash, 5, "checkpoint meta put put_block pack",
      {M(PUT_PLAN), M(PUT_DONE), M(STATUS), M(CHANGED), M(REMOVE_BLOCK), M(REMOVE_DONE), M(HEARTBEAT)}},
-    {"tree commands", trees, 14, "snapshot clone put get checkpoint lead",
+    {"tree commands", trees, 14, "snapshot clone put get checkpoint lead tree",
      {M(HOLD_SNAPSHOT), M(SET_SNAPSHOT), M(CHANGED), M(LOOKED), M(FOLDER_PAGE), M(MAKE), M(MADE), M(LINK), M(UNLINK),
       M(RENAME), M(SET_ATTRIBUTES), M(COMPARE), M(PLAN_CLONE), M(PUT_COMMIT), M(PUT_DONE), M(GET_PLAN),
       M(BLOCK_READ)}},
@@ -485,6 +527,8 @@ static void add_storm(struct storm *storm, const struct topic *topic)
     sim_swarm_features(storm->swarm);
     if (!one_in(storm, 3))
         sim_storm_machines(storm, topic->machines);
+    if (one_in(storm, 2))
+        sim_storm_marks(storm, topic->machines);
     for (int64_t left = roll(storm, -1, 4); left > 0; left--)
         sim_storm_messages(storm, topic->messages);
     if (one_in(storm, 3))

@@ -12,6 +12,7 @@
 #include "core/files/files.h"
 #include "core/meta/meta.h"
 #include "core/wire/message.h"
+#include "sim/scenario/marks.h"
 #include "sim/scenario/transitions.h"
 
 #include <stdio.h>
@@ -367,6 +368,33 @@ void sim_storm_machines(struct storm *storm, const char *machines)
             for (int64_t left = has_word(machines, (*gate)->machine) ? roll(storm, -1, 2) : 0; left > 0; left--)
                 aim_at_gate(storm, role->gates, *gate);
         }
+    }
+}
+
+/* The kind of host on which a mark occurs. */
+static struct sim_host_ref host_of_mark(struct storm *storm, const char *area)
+{
+    if (has_word("pack data", area))
+        return host_of(storm, SIM_HOST_DATA);
+    if (has_word("journal leader recall", area))
+        return host_of_role(storm, dfs_meta_gates);
+    return host_of_role(storm, has_word("mount replacement", area) ? dfs_files_gates : dfs_client_gates);
+}
+
+/* Every mark is as likely as any other, and most triggers wait for the first time. So the rare ones get their share. */
+void sim_storm_marks(struct storm *storm, const char *areas)
+{
+    for (unsigned mark = 0; mark < DFS_MARK_COUNT; mark++) {
+        const char *name = sim_mark_name(mark);
+        char area[SIM_MARK_NAME_BYTES];
+
+        (void)snprintf(area, sizeof area, "%.*s", (int)strcspn(name, "."), name);
+        if (!has_word(areas, area) || !one_in(storm, 5))
+            continue;
+        struct sim_trigger on = {.event = SIM_EVENT_MARK, .nth = magnitude(storm, 2)};
+
+        (void)snprintf(on.mark, sizeof on.mark, "%s", name);
+        strike_on(storm, one_in(storm, 4) ? host_of(storm, SIM_HOST_LEADER) : host_of_mark(storm, area), &on);
     }
 }
 

@@ -32,6 +32,9 @@ static inline int64_t magnitude(struct storm *storm, int64_t bits)
 /* Adds a few faults at transitions of these state machines, whose names are separated by spaces. */
 void sim_storm_machines(struct storm *storm, const char *machines);
 
+/* Adds a few faults at the marks of these areas, whose names are separated by spaces. */
+void sim_storm_marks(struct storm *storm, const char *areas);
+
 /* Adds a fault that follows one of these messages, or loses a few of one type. The list ends with 0. */
 void sim_storm_messages(struct storm *storm, const uint32_t *messages);
 

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "sim/history/history.h"
+#include "sim/nemesis/nemesis.h"
 #include "sim/replicas/snapshots.h"
 
 #define LOCAL_LATENCY_NS (300 * DFS_MICROSECONDS)
@@ -550,6 +551,13 @@ static void on_ask(void *arg, const struct dfs_sync_risk risks[DFS_RISK_KINDS])
     dfs_sync_consent(host->engine, true);
 }
 
+static void on_mark(void *arg, enum dfs_mark_name mark)
+{
+    const struct trees_host *host = arg;
+
+    sim_nemesis_mark(host->store.run->nemesis, NULL, mark);
+}
+
 /* Attempts --------------------------------------------------------------------------------------------------------- */
 
 static void close_attempt(struct trees_attempt *attempt)
@@ -633,7 +641,8 @@ void trees_host_start(struct trees_host *host, const struct trees_attempt *wante
                       attempt->snapshots[DFS_SOURCE] != NULL ? attempt->snapshots[DFS_SOURCE]->name
                                                              : policy->trees[DFS_SOURCE].path,
                       policy->trees[DFS_TARGET].path, policy->only != NULL ? policy->only : "");
-    host->engine = dfs_sync_new(policy, &(struct dfs_sync_host){host, on_command, on_local, on_report, on_ask});
+    host->engine =
+        dfs_sync_new(policy, &(struct dfs_sync_host){host, on_command, on_local, on_report, on_ask, on_mark});
     step_soon(host);
 }
 

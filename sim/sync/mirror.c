@@ -142,8 +142,8 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     const struct sim_mirror *self = arg;
 
     if (self->phase == DONE && self->count == 0)
-        sim_run_unchecked(run, "mirror", "the mirror completed no copy of \"%s\"%s", run->scenario->mirror.directory,
-                          self->host.snapshots == NULL ? "; it took no snapshot, so check its \"directory\"" : "");
+        SIM_UNCHECKED(run, "mirror", "the mirror completed no copy of \"%s\"%s", run->scenario->mirror.directory,
+                      self->host.snapshots == NULL ? "; it took no snapshot, so check its \"directory\"" : "");
     (void)snprintf(why, room, "the mirror is still deleting its snapshots");
     return self->phase == DONE;
 }

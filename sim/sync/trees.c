@@ -66,8 +66,7 @@ static void on_time(void *arg, struct sim_world *world)
         trees_host_kill(&self->host);
         trees_client_kill(&self->editor.client);
         self->is_done = true;
-        sim_run_unchecked(self->host.store.run, "trees",
-                          "the last tree command was abandoned, long after the workload");
+        SIM_UNCHECKED(self->host.store.run, "trees", "the last tree command was abandoned, long after the workload");
     }
     if (!self->is_done)
         sim_world_call(world, sim_world_now(world) + POLL_NS, on_time, self);
@@ -93,7 +92,7 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     const struct sim_trees *self = arg;
 
     if (self->is_done && !self->has_completed)
-        sim_run_unchecked(run, "trees", "no tree command was completed");
+        SIM_UNCHECKED(run, "trees", "no tree command was completed");
     (void)snprintf(why, room, "a tree command is still running, or its snapshots are being deleted");
     return self->is_done;
 }

@@ -759,14 +759,16 @@ static void report_skipped(const struct process *process)
     if (process->chooser.skipped == 0 || operation->step == UINT32_MAX)
         return;
     const uint32_t line = run->scenario->works[operation->step].line;
+    const struct sim_evidence evidence = {.subject = line > 0 ? SIM_OF_WORKLOAD : SIM_OF_CHECK,
+                                          .name = "calls",
+                                          .line = line,
+                                          .asked = (uint64_t)process->chooser.calls + process->chooser.skipped,
+                                          .done = process->chooser.calls,
+                                          .gap = "calls"};
 
-    if (process->chooser.calls == 0 && line > 0)
-        sim_run_verdict(run, SIM_VACUOUS,
-                        "all calls of step %u (line %u) were skipped: they need a mount on c%u, or an open file",
-                        operation->step, line, operation->client + 1);
-    else
-        sim_run_unchecked(run, "calls", "%u calls of step %u (line %u) were impossible, and were skipped",
-                          process->chooser.skipped, operation->step, line);
+    sim_evidence_add(run, evidence,
+                     "%s calls of step %u (line %u) were skipped: they need a mount on c%u, or an open file",
+                     evidence.done == 0 ? "all" : "some", operation->step, line, operation->client + 1);
 }
 
 static void next_call(struct process *process)
@@ -941,10 +943,10 @@ static void check_directory(struct sim_run *run, struct directory *directory)
             directory->is_overcrowded ? SIM_POSIX_UNDECIDED : checkers[i].check(history, &violation);
 
         if (verdict == SIM_POSIX_UNDECIDED)
-            sim_run_verdict(run, SIM_VACUOUS,
-                            "the checker %s could not verify the calls in \"%s\": too many hosts used that "
-                            "directory, or too many calls have an unknown outcome; use fewer clients or faults",
-                            checkers[i].name, directory->path);
+            SIM_NOTHING(run, SIM_OF_AUDIT, checkers[i].name,
+                        "the checker %s could not verify the calls in \"%s\": too many hosts used that "
+                        "directory, or too many calls have an unknown outcome; use fewer clients or faults",
+                        checkers[i].name, directory->path);
         if (verdict == SIM_POSIX_VIOLATED)
             sim_run_violation(run, checkers[i].name,
                               run->cluster->clients[directory->hosts[history->calls[violation.call].host].client].host,

@@ -192,7 +192,7 @@ static void run_bursts(struct exercise *exercise)
     for (int64_t i = 0; i < words->bursts; i++)
         run_round(exercise_either(exercise->mounts), exercise_burst);
     if (words->write_behind && words->bursts >= BURSTS_ENOUGH && exercise->queued == 0 && !exercise->is_over)
-        sim_run_verdict(exercise->run, SIM_VACUOUS, "write-behind has not delayed any change of the bursts");
+        SIM_NOTHING(exercise->run, SIM_OF_WORKLOAD, "bursts", "write-behind has not delayed any change of the bursts");
 }
 
 static void run_rounds(struct exercise *exercise)
@@ -227,12 +227,12 @@ bool sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels)
     exercise->run = run;
     exercise->kernels = kernels;
     if (words->exercise + words->bursts > 0 && mounts < 2)
-        sim_run_verdict(run, SIM_VACUOUS,
-                        "\"exercise\" and \"bursts\" need two mounts; raise \"mounts\" in \"cluster\"");
+        SIM_NOTHING(run, SIM_OF_WORKLOAD, "exercise",
+                    "\"exercise\" and \"bursts\" need two mounts; raise \"mounts\" in \"cluster\"");
     else if (words->exercise + words->bursts > 0 && !SIM_EXEMPT(run, POSIX_NOT_EXERCISED, !is_healthy(run)))
         run_rounds(exercise);
     else if (words->exercise + words->bursts > 0)
-        sim_run_unchecked(run, "exercise", "\"exercise\" and \"bursts\" were skipped, because of a lasting fault");
+        SIM_UNCHECKED(run, "exercise", "\"exercise\" and \"bursts\" were skipped, because of a lasting fault");
     for (uint32_t client = 0; client < mounts; client++) {
         if (words->unmount && is_reachable(run, client)) {
             const struct dfs_files *files = sim_host_machine(run->cluster->clients[client].host);
@@ -243,8 +243,7 @@ bool sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels)
             if (is_mounted)
                 unmount(exercise->mounts);
         } else if (words->unmount) {
-            sim_run_unchecked(run, "unmount", "\"unmount\" was skipped for c%u, because of a lasting fault",
-                              client + 1);
+            SIM_UNCHECKED(run, "unmount", "\"unmount\" was skipped for c%u, because of a lasting fault", client + 1);
         }
         sim_kernel_intercept(kernels[client], NULL, NULL);
     }

@@ -45,9 +45,9 @@ static void end(struct sim_run *run, void *state, bool settled)
     for (uint32_t i = 0; i < run->cluster->options.mounts; i++)
         count += kernels[i] == NULL ? 0 : kernels[i]->dropped + kernels[i]->queued;
     if (count > 0)
-        sim_run_unchecked(run, "write_behind",
-                          "write-behind has dropped or not confirmed %llu change%s that programs saw succeed",
-                          (unsigned long long)count, count == 1 ? "" : "s");
+        SIM_UNCHECKED(run, "write_behind",
+                      "write-behind has dropped or not confirmed %llu change%s that programs saw succeed",
+                      (unsigned long long)count, count == 1 ? "" : "s");
 }
 
 void sim_kernels_watch(struct sim_run *run, struct sim_kernel **kernels)

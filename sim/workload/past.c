@@ -80,8 +80,7 @@ static void judge_copy(struct sim_run *run, const struct sim_operation *operatio
         (expected != NULL && stored != NULL && memcmp(expected, stored, source->length) != 0))
         violation(run, "acked_data", operation, "stored different data than its source has");
     if ((expected == NULL || stored == NULL) && !sim_ledger_has_stored(&run->ledger, &source->file))
-        sim_run_unchecked(run, "copies", "the copy of %.100s could not be compared with its source",
-                          operation->path->name);
+        SIM_UNCHECKED(run, "copies", "the copy of %.100s could not be compared with its source", operation->path->name);
     dfs_free(expected);
     dfs_free(stored);
 }
@@ -96,7 +95,7 @@ static bool has_read(struct sim_run *run, const struct sim_operation *read, cons
                          (bytes == NULL || first == end || memcmp(read->got, bytes + first, end - first) == 0);
 
     if (bytes == NULL)
-        sim_run_unchecked(run, "snapshots", "%.100s was gone before its data could be compared", read->path->name);
+        SIM_UNCHECKED(run, "snapshots", "%.100s was gone before its data could be compared", read->path->name);
     dfs_free(bytes);
     return is_same;
 }

@@ -24,6 +24,7 @@ struct program {
     struct sim_call call;
     uint32_t step;
     uint32_t round;
+    size_t made_bytes; /* of `path`, whose directories exist */
     uint8_t *bytes;
     size_t count;
     bool is_open;
@@ -463,8 +464,25 @@ static void read_file(struct program *program)
     }
 }
 
+/* A written step creates the directories above its path, as `put` does. Returns whether a call has begun. */
+static bool make_parent(struct program *program)
+{
+    const struct sim_operation *operation = program->operation;
+    const char *slash = strchr(operation->path->name + program->made_bytes, '/');
+    char parent[SIM_CALL_PATH_BYTES];
+
+    if (slash == NULL || operation->step == UINT32_MAX || operation->kind == SIM_OP_READ)
+        return false;
+    program->made_bytes = (size_t)(slash + 1 - operation->path->name);
+    (void)snprintf(parent, sizeof parent, "%.*s", (int)program->made_bytes - 1, operation->path->name);
+    call(program, SIM_CALL_MKDIR, parent);
+    return true;
+}
+
 static void next(struct program *program)
 {
+    if (make_parent(program))
+        return;
     switch ((int)program->operation->kind) {
     case SIM_OP_EDIT:
         edit(program);

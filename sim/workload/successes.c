@@ -24,7 +24,8 @@ void sim_successes_add(struct sim_successes *successes, const struct sim_operati
 static bool is_kind_expected(const struct sim_scenario *scenario, unsigned kind)
 {
     for (size_t i = 0; i < scenario->expects_count; i++) {
-        if (scenario->expects[i].kind == SIM_EXPECT_OPERATIONS && (unsigned)scenario->expects[i].operations == kind)
+        if (scenario->expects[i].kind == SIM_EXPECT_OPERATIONS &&
+            sim_operation_includes((unsigned)scenario->expects[i].operations, kind))
             return true;
     }
     return false;
@@ -41,10 +42,10 @@ static void say_none_succeeded(struct sim_run *run, const struct sim_kind_answer
                 (size_t)snprintf(causes + at, sizeof causes - at, "%s%llu %s", at > 0 ? ", " : "",
                                  (unsigned long long)kind->by_status[status], dfs_status_name((enum dfs_status)status));
     }
-    sim_run_verdict(run, SIM_VACUOUS,
-                    "no %s succeeded: %s. If this is intended, add the expectation "
-                    "{\"operations\": \"%s\", \"succeed\": 0}",
-                    name, causes, name);
+    SIM_NOTHING(run, SIM_OF_WORKLOAD, name,
+                "no %s succeeded: %s. If this is intended, add the expectation "
+                "{\"operations\": \"%s\", \"succeed\": 0}",
+                name, causes, name);
 }
 
 void sim_successes_judge(const struct sim_successes *successes, struct sim_run *run)

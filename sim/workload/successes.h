@@ -24,7 +24,7 @@ struct sim_successes {
 /* Notes an answer. */
 void sim_successes_add(struct sim_successes *successes, const struct sim_operation *operation, bool must_succeed);
 
-/* Makes the run vacuous for each kind that has failed only, though no expectation says that this is meant. */
+/* Records that nothing has happened for each kind that has failed only, though no expectation says that this is meant. */
 void sim_successes_judge(const struct sim_successes *successes, struct sim_run *run);
 
 #endif

@@ -938,33 +938,53 @@ bool sim_workload_none_succeeded(const struct sim_workload *workload, enum sim_o
     return ledger->ok[kind] + ledger->failed[kind] > 0 && workload->successes.of[kind].succeeded == 0;
 }
 
-static bool was_ever_issued(const struct sim_workload *workload, size_t first)
+static void add_mix_evidence(struct sim_run *run, const struct task *task)
 {
-    for (size_t i = first; i < workload->tasks_count && (i == first || workload->tasks[i].work->is_again); i++) {
-        if (workload->tasks[i].operation != NULL)
-            return true;
-    }
-    return false;
+    const struct sim_work *mix = task->work;
+    const bool is_cut = task->asked > 0 && mix->to_seen && mix->to_ns > run->scenario->duration_ns;
+    const struct sim_evidence evidence = {SIM_OF_WORKLOAD,
+                                          "mix",
+                                          mix->line,
+                                          .asked = 1,
+                                          .done = task->asked > 0,
+                                          .gap = is_cut ? "workload_length" : NULL};
+
+    sim_evidence_add(run, evidence, "the random mix of operations on line %u %s", mix->line,
+                     is_cut ? "ended before its \"to\"; use a longer \"duration\"" : "never issued an operation");
 }
 
-void sim_workload_vacuity(struct sim_workload *workload)
+/* A repetition that finds its client down is what the scenario's faults ask for. */
+static void add_step_evidence(const struct sim_workload *workload, size_t first)
+{
+    struct sim_run *run = workload->run;
+    const struct sim_work *step = workload->tasks[first].work;
+    struct sim_evidence evidence = {SIM_OF_WORKLOAD, sim_operation_name(step->kind), step->line, .asked = 0};
+    bool is_cut = false;
+
+    for (size_t i = first; i < workload->tasks_count && (i == first || workload->tasks[i].work->is_again); i++) {
+        evidence.asked++;
+        evidence.done += workload->tasks[i].operation != NULL;
+        is_cut |= workload->tasks[i].work->at_ns > run->scenario->duration_ns;
+    }
+    evidence.gap = is_cut && evidence.done > 0 ? "workload_length" : NULL;
+    sim_evidence_add(run, evidence, "step %zu (line %u, %s of %s) %s", first, step->line, evidence.name, step->path,
+                     evidence.done > 0 ? "stopped before its \"until\"; use a longer \"duration\""
+                                       : "was never issued: its client was down, or the scenario had ended");
+}
+
+void sim_workload_evidence(struct sim_workload *workload)
 {
     struct sim_run *run = workload->run;
 
     for (size_t i = 0; i < workload->tasks_count; i++) {
-        const struct task *task = &workload->tasks[i];
+        const struct sim_work *work = workload->tasks[i].work;
 
-        /* A step without a line was drawn, so it need not have been asked. */
-        if (!task->work->is_mix && !task->work->is_again && task->work->line > 0 && !was_ever_issued(workload, i))
-            sim_run_verdict(
-                run, SIM_VACUOUS,
-                "step %zu (line %u, %s of %s) was never issued: its client was down, or the scenario had ended", i,
-                task->work->line, sim_operation_name(task->work->kind), task->work->path);
-        if (task->work->is_mix && task->asked == 0 && task->work->line > 0)
-            sim_run_verdict(run, SIM_VACUOUS, "the random mix of operations on line %u never issued an operation",
-                            task->work->line);
+        if (work->line > 0 && work->is_mix)
+            add_mix_evidence(run, &workload->tasks[i]);
+        else if (work->line > 0 && !work->is_again)
+            add_step_evidence(workload, i);
     }
     if (workload->puts_wanted > 0 && run->ledger.put_acknowledged == 0)
-        sim_run_verdict(run, SIM_VACUOUS, "no PUT was acknowledged");
+        SIM_NOTHING(run, SIM_OF_WORKLOAD, "put", "no PUT was acknowledged");
     sim_successes_judge(&workload->successes, run);
 }

@@ -56,9 +56,8 @@ const struct sim_operation *sim_workload_step(const struct sim_workload *workloa
 /* Tells whether operations of this kind were asked, and none succeeded. */
 bool sim_workload_none_succeeded(const struct sim_workload *workload, enum sim_operation_kind kind);
 
-/* Makes the run vacuous if steps never began, no PUT was acknowledged, or no operation of some kind succeeded although no
- * expectation says that this is meant. */
-void sim_workload_vacuity(struct sim_workload *workload);
+/* Records how many operations of each step began, and which kinds of them succeeded (evidence.h). */
+void sim_workload_evidence(struct sim_workload *workload);
 
 /* The kernel of each mount. */
 struct sim_kernel *const *sim_workload_kernels(const struct sim_workload *workload);

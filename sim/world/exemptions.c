@@ -38,7 +38,7 @@ void sim_exemptions_list_stopped(struct sim_run *run)
 {
     for (unsigned i = 0; i < SIM_EXEMPTION_COUNT; i++) {
         if (run->exempted[i] && rows[i].stops)
-            sim_run_unchecked(run, rows[i].name, "%s: %s", rows[i].name, rows[i].reason);
+            SIM_UNCHECKED(run, rows[i].name, "%s: %s", rows[i].name, rows[i].reason);
     }
 }
 

@@ -180,11 +180,31 @@ static bool read_body(struct sim_exchange *exchange, const struct dfs_s3_view *v
     return wait_for(exchange, exchange->reading.pause_ns);
 }
 
+/* Called at each change of the exchange. The gateway may restart its timer then, so each wait counts on its own. */
+static void note_wait(struct sim_exchange *exchange)
+{
+    const dfs_time_ns now = sim_world_now(exchange->own.gateway->node->cluster->world);
+    struct dfs_s3_view view;
+
+    dfs_s3_view(exchange->own.gateway->s3, exchange->own.id, &view);
+    const bool awaits_client =
+        !view.is_broken && (view.status == 0 ? view.room > 0 && !exchange->own.has_sent_all : view.count > 0);
+    const bool is_same_wait =
+        awaits_client && exchange->own.awaited_since != 0 && view.status == exchange->own.awaited_status;
+
+    if (is_same_wait)
+        exchange->waited_ns = dfs_max(exchange->waited_ns, now - exchange->own.awaited_since);
+    exchange->own.awaited_since = awaits_client ? now : 0;
+    exchange->own.awaited_status = view.status;
+}
+
 static bool advance(struct sim_exchange *exchange)
 {
     struct sim_gateway *gateway = exchange->own.gateway;
     struct dfs_s3_view view;
 
+    if (exchange->own.has_begun)
+        note_wait(exchange);
     if (sim_world_now(gateway->node->cluster->world) < exchange->own.resumes_at)
         return false;
     if (!exchange->own.has_begun)

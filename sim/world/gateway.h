@@ -49,7 +49,8 @@ struct sim_exchange {
     uint8_t *bytes;              /* of the response body, and a terminator; NULL: none */
     size_t count;
     bool is_complete;
-    bool is_broken; /* the gateway has closed the connection */
+    bool is_broken;            /* the gateway has closed the connection */
+    dfs_duration_ns waited_ns; /* the longest time for which the gateway has waited for the client without giving up */
 
     struct { /* the host's */
         struct sim_gateway *gateway;
@@ -57,6 +58,8 @@ struct sim_exchange {
         struct dfs_list link;
         struct dfs_list of_due;
         dfs_time_ns resumes_at;
+        dfs_time_ns awaited_since; /* 0: the gateway does not wait for the client */
+        uint16_t awaited_status;   /* of the response then */
         size_t sent;
         bool has_begun;
         bool has_sent_all;

@@ -75,7 +75,7 @@ struct sim_hooks {
     void (*host_changed)(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change);
     /* The same for metadata, whoever serves. With several servers, the one that leads is metadata. When another one has
      * claimed the log, the former one counts as crashed, if it has not ended before, and the new one as started. Traces of
-     * those that do not lead are not told, except STATE, NOTE and CHECKPOINT. */
+     * those that do not lead are not told, except STATE, NOTE, CHECKPOINT and MARK. */
     void (*metadata_changed)(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change);
     /* This data server counts as evicted, because it did not rejoin after a metadata restart or failover. */
     void (*not_rejoined)(struct sim_run *run, void *state, struct sim_host *host);

@@ -302,9 +302,11 @@ static bool hears_of(uint32_t of, uint32_t role)
 static bool is_void(const struct sim_listeners *listeners, const struct sim_host *host, enum dfs_trace_kind kind)
 {
     const struct sim_cluster *cluster = listeners->run->cluster;
+    const uint32_t of_any_server = 1u << DFS_TRACE_STATE | 1u << DFS_TRACE_STAY | 1u << DFS_TRACE_NOTE |
+                                   1u << DFS_TRACE_CHECKPOINT | 1u << DFS_TRACE_MARK;
 
     return cluster->log != NULL && host != listeners->leader && sim_cluster_is_meta(cluster, host) &&
-           kind != DFS_TRACE_STATE && kind != DFS_TRACE_STAY && kind != DFS_TRACE_NOTE && kind != DFS_TRACE_CHECKPOINT;
+           (of_any_server >> kind & 1) == 0;
 }
 
 static void on_trace(void *arg, struct sim_host *host, const struct dfs_trace *trace)

@@ -73,21 +73,11 @@ void sim_run_violation(struct sim_run *run, const char *checker, const struct si
     va_end(arguments);
 }
 
-void sim_run_unchecked(struct sim_run *run, const char *what, const char *format, ...)
+bool sim_run_mark(const struct sim_run *run, unsigned mark, bool is_reached)
 {
-    va_list arguments;
-
-    for (size_t i = 0; i < run->unchecked_count; i++) {
-        if (strcmp(run->unchecked[i].what, what) == 0)
-            return;
-    }
-    DFS_ASSERT(run->unchecked_count < SIM_UNCHECKED_MAX);
-    struct sim_unchecked *unchecked = &run->unchecked[run->unchecked_count++];
-
-    unchecked->what = what;
-    va_start(arguments, format);
-    (void)vsnprintf(unchecked->text, sizeof unchecked->text, format, arguments);
-    va_end(arguments);
+    DFS_ASSERT(mark < SIM_MARK_COUNT);
+    run->marks[mark] += is_reached && run->zero != DFS_NEVER;
+    return is_reached;
 }
 
 /* Times and hosts -------------------------------------------------------------------------------------------------- */

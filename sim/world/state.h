@@ -9,6 +9,7 @@
 #include "core/wire/message.h"
 #include "net_sim/world.h"
 #include "sim/world/cluster.h"
+#include "sim/world/evidence.h"
 #include "sim/world/hooks.h"
 #include "sim/model/ledger.h"
 #include "sim/scenario/scenario.h"
@@ -118,7 +119,6 @@ struct sim_run {
     struct sim_trees *trees; /* NULL: the scenario has none, like the next */
     struct sim_mirror *mirror;
     struct sim_nemesis *nemesis;
-    struct sim_fault_records *fault_records;
     struct sim_expects *expects;
     struct sim_history *history;
     struct sim_copies *copies;
@@ -172,6 +172,8 @@ struct sim_run {
     size_t unread_room;
     struct sim_unchecked unchecked[SIM_UNCHECKED_MAX];
     size_t unchecked_count;
+    json_t *evidence; /* as in the result */
+    uint64_t *marks;  /* how often each was reached since time 0 (sim/scenario/marks.h) */
 };
 
 /* Adds a listener; `state` is the caller's. In options.attach only. */
@@ -181,14 +183,13 @@ void sim_run_listen(struct sim_run *run, const char *name, const struct sim_hook
 void sim_run_violation(struct sim_run *run, const char *checker, const struct sim_host *host, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* Makes the verdict at least this bad, and adds the text to the reason. */
+/* Makes the verdict at least this bad, and adds the text to the reason. Only evidence.h makes a run vacuous. */
 void sim_run_verdict(struct sim_run *run, enum sim_verdict_kind verdict, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* States in the result that something was not checked; the first text for each `what` is kept. The expectation
- * `verified` forbids it. */
-void sim_run_unchecked(struct sim_run *run, const char *what, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+/* Counts a mark of a checker if `is_reached`, and returns that. */
+bool sim_run_mark(const struct sim_run *run, unsigned mark, bool is_reached);
+#define SIM_MARK(run, NAME, is_reached) sim_run_mark(run, SIM_MARK_##NAME, is_reached)
 
 /* The scenario's time now; 0 before time 0. */
 dfs_time_ns sim_run_time(const struct sim_run *run);

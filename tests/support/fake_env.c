@@ -765,6 +765,8 @@ static void on_trace(void *ctx, const struct dfs_trace *trace)
     struct fake_trace *t;
 
     assert_in_range(trace->kind, 0, DFS_TRACE_COUNT - 1);
+    if (trace->kind == DFS_TRACE_MARK)
+        return; /* tests should not depend on where marks are */
     if (f->paths) {
         support_paths_add(trace);
         if (trace->kind == DFS_TRACE_STAY)

@@ -26,7 +26,8 @@ static void print_backup(const struct backup_taken *backup, const char *path, bo
                  "Back these up separately: data.secrets (encrypted files cannot be read without it), root.secret,\n"
                  "the CA and its key, and the auth server's data directory (accounts and keys).\n"
                  "To restore, see dfs meta --help and /usr/share/doc/dfs/docs/backup.md.\n",
-                 path, cli_time(backup->taken_ms, taken), cli_size(backup->bytes, size));
+                 cli_shown(path, (char[CLI_SHOWN_BYTES]){0}), cli_time(backup->taken_ms, taken),
+                 cli_size(backup->bytes, size));
 }
 
 static int backup_to(const struct cli_options *cli, const char *path)
@@ -91,7 +92,8 @@ static int restore_from(const struct cli_options *cli, const char *from, const c
                  "    dfs-meta --config FILE --move-journal etcd --force\n"
                  "The data servers rejoin automatically. Files created after the backup are not\n"
                  "listed, but their blocks are kept; see dfs lost ls.\n",
-                 directory, cli_time(restored.as_of_s * 1000, as_of), cli_size(restored.bytes, size));
+                 cli_shown(directory, (char[CLI_SHOWN_BYTES]){0}), cli_time(restored.as_of_s * 1000, as_of),
+                 cli_size(restored.bytes, size));
     return 0;
 }
 

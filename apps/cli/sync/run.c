@@ -290,7 +290,8 @@ int tree_run(struct tree_run *run)
     choose_holder(&run->policy);
     dfs_list_init(&host.calls);
     cli_progress_begin(&host.progress, !run->json);
-    host.sync = dfs_sync_new(&run->policy, &(struct dfs_sync_host){&host, on_command, on_local, on_report, on_ask});
+    host.sync =
+        dfs_sync_new(&run->policy, &(struct dfs_sync_host){&host, on_command, on_local, on_report, on_ask, NULL});
     const bool is_good = loop(&host);
 
     cli_progress_end(&host.progress);

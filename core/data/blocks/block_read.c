@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 
 struct read {
     struct dfs_list at;
@@ -52,6 +53,7 @@ static void read_end(struct read *read, enum dfs_status status)
 
 static void read_failed(struct read *read, enum dfs_status status)
 {
+    DFS_MARK(&read->reads->server->env, DATA_READ_FAILED);
     read_end(read, data_block_failed(read->reads->doubts, &read->block, status));
 }
 
@@ -140,6 +142,7 @@ static void report_missing(struct data_reads *reads, const struct dfs_block_id *
     if (reads->control->phase != DATA_NODE_SERVING || data_busy_has(&reads->store->work.writes, id) ||
         data_block_find(&reads->store->index, id) != NULL || data_block_compare(id, &reads->missing_told) == 0)
         return;
+    DFS_MARK(&reads->server->env, DATA_READ_OF_MISSING_BLOCK);
     reads->missing_told = *id;
     (void)data_change(&reads->store->changes, DFS_CHANGE_BAD, id, 0, 0);
 }

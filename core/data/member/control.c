@@ -1,6 +1,7 @@
 #include "core/data/member/control.h"
 
 #include "core/base/assert.h"
+#include "core/env/marks.h"
 #include "core/wire/version.h"
 
 #include <stdio.h>
@@ -444,10 +445,13 @@ void data_control_flush(struct data_control *control)
 
     if (!sends_events(control) || changes->sent == changes->last)
         return;
-    if (changes->lost)
+    if (changes->lost) {
+        DFS_MARK(&control->server->env, DATA_EVENTS_OVERFLOWED);
         data_control_again(control, false, "events");
-    else if (control->server->leaving || control->server->now >= next ||
-             !data_changes_may_wait(changes, control->server->config.events_page))
+        return;
+    }
+    if (control->server->leaving || control->server->now >= next ||
+        !data_changes_may_wait(changes, control->server->config.events_page))
         data_control_tell(control);
     else if (!dfs_heap_has(&control->news_timer.item))
         data_timer_set(control->server, &control->news_timer, next);
@@ -480,8 +484,10 @@ static void inventory_told(struct data_control *control)
     DFS_ASSERT(control->phase == DATA_NODE_REPORTING);
     control_enter(control, DATA_NODE_SERVING, "inventory_end");
     data_inventory_ended(&control->inventory);
-    if (control->server->leaving) /* the earlier LEAVE was for the previous incarnation */
+    if (control->server->leaving) { /* the earlier LEAVE was for the previous incarnation */
+        DFS_MARK(&control->server->env, DATA_REJOINED_WHILE_LEAVING);
         data_control_leave(control);
+    }
 }
 
 /* Metadata has answered a page, the end, or something else that this server sent. */
@@ -718,5 +724,7 @@ void data_on_cluster_map(struct data_control *control, struct data_peer *peer, c
     /* An invitation may have waited for its connection, and be older than the map that precedes JOINED. */
     if (is_meta && !is_member(control) && (control->peer == NULL || !control->discovery.has_heard))
         dfs_discovery_on_hint(&control->discovery, in->body);
+    else if (is_meta && !is_member(control))
+        DFS_MARK(&control->server->env, DATA_STALE_INVITATION);
     data_peer_close(peer, is_meta ? DFS_OK : DFS_DENIED);
 }

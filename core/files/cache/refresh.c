@@ -1,6 +1,7 @@
 #include "core/files/cache/refresh.h"
 
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/env/trace.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/dirty/by_path.h"
@@ -433,6 +434,7 @@ void dfs_files_reunite(struct dfs_files *files, struct files_node *node)
 
     if (primary == node || (primary != NULL && (primary->handles > 0 || primary->dirty != NULL)))
         return;
+    DFS_MARK(&files->adapter.env, MOUNT_OLD_INODE_CURRENT);
     if (primary != NULL)
         dfs_files_node_unname(&files->nodes, primary);
     dfs_files_node_promote(&files->nodes, node, node->entry);
@@ -550,6 +552,7 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
         take(node, &seen);
     if (request->refresh == FILES_REFRESH_CONTENT && dfs_files_node_is_behind(node) && node->dirty != NULL &&
         is_idle_soon(node->dirty)) {
+        DFS_MARK(&files->adapter.env, MOUNT_REFRESH_AWAITS_COMMIT);
         request->then = request->go;
         request->go = on_idle;
         dfs_list_push(&node->dirty->idle, &request->waits);

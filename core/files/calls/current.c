@@ -1,5 +1,6 @@
 #include "core/files/calls/current.h"
 
+#include "core/env/marks.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/commit/writeback.h"
 
@@ -37,6 +38,7 @@ struct files_node *dfs_files_current_for_change(struct files_request *request)
 
     if (!has_old_content(request->files, node))
         return node;
+    DFS_MARK(&request->files->adapter.env, MOUNT_CHANGE_OF_OLD_CONTENT);
     /* Twins commit each write, which is not worth it for a writer that cannot read. */
     if (node->viewers == 0 && (node->readers > 0 || primary == NULL || primary->handles == 0))
         thaw(request);

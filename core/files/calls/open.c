@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/files/dirty/room.h"
 #include "core/files/behind/behind.h"
 #include "core/files/cache/dircache.h"
@@ -221,6 +222,7 @@ static void open_go(struct files_request *request, enum dfs_status status, const
     } else if (status != DFS_OK) {
         dfs_files_end_status(request, status, words);
     } else if (request->node->is_frozen && must_look_again(open)) {
+        DFS_MARK(&request->files->adapter.env, MOUNT_OPEN_OF_REPLACED_FILE);
         request->node->was_behind = false;
         request->node->refused_at = request->files->clock.now;
         dfs_files_end_status(request, DFS_PRECONDITION_FAILED,

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/files/cache/ahead.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/dirty/dirty.h"
@@ -578,6 +579,7 @@ static void dirty_read(struct read *read, struct files_dirty *dirty)
     }
     if (dfs_files_dirty_misses(dirty, read->offset, read->end, &from, &to)) {
         if (!gaps_fit(dirty, from, read->end)) { /* once the file is spilled, the read needs no room */
+            DFS_MARK(&dirty->files->adapter.env, MOUNT_READ_AWAITS_ROOM);
             dfs_files_backpressure_wait(&read->base);
             return;
         }

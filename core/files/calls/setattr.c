@@ -1,6 +1,7 @@
 #include "core/files/calls/setattr.h"
 
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/files/behind/behind.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/cache/refresh.h"
@@ -223,6 +224,7 @@ static bool waits_for_appends(struct set *set)
 
     if (dirty == NULL || handle->change <= dirty->committed)
         return false;
+    DFS_MARK(&set->base.files->adapter.env, MOUNT_TRUNCATION_AWAITS_APPENDS);
     dfs_files_commit(dirty, &set->base, handle->change, false);
     return true;
 }

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/files/cache/session.h"
 #include "core/files/calls/current.h"
 #include "core/files/calls/quota.h"
@@ -85,6 +86,7 @@ static bool write_is_visible(struct write *write)
         if (target == node)
             return true;
     } else if (target != node && node->readers > 0) {
+        DFS_MARK(&files->adapter.env, MOUNT_APPEND_BESIDE_READER);
         dfs_files_pages_stale(files, node); /* the kernel extends even a frozen inode */
     }
     dfs_files_pages_stale_from(files, target, target == node ? dfs_min(write->offset, write->wanted.offset) : 0);
@@ -133,8 +135,10 @@ static void on_written(struct files_join *join)
     DFS_ASSERT(dirty->pins > 0);
     if (join->status != DFS_OK)
         dfs_files_dirty_lose(dirty, write->offset, write->offset + write->wanted.bytes, join->status);
-    if (join->status != DFS_OK && write->wanted.appends) /* another host's commit may have moved it meanwhile */
+    if (join->status != DFS_OK && write->wanted.appends) { /* another host's commit may have moved it meanwhile */
+        DFS_MARK(&dirty->files->adapter.env, MOUNT_APPEND_NOT_CACHED);
         dfs_files_dirty_lose(dirty, dirty->edits.append_from, dirty->size_bytes, join->status);
+    }
     dirty->pins--;
     dfs_files_dirty_due(dirty);
     write->base.go = written;

@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/env/derived.h"
+#include "core/env/marks.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
 
@@ -235,8 +236,10 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
         note_stored(&rewrite->files->compaction, rewrite->count);
         rewrite->patches_count = 0;
         rewrite->count = 0;
-        if (done->may_compact != 0)
+        if (done->may_compact != 0) {
+            DFS_MARK(&rewrite->files->adapter.env, MOUNT_COMPACTION_CONTINUES);
             compact_newest(rewrite->files, rewrite->node, 0);
+        }
     }
     advance(rewrite);
 }

@@ -1,6 +1,7 @@
 #include "core/files/commit/rebase.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
 #include "core/files/dirty/origin.h"
@@ -122,6 +123,7 @@ static void step(struct files_rebase *rebase)
             (struct dfs_w_patch){at->from, at->to, dfs_files_extent_is_zeros(at) ? DFS_PATCH_HOLE : DFS_PATCH_BASE};
         rebase->offset = at->to;
     }
+    DFS_MARK(&files->adapter.env, MOUNT_SPILL_REBASED);
     dfs_files_call_start(&files->adapter, &rebase->call, DFS_CLIENT_PUT, &put, on_stepped);
     dfs_free(patches);
 }

@@ -1,5 +1,6 @@
 #include "core/files/commit/success.h"
 
+#include "core/env/marks.h"
 #include "core/files/dirty/room.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/commit/compact.h"
@@ -74,6 +75,8 @@ void dfs_files_take_commit(struct files_upload *upload, const struct dfs_m_put_d
     const struct files_sighting seen = {done->item.kind != DFS_KIND_ANY ? &done->item : &implied, &done->state,
                                         ++files->nodes.turn, files->clock.now};
 
+    if (is_all_own)
+        DFS_MARK(&files->adapter.env, MOUNT_SPILL_ONTO_EMPTY_FILE);
     dirty->committed = upload->change;
     dirty->spill.state = FILES_SPILL_NONE;
     dfs_files_truncation_end(dirty, true);

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/files/state/suspension.h"
 
 #include <string.h>
@@ -183,8 +184,10 @@ void dfs_files_cargo_unload(struct files_dirty *dirty)
 {
     struct cargo *cargo = cargo_of(dirty);
 
-    if (cargo != NULL && dirty->edits.written.bytes > 0)
-        move_all(cargo, dirty, write_part, on_written);
+    if (cargo == NULL || dirty->edits.written.bytes == 0)
+        return;
+    DFS_MARK(&dirty->files->adapter.env, REPLACEMENT_CARRIES_DATA);
+    move_all(cargo, dirty, write_part, on_written);
 }
 
 /* The saved state -------------------------------------------------------------------------------------------------- */

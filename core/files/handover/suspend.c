@@ -1,6 +1,7 @@
 #include "core/files/handover/suspend.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/files/behind/write_leases.h"
 #include "core/files/cache/predecessor.h"
 #include "core/files/cache/session.h"
@@ -238,8 +239,11 @@ void dfs_files_suspension_advance(struct dfs_files *files)
         dfs_files_suspension_refuse(files, obstacle.node, obstacle.words);
     if (suspension->refusal[0] != '\0')
         return;
-    if (suspension->phase == DFS_FILES_PAUSING && files->clock.now - suspension->paused_at >= suspension->pause_max_ns)
+    if (suspension->phase == DFS_FILES_PAUSING &&
+        files->clock.now - suspension->paused_at >= suspension->pause_max_ns) {
+        DFS_MARK(&files->adapter.env, REPLACEMENT_RETRIED);
         begin_attempt(files, 2 * suspension->pause_max_ns);
+    }
     if (suspension->prepared_at == 0 && obstacle_to_preparation(files).words == NULL)
         suspension->prepared_at = files->clock.now;
     if (suspension->prepared_at == 0 && files->session.sent_at < suspension->attempt_at)
@@ -265,6 +269,7 @@ static void time_out(struct dfs_files *files)
 
     (void)snprintf(words, sizeof words, "timed out after %u s: %s", (unsigned)(DFS_FILES_SUSPEND_NS / DFS_SECONDS),
                    obstacle.words != NULL ? obstacle.words : "the mount was never idle");
+    DFS_MARK(&files->adapter.env, REPLACEMENT_TIMED_OUT);
     dfs_files_suspension_refuse(files, obstacle.node, words);
 }
 
@@ -275,11 +280,14 @@ void dfs_files_suspension_conclude(struct dfs_files *files)
     if (files->clock.now - suspension->begun_at >= DFS_FILES_SUSPEND_NS)
         time_out(files);
     if (suspension->refusal[0] != '\0') {
+        DFS_MARK(&files->adapter.env, REPLACEMENT_REFUSED);
         dfs_files_suspension_end(files);
         return;
     }
-    if (suspension->phase == DFS_FILES_PAUSING && obstacle_to_saving(files).words == NULL)
+    if (suspension->phase == DFS_FILES_PAUSING && obstacle_to_saving(files).words == NULL) {
+        DFS_MARK(&files->adapter.env, REPLACEMENT_SUSPENDED);
         suspension->phase = DFS_FILES_SUSPENDED;
+    }
     dfs_client_timer_set_after(&suspension->timer, STALL_NS);
 }
 

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/env/derived.h"
+#include "core/env/marks.h"
 #include "core/files/state/barrier.h"
 #include "core/files/locks/owners.h"
 #include "core/files/dirty/pages.h"
@@ -376,6 +377,7 @@ static void commit_twins(struct files_request *base, enum dfs_status status, con
          other = dfs_files_node_sibling(other)) {
         if (!other->is_frozen && !node->is_frozen && dfs_files_has_changes(other) &&
             other->dirty->committed < request_of(base)->commit_to) {
+            DFS_MARK(&base->files->adapter.env, MOUNT_LOCK_COMMITS_TWIN);
             dfs_files_commit(other->dirty, base, other->dirty->change, false);
             return;
         }
@@ -492,8 +494,10 @@ static bool is_queued_behind(const struct files_lock_request *request)
         const struct dfs_w_range *part = &earlier->wanted.range;
 
         if (earlier->wanted.waits && part->lock_class == wanted->lock_class && part->type <= wanted->type &&
-            part->first >= wanted->first && part->last <= wanted->last && blocker_of(earlier, &range) == NULL)
+            part->first >= wanted->first && part->last <= wanted->last && blocker_of(earlier, &range) == NULL) {
+            DFS_MARK(&request->base.files->adapter.env, MOUNT_LOCK_WAITER_QUEUED);
             return true;
+        }
     }
     return false;
 }
@@ -710,8 +714,10 @@ static void start(struct files_handle *handle, struct files_locks *locks, uint64
     request->base.go = release;
     locks->uses++;
     /* An unlock promises a commit, so it must not succeed if the writes have been discarded. */
-    if (id != 0 && wanted->range.type == DFS_LOCK_NONE)
+    if (id != 0 && wanted->range.type == DFS_LOCK_NONE && handle->error != DFS_OK) {
+        DFS_MARK(&locks->files->adapter.env, MOUNT_UNLOCK_AFTER_LOSS);
         request->status = handle->error;
+    }
     if (weakened(request) != NULL)
         release(&request->base, DFS_OK, NULL);
     else if (wanted->range.type == DFS_LOCK_NONE)

@@ -1,6 +1,7 @@
 #include "core/meta/content/expiry.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/meta/admit/finish.h"
 #include "core/meta/content/backup.h"
 #include "core/meta/copies/copymap.h"
@@ -109,8 +110,10 @@ static void expire_uploads(struct dfs_meta *meta)
 
         if (upload == NULL)
             return;
-        if (lease_extend(meta, upload))
+        if (lease_extend(meta, upload)) {
+            DFS_MARK(&meta->env, LEADER_UPLOAD_LEASE_EXTENDED);
             continue;
+        }
         if (is_paused_stream(meta, upload)) {
             dfs_heap_set(&meta->uploads->leases, &upload->lease, meta->fair + PINNED_AGAIN_NS);
             continue;

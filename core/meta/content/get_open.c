@@ -3,6 +3,7 @@
  */
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/legacy_plan.h"
 #include "core/meta/content/put.h"
@@ -60,6 +61,7 @@ static bool must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     for (uint32_t i = 0; i < count; i++) {
         if (has_usable_replica(meta, blocks[i]))
             continue;
+        DFS_MARK(&meta->env, LEADER_READ_AWAITS_REPORTS);
         if (!may_park || !meta_park(meta, peer, request, meta->now + REPORTED_POLL_NS, meta->now))
             meta_reply_status(meta, peer, request, DFS_UNAVAILABLE,
                               "cannot read the file until all data servers have reported their blocks; try again");

@@ -114,7 +114,7 @@ static enum dfs_status place_again(struct dfs_meta *meta, struct meta_upload *up
     for (uint32_t i = 0; i < body->excluded_count; i++)
         exclude(meta, upload, body->first, &body->excluded[i], &excluded);
     if (!meta_upload_supersede(upload, body->first, meta->config.bounds.upload_vain))
-        return DFS_TOO_LARGE;
+        return DFS_IO; /* its writes keep failing, whatever its size */
     const enum dfs_status status = meta_upload_place(meta, upload, body->first, body->generation, &excluded);
 
     if (status != DFS_OK) /* asked again it is still this generation's turn */

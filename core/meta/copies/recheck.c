@@ -1,5 +1,6 @@
 #include "core/meta/copies/recheck.h"
 
+#include "core/env/marks.h"
 #include "core/meta/copies/compare.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/persist/append.h"
@@ -92,6 +93,7 @@ void meta_recheck_step(struct dfs_meta *meta)
     if (meta_dispute_of(meta, block) != NULL || list.count == 0)
         return;
     disputes->recheck_at = DFS_NEVER;
+    DFS_MARK(&meta->env, LEADER_DISPUTE_RECHECKED);
     meta_compare(meta, block, &list, META_COMPARE_DISPUTE, on_compared, has_all_reports(meta));
 }
 

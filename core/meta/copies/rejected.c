@@ -1,6 +1,7 @@
 #include "core/meta/copies/rejected.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/meta/copies/disputes.h"
 #include "core/meta/copies/doubts.h"
 #include "core/meta/copies/repair.h"
@@ -163,8 +164,10 @@ void meta_rejected_resend(struct dfs_meta *meta, const struct meta_node *node)
         const meta_copy_no no = block == 0 ? 0 : meta_blockmap_find(meta->map, block, node->index);
         const struct meta_copy *copy = no == 0 ? NULL : meta_blockmap_copy(meta->map, no);
 
-        if (copy != NULL && copy->stays_closed && !copy->is_confirmed)
-            tell_server(meta, no);
+        if (copy == NULL || !copy->stays_closed || copy->is_confirmed)
+            continue;
+        DFS_MARK(&meta->env, LEADER_REJECTION_RESENT);
+        tell_server(meta, no);
     }
 }
 

@@ -1,6 +1,7 @@
 #include "core/meta/copies/removals.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/server/reply.h"
@@ -210,7 +211,11 @@ static void send_batch(struct dfs_meta *meta, struct meta_node *node)
         struct meta_removal *removal = dfs_container_of(link, struct meta_removal, link);
 
         dfs_list_push(&node->removals->sent, link);
-        if (!meta_deletion_holds(meta, node, removal) || is_repeated(node, removal)) {
+        const bool holds = meta_deletion_holds(meta, node, removal);
+
+        if (!holds || is_repeated(node, removal)) {
+            if (holds)
+                DFS_MARK(&meta->env, LEADER_DELETION_REPEATED);
             removal_end(meta, node, removal);
             continue;
         }

@@ -1,6 +1,7 @@
 #include "core/meta/copies/transfers.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/safety.h"
@@ -199,6 +200,7 @@ void meta_block_explain(const struct dfs_meta *meta, meta_block_no number, struc
     const uint64_t rate = meta->transfers->rate_per_s;
 
     if (!meta->repair->settled) {
+        DFS_MARK(&meta->env, LEADER_EXPLAIN_TOO_EARLY);
         ret_explain->why =
             dfs_text_of("the metadata server has just started and is waiting for the data servers to rejoin");
         ret_explain->queue = dfs_text_of("warm-up");

@@ -1,5 +1,6 @@
 #include "core/meta/copies/upload_copies.h"
 
+#include "core/env/marks.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/state/uploads.h"
 
@@ -56,6 +57,8 @@ void meta_upload_lost(struct dfs_meta *meta, const struct dfs_block_id *block, u
     struct meta_placed_copy *copy = copy_of(meta, block, node);
     struct dfs_w_replica replica;
 
-    if (copy != NULL && meta_nodes_replica(meta, node, &replica))
-        meta_placed_lost(copy, replica.incarnation, change, flags);
+    if (copy == NULL || !meta_nodes_replica(meta, node, &replica))
+        return;
+    DFS_MARK(&meta->env, LEADER_RECEIPT_OUTDATED);
+    meta_placed_lost(copy, replica.incarnation, change, flags);
 }

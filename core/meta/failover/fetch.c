@@ -1,6 +1,7 @@
 #include "core/meta/failover/fetch.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/failover/recovery.h"
 #include "core/wire/bytes_8.h"
@@ -58,6 +59,8 @@ static void again(struct dfs_meta *meta)
 {
     struct meta_fetch *fetch = meta->fetch;
 
+    if (fetch->name[0] != '\0')
+        DFS_MARK(&meta->env, JOURNAL_FETCH_INTERRUPTED);
     fetch->due = dfs_time_add(meta->now, AGAIN_NS);
     fetch->tokens++;
     fetch->name[0] = '\0';
@@ -173,10 +176,12 @@ void meta_fetch_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
         return;
     case DFS_DISK_WRITE:
         fetch->offset += fetch->count;
-        if (fetch->offset < fetch->bytes)
+        if (fetch->offset < fetch->bytes) {
             page_ask(meta);
-        else
-            submit(meta, (struct dfs_disk_op){.verb = DFS_DISK_SYNC});
+            return;
+        }
+        DFS_MARK(&meta->env, JOURNAL_CHECKPOINT_RECEIVED);
+        submit(meta, (struct dfs_disk_op){.verb = DFS_DISK_SYNC});
         return;
     case DFS_DISK_SYNC:
         fetch->removes = 0;

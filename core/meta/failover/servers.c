@@ -3,6 +3,7 @@
 #include "core/base/cursor.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/meta/failover/rehearsal.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/nodes/table.h"
@@ -340,8 +341,10 @@ static bool is_overtaken(const struct dfs_meta *meta)
 static void checkpoint_for_space(struct dfs_meta *meta)
 {
     if (meta_allowance_wants_checkpoint(&meta->servers->allowance, meta->journal->bytes_since, is_overtaken(meta)) &&
-        !meta_checkpoint_is_running(meta))
+        !meta_checkpoint_is_running(meta)) {
+        DFS_MARK(&meta->env, JOURNAL_CHECKPOINT_FOR_ROOM);
         meta_checkpoint_ask(meta);
+    }
 }
 
 static void mark_set(struct dfs_meta *meta)
@@ -454,6 +457,7 @@ void meta_servers_on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
         servers->trimming = false;
         meta_lead_answer(meta->lead, META_LOG_REST(done->token), done->status);
         if (done->status == DFS_OK) {
+            DFS_MARK(&meta->env, JOURNAL_TRIMMED);
             meta_servers_trimmed(servers, servers->first_next);
             meta_history_trimmed(&servers->history);
         }

@@ -1,6 +1,7 @@
 #include "core/meta/failover/standby.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/env/trouble.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/shared.h"
@@ -235,6 +236,8 @@ static void forget_restore(struct dfs_meta *meta)
 {
     if (meta->lead->term.epoch != meta->epoch || dfs_id_equal(&meta->lead->term.node, &meta->config.node))
         return;
+    if (meta->restored)
+        DFS_MARK(&meta->env, JOURNAL_RECOVERY_SUPERSEDED);
     meta_boot_served(meta);
     meta->restored = false;
 }

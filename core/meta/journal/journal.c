@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/meta/journal/shared.h"
 
 #include <string.h>
@@ -338,6 +339,7 @@ static bool segment_on_disk(struct meta_journal *journal, struct meta_segment *s
 {
     if (done->status != DFS_OK) {
         if (segment == &journal->segment && done->status == DFS_NO_SPACE && done->verb == DFS_DISK_CREATE) {
+            DFS_MARK(journal->env, JOURNAL_START_WITHOUT_SPACE);
             journal->blocked = true;
             return false;
         }
@@ -361,7 +363,10 @@ static bool flight_on_disk(struct meta_journal *journal, const struct dfs_disk_d
     if (done->status != DFS_OK && !is_full && !is_displaced)
         return journal_fail(journal); /* a failed sync is never retried: what is on the disk is unknown */
     if (done->verb == DFS_DISK_WRITE && journal->flight_writes > 0) {
-        journal->blocked = journal->blocked || (is_full && !is_optional);
+        if (is_full && !is_optional) {
+            DFS_MARK(journal->env, JOURNAL_WRITE_WITHOUT_SPACE);
+            journal->blocked = true;
+        }
         if (--journal->flight_writes == 0 && !journal->blocked) {
             journal->written = journal->flight_last;
             if (!journal->may_rest)

@@ -1,6 +1,7 @@
 #include "core/meta/journal/mirror.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/env/trace.h"
 #include "core/meta/journal/names.h"
 
@@ -137,6 +138,7 @@ static void set_broken(struct meta_mirror *mirror, enum dfs_status status)
         dfs_trace_note(mirror->env, status,
                        "cannot write this server's local copy of the journal; check the disk. The server will try "
                        "again after its next metadata checkpoint");
+    DFS_MARK(mirror->env, JOURNAL_LOCAL_COPY_BROKEN);
     mirror->broken = true;
 }
 

@@ -1,6 +1,7 @@
 #include "core/meta/journal/shared.h"
 
 #include "core/base/assert.h"
+#include "core/env/marks.h"
 
 #include <string.h>
 
@@ -242,6 +243,7 @@ bool meta_shared_on_log(struct meta_journal *journal, const struct dfs_log_done 
         return fail(journal, "the journal in etcd lacks changes that this server wrote; stepping down as leader");
     }
     if (done->status == DFS_EXISTS) {
+        DFS_MARK(journal->env, JOURNAL_APPEND_COMPARED);
         look_there(journal);
         return false;
     }

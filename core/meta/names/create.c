@@ -3,6 +3,7 @@
  * other change finds the name taken, and only lookups and listings have to hide it. For O_TMPFILE, it creates an
  * unnamed file instead, and for a mount with --posix an ordinary one.
  */
+#include "core/env/marks.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/quota.h"
 #include "core/meta/persist/append.h"
@@ -132,8 +133,10 @@ struct meta_result meta_on_create(struct dfs_meta *meta, struct meta_request *re
     const char *words;
     struct dfs_id file;
 
-    if (request->earlier != NULL)
+    if (request->earlier != NULL) {
+        DFS_MARK(&meta->env, LEADER_CREATE_REPEATED);
         return answer(meta, request, body, request->earlier);
+    }
     if (body->sequence > session->sequence) /* an older ABANDON must not end this reservation */
         session->sequence = body->sequence;
     (void)meta_reservations_reclaim(meta, body->path, body->session);

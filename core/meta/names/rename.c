@@ -1,6 +1,7 @@
 /*
  * RENAME, MOVE and EXCHANGE: a file, or a directory with all that is in it, gets another path.
  */
+#include "core/env/marks.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/quota.h"
 #include "core/meta/persist/folders.h"
@@ -115,8 +116,10 @@ struct meta_result meta_on_rename(struct dfs_meta *meta, struct meta_request *re
                         &words);
     if (status != DFS_OK)
         return meta_status(status, words);
-    if (target.folder == source.folder && target.version == source.version)
+    if (target.folder == source.folder && target.version == source.version) {
+        DFS_MARK(&meta->env, LEADER_RENAME_TO_ITSELF);
         return (struct meta_result){.found = source};
+    }
     if (body->in_folder != 0 && meta_folder_around(meta, body->path, &around) == DFS_OK)
         meta_folder_keep(meta, around);
     if (source.folder != NULL) {

@@ -17,6 +17,7 @@
  */
 #include "core/meta/nodes/control.h"
 
+#include "core/env/marks.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/blockmap.h"
@@ -173,8 +174,10 @@ void meta_control_test(struct dfs_meta *meta, struct meta_node *node, uint64_t c
     if (node->control.peer == NULL)
         return;
     if (is_behind(meta, node, change) || lists_nothing(meta, node) || answers_nothing(meta, node) ||
-        ignores_rejoin(meta, node))
+        ignores_rejoin(meta, node)) {
+        DFS_MARK(&meta->env, LEADER_SILENT_SERVER_CUT);
         meta_node_cut(meta, node);
+    }
 }
 
 bool meta_control_is_away(const struct dfs_meta *meta, const struct meta_node *node)

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/env/directory.h"
+#include "core/env/marks.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
@@ -464,6 +465,7 @@ static void checkpoint_bad(struct dfs_meta *meta)
     (void)snprintf(words, sizeof words, "%s is corrupt at byte %llu; falling back to an older checkpoint", name,
                    (unsigned long long)meta->boot->offset);
     dfs_trace_note(&meta->env, DFS_IO, words);
+    DFS_MARK(&meta->env, JOURNAL_CHECKPOINT_SKIPPED);
     meta_state_clear(meta);
     checkpoint_next(meta);
 }
@@ -674,6 +676,7 @@ static void boot_open(struct dfs_meta *meta)
     {
         const struct boot_carry *carry = dfs_container_of(at, struct boot_carry, link);
 
+        DFS_MARK(&meta->env, JOURNAL_TAIL_CARRIED);
         meta_journal_carry(meta->journal, carry->at, carry->bytes, carry->records);
     }
     found(meta, last + 1);

@@ -1,6 +1,7 @@
 #include "core/meta/persist/space.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/server/conn.h"
@@ -66,6 +67,7 @@ static void set_short(struct dfs_meta *meta)
 {
     if (meta->space->is_short)
         return;
+    DFS_MARK(&meta->env, JOURNAL_DISK_FULL);
     meta->space->is_short = true;
     meta->space->checkpoints = 0;
     dfs_trace_note(&meta->env, DFS_NO_SPACE,

@@ -1,5 +1,6 @@
 #include "core/meta/sessions/recall.h"
 
+#include "core/env/marks.h"
 #include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
@@ -189,10 +190,12 @@ dfs_time_ns meta_write_lease_recall(struct dfs_meta *meta, uint64_t folder, uint
     struct meta_session *holder = meta_sessions_find(meta->sessions, hold->session);
 
     if (holder->has_lapsed && meta_no_changes_now(meta) == NULL) {
+        DFS_MARK(&meta->env, RECALL_FROM_LAPSED_MOUNT);
         meta_session_give_way(meta, holder, folder, "wanted");
         return meta->now; /* that has changed the namespace */
     }
     if (hold->recalled_at == 0 || meta->now - hold->recalled_at >= RECALL_AGAIN_NS) {
+        DFS_MARK(&meta->env, RECALL_WRITE_LEASE);
         hold->recalled_at = meta->now;
         meta_session_recall(meta, holder, folder, DFS_WRITE_LEASE_ID);
     }
@@ -233,6 +236,7 @@ static const struct meta_exclusion *exclude(struct dfs_meta *meta, const struct 
     if (!afford_exclusion(meta, holder, lease, wanted, count))
         return NULL;
     exclusion = meta_exclusions_add(&meta->clients->leases, lease, name.at, name.count, meta->now);
+    DFS_MARK(&meta->env, RECALL_ONE_NAME);
     meta_session_recall_name(meta, holder, lease, exclusion);
     return exclusion;
 }
@@ -247,6 +251,9 @@ static dfs_time_ns recall_lease(struct dfs_meta *meta, struct meta_lease *lease,
     if (exclusion != NULL)
         return exclusion->is_confirmed ? 0 : dfs_time_min(end, exclusion->sent_at + RECALL_AGAIN_NS);
     if (session != NULL && (lease->recalled_at == 0 || meta->now - lease->recalled_at >= RECALL_AGAIN_NS)) {
+        DFS_MARK(&meta->env, RECALL_WHOLE_LEASE);
+        if (lease->recalled_at != 0)
+            DFS_MARK(&meta->env, RECALL_REPEATED);
         lease->recalled_at = meta->now;
         meta_session_recall(meta, session, lease->folder, lease->id);
     }
@@ -270,10 +277,13 @@ static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_
         holder = lease->session;
         if (holder == changer)
             continue;
-        if (meta->now - lease->used_at >= LEASE_NS)
-            meta_lease_drop(meta, lease);
-        else
+        if (meta->now - lease->used_at < LEASE_NS) {
             until = dfs_time_max(until, recall_lease(meta, lease, wanted));
+            continue;
+        }
+        if (lease->recalled_at != 0)
+            DFS_MARK(&meta->env, RECALL_LEASE_EXPIRED);
+        meta_lease_drop(meta, lease);
     }
     const struct meta_lease *contention = meta_leases_find(leases, folder, 0);
 
@@ -305,6 +315,7 @@ static dfs_time_ns recall_links(struct dfs_meta *meta, struct dfs_text path, uin
 
     if (file == NULL || meta_inode_names(ns, file) == 1)
         return 0;
+    DFS_MARK(&meta->env, RECALL_HARD_LINKS);
     while ((name = meta_inode_next_name(ns, file, &cursor)) != NULL)
         until = dfs_time_max(
             until, recall_folder(meta, meta_folder_at(&ns->folders, name->folder)->entry, changer, NULL, ALL_NAMES));

@@ -2,6 +2,7 @@
  * sessions.c - SESSION_OPEN, RENEW and SESSION_CLOSE.
  */
 #include "core/base/hash.h"
+#include "core/env/marks.h"
 #include "core/meta/access/audit.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/quota.h"
@@ -190,6 +191,7 @@ static void begin_probation(const struct dfs_meta *meta, struct meta_session *se
 {
     if (session->is_on_probation || meta_session_silent_ns(meta, session) < DFS_SESSION_TIMEOUT_NS - PROBATION_NS)
         return;
+    DFS_MARK(&meta->env, LEADER_SESSION_RESUMED);
     session->is_on_probation = true;
     revive(meta, session);
     session->renewed_at = meta->fair - (DFS_SESSION_TIMEOUT_NS - PROBATION_NS);

@@ -1,5 +1,6 @@
 /* CompleteMultipartUpload: one clone of the parts, by their file IDs, whose commit also removes the upload's file. */
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/s3/operations/janitor.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
@@ -229,6 +230,12 @@ static bool visit_stored(struct s3_exchange *exchange, const char *path)
     return ++completion->matched < completion->count;
 }
 
+static void respond_again(struct s3_exchange *exchange)
+{
+    DFS_MARK(&exchange->s3->env, S3_COMPLETION_REPEATED);
+    respond(exchange, &exchange->found.object, exchange->found.etag);
+}
+
 static void on_object(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
     struct s3_found *found = &exchange->found;
@@ -238,7 +245,7 @@ static void on_object(struct s3_exchange *exchange, const struct dfs_client_resu
     if (!s3_found_read(found, result) && !is_hidden)
         s3_fail(exchange, s3_error_of(exchange, result));
     else if (found->exists && s3_object_is_of_upload(&found->object, exchange->upload->id))
-        respond(exchange, &found->object, found->etag);
+        respond_again(exchange);
     else
         s3_fail_code(exchange, S3_NO_UPLOAD);
 }

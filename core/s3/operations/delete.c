@@ -1,5 +1,6 @@
 /* DeleteObject and DeleteObjects. A key that does not exist counts as deleted. */
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/s3/operations/access.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
@@ -136,6 +137,8 @@ static void on_unlinked(struct s3_call *call, const struct dfs_client_result *re
     struct entry *entry = dfs_container_of(call, struct entry, call);
 
     ((struct deletion *)entry->exchange->work)->has_deleted |= result->status == DFS_OK;
+    if (result->status == DFS_PRECONDITION_FAILED)
+        DFS_MARK(&entry->exchange->s3->env, S3_DELETION_OVERTAKEN);
     if (result->status == DFS_OK || s3_is_absent(result->status))
         end(entry, S3_FINE);
     else if (result->status != DFS_PRECONDITION_FAILED || entry->etag == NULL)

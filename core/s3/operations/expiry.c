@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/s3/operations/janitor.h"
 #include "core/wire/value.h"
 
@@ -91,10 +92,12 @@ static void on_page(struct s3_call *call, const struct dfs_client_result *result
     expiry->next = 0;
     expiry->reread_at = 0;
     expiry->now = dfs_min(own_clock, leader_clock);
-    if (dfs_max(own_clock, leader_clock) - expiry->now > SKEW_MAX_NS)
+    if (dfs_max(own_clock, leader_clock) - expiry->now > SKEW_MAX_NS) {
+        DFS_MARK(&expiry->s3->env, EXPIRY_CLOCKS_DIFFER);
         end(expiry, "the clocks of the gateway and the metadata server differ by more than 15 minutes");
-    else
-        proceed(expiry);
+        return;
+    }
+    proceed(expiry);
 }
 
 static void list(struct s3_expiry *expiry, const char *after)
@@ -160,6 +163,8 @@ static void on_removed(struct s3_call *call, const struct dfs_client_result *res
         expiry->s3->counters.expired++;
     else if (status != DFS_PRECONDITION_FAILED && !s3_is_absent(status))
         expiry->failure = dfs_status_words(status);
+    if (status == DFS_PRECONDITION_FAILED)
+        DFS_MARK(&expiry->s3->env, EXPIRY_OBJECT_CHANGED);
     if (dfs_client_is_outage(status))
         end(expiry, NULL);
     else
@@ -173,6 +178,7 @@ static void start_removal(struct s3_expiry *expiry, const struct dfs_w_object *o
 
     while (removal->call.id != 0)
         removal++;
+    DFS_MARK(&expiry->s3->env, EXPIRY_OBJECT_DUE);
     removal->expiry = expiry;
     expiry->running++;
     s3_call_start(client_of(expiry), &removal->call, DFS_CLIENT_UNLINK,
@@ -193,6 +199,7 @@ static void on_rules(struct s3_reader *reader, const struct s3_reading *reading)
 
     if (reading->standing != S3_SETTING_IN_FORCE || reading->setting->inode != expiry->rules->inode ||
         reading->setting->author_id != expiry->rules->author_id) {
+        DFS_MARK(&expiry->s3->env, EXPIRY_RULES_CHANGED);
         end(expiry, reading->standing == S3_SETTING_UNAVAILABLE ? "the rules cannot be read" : NULL);
         return;
     }

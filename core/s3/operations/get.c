@@ -1,5 +1,6 @@
 /* GetObject and HeadObject. The bytes are read by file ID, so they belong to the version that the headers describe. */
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/format/types.h"
@@ -186,6 +187,7 @@ static void on_read_failed(struct s3_exchange *exchange, const struct dfs_client
     } else if (++exchange->tries == S3_TRIES_MAX) {
         s3_fail(exchange, s3_error(S3_SLOW_DOWN, "The object keeps changing; try again."));
     } else { /* it was replaced or moved since the lookup */
+        DFS_MARK(&exchange->s3->env, S3_READ_OVERTAKEN);
         stop(exchange);
         s3_look(exchange, exchange->place.path, false, on_found);
     }

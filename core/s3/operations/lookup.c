@@ -1,5 +1,6 @@
 #include "core/s3/operations/lookup.h"
 
+#include "core/env/marks.h"
 #include "core/s3/server/body.h"
 
 bool s3_found_read(struct s3_found *found, const struct dfs_client_result *result)
@@ -142,6 +143,7 @@ struct dfs_client_put s3_target_put(const struct s3_exchange *exchange, char buc
 
 static void fail_in_conflict(struct s3_exchange *exchange)
 {
+    DFS_MARK(&exchange->s3->env, S3_CONDITION_OVERTAKEN);
     s3_fail_code(exchange, S3_CONFLICT);
 }
 

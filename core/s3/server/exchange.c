@@ -2,6 +2,7 @@
 
 #include "core/base/mac.h"
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/s3/format/xml.h"
 #include "core/s3/rules/cross_origin.h"
 
@@ -37,12 +38,16 @@ static void on_silence(struct client_timer *timer)
     struct s3_exchange *exchange = dfs_container_of(timer, struct s3_exchange, silence);
 
     s3_enter(exchange, S3_IS_FAILED, "timeout");
-    if (exchange->response.status != 0)
+    if (exchange->response.status != 0) {
+        DFS_MARK(&exchange->s3->env, S3_RESPONSE_TIMED_OUT);
         break_response(exchange);
-    else if (s3_spool_is_waiting(&exchange->spool))
+    } else if (s3_spool_is_waiting(&exchange->spool)) {
+        DFS_MARK(&exchange->s3->env, S3_BUFFER_TIMED_OUT);
         s3_fail(exchange, s3_error(S3_SLOW_DOWN, "The gateway's buffers are in use; send fewer uploads at a time."));
-    else
+    } else {
+        DFS_MARK(&exchange->s3->env, S3_BODY_TIMED_OUT);
         s3_fail_code(exchange, S3_REQUEST_TIMEOUT);
+    }
 }
 
 static void on_keepalive(struct client_timer *timer);
@@ -282,6 +287,7 @@ static void on_keepalive(struct client_timer *timer)
     const bool is_unread = response->ready > response->sent;
 
     if (response->status == 0) {
+        DFS_MARK(&exchange->s3->env, S3_KEPT_ALIVE);
         s3_add_field(exchange, "Content-Type", "application/xml");
         send_header(exchange, 200, DFS_SIZE_UNKNOWN);
     }

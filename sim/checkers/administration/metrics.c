@@ -252,7 +252,7 @@ const struct sim_checker sim_checker_metrics = {
     .state_bytes = sizeof(struct state),
     .hooks = {.init = init,
               .close = close_state,
-              .traces = ~(1u << DFS_TRACE_STAY),
+              .traces = ~(1u << DFS_TRACE_STAY | 1u << DFS_TRACE_MARK),
               .traces_of = 1u << DFS_ROLE_AUTH | 1u << DFS_ROLE_META | 1u << DFS_ROLE_DATA,
               .trace = on_trace,
               .messages = messages,

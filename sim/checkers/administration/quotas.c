@@ -168,10 +168,13 @@ static int64_t discarded_files(const struct meta_namespace *ns, uint64_t account
 static bool has_too_many_files(struct sim_run *run, const struct meta_namespace *ns, const struct sample *before,
                                const struct sample *after)
 {
-    return has_grown_past(before->usage.files, after->usage.files, before->limits.files, after->limits.files) &&
-           !SIM_EXEMPT(run, QUOTAS_DISCARDED_PART,
-                       !has_grown_past(before->usage.files, after->usage.files - discarded_files(ns, after->key),
-                                       before->limits.files, after->limits.files));
+    if (!has_grown_past(before->usage.files, after->usage.files, before->limits.files, after->limits.files))
+        return false;
+    const bool is_replaced_part =
+        !has_grown_past(before->usage.files, after->usage.files - discarded_files(ns, after->key), before->limits.files,
+                        after->limits.files);
+
+    return !SIM_EXEMPT(run, QUOTAS_DISCARDED_PART, SIM_MARK(run, PART_AT_FILE_QUOTA, is_replaced_part));
 }
 
 static void check_limits(struct sim_run *run, struct state *state, struct sim_host *host)

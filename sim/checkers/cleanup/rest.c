@@ -2,7 +2,7 @@
  * Three checkers for the end of a run, when nothing moves any more.
  *
  * progress: the run does end. Metadata finishes its repairs and removals, every data server that runs without a fault is
- * a member, and no metadata server has given up.
+ * a member, and no metadata server has given up or stays behind.
  *
  * accounting: metadata counts nothing as running, and its count of blocks that lack copies agrees with the disks. Its
  * data structures are consistent, also during the run.
@@ -15,6 +15,7 @@
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/replication.h"
+#include "core/meta/failover/fetch.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 #include "sim/checkers/checkers.h"
@@ -83,6 +84,13 @@ static bool members_at_rest(struct sim_run *run, const struct dfs_meta *meta, ch
     return true;
 }
 
+/* Whether a standby still lacks a checkpoint, although nothing keeps it from fetching one. */
+static bool is_left_behind(const struct sim_run *run, const struct sim_host *host, const struct dfs_meta *standby)
+{
+    return meta_fetch_is_running(standby) && !sim_nemesis_touches(run->nemesis, sim_host_index(host), 0) &&
+           !sim_nemesis_touches_metadata(run->nemesis, 0);
+}
+
 /* Of several metadata servers, those that do not lead must be able to. Exempt: the journal was put back, which only an
  * operator can fix, or the server was removed. */
 static bool standbys_follow(const struct sim_run *run, struct quiet *quiet, char *why, size_t room)
@@ -95,6 +103,10 @@ static bool standbys_follow(const struct sim_run *run, struct quiet *quiet, char
         const char *words = "";
         const enum dfs_status status = machine != NULL ? dfs_meta_failure(machine, &words) : DFS_OK;
 
+        if (status == DFS_OK && machine != NULL && is_left_behind(run, host, machine)) {
+            (void)snprintf(why, room, "%s has not caught up with the leader", sim_host_name(host));
+            return false;
+        }
         if (status == DFS_OK || status == DFS_SUPERSEDED ||
             (status == DFS_BAD_CONFIG && sim_cluster_meta_node(run->cluster, i)->may_be_revoked))
             continue;

@@ -3,6 +3,7 @@
  *
  * journal: each number of the shared journal has one batch for ever, unless an operator puts the journal back. And whenever its beginning is removed, enough
  * servers have a good checkpoint on stable storage from which they can go on with the rest. A server that has just lost its disk still counts: nobody can know yet.
+ * A leader whose term another server has claimed gets no further operation confirmed, so it releases no further reply.
  *
  * orders: once a data server has told a metadata server what it has, it removes nothing by an order of an earlier one.
  */
@@ -30,6 +31,11 @@ struct journal {
     uint64_t *hashes; /* of batches, by number; 0: none was appended */
     uint64_t room;
     struct teller tellers[SIM_METADATA_MAX];
+    struct {
+        uint64_t life;  /* of the host; 0: no other server has taken its term */
+        uint64_t draw;  /* of that term */
+        uint64_t asked; /* operations that it had submitted by then */
+    } deposed[SIM_METADATA_MAX];
     uint64_t rotted_life[SIM_METADATA_MAX]; /* the server cannot know of the damage until it restarts; 0: none */
 };
 
@@ -186,6 +192,37 @@ static void on_tell(struct sim_run *run, struct journal *journal, const struct s
                                                .at = sim_world_now(run->world)};
 }
 
+static void on_claim(struct sim_run *run, struct journal *journal, const struct sim_log_event *event)
+{
+    for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++) {
+        struct sim_host *host = sim_cluster_meta_node(run->cluster, i)->host;
+        const struct dfs_meta *meta = host != event->host && sim_host_is_up(host) ? sim_host_machine(host) : NULL;
+
+        if (meta == NULL || meta->lead->phase != META_LEAD_LEADING || journal->deposed[i].draw == meta->lead->draw)
+            continue;
+        journal->deposed[i].life = sim_host_lives(host);
+        journal->deposed[i].draw = meta->lead->draw;
+        journal->deposed[i].asked = meta->lead->asked;
+    }
+}
+
+static void journal_after_step(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_event *event,
+                               dfs_time_ns deadline)
+{
+    const struct journal *journal = arg;
+
+    (void)deadline;
+    if (event->kind != DFS_EV_LOG)
+        return;
+    const struct meta_lead *lead = ((const struct dfs_meta *)sim_host_machine(host))->lead;
+    const uint32_t server = number_of(run, host);
+
+    if (journal->deposed[server].life == sim_host_lives(host) && journal->deposed[server].draw == lead->draw &&
+        lead->confirmed > journal->deposed[server].asked)
+        sim_run_violation(run, "journal", host,
+                          "the server counts its term as confirmed, although another one has claimed it before");
+}
+
 static void journal_happened(struct sim_run *run, void *arg, const struct sim_log_event *event)
 {
     struct journal *journal = arg;
@@ -198,6 +235,8 @@ static void journal_happened(struct sim_run *run, void *arg, const struct sim_lo
         on_tell(run, journal, event);
     else if (event->op->verb == DFS_LOG_TRIM)
         on_trim(run, journal, event);
+    else if (event->op->verb == DFS_LOG_CLAIM)
+        on_claim(run, journal, event);
 }
 
 /* An operator has put the journal back: numbers are used again. */
@@ -209,14 +248,20 @@ static void journal_fault(struct sim_run *run, void *arg, size_t index, const st
     (void)index, (void)begins;
     if (fault->kind == SIM_FAULT_BIT_ROT && sim_checker_role(run, host) == DFS_ROLE_META)
         journal->rotted_life[number_of(run, host)] = sim_host_lives(host);
-    if (fault->kind == SIM_FAULT_JOURNAL && fault->journal == SIM_JOURNAL_PUT_BACK && journal->room > 0)
+    if (fault->kind != SIM_FAULT_JOURNAL || fault->journal != SIM_JOURNAL_PUT_BACK)
+        return;
+    memset(journal->deposed, 0, sizeof journal->deposed);
+    if (journal->room > 0)
         memset(journal->hashes, 0, journal->room * sizeof *journal->hashes);
 }
 
-const struct sim_checker sim_checker_journal = {
-    .name = "journal",
-    .state_bytes = sizeof(struct journal),
-    .hooks = {.close = journal_close, .log_happened = journal_happened, .fault = journal_fault}};
+const struct sim_checker sim_checker_journal = {.name = "journal",
+                                                .state_bytes = sizeof(struct journal),
+                                                .hooks = {.close = journal_close,
+                                                          .log_happened = journal_happened,
+                                                          .steps = 1u << DFS_ROLE_META,
+                                                          .after_step = journal_after_step,
+                                                          .fault = journal_fault}};
 
 /* orders --------------------------------------------------------------------------------------------------------------- */
 

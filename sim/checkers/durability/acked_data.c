@@ -371,9 +371,13 @@ static bool counts(struct sim_run *run, const struct state *state, const struct 
     if (member->incarnation == stored->incarnations[which] || member->joined_at > upload->commit_at)
         return true;
     dfs_block_name(&block, name);
-    return (member->store_lost_at == 0 || member->store_lost_at > upload->commit_at) &&
-           (sim_store_find(disk, SIM_NOW, name) != NULL ||
-            SIM_EXEMPT(run, ACKED_DISK_SWAPPED, is_listed(upload, &block, stored->nodes[which], member->incarnation)));
+    if (member->store_lost_at != 0 && member->store_lost_at <= upload->commit_at)
+        return false;
+    if (sim_store_find(disk, SIM_NOW, name) != NULL)
+        return true;
+    const bool was_swapped = is_listed(upload, &block, stored->nodes[which], member->incarnation);
+
+    return SIM_EXEMPT(run, ACKED_DISK_SWAPPED, SIM_MARK(run, DISK_SWAPPED, was_swapped));
 }
 
 /* The members that hold a block, by receipts and, for a stream, also by repair since its commit. */
@@ -457,7 +461,7 @@ static void check_rule(struct sim_run *run, const struct state *state, const str
         uint32_t made = 0; /* copies that were stored, be they there or not */
 
         if (upload->ack == DFS_ACK_AVAILABLE && stored != NULL) {
-            if (!is_freed(run, upload, i))
+            if (!SIM_MARK(run, FREED_BEFORE_ACK, is_freed(run, upload, i)))
                 check_available(run, state, upload, i);
             continue;
         }

@@ -98,8 +98,9 @@ static void on_shared(void *arg, const struct sim_block *block)
         if (!sim_host_set_has(&active, 2 + i) || since == DFS_NEVER ||
             sim_world_now(left->run->world) - since < patience(left->run) || !sim_copies_has(left->run, i, block))
             continue;
-        if (SIM_EXEMPT(left->run, REFERENCES_EARLIER_LEADER,
-                       left->may_keep[i] > 0 && (is_forgotten || came_late(left->run, block, since))))
+        const bool has_missed_it = left->may_keep[i] > 0 && (is_forgotten || came_late(left->run, block, since));
+
+        if (SIM_EXEMPT(left->run, REFERENCES_EARLIER_LEADER, SIM_MARK(left->run, DELETION_MISSED, has_missed_it)))
             left->may_keep[i]--;
         else
             left->first = left->count++ == 0 ? block : left->first;

@@ -11,6 +11,7 @@
 #define GET "{'at':'9s','get':'a/one'}"
 #define BUSY \
     PUT ",{'from':'0s','to':'45s','rate':4,'size':'20KB','mix':{'put':1}},{'at':'2s','repeat':'1s','get':'a/one'}"
+#define TRIMS "'cluster':{'metadata':2,'config':{'checkpoint_every':'4KiB'}},'workload':[" BUSY "]"
 
 /* What an example needs around it. The first row whose `part` and `text` match applies. */
 static const struct context {
@@ -35,15 +36,18 @@ static const struct context {
     {"workload", "\"expired\"", "'workload':[" PUT ",%s]", "TOKEN_EXPIRED"},
     {"workload", "", "'workload':[" PUT ",%s]", NULL},
     {"faults", "\"restart\"", "'workload':[" BUSY "],'faults':[{'at':'5s','crash':'d3'},%s]", NULL},
+    {"faults", "\"undrain\"", "'workload':[" BUSY "],'faults':[{'at':'5s','drain':'d3'},%s]", NULL},
     {"faults", "\"in_turn\"", "'duration':'2m','workload':[" BUSY "],'faults':[%s]", NULL},
     {"faults", "_mount\"", "'workload':[{'at':'1s','client':'c1','calls':'d','script':'open a wc'}],'faults':[%s]",
      NULL},
+    {"faults", "journal.trimmed", TRIMS ",'faults':[%s]", NULL},
     {"faults", "", "'cluster':{'metadata':2,'auth':2},'workload':[" BUSY "],'faults':[%s]", NULL},
     {"expect", "\"balanced\"",
      "'workload':[{'from':'0s','to':'45s','rate':20,'paths':1000,'size':'2KB','mix':{'put':1}}],'expect':[%s]", NULL},
     {"expect", "\"drained\"", "'workload':[" BUSY "],'faults':[{'at':'5s','drain':'d2'}],'expect':[%s]", NULL},
     {"expect", "\"mirror_lag\"",
      "'cluster':{'features':true},'workload':[" BUSY "],'mirror':{'interval':'10s'},'expect':[%s]", NULL},
+    {"expect", "journal.trimmed", TRIMS ",'expect':[%s]", NULL},
     {"expect", "", "'workload':[" BUSY "],'faults':[{'at':'5s','crash':'d3','for':'20s'}],'expect':[%s]", NULL},
     {"cluster", "\"upgraded\"", "'workload':[" PUT "],'faults':[{'at':'20s','leave':'d1','for':'1s'}],'cluster':%s",
      NULL},

@@ -403,7 +403,8 @@ static void expectations(void **state)
               "{\"event\":\"suspected\",\"at_least\":2},{\"lost\":{\"at_most\":4}},"
               "{\"operations\":\"abort_put\",\"succeed\":0.99,\"within\":\"1s\",\"clients\":\"all\"},"
               "{\"balanced\":0.1,\"by\":\"30s\"},{\"drained\":\"d1\",\"by\":\"30s\"},{\"verified\":\"all\"},"
-              "{\"mirror_lag\":\"9s\"}],\"mirror\":{\"interval\":\"1s\"},\"cluster\":{\"features\":true}}",
+              "{\"mirror_lag\":\"9s\"},{\"reaches\":\"pack.published\"}],"
+              "\"mirror\":{\"interval\":\"1s\"},\"cluster\":{\"features\":true}}",
               1, &scenario);
     assert_int_equal(scenario.expects_count, SIM_EXPECT_COUNT);
     for (unsigned kind = 0; kind < SIM_EXPECT_COUNT; kind++)

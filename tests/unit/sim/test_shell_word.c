@@ -16,6 +16,7 @@ static void plain_words_stay_as_they_are(void **state)
     assert_string_equal(sim_shell_word("").text, "''");
     assert_string_equal(sim_shell_word("a b").text, "'a b'");
     assert_string_equal(sim_shell_word("it's").text, "'it'\\''s'");
+    assert_string_equal(sim_shell_word("caf\xe9\033\n").text, "$'caf\\351\\033\\012'");
 }
 
 /* Asks a real shell. */
@@ -29,7 +30,7 @@ static void a_shell_reads_what_was_meant(void **state)
         char back[8] = {0};
 
         word[0] = (char)c;
-        (void)snprintf(command, sizeof command, "printf %%s %s", sim_shell_word(word).text);
+        (void)snprintf(command, sizeof command, "bash <<'END'\nprintf %%s %s\nEND", sim_shell_word(word).text);
         FILE *shell = popen(command, "r"); /* NOLINT(cert-env33-c): that is what is tested */
 
         assert_non_null(shell);

@@ -1,5 +1,5 @@
 /* A verdict must be about the scenario that was written, and say how the run differed from it. */
-#include "sim/run/fault_records.h"
+#include "sim/nemesis/nemesis.h"
 #include "sim/run/run.h"
 
 #include <setjmp.h>
@@ -32,7 +32,7 @@ static void ends_with(const char *keys, enum sim_verdict_kind verdict, const cha
     struct sim_run *run = sim_run_new(&scenario, &(struct sim_run_options){.seed = 1});
 
     sim_run_go(run);
-    json_t *faults = sim_fault_records_json(run);
+    json_t *faults = sim_nemesis_faults_json(run->nemesis);
 
     text[json_dumpb(faults, text, sizeof text - 1, JSON_COMPACT)] = '\0';
     json_decref(faults);
@@ -49,8 +49,9 @@ static void ends_with(const char *keys, enum sim_verdict_kind verdict, const cha
 static void a_zone_fails_with_all_its_hosts(void **state)
 {
     (void)state;
-    ends_with(ZONES "'faults': [{'at': '4s', 'crash': 'zone-0', 'for': '9s'}], 'expect': [{'joined': 'zone-0'}]",
-              SIM_PASS, "\"hosts\":[\"meta\",\"d1\",\"d4\"],\"times\":1,\"to_ms\":13000,\"from_ms\":4000");
+    ends_with(
+        ZONES "'faults': [{'at': '4s', 'crash': 'zone-0', 'for': '9s'}], 'expect': [{'joined': 'zone-0'}]", SIM_PASS,
+        "\"hosts\":[\"meta\",\"d1\",\"d4\"],\"times\":1,\"succeeded\":4,\"failed\":0,\"from_ms\":4000,\"to_ms\":13000");
     ends_with(ZONES "'faults': [{'at': '4s', 'partition': ['zone-0', 'rest'], 'for': '25s'}], "
                     "'expect': [{'operations': 'put', 'longest_gap': '20s'}]",
               SIM_FAIL, "no put succeeded");
@@ -109,13 +110,71 @@ static void snapshots_count_as_files(void **state)
               SIM_FAIL, "1 of 1 blocks are under-replicated");
 }
 
+static void kept_blocks_are_repaired_before_the_end(void **state)
+{
+    (void)state;
+    ends_with("'duration': '6s', 'cluster': {'data': 5, 'recommended': true, 'config': "
+              "{'repair_bandwidth': '1KB/s'}}, 'workload': [" SNAPSHOT "{'at': '3s', 'remove': 'h/a'}], "
+              "'faults': [{'at': '5s', 'crash': ['d1', 'd2']}], 'expect': [{'repairs': {'at_least': 1}}]",
+              SIM_PASS, "");
+}
+
+static void a_mark_starts_a_fault_and_can_be_expected(void **state)
+{
+    (void)state;
+    ends_with("'duration': '9s', " CLUSTER WRITES "'faults': [{'at': '2s', 'crash': 'meta', 'for': '1s'}, "
+              "{'on': {'event': 'mark', 'mark': 'journal.tail_carried'}, 'pause': 'd1', 'for': '1s'}], "
+              "'expect': [{'reaches': 'journal.tail_carried'}]",
+              SIM_PASS, "\"hosts\":[\"d1\"],\"times\":1");
+    ends_with("'duration': '4s', " CLUSTER WRITES "'expect': [{'reaches': 'journal.disk_full'}]", SIM_VACUOUS,
+              "did not reach the mark journal.disk_full");
+}
+
+static void a_machine_fails_with_all_its_hosts(void **state)
+{
+    (void)state;
+    ends_with("'duration': '9s', 'cluster': {'data': 4, 'hosts': [{'host': ['d2', 'd3'], 'machine': 'a'}, "
+              "{'host': 'meta', 'machine': 'a'}]}, " WRITES
+              "'faults': [{'at': '4s', 'crash': 'machine:a', 'for': '1s'}]",
+              SIM_PASS, "\"hosts\":[\"meta\",\"d2\",\"d3\"]");
+}
+
+static void a_fault_that_changes_nothing_is_vacuous(void **state)
+{
+    (void)state;
+    ends_with("'duration': '9s', " CLUSTER WRITES "'faults': [{'at': '5.2s', 'disk_full': 'd2', 'for': '10ms'}]",
+              SIM_VACUOUS, "no disk operation met the fault");
+    ends_with("'duration': '9s', " CLUSTER WRITES "'faults': [{'at': '4s', 'disk_full': 'd2', 'for': '3s'}]", SIM_PASS,
+              "");
+    ends_with("'duration': '9s', " CLUSTER WRITES
+              "'faults': [{'at': '2s', 'drain': 'd2'}, {'at': '4s', 'undrain': 'd3'}]",
+              SIM_VACUOUS, "no fault drains this server");
+}
+
+static void ordinary_paths_work(void **state)
+{
+    (void)state;
+    ends_with("'duration': '5s', " CLUSTER "'workload': [{'at': '1s', 'put': '/a/b', 'size': '1KB'}, "
+              "{'at': '1s', 'log': 'var/log/app'}, {'at': '2s', 'untar': '/src/new/tree'}], "
+              "'expect': [{'readable': '/a/b', 'at': '4s'}, " VERIFIED "]",
+              SIM_PASS, "");
+}
+
 /* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_zone_fails_with_all_its_hosts),       cmocka_unit_test(no_fault_is_cut_short_silently),
-        cmocka_unit_test(failed_operations_need_an_expectation), cmocka_unit_test(refused_reads_cover_no_outage),
-        cmocka_unit_test(a_repeated_step_may_miss_some_times),   cmocka_unit_test(snapshots_count_as_files),
+        cmocka_unit_test(a_zone_fails_with_all_its_hosts),
+        cmocka_unit_test(no_fault_is_cut_short_silently),
+        cmocka_unit_test(failed_operations_need_an_expectation),
+        cmocka_unit_test(refused_reads_cover_no_outage),
+        cmocka_unit_test(a_repeated_step_may_miss_some_times),
+        cmocka_unit_test(snapshots_count_as_files),
+        cmocka_unit_test(kept_blocks_are_repaired_before_the_end),
+        cmocka_unit_test(a_mark_starts_a_fault_and_can_be_expected),
+        cmocka_unit_test(a_machine_fails_with_all_its_hosts),
+        cmocka_unit_test(ordinary_paths_work),
+        cmocka_unit_test(a_fault_that_changes_nothing_is_vacuous),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

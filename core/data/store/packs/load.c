@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 
 #include <stdio.h>
 
@@ -66,6 +67,8 @@ static void settle_file(struct data_index *index, const struct data_block *file)
     struct data_block *packed = data_block_find(index, &file->id);
     char name[DFS_FILE_NAME_BYTES_MAX];
 
+    if (packed != NULL)
+        DFS_MARK(&index->server->env, PACK_BLOCK_STORED_TWICE);
     if (packed != NULL && (packed->durable || !file->durable)) {
         dfs_block_name(&file->id, name);
         data_io_submit(index->server, NULL, NULL, NULL, 0, (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .name = name});
@@ -110,6 +113,7 @@ static void on_scanned(struct data_scan *scan, enum dfs_status status)
     const bool is_skipped = !data_pack_is_log(pack->id) && (status == DFS_IO || status == DFS_BLOCK_CORRUPT);
 
     if (is_skipped) {
+        DFS_MARK(&packs->server->env, PACK_SKIPPED_AT_START);
         report(load, status,
                "is unreadable, so its blocks will be re-replicated; fix its permissions and restart "
                "this server, or delete the file once repair has finished");
@@ -120,6 +124,7 @@ static void on_scanned(struct data_scan *scan, enum dfs_status status)
         finish(load, status);
         return;
     } else if (scan->is_damaged) {
+        DFS_MARK(&packs->server->env, PACK_DAMAGED_AT_START);
         report(load, DFS_BLOCK_CORRUPT, "has damaged or incomplete records; its other blocks are kept");
         data_pack_erase_by(packs, pack, packs->server->now);
     }

@@ -1,6 +1,7 @@
 #include "core/data/store/packs/log.h"
 
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 
 #include <string.h>
 
@@ -60,6 +61,8 @@ static void on_group_done(const struct data_io *io, const struct dfs_disk_done *
     log->target = NULL;
     log->packs->pass = pack->header.number;
     pack->is_reusable = done->status == DFS_OK;
+    if (!pack->is_reusable)
+        DFS_MARK(&log->packs->server->env, PACK_LOG_WRITE_FAILED);
     if (!pack->is_reusable || pack->erase_at <= log->packs->server->now)
         data_log_close(log, pack);
     end_all(&log->group, done->status == DFS_NOT_FOUND ? DFS_IO : done->status);

@@ -1,6 +1,7 @@
 #include "core/data/store/packs/reset.h"
 
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 
 #include <string.h>
 
@@ -136,8 +137,10 @@ void data_reset_begin(struct data_reset *reset, struct data_pack *log)
         reset->zeroed = DATA_PAGE_BYTES;
         log->erase_at = DFS_NEVER;
     }
-    if (is_reused)
-        run_step(reset, STEP_OPEN);
-    else
+    if (!is_reused) {
         data_marker_convert(reset->marker, DATA_MARKER_PACKS, &reset->ios, on_marked, reset);
+        return;
+    }
+    DFS_MARK(&reset->packs->server->env, PACK_LOG_REUSED);
+    run_step(reset, STEP_OPEN);
 }

@@ -1,6 +1,7 @@
 #include "core/data/store/packs/rewrite.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -63,6 +64,7 @@ static uint32_t pack_bytes(const struct data_header *header)
 
 static void adopt(struct data_rewrite *rewrite, struct data_pack *pack)
 {
+    DFS_MARK(&rewrite->index->server->env, PACK_PUBLISHED);
     pack->header = rewrite->header;
     for (const struct data_move *move = rewrite->moves; move < rewrite->moves + rewrite->moves_count; move++) {
         const struct data_pack *source = data_pack_get(rewrite->index->packs, move->from.pack);
@@ -72,6 +74,7 @@ static void adopt(struct data_rewrite *rewrite, struct data_pack *pack)
         if (block != NULL) {
             data_block_move(rewrite->index, block, (struct data_place){pack->id, move->entry.offset});
         } else if (move->entry.length_bytes > 0) { /* it died during the rewrite */
+            DFS_MARK(&rewrite->index->server->env, PACK_DELETED_DURING_REWRITE);
             pack->first_death = source->first_death < pack->first_death ? source->first_death : pack->first_death;
             data_pack_note_death(rewrite->index->packs, pack);
         }
@@ -87,10 +90,12 @@ static void on_published(struct data_rewrite *rewrite, enum dfs_status status)
         struct data_pack *pack = data_pack_add(packs, rewrite->header.number, pack_bytes(&rewrite->header));
 
         packs->server->counters.packs_written_bytes += pack->bytes;
-        if (status == DFS_OK)
+        if (status == DFS_OK) {
             adopt(rewrite, pack);
-        else
+        } else {
+            DFS_MARK(&rewrite->index->server->env, PACK_PUBLICATION_FAILED);
             data_pack_spend(pack);
+        }
     }
     for (uint32_t i = 0; i < rewrite->sources_count && status == DFS_OK; i++)
         data_pack_spend(rewrite->sources[i]);
@@ -103,6 +108,7 @@ static void on_published(struct data_rewrite *rewrite, enum dfs_status status)
 
 static void read_failed(struct data_rewrite *rewrite, uint32_t source, enum dfs_status status)
 {
+    DFS_MARK(&rewrite->index->server->env, PACK_SOURCE_UNREADABLE);
     rewrite->unreadable = data_pack_get(rewrite->index->packs, source);
     finish(rewrite, status);
 }
@@ -121,6 +127,7 @@ static bool copy_block(struct data_rewrite *rewrite, const struct data_move *mov
     if (!is_intact && (record == NULL || data_window_retry(window)))
         return false;
     if (!is_intact && block_of(rewrite, move) != NULL) {
+        DFS_MARK(&rewrite->index->server->env, PACK_DAMAGED_RECORD_COPIED);
         rewrite->has_damage = true;
         rewrite->probe->events->unreadable(rewrite->probe->owner, &move->entry.block);
         /* The sector may recover, so a pack waits until repair has replaced the block. A log is needed for that. */
@@ -254,6 +261,7 @@ static void plan_unlisted(struct data_rewrite *rewrite, const struct data_pack *
     }
     if (bytes == source->block_bytes)
         return;
+    DFS_MARK(&rewrite->index->server->env, PACK_ENTRIES_UNLISTED);
     for (uint32_t i = 0; i < rewrite->moves_count; i++) {
         if (rewrite->moves[i].from.pack != source->id || rewrite->moves[i].entry.length_bytes == 0)
             rewrite->moves[kept++] = rewrite->moves[i];

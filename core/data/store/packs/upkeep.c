@@ -2,6 +2,7 @@
 
 #include "core/base/minmax.h"
 #include "core/data/store/packs/choice.h"
+#include "core/env/marks.h"
 
 #define RETRY_NS (250 * DFS_MILLISECONDS)
 #define RETRY_DOUBLINGS 5
@@ -35,6 +36,7 @@ static void end_task(struct data_upkeep *upkeep, enum dfs_status status)
         status == DFS_OK ? 0 : dfs_time_add(now, RETRY_NS << dfs_min(upkeep->failures, RETRY_DOUBLINGS));
 
     if (status == DFS_NO_SPACE && packs->reserve != DATA_RESERVE_NONE) {
+        DFS_MARK(&packs->server->env, PACK_RESERVE_RELEASED);
         submit(upkeep, on_reserve_removed, 0, (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .name = DATA_RESERVE_NAME});
         return;
     }
@@ -82,10 +84,14 @@ static void on_removal_synced(const struct data_io *io, const struct dfs_disk_do
 
 static void on_removed(const struct data_io *io, const struct dfs_disk_done *done)
 {
-    if (done->status == DFS_OK || done->status == DFS_NOT_FOUND)
-        submit(io->owner, on_removal_synced, io->tag, (struct dfs_disk_op){.verb = DFS_DISK_SYNC_DIR});
-    else
-        end_task(io->owner, DFS_IO);
+    struct data_upkeep *upkeep = io->owner;
+
+    if (done->status == DFS_OK || done->status == DFS_NOT_FOUND) {
+        submit(upkeep, on_removal_synced, io->tag, (struct dfs_disk_op){.verb = DFS_DISK_SYNC_DIR});
+        return;
+    }
+    DFS_MARK(&upkeep->packs->server->env, PACK_REMOVAL_FAILED);
+    end_task(upkeep, DFS_IO);
 }
 
 static void on_reserved(const struct data_io *io, const struct dfs_disk_done *done)

@@ -1,0 +1,27 @@
+/*
+ * dry_start.h - starts a second metadata server on what a power failure would leave of a disk, without changing it.
+ *
+ * The view is the worst one: removals have reached the disk, but new names and bytes only if they were synced.
+ */
+#ifndef DFS_SIM_CHECKERS_DURABILITY_DRY_START_H
+#define DFS_SIM_CHECKERS_DURABILITY_DRY_START_H
+
+#include "core/base/limits.h"
+#include "net_sim/disk_sim.h"
+#include "sim/checkers/control/digests.h"
+
+struct sim_dry_start {
+    char failure[DFS_WORDS_BYTES_MAX]; /* why the server would not start; "": it would */
+    uint64_t batch;                    /* the newest that it has read */
+    bool is_consistent;                /* false: its checkpoint needs later batches, which a standby gets elsewhere */
+    struct sim_digests digests;        /* if it is consistent */
+};
+
+/* The file of this name in that view; NULL: none. Read it with SIM_DURABLE. */
+const struct sim_file *sim_surviving_file(const struct sim_disk *disk, const char *name);
+
+/* `live` is the server that uses the disk. `unreadable` names a file whose reads fail; NULL: none. */
+void sim_dry_start(const struct dfs_meta *live, const struct sim_disk *disk, const char *unreadable,
+                   struct sim_dry_start *ret_start);
+
+#endif
