@@ -252,6 +252,21 @@ static void programs(struct storm *storm)
     sim_swarm_async(storm->swarm);
 }
 
+/* Uploads and downloads take many rounds. Blocks are stored while the rest arrives, and a replaced object vanishes while
+ * it is read. */
+static void stretch_transfers(struct storm *storm)
+{
+    struct dfs_settings *settings = &scenario_of(storm)->cluster.settings;
+    struct sim_s3_words *s3 = &scenario_of(storm)->s3;
+
+    settings->block_max_bytes = settings->block_min_bytes;
+    s3->piece_bytes = s3->small_bytes = s3->download_bytes = 1000;
+    raise_to(&s3->size.high, 16000);
+    raise_to(&s3->flaws_ppb, DFS_SHARE_ONE / 4);
+    if (!one_in(storm, 3))
+        settings->trash_keep_ns = 0;
+}
+
 static void gateways(struct storm *storm)
 {
     (void)add_mix(storm, 1, OP(PUT), 0);
@@ -259,15 +274,8 @@ static void gateways(struct storm *storm)
     scenario_of(storm)->s3.requests = roll(storm, 40, 100);
     scenario_of(storm)->s3.site_requests = one_in(storm, 2) ? roll(storm, 60, 160) : 0;
     scenario_of(storm)->s3.size = (struct dfs_spread){.low = 0, .high = 2000 * magnitude(storm, 4)};
-    if (one_in(storm, 3)) /* a replaced object then vanishes while it is read */
-        scenario_of(storm)->cluster.settings.trash_keep_ns = 0;
-    if (one_in(storm, 2)) { /* uploads are then streamed, and their first blocks are stored while the rest arrives */
-        scenario_of(storm)->cluster.settings.block_max_bytes = scenario_of(storm)->cluster.settings.block_min_bytes;
-        scenario_of(storm)->s3.piece_bytes = scenario_of(storm)->s3.small_bytes = 1000;
-        raise_to(&scenario_of(storm)->s3.size.high, 8000);
-    }
-    if (one_in(storm, 2)) /* downloads then take several rounds */
-        scenario_of(storm)->s3.download_bytes = scenario_of(storm)->s3.piece_bytes;
+    if (one_in(storm, 2))
+        stretch_transfers(storm);
     sim_swarm_gateways(storm->swarm);
     sim_swarm_async(storm->swarm);
 }
