@@ -15,6 +15,15 @@ static void read_as_programs(struct sim_run *run, const struct sim_audit_readers
         sim_audit_read_mount(run, readers->clients[0]);
 }
 
+/* Only a leader knows where the trash of a renamed directory is. A settled cluster lacks one only during a handover. */
+static void await_leader(struct sim_run *run)
+{
+    const dfs_time_ns limit = sim_run_time(run) + SIM_AUDIT_ANSWER_NS;
+
+    while (sim_audit_namespace(run) == NULL && sim_run_time(run) < limit && sim_audit_wait(run))
+        continue;
+}
+
 void sim_audit(struct sim_run *run, enum sim_audit_pass pass)
 {
     struct sim_audit_readers readers;
@@ -29,6 +38,8 @@ void sim_audit(struct sim_run *run, enum sim_audit_pass pass)
 
     if (is_thorough)
         read_as_programs(run, &readers);
+    if (pass == SIM_AUDIT_TRASH && run->settled && readers.count > 0)
+        await_leader(run);
     struct sim_audit_list list = sim_audit_list(run, pass);
 
     sim_audit_read(run, &readers, &list);
