@@ -30,6 +30,9 @@
       "Maximum number of concurrent disk writes while a metadata checkpoint is saved. With a value of 2, the server " \
       "prepares one part of the checkpoint while it writes the previous part.") \
     X(checkpoint_extents, 2048, 1, "Maximum number of a file's blocks listed in one record of a metadata checkpoint.") \
+    X(backlog_bytes, 2097152, 1, \
+      "Number of bytes of the newest journal batches that a metadata server with failover keeps in memory. A standby " \
+      "that is further behind gets its batches from the leader's disk.") \
     X(page_items, 32, 8, "Maximum number of entries in one page of a file's extent tree.") \
     X(fragments, 256, 2, "A file with no more extents than this is compacted only to free space.") \
     X(kept_fragments, 500000, 2, \

@@ -3,6 +3,9 @@
 #include "core/meta/access/hello.h"
 #include "core/meta/admin/handover.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/failover/candidacy.h"
+#include "core/meta/failover/receiver.h"
+#include "core/meta/failover/stream.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
@@ -93,6 +96,7 @@ static uint32_t from_of(enum meta_peer_kind kind)
         return META_FROM_STANDBY;
     case META_PEER_INVITED:
     case META_PEER_WATCHED:
+    case META_PEER_FOLLOWER:
     case META_PEER_LEADER:
         return 0; /* the module that has connected takes the answers */
     }
@@ -177,6 +181,8 @@ static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, const
         (void)snprintf(words, sizeof words, "etcd has lost data; %s", META_REMEDY_RECOVER);
     } else if (meta_standby_is_log_closed(meta)) {
         (void)snprintf(words, sizeof words, "%s; the journal was moved out of etcd", why_unavailable(meta));
+    } else if (meta->candidacy->words[0] != '\0' && meta->lead->phase != META_LEAD_LEADING) {
+        (void)snprintf(words, sizeof words, "%s", meta->candidacy->words);
     } else if (term->epoch == 0 || term->released != 0 || dfs_id_equal(&term->node, &meta->config.node)) {
         outage = outage_of_phase(meta);
         (void)snprintf(words, sizeof words, "%s, and there is no leader yet", why_unavailable(meta));
@@ -347,6 +353,17 @@ static void echo(struct dfs_meta *meta, struct meta_peer *peer, const struct dfs
     dfs_link_send(&peer->link, in->request, DFS_MSG_ECHO, in->body);
 }
 
+/* The stream flows in every phase of both servers. */
+static void on_stream(struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_incoming *in)
+{
+    meta->counters.messages++;
+    peer->heard_at = meta->fair;
+    if (peer->kind == META_PEER_FOLLOWER)
+        meta_stream_on_message(meta, peer, in);
+    else
+        meta_receiver_on_stream(meta, peer, in);
+}
+
 static void on_recv(struct dfs_meta *meta, struct meta_peer *peer)
 {
     struct dfs_incoming in;
@@ -360,10 +377,13 @@ static void on_recv(struct dfs_meta *meta, struct meta_peer *peer)
     }
     if (in.number == DFS_MSG_ECHO && (peer->kind == META_PEER_DATA || peer->kind == META_PEER_STANDBY))
         echo(meta, peer, &in);
+    else if (peer->kind == META_PEER_FOLLOWER || (in.number == DFS_MSG_STREAM && peer->kind == META_PEER_STANDBY))
+        on_stream(meta, peer, &in);
     else if (meta->env.trace->stays)
         on_message_watched(meta, peer, &in);
     else
         on_message(meta, peer, &in);
+    dfs_buf_unref(in.bulk);
 }
 
 void meta_dispatch(struct dfs_meta *meta, const struct dfs_event *event)

@@ -24,9 +24,14 @@
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/copies/verify.h"
 #include "core/meta/dispatch.h"
+#include "core/meta/failover/candidacy.h"
+#include "core/meta/failover/donor.h"
+#include "core/meta/failover/in_sync.h"
+#include "core/meta/failover/receiver.h"
 #include "core/meta/failover/rehearsal.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/shared.h"
+#include "core/meta/journal/tail.h"
 #include "core/meta/members/heartbeat.h"
 #include "core/meta/members/members.h"
 #include "core/meta/members/step.h"
@@ -105,6 +110,7 @@ static void journal_init(struct dfs_meta *meta)
     meta_lead_init(meta->lead, &meta->env, &who);
     meta->journal = dfs_alloc_zero(sizeof *meta->journal);
     meta_journal_init(meta->journal, &meta->env, meta->config.journal_batch);
+    meta->journal->backlog_bytes = meta->config.bounds.backlog_bytes;
     meta_shared_key(&meta->config.root, &key);
     meta_shared_init(meta->journal, meta->lead, &key);
     dfs_wipe(&key, sizeof key);
@@ -123,6 +129,10 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_seal_init(meta);
     journal_init(meta);
     meta_standby_init(meta);
+    meta_stream_init(meta);
+    meta->receiver = dfs_alloc_zero(sizeof *meta->receiver);
+    meta->candidacy = dfs_alloc_zero(sizeof *meta->candidacy);
+    meta->donor = dfs_alloc_zero(sizeof *meta->donor);
     meta_recovery_init(meta);
     meta_servers_init(meta);
     meta_discovery_init(meta);
@@ -213,6 +223,11 @@ void dfs_meta_free(struct dfs_meta *meta)
     dfs_free(meta->taking);
     meta_servers_close(meta);
     meta_recovery_close(meta);
+    meta_donor_close(meta->donor);
+    dfs_free(meta->donor);
+    dfs_free(meta->candidacy);
+    dfs_free(meta->receiver);
+    meta_stream_close(meta);
     meta_standby_close(meta);
     meta_journal_close(meta->journal);
     dfs_free(meta->journal);
@@ -239,14 +254,25 @@ static void command_answer(struct dfs_meta *meta, uint64_t *id, enum dfs_status 
         meta->env.local->answer(meta->env.ctx, command, &answer);
 }
 
+/* Without its standbys, a leader of the stream can finish no checkpoint. It has acknowledged nothing that they lack. */
+static bool stops_abruptly(const struct dfs_meta *meta)
+{
+    const struct meta_lead *lead = meta->lead;
+
+    return meta->commands->is_stop_asked && meta->config.journal_move == DFS_META_MOVE_NONE &&
+           ((meta_lead_streams(lead) && meta_lead_is_stuck(lead)) || (lead->is_changing && lead->beat_lost));
+}
+
 /* Ends the stop when the last checkpoint and the mirror are written, and the log knows that another server may lead. */
 static void stop_when_done(struct dfs_meta *meta)
 {
     const struct meta_lead *lead = meta->lead;
+    const bool is_abrupt = stops_abruptly(meta);
 
-    if (!meta->commands->stops || meta->phase == META_FAILED || !meta_mirror_is_flushed(&meta->journal->mirror))
+    if ((!meta->commands->stops && !is_abrupt) || meta->phase == META_FAILED ||
+        !meta_mirror_is_flushed(&meta->journal->mirror))
         return;
-    if (meta->phase == META_STOPPING && (lead->claiming || lead->phase == META_LEAD_LEADING))
+    if (meta->phase == META_STOPPING && (lead->claiming || lead->phase == META_LEAD_LEADING) && !is_abrupt)
         return;
     if (meta->phase == META_STOPPING && meta_lead_is_alone(lead))
         meta_position_tell_all(meta);
@@ -475,6 +501,12 @@ static void on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
     case META_DISK_RECOVERY:
         meta_recovery_on_disk(meta, done);
         return;
+    case META_DISK_STREAM:
+        meta_stream_on_disk(meta, done);
+        return;
+    case META_DISK_DONOR:
+        meta_donor_on_disk(meta, done);
+        return;
     case META_DISK_MIRROR:
         meta_mirror_on_disk(&meta->journal->mirror, done, meta->now);
         return;
@@ -519,22 +551,27 @@ static void on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
 /* At the end of a step: what was decided in it goes to the log. Returns when metadata wants to be woken for that. */
 static dfs_time_ns log_step(struct dfs_meta *meta)
 {
+    struct meta_lead *lead = meta->lead;
     uint64_t asked = 0;
-    dfs_time_ns next = meta_standby_step(meta);
 
-    if (meta_lead_is_alone(meta->lead))
+    if (meta_lead_is_alone(lead))
         return DFS_NEVER;
+    const bool is_awaited = meta_receiver_step(meta) || meta_lead_streams(lead) || meta->journal->is_paused;
     const bool waits = meta_answers_wait(meta, &asked);
+    dfs_time_ns next = dfs_time_min(meta_stream_step(meta, waits, asked), meta_standby_step(meta));
 
+    meta->journal->mirror.is_vital = (meta->records->features & DFS_FEATURE_STREAM) != 0;
     next = dfs_time_min(next, meta_servers_step(meta));
     next = dfs_time_min(next, meta_fetch_step(meta));
-    next = dfs_time_min(next, meta_mirror_step(&meta->journal->mirror, meta->now,
-                                               meta->commands->stops || meta_checkpoint_waits_for_mirror(meta)));
+    next = dfs_time_min(next,
+                        meta_tail_step(meta->journal, meta->now,
+                                       is_awaited || meta->commands->stops || meta_checkpoint_waits_for_mirror(meta)));
     next = dfs_time_min(next, meta_shared_step(meta->journal));
     if (meta->phase == META_STOPPING && !waits && meta_journal_is_synced(meta->journal) &&
-        meta_lead_can_release(meta->lead) && !must_move(meta))
-        meta_lead_release(meta->lead, meta->commands->moved); /* another server goes on at once */
-    return dfs_time_min(next, meta_lead_step(meta->lead, waits, asked));
+        meta_lead_can_release(lead) && meta_in_sync_allows_release(meta) && !must_move(meta))
+        meta_lead_release(lead, meta->commands->moved); /* another server goes on at once */
+    /* The standbys of the set confirm the term sooner than etcd does. */
+    return dfs_time_min(next, meta_lead_step(lead, waits && meta_term_standbys(&lead->term).count == 0, asked));
 }
 
 /* Step --------------------------------------------------------------------------------------------------- */
@@ -645,14 +682,16 @@ dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event)
     on_event(meta, event);
     if (meta->phase == META_SERVING && phase != META_SERVING)
         on_serving(meta);
+    if (meta_stream_settle(meta))
+        on_journal(meta);
     if (meta_lead_makes_way(meta->lead))
         meta_fail(meta, DFS_SUPERSEDED, "the shared journal is unavailable; stepping down as leader");
     if (!meta->commands->is_stop_asked)
         meta_handover_step(meta);
-    if (meta->phase == META_FAILED && phase != META_FAILED)
-        on_failed(meta);
     if (meta->phase != META_FAILED && meta->phase != META_STOPPED) {
         next = on_time(meta);
+        if (!meta_lead_is_alone(meta->lead))
+            next = dfs_time_min(next, meta_in_sync_step(meta));
         if (meta->phase == META_SERVING || meta->phase == META_STOPPING || meta->phase == META_FOLLOWING) {
             meta_checkpoint_step(meta);
             checkpoint_ended(meta);
@@ -663,6 +702,8 @@ dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event)
         meta_own_disk_step(meta);
         stop_when_done(meta);
     }
+    if (meta->phase == META_FAILED && phase != META_FAILED)
+        on_failed(meta);
     if (meta->phase == META_FAILED)
         next = failed_step(meta);
     meta_conns_free_closed(meta);

@@ -21,7 +21,7 @@ enum dfs_status dfs_frame_decode(const uint8_t bytes[DFS_FRAME_HEADER_BYTES], st
 
     if (dfs_load_be16(bytes + 10) != 0 || dfs_message_layout(frame.type) == NULL)
         return DFS_BAD_REQUEST;
-    if (frame.bulk_bytes != 0 && dfs_message_number(frame.type) != DFS_MSG_BLOCK_DATA)
+    if (frame.bulk_bytes != 0 && dfs_message_number(frame.type) != DFS_MSG_BLOCK_DATA && frame.type != DFS_MSG_STREAM)
         return DFS_BAD_REQUEST;
     if (frame.body_bytes > DFS_FRAME_BODY_BYTES_MAX || frame.bulk_bytes > DFS_FRAME_BULK_BYTES_MAX)
         return DFS_TOO_LARGE;

@@ -4,7 +4,7 @@
  *     u32 body_bytes | u32 bulk_bytes | u16 type | u16 zero | u32 request
  *
  * The sender of a request chooses `request`, and every frame of the answer repeats it. The body is the encoded message.
- * Bulk (block bytes) follows it. A datagram has the same header, with bulk_bytes 0.
+ * Bulk (block bytes, or journal batches) follows it. A datagram has the same header, with bulk_bytes 0.
  */
 #ifndef DFS_CORE_WIRE_FRAME_H
 #define DFS_CORE_WIRE_FRAME_H

@@ -392,7 +392,11 @@
     /* Version 9: mounts */ \
     REQUEST(267, QUOTA_CHECK, quota_check, V9, "A mount asks whether a write fits the quotas.", \
             QUOTA_CHECKED, ANY, DFS_QUIET, "write") \
-    REPLY(268, QUOTA_CHECKED, quota_checked, V9, "The write fits the quotas.")
+    REPLY(268, QUOTA_CHECKED, quota_checked, V9, "The write fits the quotas.") \
+    /* Version 9: the streamed journal */ \
+    MESSAGE(269, STREAM, stream, V9, "The leader sends journal batches, or a sign of life, to a standby.") \
+    MESSAGE(270, STREAM_ACK, stream_ack, V9, "A standby confirms the leader's epoch, and how much of the journal it has.") \
+    MESSAGE(271, FETCH, fetch, V9, "A standby downloads the leader's newest checkpoint.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

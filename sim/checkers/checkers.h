@@ -50,6 +50,7 @@ extern const struct sim_checker sim_checker_cluster_settings;
 extern const struct sim_checker sim_checker_discovery;
 extern const struct sim_checker sim_checker_mirror;
 extern const struct sim_checker sim_checker_power_cut;
+extern const struct sim_checker sim_checker_in_sync;
 extern const struct sim_checker sim_checker_sessions;
 extern const struct sim_checker sim_checker_successors;
 extern const struct sim_checker sim_checker_status;

@@ -37,6 +37,7 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_discovery,
     &sim_checker_mirror,
     &sim_checker_power_cut,
+    &sim_checker_in_sync,
     &sim_checker_sessions,
     &sim_checker_successors,
     &sim_checker_status,

@@ -191,7 +191,7 @@ static void check_health(struct sim_console *console, const struct census *censu
     static const char *const transient[] = {
         "STARTING",     "SERVER_SILENT",      "SERVER_DISK",         "UDP_BLOCKED",
         "AUTH_AWAY",    "METADATA_DISK_FULL", "METADATA_FILES_GONE", "OTHER_JOURNAL",
-        "STANDBY_GONE", "JOURNAL_AWAY",       "SERVER_UNREACHABLE"};
+        "STANDBY_GONE", "JOURNAL_AWAY",       "SERVER_UNREACHABLE",  "JOURNAL_STALLED"};
     const struct sim_cluster *cluster = console->run->cluster;
     const struct dfs_m_health_done *health = SIM_REQUEST(console, DFS_OK, HEALTH, health, 0);
     const uint32_t up = count_of(census->up);

@@ -424,6 +424,11 @@ static const struct dfs_conf_key cluster_rows[] = {
      .help =
          "Add the feature packs to `features`, unless the cluster has a `scale`. Lower `data_log_bytes` to make the "
          "logs wrap."},
+    {.name = "stream",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(stream),
+     .default_text = "false",
+     .help = "Add the feature stream to `features`: with several metadata servers, even two, the journal leaves etcd."},
     {.name = "auth_handover",
      .type = DFS_KEY_FLAG,
      .offset = AT(auth_handover),
@@ -919,10 +924,12 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
         scenario->cluster.features = true;
     if (sim_recommended_settle(reader, cluster, scenario) != DFS_OK)
         return DFS_BAD_CONFIG;
-    if ((scenario->cluster.packs || scenario->cluster.acls) && !scenario->cluster.features &&
-        scenario->admin.features_ns == 0)
+    if ((scenario->cluster.packs || scenario->cluster.acls || scenario->cluster.stream) &&
+        !scenario->cluster.features && scenario->admin.features_ns == 0)
         return dfs_key_refuse(reader, cluster, "\"%s\" needs the other features; set \"features\" to true",
-                              scenario->cluster.packs ? "packs" : "acls");
+                              scenario->cluster.packs  ? "packs"
+                              : scenario->cluster.acls ? "acls"
+                                                       : "stream");
     if (!has_cluster)
         scenario->cluster.settings.scrypt_n = SCRYPT_N_IN_SCENARIOS;
     if (check_tokens(reader, object, scenario) != DFS_OK && !dfs_key_keep(reader))

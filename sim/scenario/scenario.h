@@ -249,6 +249,7 @@ struct sim_cluster_words {
     bool declines_recommended; /* the option --recommended was given, and does not apply */
     bool features;
     bool acls;
+    bool stream;
     bool packs; /* see sim_scenario_has_packs */
     bool one_address;
     bool colocated;

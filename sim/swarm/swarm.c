@@ -13,6 +13,7 @@
 #include "sim/swarm/swarm_partial.h"
 #include "sim/swarm/swarm_s3.h"
 #include "sim/swarm/swarm_packs.h"
+#include "sim/swarm/swarm_stream.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -427,6 +428,7 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
     (is_aimed ? sim_swarm_aimed : broad)(&swarm);
     sim_swarm_handovers(&swarm);
     sim_swarm_packs(&swarm);
+    sim_swarm_stream(&swarm);
     allow_for_operator(scenario);
     if (chance(&swarm, DRAW_TOPIC, 2, REBOOTS_PERCENT))
         scenario->admin.reboots = between(&swarm, DRAW_TOPIC, 3, 1, 3);

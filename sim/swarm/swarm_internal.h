@@ -57,7 +57,8 @@ enum draw {
     DRAW_TREES,
     DRAW_HANDOVERS,
     DRAW_PACKS,
-    DRAW_RECOMMENDED
+    DRAW_RECOMMENDED,
+    DRAW_STREAM,
 };
 
 /* Faults beside the main crash. */

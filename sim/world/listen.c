@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/wire/frame.h"
+#include "sim/world/term.h"
 
 #include <string.h>
 
@@ -436,7 +437,7 @@ static void on_log_happened(void *arg, const struct sim_log_event *event)
     struct sim_listeners *listeners = arg;
 
     TELL(listeners, log_happened, log_happened, event);
-    if (event->op->verb != DFS_LOG_CLAIM || event->status != DFS_OK)
+    if (!sim_term_changes_hands(event))
         return;
     if (listeners->leads)
         TELL(listeners, metadata_changed, metadata_changed, listeners->leader, SIM_HOST_CRASHED);

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FEATURES "extents|acls|snapshots|format7|packs|format8"
+#define FEATURES "extents|acls|snapshots|format7|packs|format8|stream"
 
 json_t *cli_old_client_json(const struct dfs_w_old_client *client)
 {
@@ -35,15 +35,15 @@ static void take_report(void *ctx, const struct dfs_client_result *result)
     if (result->status != DFS_OK || result->number != DFS_MSG_FEATURES_DONE)
         return;
     (void)json_object_update_new(
-        ctx,
-        json_pack("{s:{s:b, s:b, s:b, s:b, s:b, s:b}, s:o, s:o, s:b, s:o, s:b}", "features", "extents",
-                  (done->features & DFS_FEATURE_EXTENTS) != 0, "acls", (done->features & DFS_FEATURE_ACLS) != 0,
-                  "snapshots", (done->features & DFS_FEATURE_SNAPSHOTS) != 0, "format7",
-                  (done->features & DFS_FEATURE_FORMAT_7) != 0, "packs", (done->features & DFS_FEATURE_PACKS) != 0,
-                  "format8", (done->features & DFS_FEATURE_FORMAT_8) != 0, "since_ms", cli_json_number(done->since_ms),
-                  "old_clients", clients_json(done->clients, done->clients_count), "more_old_clients", done->more != 0,
-                  "mounts_without_acls", clients_json(done->mounts, done->mounts_count), "more_mounts_without_acls",
-                  done->more_mounts != 0));
+        ctx, json_pack("{s:{s:b, s:b, s:b, s:b, s:b, s:b, s:b}, s:o, s:o, s:b, s:o, s:b}", "features", "extents",
+                       (done->features & DFS_FEATURE_EXTENTS) != 0, "acls", (done->features & DFS_FEATURE_ACLS) != 0,
+                       "snapshots", (done->features & DFS_FEATURE_SNAPSHOTS) != 0, "format7",
+                       (done->features & DFS_FEATURE_FORMAT_7) != 0, "packs", (done->features & DFS_FEATURE_PACKS) != 0,
+                       "format8", (done->features & DFS_FEATURE_FORMAT_8) != 0, "stream",
+                       (done->features & DFS_FEATURE_STREAM) != 0, "since_ms", cli_json_number(done->since_ms),
+                       "old_clients", clients_json(done->clients, done->clients_count), "more_old_clients",
+                       done->more != 0, "mounts_without_acls", clients_json(done->mounts, done->mounts_count),
+                       "more_mounts_without_acls", done->more_mounts != 0));
 }
 
 /* Enables these features, if any, and updates the report. Returns the exit code. */
@@ -112,8 +112,10 @@ static void print_report(json_t *report)
                  is_enabled(report, "format7") ? "enabled" : "disabled");
     (void)printf("packs: %s (small blocks share files and syncs on data servers; includes format7)\n",
                  is_enabled(report, "packs") ? "enabled" : "disabled");
-    (void)printf("format8: %s (journal format 8: the settings of 0.6; includes format7)\n\n",
+    (void)printf("format8: %s (journal format 8: the settings of 0.6; includes format7)\n",
                  is_enabled(report, "format8") ? "enabled" : "disabled");
+    (void)printf("stream: %s (with failover, the journal goes directly to a standby; includes format8)\n\n",
+                 is_enabled(report, "stream") ? "enabled" : "disabled");
     print_clients(stdout, report);
     print_mounts(stdout, report);
     if (!is_enabled(report, "extents"))
@@ -140,6 +142,32 @@ static int enable_acls(const struct cli_options *cli, bool yes, json_t *report)
     print_mounts(stderr, report);
     return cli_bad_usage(cli, "nothing was enabled, because these mounts would grant access that an ACL denies; "
                               "upgrade them and remount with --acl, then use --yes. This cannot be undone");
+}
+
+static void take_servers(void *ctx, const struct dfs_client_result *result)
+{
+    if (result->status == DFS_OK && result->number == DFS_MSG_HEALTH_DONE)
+        *(uint32_t *)ctx = ((const struct dfs_m_health_done *)result->message)->metadata_count;
+}
+
+/* A cluster that has the feature, and gains its second metadata server, keeps the journal in etcd until this is repeated. */
+static int enable_stream(const struct cli_options *cli, bool yes, json_t *report)
+{
+    struct cli_session session;
+    uint32_t servers = 0;
+    int rc = cli_session_open(&session, cli, true, "FEATURES");
+
+    if (rc != 0)
+        return rc;
+    rc = cli_session_do(&session, "FEATURES", DFS_CLIENT_HEALTH, NULL, take_servers, &servers);
+    cli_session_close(&session);
+    if (rc != 0)
+        return rc;
+    if (servers == 2 && !yes)
+        return cli_bad_usage(cli, "nothing was changed, because the cluster has only two metadata servers: while one "
+                                  "is down, the stream keeps new changes on a single disk. Add a third one, or accept "
+                                  "that with --yes. This cannot be undone");
+    return request(cli, servers == 2 ? DFS_FEATURE_STREAM_PAIR : DFS_FEATURE_STREAM, report);
 }
 
 static int enable(const struct cli_options *cli, const char *feature, bool yes, json_t *report)
@@ -171,7 +199,8 @@ static void note_unchanged(json_t *report)
 }
 
 static const struct dfs_option features_list[] = {
-    {"yes", 0, NULL, "proceed even if old clients were seen; a feature cannot be disabled again"},
+    {"yes", 0, NULL,
+     "proceed even if old clients were seen, or the stream would have only two servers; a feature cannot be disabled again"},
     CLI_OPTIONS,
 };
 
@@ -198,7 +227,9 @@ int cli_features(int argc, char **argv)
     json_t *report = json_object();
 
     rc = request(&cli, 0, report);
-    if (rc == 0 && enables && !is_enabled(report, feature))
+    if (rc == 0 && enables && strcmp(feature, "stream") == 0)
+        rc = enable_stream(&cli, yes, report);
+    else if (rc == 0 && enables && !is_enabled(report, feature))
         rc = enable(&cli, feature, yes, report);
     else if (rc == 0 && enables && cli.options.arguments_count == 1)
         note_unchanged(report);

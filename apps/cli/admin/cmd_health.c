@@ -240,6 +240,7 @@ static void print_metadata(json_t *servers, json_t *journal)
     {
         const uint64_t silent_s = cli_number_of(server, "silent_ms") / 1000;
         const char *name = cli_text_of(server, "name");
+        json_t *in_sync = json_object_get(server, "in_sync");
 
         (void)printf("%-8s %s%s%s ", i == 0 ? "metadata" : "", dfs_quote_text(name).text, name[0] != '\0' ? " " : "",
                      cli_text_of(server, "address"));
@@ -249,7 +250,8 @@ static void print_metadata(json_t *servers, json_t *journal)
             (void)printf("not responding for %llu s\n", (unsigned long long)silent_s);
         else
             (void)printf(
-                "standby, %llu journal writes behind the leader%s\n", number_of(server, "behind"),
+                "standby%s, %llu journal writes behind the leader%s\n",
+ in_sync == NULL ? "" : json_is_true(in_sync) ? " (in sync)" : " (spare)", number_of(server, "behind"),
                 json_is_null(json_object_get(server, "unsaved")) ? ", has not written a metadata checkpoint yet" : "");
     }
     (void)printf("journal  %s of %s used; %llu of %llu etcd members responding\n",

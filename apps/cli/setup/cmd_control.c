@@ -291,6 +291,15 @@ static const char *state_of(const struct control_hosts *hosts, const struct cont
                                                                                                              : "up";
 }
 
+static bool is_streamed(const struct control_hosts *hosts)
+{
+    for (int i = 0; i < hosts->count; i++) {
+        if (hosts->at[i].is_in_sync)
+            return true;
+    }
+    return false;
+}
+
 static json_t *row_of(const struct control_hosts *hosts, const struct control_host *host, json_t *troubles)
 {
     const bool is_witness = control_is(host, DFS_HOST_WITNESS);
@@ -299,11 +308,23 @@ static json_t *row_of(const struct control_hosts *hosts, const struct control_ho
                                                                           : "waiting";
     const char *auth = control_is(host, DFS_HOST_PRIMARY) ? "primary" : "secondary";
     const char *etcd = control_is(host, CONTROL_HOST_VOTER) ? "voter" : host->member != 0 ? "learner" : "waiting";
-
-    return json_pack("{s:s, s:o, s:s, s:s, s:s, s:s}", "name", host->name, "address",
+    json_t *row = json_pack("{s:s, s:o, s:s, s:s, s:s, s:s}", "name", host->name, "address",
                      control_address_json("", is_witness ? host->etcd : host->auth), "metadata",
                      is_witness ? "none" : metadata, "auth", is_witness ? "none" : auth, "etcd", etcd, "state",
                      state_of(hosts, host, troubles));
+
+    if (is_streamed(hosts) && !is_witness)
+        (void)json_object_set_new(row, "in_sync", json_boolean(host->is_in_sync));
+    return row;
+}
+
+static const char *metadata_column(json_t *row)
+{
+    json_t *in_sync = json_object_get(row, "in_sync");
+
+    if (in_sync == NULL || strcmp(control_text(row, "metadata"), "standby") != 0)
+        return control_text(row, "metadata");
+    return json_is_true(in_sync) ? "in sync" : "spare";
 }
 
 static void print_shortfall(const struct control_hosts *hosts)
@@ -350,7 +371,7 @@ static void print_list(const struct command *command, const struct control_hosts
         json_t *row = json_array_get(rows, i);
 
         (void)printf(format, (int)width, dfs_quote_text(control_text(row, "name")).text, control_text(row, "address"),
-                     control_text(row, "metadata"), control_text(row, "auth"), control_text(row, "etcd"),
+                     metadata_column(row), control_text(row, "auth"), control_text(row, "etcd"),
                      control_text(row, "state"));
     }
     print_shortfall(hosts);

@@ -38,7 +38,8 @@ static bool differs_from_last(const struct dfs_mirror_copy *copy, const uint8_t 
     return memcmp(copy->last, none, sizeof none) != 0 && memcmp(copy->last, header, sizeof copy->last) != 0;
 }
 
-static int copy_file(struct dfs_mirror_copy *copy, int from, bool is_newer, uint8_t *piece)
+/* From the batch `overruled` on, a later file counts. */
+static int copy_file(struct dfs_mirror_copy *copy, int from, bool is_newer, uint64_t overruled, uint8_t *piece)
 {
     bool is_damaged = false;
     int error = 0;
@@ -58,6 +59,8 @@ static int copy_file(struct dfs_mirror_copy *copy, int from, bool is_newer, uint
                 at += META_SECTOR_BYTES;
                 continue;
             }
+            if (batch.number >= overruled && !is_damaged)
+                return 0;
             is_damaged |= is_newer && batch.number + 1 == copy->next && differs_from_last(copy, piece + at);
             if (batch.number == copy->next && !is_damaged) {
                 memcpy(copy->last, piece + at, sizeof copy->last);
@@ -82,14 +85,16 @@ int dfs_mirror_copy(struct dfs_mirror_copy *copy)
         meta_mirror_name(copy->files[i], name);
         const int from = openat(copy->directory, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 
-        error = from < 0 ? errno : copy_file(copy, from, false, piece);
+        error = from < 0
+                    ? errno
+                    : copy_file(copy, from, false, i + 1 < copy->files_count ? copy->files[i + 1] : UINT64_MAX, piece);
         if (from >= 0)
             (void)close(from);
     }
     if (error == 0 && copy->newer != NULL) {
         const int from = open(copy->newer, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 
-        error = from < 0 ? errno : copy_file(copy, from, true, piece);
+        error = from < 0 ? errno : copy_file(copy, from, true, UINT64_MAX, piece);
         if (from >= 0)
             (void)close(from);
     }

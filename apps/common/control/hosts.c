@@ -106,7 +106,8 @@ void control_hosts_from_wire(const struct dfs_m_hosts_done *message, struct cont
                                       .auth = from->auth,
                                       .etcd = from->etcd,
                                       .member = from->etcd_member,
-                                      .has_metadata = (message->ready >> i & 1) != 0};
+                                      .has_metadata = (message->ready >> i & 1) != 0,
+                                      .is_in_sync = (message->in_sync >> i & 1) != 0};
         (void)snprintf(host->name, sizeof host->name, "%.*s", (int)from->name.count, from->name.at);
     }
     for (uint32_t i = 0; i < message->revoked_count; i++)

@@ -31,6 +31,7 @@ struct control_host {
     struct dfs_addr auth;
     struct dfs_addr etcd;
     uint64_t member;   /* its ID in etcd; 0: none yet */
+    bool is_in_sync;   /* with the streamed journal; not journaled */
     bool has_metadata; /* as the leader sees it; not journaled */
 };
 

@@ -13,7 +13,7 @@
 /* Files are in danger, or cannot be stored. */
 static const char critical_checks[] =
     "LOST_BLOCKS|UNREADABLE_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|"
-    "CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|ETCD_LOST_DATA|JOURNAL_AWAY";
+    "CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|ETCD_LOST_DATA|JOURNAL_AWAY|JOURNAL_STALLED|JOURNAL_ONE_COPY";
 
 /* Nothing has failed yet, so these are listed last. */
 static const char advisory_checks[] =
@@ -138,6 +138,8 @@ static void add_metadata(json_t *health, const struct dfs_m_health_done *done)
         (void)json_object_set_new(one, "name",
                                   i < done->metadata_names_count ? dfs_json_text(&done->metadata_names[i].words)
                                                                  : json_string(""));
+        if (i < done->metadata_roles_count && done->metadata_roles[i].value != DFS_STANDBY_OF_ETCD)
+            (void)json_object_set_new(one, "in_sync", json_boolean(done->metadata_roles[i].value == DFS_STANDBY_IN_SYNC));
         (void)json_object_set_new(one, "responding",
                                   json_boolean(server->silent_ms < META_SERVER_SILENCE_NS / DFS_MILLISECONDS));
         (void)json_object_set_new(one, "unsaved",

@@ -221,11 +221,16 @@ function metadataDisk(disk) {
     tone && badge(tone, disk.state.replace("_", " ")));
 }
 
+function standbyRole(server) {
+  if (server.in_sync === undefined) return "standby";
+  return server.in_sync ? "in sync" : "spare";
+}
+
 function metadataServer(server) {
   const name = [el("b", server.name), " ", el(server.name ? "small" : "b", server.address), version(server)];
   if (!server.responding)
     return row(name, badge("critical", "down"), muted(`Not responding for ${duration(server.silent_ms / 1000)}`));
-  return row(name, server.leads ? badge("good", "leader") : badge("neutral", "standby"),
+  return row(name, server.leads ? badge("good", "leader") : badge("neutral", standbyRole(server)),
     !server.leads && server.behind > 0 && muted(`${plural(server.behind, "journal write")} behind`),
     metadataDisk(server.disk));
 }

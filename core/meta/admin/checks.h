@@ -70,6 +70,12 @@
     X(ETCD_LOST_DATA, "stop dfs-meta on that host, and run dfs-meta --recover-journal there") \
     X(JOURNAL_AWAY, "start the etcd members that are down; check their logs and the network between them and the " \
                     "metadata servers") \
+    X(JOURNAL_STALLED, "start the standby metadata servers; check their disks, the leader's disk, and the network " \
+                       "between them") \
+    X(JOURNAL_ONE_COPY, "start the other metadata server; until it has caught up, there is no failover, and the loss " \
+                        "of the leader's disk loses changes") \
+    X(NO_SPARE, "start the metadata servers that are down, and check their disks and logs; until then, the loss of " \
+                "one more blocks all changes") \
     X(JOURNAL_MEMBERS, \
       "start the etcd members that are down; dfs still works, but will stop if etcd loses its majority") \
     X(ETCD_PEER_UNREACHABLE, "open that port between all control hosts; until then, etcd may lose its majority " \

@@ -4,6 +4,7 @@
 #include "core/meta/admin/restart.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/failover/agreement.h"
+#include "core/meta/failover/in_sync.h"
 #include "core/meta/failover/own_disk.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/members/rejoin.h"
@@ -211,6 +212,27 @@ static void report_absent_members(const struct meta_saying *saying)
              servers->members_present, servers->members, names, servers->absent_words);
 }
 
+static bool is_stalled(const struct dfs_meta *meta)
+{
+    return meta_lead_streams(meta->lead) && meta_lead_is_stuck(meta->lead);
+}
+
+static void check_stream(const struct meta_saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const dfs_time_ns spareless_since = meta->stream->spareless_since;
+
+    if (is_stalled(meta))
+        meta_say(
+            saying, META_CHECK_JOURNAL_STALLED, NULL,
+            "too few metadata servers can store the journal: changes are blocked, and this status may be out of date");
+    else if (meta_term_standbys(&meta->lead->term).count == 0 && meta->servers->count > 1)
+        meta_say(saying, META_CHECK_JOURNAL_ONE_COPY, NULL, "new changes are stored on the leader's disk only");
+    else if (!meta_in_sync_allows_one(meta->servers->count) && spareless_since != 0 &&
+             meta->fair - spareless_since >= META_SERVER_SILENCE_NS)
+        meta_say(saying, META_CHECK_NO_SPARE, NULL, "no metadata server could replace an in-sync standby");
+}
+
 static void check_etcd(const struct meta_saying *saying)
 {
     const struct dfs_meta *meta = saying->meta;
@@ -219,13 +241,14 @@ static void check_etcd(const struct meta_saying *saying)
     const struct meta_server unreported = {.told.addr = meta->config.addr};
     const dfs_duration_ns refused_ns = meta_history_refused_for(&servers->history, meta->now);
 
-    if (meta_lead_is_cut_off(meta->lead))
+    if (meta_lead_is_cut_off(meta->lead) && !is_stalled(meta))
         meta_say(saying, META_CHECK_JOURNAL_AWAY, NULL,
                  "the shared journal is unavailable: changes are blocked, and this status may be out of date");
     else if (servers->members_present < servers->members)
         report_absent_members(saying);
     if (servers->is_engine_full || meta->journal->shared.is_full)
-        meta_say(saying, META_CHECK_ETCD_FULL, NULL, META_WORDS_ETCD_FULL ": changes are blocked, and reads may stall");
+        meta_say(saying, META_CHECK_ETCD_FULL, NULL, META_WORDS_ETCD_FULL ": %s",
+                 meta_lead_streams(meta->lead) ? "there is no failover" : "changes are blocked, and reads may stall");
     else if (servers->quota_bytes != 0 &&
              servers->engine_bytes >= servers->quota_bytes / 100 * ETCD_NEARLY_FULL_PERCENT)
         meta_say(saying, META_CHECK_ETCD_NEARLY_FULL, NULL, "the etcd database uses %.1f MB of its %.1f MB quota",
@@ -277,6 +300,8 @@ void meta_check_shared(const struct meta_saying *saying)
         check_twin(saying, &servers->at[i]);
     }
     check_etcd(saying);
+    if (meta_lead_streams(meta->lead))
+        check_stream(saying);
     if (used >= meta_servers_room(meta) / 2)
         meta_say(saying, META_CHECK_JOURNAL_FULL, NULL, "the shared journal uses %llu of %llu MB",
                  (unsigned long long)(used / 1000000), (unsigned long long)(meta_servers_room(meta) / 1000000));

@@ -10,6 +10,14 @@
 
 #include <string.h>
 
+static uint32_t with_implied(uint32_t features)
+{
+    features |= (features & DFS_FEATURE_STREAM_PAIR) != 0 ? DFS_FEATURE_STREAM : 0;
+    features |= (features & DFS_FEATURE_STREAM) != 0 ? DFS_FEATURE_FORMAT_8 : 0;
+    features |= (features & (DFS_FEATURE_PACKS | DFS_FEATURE_FORMAT_8)) != 0 ? DFS_FEATURE_FORMAT_7 : 0;
+    return features | ((features & DFS_FEATURE_SNAPSHOTS) != 0 ? DFS_FEATURE_EXTENTS : 0);
+}
+
 static uint32_t format_of(uint32_t features)
 {
     if ((features & DFS_FEATURE_FORMAT_8) != 0)
@@ -25,7 +33,8 @@ struct meta_intent meta_intent_features(struct dfs_m_features *body)
 {
     if (body->enable == 0)
         return (struct meta_intent){.is_admin = true};
-    return (struct meta_intent){.is_admin = true, .appends = META_APPENDS_ALWAYS, .format = format_of(body->enable)};
+    return (struct meta_intent){
+        .is_admin = true, .appends = META_APPENDS_ALWAYS, .format = format_of(with_implied(body->enable))};
 }
 
 static void enable(struct dfs_meta *meta, const struct meta_request *request, uint32_t features)
@@ -43,6 +52,8 @@ static void enable(struct dfs_meta *meta, const struct meta_request *request, ui
         meta_audit(meta, request->peer, "feature enabled", "format7", strlen("format7"));
     if ((features & DFS_FEATURE_FORMAT_8) != 0)
         meta_audit(meta, request->peer, "feature enabled", "format8", strlen("format8"));
+    if ((features & (DFS_FEATURE_STREAM | DFS_FEATURE_STREAM_PAIR)) != 0)
+        meta_audit(meta, request->peer, "feature enabled", "stream", strlen("stream"));
     if ((features & DFS_FEATURE_PACKS) != 0) {
         meta_audit(meta, request->peer, "feature enabled", "packs", strlen("packs"));
         meta_packing_tell_all(meta);
@@ -63,9 +74,7 @@ struct meta_result meta_on_features(struct dfs_meta *meta, struct meta_request *
                                     const struct dfs_m_features *body)
 {
     const struct meta_clients *clients = meta->clients;
-    const uint32_t wanted =
-        body->enable | ((body->enable & DFS_FEATURE_SNAPSHOTS) != 0 ? DFS_FEATURE_EXTENTS : 0) |
-        ((body->enable & (DFS_FEATURE_PACKS | DFS_FEATURE_FORMAT_8)) != 0 ? DFS_FEATURE_FORMAT_7 : 0);
+    const uint32_t wanted = with_implied(body->enable);
     struct dfs_w_old_client listed[2][DFS_OLD_CLIENTS_MAX];
 
     if ((body->enable & ~DFS_FEATURES_ALL) != 0)

@@ -3,6 +3,7 @@
 #include "core/meta/access/audit.h"
 #include "core/meta/access/hello.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/failover/stream.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/members/rejoin.h"
 #include "core/meta/nodes/table.h"
@@ -266,6 +267,20 @@ static void check_clock(struct dfs_meta *meta)
         begin(meta, best, "this server's clock differs from those of the other control hosts");
 }
 
+/* Only a member of the in-sync set can take over, so it should be a fit one. */
+static void rate_standbys(struct dfs_meta *meta)
+{
+    if (meta->handover->rated == meta->servers->hearings)
+        return;
+    meta->handover->rated = meta->servers->hearings;
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        struct meta_follower *follower = meta_stream_find(meta, &meta->servers->at[i].id);
+
+        if (follower != NULL)
+            follower->is_unfit = !meta_standby_is_fit(meta, &meta->servers->at[i]);
+    }
+}
+
 static void check_leadership(struct dfs_meta *meta)
 {
     struct meta_handover *handover = meta->handover;
@@ -276,6 +291,7 @@ static void check_leadership(struct dfs_meta *meta)
         handover->fit_at = meta->fair;
         handover->keeps_few_until = handover->stays_until = meta->lead->was_called ? meta->fair + CALLED_NS : 0;
     }
+    rate_standbys(meta);
     check_isolation(meta);
     if (meta_is_serving(meta))
         check_heartbeats(meta);

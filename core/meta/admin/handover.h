@@ -20,6 +20,7 @@ struct meta_handover {
     dfs_time_ns keeps_few_until; /* before this, a single data server is enough */
     dfs_time_ns count_at;        /* the data servers whose heartbeats are blocked are counted next */
     dfs_time_ns compare_at;      /* their probes of this server and of the standbys are compared next */
+    uint64_t rated;              /* the hearing of reports by which the standbys were rated last */
     uint32_t deafness;           /* counts in a row in which they are the majority */
     uint32_t in_contact;         /* data servers, at the last step */
 };

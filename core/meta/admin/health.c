@@ -16,6 +16,7 @@
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
 #include "core/meta/copies/transfers.h"
+#include "core/meta/failover/in_sync.h"
 #include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/members/fitness.h"
@@ -41,6 +42,7 @@
 #define MANY_REPLICAS 5000000
 
 #define RECENT_NS (3600 * DFS_SECONDS)
+#define REFILL_SHOWN_NS (24 * 3600 * DFS_SECONDS)
 
 static void *take(struct dfs_arena *arena, size_t count, size_t size)
 {
@@ -406,11 +408,30 @@ static bool note_no_schedule(const struct dfs_meta *meta, char ret_words[DFS_WOR
     return meta->config.trash_yields && meta->ns->snapshots.schedules.count == 0 && meta->ns->versions.count > 0;
 }
 
+static bool note_refill(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    char label[META_SERVER_LABEL_BYTES];
+
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct meta_follower *follower = meta_stream_find(meta, &meta->servers->at[i].id);
+
+        if (follower == NULL || follower->refilled_at == 0 || meta->now - follower->refilled_at >= REFILL_SHOWN_NS)
+            continue;
+        (void)snprintf(
+            ret_words, DFS_WORDS_BYTES_MAX,
+            "the metadata server %.100s had lost journal entries, and gets them from the leader again; unless "
+            "you replaced its disk, check that disk",
+            meta_server_label(&meta->servers->at[i], label));
+        return true;
+    }
+    return false;
+}
+
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes,    note_refusals,     note_lost_trash,  note_orphans,      note_history,
-    note_stopped,       note_ack,          note_overloaded,  note_drained,      note_few_hosts,
-    note_misplaced,     note_plain,        note_joining,     note_availability, note_old_servers,
-    note_many_replicas, note_etcd_release, note_unrehearsed, note_without_acls, note_no_schedule};
+    note_no_changes,   note_refusals,     note_lost_trash,  note_orphans,       note_history,      note_stopped,
+    note_ack,          note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,    note_plain,
+    note_joining,      note_availability, note_old_servers, note_many_replicas, note_etcd_release, note_unrehearsed,
+    note_without_acls, note_no_schedule,  note_refill};
 #define NOTES (sizeof notes / sizeof notes[0])
 #define NOTES_SHOWN_MAX 16 /* the limit of HEALTH_2_DONE */
 
@@ -503,7 +524,8 @@ static void add_metadata(const struct dfs_meta *meta, struct dfs_arena *arena, s
     if (meta_lead_is_alone(meta->lead))
         return;
     done->metadata_disks = take(arena, DFS_METADATA_MAX, sizeof *done->metadata_disks);
-    done->metadata_disks_count = servers->count;
+    done->metadata_disks_count = done->metadata_roles_count = servers->count;
+    done->metadata_roles = take(arena, DFS_METADATA_MAX, sizeof *done->metadata_roles);
     done->metadata = take(arena, DFS_METADATA_MAX, sizeof *done->metadata);
     done->metadata_names = take(arena, DFS_METADATA_MAX, sizeof *done->metadata_names);
     for (uint32_t i = 0; i < servers->count; i++) {
@@ -511,14 +533,18 @@ static void add_metadata(const struct dfs_meta *meta, struct dfs_arena *arena, s
         const struct meta_r_told *told = &server->told;
         const bool is_own = dfs_id_equal(&server->id, &meta->config.node);
         const bool has_term = dfs_id_equal(&server->id, &meta->lead->term.node) && meta->lead->term.released == 0;
+        const struct meta_follower *follower = meta_stream_find(meta, &server->id);
+        /* The stream knows better than a report, which may be two seconds old. */
+        const uint64_t has = dfs_max(told->applied, follower != NULL ? follower->durable : 0);
 
+        done->metadata_roles[i].value = meta_in_sync_role(meta, &server->id);
         done->metadata_disks[i] = is_own ? done->disk : told->disk;
         done->metadata_names[i].words = dfs_text_of(server->name);
         done->metadata[i] =
             (struct dfs_w_metadata_server){.node = server->id,
                                            .addr = told->addr,
                                            .leads = meta_is_serving(meta) ? is_own : has_term && !is_own,
-                                           .behind = is_own || told->applied >= newest ? 0 : newest - told->applied,
+                                           .behind = is_own || has >= newest ? 0 : newest - has,
                                            .unsaved = told->checkpoint == 0       ? UINT64_MAX
                                                       : told->checkpoint > newest ? 0
                                                                                   : newest + 1 - told->checkpoint,

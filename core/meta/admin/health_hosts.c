@@ -74,7 +74,7 @@ bool meta_host_down_explains(const struct dfs_meta *meta, const struct meta_mach
         return is_down(machines, machines->of_node[meta_node_by_id(meta, node)->index]);
     if (check == META_CHECK_FEW_COPIES)
         return explains_few_copies(meta, machines);
-    if (check == META_CHECK_STANDBY_GONE)
+    if (check == META_CHECK_STANDBY_GONE || check == META_CHECK_NO_SPARE)
         return explains_duty(machines, META_DUTY_METADATA);
     if (check == META_CHECK_JOURNAL_MEMBERS)
         return explains_duty(machines, META_DUTY_ETCD);

@@ -4,6 +4,7 @@
 #include "core/meta/access/audit.h"
 #include "core/meta/access/hello.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/failover/in_sync.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/failover/discovery.h"
@@ -28,6 +29,15 @@ static uint32_t ready_hosts(const struct dfs_meta *meta, const struct meta_r_hos
     return ready;
 }
 
+static uint32_t hosts_in_sync(const struct dfs_meta *meta, const struct meta_r_hosts *record)
+{
+    uint32_t bits = 0;
+
+    for (uint32_t i = 0; i < record->hosts_count; i++)
+        bits |= (uint32_t)(meta_in_sync_role(meta, &record->hosts[i].meta_node) == DFS_STANDBY_IN_SYNC) << i;
+    return bits;
+}
+
 struct meta_result meta_on_hosts(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_hosts *body)
 {
     const struct meta_r_hosts *record = &meta->hosts->record;
@@ -40,7 +50,8 @@ struct meta_result meta_on_hosts(struct dfs_meta *meta, struct meta_request *req
                                           .leader = meta->config.node,
                                           .is_shared = !meta_lead_is_alone(meta->lead),
                                           .ready = ready_hosts(meta, record),
-                                          .auth_edition = record->auth_edition};
+                                          .auth_edition = record->auth_edition,
+                                          .in_sync = hosts_in_sync(meta, record)};
 
     (void)body;
     return meta_answer(meta, request, &done);

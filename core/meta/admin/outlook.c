@@ -4,6 +4,8 @@
 #include "core/meta/admin/restart.h"
 #include "core/meta/copies/ack.h"
 #include "core/meta/copies/scan.h"
+#include "core/meta/failover/in_sync.h"
+#include "core/meta/failover/servers.h"
 #include "core/meta/failover/writable.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/members/fitness.h"
@@ -108,6 +110,26 @@ static bool is_vital(const struct dfs_meta *meta, const struct meta_node *node)
     return meta_repair_vital_blocks(meta->repair, node->index) > 0;
 }
 
+/* A leader needs a member's journal, and another server to stream it to. */
+static bool stops_stream(const struct dfs_meta *meta, const struct meta_stop *stop)
+{
+    uint32_t servers = 0;
+    uint32_t members = 0;
+
+    for (uint32_t i = 0; i < stop->machines->duties_count; i++) {
+        const struct meta_duty *duty = &stop->machines->duties[i];
+        const bool is_own = dfs_id_equal(&duty->id, &meta->config.node);
+
+        if (duty->kind != META_DUTY_METADATA || has_host(stop, duty->machine) ||
+            (!is_own && !meta_follower_keeps_up(meta, meta_stream_find(meta, &duty->id))))
+            continue;
+        servers++;
+        members += duty->is_able && meta_term_includes(&meta->lead->term, &duty->id) &&
+                   (!meta->lead->is_changing || meta_term_includes(&meta->lead->proposed, &duty->id));
+    }
+    return members == 0 || (servers < 2 && !meta_in_sync_allows_one(meta->servers->count));
+}
+
 static uint8_t judge_control(const struct dfs_meta *meta, const struct meta_stop *stop)
 {
     uint32_t left[META_DUTY_KINDS] = {0};
@@ -126,7 +148,7 @@ static uint8_t judge_control(const struct dfs_meta *meta, const struct meta_stop
     }
     /* The members of an external etcd often run beside the metadata servers, under other names. */
     left[META_DUTY_ETCD] -= (uint32_t)dfs_min(unlocated, stopped);
-    if (left[META_DUTY_METADATA] == 0 ||
+    if (left[META_DUTY_METADATA] == 0 || (meta_lead_streams(meta->lead) && stops_stream(meta, stop)) ||
         (!meta_lead_is_alone(meta->lead) && (2 * left[META_DUTY_ETCD] <= members || meta_lead_is_cut_off(meta->lead))))
         stops |= DFS_STOPS_METADATA;
     if (left[META_DUTY_AUTH] == 0)

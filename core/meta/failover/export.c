@@ -2,11 +2,12 @@
 
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/journal/reader.h"
 #include "core/meta/journal/shared.h"
 
 #include <string.h>
 
-/* The disk verb that is under way says where the export is; READ stands for one of the log. */
+/* The disk verb that is under way says where the export is. */
 struct meta_export {
     bool runs;
     bool publish;
@@ -17,6 +18,7 @@ struct meta_export {
     uint64_t offset;
     size_t count; /* bytes that are being written */
     struct dfs_buf *buf;
+    struct meta_reader reader; /* with the stream, the batches come from this server's own copy */
 };
 
 void meta_export_init(struct dfs_meta *meta)
@@ -27,6 +29,7 @@ void meta_export_init(struct dfs_meta *meta)
 void meta_export_close(struct dfs_meta *meta)
 {
     dfs_buf_unref(meta->export->buf);
+    meta_reader_release(&meta->export->reader);
     dfs_free(meta->export);
     meta->export = NULL;
 }
@@ -74,6 +77,22 @@ static void submit(struct dfs_meta *meta, enum dfs_disk_verb verb)
     meta->env.disk->submit(meta->env.ctx, &op);
 }
 
+static void on_read(struct dfs_meta *meta, enum meta_read result)
+{
+    struct meta_export *export = meta->export;
+    struct meta_reader *reader = &export->reader;
+
+    if (result == META_READ_MISSING)
+        end(meta, DFS_IO);
+    if (result != META_READ_DONE)
+        return;
+    memcpy(export->buf->bytes, reader->buf->bytes + reader->start, reader->count);
+    export->count = reader->count;
+    export->next = reader->last + 1;
+    meta_reader_release(reader);
+    submit(meta, DFS_DISK_WRITE);
+}
+
 static void read_next(struct dfs_meta *meta)
 {
     struct meta_export *export = meta->export;
@@ -85,6 +104,8 @@ static void read_next(struct dfs_meta *meta)
 
     if (export->next > export->last)
         submit(meta, DFS_DISK_SYNC);
+    else if (meta_lead_streams(meta->lead))
+        on_read(meta, meta_reader_read(&export->reader, meta->journal, export->next, export->last));
     else
         meta->env.log->submit(meta->env.ctx, &op);
 }
@@ -98,6 +119,7 @@ void meta_export_begin(struct dfs_meta *meta, uint64_t first, bool publish)
                                    .publish = publish,
                                    .next = first,
                                    .last = meta->journal->synced,
+                                   .reader.token = META_DISK_TOKEN(META_DISK_EXPORT, 0),
                                    .buf = dfs_buf_new(&meta->journal->pool, DFS_FRAME_BULK_BYTES_MAX)};
     if (export->buf == NULL)
         end(meta, DFS_UNAVAILABLE);
@@ -145,6 +167,10 @@ void meta_export_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done
 
     if (!export->runs)
         return;
+    if (done->verb == DFS_DISK_READ) {
+        on_read(meta, meta_reader_on_disk(&export->reader, meta->journal, done));
+        return;
+    }
     if (done->status != DFS_OK && done->verb != DFS_DISK_REMOVE) {
         end(meta, done->status);
         return;

@@ -14,6 +14,7 @@
 
 struct meta_fetch {
     bool wanted;
+    bool is_streamed; /* this try uses FETCH */
     dfs_time_ns due;
     struct meta_peer *peer; /* NULL: no connection */
     struct dfs_id operation;
@@ -99,8 +100,12 @@ dfs_time_ns meta_fetch_step(struct dfs_meta *meta)
     fetch->offset = 0;
     fetch->peer =
         meta_peer_connect(meta, &term->addr, DFS_ROLE_META, META_PEER_LEADER, meta->config.request_timeout_ns);
-    ask(meta, DFS_MSG_BACKUP,
-        &(struct dfs_m_backup){.operation = fetch->operation, .mark = meta->mark, .batch = meta->journal->synced});
+    fetch->is_streamed = meta_lead_streams(meta->lead);
+    if (fetch->is_streamed)
+        ask(meta, DFS_MSG_FETCH, &(struct dfs_m_fetch){.mark = meta->mark, .batch = meta->journal->synced});
+    else
+        ask(meta, DFS_MSG_BACKUP,
+            &(struct dfs_m_backup){.operation = fetch->operation, .mark = meta->mark, .batch = meta->journal->synced});
     return DFS_NEVER;
 }
 
@@ -117,10 +122,14 @@ static void submit(struct dfs_meta *meta, struct dfs_disk_op op)
 static void page_ask(struct dfs_meta *meta)
 {
     const struct meta_fetch *fetch = meta->fetch;
+    uint64_t number;
 
-    ask(meta, DFS_MSG_BACKUP_READ,
-        &(struct dfs_m_backup_read){
-            .operation = fetch->operation, .name = dfs_text_of(fetch->name), .offset = fetch->offset});
+    if (fetch->is_streamed && meta_checkpoint_name_parse(fetch->name, &number))
+        ask(meta, DFS_MSG_FETCH, &(struct dfs_m_fetch){.checkpoint = number, .offset = fetch->offset});
+    else
+        ask(meta, DFS_MSG_BACKUP_READ,
+            &(struct dfs_m_backup_read){
+                .operation = fetch->operation, .name = dfs_text_of(fetch->name), .offset = fetch->offset});
 }
 
 static void publish(struct dfs_meta *meta)
@@ -128,14 +137,16 @@ static void publish(struct dfs_meta *meta)
     submit(meta, (struct dfs_disk_op){.verb = DFS_DISK_PUBLISH, .name2 = meta->fetch->name});
 }
 
-/* All of the new checkpoint is on the disk. A start takes the one with the highest number, and an own one may have that, though it is too old for the log. */
+/* All of the new checkpoint is on the disk. A start takes the one with the highest number, and an own one may have that, though it is too old for the log.
+ * After the stream, the mirror may end with batches that were never committed, and that a start could take for the next. */
 static void remove_own(struct dfs_meta *meta, const struct dfs_disk_done *done)
 {
     struct meta_fetch *fetch = meta->fetch;
     uint64_t number;
 
     for (uint64_t i = 0; i < done->count; i++) {
-        if (!meta_checkpoint_name_parse(done->entries[i].name, &number))
+        if (!meta_checkpoint_name_parse(done->entries[i].name, &number) &&
+            !(fetch->is_streamed && meta_mirror_name_parse(done->entries[i].name, &number)))
             continue;
         fetch->removes++;
         submit(meta, (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .name = done->entries[i].name});
@@ -191,7 +202,7 @@ void meta_fetch_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
         submit(meta, (struct dfs_disk_op){.verb = DFS_DISK_SYNC_DIR});
         return;
     case DFS_DISK_SYNC_DIR:
-        if (fetch->peer != NULL) /* it may have gone since the last page */
+        if (fetch->peer != NULL && !fetch->is_streamed) /* it may have gone since the last page */
             ask(meta, DFS_MSG_BACKUP_END, &(struct dfs_m_backup_end){.operation = fetch->operation});
         meta_fail(meta, DFS_SUPERSEDED, "fetched a metadata checkpoint from the leader; resuming from it");
         return;
@@ -242,11 +253,16 @@ static void on_data(struct dfs_meta *meta, const struct dfs_m_backup_data *data)
 
 void meta_fetch_on_message(struct dfs_meta *meta, const struct dfs_incoming *in)
 {
+    const enum dfs_status status =
+        in->number == DFS_MSG_STATUS ? ((const struct dfs_m_status *)in->body)->status : DFS_OK;
+
+    if (status == DFS_NOT_FOUND && meta->fetch->is_streamed) /* a new leader may still have the batches */
+        meta->fetch->wanted = false;
     if (in->number == DFS_MSG_BACKUP_FILES && meta->fetch->name[0] == '\0')
         on_files(meta, in->body);
     else if (in->number == DFS_MSG_BACKUP_DATA)
         on_data(meta, in->body);
-    else if (in->number == DFS_MSG_STATUS && ((const struct dfs_m_status *)in->body)->status == DFS_OLDER_JOURNAL)
+    else if (status == DFS_OLDER_JOURNAL)
         meta_fail(meta, DFS_OLDER_JOURNAL, "cannot use the leader's metadata checkpoint: " META_REMEDY_OTHER_HISTORY);
     else
         again(meta); /* it does not lead, or another backup is being taken */

@@ -1,7 +1,8 @@
 /*
  * fetch.h - a standby whose own checkpoint is too old, or that has none, fetches one from the server that leads.
  *
- * It asks as a client does for a backup (BACKUP, BACKUP_READ, BACKUP_END), and takes the checkpoint only: the journal after it is in the log. Then the service
+ * It asks as a client does for a backup (BACKUP, BACKUP_READ, BACKUP_END), and takes the checkpoint only: the journal after it is in the log.
+ * With the stream it uses FETCH instead (donor.h). Then the service
  * of this machine ends with SUPERSEDED, and the program begins anew, with the checkpoint.
  */
 #ifndef DFS_CORE_META_FAILOVER_FETCH_H

@@ -1,6 +1,7 @@
 #include "core/meta/failover/recovery.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/env/trace.h"
 #include "core/env/trouble.h"
 #include "core/meta/journal/journal.h"
@@ -92,12 +93,20 @@ struct others {
     bool silent_is_ahead; /* one of those had reported more than the journal has */
 };
 
+/* With the stream, a server that was cut off may have many batches that were never committed. */
+static uint64_t reach_of(const struct meta_recovery_facts *facts, const struct meta_server *server)
+{
+    return facts->position != 0 ? server->told.position : server->told.applied;
+}
+
 static struct others compare(struct dfs_meta *meta, const struct meta_recovery_facts *facts)
 {
     struct others others = {.newest = NULL};
     char host[DFS_HOST_TEXT_BYTES];
 
-    if (facts->last == 0)
+    if (facts->position != 0)
+        report(meta, DFS_OK, "the journal is streamed, so etcd does not have it");
+    else if (facts->last == 0)
         report(meta, DFS_OK, "etcd has no journal for this cluster");
     else
         report(meta, DFS_OK, "the journal in etcd ends with batch number %llu", (unsigned long long)facts->last);
@@ -115,10 +124,10 @@ static struct others compare(struct dfs_meta *meta, const struct meta_recovery_f
             continue;
         }
         report(meta, DFS_OK, "the metadata server at %s has the journal up to batch number %llu", host,
-               (unsigned long long)server->told.applied);
-        if (server->told.leads != 0 && server->told.applied <= facts->last)
+               (unsigned long long)(reach_of(facts, server) & META_BATCH_MASK));
+        if (server->told.leads != 0 && (facts->position != 0 || server->told.applied <= facts->last))
             others.leader = server;
-        else if (others.newest == NULL || server->told.applied > others.newest->told.applied)
+        else if (others.newest == NULL || reach_of(facts, server) > reach_of(facts, others.newest))
             others.newest = server;
     }
     return others;
@@ -129,7 +138,12 @@ static void refuse_risks(struct dfs_meta *meta, const struct meta_recovery_facts
 {
     char host[DFS_HOST_TEXT_BYTES];
 
-    if (others->leader != NULL || facts->diverges)
+    if (others->leader != NULL && facts->position != 0)
+        report(meta, DFS_REFUSED,
+               "the server at %s is the leader, so there is nothing to recover; start this server "
+               "normally",
+               dfs_addr_text(&others->leader->told.addr, host));
+    else if (others->leader != NULL || facts->diverges)
         report(meta, DFS_REFUSED,
                "etcd has changes that this server lacks. If another server has been the leader since etcd lost "
                "data, etcd and this server have diverged: add --force to keep this server's metadata and discard "
@@ -150,13 +164,15 @@ static void refuse_risks(struct dfs_meta *meta, const struct meta_recovery_facts
 static void decide(struct dfs_meta *meta, const struct meta_recovery_facts *facts)
 {
     const struct others others = compare(meta, facts);
-    const bool is_ahead = meta->epoch != 0 && (facts->diverges || facts->last < facts->applied ||
-                                               facts->last < facts->needed || others.silent_is_ahead);
+    const bool is_ahead =
+        meta->epoch != 0 && (facts->position != 0 || facts->diverges || facts->last < facts->applied ||
+                             facts->last < facts->needed || others.silent_is_ahead);
     const bool is_forced = is_ahead && meta->config.force;
     char host[DFS_HOST_TEXT_BYTES];
 
-    if (!is_forced && others.newest != NULL && others.newest->told.applied > facts->applied &&
-        others.newest->told.applied > facts->last)
+    if (!is_forced && others.newest != NULL &&
+        reach_of(facts, others.newest) > dfs_max(facts->position, facts->applied) &&
+        reach_of(facts, others.newest) > facts->last)
         report(meta, DFS_OLDER_JOURNAL, "the server at %s has newer changes; run this command there",
                dfs_addr_text(&others.newest->told.addr, host));
     else if (!is_ahead)

@@ -19,10 +19,11 @@
 
 /* What this server has, and what the shared journal has. */
 struct meta_recovery_facts {
-    uint64_t applied; /* this server's newest batch */
-    uint64_t needed;  /* the batch up to which its checkpoint must be replayed */
-    uint64_t last;    /* the journal's newest batch; 0: it is empty */
-    bool diverges;    /* the journal has later batches, and they may be of another history */
+    uint64_t applied;  /* this server's newest batch */
+    uint64_t needed;   /* the batch up to which its checkpoint must be replayed */
+    uint64_t last;     /* the journal's newest batch; 0: it is empty */
+    uint64_t position; /* of this server's newest batch, if the term has an in-sync set; otherwise 0 */
+    bool diverges;     /* the journal has later batches, and they may be of another history */
 };
 
 void meta_recovery_init(struct dfs_meta *meta);

@@ -6,6 +6,7 @@
 #include "core/env/marks.h"
 #include "core/meta/failover/rehearsal.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/journal/tail.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/failover/agreement.h"
 #include "core/meta/persist/checkpoint.h"
@@ -59,12 +60,19 @@ const char *meta_server_label(const struct meta_server *server, char ret_label[M
 
 /* Telling ------------------------------------------------------------------------------------------------ */
 
+static void drop_character(struct dfs_text *text)
+{
+    do
+        text->count--;
+    while (((uint8_t)text->at[text->count] & 0xc0) == 0x80);
+}
+
 static void tell(struct dfs_meta *meta)
 {
     struct meta_servers *servers = meta->servers;
     const struct dfs_obstacle obstacle = meta->rehearsal->result;
     struct meta_r_told told = {.addr = meta->config.addr,
-                               .applied = meta->journal->synced,
+                               .applied = meta->journal->committed,
                                .checkpoint = meta_checkpoint_batch(meta),
                                .count = ++servers->tells,
                                .nodes = meta->nodes->states[DFS_NODE_ACTIVE],
@@ -85,7 +93,8 @@ static void tell(struct dfs_meta *meta)
                                .unreached_member = meta->config.host.unreached_member,
                                .echoes = meta->rehearsal->is_enabled,
                                .obstacle = obstacle.kind,
-                               .obstacle_words = dfs_text_of(obstacle.words)};
+                               .obstacle_words = dfs_text_of(obstacle.words),
+                               .position = meta_tail_position(meta->journal)};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 
@@ -94,6 +103,8 @@ static void tell(struct dfs_meta *meta)
     if (servers->foreign_count >= TWIN_REPORTS)
         told.twin = servers->foreign;
     meta_agreement_print(&meta->config, told.settings);
+    while (meta_record_bytes(META_RECORD_TOLD, &told) > sizeof bytes) /* the longest name with the longest text */
+        drop_character(&told.obstacle_words);
     meta_record_encode(META_RECORD_TOLD, &told, &w);
     DFS_ASSERT(!w.bad);
     const struct dfs_log_op op = {.verb = DFS_LOG_TELL,
@@ -189,6 +200,7 @@ static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
     const struct meta_servers before = *meta->servers;
     struct meta_servers *servers = meta->servers;
 
+    servers->hearings++;
     servers->count = 0;
     for (size_t i = 0; i < done->told_count && servers->count < DFS_METADATA_MAX; i++) {
         const struct dfs_log_told *told = &done->told[i];
@@ -287,6 +299,11 @@ const char *meta_servers_obstacle(const struct dfs_meta *meta)
     return NULL;
 }
 
+bool meta_servers_block_changes(const struct dfs_meta *meta)
+{
+    return !meta_lead_streams(meta->lead) && (meta->servers->is_engine_full || meta->journal->shared.is_full);
+}
+
 static void see_engine(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
     struct meta_servers *servers = meta->servers;
@@ -340,7 +357,8 @@ static bool is_overtaken(const struct dfs_meta *meta)
 
 static void checkpoint_for_space(struct dfs_meta *meta)
 {
-    if (meta_allowance_wants_checkpoint(&meta->servers->allowance, meta->journal->bytes_since, is_overtaken(meta)) &&
+    if (!meta_lead_streams(meta->lead) &&
+        meta_allowance_wants_checkpoint(&meta->servers->allowance, meta->journal->bytes_since, is_overtaken(meta)) &&
         !meta_checkpoint_is_running(meta)) {
         DFS_MARK(&meta->env, JOURNAL_CHECKPOINT_FOR_ROOM);
         meta_checkpoint_ask(meta);
@@ -378,6 +396,8 @@ uint64_t meta_servers_room_used(const struct dfs_meta *meta)
     const struct meta_servers *servers = meta->servers;
     const bool has_mark = servers->marks_count > 0 && servers->marks[0].batch < servers->first;
 
+    if (meta_lead_streams(meta->lead))
+        return 0;
     return journal_bytes(meta) - (has_mark ? servers->marks[0].bytes : 0);
 }
 
@@ -431,7 +451,7 @@ static void trim(struct dfs_meta *meta)
     struct meta_servers *servers = meta->servers;
     const uint64_t first = dfs_min(first_needed(meta), first_unread(meta));
 
-    if (servers->trimming || !meta_is_serving(meta) || first <= servers->first)
+    if (servers->trimming || meta->lead->is_changing || !meta_is_serving(meta) || first <= servers->first)
         return;
     const uint64_t number = meta_lead_ask(meta->lead);
     const struct dfs_log_op op = {.verb = DFS_LOG_TRIM,
@@ -491,7 +511,8 @@ dfs_time_ns meta_servers_step(struct dfs_meta *meta)
 {
     struct meta_servers *servers = meta->servers;
 
-    const bool is_silent = meta->phase == META_BOOTING && !meta->journal->is_ahead && !servers->is_comparing;
+    const bool is_silent = meta->phase == META_BOOTING && !meta->journal->is_ahead && !servers->is_comparing &&
+                           !meta_lead_streams(meta->lead);
 
     mark_set(meta);
     if (meta_lead_is_alone(meta->lead) || is_silent || servers->telling)

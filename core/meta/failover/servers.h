@@ -54,6 +54,7 @@ struct meta_engine_member {
 struct meta_servers {
     struct meta_server at[DFS_METADATA_MAX]; /* by id, this one too */
     uint32_t count;
+    uint64_t hearings; /* how often they were read */
     bool telling;
     bool is_comparing; /* for a recovery, so this server reports although it is still starting */
     dfs_time_ns tell_at;
@@ -104,10 +105,13 @@ void meta_servers_see(struct dfs_meta *meta, const struct dfs_log_done *done);
 /* Why the engine does not work for this server, if more is known than that it does not answer; otherwise NULL. */
 const char *meta_servers_obstacle(const struct dfs_meta *meta);
 
+/* Whether changes are blocked because the engine is full. The stream needs no room there. */
+bool meta_servers_block_changes(const struct dfs_meta *meta);
+
 /* How long the journal may grow (allowance.h). */
 uint64_t meta_servers_room(const struct dfs_meta *meta);
 
-/* Bytes of journal that are kept. 0: the journal is local. */
+/* Bytes of journal that are kept. 0: the journal is local, or streamed. */
 uint64_t meta_servers_room_used(const struct dfs_meta *meta);
 
 /* The log now begins with batch `first`, whichever server has trimmed it. */

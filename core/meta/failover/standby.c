@@ -1,10 +1,13 @@
 #include "core/meta/failover/standby.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/env/marks.h"
 #include "core/env/trouble.h"
+#include "core/meta/failover/candidacy.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/shared.h"
+#include "core/meta/journal/tail.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/boot.h"
 #include "core/meta/persist/checkpoint.h"
@@ -20,6 +23,10 @@
 /* A standby reads so often in the time after which it takes over. */
 #define READS 25
 
+/* While the stream shows that the leader is alive, it reads once in that time. It stops relying on that after so many of
+ * the leader's intervals. */
+#define SILENT_BEATS 2
+
 /* A recovered journal begins so many batches after the newest known one, so that all other servers need a checkpoint. */
 #define RECOVERY_GAP (UINT64_C(1) << 20)
 
@@ -30,11 +37,16 @@ struct meta_standby {
     struct dfs_buf *buf;
     struct dfs_arena arena;
     bool reading;
-    bool has_yielded; /* it has logged why it does not take over */
-    bool was_closed;  /* it has logged that the journal was moved out of the log */
-    bool is_verified; /* the log was seen to have the same newest batch as this server, or to be past it */
-    bool diverges;    /* it has another one with that number */
-    bool cut_off;     /* the last read had no answer */
+    uint64_t read_next;   /* `next` when that read was submitted */
+    bool is_hurried;      /* the stream has shown that the log has news */
+    dfs_time_ns asked_at; /* of the last read */
+    dfs_time_ns lost_at;  /* a leader's connection ended */
+    bool has_yielded;     /* it has logged why it does not take over */
+    bool was_closed;      /* it has logged that the journal was moved out of the log */
+    bool is_verified;     /* the log was seen to have the same newest batch as this server, or to be past it */
+    bool may_follow;      /* the last answer has shown a term that fits this server's journal */
+    bool diverges;        /* it has another one with that number */
+    bool cut_off;         /* the last read had no answer */
     dfs_time_ns read_at;
     struct dfs_trouble trouble; /* why it cannot read, or may not lead */
 };
@@ -66,6 +78,15 @@ void meta_standby_begin(struct dfs_meta *meta, uint64_t next, uint64_t needed, u
     DFS_ASSERT(standby->buf != NULL);
     standby->read_at = meta->now;
     meta_shared_applied(meta->journal, meta->epoch, next, (size_t)bytes);
+    meta->journal->committed = next - 1;
+}
+
+/* Continues with a later batch, for which a checkpoint is to be written. */
+static void skip_to(struct dfs_meta *meta, uint64_t next)
+{
+    meta->standby->next = next;
+    meta_shared_applied(meta->journal, meta->journal->epoch, next, 0);
+    meta->journal->committed = next - 1;
 }
 
 static void later(struct dfs_meta *meta)
@@ -113,6 +134,29 @@ static bool has_other_newest(struct dfs_meta *meta, const struct dfs_log_done *d
     return !meta_shared_check(meta->journal, bytes, count, meta->mark);
 }
 
+/* Applies this server's own batches up to `last`. false: the service has failed. */
+static bool apply_tail(struct dfs_meta *meta, uint64_t last)
+{
+    struct meta_standby *standby = meta->standby;
+
+    while (standby->next <= last) {
+        struct meta_batch batch;
+
+        if (!meta_replay_backlog(meta, &standby->arena, standby->next, &batch))
+            return false;
+        meta_shared_applied(meta->journal, batch.epoch, ++standby->next, meta_batch_room(batch.bytes));
+    }
+    return true;
+}
+
+static bool commit(struct dfs_meta *meta, uint64_t last)
+{
+    if (!apply_tail(meta, last))
+        return false;
+    meta->journal->committed = meta->standby->next - 1;
+    return true;
+}
+
 /* Applies the batches that were read. false: the service has failed. */
 static bool apply(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
@@ -120,24 +164,45 @@ static bool apply(struct dfs_meta *meta, const struct dfs_log_done *done)
     const uint8_t *bytes = standby->buf->bytes;
     size_t at = 0;
 
+    if (standby->read_next != standby->next) /* the stream has brought some of them meanwhile */
+        return true;
     while (at < done->count) {
         struct meta_batch batch;
-        char where[64];
         size_t count;
 
-        (void)snprintf(where, sizeof where, "batch %llu of the shared journal", (unsigned long long)standby->next);
-        if (!continues(meta, bytes + at, done->count - at, &batch, &count)) {
+        if (!continues(meta, bytes + at, done->count - at, &batch, &count) ||
+            meta_tail_differs(meta->journal, &batch, bytes + at)) {
             fail_other_history(meta, standby->next);
             return false;
         }
-        if (!meta_replay_records(meta, &standby->arena, bytes + at + META_BATCH_HEADER_BYTES, batch.bytes, where))
+        meta_tail_put(meta->journal, &batch, bytes + at);
+        if (!commit(meta, batch.number))
             return false;
-        meta_mirror_add(&meta->journal->mirror, standby->next, bytes + at, meta_batch_room(batch.bytes));
-        standby->next++;
-        meta_shared_applied(meta->journal, batch.epoch, standby->next, meta_batch_room(batch.bytes));
         at += count;
     }
     return true;
+}
+
+/* false: the state is not consistent, and the service has failed. */
+static bool end_boot(struct dfs_meta *meta)
+{
+    if (meta->phase != META_BOOTING)
+        return true;
+    if (!meta_replay_end(meta))
+        return false;
+    meta_enter(meta, META_FOLLOWING, "log");
+    return true;
+}
+
+/* Whether the state is one that a leader has had. */
+static bool is_consistent(const struct dfs_meta *meta)
+{
+    return meta->standby->next > meta->standby->needed && meta->epoch != 0;
+}
+
+bool meta_standby_apply(struct dfs_meta *meta, uint64_t last)
+{
+    return commit(meta, last) && (!is_consistent(meta) || end_boot(meta));
 }
 
 /* Who leads ---------------------------------------------------------------------------------------------- */
@@ -147,6 +212,10 @@ static void take_over(struct dfs_meta *meta)
     struct meta_standby *standby = meta->standby;
     struct meta_lead *lead = meta->lead;
 
+    if (standby->next <= meta_tail_last(meta->journal))
+        DFS_MARK(&meta->env, STREAM_TAIL_INHERITED);
+    if (!apply_tail(meta, meta_tail_last(meta->journal)) || !end_boot(meta))
+        return;
     meta->recovered = meta->journal->epoch << 40 | (standby->next - 1 - standby->skipped);
     DFS_ASSERT(lead->term.epoch > meta->epoch);
     meta->epoch = lead->term.epoch;
@@ -184,10 +253,8 @@ static bool can_begin(struct dfs_meta *meta)
 
     if (meta->lead->term_seen.count > 0 || meta->epoch == 0)
         return true;
-    if (standby->next < META_SHARED_FIRST_MOVED) {
-        standby->next = META_SHARED_FIRST_MOVED;
-        meta_shared_applied(meta->journal, meta->journal->epoch, standby->next, 0);
-    }
+    if (standby->next < META_SHARED_FIRST_MOVED)
+        skip_to(meta, META_SHARED_FIRST_MOVED);
     return has_checkpoint(meta);
 }
 
@@ -215,9 +282,10 @@ static bool is_other_ahead(struct dfs_meta *meta)
 
     for (uint32_t i = 0; i < meta->servers->count; i++) {
         const struct meta_server *server = &meta->servers->at[i];
+        const bool has_more = meta_lead_streams(meta->lead) ? server->told.position >> 40 > meta->lead->term.epoch
+                                                            : server->told.applied >= meta->standby->next;
 
-        if (server->told.ahead == 0 || server->told.applied < meta->standby->next ||
-            dfs_id_equal(&server->id, &meta->config.node))
+        if (server->told.ahead == 0 || !has_more || dfs_id_equal(&server->id, &meta->config.node))
             continue;
         (void)snprintf(words, sizeof words,
                        "not becoming leader: etcd has lost changes that the server at %.64s has; run dfs-meta "
@@ -247,11 +315,8 @@ static void on_end(struct dfs_meta *meta)
 {
     struct meta_lead *lead = meta->lead;
 
-    if (meta->phase == META_BOOTING) {
-        if (!meta_replay_end(meta))
-            return;
-        meta_enter(meta, META_FOLLOWING, "log");
-    }
+    if ((!meta_lead_streams(lead) || is_consistent(meta)) && !end_boot(meta))
+        return;
     if (!meta_seal_check(meta))
         return;
     if (meta_hosts_revokes(meta->hosts, &meta->config.node)) {
@@ -271,9 +336,12 @@ static void on_end(struct dfs_meta *meta)
     meta->standby->was_closed = is_closed;
 
     const dfs_time_ns claim_at = meta_lead_claim_at(lead);
+    const bool is_due = claim_at <= meta->now;
+    const bool is_allowed =
+        meta_lead_streams(lead) && !is_closed ? meta_candidacy_holds(meta, is_due, meta->standby->needed) : is_due;
 
     later(meta);
-    if (claim_at <= meta->now && !is_other_ahead(meta) && can_begin(meta))
+    if (is_allowed && !is_other_ahead(meta) && can_begin(meta))
         claim(meta);
     else if (claim_at > meta->now)
         meta->standby->read_at = dfs_time_min(meta->standby->read_at, claim_at);
@@ -285,13 +353,14 @@ static bool may_recover(struct dfs_meta *meta, const struct dfs_log_done *done)
     struct meta_batch batch;
     size_t count;
     const struct meta_recovery_facts facts = {
-        .applied = standby->next - 1,
+        .applied = meta_tail_last(meta->journal),
         .needed = standby->needed,
         .last = done->last,
+        .position = meta_lead_streams(meta->lead) ? meta_tail_position(meta->journal) : 0,
         .diverges = standby->diverges || done->first > standby->next ||
                     (done->count > 0 && !continues(meta, standby->buf->bytes, done->count, &batch, &count))};
 
-    meta->journal->is_ahead = facts.last < facts.applied && meta->epoch != 0;
+    meta->journal->is_ahead = facts.last < facts.applied && meta->epoch != 0 && facts.position == 0;
     return meta_recovery_may_begin(meta, &facts);
 }
 
@@ -323,15 +392,15 @@ static void replace_log(struct dfs_meta *meta, const struct dfs_log_done *done)
     if (meta->phase == META_BOOTING) {
         if (meta_recovery_is_wanted(meta) ? !may_recover(meta, done) : !may_move_over(meta))
             return;
-        if (!meta_replay_end(meta))
+        if (!commit(meta, meta_tail_last(meta->journal)) || !end_boot(meta))
             return;
-        meta_enter(meta, META_FOLLOWING, "log");
         standby->needed = 0;
         standby->is_verified = true;
         standby->diverges = false;
-        standby->skipped = RECOVERY_GAP + (done->last >= standby->next ? done->last + 1 - standby->next : 0);
-        standby->next += standby->skipped;
-        meta_shared_applied(meta->journal, meta->journal->epoch, standby->next, 0);
+        const uint64_t known = dfs_max(done->last, meta->lead->committed);
+
+        standby->skipped = RECOVERY_GAP + (known >= standby->next ? known + 1 - standby->next : 0);
+        skip_to(meta, standby->next + standby->skipped);
         meta->lead->replaces = true;
     }
     if (done->last >= standby->next - 1) {
@@ -345,10 +414,14 @@ static void replace_log(struct dfs_meta *meta, const struct dfs_log_done *done)
 /* Notes term and beat. false: the log is not one that this server can use, and the service has failed. */
 static bool is_ours(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
+    const struct meta_r_term before = meta->lead->term;
+
     if (!meta_lead_see(meta->lead, done)) {
         meta_replay_newer(meta);
         return false;
     }
+    if (meta->lead->term.revision < before.revision)
+        meta_candidacy_distrust(meta);
     if (done->term.count > 0 && meta->lead->term.root != meta->lead->who.root) {
         meta_fail(meta, DFS_BAD_CONFIG,
                   "the root secret differs from that of the other metadata servers; copy their \"root_secret\" file");
@@ -357,13 +430,24 @@ static bool is_ours(struct dfs_meta *meta, const struct dfs_log_done *done)
     return true;
 }
 
+/* The leader decides whether a standby needs a checkpoint, so only the term has to fit. */
+static bool can_follow_stream(struct dfs_meta *meta)
+{
+    meta->journal->is_ahead = meta->lead->term.epoch < meta_tail_position(meta->journal) >> 40;
+    if (meta->journal->is_ahead)
+        say(meta, DFS_OLDER_JOURNAL, "etcd names an older leader than this server has followed; " META_REMEDY_RECOVER);
+    return !meta->journal->is_ahead;
+}
+
 /* Whether the log continues where this server is. If not, the server waits, and keeps what it has. */
 static bool can_follow(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
     const struct meta_standby *standby = meta->standby;
-    const uint64_t needed = standby->needed < standby->next ? standby->next - 1 : standby->needed;
+    const uint64_t needed = dfs_max(standby->needed, meta_tail_last(meta->journal));
     char words[DFS_WORDS_BYTES_MAX];
 
+    if (meta_lead_streams(meta->lead))
+        return can_follow_stream(meta);
     meta->journal->is_ahead = done->term.count == 0 ? meta->epoch != 0 && !may_begin_new(meta) : done->last < needed;
     if (done->term.count == 0 && meta->journal->is_ahead) {
         say(meta, DFS_BAD_CONFIG,
@@ -406,7 +490,8 @@ static void on_read(struct dfs_meta *meta, const struct dfs_log_done *done)
     }
     if (!is_ours(meta, done))
         return;
-    if (!standby->is_verified && done->last + 1 >= standby->next) {
+    standby->may_follow = false;
+    if (!standby->is_verified && (done->last + 1 >= standby->next || meta_lead_streams(meta->lead))) {
         standby->is_verified = true;
         standby->diverges = has_other_newest(meta, done);
         standby->read_at = meta->now;
@@ -421,14 +506,15 @@ static void on_read(struct dfs_meta *meta, const struct dfs_log_done *done)
         return;
     }
     if (!can_follow(meta, done)) {
-        standby->is_verified = standby->is_verified && !meta->journal->is_ahead;
+        standby->is_verified = standby->is_verified && (!meta->journal->is_ahead || meta_lead_streams(meta->lead));
         return;
     }
+    standby->may_follow = true;
     dfs_trouble_over(&standby->trouble, &meta->env);
     meta_servers_trimmed(meta->servers, done->first);
     if (!apply(meta, done))
         return;
-    if (standby->next <= done->last)
+    if (standby->next <= done->last && standby->next >= done->first)
         standby->read_at = meta->now;
     else
         on_end(meta);
@@ -437,6 +523,21 @@ static void on_read(struct dfs_meta *meta, const struct dfs_log_done *done)
 bool meta_standby_is_log_closed(const struct dfs_meta *meta)
 {
     return meta->lead->term.timeout_ns == DFS_NEVER;
+}
+
+bool meta_standby_can_follow(const struct dfs_meta *meta)
+{
+    return meta->standby->may_follow && !meta_fetch_is_running(meta);
+}
+
+void meta_standby_read_now(struct dfs_meta *meta)
+{
+    meta->standby->is_hurried = true;
+}
+
+void meta_standby_on_leader_lost(struct dfs_meta *meta)
+{
+    meta->standby->lost_at = meta->now;
 }
 
 bool meta_standby_is_cut_off(const struct dfs_meta *meta)
@@ -452,6 +553,20 @@ void meta_standby_on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
         on_read(meta, done);
 }
 
+static dfs_time_ns read_due(const struct dfs_meta *meta)
+{
+    const struct meta_standby *standby = meta->standby;
+    const dfs_duration_ns timeout_ns = meta->config.lead_timeout_ns;
+    const dfs_time_ns streamed_at = meta->lead->streamed_at;
+
+    if (standby->is_hurried && !standby->cut_off)
+        return meta->now;
+    if (streamed_at <= standby->lost_at || standby->is_hurried)
+        return standby->read_at;
+    return dfs_max(standby->read_at,
+                   dfs_min(standby->asked_at + timeout_ns, streamed_at + timeout_ns / META_LEAD_BEATS * SILENT_BEATS));
+}
+
 dfs_time_ns meta_standby_step(struct dfs_meta *meta)
 {
     struct meta_standby *standby = meta->standby;
@@ -460,8 +575,8 @@ dfs_time_ns meta_standby_step(struct dfs_meta *meta)
         return DFS_NEVER; /* an answer wakes metadata */
     if (meta->phase != META_BOOTING && meta->phase != META_FOLLOWING)
         return DFS_NEVER;
-    if (meta->now < standby->read_at)
-        return standby->read_at;
+    if (meta->now < read_due(meta))
+        return read_due(meta);
     const struct dfs_log_op op = {.verb = DFS_LOG_READ,
                                   .token = META_LOG_TOKEN(META_LOG_STANDBY, 0),
                                   .number = standby->is_verified ? standby->next : standby->next - 1,
@@ -469,6 +584,9 @@ dfs_time_ns meta_standby_step(struct dfs_meta *meta)
                                   .length = DFS_FRAME_BULK_BYTES_MAX};
 
     standby->reading = true;
+    standby->is_hurried = false;
+    standby->asked_at = meta->now;
+    standby->read_next = standby->next;
     meta->env.log->submit(meta->env.ctx, &op);
     return DFS_NEVER;
 }

@@ -8,7 +8,7 @@
  *   SERVING     it leads
  *
  * It leads only when the log has shown its own term, and it has applied all batches that were there at that moment: the log takes no older server's batch after
- * it.
+ * it. With an in-sync set, the batches come from the leader instead (stream.h), and it reads only the term.
  */
 #ifndef DFS_CORE_META_FAILOVER_STANDBY_H
 #define DFS_CORE_META_FAILOVER_STANDBY_H
@@ -25,6 +25,13 @@ void meta_standby_close(struct dfs_meta *meta);
 /* The directory is read: continues with the batch `next`. `needed`: the batch up to which its checkpoint must be
  * replayed. `bytes`: of the batches that were replayed from the mirror. */
 void meta_standby_begin(struct dfs_meta *meta, uint64_t next, uint64_t needed, uint64_t bytes);
+
+/* For receiver.h. Whether the term that was read last fits this server's journal, and no checkpoint will replace that. */
+bool meta_standby_can_follow(const struct dfs_meta *meta);
+/* The batches up to `last`, which this server has, are committed. false: the service has failed. */
+bool meta_standby_apply(struct dfs_meta *meta, uint64_t last);
+void meta_standby_read_now(struct dfs_meta *meta);
+void meta_standby_on_leader_lost(struct dfs_meta *meta);
 
 /* It could not read the journal the last time. */
 bool meta_standby_is_cut_off(const struct dfs_meta *meta);

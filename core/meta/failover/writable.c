@@ -13,7 +13,7 @@ const char *meta_no_changes_now(const struct dfs_meta *meta)
 {
     if (meta->presence->lost)
         return META_WORDS_FILES_REMOVED;
-    if (meta->journal->shared.is_full || meta->servers->is_engine_full)
+    if (meta_servers_block_changes(meta))
         return META_WORDS_ETCD_FULL ": changes are blocked until space is freed";
     if (!meta_lead_is_alone(meta->lead) && meta_servers_room_used(meta) >= meta_servers_room(meta))
         return META_WORDS_JOURNAL_FULL;

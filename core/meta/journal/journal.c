@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/env/marks.h"
 #include "core/meta/journal/shared.h"
+#include "core/meta/journal/streamed.h"
 
 #include <string.h>
 
@@ -59,6 +60,7 @@ void meta_journal_init(struct meta_journal *journal, const struct dfs_env *env, 
         .env = env, .records_max = records_max == 0 ? 1 : records_max, .number_next = 1, .shared.again_at = DFS_NEVER};
     dfs_buf_pool_init(&journal->pool, META_JOURNAL_BYTES_MAX);
     meta_mirror_init(&journal->mirror, env, META_DISK_TOKEN(META_DISK_MIRROR, 0));
+    meta_backlog_reset(&journal->backlog, 1);
     dfs_list_init(&journal->sealed);
     dfs_list_init(&journal->flight);
     journal->open_count = META_BATCH_HEADER_BYTES;
@@ -78,6 +80,7 @@ void meta_journal_close(struct meta_journal *journal)
         return; /* zeroed */
     meta_shared_close(journal);
     meta_mirror_close(&journal->mirror);
+    meta_backlog_close(&journal->backlog);
     bufs_drop(&journal->sealed);
     bufs_drop(&journal->flight);
     dfs_buf_unref(journal->zeros);
@@ -284,7 +287,10 @@ static void flight_begin(struct meta_journal *journal, dfs_time_ns now, bool may
 {
     if (meta_journal_is_shared(journal)) {
         dfs_list_move_all(&journal->flight, &journal->sealed);
-        meta_shared_send(journal);
+        if (meta_lead_streams(journal->lead))
+            meta_streamed_send(journal);
+        else
+            meta_shared_send(journal);
         return;
     }
     journal->flight_number++;
@@ -295,7 +301,7 @@ static void flight_begin(struct meta_journal *journal, dfs_time_ns now, bool may
 
 dfs_time_ns meta_journal_flush(struct meta_journal *journal, dfs_time_ns now, bool may_rest)
 {
-    if (journal->failed || journal->segment.phase != META_SEGMENT_READY)
+    if (journal->failed || journal->is_paused || journal->segment.phase != META_SEGMENT_READY)
         return DFS_NEVER;
     if (dfs_list_empty(&journal->flight) || flight_rests(journal)) {
         open_seal(journal);

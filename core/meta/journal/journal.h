@@ -19,6 +19,7 @@
 #include "core/base/list.h"
 #include "core/base/mac.h"
 #include "core/env/env.h"
+#include "core/meta/journal/backlog.h"
 #include "core/meta/journal/batch.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/journal/mirror.h"
@@ -83,6 +84,12 @@ struct meta_journal {
     struct meta_lead *lead; /* NULL or ALONE: the journal is local */
     struct meta_shared_flight shared;
     struct meta_mirror mirror;
+    struct meta_backlog backlog;
+    size_t backlog_bytes; /* what it keeps of committed batches */
+    /* Of a shared journal: no batch up to here is ever replaced. It is `synced`, except that a new leader of the stream
+     * has applied its tail, which is committed only with its first own batch. */
+    uint64_t committed;
+    bool is_paused;           /* no flight begins, because the journal is about to leave etcd */
     const char *failed_words; /* static; NULL: the disk failed */
     bool is_ahead;            /* the shared journal lacks batches that this server has */
     bool failed;
@@ -132,7 +139,9 @@ enum meta_disk_owner {
     META_DISK_EXPORT,
     META_DISK_FETCH,
     META_DISK_MIRROR,
-    META_DISK_RECOVERY
+    META_DISK_RECOVERY,
+    META_DISK_STREAM,
+    META_DISK_DONOR
 };
 #define META_DISK_OWNER(token) ((unsigned)((token) >> 56))
 #define META_DISK_TOKEN(owner, rest) ((uint64_t)(owner) << 56 | (rest))
@@ -165,6 +174,15 @@ static inline bool meta_journal_is_synced(const struct meta_journal *journal)
 static inline bool meta_journal_is_shared(const struct meta_journal *journal)
 {
     return journal->lead != NULL && !meta_lead_is_alone(journal->lead);
+}
+
+/* The leader has committed so many more bytes of a shared journal. */
+static inline void meta_journal_count_shared(struct meta_journal *journal, size_t bytes)
+{
+    journal->segment.offset += bytes;
+    journal->bytes_written += bytes;
+    journal->bytes_since += bytes;
+    journal->shared.total += bytes;
 }
 
 /* Too much waits for the disk: refuse new changes. */
@@ -221,7 +239,7 @@ uint64_t meta_journal_switch(struct meta_journal *journal);
 /* `dfs control recover` adds this file if no loss is acceptable. It stays until data servers confirm the journal. */
 #define META_UNCONFIRMED_NAME "unconfirmed"
 
-/* The header of a batch that waits, as it is written now. For journal.c and shared.c. */
+/* The header of a batch that waits, as it is written now. For the files of this folder. */
 static inline struct meta_batch meta_journal_header(const struct meta_journal *journal, const struct dfs_buf *buf)
 {
     struct meta_batch batch;

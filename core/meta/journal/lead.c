@@ -2,6 +2,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/cursor.h"
+#include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/env/trace.h"
 
 #include <string.h>
@@ -79,27 +81,54 @@ static bool record_keep(struct meta_lead_record *record, struct dfs_log_record b
     return true;
 }
 
+static bool record_read(const struct meta_lead_record *record, enum meta_record_number wanted,
+                        union meta_any_record *ret_record)
+{
+    struct dfs_rd r = dfs_rd_make(record->at, record->count);
+    enum meta_record_number number;
+
+    return record->count > 0 && meta_record_decode(&r, NULL, &number, ret_record) == DFS_OK && number == wanted;
+}
+
 static bool term_read(struct meta_lead *lead)
 {
-    struct dfs_rd r = dfs_rd_make(lead->term_seen.at, lead->term_seen.count);
-    enum meta_record_number number;
+    const uint64_t draw = lead->term.draw;
     union meta_any_record record;
+    const bool is_known = record_read(&lead->term_seen, META_RECORD_TERM, &record);
 
-    lead->term = (struct meta_r_term){.epoch = 0};
-    if (lead->term_seen.count == 0)
-        return true;
-    if (meta_record_decode(&r, NULL, &number, &record) != DFS_OK || number != META_RECORD_TERM)
-        return false;
-    lead->term = record.term;
-    return true;
+    lead->term = is_known ? record.term : (struct meta_r_term){.epoch = 0};
+    if (lead->term.draw != draw || lead->term.released != 0)
+        lead->streamed_at = 0;
+    return is_known || lead->term_seen.count == 0;
+}
+
+struct meta_standbys meta_term_standbys(const struct meta_r_term *term)
+{
+    return (struct meta_standbys){{term->standby_1, term->standby_2},
+                                  (uint32_t)!dfs_id_is_zero(&term->standby_1) + !dfs_id_is_zero(&term->standby_2)};
+}
+
+static void set_standbys(struct meta_r_term *term, const struct meta_standbys *standbys)
+{
+    term->standby_1 = standbys->count > 0 ? standbys->at[0] : (struct dfs_id){{0}};
+    term->standby_2 = standbys->count > 1 ? standbys->at[1] : (struct dfs_id){{0}};
+}
+
+bool meta_term_includes(const struct meta_r_term *term, const struct dfs_id *node)
+{
+    return !dfs_id_is_zero(node) && (dfs_id_equal(node, &term->node) || dfs_id_equal(node, &term->standby_1) ||
+                                     dfs_id_equal(node, &term->standby_2));
 }
 
 bool meta_lead_see(struct meta_lead *lead, const struct dfs_log_done *done)
 {
     const bool is_new_term = record_keep(&lead->term_seen, done->term);
+    union meta_any_record record;
 
-    if (record_keep(&lead->beat_seen, done->beat) || is_new_term)
+    if (record_keep(&lead->beat_seen, done->beat) || is_new_term) {
         lead->beat_at = lead->now;
+        lead->committed = record_read(&lead->beat_seen, META_RECORD_BEAT, &record) ? record.beat.committed : 0;
+    }
     return !is_new_term || term_read(lead);
 }
 
@@ -108,6 +137,16 @@ bool meta_lead_see(struct meta_lead *lead, const struct dfs_log_done *done)
 bool meta_lead_has_term(const struct meta_lead *lead)
 {
     return lead->claim.count > 0 && dfs_log_record_equal(bytes_of(&lead->claim), bytes_of(&lead->term_seen));
+}
+
+/* A standby that hears the leader rarely reads the log, so the beat may be much older than its first sight of it. */
+static dfs_time_ns silent_since(const struct meta_lead *lead)
+{
+    const dfs_duration_ns timeout_ns = lead->term.timeout_ns;
+
+    if (lead->streamed_at == 0 || lead->beat_at >= dfs_time_add(lead->streamed_at, timeout_ns))
+        return lead->beat_at;
+    return dfs_max(lead->streamed_at, lead->beat_at - dfs_min(lead->beat_at, timeout_ns / 2));
 }
 
 dfs_time_ns meta_lead_claim_at(const struct meta_lead *lead)
@@ -122,46 +161,69 @@ dfs_time_ns meta_lead_claim_at(const struct meta_lead *lead)
         return dfs_time_max(lead->now, lead->claim_again_at);
     if (yields) {
         const dfs_time_ns free_at =
-            dfs_time_add(lead->beat_at, lead->term.released != 0 && is_invited ? 0 : silence_ns);
+            dfs_time_add(silent_since(lead), lead->term.released != 0 && is_invited ? 0 : silence_ns);
 
         return dfs_time_max(dfs_time_add(free_at, lead->who.timeout_ns / YIELD_PART), lead->claim_again_at);
     }
     /* An earlier process of this very server, which has died. Two beats of it are missed first: another process may have the same identity by mistake. */
     if (dfs_id_equal(&lead->term.node, &lead->who.node) && silence_ns != DFS_NEVER && is_invited)
         silence_ns = silence_ns / META_LEAD_BEATS * 2;
-    return dfs_time_max(dfs_time_add(lead->beat_at, silence_ns), lead->claim_again_at);
+    return dfs_time_max(dfs_time_add(silent_since(lead), silence_ns), lead->claim_again_at);
 }
 
-static void submit_claim(struct meta_lead *lead, const struct meta_r_term *term, uint64_t first)
+static void submit_term(struct meta_lead *lead, const struct meta_r_term *term, uint64_t first)
 {
-    struct meta_lead_record beat;
+    struct meta_lead_record claim;
+    struct meta_lead_record *beat = &lead->claim_beat;
 
-    record_make(&lead->claim, META_RECORD_TERM, term);
-    record_make(&beat, META_RECORD_BEAT, &(struct meta_r_beat){.draw = term->draw});
+    record_make(&claim, META_RECORD_TERM, term);
+    record_make(beat, META_RECORD_BEAT,
+                &(struct meta_r_beat){.draw = term->draw, .committed = term->revision != 0 ? lead->committed : 0});
     const struct dfs_log_op op = {.verb = DFS_LOG_CLAIM,
                                   .token = META_LOG_TOKEN(META_LOG_LEAD, CLAIM_BIT),
                                   .term = bytes_of(&lead->term_seen),
                                   .beat = bytes_of(&lead->beat_seen),
-                                  .claim = bytes_of(&lead->claim),
-                                  .news = bytes_of(&beat),
+                                  .claim = bytes_of(&claim),
+                                  .news = bytes_of(beat),
                                   .number = first,
                                   .replaces = lead->replaces && first != 0};
 
-    lead->claiming = true;
     lead->env->log->submit(lead->env->ctx, &op);
+}
+
+static void submit_claim(struct meta_lead *lead, const struct meta_r_term *term, uint64_t first)
+{
+    record_make(&lead->claim, META_RECORD_TERM, term);
+    lead->claiming = true;
+    submit_term(lead, term, first);
+}
+
+/* The set stays the same: this server and the previous leader change places. */
+static void inherit_set(const struct meta_lead *lead, struct meta_r_term *term)
+{
+    struct meta_standbys standbys = meta_term_standbys(&lead->term);
+
+    for (uint32_t i = 0; i < standbys.count; i++) {
+        if (dfs_id_equal(&standbys.at[i], &lead->who.node))
+            standbys.at[i] = lead->term.node;
+    }
+    set_standbys(term, &standbys);
+    term->revision = lead->term.revision + 1;
 }
 
 void meta_lead_claim(struct meta_lead *lead, uint64_t epoch, uint64_t first)
 {
     DFS_ASSERT(!lead->claiming && epoch > lead->term.epoch);
     lead->env->rng->random(lead->env->ctx, DFS_RNG_ID, &lead->draw, sizeof lead->draw);
-    const struct meta_r_term term = {.epoch = epoch,
-                                     .node = lead->who.node,
-                                     .addr = lead->who.addr,
-                                     .timeout_ns = lead->who.timeout_ns,
-                                     .draw = lead->draw,
-                                     .root = lead->who.root};
+    struct meta_r_term term = {.epoch = epoch,
+                               .node = lead->who.node,
+                               .addr = lead->who.addr,
+                               .timeout_ns = lead->who.timeout_ns,
+                               .draw = lead->draw,
+                               .root = lead->who.root};
 
+    if (meta_lead_streams(lead) && !lead->replaces)
+        inherit_set(lead, &term);
     lead->was_called = lead->term.was_isolated != 0 && dfs_id_equal(&lead->term.successor, &lead->who.node);
     lead->predecessor = lead->term.node;
     if (lead->phase == META_LEAD_FOLLOWING)
@@ -194,6 +256,64 @@ void meta_lead_release(struct meta_lead *lead, bool for_good)
     submit_claim(lead, &term, 0);
 }
 
+/* Changes of the set ------------------------------------------------------------------------------------- */
+
+/* Each attempt writes the same term, so it does not matter which of them the log does. */
+static void change_submit(struct meta_lead *lead)
+{
+    const struct dfs_log_op look = {.verb = DFS_LOG_READ, .token = META_LOG_TOKEN(META_LOG_LEAD, 0)};
+
+    lead->beating = true;
+    if (lead->must_look)
+        lead->env->log->submit(lead->env->ctx, &look);
+    else
+        submit_term(lead, &lead->proposed, 0);
+}
+
+void meta_lead_change(struct meta_lead *lead, const struct meta_standbys *standbys)
+{
+    DFS_ASSERT(meta_lead_can_release(lead) && standbys->count <= META_STANDBYS_MAX);
+    lead->proposed = lead->term;
+    lead->proposed.revision++;
+    set_standbys(&lead->proposed, standbys);
+    lead->is_changing = true;
+    lead->must_look = lead->beat_lost; /* the log may have either beat */
+    change_submit(lead);
+}
+
+static void change_end(struct meta_lead *lead)
+{
+    lead->term = lead->proposed;
+    record_make(&lead->claim, META_RECORD_TERM, &lead->term);
+    lead->term_seen = lead->claim;
+    lead->is_changing = false;
+}
+
+static void change_on_log(struct meta_lead *lead, const struct dfs_log_done *done)
+{
+    struct meta_lead_record proposed;
+
+    lead->beating = false;
+    lead->beat_lost = done->status != DFS_OK && done->status != DFS_EXISTS;
+    lead->beat_due = dfs_time_add(lead->now, lead->beat_lost ? lead->who.timeout_ns / AGAIN_PART : 0);
+    lead->must_look = done->status != DFS_OK;
+    if (lead->must_look || lead->phase != META_LEAD_LEADING)
+        return;
+    record_make(&proposed, META_RECORD_TERM, &lead->proposed);
+    if (done->verb == DFS_LOG_CLAIM) {
+        change_end(lead);
+    } else if (dfs_log_record_equal(done->term, bytes_of(&proposed))) {
+        DFS_MARK(lead->env, STREAM_CHANGE_FOUND_DONE);
+        change_end(lead);
+    } else if (!dfs_log_record_equal(done->term, bytes_of(&lead->claim))) {
+        DFS_MARK(lead->env, STREAM_CHANGE_LOST_TO_CLAIM);
+        enter(lead, META_LEAD_DEPOSED, "log");
+        return;
+    }
+    (void)record_keep(&lead->beat_seen, done->verb == DFS_LOG_CLAIM ? bytes_of(&lead->claim_beat) : done->beat);
+    lead->heard_at = lead->now;
+}
+
 /* Under the term ----------------------------------------------------------------------------------------- */
 
 uint64_t meta_lead_ask(struct meta_lead *lead)
@@ -224,7 +344,8 @@ bool meta_lead_makes_way(struct meta_lead *lead)
 
 bool meta_lead_is_cut_off(const struct meta_lead *lead)
 {
-    return lead->phase == META_LEAD_LEADING && lead->now - lead->heard_at >= lead->who.timeout_ns;
+    return lead->phase == META_LEAD_LEADING && (lead->now - lead->heard_at >= lead->who.timeout_ns ||
+                                                (meta_lead_streams(lead) && meta_lead_is_stuck(lead)));
 }
 
 /* Without news the log only checks the term. */
@@ -241,18 +362,30 @@ static void submit_beat(struct meta_lead *lead, struct dfs_log_record news)
 
 static void beat(struct meta_lead *lead)
 {
+    const struct meta_r_beat record = {
+        .draw = lead->draw, .count = ++lead->beats, .committed = meta_lead_streams(lead) ? lead->committed : 0};
     struct meta_lead_record news;
 
-    record_make(&news, META_RECORD_BEAT, &(struct meta_r_beat){.draw = lead->draw, .count = ++lead->beats});
+    record_make(&news, META_RECORD_BEAT, &record);
     lead->beat_due = dfs_time_add(lead->now, lead->who.timeout_ns / META_LEAD_BEATS);
     (void)record_keep(&lead->beat_seen, bytes_of(&news)); /* for meta_lead_release */
     submit_beat(lead, bytes_of(&news));
 }
 
-/* A server that cannot write must not keep others from it by signs of life. */
-static bool is_stuck(const struct meta_lead *lead)
+/* A server that cannot write must not keep others from it by signs of life. An append shows when one of them has taken
+ * over, but a flight of the stream does not. */
+static dfs_time_ns stuck_step(struct meta_lead *lead)
 {
-    return lead->append_at != 0 && lead->now - lead->append_at >= lead->who.timeout_ns;
+    const dfs_time_ns next = dfs_time_add(lead->now, lead->who.timeout_ns / META_LEAD_BEATS);
+
+    if (!meta_lead_streams(lead))
+        return next;
+    if (lead->now < lead->beat_due)
+        return lead->beat_due;
+    DFS_MARK(lead->env, STREAM_LEADER_STUCK);
+    lead->beat_due = next;
+    submit_beat(lead, (struct dfs_log_record){.count = 0});
+    return DFS_NEVER;
 }
 
 dfs_time_ns meta_lead_step(struct meta_lead *lead, bool waits, uint64_t asked)
@@ -261,8 +394,14 @@ dfs_time_ns meta_lead_step(struct meta_lead *lead, bool waits, uint64_t asked)
         return DFS_NEVER; /* the answer wakes metadata */
     const bool is_wanted = waits && !lead->beat_lost && lead->confirmed <= asked && lead->appending <= asked;
 
-    if (is_stuck(lead))
-        return dfs_time_add(lead->now, lead->who.timeout_ns / META_LEAD_BEATS);
+    if (lead->is_changing) {
+        if (lead->now < lead->beat_due)
+            return lead->beat_due;
+        change_submit(lead);
+        return DFS_NEVER;
+    }
+    if (meta_lead_is_stuck(lead))
+        return stuck_step(lead);
     if (lead->now >= lead->beat_due)
         beat(lead);
     else if (is_wanted)
@@ -274,6 +413,10 @@ dfs_time_ns meta_lead_step(struct meta_lead *lead, bool waits, uint64_t asked)
 
 void meta_lead_on_log(struct meta_lead *lead, const struct dfs_log_done *done)
 {
+    if (lead->is_changing) {
+        change_on_log(lead, done);
+        return;
+    }
     if (done->verb == DFS_LOG_CLAIM) {
         lead->claiming = false;
         if (done->status == DFS_NO_SPACE)

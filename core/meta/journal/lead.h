@@ -10,6 +10,8 @@
  * Clocks decide only when a server tries to take over. They decide no answer: what the leading server says leaves after an operation that the log did *under its
  * term*, and that was submitted after the answer was decided (meta_lead_has_confirmed). An append is such an operation. When nothing is to be written, it is a
  * check of the term, which writes nothing and which all answers that wait share.
+ *
+ * A term may name an in-sync set (failover/stream.h). Only its members claim the term, so they can confirm it too.
  */
 #ifndef DFS_CORE_META_JOURNAL_LEAD_H
 #define DFS_CORE_META_JOURNAL_LEAD_H
@@ -36,6 +38,13 @@ struct meta_lead_record {
     uint8_t at[DFS_LOG_RECORD_BYTES_MAX];
 };
 
+/* The members of an in-sync set beside the leader. */
+#define META_STANDBYS_MAX 2
+struct meta_standbys {
+    struct dfs_id at[META_STANDBYS_MAX];
+    uint32_t count;
+};
+
 /* What a claim says of this server. */
 struct meta_lead_who {
     struct dfs_id node;
@@ -54,13 +63,21 @@ struct meta_lead {
     struct meta_r_term term;
     struct meta_lead_record term_seen;
     struct meta_lead_record beat_seen;
-    dfs_time_ns beat_at; /* when this beat was shown first */
+    dfs_time_ns beat_at;     /* when this beat was shown first */
+    uint64_t committed;      /* as in that beat; for the leader: as in its next one */
+    dfs_time_ns streamed_at; /* when the leader of this term last sent a sign of life directly; 0: never */
 
-    struct meta_lead_record claim; /* what this server claimed last, or its term */
-    uint64_t draw;                 /* of that claim */
-    bool replaces;                 /* its claims discard the batches of the log */
-    bool claiming;                 /* the log has not answered it */
-    dfs_time_ns claim_again_at;    /* after a claim that the log had no space for */
+    /* A change of the set, whose outcome is not known yet. The log may still do it at any time. */
+    bool is_changing;
+    struct meta_r_term proposed;
+    bool must_look; /* read the term before trying again */
+
+    struct meta_lead_record claim;      /* what this server claimed last, or its term */
+    struct meta_lead_record claim_beat; /* the beat that it wrote with a term last */
+    uint64_t draw;                      /* of that claim */
+    bool replaces;                      /* its claims discard the batches of the log */
+    bool claiming;                      /* the log has not answered it */
+    dfs_time_ns claim_again_at;         /* after a claim that the log had no space for */
 
     struct dfs_id successor;   /* gets the term when it is released; zeros: any server */
     bool is_isolated;          /* the reason for that: data servers cannot reach this server */
@@ -95,6 +112,17 @@ static inline bool meta_lead_is_alone(const struct meta_lead *lead)
     return lead->phase == META_LEAD_ALONE;
 }
 
+/* Whether the batches go to an in-sync set, and not to the log. */
+static inline bool meta_lead_streams(const struct meta_lead *lead)
+{
+    return lead->term.revision != 0;
+}
+
+struct meta_standbys meta_term_standbys(const struct meta_r_term *term);
+
+/* Whether the server is the term's leader or one of its in-sync standbys. */
+bool meta_term_includes(const struct meta_r_term *term, const struct dfs_id *node);
+
 /* Notes term and beat of a READ. false: they are not records that this build knows. */
 bool meta_lead_see(struct meta_lead *lead, const struct dfs_log_done *done);
 
@@ -113,10 +141,14 @@ void meta_lead_begin(struct meta_lead *lead);
 /* Gives the term back. Nothing may be told after it, and nothing is under way. */
 static inline bool meta_lead_can_release(const struct meta_lead *lead)
 {
-    return lead->phase == META_LEAD_LEADING && lead->appending == 0 && !lead->beating;
+    return lead->phase == META_LEAD_LEADING && lead->appending == 0 && !lead->beating && !lead->is_changing;
 }
 void meta_lead_release(struct meta_lead *lead,
                        bool for_good); /* for_good: nobody may have it any more, the journal has moved */
+
+/* Replaces the standbys of the term by compare-and-swap, and retries until `is_changing` ends or this server is
+ * deposed. It needs meta_lead_can_release, and no other operation under the term may be submitted meanwhile. */
+void meta_lead_change(struct meta_lead *lead, const struct meta_standbys *standbys);
 
 /* An operation under the term is submitted now: its number. And its end. */
 uint64_t meta_lead_ask(struct meta_lead *lead);
@@ -128,7 +160,14 @@ static inline bool meta_lead_has_confirmed(const struct meta_lead *lead, uint64_
     return lead->phase == META_LEAD_ALONE || lead->confirmed > asked;
 }
 
-/* This server leads, as far as it knows, and the log has not answered it for so long that another one may. */
+/* A batch has waited for so long that this server lets another one take over. */
+static inline bool meta_lead_is_stuck(const struct meta_lead *lead)
+{
+    return lead->append_at != 0 && lead->now - lead->append_at >= lead->who.timeout_ns;
+}
+
+/* This server leads, as far as it knows, and has had no confirmation, or no commit of the stream, for so long that
+ * another one may. */
 bool meta_lead_is_cut_off(const struct meta_lead *lead);
 
 /* true, once: the log has not answered for so long that this server gives its place up. Data servers and clients look for another one then. */

@@ -1,6 +1,7 @@
 #include "core/meta/journal/mirror.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/env/marks.h"
 #include "core/env/trace.h"
 #include "core/meta/journal/names.h"
@@ -12,6 +13,14 @@
 
 /* Small batches that arrive while the disk is busy share a write of this size. */
 #define CHUNK_BYTES (64u * 1024)
+
+/* A sync that has to record a new file size takes twice as long, so a busy file grows in steps of zeros. They, and the
+ * reservation of a new file, also leave room for the few batches that a server writes while its disk is full. */
+#define ZEROS_BYTES ((size_t)128 * 1024)
+#define RESERVE_BYTES (2 * ZEROS_BYTES)
+
+#define RETRY_FIRST_NS (50 * DFS_MILLISECONDS)
+#define RETRY_MOST_NS (5 * DFS_SECONDS)
 
 /* Marks the operations whose results do not matter. */
 #define IGNORED_BIT 1u
@@ -54,6 +63,7 @@ static void queue_drop(struct meta_mirror *mirror)
 void meta_mirror_close(struct meta_mirror *mirror)
 {
     queue_drop(mirror);
+    dfs_buf_unref(mirror->zeros);
     dfs_buf_pool_close(&mirror->pool);
     dfs_free(mirror->files);
 }
@@ -76,15 +86,6 @@ static void begin(struct meta_mirror *mirror, struct dfs_disk_op op)
     submit(mirror, mirror->file, op);
 }
 
-static bool is_on_disk(const struct meta_mirror *mirror, uint64_t file)
-{
-    for (size_t i = 0; i < mirror->files_count; i++) {
-        if (mirror->files[i] == file)
-            return true;
-    }
-    return false;
-}
-
 void meta_mirror_found(struct meta_mirror *mirror, uint64_t file)
 {
     size_t at = mirror->files_count++;
@@ -95,6 +96,20 @@ void meta_mirror_found(struct meta_mirror *mirror, uint64_t file)
     mirror->files[at] = file;
 }
 
+void meta_mirror_begin(struct meta_mirror *mirror, uint64_t last)
+{
+    mirror->added = mirror->written = mirror->synced = last;
+}
+
+uint64_t meta_mirror_file_of(const struct meta_mirror *mirror, uint64_t number)
+{
+    size_t at = mirror->files_count;
+
+    while (at > 0 && mirror->files[at - 1] > number)
+        at--;
+    return at > 0 ? mirror->files[at - 1] : 0;
+}
+
 static void file_close(struct meta_mirror *mirror)
 {
     if (mirror->file != 0)
@@ -102,17 +117,40 @@ static void file_close(struct meta_mirror *mirror)
     mirror->file = 0;
 }
 
-static void file_begin(struct meta_mirror *mirror, uint64_t first)
+/* Files that would overrule the new one go first: the newest first, and each for good, so that no crash leaves a later
+ * file behind batches that it does not continue. */
+static void file_begin(struct meta_mirror *mirror, struct chunk *chunk)
 {
     file_close(mirror);
-    /* A start could not use this file, or it would not need the batch again. */
-    if (is_on_disk(mirror, first))
-        submit(mirror, first, (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .token = IGNORED_BIT});
-    else
-        meta_mirror_found(mirror, first);
-    mirror->file = first;
-    mirror->offset = 0;
-    begin(mirror, (struct dfs_disk_op){.verb = DFS_DISK_CREATE});
+    if (meta_mirror_file_of(mirror, UINT64_MAX) >= chunk->first) {
+        mirror->busy = true;
+        submit(mirror, meta_mirror_file_of(mirror, UINT64_MAX), (struct dfs_disk_op){.verb = DFS_DISK_REMOVE});
+        return;
+    }
+    chunk->begins_file = false;
+    meta_mirror_found(mirror, chunk->first);
+    mirror->file = chunk->first;
+    mirror->offset = mirror->zeroed_to = 0;
+    begin(mirror, (struct dfs_disk_op){.verb = DFS_DISK_CREATE,
+                                       .length = mirror->is_vital && !mirror->lacks_space ? RESERVE_BYTES : 0});
+}
+
+/* Operations on one file are done in order, so later batches overwrite them. */
+static void zeros_write(struct meta_mirror *mirror)
+{
+    const uint64_t from = dfs_max(mirror->offset, mirror->zeroed_to);
+
+    if (!mirror->is_vital || mirror->offset < ZEROS_BYTES || from - mirror->offset >= ZEROS_BYTES)
+        return;
+    if (mirror->zeros == NULL) {
+        mirror->zeros = dfs_buf_new_forced(&mirror->pool, ZEROS_BYTES);
+        memset(mirror->zeros->bytes, 0, ZEROS_BYTES);
+    }
+    mirror->zeroed_to = from + ZEROS_BYTES;
+    submit(
+        mirror, mirror->file,
+        (struct dfs_disk_op){
+            .verb = DFS_DISK_WRITE, .token = IGNORED_BIT, .buf = mirror->zeros, .offset = from, .length = ZEROS_BYTES});
 }
 
 void meta_mirror_trim(struct meta_mirror *mirror, uint64_t first)
@@ -134,10 +172,12 @@ void meta_mirror_trim(struct meta_mirror *mirror, uint64_t first)
 
 static void set_broken(struct meta_mirror *mirror, enum dfs_status status)
 {
-    if (!mirror->broken)
+    if (!mirror->broken && mirror->retry_ns == 0)
         dfs_trace_note(mirror->env, status,
-                       "cannot write this server's local copy of the journal; check the disk. The server will try "
-                       "again after its next metadata checkpoint");
+                       mirror->is_vital
+                           ? "cannot write this server's copy of the journal; check the disk. The server keeps trying"
+                           : "cannot write this server's local copy of the journal; check the disk. The server will "
+                             "try again after its next metadata checkpoint");
     DFS_MARK(mirror->env, JOURNAL_LOCAL_COPY_BROKEN);
     mirror->broken = true;
 }
@@ -165,7 +205,20 @@ void meta_mirror_add(struct meta_mirror *mirror, uint64_t number, const uint8_t 
     memcpy(chunk->buf->bytes + chunk->buf->count, bytes, count);
     chunk->buf->count += count;
     chunk->last = number;
+    DFS_ASSERT(number > mirror->added);
+    if (number > mirror->added + 1)
+        mirror->gap_end = mirror->doubt_end = number;
+    mirror->added = number;
     mirror->next = number + 1;
+}
+
+void meta_mirror_cut(struct meta_mirror *mirror, uint64_t number)
+{
+    dfs_list_each(at, &mirror->queue) chunk_of(at)->last = dfs_min(chunk_of(at)->last, number - 1);
+    mirror->added = dfs_min(mirror->added, number - 1);
+    mirror->written = dfs_min(mirror->written, number - 1);
+    mirror->synced = dfs_min(mirror->synced, number - 1);
+    mirror->next = 0;
 }
 
 void meta_mirror_rotate(struct meta_mirror *mirror)
@@ -185,15 +238,33 @@ dfs_time_ns meta_mirror_step(struct meta_mirror *mirror, dfs_time_ns now, bool h
     } else if (chunk == NULL) {
         return mirror->sync_at;
     } else if (chunk->begins_file) {
-        chunk->begins_file = false;
-        file_begin(mirror, chunk->first);
+        file_begin(mirror, chunk);
     } else {
         chunk->is_submitted = true;
-        begin(mirror,
-              (struct dfs_disk_op){
-                  .verb = DFS_DISK_WRITE, .buf = chunk->buf, .offset = mirror->offset, .length = chunk->buf->count});
+        begin(mirror, (struct dfs_disk_op){.verb = DFS_DISK_WRITE,
+                                           .buf = chunk->buf,
+                                           .offset = mirror->offset,
+                                           .length = chunk->buf->count,
+                                           .sync_follows = hurry && chunk->link.next == &mirror->queue});
     }
     return DFS_NEVER;
+}
+
+/* What is not synced is written again in a new file, because a failed sync leaves the content unknown. */
+static void on_failure(struct meta_mirror *mirror, enum dfs_status status, dfs_time_ns now)
+{
+    set_broken(mirror, status);
+    queue_drop(mirror);
+    file_close(mirror);
+    mirror->added = mirror->written = mirror->synced;
+    mirror->sync_at = DFS_NEVER;
+    mirror->lacks_space = status == DFS_NO_SPACE;
+    if (status == DFS_NOT_FOUND) /* somebody has deleted the file */
+        mirror->doubt_end = dfs_max(mirror->doubt_end, mirror->synced + 1);
+    if (mirror->is_vital) {
+        mirror->retry_ns = dfs_min(dfs_max(2 * mirror->retry_ns, RETRY_FIRST_NS), RETRY_MOST_NS);
+        mirror->retry_at = dfs_time_add(now, mirror->retry_ns);
+    }
 }
 
 void meta_mirror_on_disk(struct meta_mirror *mirror, const struct dfs_disk_done *done, dfs_time_ns now)
@@ -201,11 +272,11 @@ void meta_mirror_on_disk(struct meta_mirror *mirror, const struct dfs_disk_done 
     if ((done->token & IGNORED_BIT) != 0)
         return;
     mirror->busy = false;
-    if (done->status != DFS_OK) {
-        set_broken(mirror, done->status);
-        queue_drop(mirror);
-        file_close(mirror);
-        mirror->sync_at = DFS_NEVER;
+    if (done->verb == DFS_DISK_REMOVE && (done->status == DFS_OK || done->status == DFS_NOT_FOUND)) {
+        mirror->files_count -= mirror->files_count > 0;
+        begin(mirror, (struct dfs_disk_op){.verb = DFS_DISK_SYNC_DIR});
+    } else if (done->status != DFS_OK) {
+        on_failure(mirror, done->status, now);
     } else if (done->verb == DFS_DISK_CREATE) {
         begin(mirror, (struct dfs_disk_op){.verb = DFS_DISK_SYNC_DIR});
     } else if (done->verb == DFS_DISK_WRITE) {
@@ -219,5 +290,8 @@ void meta_mirror_on_disk(struct meta_mirror *mirror, const struct dfs_disk_done 
     } else if (done->verb == DFS_DISK_SYNC) {
         mirror->synced = mirror->written;
         mirror->sync_at = DFS_NEVER;
+        mirror->retry_ns = 0;
+        mirror->lacks_space = false;
+        zeros_write(mirror);
     }
 }

@@ -5,8 +5,11 @@
  * first batch, and the format is that of a segment with the number 0. A checkpoint and these files are thus the whole
  * state of the server, and remain if the shared journal is lost or replaced by an older copy.
  *
- * No reply waits for the mirror. A batch is written at once, and synced within META_MIRROR_SYNC_NS. If the disk fails
- * or falls too far behind, the mirror is broken: it drops batches until a checkpoint begins a new file.
+ * A file overrules all older ones from its number on, even while it is empty. That is how a tail is cut.
+ *
+ * A batch is written at once, and synced within META_MIRROR_SYNC_NS unless something waits for it. If the disk fails or
+ * falls too far behind, the mirror is broken: it takes no batches until a new file begins, at the next checkpoint or, if
+ * it is vital, after a delay. Batches that have left the backlog by then are a gap, which a checkpoint must cover.
  */
 #ifndef DFS_CORE_META_JOURNAL_MIRROR_H
 #define DFS_CORE_META_JOURNAL_MIRROR_H
@@ -23,11 +26,20 @@ struct meta_mirror {
     struct dfs_buf_pool pool;
     struct dfs_list queue; /* chunks that are not written yet */
     uint64_t next;         /* the batch that continues the newest file; 0: any batch begins a new one */
+    uint64_t added;        /* the newest batch that is in a file or in the queue */
     bool broken;
+    bool is_vital;            /* the stream makes it the journal itself, so replies wait for it */
+    dfs_time_ns retry_at;     /* if it is both */
+    dfs_duration_ns retry_ns; /* the last delay; 0: a sync has succeeded since */
+    bool lacks_space;         /* the next file reserves nothing */
+    uint64_t gap_end;         /* the batch after the newest gap; 0: there was none */
+    uint64_t doubt_end;       /* the same, or after batches that were synced and may be lost nevertheless */
 
-    bool busy;           /* a disk operation is in progress */
-    uint64_t file;       /* the open one; 0: none */
-    uint64_t offset;     /* its length */
+    bool busy;          /* a disk operation is in progress */
+    uint64_t file;      /* the open one; 0: none */
+    uint64_t offset;    /* its length */
+    uint64_t zeroed_to; /* zeros were written from `offset` up to here */
+    struct dfs_buf *zeros;
     uint64_t written;    /* the newest batch in a file */
     uint64_t synced;     /* the newest on stable storage */
     dfs_time_ns sync_at; /* DFS_NEVER: all that was written is synced */
@@ -42,10 +54,25 @@ void meta_mirror_close(struct meta_mirror *mirror);
 /* Records a file that a start has found. */
 void meta_mirror_found(struct meta_mirror *mirror, uint64_t file);
 
-/* Copies a batch that the shared journal has: `count` bytes with header and padding, without the tag. */
+/* That start has read and synced the batches up to `last`. */
+void meta_mirror_begin(struct meta_mirror *mirror, uint64_t last);
+
+/* The file that has the batch, if any has; 0: none can. */
+uint64_t meta_mirror_file_of(const struct meta_mirror *mirror, uint64_t number);
+
+/* The batch `number` and all later ones no longer count, and will be replaced. */
+void meta_mirror_cut(struct meta_mirror *mirror, uint64_t number);
+
+/* The newest batch that a start would reach from the checkpoint that `first` follows; 0: there is a gap. */
+static inline uint64_t meta_mirror_durable(const struct meta_mirror *mirror, uint64_t first)
+{
+    return mirror->gap_end > first ? 0 : mirror->synced;
+}
+
+/* Copies a batch after `added`: `count` bytes with header and padding, without the tag. */
 void meta_mirror_add(struct meta_mirror *mirror, uint64_t number, const uint8_t *bytes, size_t count);
 
-/* A checkpoint begins: the next batch starts a new file, and the mirror is no longer broken. */
+/* The next batch starts a new file, and the mirror is no longer broken. */
 void meta_mirror_rotate(struct meta_mirror *mirror);
 
 /* Removes the files that have only batches before `first`; UINT64_MAX: all. */

@@ -69,7 +69,7 @@
  *      snapshots
  *   7  holds, undo and temporary snapshots, postponed expiry, directories in the trash, limits on the trash,
  *      trash_when_full and DISPUTED; only DFS_FEATURE_FORMAT_7 converts a journal to it
- *   8  the settings risky_copies and snapshots_directory; only DFS_FEATURE_FORMAT_8 converts a journal to it
+ *   8  the settings risky_copies and snapshots_directory, and the stream; only DFS_FEATURE_FORMAT_8 converts a journal to it
  */
 #define META_FORMAT 8
 #define META_FORMAT_8 8
@@ -328,14 +328,19 @@
  *
  * Who may write it. draw: a random number of this claim. root: shows whether another server has the same root secret. released: the server has stopped, and
  * another one may claim at once. successor: this one should; zeros: any. was_isolated: data servers reach only the successor.
+ * revision: counts the changes of the in-sync set, which is `node` and those of the two standbys that are not zeros.
+ * 0: there is none, and the batches are in etcd.
  */
 #define META_FIELDS_R_TERM(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, epoch) ID(S, node) ADDR(S, addr) DFS_U64(NUM, S, timeout_ns) DFS_U64(NUM, S, draw) DFS_U64(NUM, S, root) \
     DFS_BOOL(NUM, S, released) \
-    ID(S, successor) DFS_BOOL(NUM, S, was_isolated)
+    ID(S, successor) DFS_BOOL(NUM, S, was_isolated) \
+    DFS_U64(NUM, S, revision) ID(S, standby_1) ID(S, standby_2)
 
-/* A sign of life of that server: the `count`-th of this claim. */
-#define META_FIELDS_R_BEAT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U64(NUM, S, draw) DFS_U64(NUM, S, count)
+/* A sign of life of that server: the `count`-th of this claim. committed: with an in-sync set, a batch that each
+ * leader must have. */
+#define META_FIELDS_R_BEAT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, draw) DFS_U64(NUM, S, count) DFS_U64(NUM, S, committed)
 
 /* What a metadata server tells the others. applied: its newest batch. checkpoint: replay over its newest checkpoint begins with this batch; 0: it has none.
  * count: grows each time. nodes: data servers that it hears. certificate_s: when its certificate for etcd expires (wall time); 0: not known. settings:
@@ -344,7 +349,8 @@
  * process with this identity; port 0: none. secret: the name of its newest data secret. is_called: data servers have asked
  * this standby for the leader since its last report. release: see core/wire/release.h.
  * http, auth_http: as in struct dfs_meta_config. wall_s: its clock; 0: not known.
- * missing_key, unreached_member: struct dfs_meta_host. echoes: it answers ECHO. The last two: struct dfs_obstacle. */
+ * missing_key, unreached_member: struct dfs_meta_host. echoes: it answers ECHO. The next two: struct dfs_obstacle.
+ * position: see meta_tail_position; 0: not known. */
 #define META_TOLD_SETTINGS_BYTES 80
 #define META_FIELDS_R_TOLD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ADDR(S, addr) DFS_U64(NUM, S, applied) DFS_U64(NUM, S, checkpoint) DFS_U64(NUM, S, count) DFS_U32(NUM, S, nodes) DFS_BOOL(NUM, S, leads) \
@@ -353,7 +359,8 @@
     DFS_U64(NUM, S, boot) ADDR(S, twin) DFS_U32(NUM, S, secret) DFS_BOOL(NUM, S, is_called) \
     TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_U32(NUM, S, release) PART(S, disk, disk) \
     ADDR(S, http) ADDR(S, auth_http) DFS_U64(NUM, S, wall_s) DFS_U8(NUM, S, missing_key) ADDR(S, unreached_member) \
-    DFS_BOOL(NUM, S, echoes) DFS_U8(NUM, S, obstacle) TEXT(S, obstacle_words, DFS_OBSTACLE_BYTES_MAX)
+    DFS_BOOL(NUM, S, echoes) DFS_U8(NUM, S, obstacle) TEXT(S, obstacle_words, DFS_OBSTACLE_BYTES_MAX) \
+    DFS_U64(NUM, S, position)
 
 /* clang-format on */
 

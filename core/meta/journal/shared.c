@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/env/marks.h"
+#include "core/meta/journal/tail.h"
 
 #include <string.h>
 
@@ -42,6 +43,8 @@ void meta_shared_applied(struct meta_journal *journal, uint64_t epoch, uint64_t 
     journal->bytes_since += bytes;
     journal->segment.offset += bytes;
     journal->shared.total += bytes;
+    if (next > meta_tail_last(journal) + 1) /* numbers are skipped */
+        meta_backlog_reset(&journal->backlog, next);
 }
 
 void meta_shared_open(struct meta_journal *journal, uint64_t epoch, uint64_t next, uint64_t mark)
@@ -162,14 +165,13 @@ static bool land(struct meta_journal *journal)
 
     DFS_ASSERT(at != NULL);
     struct dfs_buf *buf = dfs_container_of(at, struct dfs_buf, link);
+    struct meta_batch batch;
 
-    meta_mirror_add(&journal->mirror, journal->shared.number, buf->bytes, journal->shared.bytes - DFS_MAC_BYTES);
+    meta_batch_noted(buf->bytes, &batch);
+    meta_tail_put(journal, &batch, buf->bytes);
     dfs_buf_unref(buf);
-    journal->synced = journal->shared.number;
-    journal->segment.offset += journal->shared.bytes - DFS_MAC_BYTES;
-    journal->bytes_written += journal->shared.bytes - DFS_MAC_BYTES;
-    journal->bytes_since += journal->shared.bytes - DFS_MAC_BYTES;
-    journal->shared.total += journal->shared.bytes - DFS_MAC_BYTES;
+    journal->synced = journal->committed = journal->shared.number;
+    meta_journal_count_shared(journal, journal->shared.bytes - DFS_MAC_BYTES);
     journal->lead->append_at = 0;
     journal->shared.is_full = false;
     if (!dfs_list_empty(&journal->flight))

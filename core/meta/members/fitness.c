@@ -61,8 +61,7 @@ dfs_duration_ns meta_node_answer(const struct dfs_meta *meta, const struct meta_
 {
     const struct meta_control *control = &node->control;
     /* While etcd accepts nothing, the request has not even been sent. */
-    const bool is_held =
-        meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full || meta->journal->shared.is_full;
+    const bool is_held = meta_lead_is_cut_off(meta->lead) || meta_servers_block_changes(meta);
     const dfs_duration_ns waited = control->asked_since == 0 || is_held ? 0 : meta->fair - control->asked_since;
 
     return waited > control->took_ns ? waited : control->took_ns;

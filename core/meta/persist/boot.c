@@ -2,10 +2,12 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/env/directory.h"
 #include "core/env/marks.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/journal/tail.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/persist/following.h"
@@ -17,7 +19,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum boot_phase { BOOT_LISTING, BOOT_HEADS, BOOT_CHECKPOINT, BOOT_SEGMENTS, BOOT_NAMING, BOOT_MIRROR, BOOT_OPENING };
+enum boot_phase {
+    BOOT_LISTING,
+    BOOT_HEADS,
+    BOOT_CHECKPOINT,
+    BOOT_SEGMENTS,
+    BOOT_NAMING,
+    BOOT_SYNCING,
+    BOOT_MIRROR,
+    BOOT_OPENING
+};
 
 /* Which start wrote a segment, by its first sector; epoch 0: not readable. */
 struct boot_segment {
@@ -64,7 +75,8 @@ struct meta_boot {
     char (*unfinished)
         [DFS_FILE_NAME_BYTES_MAX]; /* checkpoints, to be removed once the directory is known to be metadata's own */
     size_t unfinished_count;
-    bool half; /* a restore into the directory was not finished */
+    bool is_doubtful; /* a file of the mirror could not be synced */
+    bool half;        /* a restore into the directory was not finished */
 };
 
 static void segment_next(struct dfs_meta *meta);
@@ -328,19 +340,50 @@ static void read_mirror(struct dfs_meta *meta)
     boot_read(meta, name, DFS_FRAME_BULK_BYTES_MAX);
 }
 
+/* A process that ended may have left batches in the page cache only, and this one will count them as synced. */
+static void sync_mirror(struct dfs_meta *meta)
+{
+    char name[DFS_FILE_NAME_BYTES_MAX];
+    const struct dfs_disk_op op = {.verb = DFS_DISK_CREATE,
+                                   .token = META_DISK_TOKEN(META_DISK_BOOT, ++meta->boot->reads),
+                                   .name = name,
+                                   .reopens = true};
+
+    meta_mirror_name(meta->journal->mirror.files[meta->boot->at], name);
+    meta->boot->phase = BOOT_SYNCING;
+    meta->env.disk->submit(meta->env.ctx, &op);
+}
+
+static void on_mirror_synced(struct dfs_meta *meta, enum dfs_status status)
+{
+    char name[DFS_FILE_NAME_BYTES_MAX];
+    const struct dfs_disk_op op = {.verb = DFS_DISK_FORGET, .token = META_DISK_TOKEN(META_DISK_BOOT, 0), .name = name};
+
+    meta_mirror_name(meta->journal->mirror.files[meta->boot->at], name);
+    if (status == DFS_OK)
+        meta->env.disk->submit(meta->env.ctx, &op);
+    meta->boot->is_doubtful |= status != DFS_OK;
+    meta->boot->phase = BOOT_MIRROR;
+    read_mirror(meta);
+}
+
 /* Reads the next file of the mirror that can continue the state. After the last one this server is a standby. */
 static void mirror_next(struct dfs_meta *meta)
 {
-    const struct meta_mirror *mirror = &meta->journal->mirror;
+    struct meta_mirror *mirror = &meta->journal->mirror;
     struct meta_boot *boot = meta->boot;
+    const uint64_t last = meta_tail_last(meta->journal);
 
     boot->offset = 0;
     while (boot->at + 1 < mirror->files_count && mirror->files[boot->at + 1] <= meta_checkpoint_batch(meta))
         boot->at++;
-    if (boot->at < mirror->files_count && mirror->files[boot->at] <= boot->scan.expected) {
-        read_mirror(meta);
+    if (boot->at < mirror->files_count && mirror->files[boot->at] <= last + 1) {
+        sync_mirror(meta);
         return;
     }
+    meta_mirror_begin(mirror, last);
+    if (boot->is_doubtful)
+        mirror->doubt_end = last + 1;
     meta->reports->mirror_read(meta, boot->scan.expected, boot->needed, boot->bytes);
     meta_boot_close(meta);
 }
@@ -349,28 +392,49 @@ static void mirror_next(struct dfs_meta *meta)
 static bool mirror_fits(const struct dfs_meta *meta, const struct meta_batch *batch)
 {
     const struct meta_epoch *in_force = meta_epochs_find(meta->epochs, meta->mark);
-    const uint64_t epoch = in_force == NULL ? 0 : in_force->number;
+    const bool follows_tail = batch->number > meta->boot->scan.expected;
+    const uint64_t epoch = follows_tail       ? meta_tail_position(meta->journal) >> 40
+                           : in_force == NULL ? 0
+                                              : in_force->number;
 
     return batch->epoch >= meta->epoch && (batch->number == batch->own ? epoch < batch->epoch : epoch == batch->epoch);
 }
 
-/* Damage ends the file and is no error: the shared journal has the rest. */
+/* With the stream, a batch may never have been committed, unless a later one says so. false: the start has failed. */
+static bool mirror_take(struct dfs_meta *meta, const struct meta_batch *batch, const uint8_t *bytes)
+{
+    struct meta_backlog *backlog = &meta->journal->backlog;
+    struct meta_scan *scan = &meta->boot->scan;
+    struct meta_batch applied;
+
+    meta_backlog_add(backlog, bytes, meta_batch_room(batch->bytes));
+    while (scan->expected <= batch->number &&
+           (scan->expected <= batch->synced || (meta->records->features & DFS_FEATURE_STREAM) == 0)) {
+        if (!meta_replay_backlog(meta, &meta->boot->arena, scan->expected++, &applied))
+            return false;
+        meta->boot->bytes += meta_batch_room(applied.bytes);
+    }
+    meta_backlog_trim(backlog, scan->expected - 1, meta->journal->backlog_bytes);
+    return true;
+}
+
+/* Damage ends the file and is no error: the shared journal, or the leader, has the rest. */
 static void on_mirror(struct dfs_meta *meta, const uint8_t *bytes, size_t count)
 {
+    const struct meta_mirror *mirror = &meta->journal->mirror;
     struct meta_boot *boot = meta->boot;
+    const uint64_t overruled = boot->at + 1 < mirror->files_count ? mirror->files[boot->at + 1] : UINT64_MAX;
     struct meta_batch batch;
     size_t at = 0;
 
     while (at < count && meta_batch_parse(bytes + at, count - at, META_MAGIC_JOURNAL, &batch) == META_BATCH_GOOD &&
-           batch.segment == 0 &&
-           (batch.number < boot->scan.expected || (batch.number == boot->scan.expected && mirror_fits(meta, &batch)))) {
-        if (batch.number == boot->scan.expected) {
-            if (!meta_replay_records(meta, &boot->arena, bytes + at + META_BATCH_HEADER_BYTES, batch.bytes,
-                                     "the local copy of the shared journal"))
-                return;
-            boot->scan.expected++;
-            boot->bytes += meta_batch_room(batch.bytes);
-        }
+           meta_batch_room(batch.bytes) <= count - at && batch.segment == 0 && batch.number < overruled) {
+        const uint64_t next = meta_tail_last(meta->journal) + 1;
+
+        if (batch.number > next || (batch.number == next && !mirror_fits(meta, &batch)))
+            break;
+        if (batch.number == next && !mirror_take(meta, &batch, bytes + at))
+            return;
         at += meta_batch_room(batch.bytes);
     }
     boot->offset += at;
@@ -407,9 +471,10 @@ static void shared_begin(struct dfs_meta *meta)
     meta->moves_local_journal = moves_to_shared(meta) && meta->journal->mirror.files_count == 0;
     boot->at = 0;
     boot->bytes = 0;
-    /* The process may have ended before the checkpoint's name was durable, and the leader trims the journal as soon as
-     * this server reports the checkpoint. */
-    if (boot->loaded != 0) {
+    meta_backlog_reset(&meta->journal->backlog, boot->scan.expected);
+    /* The process may have ended before the name of a file was durable, and the leader relies on what this server
+     * reports. */
+    if (boot->loaded != 0 || meta->journal->mirror.files_count > 0) {
         const struct dfs_disk_op op = {.verb = DFS_DISK_SYNC_DIR,
                                        .token = META_DISK_TOKEN(META_DISK_BOOT, ++boot->reads)};
 
@@ -759,7 +824,7 @@ void meta_boot_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
 
     if (boot == NULL || done->token != META_DISK_TOKEN(META_DISK_BOOT, boot->reads))
         return;
-    if (done->status != DFS_OK) {
+    if (done->status != DFS_OK && boot->phase != BOOT_SYNCING) {
         if (boot->phase == BOOT_LISTING)
             meta_fail(meta, done->status, "cannot list the journal directory");
         else if (boot->phase == BOOT_NAMING)
@@ -789,6 +854,9 @@ void meta_boot_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
     case BOOT_NAMING:
         boot->phase = BOOT_MIRROR;
         mirror_next(meta);
+        return;
+    case BOOT_SYNCING:
+        on_mirror_synced(meta, done->status);
         return;
     case BOOT_MIRROR:
         on_mirror(meta, boot->buf->bytes, count);

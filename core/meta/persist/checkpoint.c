@@ -255,9 +255,14 @@ static void checkpoint_begin(struct dfs_meta *meta)
     submit_temporary(meta, DFS_DISK_CREATE);
 }
 
+static bool has_damaged_mirror(const struct dfs_meta *meta)
+{
+    return meta->journal->mirror.broken || meta->journal->mirror.doubt_end > meta->checkpoint->newest_batch;
+}
+
 static bool is_due(const struct dfs_meta *meta)
 {
-    const bool repairs_mirror = meta->journal->mirror.broken && meta->now >= meta->checkpoint->repair_at;
+    const bool repairs_mirror = has_damaged_mirror(meta) && meta->now >= meta->checkpoint->repair_at;
 
     /* A standby may have the blocks of a file already, and not the file: the next batch has it. */
     return !meta->records->halfway &&
@@ -286,7 +291,7 @@ void meta_checkpoint_step(struct dfs_meta *meta)
         return;
     if (checkpoint->phase == CHECKPOINT_IDLE && is_due(meta)) {
         checkpoint->asked = false;
-        if (meta->journal->mirror.broken)
+        if (has_damaged_mirror(meta))
             checkpoint->repair_at = dfs_time_add(meta->now, MIRROR_REPAIR_EVERY_NS);
         meta->journal->bytes_since = 0; /* a failure is tried again only after as much more */
         enter(meta, CHECKPOINT_ROTATING, "journal");

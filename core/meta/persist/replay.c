@@ -67,6 +67,15 @@ bool meta_replay_records(struct dfs_meta *meta, struct dfs_arena *arena, const u
     return false;
 }
 
+bool meta_replay_backlog(struct dfs_meta *meta, struct dfs_arena *arena, uint64_t number, struct meta_batch *ret_batch)
+{
+    const uint8_t *bytes = meta_backlog_at(&meta->journal->backlog, number, ret_batch);
+    char where[64];
+
+    (void)snprintf(where, sizeof where, "batch %llu of the shared journal", (unsigned long long)number);
+    return meta_replay_records(meta, arena, bytes + META_BATCH_HEADER_BYTES, ret_batch->bytes, where);
+}
+
 bool meta_replay_end(struct dfs_meta *meta)
 {
     if (!meta_sharing_replayed(meta) || !meta_namespace_replayed(meta->ns)) {
@@ -148,7 +157,7 @@ void meta_epoch_begin(struct dfs_meta *meta)
                                                                                          : META_FORMAT_SESSIONS);
         if ((meta->config.initial_features & DFS_FEATURE_FORMAT_7) != 0)
             meta_append_format(meta, META_FORMAT_7);
-        if ((meta->config.initial_features & DFS_FEATURE_FORMAT_8) != 0)
+        if ((meta->config.initial_features & (DFS_FEATURE_FORMAT_8 | DFS_FEATURE_STREAM)) != 0)
             meta_append_format(meta, META_FORMAT_8);
         meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->config.initial_features});
     }

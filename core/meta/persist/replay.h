@@ -14,6 +14,10 @@
 bool meta_replay_records(struct dfs_meta *meta, struct dfs_arena *arena, const uint8_t *bytes, size_t count,
                          const char *where);
 
+/* The same for a batch of the backlog. */
+struct meta_batch;
+bool meta_replay_backlog(struct dfs_meta *meta, struct dfs_arena *arena, uint64_t number, struct meta_batch *ret_batch);
+
 #define META_WORDS_ANOTHER_CLUSTER "this metadata directory belongs to another cluster; check \"data_dir\""
 
 /* A newer build has written what this one cannot read. */

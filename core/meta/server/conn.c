@@ -30,7 +30,7 @@ static const struct dfs_path paths[] = {
     {META_PEER_KNOWN, "closed stranger slow idle timeout unexpected frame_bad replaced standby open", TO(CLOSED)},
     {META_PEER_KNOWN, "block_events", TO(CLOSED) | TO(KNOWN)},
     {META_PEER_KNOWN, "keys", TO(CLOSED)},
-    {META_PEER_KNOWN, "auth_report", TO(KNOWN)},
+    {META_PEER_KNOWN, "auth_report fetch", TO(KNOWN)},
     {META_PEER_KNOWN, "status", TO(CLOSED) | TO(KNOWN)},
     {META_PEER_KNOWN, CLIENT_MESSAGES, TO(KNOWN)},
     {META_PEER_KNOWN, "probed condition rehearsed", TO(KNOWN)},
@@ -91,6 +91,7 @@ void meta_conns_init(struct dfs_meta *meta)
     dfs_list_init(&meta->conns->all);
     dfs_list_init(&meta->conns->closed);
     dfs_links_init(&meta->conns->links);
+    dfs_buf_pool_init(&meta->conns->pool, (size_t)2 * DFS_METADATA_MAX * DFS_FRAME_BULK_BYTES_MAX);
     dfs_heap_init(&meta->conns->timers);
 }
 
@@ -195,6 +196,7 @@ static void peer_end(struct dfs_meta *meta, struct meta_peer *peer, bool gone, c
     case META_PEER_INVITED:
     case META_PEER_WATCHED:
     case META_PEER_STANDBY:
+    case META_PEER_FOLLOWER:
         return;
     case META_PEER_LEADER:
         meta->reports->leader_closed(meta);
@@ -244,6 +246,7 @@ void meta_conns_close(struct dfs_meta *meta)
         peer_free(peer);
     }
     dfs_links_close(&meta->conns->links);
+    dfs_buf_pool_close(&meta->conns->pool);
     dfs_free(meta->conns->slots);
     dfs_free(meta->conns->generations);
     dfs_free(meta->conns);
@@ -291,7 +294,8 @@ void meta_conns_accept(struct dfs_meta *meta, const struct dfs_event *event)
     peer = peer_new(meta, kind);
     peer->order = event->net.order;
     peer->from = *event->net.addr;
-    dfs_link_open(&peer->link, &meta->env, NULL, &meta->conns->links, event->net.conn, event->net.peer, peer);
+    dfs_link_open(&peer->link, &meta->env, kind == META_PEER_STANDBY ? &meta->conns->pool : NULL, &meta->conns->links,
+                  event->net.conn, event->net.peer, peer);
     dfs_heap_set(&meta->conns->timers, &peer->timer, dfs_time_add(meta->fair, meta->config.request_timeout_ns));
 }
 
@@ -329,6 +333,7 @@ static const char *peer_overdue(const struct dfs_meta *meta, const struct meta_p
     case META_PEER_AUTH:
         return "timeout";
     case META_PEER_STANDBY:
+    case META_PEER_FOLLOWER:
     case META_PEER_LEADER:
         return silence >= meta->config.request_timeout_ns ? "timeout" : NULL;
     }

@@ -22,13 +22,14 @@
 
 /* What a connection is to metadata; decides which messages it may send. */
 enum meta_peer_kind {
-    META_PEER_CLIENT,  /* any certificate that is no server's: speaks after a token */
-    META_PEER_DATA,    /* a certificate of a data server */
-    META_PEER_AUTH,    /* metadata's own connection to auth */
-    META_PEER_STANDBY, /* a certificate of a metadata server: a standby, or a control host's agent */
-    META_PEER_INVITED, /* metadata's own connection to an absent data server */
-    META_PEER_WATCHED, /* the leader's own connection to the auth server of a control host */
-    META_PEER_LEADER   /* metadata's own connection to the server that leads */
+    META_PEER_CLIENT,   /* any certificate that is no server's: speaks after a token */
+    META_PEER_DATA,     /* a certificate of a data server */
+    META_PEER_AUTH,     /* metadata's own connection to auth */
+    META_PEER_STANDBY,  /* a certificate of a metadata server: a standby, or a control host's agent */
+    META_PEER_INVITED,  /* metadata's own connection to an absent data server */
+    META_PEER_WATCHED,  /* the leader's own connection to the auth server of a control host */
+    META_PEER_FOLLOWER, /* the leader's own connection to a standby, for the stream */
+    META_PEER_LEADER    /* metadata's own connection to the server that leads */
 };
 
 #define META_PEER_PHASE_MAP(X) \
@@ -74,6 +75,7 @@ struct meta_conns {
     struct dfs_list all;
     struct dfs_list closed;
     struct dfs_links links;
+    struct dfs_buf_pool pool; /* for the batches that a leader sends */
     struct meta_peer **slots;
     uint32_t *generations;
     uint32_t slots_room;

@@ -125,6 +125,10 @@ struct dfs_meta {
     struct meta_checkpoint *checkpoint;
     struct meta_boot *boot; /* NULL while serving */
     struct meta_standby *standby;
+    struct meta_stream *stream;
+    struct meta_receiver *receiver;
+    struct meta_candidacy *candidacy;
+    struct meta_donor *donor;
     struct meta_recovery *recovery;
     struct meta_servers *servers;
     struct meta_settings *settings;

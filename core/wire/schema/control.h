@@ -7,13 +7,14 @@
 /* clang-format off */
 
 /* revision: counts the changes. flags: stored for the control agents. is_shared: the journal is in etcd.
- * ready: a bit for each host whose metadata server responds and has the metadata. auth_edition: as in the journal. */
+ * ready: a bit for each host whose metadata server responds and has the metadata. auth_edition: as in the journal.
+ * in_sync: a bit for each host in the in-sync set; 0: the journal is not streamed. */
 #define DFS_FIELDS_M_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_HOSTS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, revision) DFS_U32(NUM, S, flags) LIST(S, hosts, host, DFS_METADATA_MAX) \
     LIST(S, revoked, member, DFS_REVOKED_MAX) ID(S, leader) DFS_BOOL(NUM, S, is_shared) DFS_U32(NUM, S, ready) \
-    DFS_U64(NUM, S, auth_edition)
+    DFS_U64(NUM, S, auth_edition) DFS_U32(NUM, S, in_sync)
 
 /* Replaces the list if it still has this revision; otherwise PRECONDITION_FAILED. Identities that leave it are
  * revoked. */
@@ -81,6 +82,25 @@
 /* done: the client has the whole backup on stable storage; it repeats position and time. Answered by STATUS. */
 #define DFS_FIELDS_M_BACKUP_END(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) DFS_BOOL(NUM, S, done) DFS_U64(NUM, S, position) DFS_U64(NUM, S, taken_ms)
+
+/* The bulk, if any, has whole batches from `first` on. The standby's batches before `first` are the leader's; 0: that is
+ * not known yet. epoch, draw, revision: as in the term. ask: grows with each message. is_stuck: this is no sign of life.
+ * must_fetch: the leader cannot send the next batch. See core/meta/failover/stream.h. */
+#define DFS_FIELDS_M_STREAM(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, draw) DFS_U64(NUM, S, revision) DFS_U64(NUM, S, ask) \
+    DFS_U64(NUM, S, committed) DFS_U64(NUM, S, first) DFS_BOOL(NUM, S, is_stuck) DFS_BOOL(NUM, S, must_fetch)
+
+/* ask: of the newest STREAM. matched: up to this batch, the standby has the leader's journal. durable: and up to this
+ * one on stable storage; 0: its files have a gap. streams: it has read a term with an in-sync set.
+ * applied, mark: its newest committed batch, and the epoch of that. position: of its newest batch. */
+#define DFS_FIELDS_M_STREAM_ACK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, ask) DFS_U64(NUM, S, matched) DFS_U64(NUM, S, durable) DFS_BOOL(NUM, S, streams) \
+    DFS_U64(NUM, S, applied) DFS_U64(NUM, S, mark) DFS_U64(NUM, S, position)
+
+/* mark and batch: as in BACKUP. checkpoint 0: answered by BACKUP_FILES, or by NOT_FOUND if the leader has none that is
+ * of use. Otherwise by BACKUP_DATA. Unlike a backup, it works while nothing can be committed. */
+#define DFS_FIELDS_M_FETCH(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, mark) DFS_U64(NUM, S, batch) DFS_U64(NUM, S, checkpoint) DFS_U64(NUM, S, offset)
 
 /* clang-format on */
 

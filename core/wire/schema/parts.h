@@ -195,10 +195,14 @@ enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
 #define DFS_FEATURE_EXTENTS 1u
 #define DFS_FEATURE_ACLS 2u
 #define DFS_FEATURE_SNAPSHOTS 4u
-#define DFS_FEATURE_FORMAT_7 8u  /* all that needs this format of the journal (core/meta/journal/record.h) */
-#define DFS_FEATURE_PACKS 16u    /* data servers store small blocks in packs; it implies FORMAT_7 */
-#define DFS_FEATURE_FORMAT_8 32u /* as FORMAT_7, which it implies */
-#define DFS_FEATURES_ALL (DFS_FEATURES_DEFAULT | DFS_FEATURE_ACLS | DFS_FEATURE_PACKS | DFS_FEATURE_FORMAT_8)
+#define DFS_FEATURE_FORMAT_7 8u      /* all that needs this format of the journal (core/meta/journal/record.h) */
+#define DFS_FEATURE_PACKS 16u        /* data servers store small blocks in packs; it implies FORMAT_7 */
+#define DFS_FEATURE_FORMAT_8 32u     /* as FORMAT_7, which it implies */
+#define DFS_FEATURE_STREAM 64u       /* from three metadata servers on, the journal leaves etcd; it implies FORMAT_8 */
+#define DFS_FEATURE_STREAM_PAIR 128u /* it does so with two, which is less durable; it implies STREAM */
+#define DFS_FEATURES_ALL \
+    (DFS_FEATURES_DEFAULT | DFS_FEATURE_ACLS | DFS_FEATURE_PACKS | DFS_FEATURE_FORMAT_8 | DFS_FEATURE_STREAM | \
+     DFS_FEATURE_STREAM_PAIR)
 #define DFS_FEATURES_DEFAULT (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7) /* of a new cluster */
 
 /* Flags of a control host. WITNESS: it runs only etcd. PRIMARY: its auth server is the primary. JOINING: it has not
@@ -346,6 +350,9 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     DFS_U64(NUM, S, mark) DFS_U64(NUM, S, epoch) DFS_BOOL(NUM, S, foreign) DFS_U64(NUM, S, blocks) \
     DFS_U64(NUM, S, bytes) \
     DFS_U64(NUM, S, due_ms)
+/* With the streamed journal, the leader is IN_SYNC too. */
+enum dfs_standby_role { DFS_STANDBY_OF_ETCD, DFS_STANDBY_IN_SYNC, DFS_STANDBY_SPARE };
+
 /* One of several metadata servers. behind: batches of the journal that it has not applied. unsaved: batches since its
  * newest checkpoint; UINT64_MAX: it has none. silent_ms: since it said something last. nodes: data servers that it
  * hears. */

@@ -36,7 +36,8 @@
  * scrubbed, unscrubbed: count the members that have reported a complete scrub, and the others. scrub_oldest_ms: the age
  * of the oldest such scrub.
  * degraded: blocks that are not lost, but have too few replicas on running, fit servers. unreadable: those with none.
- * stops: DFS_STOPS_... now. explained: one bit for each check that only repeats that hosts are down. */
+ * stops: DFS_STOPS_... now. explained: one bit for each check that only repeats that hosts are down.
+ * metadata_roles: enum dfs_standby_role, one for each of `metadata`. */
 #define DFS_MACHINES_SHOWN_MAX 128
 #define DFS_RELEASES_MAX 16
 enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUSTER }; /* of the newest backup */
@@ -62,7 +63,8 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
     DFS_U64(NUM, S, degraded) DFS_U64(NUM, S, unreadable) DFS_U8(NUM, S, stops) DFS_U64(NUM, S, explained) \
     DFS_U32(NUM, S, machines_total) LIST(S, machines, machine, DFS_MACHINES_SHOWN_MAX) \
     PART(S, trash, trash_state) DFS_U32(NUM, S, services) \
-    DFS_U32(NUM, S, scrubbed) DFS_U32(NUM, S, unscrubbed) DFS_U64(NUM, S, overhead_bytes)
+    DFS_U32(NUM, S, scrubbed) DFS_U32(NUM, S, unscrubbed) DFS_U64(NUM, S, overhead_bytes) \
+    LIST(S, metadata_roles, number, DFS_METADATA_MAX)
 #define DFS_FIELDS_M_NODES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, after)
 #define DFS_FIELDS_M_NODES_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, nodes, node, 256)

@@ -99,7 +99,7 @@ static bool may_wait(uint32_t number)
 {
     return number == DFS_MSG_HELLO || number == DFS_MSG_HEALTH || number == DFS_MSG_BACKUP ||
            number == DFS_MSG_BACKUP_READ || number == DFS_MSG_BACKUP_END || number == DFS_MSG_INVENTORY_END ||
-           number == DFS_MSG_LOCK;
+           number == DFS_MSG_LOCK || number == DFS_MSG_FETCH;
 }
 
 static void check_lost(struct sim_run *run, const struct state *state, struct end *end, const struct sim_host *host)
@@ -253,7 +253,7 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
 static const struct sim_message_hook messages[] = {
     {DFS_MSG_STATUS, SIM_SENT, on_status},
     DFS_REQUEST_MAP(REQUEST_ROW) DFS_REPLY_MAP(REPLY_ROW)
-    REQUEST(HELLO) REQUEST(GET_OPEN) REQUEST(BLOCK_BAD)
+    REQUEST(HELLO) REQUEST(FETCH) REQUEST(GET_OPEN) REQUEST(BLOCK_BAD)
     REQUEST(PUT_OPEN) REQUEST(PUT_PLACE) REQUEST(PUT_COMMIT) REQUEST(PUT_ABORT)
     REQUEST(LOGIN) REQUEST(LOGIN_AGAIN) REQUEST(REFRESH) REPLY(TOKEN)
     REQUEST(KEYS_GET) REPLY(KEYS) REQUEST(ENROLL) REPLY(ENROLLED) REQUEST(KEEP) REPLY(KEPT)

@@ -15,6 +15,7 @@
 #include "sim/checkers/checkers.h"
 #include "sim/world/settings.h"
 #include "sim/world/exemptions.h"
+#include "sim/world/term.h"
 
 #include <string.h>
 
@@ -192,13 +193,17 @@ static void on_tell(struct sim_run *run, struct journal *journal, const struct s
                                                .at = sim_world_now(run->world)};
 }
 
-static void on_claim(struct sim_run *run, struct journal *journal, const struct sim_log_event *event)
+/* The members of an in-sync set may confirm a leader until one of them takes over, and not only until it claims. */
+static void depose(struct sim_run *run, struct journal *journal, const struct sim_host *successor, uint64_t epoch,
+                   bool has_begun)
 {
     for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++) {
         struct sim_host *host = sim_cluster_meta_node(run->cluster, i)->host;
-        const struct dfs_meta *meta = host != event->host && sim_host_is_up(host) ? sim_host_machine(host) : NULL;
+        const struct dfs_meta *meta = host != successor && sim_host_is_up(host) ? sim_host_machine(host) : NULL;
 
         if (meta == NULL || meta->lead->phase != META_LEAD_LEADING || journal->deposed[i].draw == meta->lead->draw)
+            continue;
+        if (meta_lead_streams(meta->lead) || meta->lead->is_changing ? !has_begun || meta->epoch >= epoch : has_begun)
             continue;
         journal->deposed[i].life = sim_host_lives(host);
         journal->deposed[i].draw = meta->lead->draw;
@@ -209,14 +214,16 @@ static void on_claim(struct sim_run *run, struct journal *journal, const struct 
 static void journal_after_step(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_event *event,
                                dfs_time_ns deadline)
 {
-    const struct journal *journal = arg;
+    struct journal *journal = arg;
 
     (void)deadline;
-    if (event->kind != DFS_EV_LOG)
+    if (run->cluster->log == NULL || (event->kind != DFS_EV_LOG && event->kind != DFS_EV_RECV))
         return;
     const struct meta_lead *lead = ((const struct dfs_meta *)sim_host_machine(host))->lead;
     const uint32_t server = number_of(run, host);
 
+    if (event->kind == DFS_EV_LOG && lead->phase == META_LEAD_LEADING && meta_lead_streams(lead))
+        depose(run, journal, host, lead->term.epoch, true);
     if (journal->deposed[server].life == sim_host_lives(host) && journal->deposed[server].draw == lead->draw &&
         lead->confirmed > journal->deposed[server].asked)
         sim_run_violation(run, "journal", host,
@@ -235,8 +242,8 @@ static void journal_happened(struct sim_run *run, void *arg, const struct sim_lo
         on_tell(run, journal, event);
     else if (event->op->verb == DFS_LOG_TRIM)
         on_trim(run, journal, event);
-    else if (event->op->verb == DFS_LOG_CLAIM)
-        on_claim(run, journal, event);
+    else if (sim_term_changes_hands(event))
+        depose(run, journal, event->host, 0, false);
 }
 
 /* An operator has put the journal back: numbers are used again. */
@@ -311,28 +318,13 @@ static uint32_t reign_of(const struct sim_run *run, const struct orders *orders,
     return 0;
 }
 
-static uint64_t draw_of(struct dfs_log_record term)
-{
-    struct dfs_rd r = dfs_rd_make(term.at, term.count);
-    struct dfs_arena arena;
-    enum meta_record_number number;
-    union meta_any_record record;
-
-    dfs_arena_init(&arena, DFS_DECODE_BYTES_MAX);
-    const enum dfs_status status = meta_record_decode(&r, &arena, &number, &record);
-
-    dfs_arena_close(&arena);
-    DFS_ASSERT(status == DFS_OK && number == META_RECORD_TERM);
-    return record.term.draw;
-}
-
 static void orders_happened(struct sim_run *run, void *arg, const struct sim_log_event *event)
 {
     struct orders *orders = arg;
 
     if (event->op->verb != DFS_LOG_CLAIM || event->status != DFS_OK)
         return;
-    const uint64_t draw = draw_of(event->op->claim);
+    const uint64_t draw = sim_term_of(event->op->claim).draw;
 
     if (draw == orders->draw) /* a leader that hands over writes its own term again */
         return;

@@ -86,16 +86,20 @@ struct upload {
     struct listed_copy *listed_copies;
 };
 
+/* The journal file that a metadata server synced last. */
+struct searched {
+    char name[DFS_FILE_NAME_BYTES_MAX];
+    uint64_t life;
+    uint64_t bytes;
+};
+
 struct state {
     size_t part;             /* offset of struct upload in a file's record */
     struct upload **pending; /* commits that are not in the durable journal yet */
     size_t pending_count;
     size_t pending_room;
     struct member *members; /* indexed by data server */
-    /* the journal file that was synced last; `segment_bytes` of it were searched */
-    char segment[DFS_FILE_NAME_BYTES_MAX];
-    uint64_t segment_life; /* a server that starts on an older disk may use the same name again */
-    uint64_t segment_bytes;
+    struct searched searched[SIM_METADATA_MAX];
     uint8_t *bytes;
     size_t bytes_room;
 };
@@ -274,26 +278,33 @@ static void search(struct state *state, const uint8_t *bytes, size_t count)
 static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_event *event)
 {
     struct state *state = arg;
+    /* With the stream, the checker in_sync judges which servers must have a batch. */
+    const char *prefix = run->cluster->log == NULL ? "journal-" : run->scenario->cluster.stream ? "batches-" : NULL;
+    uint32_t server = 0;
 
-    if (event->host != run->cluster->meta.host || run->cluster->log != NULL || event->done->status != DFS_OK)
+    if (prefix == NULL || event->done->status != DFS_OK || strncmp(event->name, prefix, strlen(prefix)) != 0)
         return;
-    if (strncmp(event->name, "journal-", 8) != 0)
+    while (server < sim_cluster_metas(run->cluster) && sim_cluster_meta_node(run->cluster, server)->host != event->host)
+        server++;
+    if (server == sim_cluster_metas(run->cluster))
         return;
+    struct searched *searched = &state->searched[server];
     const struct sim_file *file = sim_disk_find(event->disk, SIM_DURABLE, event->name);
 
     if (file == NULL)
         file = sim_disk_find(event->disk, SIM_NOW, event->name);
     if (file == NULL)
         return;
-    if (strcmp(state->segment, event->name) != 0 || state->segment_life != sim_host_lives(event->host)) {
-        state->segment_life = sim_host_lives(event->host);
-        memset(state->segment, 0, sizeof state->segment);
-        strncpy(state->segment, event->name, sizeof state->segment - 1);
-        state->segment_bytes = 0;
+    if (strcmp(searched->name, event->name) != 0 || searched->life != sim_host_lives(event->host) ||
+        event->done->verb == DFS_DISK_CREATE) {
+        searched->life = sim_host_lives(event->host);
+        memset(searched->name, 0, sizeof searched->name);
+        strncpy(searched->name, event->name, sizeof searched->name - 1);
+        searched->bytes = 0;
     }
     const uint64_t end = sim_file_bytes(file, SIM_DURABLE);
     /* An id may begin in the bytes that were searched last. */
-    const uint64_t begin = state->segment_bytes < DFS_ID_BYTES ? 0 : state->segment_bytes - DFS_ID_BYTES;
+    const uint64_t begin = searched->bytes < DFS_ID_BYTES ? 0 : searched->bytes - DFS_ID_BYTES;
 
     if (end <= begin)
         return;
@@ -308,8 +319,8 @@ static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_e
     search(state, state->bytes, used);
     while (used > 0 && state->bytes[used - 1] == 0) /* later batches overwrite the zeros at the end */
         used--;
-    if (begin + used > state->segment_bytes)
-        state->segment_bytes = begin + used;
+    if (begin + used > searched->bytes)
+        searched->bytes = begin + used;
 }
 
 /* Several metadata servers have the journal in their log. */

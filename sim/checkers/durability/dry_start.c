@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/journal/tail.h"
 #include "core/meta/persist/boot.h"
 #include "core/meta/persist/replay.h"
 
@@ -27,6 +28,48 @@ const struct sim_file *sim_surviving_file(const struct sim_disk *disk, const cha
     return file == sim_disk_find(disk, SIM_NOW, name) ? file : NULL;
 }
 
+struct search {
+    const struct sim_disk *disk;
+    bool is_damaged;
+};
+
+static bool find_damage(void *arg, const char *name, const struct sim_file *file)
+{
+    struct search *search = arg;
+
+    (void)name;
+    search->is_damaged = sim_disk_rotted_at(search->disk, file) != DFS_NEVER;
+    return !search->is_damaged;
+}
+
+bool sim_disk_is_intact(const struct sim_disk *disk)
+{
+    struct search search = {.disk = disk};
+
+    sim_disk_each(disk, SIM_DURABLE, find_damage, &search);
+    return !search.is_damaged && sim_disk_vanished_at(disk) == DFS_NEVER;
+}
+
+struct meta_batch sim_durable_batch(const struct sim_file *file, uint64_t *offset)
+{
+    uint8_t sector[META_SECTOR_BYTES];
+    struct meta_batch batch;
+    size_t count = sim_file_read(file, SIM_DURABLE, *offset, sector, sizeof sector);
+    enum meta_batch_verdict verdict = meta_batch_parse(sector, count, META_MAGIC_JOURNAL, &batch);
+
+    for (size_t room = 8 * sizeof sector; verdict == META_BATCH_SHORT && room <= 8 * META_BATCH_BYTES_MAX; room *= 8) {
+        uint8_t *bytes = dfs_alloc(room);
+
+        count = sim_file_read(file, SIM_DURABLE, *offset, bytes, room);
+        verdict = meta_batch_parse(bytes, count, META_MAGIC_JOURNAL, &batch);
+        dfs_free(bytes);
+    }
+    if (verdict != META_BATCH_GOOD)
+        return (struct meta_batch){.number = 0};
+    *offset += meta_batch_room(batch.bytes);
+    return batch;
+}
+
 /* The environment ------------------------------------------------------------------------------------------------- */
 
 /* Writes and removals are never done, so a local journal stops where it would begin its new epoch. */
@@ -34,7 +77,7 @@ static void submit(void *ctx, const struct dfs_disk_op *op)
 {
     struct boot *boot = ctx;
 
-    if (op->verb != DFS_DISK_LIST && op->verb != DFS_DISK_READ && op->verb != DFS_DISK_SYNC_DIR)
+    if (op->verb != DFS_DISK_LIST && op->verb != DFS_DISK_READ && op->verb != DFS_DISK_SYNC_DIR && !op->reopens)
         return;
     boot->op = *op;
     boot->has_op = true;
@@ -58,10 +101,13 @@ static void ignore(void *ctx, const struct dfs_trace *trace)
 static void on_mirror_read(struct dfs_meta *meta, uint64_t next, uint64_t needed, uint64_t bytes)
 {
     struct sim_dry_start *result = ((struct boot *)meta->env.ctx)->result;
+    struct meta_batch batch;
 
     (void)bytes;
-    result->batch = next - 1;
-    result->is_consistent = next > needed;
+    result->batch = meta_tail_last(meta->journal);
+    result->is_consistent = result->batch >= needed;
+    while (next <= result->batch && meta_replay_backlog(meta, &meta->scratch, next, &batch)) /* as a new leader does */
+        next++;
 }
 
 static bool add_entry(void *arg, const char *name, const struct sim_file *file)

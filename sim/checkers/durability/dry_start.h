@@ -7,6 +7,7 @@
 #define DFS_SIM_CHECKERS_DURABILITY_DRY_START_H
 
 #include "core/base/limits.h"
+#include "core/meta/journal/batch.h"
 #include "net_sim/disk_sim.h"
 #include "sim/checkers/control/digests.h"
 
@@ -19,6 +20,12 @@ struct sim_dry_start {
 
 /* The file of this name in that view; NULL: none. Read it with SIM_DURABLE. */
 const struct sim_file *sim_surviving_file(const struct sim_disk *disk, const char *name);
+
+/* Whether the disk has not vanished, and none of its files has a flipped bit. */
+bool sim_disk_is_intact(const struct sim_disk *disk);
+
+/* Reads the journal batch at *offset from stable storage, and moves behind it. Number 0: there is no valid one. */
+struct meta_batch sim_durable_batch(const struct sim_file *file, uint64_t *offset);
 
 /* `live` is the server that uses the disk. `unreadable` names a file whose reads fail; NULL: none. */
 void sim_dry_start(const struct dfs_meta *live, const struct sim_disk *disk, const char *unreadable,

@@ -47,50 +47,7 @@ static uint64_t durable_batch(const struct dfs_meta *meta)
     return meta_journal_is_shared(meta->journal) ? meta->journal->mirror.synced : meta->journal->synced;
 }
 
-struct search {
-    const struct sim_disk *disk;
-    bool is_damaged;
-};
-
-static bool find_damage(void *arg, const char *name, const struct sim_file *file)
-{
-    struct search *search = arg;
-
-    (void)name;
-    search->is_damaged = sim_disk_rotted_at(search->disk, file) != DFS_NEVER;
-    return !search->is_damaged;
-}
-
-static bool is_intact(const struct sim_disk *disk)
-{
-    struct search search = {.disk = disk};
-
-    sim_disk_each(disk, SIM_DURABLE, find_damage, &search);
-    return !search.is_damaged && sim_disk_vanished_at(disk) == DFS_NEVER;
-}
-
 /* Acknowledgements ------------------------------------------------------------------------------------------------- */
-
-/* Reads the batch at the server's offset, and moves behind it. Returns its number; 0: there is no valid one. */
-static uint64_t read_batch(struct server *server, const struct sim_file *file)
-{
-    uint8_t sector[META_SECTOR_BYTES];
-    struct meta_batch batch;
-    size_t count = sim_file_read(file, SIM_DURABLE, server->offset, sector, sizeof sector);
-    enum meta_batch_verdict verdict = meta_batch_parse(sector, count, META_MAGIC_JOURNAL, &batch);
-
-    for (size_t room = 8 * sizeof sector; verdict == META_BATCH_SHORT && room <= 8 * META_BATCH_BYTES_MAX; room *= 8) {
-        uint8_t *bytes = dfs_alloc(room);
-
-        count = sim_file_read(file, SIM_DURABLE, server->offset, bytes, room);
-        verdict = meta_batch_parse(bytes, count, META_MAGIC_JOURNAL, &batch);
-        dfs_free(bytes);
-    }
-    if (verdict != META_BATCH_GOOD)
-        return 0;
-    server->offset += meta_batch_room(batch.bytes);
-    return batch.number;
-}
 
 /* The server has just synced the file `name`, and counts the batches up to `synced` as durable. */
 static void check_synced(struct sim_run *run, struct server *server, struct sim_host *host, const char *name,
@@ -104,8 +61,8 @@ static void check_synced(struct sim_run *run, struct server *server, struct sim_
         server->offset = 0;
     (void)snprintf(server->file, sizeof server->file, "%s", name);
     while (found != 0 && found != synced)
-        found = read_batch(server, file);
-    if (found == 0 && is_intact(disk))
+        found = sim_durable_batch(file, &server->offset).number;
+    if (found == 0 && sim_disk_is_intact(disk))
         sim_run_violation(run, "power_cut", host,
                           "the server counts journal batch %llu as synced, but a power failure would lose it from %s",
                           (unsigned long long)synced, name);
@@ -116,12 +73,14 @@ static void before_step(struct sim_run *run, void *arg, struct sim_host *host, c
 {
     const struct dfs_meta *meta = sim_host_machine(host);
 
-    if (event->kind != DFS_EV_DISK || event->disk.verb != DFS_DISK_SYNC)
+    if (event->kind != DFS_EV_DISK || (event->disk.verb != DFS_DISK_SYNC && event->disk.verb != DFS_DISK_CREATE))
         return;
     struct server *server = server_of(run, arg, host);
 
     if (server == NULL)
         return;
+    if (event->disk.verb == DFS_DISK_CREATE && META_DISK_OWNER(event->disk.token) == META_DISK_MIRROR)
+        server->file[0] = '\0'; /* the new file may have the same name */
     server->synced_before = durable_batch(meta);
     if (meta_journal_is_shared(meta->journal))
         meta_mirror_name(meta->journal->mirror.file, server->syncing);
@@ -229,9 +188,9 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
         follow_mirror(server, meta->journal);
     if (has_synced && durable_batch(meta) > server->synced_before)
         check_synced(run, server, host, server->syncing, durable_batch(meta));
-    if (is_first_look && !is_shared && meta->epoch > 1 && is_intact(sim_host_disk(host)))
+    if (is_first_look && !is_shared && meta->epoch > 1 && sim_disk_is_intact(sim_host_disk(host)))
         check_first_sync(run, host);
-    else if (has_cleaned && server->has_served && is_intact(sim_host_disk(host)))
+    else if (has_cleaned && server->has_served && sim_disk_is_intact(sim_host_disk(host)))
         check_cleanup(run, server, host);
     server->has_served |= is_first_look;
     if (has_cleaned)
