@@ -3,6 +3,7 @@
  * still get lost, so a mismatch counts only if every one of several attempts has one.
  */
 #include "core/base/mem.h"
+#include "core/data/data_internal.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 #include "sim/nemesis/nemesis.h"
@@ -50,6 +51,18 @@ static uint32_t count_of(uint64_t servers)
     return (uint32_t)__builtin_popcountll(servers);
 }
 
+/* A deletion that found no room in the log counts until a restart, although the record stays in its pack. */
+static bool was_deleted(const struct census *census, const struct sim_block *block)
+{
+    const struct sim_node *node = &census->run->cluster->data[census->current];
+    const struct dfs_data *data = sim_host_machine(node->host);
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    dfs_block_name(&block->id, name);
+    return block->live == 0 && sim_disk_find(node->disk, SIM_NOW, name) == NULL &&
+           data_block_find(&data->store.index, &block->id) == NULL;
+}
+
 static bool count_file(void *arg, const char *name, const struct sim_file *file)
 {
     struct census *census = arg;
@@ -65,6 +78,8 @@ static bool count_file(void *arg, const char *name, const struct sim_file *file)
         census->is_damaged = true;
         return true;
     }
+    if (was_deleted(census, known))
+        return true;
     if (block == NULL) {
         block = dfs_alloc(sizeof *block);
         *block = (struct block){.id = id, .length_bytes = known->length_bytes, .next = census->blocks};

@@ -146,6 +146,10 @@ void sim_swarm_aimed(struct swarm *swarm);
 /* swarm_metadata.c: adds the faults that only several metadata servers can have. */
 void sim_swarm_metadata(const struct swarm *drawn);
 
+/* A takeover delays repair. Where two servers are lost for good, the second loss may then come before the first is
+ * repaired. */
+bool sim_swarm_may_have_troubles(const struct sim_scenario *scenario);
+
 /* swarm_rows.c: draws the keys of a table for which it has a range. `number` tells the object from others. */
 void sim_swarm_rows(const struct swarm *swarm, const struct dfs_keytable *table, uint64_t number, void *base);
 

@@ -67,8 +67,7 @@ static bool has_forged_replicas(const struct sim_scenario *scenario)
     return false;
 }
 
-/* A takeover delays repair. Where two servers are lost for good, the second loss may then come before the first is repaired. */
-static bool may_have_troubles(const struct sim_scenario *scenario)
+bool sim_swarm_may_have_troubles(const struct sim_scenario *scenario)
 {
     uint32_t lasting = 0;
 
@@ -110,11 +109,11 @@ void sim_swarm_metadata(const struct swarm *drawn)
     if (servers > 1 && chance(&swarm, DRAW_METADATA, 4, QUOTA_PERCENT))
         small_quota(&swarm);
     /* A gateway's fault has a trigger too, but must not bring a storm to a day that loses several servers. */
-    const bool needs_calm = drawn->meta_has_its_day && !may_have_troubles(scenario);
+    const bool needs_calm = drawn->meta_has_its_day && !sim_swarm_may_have_troubles(scenario);
 
     if (servers < 2 || (!needs_calm && sim_swarm_storm_metadata(&swarm)))
         return;
-    if (!may_have_troubles(scenario)) {
+    if (!sim_swarm_may_have_troubles(scenario)) {
         shorten_pauses(scenario);
         return;
     }

@@ -376,7 +376,7 @@ static struct sim_host_ref host_of_mark(struct storm *storm, const char *area)
 {
     if (has_word("pack data", area))
         return host_of(storm, SIM_HOST_DATA);
-    if (has_word("journal leader recall", area))
+    if (has_word("journal stream leader recall", area))
         return host_of_role(storm, dfs_meta_gates);
     return host_of_role(storm, has_word("mount replacement", area) ? dfs_files_gates : dfs_client_gates);
 }

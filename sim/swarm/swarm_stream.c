@@ -1,16 +1,141 @@
 #include "sim/swarm/swarm_stream.h"
 
-#define STREAM_PERCENT 70
+#include <stdio.h>
 
-/* Numbers within DRAW_STREAM. */
-enum { WANTED };
+#define STREAM_PERCENT 70
+#define INCIDENT_PERCENT 70 /* of the seeds that can take one */
+
+/* Numbers within DRAW_STREAM. Those of an incident follow. */
+enum { WANTED, HAS_INCIDENT, WHICH, WHEN, BACKLOG, INCIDENT };
+
+struct incident {
+    struct swarm *swarm;
+    int64_t at_ns;
+    uint64_t rolls;
+};
+
+static int64_t roll(struct incident *incident, int64_t low, int64_t high)
+{
+    return between(incident->swarm, DRAW_STREAM, INCIDENT + incident->rolls++, low, high);
+}
+
+static struct sim_fault *add(struct incident *incident, enum sim_fault_kind kind, int64_t least_ms, int64_t most_ms)
+{
+    struct sim_fault *fault =
+        sim_swarm_fault(incident->swarm, kind, incident->at_ns, MS(roll(incident, least_ms, most_ms)));
+
+    fault->unsynced =
+        kind == SIM_FAULT_CRASH ? (int)roll(incident, SIM_UNSYNCED_LOSE, SIM_UNSYNCED_CACHED) : fault->unsynced;
+    return fault;
+}
+
+static uint32_t any_server(struct incident *incident)
+{
+    return (uint32_t)roll(incident, 0, incident->swarm->scenario->cluster.metadata - 1);
+}
+
+/* Crashes the server that reaches the mark, which is the leader by then. */
+static void crash_after(struct incident *incident, const char *mark, int64_t most_ms)
+{
+    struct sim_fault *crash = add(incident, SIM_FAULT_CRASH, 20, 500);
+
+    sim_host_refs_add(&crash->hosts, SIM_HOST_LEADER, 0);
+    crash->at_ns = 0;
+    crash->triggered = true;
+    crash->after_ns = MS(roll(incident, 0, most_ms));
+    crash->on = (struct sim_trigger){.event = SIM_EVENT_MARK, .nth = 1};
+    (void)snprintf(crash->on.mark, sizeof crash->on.mark, "%s", mark);
+}
+
+/* The set changes while commits continue, and the leader learns the outcome late. */
+static void uncertain_change(struct incident *incident)
+{
+    struct sim_fault *fault = add(incident, SIM_FAULT_JOURNAL, 1000, 4000);
+
+    fault->journal = roll(incident, 0, 1) == 0 ? SIM_JOURNAL_LOST_ANSWERS : SIM_JOURNAL_LATE_OPERATIONS;
+    fault->log_operation = 1 + DFS_LOG_CLAIM;
+    for (int64_t i = roll(incident, 1, 3); i > 0; i--) {
+        fault = add(incident, SIM_FAULT_PAUSE, 260, 900);
+        sim_host_refs_add(&fault->hosts, SIM_HOST_META, any_server(incident));
+        incident->at_ns += MS(roll(incident, 0, 500));
+    }
+    if (roll(incident, 0, 1) == 0)
+        crash_after(incident, "stream.member_replaced", 600);
+}
+
+/* Clients and etcd still reach the leader, whose last batches are never committed. */
+static void leader_without_standbys(struct incident *incident)
+{
+    struct sim_fault *fault = add(incident, SIM_FAULT_PARTITION, 300, 8000);
+    const uint32_t leader = any_server(incident);
+
+    fault->groups_count = 2;
+    for (uint32_t i = 0; i < incident->swarm->scenario->cluster.metadata; i++)
+        sim_host_refs_add(&fault->groups[i != leader], SIM_HOST_META, i);
+}
+
+/* The old leader returns to a successor that has restarted. */
+static void leader_returns(struct incident *incident)
+{
+    sim_host_refs_add(&add(incident, SIM_FAULT_PAUSE, 2600, 4500)->hosts, SIM_HOST_LEADER, 0);
+    crash_after(incident, "stream.member_replaced", 300);
+}
+
+/* All servers lose power, and one of them returns with less than it had synced. */
+static void disk_rolled_back(struct incident *incident)
+{
+    const uint32_t victim = any_server(incident);
+    struct sim_fault *fault = add(incident, SIM_FAULT_CRASH, 100, 4000);
+
+    for (uint32_t i = 0; i < incident->swarm->scenario->cluster.metadata; i++) {
+        if (i != victim)
+            sim_host_refs_add(&fault->hosts, SIM_HOST_META, i);
+    }
+    fault = sim_swarm_fault(incident->swarm, SIM_FAULT_START_ON, incident->at_ns, 0);
+    sim_host_refs_add(&fault->hosts, SIM_HOST_META, victim);
+    fault->disk = roll(incident, 0, 3) == 0 ? SIM_START_EMPTY : SIM_START_OLDER;
+    fault->taken_seen = fault->disk == SIM_START_OLDER;
+    fault->taken_ns = fault->taken_seen ? incident->at_ns - MS(1 << roll(incident, 5, 10)) : 0;
+}
+
+/* Expectations rely on the times of the other faults, and a lost disk is survivable only without a second failure. */
+static bool takes_incident(const struct swarm *swarm, bool loses_disk)
+{
+    const struct sim_scenario *scenario = swarm->scenario;
+
+    for (size_t i = 0; i < scenario->faults_count; i++) {
+        const struct sim_fault *fault = &scenario->faults[i];
+        const bool names_data = fault->hosts.count > 0 && fault->hosts.refs[0].kind == SIM_HOST_DATA;
+
+        if (fault->kind == SIM_FAULT_JOURNAL || fault->kind == SIM_FAULT_START_ON || fault->undetectable ||
+            (loses_disk && !names_data && (fault->triggered || fault->for_ns > 0 || fault->hosts.count > 0)))
+            return false;
+    }
+    return scenario->expects_count == 0 && !swarm->beyond && !swarm->meta_has_its_day &&
+           scenario->duration_ns >= S(10) && sim_swarm_may_have_troubles(scenario);
+}
 
 void sim_swarm_stream(struct swarm *swarm)
 {
+    static void (*const incidents[])(struct incident *) = {uncertain_change, uncertain_change, leader_without_standbys,
+                                                           leader_returns};
     struct sim_scenario *scenario = swarm->scenario;
     struct sim_cluster_words *cluster = &scenario->cluster;
 
     if (cluster->metadata < 2 || (!cluster->features && scenario->admin.features_ns == 0))
         return;
     cluster->stream = chance(swarm, DRAW_STREAM, WANTED, STREAM_PERCENT);
+    if (cluster->stream && chance(swarm, DRAW_STREAM, BACKLOG, 50))
+        cluster->bounds.meta_backlog_bytes = 1024;
+    if (!cluster->stream || !takes_incident(swarm, false) ||
+        !chance(swarm, DRAW_STREAM, HAS_INCIDENT, INCIDENT_PERCENT))
+        return;
+    struct incident incident = {swarm, MS(between(swarm, DRAW_STREAM, WHEN, 3000, scenario->duration_ns / MS(2))), 0};
+
+    /* Repair waits for the journal, and meanwhile the seed's other faults could take a quorum. */
+    cluster->settings.ack = DFS_SETTING_ACK_ALL;
+    if (takes_incident(swarm, true))
+        disk_rolled_back(&incident);
+    else
+        incidents[between(swarm, DRAW_STREAM, WHICH, 0, COUNT_OF(incidents) - 1)](&incident);
 }

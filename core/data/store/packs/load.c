@@ -67,8 +67,6 @@ static void settle_file(struct data_index *index, const struct data_block *file)
     struct data_block *packed = data_block_find(index, &file->id);
     char name[DFS_FILE_NAME_BYTES_MAX];
 
-    if (packed != NULL)
-        DFS_MARK(&index->server->env, PACK_BLOCK_STORED_TWICE);
     if (packed != NULL && (packed->durable || !file->durable)) {
         dfs_block_name(&file->id, name);
         data_io_submit(index->server, NULL, NULL, NULL, 0, (struct dfs_disk_op){.verb = DFS_DISK_REMOVE, .name = name});

@@ -261,7 +261,6 @@ static void plan_unlisted(struct data_rewrite *rewrite, const struct data_pack *
     }
     if (bytes == source->block_bytes)
         return;
-    DFS_MARK(&rewrite->index->server->env, PACK_ENTRIES_UNLISTED);
     for (uint32_t i = 0; i < rewrite->moves_count; i++) {
         if (rewrite->moves[i].from.pack != source->id || rewrite->moves[i].entry.length_bytes == 0)
             rewrite->moves[kept++] = rewrite->moves[i];
