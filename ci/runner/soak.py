@@ -134,6 +134,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "packs": ("50 power cuts on ext4 and XFS, the space of 300,000 small files, and swarm seeds for TIME",
                   [*suite.real("packs_soak", prefix="soak/"),
                    *one("packs-swarm", f"{SIM} sweep --packs {seeds} --time {seconds}s")]),
+        "stream": ("50 power cuts, and 100 kills or pauses, of metadata servers that stream their journal",
+                   suite.real("stream_soak", prefix="soak/")),
         "troubles": ("every fault that dfs status must name", real("troubles", "troubles.py --all")),
         "upgrade": ("upgrades in every order",
                     [dataclasses.replace(test, command=f"DFS_ALL_ORDERS=1 {test.command}")

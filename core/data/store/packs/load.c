@@ -111,7 +111,6 @@ static void on_scanned(struct data_scan *scan, enum dfs_status status)
     const bool is_skipped = !data_pack_is_log(pack->id) && (status == DFS_IO || status == DFS_BLOCK_CORRUPT);
 
     if (is_skipped) {
-        DFS_MARK(&packs->server->env, PACK_SKIPPED_AT_START);
         report(load, status,
                "is unreadable, so its blocks will be re-replicated; fix its permissions and restart "
                "this server, or delete the file once repair has finished");
