@@ -34,51 +34,69 @@ static uint32_t any_server(struct incident *incident)
     return (uint32_t)roll(incident, 0, incident->swarm->scenario->cluster.metadata - 1);
 }
 
-/* Crashes the server that reaches the mark, which is the leader by then. */
-static void crash_after(struct incident *incident, const char *mark, int64_t most_ms)
+/* Makes the fault wait for the next proposal of a new member. */
+static void await_change(struct incident *incident, struct sim_fault *fault, int64_t most_ms)
 {
-    struct sim_fault *crash = add(incident, SIM_FAULT_CRASH, 20, 500);
-
-    sim_host_refs_add(&crash->hosts, SIM_HOST_LEADER, 0);
-    crash->at_ns = 0;
-    crash->triggered = true;
-    crash->after_ns = MS(roll(incident, 0, most_ms));
-    crash->on = (struct sim_trigger){.event = SIM_EVENT_MARK, .nth = 1};
-    (void)snprintf(crash->on.mark, sizeof crash->on.mark, "%s", mark);
+    fault->triggered = true;
+    fault->after_ns = MS(roll(incident, 0, most_ms));
+    fault->on = (struct sim_trigger){.event = SIM_EVENT_MARK, .nth = 1};
+    (void)snprintf(fault->on.mark, sizeof fault->on.mark, "%s", "stream.member_replaced");
 }
 
-/* The set changes while commits continue, and the leader learns the outcome late. */
+static void crash_leader_in_change(struct incident *incident, int64_t most_ms)
+{
+    struct sim_fault *crash = add(incident, SIM_FAULT_CRASH, 20, 200);
+
+    sim_host_refs_add(&crash->hosts, SIM_HOST_LEADER, 0);
+    await_change(incident, crash, most_ms);
+}
+
+/* A member is late and returns, its replacement is late too, and the leader does not learn what etcd has done. */
 static void uncertain_change(struct incident *incident)
 {
+    const uint32_t standbys = (uint32_t)incident->swarm->scenario->cluster.metadata - 1;
+    const uint32_t late = (uint32_t)roll(incident, 0, standbys - 1);
     struct sim_fault *fault = add(incident, SIM_FAULT_JOURNAL, 1000, 4000);
 
     fault->journal = roll(incident, 0, 1) == 0 ? SIM_JOURNAL_LOST_ANSWERS : SIM_JOURNAL_LATE_OPERATIONS;
     fault->log_operation = 1 + DFS_LOG_CLAIM;
-    for (int64_t i = roll(incident, 1, 3); i > 0; i--) {
-        fault = add(incident, SIM_FAULT_PAUSE, 260, 900);
-        sim_host_refs_add(&fault->hosts, SIM_HOST_META, any_server(incident));
-        incident->at_ns += MS(roll(incident, 0, 500));
+    incident->at_ns += MS(1);
+    sim_host_refs_add(&add(incident, SIM_FAULT_PAUSE, 300, 900)->hosts, SIM_HOST_META, 1 + late);
+    if (roll(incident, 0, 2) == 0) {
+        crash_leader_in_change(incident, 600);
+        return;
     }
-    if (roll(incident, 0, 1) == 0)
-        crash_after(incident, "stream.member_replaced", 600);
+    fault = add(incident, SIM_FAULT_PAUSE, 300, 2000);
+    sim_host_refs_add(&fault->hosts, SIM_HOST_META, 1 + (late + 1) % standbys);
+    await_change(incident, fault, 1);
+}
+
+/* The first server is most often the leader. */
+static void cut_off_first(struct incident *incident, int64_t least_ms, int64_t most_ms)
+{
+    struct sim_fault *fault = add(incident, SIM_FAULT_PARTITION, least_ms, most_ms);
+
+    fault->groups_count = 2;
+    for (uint32_t i = 0; i < incident->swarm->scenario->cluster.metadata; i++)
+        sim_host_refs_add(&fault->groups[i != 0], SIM_HOST_META, i);
 }
 
 /* Clients and etcd still reach the leader, whose last batches are never committed. */
 static void leader_without_standbys(struct incident *incident)
 {
-    struct sim_fault *fault = add(incident, SIM_FAULT_PARTITION, 300, 8000);
-    const uint32_t leader = any_server(incident);
-
-    fault->groups_count = 2;
-    for (uint32_t i = 0; i < incident->swarm->scenario->cluster.metadata; i++)
-        sim_host_refs_add(&fault->groups[i != leader], SIM_HOST_META, i);
+    cut_off_first(incident, 300, 8000);
 }
 
-/* The old leader returns to a successor that has restarted. */
+/* The old leader does not know that it is deposed, and returns to a successor that has restarted. */
 static void leader_returns(struct incident *incident)
 {
-    sim_host_refs_add(&add(incident, SIM_FAULT_PAUSE, 2600, 4500)->hosts, SIM_HOST_LEADER, 0);
-    crash_after(incident, "stream.member_replaced", 300);
+    struct sim_fault *fault = add(incident, SIM_FAULT_PARTITION, 5000, 6000);
+
+    fault->groups_count = 2;
+    sim_host_refs_add(&fault->groups[0], SIM_HOST_META, 0);
+    sim_host_refs_add(&fault->groups[1], SIM_HOST_JOURNAL, 0);
+    cut_off_first(incident, 2700, 3500);
+    crash_leader_in_change(incident, 5);
 }
 
 /* All servers lose power, and one of them returns with less than it had synced. */
