@@ -235,8 +235,9 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
             return DFS_BAD_CONFIG;
         }
     }
-    if (scenario->cluster.auth_handover) {
-        dfs_why_set(ret_why, "--real does not support the key \"auth_handover\"");
+    if (scenario->cluster.auth_handover || scenario->cluster.stream) {
+        dfs_why_set(ret_why, "--real does not support the key \"%s\"",
+                    scenario->cluster.stream ? "stream" : "auth_handover");
         return DFS_BAD_CONFIG;
     }
     if (scenario->cluster.packs != scenario->cluster.recommended ||

@@ -232,6 +232,7 @@ static void print_room(json_t *room)
  */
 static void print_metadata(json_t *servers, json_t *journal)
 {
+    bool is_streamed = false;
     char sizes[2][CLI_SIZE_BYTES];
     json_t *server;
     size_t i;
@@ -242,6 +243,7 @@ static void print_metadata(json_t *servers, json_t *journal)
         const char *name = cli_text_of(server, "name");
         json_t *in_sync = json_object_get(server, "in_sync");
 
+        is_streamed |= in_sync != NULL;
         (void)printf("%-8s %s%s%s ", i == 0 ? "metadata" : "", dfs_quote_text(name).text, name[0] != '\0' ? " " : "",
                      cli_text_of(server, "address"));
         if (json_is_true(json_object_get(server, "leads")))
@@ -251,12 +253,18 @@ static void print_metadata(json_t *servers, json_t *journal)
         else
             (void)printf(
                 "standby%s, %llu journal writes behind the leader%s\n",
- in_sync == NULL ? "" : json_is_true(in_sync) ? " (in sync)" : " (spare)", number_of(server, "behind"),
+                in_sync == NULL         ? ""
+                : json_is_true(in_sync) ? " (in sync)"
+                                        : " (spare)",
+                number_of(server, "behind"),
                 json_is_null(json_object_get(server, "unsaved")) ? ", has not written a metadata checkpoint yet" : "");
     }
-    (void)printf("journal  %s of %s used; %llu of %llu etcd members responding\n",
-                 cli_size(cli_number_of(journal, "bytes"), sizes[0]),
-                 cli_size(cli_number_of(journal, "room_bytes"), sizes[1]), number_of(journal, "members_present"),
+    if (is_streamed)
+        (void)printf("journal  streamed");
+    else
+        (void)printf("journal  %s of %s used", cli_size(cli_number_of(journal, "bytes"), sizes[0]),
+                     cli_size(cli_number_of(journal, "room_bytes"), sizes[1]));
+    (void)printf("; %llu of %llu etcd members responding\n", number_of(journal, "members_present"),
                  number_of(journal, "members"));
 }
 

@@ -42,6 +42,12 @@ def unmount(mount: pathlib.Path) -> None:
     wait_until(lambda: subprocess.call(["umount", mount], stderr=subprocess.DEVNULL) == 0, "it is unmounted")
 
 
+def sync_directory(path: pathlib.Path) -> None:
+    folder = os.open(path, os.O_RDONLY)
+    os.fsync(folder)
+    os.close(folder)
+
+
 class System:
     name = ""
     program = ""  # without it, the system is skipped
@@ -116,9 +122,7 @@ class DfsTuned(Dfs):
     options = ("--durability", "async", "--write-behind")
 
     def settle(self) -> None:
-        folder = os.open(self.mount, os.O_RDONLY)
-        os.fsync(folder)
-        os.close(folder)
+        sync_directory(self.mount)
 
 
 class DfsPosix(Dfs):
@@ -145,6 +149,26 @@ class DfsFailover(DfsRecommended):
     program = "etcd"
     promise = "is the same with three metadata servers, whose journal is in etcd"
     metadata_servers = 3
+
+
+class DfsStream(DfsFailover):
+    name = "dfs stream"
+    promise = "has three metadata servers and the feature stream, with the same durability"
+
+    def start(self) -> None:
+        super().start()
+        run("dfs", "features", "enable", "stream")
+        wait_until(lambda: b"(in sync)" in subprocess.run(["dfs", "status"], capture_output=True).stdout,
+                   "the journal is streamed")
+
+
+class DfsStreamBehind(DfsStream):
+    name = "dfs stream write-behind"
+    promise = "is the same with --write-behind: it syncs at fsync"
+    options = ("--write-behind",)
+
+    def settle(self) -> None:
+        sync_directory(self.mount)
 
 
 class DfsBaseline(DfsPosix):
@@ -296,5 +320,5 @@ class SeaweedFs(System):
         return sum(content[:64] in file.read_bytes() for file in self.top.glob("volume*/*.dat")) >= COPIES
 
 
-ALL = {system.name: system for system in (DfsRecommended, DfsFailover, Dfs, DfsTuned, DfsPosix, DfsEtcd, DfsBaseline,
-                                          MooseFs, GlusterFs, SeaweedFs)}
+ALL = {system.name: system for system in (DfsRecommended, DfsFailover, DfsStream, DfsStreamBehind, Dfs, DfsTuned,
+                                          DfsPosix, DfsEtcd, DfsBaseline, MooseFs, GlusterFs, SeaweedFs)}

@@ -3,7 +3,7 @@
  *
  * - When a batch is committed, and when the set changes, each server that may claim the term has the newest committed
  *   batch on stable storage. A disk that a fault has damaged or replaced makes no such promise.
- * - Only a member claims the term.
+ * - Only a member claims the term, and a standby loses no synced batch without such a fault.
  * - No leader replaces a committed batch, and no standby applies any other.
  */
 #include "core/base/minmax.h"
@@ -23,6 +23,7 @@ struct cursor {
 struct state {
     struct meta_r_term term; /* as etcd has it */
     bool is_void;            /* an operator has put the journal back, and has not recovered it yet */
+    bool has_disk_fault;     /* a start may have been unable to read a file */
     uint64_t committed;      /* the newest batch */
     uint64_t epoch;          /* of that */
     uint64_t own;            /* the first batch of that epoch */
@@ -171,11 +172,34 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
 
     (void)index, (void)begins;
     state->is_void |= fault->kind == SIM_FAULT_JOURNAL && fault->journal >= SIM_JOURNAL_PUT_BACK;
+    state->has_disk_fault |= sim_checker_role(run, host) == DFS_ROLE_META &&
+                             (fault->kind == SIM_FAULT_BIT_ROT || fault->kind == SIM_FAULT_DISK_VANISH ||
+                              fault->kind == SIM_FAULT_DISK_ERROR || fault->kind == SIM_FAULT_DISK_STALE ||
+                              fault->kind == SIM_FAULT_DISK_MISDIRECT || fault->kind == SIM_FAULT_EXHAUST);
     for (uint32_t i = 0; i < sim_cluster_metas(run->cluster) && fault->kind == SIM_FAULT_START_ON; i++)
         state->was_replaced[i] |= sim_cluster_meta_node(run->cluster, i)->host == host;
 }
 
-const struct sim_checker sim_checker_in_sync = {
-    .name = "in_sync",
-    .state_bytes = sizeof(struct state),
-    .hooks = {.steps = 1u << DFS_ROLE_META, .after_step = after_step, .log_happened = log_happened, .fault = on_fault}};
+/* A restart alone loses nothing that was synced. */
+static void on_mark(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
+{
+    const struct state *state = arg;
+    bool is_explained = state->has_disk_fault || state->is_void || run->scenario->script[0] != '\0';
+
+    if (trace->a != DFS_MARK_STREAM_MEMBER_REFILLED)
+        return;
+    for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++)
+        is_explained |= !makes_promises(run, state, i);
+    if (!is_explained)
+        sim_run_violation(run, "in_sync", host, "a standby has returned without batches that it had synced");
+}
+
+const struct sim_checker sim_checker_in_sync = {.name = "in_sync",
+                                                .state_bytes = sizeof(struct state),
+                                                .hooks = {.steps = 1u << DFS_ROLE_META,
+                                                          .after_step = after_step,
+                                                          .log_happened = log_happened,
+                                                          .traces = 1u << DFS_TRACE_MARK,
+                                                          .traces_of = 1u << DFS_ROLE_META,
+                                                          .trace = on_mark,
+                                                          .fault = on_fault}};
