@@ -16,6 +16,7 @@ from mount_rig import Mount, skip_without_fuse
 
 COVERS = ["core/meta/failover/stream.*", "core/meta/failover/in_sync.*", "core/meta/failover/receiver.*",
           "core/meta/failover/candidacy.*", "core/meta/journal/mirror.*", "apps/cli/admin/cmd_features.c"]
+TIER = "gate"
 
 SERVERS = ("meta", "meta2", "meta3")
 CONFIG = ["replication=1", NEVER_EVICTS]

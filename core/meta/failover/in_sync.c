@@ -260,6 +260,8 @@ dfs_time_ns meta_in_sync_step(struct dfs_meta *meta)
                            !meta_disk_is_unfit(meta->own_disk->report.state) && meta_stream_is_wanted(meta);
     dfs_time_ns next = DFS_NEVER;
 
+    if (lead->phase == META_LEAD_LEADING) /* for its beats, and for the first set */
+        meta->lead->committed = dfs_max(lead->committed, meta->journal->committed);
     if (lead->phase == META_LEAD_LEADING && !lead->is_changing && (meta_lead_streams(lead) || can_begin))
         next = meta_mono(meta, decide(meta));
     if (lead->phase != META_LEAD_LEADING || lead->is_changing || (!meta_lead_streams(lead) && !can_begin)) {

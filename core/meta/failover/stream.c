@@ -104,10 +104,7 @@ bool meta_stream_settle(struct dfs_meta *meta)
         stream->confirmed = reach.answered;
         meta_lead_answer(lead, reach.answered, DFS_OK);
     }
-    if (!meta_streamed_land(meta->journal, reach.durable))
-        return is_confirmed;
-    lead->committed = meta->journal->committed;
-    return true;
+    return meta_streamed_land(meta->journal, reach.durable) || is_confirmed;
 }
 
 /* Sending ---------------------------------------------------------------------------------------------------------- */
@@ -334,7 +331,8 @@ static void report_refill(struct dfs_meta *meta, struct meta_follower *follower)
 /* The first answer on a connection shows where the standby's journal and this one agree. */
 static void on_first_ack(struct dfs_meta *meta, struct meta_follower *follower, const struct dfs_m_stream_ack *ack)
 {
-    const uint64_t last = meta_tail_last(meta->journal);
+    /* Before the migration, a standby may read a batch from etcd before this server learns that it is there. */
+    const uint64_t last = meta_journal_newest(meta->journal);
     const bool follows =
         ack->applied <= last &&
         (ack->mark == 0 || meta_epochs_judge(meta->epochs, ack->mark, ack->applied, last) == META_EPOCHS_FOLLOWS);
