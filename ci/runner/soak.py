@@ -34,6 +34,7 @@ def all_orders(name: str, options: str = "") -> str:
 # Where two whole uploads interleave, there are too many orders to try them all.
 LARGE_SCOPES = {"overwrite": "one-overwrite --from 10s --disks fast",
                 "failover": "one-takeover --from 20.01s --overtakes 0 --hosts meta",
+                "set-change": "set-change-and-claim --from 9s --disks fast --hosts meta --overtakes 2",
                 "repair": "one-repair --from 24.9s --crashes 0 --overtakes 0 --fault-overtakes 2",
                 **{f"{name}-any-order": all_orders(name) for name in ("commit-and-rename", "renames-that-recall")},
                 **{f"{name}-any-order": all_orders(name, "--recommended")

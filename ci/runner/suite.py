@@ -132,6 +132,7 @@ SCOPES = {
     "lock-and-failover-crashes": Scope(f"{LOCK_AND_FAILOVER} --losses 0 --unsynced lose", "soak"),
     "failover-losses": Scope("one-takeover --from 20.01s --crashes 0 --overtakes 1", "gate"),
     "failover-crashes": Scope("one-takeover --from 20.01s --disks fast --losses 0 --overtakes 1", "soak"),
+    "set-change": Scope("set-change-and-claim --from 9s --disks fast --crashes 0 --losses 0 --overtakes 1", "gate"),
     "copy-losses": Scope(f"one-copy --disks fast --crashes 0 {ANY_ORDER}", "gate"),
     "copy-crashes": Scope(f"one-copy --disks fast --losses 0 {ANY_ORDER}", "soak"),
     "repair": Scope("one-repair --from 24.9s", "soak"),

@@ -36,6 +36,7 @@ together one-overwrite 10s "PUT_DONE" "REMOVE_DONE from d1" "REMOVE_DONE from d2
 together one-checkpoint 4s "REMOVE from c1" "publish checkpoint"
 together one-repair 24.9s "BLOCK_COPY" "COPY_DONE"
 together one-takeover 20.01s "MAKE from c1 to meta " "append of meta$" "claim of meta2"
+together set-change-and-claim 9s "claim of meta$" "claim of meta2"
 together two-renames 10s "RENAME from c1" "RENAME from c2"
 together two-creates 1s "CREATE from c1" "CREATE from c2"
 for name in two-appends two-edits commit-and-put; do

@@ -34,21 +34,12 @@ static uint32_t any_server(struct incident *incident)
     return (uint32_t)roll(incident, 0, incident->swarm->scenario->cluster.metadata - 1);
 }
 
-/* Makes the fault wait for the next proposal of a new member. */
-static void await_change(struct incident *incident, struct sim_fault *fault, int64_t most_ms)
+static void await_mark(struct incident *incident, struct sim_fault *fault, const char *mark, int64_t most_ms)
 {
     fault->triggered = true;
     fault->after_ns = MS(roll(incident, 0, most_ms));
     fault->on = (struct sim_trigger){.event = SIM_EVENT_MARK, .nth = 1};
-    (void)snprintf(fault->on.mark, sizeof fault->on.mark, "%s", "stream.member_replaced");
-}
-
-static void crash_leader_in_change(struct incident *incident, int64_t most_ms)
-{
-    struct sim_fault *crash = add(incident, SIM_FAULT_CRASH, 20, 200);
-
-    sim_host_refs_add(&crash->hosts, SIM_HOST_LEADER, 0);
-    await_change(incident, crash, most_ms);
+    (void)snprintf(fault->on.mark, sizeof fault->on.mark, "%s", mark);
 }
 
 /* A member is late and returns, its replacement is late too, and the leader does not learn what etcd has done. */
@@ -62,13 +53,14 @@ static void uncertain_change(struct incident *incident)
     fault->log_operation = 1 + DFS_LOG_CLAIM;
     incident->at_ns += MS(1);
     sim_host_refs_add(&add(incident, SIM_FAULT_PAUSE, 300, 900)->hosts, SIM_HOST_META, 1 + late);
-    if (roll(incident, 0, 2) == 0) {
-        crash_leader_in_change(incident, 600);
-        return;
-    }
-    fault = add(incident, SIM_FAULT_PAUSE, 300, 2000);
-    sim_host_refs_add(&fault->hosts, SIM_HOST_META, 1 + (late + 1) % standbys);
-    await_change(incident, fault, 1);
+    const bool crashes_leader = roll(incident, 0, 2) == 0;
+
+    fault = add(incident, crashes_leader ? SIM_FAULT_CRASH : SIM_FAULT_PAUSE, 300, 2000);
+    if (crashes_leader)
+        sim_host_refs_add(&fault->hosts, SIM_HOST_LEADER, 0);
+    else
+        sim_host_refs_add(&fault->hosts, SIM_HOST_META, 1 + (late + 1) % standbys);
+    await_mark(incident, fault, "stream.member_replaced", crashes_leader ? 600 : 1);
 }
 
 /* The first server is most often the leader. */
@@ -96,7 +88,9 @@ static void leader_returns(struct incident *incident)
     sim_host_refs_add(&fault->groups[0], SIM_HOST_META, 0);
     sim_host_refs_add(&fault->groups[1], SIM_HOST_JOURNAL, 0);
     cut_off_first(incident, 2700, 3500);
-    crash_leader_in_change(incident, 5);
+    fault = add(incident, SIM_FAULT_CRASH, 20, 200);
+    sim_host_refs_add(&fault->hosts, SIM_HOST_LEADER, 0);
+    await_mark(incident, fault, "stream.tail_inherited", 20);
 }
 
 /* All servers lose power, and one of them returns with less than it had synced. */

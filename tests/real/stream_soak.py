@@ -68,6 +68,7 @@ def power_cuts(cuts: int, standbys_sync: bool) -> None:
             if not standbys_sync:
                 wait_until(lambda: any("has lost a part of its journal" in cluster.log(name) for name in SERVERS), 30,
                            "the standby notices its loss")
+                start(cluster, leader)  # the writer waits for a leader
                 raise harness.Failed("lost: the in-sync standby lacks committed changes")
             writer.await_progress()
             writer.check(cluster)
