@@ -35,6 +35,18 @@ static void after_step(struct sim_run *run, void *state, struct sim_host *host, 
     kernel->queued_since = files->queue.count == 0 ? DFS_NEVER : dfs_time_min(kernel->queued_since, now_of(kernel));
 }
 
+/* To that reader, the queued changes look lost. */
+static void on_mark(struct sim_run *run, void *state, struct sim_host *host, const struct dfs_trace *trace)
+{
+    struct sim_kernel *const *kernels = state;
+
+    (void)host;
+    for (uint32_t i = 0; i < run->cluster->options.mounts && trace->a == DFS_MARK_RECALL_READER_PASSES; i++) {
+        if (kernels[i] != NULL)
+            kernels[i]->lost_since = dfs_time_min(kernels[i]->lost_since, kernels[i]->queued_since);
+    }
+}
+
 /* These changes were not acknowledged, so they are no loss. But their programs have seen them succeed. */
 static void end(struct sim_run *run, void *state, bool settled)
 {
@@ -52,7 +64,12 @@ static void end(struct sim_run *run, void *state, bool settled)
 
 void sim_kernels_watch(struct sim_run *run, struct sim_kernel **kernels)
 {
-    static const struct sim_hooks hooks = {.steps = 1u << DFS_ROLE_CLIENT, .after_step = after_step, .end = end};
+    static const struct sim_hooks hooks = {.steps = 1u << DFS_ROLE_CLIENT,
+                                           .after_step = after_step,
+                                           .traces = 1u << DFS_TRACE_MARK,
+                                           .traces_of = 1u << DFS_ROLE_META,
+                                           .trace = on_mark,
+                                           .end = end};
 
     if (run->scenario->cluster.mount.write_behind && sim_scenario_mounts(run->scenario) > 0)
         sim_run_listen(run, "write-behind", &hooks, kernels);

@@ -193,7 +193,8 @@ def test_trees() -> None:
         start_metadata(cluster)
         expect_download(cluster, source, Path(cluster.file("restored")))
         expect(cluster.json("features")["features"]
-               == {"extents": True, "acls": True, "snapshots": True, "format7": True, "packs": True, "format8": True},
+               == {"extents": True, "acls": True, "snapshots": True, "format7": True, "packs": True, "format8": True,
+                   "stream": False},
                "the features after a restore")
 
         dots = "\U0010ff2e\U0010ff2e"

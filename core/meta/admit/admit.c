@@ -202,8 +202,7 @@ static bool recall_for_read(struct dfs_meta *meta, struct meta_request *request,
         (target->reach == META_REACH_INODE && target->at != NULL && *target->at != 0))
         return true;
     return wait_until(meta, request, meta_recall_for_read(meta, session, target),
-                      "a mount with --write-behind has not stored its changes to this directory yet; if its host is "
-                      "down, wait 60 s or end its session (see dfs sessions)");
+                      "a mount with --write-behind has not stored its changes to this directory yet; see dfs sessions");
 }
 
 static struct dfs_text changed_path(const struct meta_target *target)

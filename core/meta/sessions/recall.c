@@ -29,16 +29,11 @@
 
 #define REMEMBERED_NS (60 * DFS_SECONDS)
 
-/* So many existing files, such as logs, may keep changing in a directory while even small leases on it last. */
+/* So many files, such as logs, may appear or keep changing in a directory while even small leases on it last. */
 #define BUSY_FILES_MAX 16
 
-/* What a change needs from the leases on its directory. */
-struct wanted {
-    struct dfs_text name; /* empty: all */
-    bool is_file;         /* a file has that name already */
-};
-
-#define ALL_NAMES ((struct wanted){.is_file = false})
+/* In place of the one name that a change needs from the leases on its directory. */
+#define ALL_NAMES ((struct dfs_text){.count = 0})
 
 void meta_lease_drop(struct dfs_meta *meta, struct meta_lease *lease)
 {
@@ -196,6 +191,7 @@ dfs_time_ns meta_write_lease_recall(struct dfs_meta *meta, uint64_t folder, uint
     }
     if (hold->recalled_at == 0 || meta->now - hold->recalled_at >= RECALL_AGAIN_NS) {
         DFS_MARK(&meta->env, RECALL_WRITE_LEASE);
+        hold->wanted_at = hold->recalled_at == 0 ? meta->now : hold->wanted_at;
         hold->recalled_at = meta->now;
         meta_session_recall(meta, holder, folder, DFS_WRITE_LEASE_ID);
     }
@@ -203,16 +199,31 @@ dfs_time_ns meta_write_lease_recall(struct dfs_meta *meta, uint64_t folder, uint
     return meta->now + RECALL_AGAIN_NS;
 }
 
+dfs_time_ns meta_write_lease_recall_for_read(struct dfs_meta *meta, uint64_t folder, uint64_t session)
+{
+    const dfs_time_ns until = meta_write_lease_recall(meta, folder, session);
+    const struct meta_hold *hold = until > meta->now ? meta_holds_of_entry(meta->sessions, folder, 0) : NULL;
+
+    if (hold == NULL || meta->now - hold->wanted_at < LEASE_NS)
+        return until;
+    const struct meta_peer *peer = meta_peer_find(meta, meta_sessions_find(meta->sessions, hold->session)->peer);
+
+    if (peer != NULL && meta->fair - peer->heard_at < LEASE_NS)
+        return until;
+    DFS_MARK(&meta->env, RECALL_READER_PASSES);
+    return 0;
+}
+
 /* Whether the lease may lose another name, beyond the `count` that it has lost lately. */
 static bool afford_exclusion(const struct dfs_meta *meta, const struct meta_session *holder, struct meta_lease *lease,
-                             struct wanted wanted, uint32_t count)
+                             uint32_t count)
 {
     const struct dfs_meta_bounds *bounds = &meta->config.bounds;
     const struct meta_peer *peer = meta_peer_find(meta, holder->peer);
 
     if (count >= bounds->exclusions)
         return false;
-    if (wanted.is_file && count < BUSY_FILES_MAX && peer != NULL && peer->version >= DFS_SINCE_NAME_RECALLS)
+    if (count < BUSY_FILES_MAX && peer != NULL && peer->version >= DFS_SINCE_NAME_RECALLS)
         return true;
     if (lease->listed < bounds->names_per_recall)
         return false;
@@ -222,10 +233,8 @@ static bool afford_exclusion(const struct dfs_meta *meta, const struct meta_sess
 
 /* Recalls the name, unless that was done. NULL: the whole lease must be recalled. */
 static const struct meta_exclusion *exclude(struct dfs_meta *meta, const struct meta_session *holder,
-                                            struct meta_lease *lease, struct wanted wanted)
+                                            struct meta_lease *lease, struct dfs_text name)
 {
-    const struct dfs_text name = wanted.name;
-
     if (holder == NULL || name.count == 0 || lease->recalled_at != 0)
         return NULL;
     const uint32_t count = meta_exclusions_prune(lease, meta->now > DFS_EXCLUDED_NS ? meta->now - DFS_EXCLUDED_NS : 0);
@@ -233,7 +242,7 @@ static const struct meta_exclusion *exclude(struct dfs_meta *meta, const struct 
 
     if (exclusion != NULL)
         return exclusion->is_confirmed || meta->now - exclusion->sent_at < RECALL_AGAIN_NS ? exclusion : NULL;
-    if (!afford_exclusion(meta, holder, lease, wanted, count))
+    if (!afford_exclusion(meta, holder, lease, count))
         return NULL;
     exclusion = meta_exclusions_add(&meta->clients->leases, lease, name.at, name.count, meta->now);
     DFS_MARK(&meta->env, RECALL_ONE_NAME);
@@ -242,7 +251,7 @@ static const struct meta_exclusion *exclude(struct dfs_meta *meta, const struct 
 }
 
 /* Returns when the change may be tried next; 0: this lease does not cover the name. */
-static dfs_time_ns recall_lease(struct dfs_meta *meta, struct meta_lease *lease, struct wanted wanted)
+static dfs_time_ns recall_lease(struct dfs_meta *meta, struct meta_lease *lease, struct dfs_text wanted)
 {
     const struct meta_session *session = meta_sessions_find(meta->sessions, lease->session);
     const struct meta_exclusion *exclusion = exclude(meta, session, lease, wanted);
@@ -264,7 +273,7 @@ static dfs_time_ns recall_lease(struct dfs_meta *meta, struct meta_lease *lease,
 /* Recalls the leases of others. Returns when the change may be tried next; 0: now.
  * `child`: the subdirectory whose name changes, or NULL. */
 static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_t changer,
-                                 const struct meta_folder *child, struct wanted wanted)
+                                 const struct meta_folder *child, struct dfs_text wanted)
 {
     struct meta_leases *leases = &meta->clients->leases;
     dfs_time_ns until = child != NULL ? moved_name_expiry(meta, child, changer) : 0;
@@ -291,8 +300,8 @@ static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_
     if (child != NULL && contention != NULL && contention->recalled_at != 0 &&
         meta->now - contention->recalled_at < DENTRY_NS)
         until = dfs_time_max(until, contention->recalled_at + DENTRY_NS);
-    if (until != 0 && !wanted.is_file)
-        mark_contended(meta, folder, wanted.name.count == 0);
+    if (until != 0 && wanted.count == 0)
+        mark_contended(meta, folder, true);
     return until;
 }
 
@@ -334,8 +343,7 @@ static dfs_time_ns recall_path(struct dfs_meta *meta, struct dfs_text path, uint
     const struct meta_folder *named = meta_namespace_folder(ns, path.at, path.count);
     /* Kernels cache the names of subdirectories too. A longer path creates an implied one. */
     const bool is_single = named == NULL && memchr(place.name, '/', place.name_bytes) == NULL;
-    const struct wanted single = {{place.name, (uint32_t)place.name_bytes},
-                                  meta_version_is_public(meta_namespace_current(ns, path.at, path.count))};
+    const struct dfs_text single = {place.name, (uint32_t)place.name_bytes};
     /* Links come first, because a lease that is recalled whole needs no exclusion. */
     dfs_time_ns until = recall_links(meta, path, changer);
 

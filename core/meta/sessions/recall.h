@@ -2,7 +2,7 @@
  * recall.h - directory leases are granted with lookups, and recalled before anybody else changes the directory.
  *
  * A holder that has listed many names has a large lease, and loses only the name that changes. That costs the changer a
- * round trip for each name, so other leases lose only a few existing files in that way. Beyond that they are recalled
+ * round trip for each name, so other leases lose only a few files in that way. Beyond that they are recalled
  * whole, and are not granted again while the directory is busy.
  */
 #ifndef DFS_CORE_META_SESSIONS_RECALL_H
@@ -36,6 +36,9 @@ bool meta_reservations_reclaim(struct dfs_meta *meta, struct dfs_text path, uint
 
 /* Recalls the directory's write lease, unless `session` has it. Returns when to try again; 0: nobody else has it. */
 dfs_time_ns meta_write_lease_recall(struct dfs_meta *meta, uint64_t folder, uint64_t session);
+/* The same, but a reader does not wait for a holder that has been silent for as long as a lease lasts. It sees what
+ * is stored then. */
+dfs_time_ns meta_write_lease_recall_for_read(struct dfs_meta *meta, uint64_t folder, uint64_t session);
 /* Its holder has stopped caching the directory, but its kernel may still have the names of subdirectories. */
 void meta_lease_note_return(struct dfs_meta *meta, uint64_t folder);
 /* Whether another session may be caching the directory. */

@@ -31,7 +31,9 @@ static bool is_reached(const struct meta_target *target, const char *path, size_
            (target->is_prefix || path_bytes == top.count || path[top.count] == '/');
 }
 
-static dfs_time_ns recall_tree(struct dfs_meta *meta, const struct meta_target *target)
+typedef dfs_time_ns (*recall_fn)(struct dfs_meta *meta, uint64_t folder, uint64_t session);
+
+static dfs_time_ns recall_tree(struct dfs_meta *meta, const struct meta_target *target, recall_fn recall)
 {
     const struct meta_session *session;
     char path[DFS_PATH_BYTES_MAX];
@@ -47,13 +49,14 @@ static dfs_time_ns recall_tree(struct dfs_meta *meta, const struct meta_target *
             entry = hold->entry;
             if (folder != NULL &&
                 is_reached(target, path, meta_path_write(meta->ns, meta_path_at(&meta->ns->paths, folder->path), path)))
-                until = dfs_time_max(until, meta_write_lease_recall(meta, entry, 0));
+                until = dfs_time_max(until, recall(meta, entry, 0));
         }
     }
     return until;
 }
 
-dfs_time_ns meta_recall_for_read(struct dfs_meta *meta, uint64_t session, const struct meta_target *target)
+static dfs_time_ns recall_target(struct dfs_meta *meta, uint64_t session, const struct meta_target *target,
+                                 recall_fn recall)
 {
     const struct dfs_text path = *target->path;
     const struct meta_folder *folder = NULL;
@@ -70,7 +73,18 @@ dfs_time_ns meta_recall_for_read(struct dfs_meta *meta, uint64_t session, const 
         folder = meta_folder_at(&meta->ns->folders, place.folder);
     while (folder->path != 0 && !meta_folder_is_shown(folder))
         folder = meta_folder_at(&meta->ns->folders, meta_path_at(&meta->ns->paths, folder->path)->folder);
-    const dfs_time_ns until = meta_write_lease_recall(meta, folder->entry, session);
+    const dfs_time_ns until = recall(meta, folder->entry, session);
 
-    return target->reach == META_REACH_TREE ? dfs_time_max(until, recall_tree(meta, target)) : until;
+    return target->reach == META_REACH_TREE ? dfs_time_max(until, recall_tree(meta, target, recall)) : until;
+}
+
+dfs_time_ns meta_recall_for_read(struct dfs_meta *meta, uint64_t session, const struct meta_target *target)
+{
+    return recall_target(meta, session, target, meta_write_lease_recall_for_read);
+}
+
+dfs_time_ns meta_recall_for_snapshot(struct dfs_meta *meta, struct dfs_text path)
+{
+    return recall_target(meta, 0, &(struct meta_target){.path = &path, .reach = META_REACH_TREE},
+                         meta_write_lease_recall);
 }

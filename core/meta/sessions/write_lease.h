@@ -14,6 +14,9 @@
  * the request need not wait. */
 dfs_time_ns meta_recall_for_read(struct dfs_meta *meta, uint64_t session, const struct meta_target *target);
 
+/* The same for a whole tree. It waits for silent holders too, because the snapshot must say what it may lack. */
+dfs_time_ns meta_recall_for_snapshot(struct dfs_meta *meta, struct dfs_text path);
+
 /* Whether the session may give this inode number to something new. 0 leaves the choice to the server. */
 bool meta_entry_is_free(const struct dfs_meta *meta, uint64_t session, uint64_t entry);
 #define META_ENTRY_NOT_FREE "invalid request: the inode number is in use, or does not belong to this session"

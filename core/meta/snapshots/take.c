@@ -106,7 +106,7 @@ const char *meta_snapshots_full(const struct dfs_meta *meta)
 
 dfs_time_ns meta_snapshot_recall(struct dfs_meta *meta, struct dfs_text path)
 {
-    return meta_recall_for_read(meta, 0, &(struct meta_target){.path = &path, .reach = META_REACH_TREE});
+    return meta_recall_for_snapshot(meta, path);
 }
 
 static const struct meta_snapshot_wait *wait_of(const struct meta_taking *taking, const struct dfs_id *operation)

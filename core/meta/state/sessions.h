@@ -99,6 +99,7 @@ struct meta_hold {
 
     bool is_exact;           /* as in LOCK */
     dfs_time_ns recalled_at; /* mono */
+    dfs_time_ns wanted_at;   /* mono: of the first recall of a write lease */
     dfs_time_ns reserved_at; /* mono */
     uint64_t sequence;       /* of the WRITE_LEASE that acquired it */
 };
