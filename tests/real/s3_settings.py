@@ -113,7 +113,7 @@ def test_author_and_bucket():
         ann = client_with_scope(cluster, "ann", "rw:/s3/bucket")
         expect_public(403)
         wait_until(lambda: cluster.metrics()["dfs_s3_failed_settings"] == 1, WAIT_S, "the gateway reports the policy")
-        expect("author ann" in cluster.log("s3"), "the log does not name the author")
+        wait_until(lambda: "author ann" in cluster.log("s3"), WAIT_S, "the log names the author")
         wait_until(lambda: b"policies or lifecycle rules" in cluster.dfs("status")[1], WAIT_S, "the status warns")
 
         put_policy(ann, allow("ListBucket", "bucket")).expect(204)
