@@ -44,7 +44,7 @@ void sim_version_count(const struct sim_copies *copies, const struct sim_version
         block->live = live ? block->live + 1 : block->live - 1;
         if (live && block->live == 1)
             sim_commits_note_wanted(copies, block);
-        /* The trash or a snapshot may still keep it. Then its time at risk ends with the first deletion of a replica. */
+        /* The trash or a snapshot may still keep it. Then its time at risk ends when a replica is deleted. */
         if (live ? block->live == 1 : block->live == 0 && !is_only_kept(copies->run, version))
             sim_risk_live(copies->risks, block, live, sim_world_now(copies->run->world));
     }

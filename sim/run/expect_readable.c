@@ -74,8 +74,8 @@ void sim_readable_on_answered(struct sim_expects *expects, const struct sim_oper
     }
 }
 
-/* Chooses the client that the expectation names, or clients without a fault. If there are none, it takes all that run, because a fault of the network may affect
- * all hosts. */
+/* Chooses the client that the expectation names, or clients without a fault. If there are none, it takes all that run,
+ * because a fault of the network may affect all hosts. */
 static void choose_clients(struct expect_state *state)
 {
     struct sim_run *run = state->expects->run;

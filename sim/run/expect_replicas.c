@@ -134,7 +134,7 @@ dfs_time_ns sim_faults_known_until(const struct sim_scenario *scenario)
     return last;
 }
 
-/* Balance ------------------------------------------------------------------------------------------------------------ */
+/* Balance ---------------------------------------------------------------------------------------------------------- */
 
 /* Keeps `at` at the time since which the cluster has been balanced. */
 void sim_balanced_look(void *arg, struct sim_world *world)

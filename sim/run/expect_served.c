@@ -1,4 +1,4 @@
-/* Follows the operations of a simulated run for the expectation `operations`, and counts the failures that none covers. */
+/* Follows a run's operations for the expectation `operations`, and counts the failures that no expectation covers. */
 #include "sim/run/expect_internal.h"
 
 #include "core/base/mem.h"

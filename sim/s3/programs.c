@@ -19,9 +19,9 @@
 
 /*
  * The letters are calls. Open: t truncating, a appending, x exclusively, e to edit, o to read. Then w write, r read,
- * p pause, P long pause, c close. By name: l link, m move, u unlink, y backdate. d makes a new directory for the next files, and S
- * lists it by S3. L and M link and move a file into the bucket `site`, where it must not expire early, and D moves the
- * directory there.
+ * p pause, P long pause, c close. By name: l link, m move, u unlink, y backdate. d makes a new directory for the next
+ * files, and S lists it by S3. L and M link and move a file into the bucket `site`, where it must not expire early, and
+ * D moves the directory there.
  */
 static const char *const scripts[] = {"twc",  "twpwc", "awc", "awpwc", "xwpc", "ewc",      "epwc",     "orc",
                                       "oprc", "l",     "l",   "m",     "u",    "dxwcxwcS", "dxwcxwcS", "y",

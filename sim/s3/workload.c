@@ -74,7 +74,7 @@ static struct sim_s3_request *rival_of(struct sim_s3_request *request)
     return rival;
 }
 
-/* Sends the request, and often an upload that replaces its object meanwhile. Races are won by very different margins. */
+/* Sends the request, and often an upload that replaces its object meanwhile. The margin of the race varies widely. */
 static void send_with_rival(struct sim_s3_request *request, uint64_t percent)
 {
     if (!sim_s3_chance(&request->dice, percent)) {

@@ -141,7 +141,7 @@ static void names(struct storm *storm)
     sim_swarm_async(storm->swarm);
 }
 
-/* A standby is away until the journal is trimmed, so it must fetch a checkpoint. Or the disk of the only server fills. */
+/* A standby is away until the journal is trimmed, so it fetches a checkpoint. Or the only server's disk fills. */
 static void metadata_store(struct storm *storm)
 {
     struct sim_scenario *scenario = scenario_of(storm);
@@ -252,8 +252,8 @@ static void programs(struct storm *storm)
     sim_swarm_async(storm->swarm);
 }
 
-/* Uploads and downloads take many rounds. Blocks are stored while the rest arrives, and a replaced object vanishes while
- * it is read. */
+/* Uploads and downloads take many rounds. Blocks are stored while the rest arrives, and a replaced object vanishes
+ * while it is read. */
 static void stretch_transfers(struct storm *storm)
 {
     struct dfs_settings *settings = &scenario_of(storm)->cluster.settings;

@@ -72,6 +72,15 @@ def roles(cluster: Cluster) -> dict[str, str]:
             for server in cluster.status().get("metadata", []) if "in_sync" in server}
 
 
+def await_servers(cluster: Cluster, count: int) -> None:
+    wait_until(lambda: len(cluster.status().get("metadata", [])) == count, 30, "every standby reports")
+
+
+def enable_stream(cluster: Cluster) -> None:
+    await_servers(cluster, len(SERVERS))
+    cluster.good("features", "enable", "stream")
+
+
 def await_roles(cluster: Cluster, count: int = 3) -> dict[str, str]:
     return wait_until(lambda: len(found := roles(cluster)) == count and found, 30, "the journal is streamed")
 
@@ -79,7 +88,7 @@ def await_roles(cluster: Cluster, count: int = 3) -> dict[str, str]:
 def test_migration_and_failovers() -> None:
     with Cluster(data=1, metadata=3, config=CONFIG) as cluster, Mount(cluster) as mount, Writer(mount) as writer:
         writer.await_progress()
-        cluster.good("features", "enable", "stream")
+        enable_stream(cluster)
         first = await_roles(cluster)
         expect("standby (in sync)" in cluster.dfs("status")[1].decode(), "the status names the in-sync standby")
         writer.await_progress()
@@ -103,7 +112,7 @@ def test_migration_and_failovers() -> None:
 
 def test_two_servers_must_confirm() -> None:
     with Cluster(data=1, metadata=2, config=CONFIG) as cluster:
-        wait_until(lambda: len(cluster.status().get("metadata", [])) == 2, 30, "the standby reports")
+        await_servers(cluster, 2)
         code, _, err = cluster.dfs("features", "enable", "stream")
         expect(code != 0 and b"single disk" in err, f"it is refused: {err!r}")
         expect(not cluster.json("features")["features"]["stream"], "nothing was enabled")

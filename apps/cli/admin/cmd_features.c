@@ -150,7 +150,7 @@ static void take_servers(void *ctx, const struct dfs_client_result *result)
         *(uint32_t *)ctx = ((const struct dfs_m_health_done *)result->message)->metadata_count;
 }
 
-/* A cluster that has the feature, and gains its second metadata server, keeps the journal in etcd until this is repeated. */
+/* A cluster that has the feature before its second metadata server keeps the journal in etcd until this is repeated. */
 static int enable_stream(const struct cli_options *cli, bool yes, json_t *report)
 {
     struct cli_session session;
@@ -200,7 +200,8 @@ static void note_unchanged(json_t *report)
 
 static const struct dfs_option features_list[] = {
     {"yes", 0, NULL,
-     "proceed even if old clients were seen, or the stream would have only two servers; a feature cannot be disabled again"},
+     "proceed even if old clients were seen, or the stream would have only two servers; "
+     "a feature cannot be disabled again"},
     CLI_OPTIONS,
 };
 

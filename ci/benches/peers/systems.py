@@ -157,7 +157,7 @@ class DfsStream(DfsFailover):
 
     def start(self) -> None:
         super().start()
-        run("dfs", "features", "enable", "stream")
+        run("dfs", "features", "enable", "stream", "--yes")  # the third server may not have reported yet
         wait_until(lambda: b"(in sync)" in subprocess.run(["dfs", "status"], capture_output=True).stdout,
                    "the journal is streamed")
 

@@ -304,7 +304,7 @@ dfs_time_ns meta_stream_step(struct dfs_meta *meta, bool waits, uint64_t asked)
 
 /* Answers ---------------------------------------------------------------------------------------------------------- */
 
-/* Only one leader writes in an epoch, so a batch of an epoch that this journal has at least as far is this journal's. */
+/* An epoch has one writer, so a batch belongs to this journal if the journal has that epoch at least as far. */
 static bool has_position(const struct dfs_meta *meta, uint64_t position)
 {
     for (size_t i = meta->epochs->count; i > 0; i--) {

@@ -11,8 +11,8 @@
  *      (in_sync.h). Until etcd has answered, rules 1 and 3 need the old members and the new ones.
  *   5. A new leader keeps its whole tail, which is committed with its first own batch. The others cut what differs.
  *
- * The other standbys are spares, which get only committed batches. This file is the leader's side: it keeps a connection
- * to each standby, sends, and commits.
+ * The other standbys are spares, which get only committed batches. This file is the leader's side: it keeps a
+ * connection to each standby, sends, and commits.
  */
 #ifndef DFS_CORE_META_FAILOVER_STREAM_H
 #define DFS_CORE_META_FAILOVER_STREAM_H
@@ -80,8 +80,8 @@ uint64_t meta_stream_durable(const struct dfs_meta *meta);
 /* After each event. true: batches were committed, or the term was confirmed, so replies may leave. */
 bool meta_stream_settle(struct dfs_meta *meta);
 
-/* After the journal is flushed. The newest reply that waits was decided after `asked` operations, if `waits`. Returns the
- * next deadline. */
+/* After the journal is flushed. The newest reply that waits was decided after `asked` operations, if `waits`. Returns
+ * the next deadline. */
 dfs_time_ns meta_stream_step(struct dfs_meta *meta, bool waits, uint64_t asked);
 
 /* Any message from a META_PEER_FOLLOWER. */

@@ -8,8 +8,8 @@
  * A file overrules all older ones from its number on, even while it is empty. That is how a tail is cut.
  *
  * A batch is written at once, and synced within META_MIRROR_SYNC_NS unless something waits for it. If the disk fails or
- * falls too far behind, the mirror is broken: it takes no batches until a new file begins, at the next checkpoint or, if
- * it is vital, after a delay. Batches that have left the backlog by then are a gap, which a checkpoint must cover.
+ * falls too far behind, the mirror is broken: it takes no batches until a new file begins, at the next checkpoint or,
+ * if it is vital, after a delay. Batches that have left the backlog by then are a gap, which a checkpoint must cover.
  */
 #ifndef DFS_CORE_META_JOURNAL_MIRROR_H
 #define DFS_CORE_META_JOURNAL_MIRROR_H

@@ -83,9 +83,9 @@
 #define DFS_FIELDS_M_BACKUP_END(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) DFS_BOOL(NUM, S, done) DFS_U64(NUM, S, position) DFS_U64(NUM, S, taken_ms)
 
-/* The bulk, if any, has whole batches from `first` on. The standby's batches before `first` are the leader's; 0: that is
- * not known yet. epoch, draw, revision: as in the term. ask: grows with each message. is_stuck: this is no sign of life.
- * must_fetch: the leader cannot send the next batch. See core/meta/failover/stream.h. */
+/* The bulk, if any, has whole batches from `first` on. The standby's batches before `first` are the leader's; 0: that
+ * is not known yet. epoch, draw, revision: as in the term. ask: grows with each message. is_stuck: this is no sign of
+ * life. must_fetch: the leader cannot send the next batch. See core/meta/failover/stream.h. */
 #define DFS_FIELDS_M_STREAM(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, draw) DFS_U64(NUM, S, revision) DFS_U64(NUM, S, ask) \
     DFS_U64(NUM, S, committed) DFS_U64(NUM, S, first) DFS_BOOL(NUM, S, is_stuck) DFS_BOOL(NUM, S, must_fetch)
