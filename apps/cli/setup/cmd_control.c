@@ -309,9 +309,9 @@ static json_t *row_of(const struct control_hosts *hosts, const struct control_ho
     const char *auth = control_is(host, DFS_HOST_PRIMARY) ? "primary" : "secondary";
     const char *etcd = control_is(host, CONTROL_HOST_VOTER) ? "voter" : host->member != 0 ? "learner" : "waiting";
     json_t *row = json_pack("{s:s, s:o, s:s, s:s, s:s, s:s}", "name", host->name, "address",
-                     control_address_json("", is_witness ? host->etcd : host->auth), "metadata",
-                     is_witness ? "none" : metadata, "auth", is_witness ? "none" : auth, "etcd", etcd, "state",
-                     state_of(hosts, host, troubles));
+                            control_address_json("", is_witness ? host->etcd : host->auth), "metadata",
+                            is_witness ? "none" : metadata, "auth", is_witness ? "none" : auth, "etcd", etcd, "state",
+                            state_of(hosts, host, troubles));
 
     if (is_streamed(hosts) && !is_witness)
         (void)json_object_set_new(row, "in_sync", json_boolean(host->is_in_sync));
