@@ -51,7 +51,7 @@ SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
 # These expect something that holds only with one metadata server, or only with three.
 FIXED_METADATA = ("bad-before-commit|backup-for-good|failed-operations|folders-outlive-metadata|three-takeovers|"
                   "control-hosts-replaced|data-servers-away-together|secret-on-some-servers|"
-                  "journal-room-is-used-up|metadata-disks-fill-in-turn|udp-closed-on-two-leaders|stream-.*")
+                  "journal-room-is-used-up|metadata-disks-fill-in-turn|udp-closed-on-two-leaders|in-sync-.*")
 
 # Besides the main pass, the gate runs each scenario in one of these, and the soak in the others.
 VARIANTS = {"failover": f"{RECOMMENDED} --metadata 3", "features": "--features", "old": "",
