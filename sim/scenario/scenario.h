@@ -290,6 +290,7 @@ struct sim_cluster_words {
     X(exits) \
     X(standbys) \
     X(power_cut) \
+    X(in_sync) \
     X(cluster_settings) \
     X(discovery) \
     X(sessions) \

@@ -68,8 +68,8 @@
 
 /* Some incidents then need another `ack` or a single metadata server, which leaves half of the seeds, and half of
  * those. */
-#define RECOMMENDED_PERCENT 58
-#define FAILOVER_PERCENT 57
+#define RECOMMENDED_PERCENT 67
+#define FAILOVER_PERCENT 62
 
 /* Of the other seeds. */
 #define SEVERAL_METADATA_PERCENT 40

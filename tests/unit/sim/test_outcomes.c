@@ -92,7 +92,7 @@ static void missing_and_damaged_replicas_are_stated(void **state)
     REPORTS(ONE_FILE "'faults':[{'at':'3s','crash':'d1'}],'expect':[{'replicated':'all','by':'19s','at_least':2}]",
             PASS);
     REPORTS(ONE_FILE "'faults':[{'at':'3s','bit_rot':{'host':['d1','d2']}}]", "!fully repaired",
-            "1 of 3 replicas intact", "had a single replica for 37.");
+            "1 of 3 replicas intact", "had at most one replica for 37.");
     REPORTS(ONE_FILE "'operator':{'shutdown':true}", PASS, "fully repaired", "!unrepaired");
 }
 
