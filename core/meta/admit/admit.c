@@ -201,7 +201,10 @@ static bool recall_for_read(struct dfs_meta *meta, struct meta_request *request,
     if (target->path == NULL || target->changes || has_file_id(target) || request->view.tick != 0 ||
         (target->reach == META_REACH_INODE && target->at != NULL && *target->at != 0))
         return true;
-    return wait_until(meta, request, meta_recall_for_read(meta, session, target),
+    /* A request that journals, such as the reservation of a name, could conflict with the holder's queue. */
+    const bool is_patient = request->intent.appends == META_APPENDS_ALWAYS || target->adds_name;
+
+    return wait_until(meta, request, meta_recall_for_read(meta, session, target, is_patient),
                       "a mount with --write-behind has not stored its changes to this directory yet; see dfs sessions");
 }
 

@@ -78,9 +78,11 @@ static dfs_time_ns recall_target(struct dfs_meta *meta, uint64_t session, const 
     return target->reach == META_REACH_TREE ? dfs_time_max(until, recall_tree(meta, target, recall)) : until;
 }
 
-dfs_time_ns meta_recall_for_read(struct dfs_meta *meta, uint64_t session, const struct meta_target *target)
+dfs_time_ns meta_recall_for_read(struct dfs_meta *meta, uint64_t session, const struct meta_target *target,
+                                 bool is_patient)
 {
-    return recall_target(meta, session, target, meta_write_lease_recall_for_read);
+    return recall_target(meta, session, target,
+                         is_patient ? meta_write_lease_recall : meta_write_lease_recall_for_read);
 }
 
 dfs_time_ns meta_recall_for_snapshot(struct dfs_meta *meta, struct dfs_text path)

@@ -11,8 +11,10 @@
 #include "core/meta/state/sessions.h"
 
 /* Recalls the write leases of other sessions that a resolved target depends on. Returns when to try again (mono); 0:
- * the request need not wait. */
-dfs_time_ns meta_recall_for_read(struct dfs_meta *meta, uint64_t session, const struct meta_target *target);
+ * the request need not wait.
+ * `is_patient`: it waits even if the holder is silent. */
+dfs_time_ns meta_recall_for_read(struct dfs_meta *meta, uint64_t session, const struct meta_target *target,
+                                 bool is_patient);
 
 /* The same for a whole tree. It waits for silent holders too, because the snapshot must say what it may lack. */
 dfs_time_ns meta_recall_for_snapshot(struct dfs_meta *meta, struct dfs_text path);

@@ -123,6 +123,8 @@ static void locks_assign(struct dfs_meta *meta, const struct dfs_m_lock *body, c
         meta_parked_wake(meta);
     if (hold != NULL)
         hold->is_exact = body->is_exact != 0;
+    if (hold != NULL && from == META_GRANT_NONE) /* an earlier recall was for other locks */
+        hold->recalled_at = 0;
     meta_grant_trace(meta, from, hold, "lock");
 }
 

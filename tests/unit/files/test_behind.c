@@ -119,10 +119,14 @@ static void another_host_cannot_create_a_queued_name(void **state)
 
 static void a_lease_outlasts_a_restart_of_the_metadata_server(void **state)
 {
+    struct host_file file;
+
     (void)state;
     queue_file();
     host_is_cut_off(ann, 6 * DFS_SECONDS);
     files_rig_server_blinks(&r.cluster->meta, DFS_SECONDS);
+    /* Only a writer waits that long for a silent holder. */
+    assert_status(host_open(bob, "d/new", RIG_WRITES | RIG_CREATES | RIG_EXCLUSIVE, &file), DFS_EXISTS);
     assert_string_equal(host_get(bob, "d/new"), "new");
     assert_ok(sync_directory());
 }

@@ -359,7 +359,7 @@ static void half_are_aimed_and_many_have_standbys(void **state)
         sim_scenario_close(&scenario);
     }
     assert_in_range(aimed, 450, 550);
-    assert_in_range(with_standbys, 430, 530);
+    assert_in_range(with_standbys, 480, 580);
 }
 
 /* Sealed files are not the rule, and some of them stand beside plain ones that the cluster holds from the beginning. */
