@@ -569,7 +569,7 @@ static dfs_time_ns log_step(struct dfs_meta *meta)
     next = dfs_time_min(next, meta_shared_step(meta->journal));
     if (meta->phase == META_STOPPING && !waits && meta_journal_is_synced(meta->journal) &&
         meta_lead_can_release(lead) && meta_in_sync_allows_release(meta) && !must_move(meta))
-        meta_lead_release(lead, meta->commands->moved); /* another server goes on at once */
+        meta_lead_release(lead, meta->commands->moved); /* a standby takes over at once */
     /* The standbys of the set confirm the term sooner than etcd does. */
     return dfs_time_min(next, meta_lead_step(lead, waits && meta_term_standbys(&lead->term).count == 0, asked));
 }

@@ -394,7 +394,7 @@
             QUOTA_CHECKED, ANY, DFS_QUIET, "write") \
     REPLY(268, QUOTA_CHECKED, quota_checked, V9, "The write fits the quotas.") \
     /* Version 9: the streamed journal */ \
-    MESSAGE(269, STREAM, stream, V9, "The leader sends journal batches, or a sign of life, to a standby.") \
+    MESSAGE(269, STREAM, stream, V9, "The leader sends journal batches, or a heartbeat, to a standby.") \
     MESSAGE(270, STREAM_ACK, stream_ack, V9, "A standby confirms the leader's epoch, and how much of the journal it has.") \
     MESSAGE(271, FETCH, fetch, V9, "A standby downloads the leader's newest checkpoint.")
 

@@ -141,7 +141,7 @@ static void names(struct storm *storm)
     sim_swarm_async(storm->swarm);
 }
 
-/* A standby is away until the journal is trimmed, so it fetches a checkpoint. Or the only server's disk fills. */
+/* A standby is down until the journal is trimmed, so it fetches a checkpoint. Or the only server's disk fills. */
 static void metadata_store(struct storm *storm)
 {
     struct sim_scenario *scenario = scenario_of(storm);

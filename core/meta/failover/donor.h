@@ -2,7 +2,7 @@
  * donor.h - the leader sends its newest checkpoint to a standby that is too far behind for the stream (FETCH).
  *
  * Commits may be waiting for that very standby. So unlike a backup, this writes no checkpoint, and its replies wait for
- * nothing: a checkpoint has only committed changes, whoever leads now.
+ * nothing: a checkpoint has only committed changes, whichever server is the leader.
  */
 #ifndef DFS_CORE_META_FAILOVER_DONOR_H
 #define DFS_CORE_META_FAILOVER_DONOR_H

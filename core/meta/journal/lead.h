@@ -65,7 +65,7 @@ struct meta_lead {
     struct meta_lead_record beat_seen;
     dfs_time_ns beat_at;     /* when this beat was shown first */
     uint64_t committed;      /* as in that beat; for the leader: as in its next one */
-    dfs_time_ns streamed_at; /* when the leader of this term last sent a sign of life directly; 0: never */
+    dfs_time_ns streamed_at; /* when the leader of this term last sent a heartbeat in the stream; 0: never */
 
     /* A change of the set, whose outcome is not known yet. The log may still do it at any time. */
     bool is_changing;

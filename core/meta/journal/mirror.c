@@ -117,8 +117,8 @@ static void file_close(struct meta_mirror *mirror)
     mirror->file = 0;
 }
 
-/* Files that would overrule the new one go first: the newest first, and each for good, so that no crash leaves a later
- * file behind batches that it does not continue. */
+/* Files that would override the new one are removed first, durably and from the newest, so that no crash leaves a later
+ * file after batches that it does not continue. */
 static void file_begin(struct meta_mirror *mirror, struct chunk *chunk)
 {
     file_close(mirror);

@@ -337,7 +337,7 @@
     ID(S, successor) DFS_BOOL(NUM, S, was_isolated) \
     DFS_U64(NUM, S, revision) ID(S, standby_1) ID(S, standby_2)
 
-/* A sign of life of that server: the `count`-th of this claim. committed: with an in-sync set, a batch that each
+/* A heartbeat of that server: the `count`-th of this claim. committed: with an in-sync set, a batch that each
  * leader must have. */
 #define META_FIELDS_R_BEAT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, draw) DFS_U64(NUM, S, count) DFS_U64(NUM, S, committed)

@@ -29,7 +29,7 @@ enum meta_peer_kind {
     META_PEER_INVITED,  /* metadata's own connection to an absent data server */
     META_PEER_WATCHED,  /* the leader's own connection to the auth server of a control host */
     META_PEER_FOLLOWER, /* the leader's own connection to a standby, for the stream */
-    META_PEER_LEADER    /* metadata's own connection to the server that leads */
+    META_PEER_LEADER    /* this server's own connection to the leader */
 };
 
 #define META_PEER_PHASE_MAP(X) \

@@ -203,7 +203,10 @@ static void depose(struct sim_run *run, struct journal *journal, const struct si
 
         if (meta == NULL || meta->lead->phase != META_LEAD_LEADING || journal->deposed[i].draw == meta->lead->draw)
             continue;
-        if (meta_lead_streams(meta->lead) || meta->lead->is_changing ? !has_begun || meta->epoch >= epoch : has_begun)
+        const bool may_have_set = meta_lead_streams(meta->lead) || meta->lead->is_changing;
+        const bool is_deposed = may_have_set ? has_begun && meta->epoch < epoch : !has_begun;
+
+        if (!is_deposed)
             continue;
         journal->deposed[i].life = sim_host_lives(host);
         journal->deposed[i].draw = meta->lead->draw;
