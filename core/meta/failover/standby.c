@@ -264,6 +264,7 @@ static void claim(struct dfs_meta *meta)
 
     meta_lead_claim(meta->lead, (known > meta->epoch ? known : meta->epoch) + 1, meta->standby->next - 1);
     meta->standby->read_at = meta->now; /* as soon as the log has answered */
+    meta->standby->may_follow = false;  /* the old leader must not get a confirmation once the term has changed */
 }
 
 /* An empty log is most often the wrong one, or an engine that has lost its disks. A server that has followed a
@@ -527,7 +528,7 @@ bool meta_standby_is_log_closed(const struct dfs_meta *meta)
 
 bool meta_standby_can_follow(const struct dfs_meta *meta)
 {
-    return meta->standby->may_follow && !meta_fetch_is_running(meta);
+    return meta->standby->may_follow && !meta->lead->has_open_claim && !meta_fetch_is_running(meta);
 }
 
 void meta_standby_read_now(struct dfs_meta *meta)

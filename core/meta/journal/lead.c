@@ -127,6 +127,7 @@ bool meta_lead_see(struct meta_lead *lead, const struct dfs_log_done *done)
 
     if (record_keep(&lead->beat_seen, done->beat) || is_new_term) {
         lead->beat_at = lead->now;
+        lead->has_open_claim = false;
         lead->committed = record_read(&lead->beat_seen, META_RECORD_BEAT, &record) ? record.beat.committed : 0;
     }
     return !is_new_term || term_read(lead);
@@ -419,6 +420,7 @@ void meta_lead_on_log(struct meta_lead *lead, const struct dfs_log_done *done)
     }
     if (done->verb == DFS_LOG_CLAIM) {
         lead->claiming = false;
+        lead->has_open_claim |= done->status != DFS_OK && done->status != DFS_EXISTS && done->status != DFS_NO_SPACE;
         if (done->status == DFS_NO_SPACE)
             lead->claim_again_at = dfs_time_add(lead->now, lead->who.timeout_ns / META_LEAD_BEATS);
         if (lead->phase == META_LEAD_CLAIMING && done->status == DFS_EXISTS)

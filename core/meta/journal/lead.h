@@ -77,7 +77,8 @@ struct meta_lead {
     uint64_t draw;                      /* of that claim */
     bool replaces;                      /* its claims discard the batches of the log */
     bool claiming;                      /* the log has not answered it */
-    dfs_time_ns claim_again_at;         /* after a claim that the log had no space for */
+    bool has_open_claim;        /* one had no answer, and the log still has the term and the beat that it requires */
+    dfs_time_ns claim_again_at; /* after a claim that the log had no space for */
 
     struct dfs_id successor;   /* gets the term when it is released; zeros: any server */
     bool is_isolated;          /* the reason for that: data servers cannot reach this server */
