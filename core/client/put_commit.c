@@ -71,7 +71,8 @@ static void commit_send(struct client_request *request)
     const uint32_t first_patch = (uint32_t)dfs_min(put->committed * patches_per_page(put), put->patches_count);
     const uint32_t patches = (uint32_t)dfs_min(put->patches_count - first_patch, patches_per_page(put));
     const uint32_t first_source = sources_of(put, first_patch);
-    const bool is_once = !put->rereadable && put->client->session.version >= DFS_SINCE_RESUMPTION;
+    /* The server leaves any stream's missing replicas to repair, and must know that again when the commit is repeated. */
+    const bool is_once = (!put->rereadable || put->cut_by_size) && put->client->session.version >= DFS_SINCE_RESUMPTION;
     /* Older servers reject the bits that they do not know. */
     const uint32_t known = DFS_SETS_ALL | (put->client->session.version >= DFS_SINCE_ACLS ? DFS_SETS_NO_SET_ID : 0) |
                            (put->client->session.version >= DFS_SINCE_WRITE_TIMES ? DFS_SETS_WRITE_TIME : 0);

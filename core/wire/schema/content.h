@@ -90,7 +90,7 @@
 /* As PUT_COMMIT, with attributes of the new version. What is not set stays as it was at this path. Of a composed
  * upload, the runs of the last page are the file; `from` is the path of the versions that they name, empty: the path
  * of the upload. size_bytes, blocks and digest are those of the file. properties: of the new version; those of the
- * one before it are not kept. once: the client cannot send lost blocks again. The final page is answered by
+ * one before it are not kept. once: it is a stream, or cannot be sent again. The final page is answered by
  * PUT_DONE_2. edit: of an upload with `at` or `is_patch`. patches: a page of them, from number first_patch on;
  * size_bytes, blocks and digest are then those of the uploaded bytes. sources: one for each CLONE patch of the page,
  * with its length. REFUSED: one has a block that PLAN_CLONE would list even with shares_all. */
