@@ -693,7 +693,8 @@ dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event)
         if (!meta_lead_is_alone(meta->lead))
             next = dfs_time_min(next, meta_in_sync_step(meta));
         if (meta->phase == META_SERVING || meta->phase == META_STOPPING || meta->phase == META_FOLLOWING) {
-            meta_checkpoint_step(meta);
+            if (!meta_fetch_is_transferring(meta))
+                meta_checkpoint_step(meta);
             checkpoint_ended(meta);
         }
         next = dfs_time_min(next, meta_journal_flush(meta->journal, meta->now,

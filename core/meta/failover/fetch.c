@@ -5,6 +5,7 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/failover/recovery.h"
 #include "core/wire/bytes_8.h"
+#include "core/meta/persist/checkpoint.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -84,12 +85,17 @@ static void ask(struct dfs_meta *meta, uint32_t number, const void *message)
     dfs_link_send(link, request, number, message);
 }
 
+bool meta_fetch_is_transferring(const struct dfs_meta *meta)
+{
+    return meta->fetch->peer != NULL || meta->fetch->name[0] != '\0';
+}
+
 dfs_time_ns meta_fetch_step(struct dfs_meta *meta)
 {
     struct meta_fetch *fetch = meta->fetch;
     const struct meta_r_term *term = &meta->lead->term;
 
-    if (!fetch->wanted || fetch->peer != NULL || fetch->name[0] != '\0')
+    if (!fetch->wanted || meta_fetch_is_transferring(meta) || meta_checkpoint_is_publishing(meta))
         return DFS_NEVER;
     if (meta->now < fetch->due)
         return fetch->due;

@@ -28,4 +28,7 @@ void meta_fetch_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
 /* Returns when it wants to be asked again. */
 dfs_time_ns meta_fetch_step(struct dfs_meta *meta);
 
+/* The server's own checkpoint must pause meanwhile, or its cleanup could remove the fetched one. */
+bool meta_fetch_is_transferring(const struct dfs_meta *meta);
+
 #endif

@@ -283,6 +283,14 @@ bool meta_checkpoint_waits_for_mirror(const struct dfs_meta *meta)
     return meta->checkpoint->phase == CHECKPOINT_SETTLING && needs_mirror(meta) && !meta->journal->mirror.broken;
 }
 
+bool meta_checkpoint_is_publishing(const struct dfs_meta *meta)
+{
+    const enum checkpoint_phase phase = meta->checkpoint->phase;
+
+    return phase == CHECKPOINT_SYNCING || phase == CHECKPOINT_PUBLISHING || phase == CHECKPOINT_NAMING ||
+           phase == CHECKPOINT_CLEANING;
+}
+
 void meta_checkpoint_step(struct dfs_meta *meta)
 {
     struct meta_checkpoint *checkpoint = meta->checkpoint;

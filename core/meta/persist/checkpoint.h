@@ -63,4 +63,7 @@ uint64_t meta_checkpoint_reclaimable_bytes(const struct dfs_meta *meta);
 
 extern const struct dfs_gate meta_checkpoint_gate;
 
+/* Whether a checkpoint is written, and only the disk's answers remain until it has replaced older files. */
+bool meta_checkpoint_is_publishing(const struct dfs_meta *meta);
+
 #endif
