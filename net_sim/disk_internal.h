@@ -133,6 +133,7 @@ struct sim_disk {
     bool full;
     bool lacks_inodes;
     bool gone;
+    bool was_listed_gone;
     dfs_time_ns gone_at;
     struct sim_rotted *rotted;
     size_t rotted_count;

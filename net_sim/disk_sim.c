@@ -946,6 +946,7 @@ static void answer(struct sim_disk_pending *pending)
 
     if (pending->status == DFS_OK && pending->verb == DFS_DISK_LIST && !disk->gone)
         list_fill(disk, &event.disk);
+    disk->was_listed_gone |= pending->status == DFS_OK && pending->verb == DFS_DISK_LIST && disk->gone;
     if (pending->status == DFS_OK && pending->verb == DFS_DISK_SPACE) {
         const uint64_t capacity = disk->options.capacity_bytes;
 
@@ -1026,6 +1027,11 @@ dfs_time_ns sim_disk_rotted_at(const struct sim_disk *disk, const struct sim_fil
 dfs_time_ns sim_disk_vanished_at(const struct sim_disk *disk)
 {
     return disk->gone ? disk->gone_at : DFS_NEVER;
+}
+
+bool sim_disk_seemed_empty(const struct sim_disk *disk)
+{
+    return disk->was_listed_gone;
 }
 
 bool sim_disk_flip(struct sim_disk *disk, const char *name, uint64_t offset, unsigned bit)

@@ -180,6 +180,9 @@ size_t sim_disk_open_files(const struct sim_disk *disk);
 /* When the disk vanished; DFS_NEVER: it has not. */
 dfs_time_ns sim_disk_vanished_at(const struct sim_disk *disk);
 
+/* Whether it was ever listed while it had vanished. To its program, the files that returned are a rollback. */
+bool sim_disk_seemed_empty(const struct sim_disk *disk);
+
 /* Whether a fault has used up its bytes or its inodes. */
 bool sim_disk_is_full(const struct sim_disk *disk);
 

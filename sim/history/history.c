@@ -111,6 +111,22 @@ static void apply(struct sim_history *history, struct sim_change *change, const 
         history->removal = change->has_outcome ? change : history->removal;
 }
 
+/* Listeners look the details up in the leader, which is the author of the change even if another server has claimed the
+ * term meanwhile. */
+static void tell_changed(const struct sim_history *history, const struct dfs_meta *author,
+                         const struct sim_change *change)
+{
+    struct sim_cluster *cluster = history->run->cluster;
+    struct sim_host *const claimer = cluster->claimer;
+
+    for (uint32_t i = 0; i < sim_cluster_metas(cluster) && claimer != NULL; i++) {
+        if (sim_host_machine(sim_cluster_meta_node(cluster, i)->host) == author)
+            cluster->claimer = sim_cluster_meta_node(cluster, i)->host;
+    }
+    sim_tell_changed(history->run, change);
+    cluster->claimer = claimer;
+}
+
 struct sim_change *sim_history_add(struct sim_history *history, const struct dfs_meta *leader,
                                    const struct sim_change *change, const struct sim_tree_answer *answer)
 {
@@ -127,7 +143,7 @@ struct sim_change *sim_history_add(struct sim_history *history, const struct dfs
     apply(history, added, answer);
     history->leader = NULL;
     history->next_effect = NULL;
-    sim_tell_changed(history->run, added);
+    tell_changed(history, leader, added);
     return added;
 }
 
@@ -226,9 +242,13 @@ static void on_began(void *arg, const struct dfs_meta *meta, uint64_t mark, uint
 
 bool sim_history_is_leader(const struct sim_history *history, const struct dfs_meta *meta)
 {
-    return meta != NULL && meta == sim_host_machine(sim_cluster_meta_host(history->run->cluster)) &&
-           meta->mark == history->epoch->mark && meta->phase != META_BOOTING && meta->phase != META_FOLLOWING &&
-           !meta->journal->failed;
+    if (meta == NULL || meta->phase == META_BOOTING || meta->phase == META_FOLLOWING || meta->journal->failed)
+        return false;
+    /* With the stream, what the leader journals after another server's claim can survive, unless that one takes over. */
+    const bool may_append = meta == sim_host_machine(sim_cluster_meta_host(history->run->cluster)) ||
+                            (meta->lead->has_led && meta_lead_streams(meta->lead));
+
+    return may_append && meta->mark == history->epoch->mark;
 }
 
 static void compare(struct sim_run *run, void *arg)

@@ -164,6 +164,18 @@ static bool is_too_long(const struct trees_attempt *attempt, const char *path)
                DFS_PATH_BYTES_MAX;
 }
 
+/* A directory with excluded entries is never removed, so no file can take its name. */
+static bool holds_excluded(const struct trees_attempt *attempt, const char *directory)
+{
+    const char *excluded = attempt->policy.excludes_ctx;
+
+    TREES_EACH (entry, &attempt->before) {
+        if (excluded != NULL && trees_is_within(entry->path, directory) && trees_has_name(excluded, entry->path))
+            return true;
+    }
+    return false;
+}
+
 static bool may_omit(const struct trees_attempt *attempt, const struct trees_report *report)
 {
     const struct trees_inode *source = trees_image_find(&attempt->source, report->path);
@@ -172,6 +184,8 @@ static bool may_omit(const struct trees_attempt *attempt, const struct trees_rep
     if (source != NULL && source->content != NULL ? source->content->is_lost : attempt->policy.repairs)
         return true;
     if (trees_is_local(attempt, DFS_TARGET) && trees_image_find(&attempt->source, twin) != NULL)
+        return true;
+    if (report->status == DFS_IS_A_FOLDER && holds_excluded(attempt, twin))
         return true;
     /* Protocol 7 makes a directory by a rename, which gives a removed one of that name longer paths in the trash. */
     if (attempt->is_old && report->status == DFS_TOO_LARGE && dfs_tree_is_directory(report->path))

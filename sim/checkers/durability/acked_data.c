@@ -715,17 +715,18 @@ static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_BLOCK_EVENTS, .when = SIM_DELIVERED, .seen = on_events},
 };
 
-const struct sim_checker sim_checker_acked_data = {.name = "acked_data",
-                                                   .state_bytes = sizeof(struct state),
-                                                   .hooks = {.init = init,
-                                                             .close = close_state,
-                                                             .traces = 1u << DFS_TRACE_EVICTED,
-                                                             .trace = on_evicted,
-                                                             .changed = on_changed,
-                                                             .messages = messages,
-                                                             .messages_count = sizeof messages / sizeof messages[0],
-                                                             .disk_done_verbs = 1u << DFS_DISK_SYNC,
-                                                             .disk_done_of = 1u << DFS_ROLE_META,
-                                                             .disk_done = on_disk_done,
-                                                             .log_happened = on_log,
-                                                             .end = end}};
+const struct sim_checker sim_checker_acked_data = {
+    .name = "acked_data",
+    .state_bytes = sizeof(struct state),
+    .hooks = {.init = init,
+              .close = close_state,
+              .traces = 1u << DFS_TRACE_EVICTED,
+              .trace = on_evicted,
+              .changed = on_changed,
+              .messages = messages,
+              .messages_count = sizeof messages / sizeof messages[0],
+              .disk_done_verbs = 1u << DFS_DISK_SYNC | 1u << DFS_DISK_CREATE,
+              .disk_done_of = 1u << DFS_ROLE_META,
+              .disk_done = on_disk_done,
+              .log_happened = on_log,
+              .end = end}};

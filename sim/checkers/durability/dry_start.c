@@ -47,7 +47,7 @@ bool sim_disk_is_intact(const struct sim_disk *disk)
     struct search search = {.disk = disk};
 
     sim_disk_each(disk, SIM_DURABLE, find_damage, &search);
-    return !search.is_damaged && sim_disk_vanished_at(disk) == DFS_NEVER;
+    return !search.is_damaged && sim_disk_vanished_at(disk) == DFS_NEVER && !sim_disk_seemed_empty(disk);
 }
 
 struct meta_batch sim_durable_batch(const struct sim_file *file, uint64_t *offset)

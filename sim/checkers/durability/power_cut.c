@@ -5,7 +5,8 @@
  * - After a start and after each cleanup, a start from that disk would succeed, and have all those batches.
  * - After a cleanup, that also holds if the newest checkpoint is unreadable, and both starts give the same state.
  *
- * These promises are about intact files. A disk that has vanished, or has a file with a flipped bit, makes none.
+ * These promises are about intact files. A disk that has vanished, had vanished during a start, or has a file with a
+ * flipped bit, makes none.
  */
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
