@@ -99,7 +99,8 @@ static json_t *member_flags(const struct control_local *local, const struct cont
         {"initial-cluster-state", json_string(is_new ? "new" : "existing")},
         {"initial-cluster-token", json_sprintf("dfs-%u", generation)},
         {"strict-reconfig-check", json_string("true")},
-        {"pre-vote", json_string("true")}, /* a member that returns from a partition forces no election */
+        {"pre-vote", json_string("true")},          /* a member that returns from a partition forces no election */
+        {"heartbeat-interval", json_string("200")}, /* ms; the most that etcd allows with its election timeout */
         {"snapshot-count", json_string(SNAPSHOT_COUNT)},
         {"auto-compaction-mode", json_string("periodic")},
         {"auto-compaction-retention", json_string("5m")},

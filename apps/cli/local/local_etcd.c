@@ -75,6 +75,7 @@ enum dfs_status local_etcd_configure(const struct local_cluster *cluster, const 
                                "snapshot-count", SNAPSHOT_COUNT, "initial-cluster", members, "initial-cluster-state",
                                "new", "initial-cluster-token", "dfs-local", "logger", "zap", "log-level", "warn");
 
+    (void)json_object_set_new(config, "heartbeat-interval", json_integer(200)); /* ms, as on control hosts */
     dfs_free(members);
     dfs_free(data);
     (void)json_object_set_new(config, "listen-client-urls", url_json(etcd->port));
