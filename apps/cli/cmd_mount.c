@@ -3,6 +3,7 @@
 #include "apps/common/os/output.h"
 #include "apps/common/os/program.h"
 #include "apps/mount/options.h"
+#include "apps/mount/control.h"
 #include "apps/mount/place.h"
 #include "core/base/mem.h"
 
@@ -113,7 +114,7 @@ int cli_umount(int argc, char **argv)
     if (!mount_find(place, &entry) || !entry.is_dfs)
         rc = cli_bad_usage(&cli, "%s is not a dfs mount; list the mounts with: findmnt -t fuse.dfs", place);
     else
-        rc = unmount(place, is_lazy, entry.writes_behind);
+        rc = unmount(place, is_lazy, entry.writes_behind || mount_control_writes_behind(entry.device));
     dfs_free(place);
     return rc;
 }

@@ -136,7 +136,7 @@ static const struct cli_command commands[] = {
      .fallback = "ls"},
     {"features ls", "", "Show which features are enabled.", .ignored = "yes"},
     {"features enable", "[NAME] [--yes]",
-     "Permanently enable extents (the default), acls, snapshots, format7, packs or format8.", .options = "yes"},
+     "Permanently enable extents (the default), acls, snapshots, format7, packs, format8 or stream.", .options = "yes"},
     {"lost", "ls|rm [MARK]", "List or remove orphaned blocks, which belong to no file.", .run = cli_lost},
     {"lost ls", "", "List the groups of orphaned blocks, each with its MARK.", .ignored = "yes"},
     {"lost rm", "MARK [--yes]", "Permanently delete a group of orphaned blocks.", .options = "yes"},

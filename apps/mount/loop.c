@@ -140,6 +140,7 @@ static int connect_then_mount(struct mount *mount, struct mount_options *options
         return fail(DFS_ABORTED, INTERRUPTED);
     if (mount->is_posix)
         mount_options_drop_writeback(options, "in the cluster's posix mode; to use it, add --no-posix");
+    options->writes_behind = dfs_files_writes_behind(mount->files); /* so that the mount table shows it */
     const int rc =
         mount->phase == MOUNT_SERVING ? attach(mount, caller) : fail(mount->connect.status, mount->connect.words);
 
@@ -183,9 +184,10 @@ static void log_mode(const struct mount *mount)
 {
     const char *option = mount->is_posix ? "--posix" : "--no-posix";
 
-    dfs_log(DFS_LOG_INFO, "mode", "%s, from %s%s", mount->is_posix ? "posix" : "private",
+    dfs_log(DFS_LOG_INFO, "mode", "%s, from %s%s%s", mount->is_posix ? "posix" : "private",
             mount->options->has_mode ? option : "the cluster's setting mount_mode",
-            mount->has_acls ? "; ACLs are enforced" : "");
+            mount->has_acls ? "; ACLs are enforced" : "",
+            dfs_files_writes_behind(mount->files) ? "; write-behind is on" : "");
 }
 
 static void log_start(const struct mount *mount, bool follows_loss)

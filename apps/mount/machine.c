@@ -91,6 +91,7 @@ static struct dfs_files_config config_of(struct mount *mount)
                                      .has_writeback_cache = options->writeback,
                                      .commits_all_by_time = options->commits_all_by_time,
                                      .writes_behind = options->writes_behind,
+                                     .adopts_write_behind = !options->declines_write_behind,
                                      .follows_loss = mount->stage.is_marked,
                                      .cached_names = options->cached_names,
                                      .processes = {mount, mount_process_examine}};

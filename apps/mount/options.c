@@ -37,6 +37,7 @@ enum {
     WRITEBACK,
     TIMED_COMMIT,
     WRITE_BEHIND,
+    NO_WRITE_BEHIND,
     CACHED_NAMES,
     XATTRS,
     ACL,
@@ -84,8 +85,10 @@ static const struct dfs_option list[] = {
                       "which writes become visible to other hosts within 5 s\n"
                       "even if the file stays open; default: appends"},
     [WRITE_BEHIND] = {"write-behind", 0, NULL,
-                      "do not wait for the servers when small files are created, renamed or removed;\n"
-                      "a crash, an outage or lack of space can then lose closed files that were not synced"},
+                      "in bursts, do not wait for the servers when small files are created, renamed or\n"
+                      "removed; this host's crash can then lose closed files that were not synced"},
+    [NO_WRITE_BEHIND] = {"no-write-behind", 0, NULL,
+                         "do not use --write-behind, even if the cluster's setting write_behind is on"},
     [CACHED_NAMES] = {"cached-names", 0, "N",
                       "number of files and directories to cache, from 1000 to 2000000; default: 500000"},
     [XATTRS] = {"xattrs", 0, NULL,
@@ -275,7 +278,9 @@ static int take_option(struct mount_options *options, int at, const char *value)
     case TIMED_COMMIT:
         return take_timed_commit(options, value);
     case WRITE_BEHIND:
-        options->writes_behind = true;
+    case NO_WRITE_BEHIND:
+        options->writes_behind = at == WRITE_BEHIND;
+        options->declines_write_behind = at == NO_WRITE_BEHIND;
         return -1;
     case CACHED_NAMES:
         return take_cached_names(options, value);
@@ -424,6 +429,10 @@ static void take_defaults(struct mount_options *options)
         mount_options_drop_writeback(options, "with --posix");
     else if (options->mounts_first && !options->has_mode) /* the kernel's cache is fixed before the mode is known */
         mount_options_drop_writeback(options, "if the cluster selects the posix mode; with --bg, add --no-posix");
+    /* These options ask for the opposite of write-behind, but the kernel does not enforce them for names. */
+    if (options->kernel.bytes != NULL &&
+        (strstr(options->kernel.bytes, ",sync") != NULL || strstr(options->kernel.bytes, ",dirsync") != NULL))
+        options->declines_write_behind = true;
     if (options->no_atime)
         dfs_conf_text_add(&options->kernel, ",noatime");
     if (options->uid < 0)

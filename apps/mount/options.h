@@ -36,7 +36,8 @@ struct mount_options {
     bool writeback;
     bool commits_all_by_time;
     bool writes_behind;
-    uint32_t cached_names; /* 0: the default */
+    bool declines_write_behind; /* it ignores the cluster's setting */
+    uint32_t cached_names;      /* 0: the default */
     bool has_xattrs;
     bool squashes_root;
     bool has_small_inodes;

@@ -72,7 +72,8 @@ static const char *obstacle_of(const struct mount *mount)
 static void on_request(void *ctx)
 {
     struct mount *mount = ctx;
-    struct mount_attempt attempt = {.connection = mount_control_accept(mount->replace.listener)};
+    struct mount_attempt attempt = {
+        .connection = mount_control_accept(mount->replace.listener, dfs_files_writes_behind(mount->files))};
     const char *obstacle = obstacle_of(mount);
     struct dfs_why why;
 

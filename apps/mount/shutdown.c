@@ -58,7 +58,7 @@ static void *detach(void *ctx)
 
 static bool may_have_unstored_changes(const struct mount *mount)
 {
-    return mount->options->writes_behind || dfs_files_unstored_bytes(mount->files) > 0 ||
+    return dfs_files_writes_behind(mount->files) || dfs_files_unstored_bytes(mount->files) > 0 ||
            dfs_files_has_kernel_writes(mount->files);
 }
 

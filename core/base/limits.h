@@ -135,6 +135,9 @@
 /* Inode numbers that a mount with write-behind gets at a time, and the directories that it may hold for writing. */
 #define DFS_ENTRY_RANGE (1u << 20)
 #define DFS_WRITE_LEASES_MAX 1024
+/* Write-behind takes no more files once its queue has this many bytes, and never queues a larger file. */
+#define DFS_QUEUE_BYTES (UINT64_C(32) << 20)
+#define DFS_QUEUED_FILE_BYTES_MAX (UINT64_C(4) << 20)
 /* The JSON text of CONTROL and CONTROL_DONE, which must fit into one frame. */
 #define DFS_CONTROL_BYTES_MAX 60000
 

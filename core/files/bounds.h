@@ -11,7 +11,7 @@
     X(handles, 65536, 1, "Maximum number of open files and directories on a mount (half a kilobyte each).") \
     X(nodes, 4194304, 2, \
       "Maximum number of inodes that a mount tracks at a time. Four million inodes use a gigabyte of memory.") \
-    X(memory_file, 16777216, 0, \
+    X(memory_file, 50331648, 0, \
       "Maximum number of written bytes that a mount buffers in memory per file. The rest is buffered on disk.") \
     X(stream, 16777216, 1, \
       "When a file that is being written sequentially reaches this size in bytes, the mount starts to upload it " \
@@ -36,8 +36,9 @@
     X(plans, 16384, 0, "Maximum number of blocks whose locations a mount caches for reading (under a kilobyte each).") \
     X(fill, 1048576, 1, \
       "Minimum number of bytes that a mount downloads when it needs an uncached part of a file that it is modifying.") \
-    X(behind, 512, 1, \
-      "Maximum number of changes that a mount with `--write-behind` has acknowledged but not yet stored.") \
+    X(behind, 512, 1, "Maximum number of changes that a mount with write-behind has acknowledged but not yet stored.") \
+    X(burst, 16, 1, \
+      "Write-behind queues changes from this one on, counted since the last `fsync` or pause of a second.") \
     X(repeat_pins, 64, 1, \
       "With at least this many open files, a mount lists them for the metadata server only when the list has changed.") \
     X(folder_page, 1000, 1, \

@@ -2,6 +2,12 @@
 
 #include "core/base/assert.h"
 #include "core/files/dirty/pages.h"
+#include "core/files/state/mode.h"
+
+bool dfs_files_writes_behind(const struct dfs_files *files)
+{
+    return dfs_files_mode_writes_behind(files) || dfs_files_has_unconfirmed(files);
+}
 
 bool dfs_files_has_unconfirmed(const struct dfs_files *files)
 {

@@ -141,7 +141,8 @@ static void on_next_session(struct files_call *call, const struct dfs_client_res
     session->next = (struct dfs_m_session_opened){.session = opened->session,
                                                   .block_bytes = opened->block_bytes,
                                                   .features = opened->features,
-                                                  .has_quotas = opened->has_quotas};
+                                                  .has_quotas = opened->has_quotas,
+                                                  .writes_behind = opened->writes_behind};
     if (opened->inherited_count > 0)
         session->heir = FILES_HEIR_FOUND;
     for (uint32_t i = 0; i < opened->inherited_count; i++)

@@ -434,13 +434,12 @@ static void settle(struct dfs_files *files, const struct dfs_event *event)
         dfs_files_adapter_run(&files->adapter, event->mono, event->wall);
         dfs_files_fence_advance(files);
         dfs_files_refresh_due(files);
-        if (files->queue.is_due) {
+        if (files->queue.is_due)
             dfs_files_queue_advance(files);
-            if (files->write_leases.has_recalled)
-                dfs_files_write_leases_advance(files);
-        }
         while (!files->session.is_lost && (at = dfs_list_pop(&files->due)) != NULL)
             dfs_files_writeback_advance(dfs_container_of(at, struct files_dirty, due));
+        if (files->write_leases.has_recalled && !files->session.is_lost)
+            dfs_files_write_leases_advance(files);
         dfs_files_writers_advance(files);
         dfs_files_locks_advance(files);
         dfs_files_released_free(files);

@@ -85,7 +85,8 @@ struct dfs_files_config {
     bool has_acls;            /* the caller enforces ACLs; ADOPT_DEFAULTS sets it if the cluster has the feature */
     bool squashes_root;       /* root has only the rights of DFS_FILES_SQUASHED_ID (calls/squash.h) */
     bool commits_all_by_time; /* not only appends are committed within seconds, but all writes */
-    bool writes_behind;       /* changes of names, and closes of new files, are answered before they are stored */
+    bool writes_behind; /* in bursts, changes of names and closes of new files are answered before they are stored */
+    bool adopts_write_behind; /* also while the cluster's setting write_behind is on */
     bool follows_loss;        /* the previous mount died with unconfirmed changes, which a sync must report */
     uint64_t predecessor;     /* the last dfs_files_session_to_record of the previous mount here; 0: none */
     uint32_t cached_names;    /* beyond so many nodes, the least recently used are evicted; 0: DFS_FILES_CACHED_NAMES */
@@ -367,6 +368,9 @@ const struct dfs_client *dfs_files_client(const struct dfs_files *files);
 
 /* Written data that is not stored yet, for `df` and the log. */
 uint64_t dfs_files_unstored_bytes(const struct dfs_files *files);
+
+/* Whether write-behind is on, by the configuration or by the cluster's setting, or has left something unconfirmed. */
+bool dfs_files_writes_behind(const struct dfs_files *files);
 
 /* Whether write-behind has queued changes, or has lost some that no sync has reported. */
 bool dfs_files_has_unconfirmed(const struct dfs_files *files);

@@ -138,6 +138,8 @@ struct files_queue {
     const struct files_node *answering; /* of the change whose reply is being made up; or NULL */
     struct dfs_list draining;           /* requests that wait until the queue is empty; it takes nothing meanwhile */
     struct dfs_list blocked;            /* requests that wait for room */
+    uint32_t burst;                     /* changes since the last fsync or pause, up to bounds.burst */
+    dfs_time_ns active_at;              /* when one last began, or left the queue */
     dfs_time_ns paused_until;           /* after a failure, programs get their errors directly */
     uint64_t errors;                    /* changes that have failed */
     uint64_t reported;                  /* of them */
@@ -234,6 +236,7 @@ struct dfs_files {
     uint64_t seed;
     struct files_space space;
     uint64_t grown_bytes;                /* by which writes have extended any files */
+    bool cluster_writes_behind;          /* its setting write_behind is on */
     bool has_quotas;                     /* as in RENEWED */
     struct files_suspension *suspension; /* NULL: no handover is being prepared */
     struct files_cargoes *cargoes;       /* handover/cargo.h; NULL: there have been none */

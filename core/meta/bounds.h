@@ -33,6 +33,8 @@
     X(backlog_bytes, 2097152, 1, \
       "Number of bytes of the newest journal batches that a metadata server with failover keeps in memory. A standby " \
       "that is further behind gets its batches from the leader's disk.") \
+    X(queue_changes, 512, 1, "Number of files that must fit the quotas for each mount that is using write-behind.") \
+    X(queue_bytes, 37748736, 1, "Number of bytes that must fit the quotas and the disks for each such mount.") \
     X(page_items, 32, 8, "Maximum number of entries in one page of a file's extent tree.") \
     X(fragments, 256, 2, "A file with no more extents than this is compacted only to free space.") \
     X(kept_fragments, 500000, 2, \

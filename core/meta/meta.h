@@ -58,7 +58,8 @@ struct dfs_data_secret {
     X(metrics_access, shares_metrics, 0) \
     X(trash_when_full, trash_yields, 0) \
     X(risky_copies, refuses_risks, 0) \
-    X(snapshots_directory, indexes_only_top, 0)
+    X(snapshots_directory, indexes_only_top, 0) \
+    X(write_behind, writes_behind, 0)
 
 enum dfs_meta_setting {
     DFS_META_SETTING_data_transport,
@@ -127,6 +128,7 @@ struct dfs_meta_config {
     enum dfs_mount_mode mount_mode;
     bool refuses_risks;    /* risky_copies is "refuse" */
     bool indexes_only_top; /* snapshots_directory is "top" */
+    bool writes_behind;    /* write_behind is "on" */
     bool shares_metrics;   /* metrics_access is "network" */
     bool shared_metrics;   /* it was, in the last cluster map that the host has learned */
     /* Where this server and the auth server of its host offer their metrics (core/meta/targets.h). */

@@ -64,6 +64,13 @@ const struct dfs_recommendation dfs_recommendations[] = {
         .risk = "scripts that intend such copies fail until they use --force",
         .needs_feature = true,
     },
+    {
+        .name = "stream",
+        .feature = DFS_FEATURE_STREAM,
+        .effect = "with three or more metadata servers, the journal bypasses etcd, which makes small files faster",
+        .prepare = "upgrade metadata servers to 0.6 or later",
+        .risk = "cannot be undone, and only the standbys that are in sync can take over",
+    },
 };
 
 const size_t dfs_recommendations_count = sizeof dfs_recommendations / sizeof dfs_recommendations[0];

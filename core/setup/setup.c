@@ -88,6 +88,7 @@ void dfs_setup_meta(const struct dfs_settings *settings, struct dfs_meta_config 
     config->trash_yields = settings->trash_when_full != 0;
     config->refuses_risks = settings->risky_copies != 0;
     config->indexes_only_top = settings->snapshots_directory != 0;
+    config->writes_behind = settings->write_behind != 0;
     config->shares_metrics = settings->metrics_access != 0;
     config->lead_timeout_ns = (dfs_duration_ns)settings->lead_timeout_ns;
     config->checkpoint_copies = (uint32_t)settings->checkpoint_copies;

@@ -43,6 +43,7 @@ static struct dfs_files_config config_of(struct sim_lifecycle *life, const struc
     config.stage_bytes = STAGE_BYTES;
     config.bounds = DFS_FILES_BOUNDS;
     config.bounds.clone = 1;
+    config.bounds.burst = 1;
     if (life_draw(life, 4) != 0) {
         config.bounds.whole = 0;
         config.bounds.repeat_pins = 1;
@@ -112,12 +113,6 @@ uint64_t life_look_up(struct sim_lifecycle *life, struct life_program *program, 
     return look_up(life, program, walk(life, program, name), name);
 }
 
-/* Write-behind would report a refusal only later, by losing changes. */
-static bool may_lose_changes(const struct sim_lifecycle *life, const struct life_program *program)
-{
-    return program->writes_behind && (life->permitted & SIM_STATUS_BIT(DFS_QUOTA_EXCEEDED)) != 0;
-}
-
 /* The first request after a change must already see it, even if the mount has only queued it. */
 static void end_step(struct sim_lifecycle *life, struct life_program *program, uint32_t name)
 {
@@ -181,7 +176,7 @@ bool life_try_mount(struct sim_lifecycle *life, const struct sim_inodes_change *
 
     life_predict(life, change);
     /* A kernel handles missing names and two names of one file by itself. A mount may ignore a missing capability. */
-    if (change->verb == SIM_INODES_SET_PROPERTY || may_lose_changes(life, program) ||
+    if (change->verb == SIM_INODES_SET_PROPERTY ||
         (life->permitted &
          (SIM_STATUS_BIT(DFS_NOT_FOUND) | SIM_STATUS_BIT(DFS_EXISTS) | SIM_STATUS_BIT(DFS_NO_XATTR))) != 0 ||
         (has_two && model->names[change->name].inode == model->names[last].inode) ||
@@ -299,7 +294,7 @@ void life_copy_file(struct sim_lifecycle *life)
         return;
     change.content = life_content_of(life, source.content->at, source.content->size);
     life_predict(life, &change);
-    if (descriptor_of(life, program)->inode != 0 || may_lose_changes(life, program))
+    if (descriptor_of(life, program)->inode != 0)
         return;
     life_subject(life, "%s copies %s to %s", name_of(program), life->paths[from], life->paths[name]);
     const uint64_t node = life_look_up(life, program, from);
@@ -323,7 +318,7 @@ void life_store_file(struct sim_lifecycle *life)
     const struct sim_inodes_change change = draw_file(life, program, name, &write);
 
     life_predict(life, &change);
-    if (descriptor_of(life, program)->inode != 0 || may_lose_changes(life, program))
+    if (descriptor_of(life, program)->inode != 0)
         return;
     life_subject(life, "%s stores %s", name_of(program), life->paths[name]);
     store(life, program, change, write, 0);
@@ -352,7 +347,7 @@ void life_new_directory(struct sim_lifecycle *life)
     const struct sim_inodes_change change = draw_file(life, program, LIFE_NESTED, &write);
 
     life_predict(life, &change);
-    if (may_lose_changes(life, program) || life_has_failed(life))
+    if (life_has_failed(life))
         return;
     life->model.held[LIFE_NESTED] = (struct sim_bytes_set){{0}};
     (void)snprintf(directory, sizeof directory, "%s/%u", zone, life->step);
@@ -395,7 +390,7 @@ void life_store_unnamed(struct sim_lifecycle *life)
     change.was_unnamed = true;
     change.to_name = life_draw_name(life, access, true);
     life_predict(life, &change);
-    if (may_lose_changes(life, program) || life_has_failed(life))
+    if (life_has_failed(life))
         return;
     life_subject(life, "%s writes an unnamed file beside %s, for %s", name_of(program), life->paths[change.to_name],
                  life->paths[name]);

@@ -210,7 +210,7 @@ static struct change change_of(const struct sim_posix_history *history, const st
     change.is_doubtful |= commit != NULL ? commit->result != SIM_POSIX_OK : has_failed_since(history, call);
     if (commit != NULL && !change.is_doubtful && !may_be_scratch(history, commit))
         change.certain_at = commit->ended;
-    if ((change.kind == TRUNCATION || change.kind == PUNCH) && sim_posix_shows_at_once(history, call)) {
+    if ((change.kind == TRUNCATION || change.kind == PUNCH) && sim_posix_shows_at_once(call)) {
         change.is_doubtful = call->entry == 0;
         change.certain_at = call->ended;
     }
@@ -272,7 +272,7 @@ static bool may_share_reservation(const struct check *check, const struct sim_po
 {
     const struct sim_posix_history *history = check->history;
 
-    if (rename->request.kind != SIM_POSIX_RENAME || sim_posix_shows_at_once(history, rename))
+    if (rename->request.kind != SIM_POSIX_RENAME || sim_posix_shows_at_once(rename))
         return false;
     for (size_t i = 0; i < check->count; i++) {
         if (is_local(check->file[i], rename) && check->file[i]->certain_at < rename->began)
@@ -825,7 +825,7 @@ static void apply_exclusive_creation(struct check *check, uint64_t entry)
         struct change *change = &check->changes[open - history->calls];
 
         if (open->entry != entry || open->request.kind != SIM_POSIX_OPEN || open->result != SIM_POSIX_OK ||
-            (open->request.flags & SIM_POSIX_EXCLUSIVE) == 0 || sim_posix_shows_at_once(history, open) ||
+            (open->request.flags & SIM_POSIX_EXCLUSIVE) == 0 || sim_posix_shows_at_once(open) ||
             change->kind != NO_CHANGE)
             continue;
         const struct sim_posix_call *commit = sim_posix_next_commit(history, open);

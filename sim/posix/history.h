@@ -87,7 +87,7 @@ struct sim_posix_history {
     uint64_t wall_ns;       /* what they showed at time 0 */
     bool has_older_hosts;   /* their protocol neither announces writers nor marks the times of writes */
     bool has_timed_commits; /* of all writes, not only of appends */
-    bool has_write_behind;
+    bool has_write_behind;  /* a creation may be queued, and then sends nothing that publishes */
     uint64_t clock;
 };
 
@@ -143,9 +143,9 @@ static inline unsigned sim_posix_open_flags(const struct sim_posix_history *hist
 }
 
 /* Whether other hosts see this creation or truncation when its call returns. */
-static inline bool sim_posix_shows_at_once(const struct sim_posix_history *history, const struct sim_posix_call *call)
+static inline bool sim_posix_shows_at_once(const struct sim_posix_call *call)
 {
-    return call->is_posix && !history->has_write_behind && call->result == SIM_POSIX_OK;
+    return call->is_posix && call->result == SIM_POSIX_OK;
 }
 
 static inline bool sim_posix_is_file_stat(const struct sim_posix_call *call)

@@ -427,7 +427,7 @@ static void add_reservation(struct search *search, const struct event *create)
 
         publish->step.began =
             earlier(publish->step.began, open->is_posix ? create->step.began : may_publish_at(history, &create->step));
-        if (sim_posix_shows_at_once(history, open))
+        if (sim_posix_shows_at_once(open))
             commit = open;
         /* An unlock commits only if something was written. */
         while (commit != NULL && commit->request.kind == SIM_POSIX_UNLOCK && commit->result == SIM_POSIX_OK)

@@ -235,15 +235,20 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
             return DFS_BAD_CONFIG;
         }
     }
-    if (scenario->cluster.auth_handover || scenario->cluster.stream) {
+    if (scenario->cluster.auth_handover || scenario->cluster.stream_pair) {
         dfs_why_set(ret_why, "--real does not support the key \"%s\"",
-                    scenario->cluster.stream ? "stream" : "auth_handover");
+                    scenario->cluster.stream_pair ? "stream_pair" : "auth_handover");
         return DFS_BAD_CONFIG;
     }
-    if (scenario->cluster.packs != scenario->cluster.recommended ||
-        scenario->cluster.acls != scenario->cluster.recommended) {
+    const bool is_recommended = scenario->cluster.recommended;
+    const char *differing = scenario->cluster.packs != is_recommended    ? "packs"
+                            : scenario->cluster.acls != is_recommended   ? "acls"
+                            : scenario->cluster.stream != is_recommended ? "stream"
+                                                                         : NULL;
+
+    if (differing != NULL) {
         dfs_why_set(ret_why, "--real does not support the key \"%s\"; remove it, and choose with \"recommended\" alone",
-                    scenario->cluster.packs != scenario->cluster.recommended ? "packs" : "acls");
+                    differing);
         return DFS_BAD_CONFIG;
     }
     if (scenario->cluster.colocated) {

@@ -71,13 +71,13 @@ static bool overrides_mount_mode(const struct sim_run *run)
     return cluster->settings.mount_mode == DFS_MOUNT_POSIX && cluster->mount.posix < sim_scenario_mounts(run->scenario);
 }
 
-static bool changes_mount_mode(const struct sim_run *run)
+static bool sets_for_mounts(const struct sim_run *run, uint32_t setting)
 {
     for (size_t i = 0; i < run->scenario->faults_count && sim_scenario_mounts(run->scenario) > 0; i++) {
         const struct sim_changes *stored = &run->scenario->faults[i].stored;
 
         for (uint32_t k = 0; k < stored->count; k++) {
-            if (stored->at[k].setting == DFS_SETTING_AT_mount_mode)
+            if (stored->at[k].setting == setting)
                 return true;
         }
     }
@@ -96,6 +96,16 @@ static bool overrides_recommended(const struct sim_run *run)
     const uint32_t features = sim_scenario_features(run->scenario) | (cluster->packs ? DFS_FEATURE_PACKS : 0);
 
     return cluster->recommended && !dfs_is_recommended(features, &cluster->settings);
+}
+
+static bool changes_mount_mode(const struct sim_run *run)
+{
+    return sets_for_mounts(run, DFS_SETTING_AT_mount_mode);
+}
+
+static bool changes_write_behind(const struct sim_run *run)
+{
+    return sets_for_mounts(run, DFS_SETTING_AT_write_behind);
 }
 
 static bool scale_disables_packs(const struct sim_run *run)
@@ -123,6 +133,7 @@ json_t *sim_notes_json(const struct sim_run *run)
         {overrides_recommended, "other keys of \"cluster\" override some of the recommended settings"},
         {overrides_mount_mode, "some mounts are private, because \"posix\" in \"mount\" overrides mount_mode"},
         {changes_mount_mode, "mounts keep their mode when \"set\" changes mount_mode; set it in \"config\" instead"},
+        {changes_write_behind, "simulated mounts ignore a \"set\" of write_behind; set it in \"config\" instead"},
         {scale_disables_packs, "packs are off, because \"scale\" would make large blocks look small"},
     };
     json_t *list = json_array();

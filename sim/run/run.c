@@ -390,6 +390,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
                   .memory_bytes = (uint64_t)sim_scaled(scenario->cluster.mount.memory_bytes, scenario->cluster.scale),
                   .cached_names = (uint32_t)scenario->cluster.mount.cached_names,
                   .queue = (uint32_t)scenario->cluster.mount.queue,
+                  .burst_start = (uint32_t)scenario->cluster.mount.burst_start,
                   .writes_behind = scenario->cluster.mount.write_behind,
                   .is_hard = scenario->cluster.mount.hard,
                   .posix = (uint32_t)scenario->cluster.mount.posix,

@@ -203,7 +203,7 @@ struct sim_random_faults {
 };
 
 /* Settings that an operator changes: in the file of a server before it restarts, or in the cluster. */
-#define SIM_CHANGES_MAX 24
+#define SIM_CHANGES_MAX 32
 struct sim_changes {
     uint32_t count;
     struct {

@@ -207,6 +207,7 @@ struct sim_mount_words {
     int64_t bursts;
     int64_t cached_names;
     int64_t queue;
+    int64_t burst_start;
     bool write_behind;
     bool timed_commit;
     bool hard;
@@ -250,6 +251,7 @@ struct sim_cluster_words {
     bool features;
     bool acls;
     bool stream;
+    bool stream_pair;
     bool packs; /* see sim_scenario_has_packs */
     bool one_address;
     bool colocated;

@@ -114,6 +114,8 @@ enum dfs_status sim_recommended_settle(struct dfs_key_reader *reader, const stru
         unset_to_defaults(scenario, reader->doc, child(reader->doc, node, "config"));
     }
     adopt_mount_mode(&cluster->mount, cluster->settings.mount_mode, reader->doc, child(reader->doc, node, "mount"));
+    if (child(reader->doc, child(reader->doc, node, "mount"), "write_behind") == NULL)
+        cluster->mount.write_behind = cluster->settings.write_behind != 0;
     return DFS_OK;
 }
 
@@ -122,6 +124,7 @@ void sim_recommended_defaults(const struct sim_cluster_words *cluster, struct si
     if (cluster->recommended)
         recommend(defaults, NULL, NULL);
     adopt_mount_mode(&defaults->mount, cluster->settings.mount_mode, NULL, NULL);
+    defaults->mount.write_behind = cluster->settings.write_behind != 0;
     defaults->mount.hard = defaults->mount.hard && cluster->mount.posix == SIM_MOUNTS_ALL;
 }
 
@@ -153,5 +156,5 @@ uint32_t sim_scenario_features(const struct sim_scenario *scenario)
            (sim_scenario_has_packs(scenario) ? DFS_FEATURE_PACKS : 0) |
            (scenario->cluster.recommended || scenario->cluster.stream ? DFS_FEATURE_FORMAT_8 : 0) |
            (scenario->cluster.stream ? DFS_FEATURE_STREAM : 0) |
-           (scenario->cluster.stream && scenario->cluster.metadata == 2 ? DFS_FEATURE_STREAM_PAIR : 0);
+           (scenario->cluster.stream && scenario->cluster.stream_pair ? DFS_FEATURE_STREAM_PAIR : 0);
 }

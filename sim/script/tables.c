@@ -180,9 +180,9 @@ static const struct dfs_layout files_config = LAYOUT(
     STRING(root), NUM(durability), NUM(outage), NUM(stage_bytes), NUM(memory_bytes), NUM(keep_ns),
     NUM(has_writeback_cache), NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file), NUM(bounds.stream),
     NUM(bounds.whole), NUM(bounds.fill), NUM(bounds.patches), NUM(bounds.compact), NUM(bounds.read_whole),
-    NUM(bounds.folder_page), NUM(bounds.plans), NUM(bounds.ahead_files), NUM(bounds.behind), NUM(bounds.repeat_pins),
-    NUM(bounds.clone), NUM(cached_names), NUM(writes_behind), NUM(is_posix), NUM(adopts_mode), NUM(predecessor),
-    NUM(has_acls), NUM(squashes_root), PART(client, client_config));
+    NUM(bounds.folder_page), NUM(bounds.plans), NUM(bounds.ahead_files), NUM(bounds.behind), NUM(bounds.burst),
+    NUM(adopts_write_behind), NUM(bounds.repeat_pins), NUM(bounds.clone), NUM(cached_names), NUM(writes_behind),
+    NUM(is_posix), NUM(adopts_mode), NUM(predecessor), NUM(has_acls), NUM(squashes_root), PART(client, client_config));
 #undef TYPE
 #define TYPE struct dfs_auth_config
 static const struct dfs_layout auth_config = LAYOUT(

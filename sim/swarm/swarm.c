@@ -392,6 +392,13 @@ static void broad(struct swarm *swarm)
     sim_swarm_metadata(swarm);
 }
 
+/* A server that keeps less room than a mount can queue would refuse acknowledged changes. */
+static void allow_for_queues(struct sim_cluster_words *cluster)
+{
+    cluster->bounds.meta_queue_changes = cluster->mount.queue;
+    cluster->bounds.meta_queue_bytes = DFS_META_MOST_queue_bytes;
+}
+
 void sim_swarm_name(uint64_t seed, struct sim_scenario *scenario)
 {
     (void)snprintf(scenario->name, sizeof scenario->name, "swarm-%llu", (unsigned long long)seed);
@@ -429,6 +436,7 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
     sim_swarm_handovers(&swarm);
     sim_swarm_packs(&swarm);
     sim_swarm_stream(&swarm);
+    allow_for_queues(&scenario->cluster);
     allow_for_operator(scenario);
     if (chance(&swarm, DRAW_TOPIC, 2, REBOOTS_PERCENT))
         scenario->admin.reboots = between(&swarm, DRAW_TOPIC, 3, 1, 3);

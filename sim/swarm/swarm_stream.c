@@ -2,7 +2,8 @@
 
 #include <stdio.h>
 
-#define STREAM_PERCENT 70
+#define STREAM_RECOMMENDED_PERCENT 85
+#define STREAM_PERCENT 45   /* of the other seeds */
 #define INCIDENT_PERCENT 70 /* of the seeds that can take one */
 
 /* Numbers within DRAW_STREAM. Those of an incident follow. */
@@ -136,7 +137,9 @@ void sim_swarm_stream(struct swarm *swarm)
 
     if (cluster->metadata < 2 || (!cluster->features && scenario->admin.features_ns == 0))
         return;
-    cluster->stream = chance(swarm, DRAW_STREAM, WANTED, STREAM_PERCENT);
+    cluster->stream =
+        chance(swarm, DRAW_STREAM, WANTED, cluster->recommended ? STREAM_RECOMMENDED_PERCENT : STREAM_PERCENT);
+    cluster->stream_pair = cluster->stream && cluster->metadata == 2;
     if (cluster->stream && chance(swarm, DRAW_STREAM, BACKLOG, 50))
         cluster->bounds.meta_backlog_bytes = 1024;
     if (!cluster->stream || !takes_incident(swarm, false) ||

@@ -1,6 +1,7 @@
 /* Notes when mounts with write-behind lose changes. Programs cannot see that, so this reads their private state. */
 #include "sim/workload/kernel_internal.h"
 
+#include "core/files/dirty/dirty.h"
 #include "core/files/files_internal.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/listen.h"
@@ -9,6 +10,24 @@ static void note_fault(void *arg, const struct sim_begun_fault *begun)
 {
     (void)begun;
     *(bool *)arg = true;
+}
+
+/* A queued creation is lost too if the commit fails that was to publish the open file. Its writer gets the error. */
+static void note_unpublished(struct sim_kernel *kernel, const struct dfs_files *files)
+{
+    bool has_unpublished = false;
+
+    for (const struct dfs_list *at = files->dirty_files.next; at != &files->dirty_files; at = at->next) {
+        const struct files_dirty *dirty = dfs_container_of_const(at, struct files_dirty, link);
+
+        if (!files->config.is_posix || dirty->node->state.is_reserved == 0)
+            continue;
+        has_unpublished = true;
+        if (dirty->failed != 0)
+            kernel->lost_since = dfs_time_min(kernel->lost_since, kernel->queued_since);
+    }
+    kernel->queued_since =
+        files->queue.count == 0 && !has_unpublished ? DFS_NEVER : dfs_time_min(kernel->queued_since, now_of(kernel));
 }
 
 static void after_step(struct sim_run *run, void *state, struct sim_host *host, const struct dfs_event *event,
@@ -27,12 +46,14 @@ static void after_step(struct sim_run *run, void *state, struct sim_host *host, 
         kernel->lost_since = dfs_time_min(kernel->lost_since, kernel->queued_since);
         kernel->dropped += files->queue.errors - kernel->queue_errors;
         sim_nemesis_each(run->nemesis, note_fault, &has_fault);
-        if (!has_fault && files->queue.error == DFS_IO && !run->options.no_checkers)
+        if (files->queue.error == DFS_QUOTA_EXCEEDED && !run->options.no_checkers)
+            sim_run_violation(run, "close_told", host, "a quota refused a change that write-behind had acknowledged");
+        else if (!has_fault && !run->options.no_checkers)
             sim_run_violation(run, "close_told", host, "write-behind lost a change, although no fault was injected");
     }
     kernel->queue_errors = files->queue.errors;
     kernel->queued = files->queue.count;
-    kernel->queued_since = files->queue.count == 0 ? DFS_NEVER : dfs_time_min(kernel->queued_since, now_of(kernel));
+    note_unpublished(kernel, files);
 }
 
 /* To that reader, the queued changes look lost. */

@@ -357,6 +357,7 @@ static struct dfs_files_bounds mount_bounds(const struct sim_cluster_mount *moun
     bounds.repeat_pins = large_bytes > 0 ? 1 : bounds.repeat_pins;
     bounds.patches = mount->patches > 0 ? mount->patches : bounds.patches;
     bounds.behind = mount->queue > 0 ? mount->queue : bounds.behind;
+    bounds.burst = mount->burst_start > 0 ? mount->burst_start : bounds.burst;
     bounds.compact = mount->compact_bytes > 0 ? mount->compact_bytes : bounds.compact;
     return bounds;
 }

@@ -62,6 +62,7 @@ struct sim_cluster_mount {
     dfs_duration_ns keep_ns;
     uint32_t cached_names;
     uint32_t queue;
+    uint32_t burst_start;
     bool writes_behind;
     bool commits_all_by_time;
     bool is_hard;

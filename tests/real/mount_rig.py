@@ -96,6 +96,13 @@ def end_silent_sessions(cluster: Any, running: int) -> None:
         cluster.good("sessions", "end", "--yes", session)
 
 
+def begin_burst(directory: str) -> None:
+    """Makes enough changes that write-behind queues the next one, unless this machine stalls for a second."""
+    for _ in range(10):
+        os.mkdir(os.path.join(directory, "burst"))
+        os.rmdir(os.path.join(directory, "burst"))
+
+
 def end_write_leases(cluster: Any, directory: str) -> None:
     """Ends the sessions that hold a write lease, name or lock in this directory or below it."""
     for session in cluster.json("sessions"):

@@ -25,12 +25,14 @@ from collections.abc import Iterator
 
 import harness
 from harness import Cluster, expect, run, wait_until
-from mount_rig import Mount, end_write_leases, expect_error, is_mounted, read, skip_without_fuse, sync_directory, write
+from mount_rig import (Mount, begin_burst, end_write_leases, expect_error, is_mounted, read, skip_without_fuse,
+                       sync_directory, write)
 
 COVERS = ["apps/mount/*", "apps/cli/cmd_mount.c", "core/files/*", "core/meta/sessions/write_lease.*"]
 TIER = "gate"
 
 FAULTS = ("kill the mount", "end its session", "pause the mount", "kill meta", "kill d1")
+DATA_SERVERS = ("d1", "d2", "d3")
 QUEUE_MAX = 512
 FILES_PER_DIRECTORY = 10
 
@@ -73,7 +75,7 @@ class Writer:
             os.chmod(f"{path}.tmp", 0o600)
             os.rename(f"{path}.tmp", path)
         self.written += 1
-        if self.random.random() < 0.08:
+        if self.random.random() < 0.04:
             self.sync()
 
     def run(self) -> OSError | None:
@@ -153,7 +155,7 @@ def run_round(cluster: Cluster, reader: Mount, directory: str, fault: str, draw:
 def check_listed(cluster: Cluster) -> None:
     with Mount(cluster, "--write-behind", name="writer") as mount:
         def is_listed() -> bool:
-            write(mount.file("listed", str(time.monotonic_ns())), b"")
+            begin_burst(mount.file("listed"))
             return b"    listed/: write lease\n" in cluster.good("sessions")
 
         os.mkdir(mount.file("listed"))
@@ -161,18 +163,28 @@ def check_listed(cluster: Cluster) -> None:
 
 
 def check_umount_reports_a_loss(cluster: Cluster) -> None:
-    with Mount(cluster, "--write-behind", name="writer") as mount:
-        os.mkdir(mount.file("limited"))
-        cluster.good("quota", "set", "limited", "--size", "1KB")
-
-        def is_queued() -> bool:
+    """The setting is turned on after mounting, so the mount table does not show it."""
+    with Mount(cluster, name="writer") as mount, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        def is_lost() -> bool:
+            """A queued file is lost with the session while the data servers are paused."""
+            begin_burst(mount.file("lossy"))
+            for name in DATA_SERVERS:
+                cluster.kill(name, signal.SIGSTOP)
             try:
-                write(mount.file("limited", str(time.monotonic_ns())), bytes(2000))
-            except OSError:
-                return False
-            return True
+                writing = pool.submit(write, mount.file("lossy", str(time.monotonic_ns())), bytes(2000))
+                is_queued = bool(concurrent.futures.wait([writing], 1).done)
+                if is_queued:
+                    end_write_leases(cluster, "lossy")
+            finally:
+                for name in DATA_SERVERS:
+                    cluster.kill(name, signal.SIGCONT)
+            writing.result()
+            return is_queued
 
-        wait_until(is_queued, 30, "a close succeeds beyond the quota")
+        os.mkdir(mount.file("lossy"))
+        cluster.good("config", "set", "write_behind", "on")
+        wait_until(is_lost, 30, "a close succeeds without the data servers")
+        cluster.good("config", "unset", "write_behind")
         code, _, error = cluster.dfs("umount", mount.path)
         expect(code == 3 and (b"lost changes" in error or b"cannot confirm" in error),
                f"dfs umount reports the loss: {code} {error!r}")
@@ -216,12 +228,14 @@ def remount(cluster: Cluster, mount: Mount) -> None:
 def check_next_mount_reports_a_crash(cluster: Cluster) -> None:
     with Mount(cluster, "--write-behind", name="crashing") as mount:
         def write_and_sync() -> None:
+            begin_burst(mount.file("job"))
             write(mount.file("job", str(time.monotonic_ns())), b"")
             sync_directory(mount.path)
 
         def is_queued() -> bool:
             """The mount dies with this change, unless it had to ask for a lease."""
             write_and_sync()
+            begin_burst(mount.file("job"))
             cluster.kill("meta", signal.SIGSTOP)
             with concurrent.futures.ThreadPoolExecutor(1) as pool:
                 making = pool.submit(os.mkdir, mount.file("job", str(time.monotonic_ns())))

@@ -21,7 +21,7 @@ COVERS = ["apps/cli/admin/recommend.*", "apps/cli/admin/cmd_config.c", "apps/cli
 TIER = "gate"
 
 ALL = {"mount_mode": "posix", "acls": "enabled", "ack": "available", "trash_when_full": "expire", "packs": "enabled",
-       "format8": "enabled", "risky_copies": "refuse"}
+       "format8": "enabled", "risky_copies": "refuse", "stream": "enabled"}
 HINT = "dfs: hint: this cluster was created without --recommended; to compare, run: dfs config recommend\n"
 
 
@@ -57,14 +57,15 @@ def expect_rows(rows: list[dict[str, Any]], mount_mode: str, acls: str,
     ack = acls.replace("enabled", "available").replace("disabled", "all")
     risky = acls.replace("enabled", "refuse").replace("disabled", "warn")
     expect(summary(rows) == {"mount_mode": mount_mode, "acls": acls, "format7": format7, "ack": ack,
-                             "trash_when_full": trash, "packs": acls, "format8": acls, "risky_copies": risky},
+                             "trash_when_full": trash, "packs": acls, "format8": acls, "risky_copies": risky,
+                             "stream": acls},
            f"{summary(rows)}")
 
 
 def expect_state(cluster: Cluster, mount_mode: str, has_acls: bool) -> None:
     found = cluster.json("config", "get", "mount_mode")["value"], cluster.json("features")["features"]
     expect(found == (mount_mode, {"extents": True, "snapshots": True, "acls": has_acls, "format7": True,
-                                  "packs": has_acls, "format8": has_acls, "stream": False}), f"{found}")
+                                  "packs": has_acls, "format8": has_acls, "stream": has_acls}), f"{found}")
 
 
 def test_new_local_cluster() -> None:

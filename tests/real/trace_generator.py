@@ -13,6 +13,7 @@ PAGE = 4096
 
 FILES = ("a", "b", "c", "d/a", "d/b", "e/a")
 DIRECTORIES = ("d", "e", "d/e")
+BURST_START = 16
 
 # Names for calls relative to a directory handle, and targets of symbolic links. None leads out of the trace.
 NAMES = ("a", "b", "d", "e")
@@ -241,6 +242,10 @@ def generate(seed: int, reference: Reference, count: int) -> None:
     write_behind = reference.mode.write_behind
     for path in DIRECTORIES[:2]:
         reference.run(generator.spelled({"host": 0, "call": "mkdir", "path": path}))
+    for _ in range(BURST_START // 2 if write_behind else 0):  # only a burst is queued
+        for name in ("rmdir", "mkdir"):
+            reference.run(generator.spelled({"host": 0, "call": name, "path": DIRECTORIES[1]}))
+    count += BURST_START if write_behind else 0
     # A recall stops write-behind in that directory for seconds, so the first host begins alone.
     alone = generator.random.randrange(count // 2, count) if write_behind else 0
     while len(reference.steps) < count:

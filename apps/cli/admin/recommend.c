@@ -90,7 +90,8 @@ static void take_features(void *ctx, const struct dfs_client_result *result)
         const uint32_t feature = dfs_recommendations[i].feature;
         const bool is_enabled = (done->features & feature) != 0;
         const bool is_of_servers = (feature & DFS_FEATURE_ACLS) == 0; /* no client notices */
-        const enum dfs_capability since = feature == DFS_FEATURE_FORMAT_8 ? DFS_SINCE_FORMAT_8 : DFS_SINCE_FORMAT_7;
+        const enum dfs_capability since =
+            (feature & (DFS_FEATURE_FORMAT_8 | DFS_FEATURE_STREAM)) != 0 ? DFS_SINCE_FORMAT_8 : DFS_SINCE_FORMAT_7;
         json_t *row = json_array_get(ctx, i);
 
         if (feature == 0 || (is_of_servers && result->protocol < since))

@@ -147,24 +147,18 @@ class DfsRecommended(Dfs):
 class DfsFailover(DfsRecommended):
     name = "dfs failover"
     program = "etcd"
-    promise = "is the same with three metadata servers, whose journal is in etcd"
+    promise = "is the same with three metadata servers"
     metadata_servers = 3
-
-
-class DfsStream(DfsFailover):
-    name = "dfs stream"
-    promise = "has three metadata servers and the feature stream, with the same durability"
 
     def start(self) -> None:
         super().start()
-        run("dfs", "features", "enable", "stream", "--yes")  # the third server may not have reported yet
         wait_until(lambda: b"(in sync)" in subprocess.run(["dfs", "status"], capture_output=True).stdout,
                    "the journal is streamed")
 
 
-class DfsStreamBehind(DfsStream):
-    name = "dfs stream write-behind"
-    promise = "is the same with --write-behind: it syncs at fsync"
+class DfsFailoverBehind(DfsFailover):
+    name = "dfs failover write-behind"
+    promise = "is the same with write-behind: in bursts, it syncs at fsync"
     options = ("--write-behind",)
 
     def settle(self) -> None:
@@ -320,5 +314,5 @@ class SeaweedFs(System):
         return sum(content[:64] in file.read_bytes() for file in self.top.glob("volume*/*.dat")) >= COPIES
 
 
-ALL = {system.name: system for system in (DfsRecommended, DfsFailover, DfsStream, DfsStreamBehind, Dfs, DfsTuned,
+ALL = {system.name: system for system in (DfsRecommended, DfsFailover, DfsFailoverBehind, Dfs, DfsTuned,
                                           DfsPosix, DfsEtcd, DfsBaseline, MooseFs, GlusterFs, SeaweedFs)}

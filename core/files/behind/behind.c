@@ -10,11 +10,13 @@
 #include "core/files/behind/write_leases.h"
 #include "core/files/cache/xattr_cache.h"
 #include "core/wire/acl.h"
+#include "core/files/cache/listed.h"
+#include "core/files/state/mode.h"
 
 #include <string.h>
 
-/* Larger files are committed by their close, which costs little beside their upload. */
-#define FILE_BYTES_MAX (UINT64_C(4) << 20)
+/* A burst ends after so long without a change. */
+#define BURST_PAUSE_NS DFS_SECONDS
 #define LEASES_MAX 2
 
 #define UNREPORTED_WORDS \
@@ -23,8 +25,34 @@
 
 static bool is_enabled(const struct dfs_files *files)
 {
-    return files->config.writes_behind && dfs_files_holds_leases(files) && !files->is_stopping &&
+    return dfs_files_mode_writes_behind(files) && dfs_files_holds_leases(files) && !files->is_stopping &&
            files->clock.now >= files->queue.paused_until && dfs_files_session_is_usable(files);
+}
+
+/* The changes of the current burst so far. Waiting for a full queue is no pause. */
+static uint32_t burst_length(const struct dfs_files *files)
+{
+    const struct files_queue *queue = &files->queue;
+
+    return queue->count == 0 && files->clock.now - queue->active_at >= BURST_PAUSE_NS ? 0 : queue->burst;
+}
+
+static bool is_in_burst(const struct dfs_files *files)
+{
+    return burst_length(files) + 1 >= files->config.bounds.burst;
+}
+
+static void count_change(struct dfs_files *files)
+{
+    files->queue.burst = (uint32_t)dfs_min(burst_length(files) + 1, files->config.bounds.burst);
+    files->queue.active_at = files->clock.now;
+    if (is_enabled(files) && is_in_burst(files))
+        dfs_files_listed_pause(files, BURST_PAUSE_NS);
+}
+
+void dfs_files_burst_end(struct dfs_files *files)
+{
+    files->queue.burst = 0;
 }
 
 /* Hard links and locks involve other directories and hosts. */
@@ -65,8 +93,11 @@ static uint32_t leases_of(const struct dfs_files *files, const struct files_chan
 
     ret_folders[0] = node->parent;
     ret_folders[1] = change->to != NULL ? change->to->parent : node;
+    /* A lease reserves no room for a file that moves in from outside its quota. */
+    const bool may_enter_quota = files->has_quotas && ret_folders[1] != ret_folders[0];
+
     if (change->code == DFS_CLIENT_RENAME)
-        return !is_folder && dfs_files_node_at(&files->nodes, change->to) == NULL ? 2 : 0;
+        return !is_folder && !may_enter_quota && dfs_files_node_at(&files->nodes, change->to) == NULL ? 2 : 0;
     if (change->code == DFS_CLIENT_UNLINK &&
         is_folder == (((const struct dfs_m_unlink *)change->message)->kind == DFS_KIND_FOLDER))
         return is_folder ? 2 : node->handles == 0 && (node->dirty == NULL || node->is_closing);
@@ -99,7 +130,7 @@ bool dfs_files_change_route(struct files_request *request, struct files_change *
 {
     struct dfs_files *files = request->files;
     struct files_node *folders[LEASES_MAX] = {NULL};
-    const uint32_t count = is_enabled(files) ? leases_of(files, change, folders) : 0;
+    const uint32_t count = is_enabled(files) && is_in_burst(files) ? leases_of(files, change, folders) : 0;
     uint32_t held = 0;
 
     while (held < count && dfs_files_write_lease_is_held(files, folders[held]))
@@ -151,6 +182,7 @@ static struct files_node *make_node(struct dfs_files *files, const struct files_
         message->create = *(const struct dfs_m_create *)change->message;
         message->create.entry = item->entry;
         message->create.exclusive = true;
+        message->create.publishes = false; /* its close does, or the end of the lease */
         item->kind = DFS_KIND_FILE;
         item->attributes = message->create.attributes;
         made->state.is_reserved = made->is_new = true;
@@ -217,6 +249,7 @@ void dfs_files_change_start(struct files_request *request, const struct files_ch
     struct files_change queued = *change;
     union creation creation;
 
+    count_change(files);
     if (!change->is_queued) {
         dfs_files_call_start(&files->adapter, &request->call, change->code, change->message, done);
         return;
@@ -241,13 +274,19 @@ bool dfs_files_close_can_wait(const struct dfs_files *files, const struct files_
 {
     const struct files_dirty *dirty = node->dirty;
 
-    return is_enabled(files) && is_plain(files, node) && node->state.is_reserved != 0 &&
-           dfs_files_dircache_left(files, node) > 0 && dfs_files_write_lease_is_held(files, node->parent) &&
-           dirty->phase == FILES_DIRTY_IDLE && dirty->size_bytes <= FILE_BYTES_MAX && dirty->failed == 0 &&
-           dirty->lost == DFS_OK && !dirty->has_refused_write && dirty->pins == 0 && !dfs_files_stage_is_short(files);
+    if (!is_enabled(files) || !is_in_burst(files) || !is_plain(files, node))
+        return false;
+    const bool is_new_under_lease = node->state.is_reserved != 0 && dfs_files_dircache_left(files, node) > 0 &&
+                                    dfs_files_write_lease_is_held(files, node->parent);
+    const bool is_at_rest = dirty->phase == FILES_DIRTY_IDLE && dirty->pins == 0;
+    const bool has_failed = dirty->failed != 0 || dirty->lost != DFS_OK || dirty->has_refused_write;
+
+    /* A larger file is committed by its close, which costs little beside its upload. */
+    return is_new_under_lease && is_at_rest && !has_failed && dirty->size_bytes <= DFS_QUEUED_FILE_BYTES_MAX &&
+           !dfs_files_stage_is_short(files);
 }
 
-void dfs_files_close_later(struct dfs_files *files, struct files_node *node)
+void dfs_files_close_later(struct dfs_files *files, struct files_node *node, const struct files_handle *handle)
 {
-    enqueue(files, &(struct files_change){.code = DFS_CLIENT_PUT, .node = node});
+    enqueue(files, &(struct files_change){.code = DFS_CLIENT_PUT, .node = node, .handle = handle->number});
 }

@@ -3,6 +3,8 @@
  *
  * A change is queued if the cache proves that the server will accept it, and this mount has the write leases that keep
  * it so. The commands handle both kinds of reply alike.
+ *
+ * Only changes in a burst are queued, so databases and occasional changes wait for the servers as usual.
  */
 #ifndef DFS_CORE_FILES_BEHIND_BEHIND_H
 #define DFS_CORE_FILES_BEHIND_BEHIND_H
@@ -18,6 +20,9 @@ void dfs_files_change_start(struct files_request *request, const struct files_ch
 
 /* Whether the commit of a file that is being closed can be queued, and queues it. The queue must have room. */
 bool dfs_files_close_can_wait(const struct dfs_files *files, const struct files_node *node);
-void dfs_files_close_later(struct dfs_files *files, struct files_node *node);
+void dfs_files_close_later(struct dfs_files *files, struct files_node *node, const struct files_handle *handle);
+
+/* Call this at each fsync. */
+void dfs_files_burst_end(struct dfs_files *files);
 
 #endif

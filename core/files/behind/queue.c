@@ -18,7 +18,6 @@
 #define BATCH_SHARE 8
 /* Programs wait while the queue has an older change or more data, which limits what a crash loses. */
 #define AGE_MAX_NS DFS_SECONDS
-#define BYTES_MAX (UINT64_C(32) << 20)
 #define PAUSE_NS (60 * DFS_SECONDS)
 
 enum {
@@ -29,17 +28,18 @@ enum {
     CHANGE_SENT,
     CHANGE_STORED,
     CHANGE_LOST,
+    CHANGE_WITHDRAWN,
     CHANGE_STATE_COUNT
 };
 
 static const char *const state_names[CHANGE_STATE_COUNT] = {"NEW",  "BATCHED", "BLOCKED", "READY",
-                                                            "SENT", "STORED",  "LOST"};
+                                                            "SENT", "STORED",  "LOST",    "WITHDRAWN"};
 
 #define TO(state) (1u << CHANGE_##state)
 static const uint32_t state_edges[CHANGE_STATE_COUNT] = {
     [CHANGE_NEW] = TO(BATCHED),
-    [CHANGE_BATCHED] = TO(BLOCKED) | TO(READY),
-    [CHANGE_BLOCKED] = TO(READY),
+    [CHANGE_BATCHED] = TO(BLOCKED) | TO(READY) | TO(WITHDRAWN),
+    [CHANGE_BLOCKED] = TO(READY) | TO(WITHDRAWN),
     [CHANGE_READY] = TO(SENT) | TO(STORED) | TO(LOST),
     [CHANGE_SENT] = TO(READY) | TO(STORED) | TO(LOST),
 };
@@ -48,7 +48,8 @@ static const struct dfs_path paths[] = {
     {CHANGE_BLOCKED, "turn", TO(READY)},      {CHANGE_READY, "turn", TO(SENT)},
     {CHANGE_READY, "OK", TO(STORED)},         {CHANGE_READY, "doomed error", TO(LOST)},
     {CHANGE_SENT, "OK", TO(STORED)},          {CHANGE_SENT, "error", TO(LOST)},
-    {CHANGE_SENT, "session_over", TO(READY)},
+    {CHANGE_SENT, "session_over", TO(READY)}, {CHANGE_BATCHED, "write", TO(WITHDRAWN)},
+    {CHANGE_BLOCKED, "write", TO(WITHDRAWN)},
 };
 #undef TO
 const struct dfs_gate dfs_files_queue_gate = {
@@ -64,6 +65,7 @@ struct queued {
     struct files_node *folders[2]; /* with a use; or NULL */
     uint64_t names[2];             /* hashes with the directory, or 0; a collision only costs time */
     uint64_t bytes;
+    uint64_t handle;   /* whose close has queued this commit */
     uint32_t blockers; /* earlier changes that it waits for */
     bool is_sent;
     enum dfs_status doom; /* one of them has failed */
@@ -210,13 +212,11 @@ static void note_ready(struct queued *change, const char *event)
     trace_state(change, event);
 }
 
-static void finish(struct files_request *request, enum dfs_status status, const char *words)
+static void dequeue(struct queued *change, enum dfs_status status, const char *words)
 {
-    struct queued *change = dfs_container_of(request, struct queued, base);
-    struct dfs_files *files = request->files;
+    struct dfs_files *files = change->base.files;
     struct files_queue *queue = &files->queue;
 
-    trace_end(change, status);
     for (struct dfs_list *at = change->link.next; at != &queue->changes; at = at->next) {
         struct queued *later = dfs_container_of(at, struct queued, link);
 
@@ -229,6 +229,7 @@ static void finish(struct files_request *request, enum dfs_status status, const 
     dfs_list_remove(&change->link);
     count(change, UINT32_MAX);
     queue->bytes -= change->bytes;
+    queue->active_at = files->clock.now;
     queue->is_due = true;
     if (status != DFS_OK) {
         report(change, status, words);
@@ -236,7 +237,15 @@ static void finish(struct files_request *request, enum dfs_status status, const 
     }
     dfs_files_node_leave(&files->nodes, change->folders[0]);
     dfs_files_node_leave(&files->nodes, change->folders[1]);
-    dfs_files_end_status(request, status, NULL);
+    dfs_files_end_status(&change->base, status, NULL);
+}
+
+static void finish(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct queued *change = dfs_container_of(request, struct queued, base);
+
+    trace_end(change, status);
+    dequeue(change, status, words);
 }
 
 /* The node already has its name and attributes, which later changes may have advanced. */
@@ -328,7 +337,7 @@ static bool has_room(const struct dfs_files *files)
     const struct files_queue *queue = &files->queue;
 
     return queue->count == 0 ||
-           (queue->count < files->config.bounds.behind && queue->bytes < BYTES_MAX &&
+           (queue->count < files->config.bounds.behind && queue->bytes < DFS_QUEUE_BYTES &&
             dfs_list_empty(&queue->draining) && files->clock.now - oldest_of(queue)->base.asked_at < AGE_MAX_NS);
 }
 
@@ -374,6 +383,7 @@ void dfs_files_queue_add(struct dfs_files *files, const struct files_change *cha
     added->base.session = files->session.id;
     added->serial = ++queue->newest;
     added->code = change->code;
+    added->handle = change->handle;
     dfs_list_init(&added->ready);
     if (is_commit(added))
         added->bytes = dfs_files_visible_size(change->node);
@@ -394,6 +404,29 @@ void dfs_files_queue_add(struct dfs_files *files, const struct files_change *cha
         release(queue, queue->newest - 1, "batch_full");
     else if (!dfs_heap_has(&queue->timer.item))
         dfs_client_timer_set_after(&queue->timer, BATCH_NS);
+}
+
+/* The commit that is queued for the node, if no later change waits for it. */
+static struct queued *last_commit_of(struct files_queue *queue, const struct files_node *node)
+{
+    for (struct dfs_list *at = queue->changes.prev; at != &queue->changes; at = at->prev) {
+        struct queued *change = dfs_container_of(at, struct queued, link);
+
+        if (change->base.node == node || change->code == DFS_CLIENT_UNLINK)
+            return change->base.node == node && is_commit(change) ? change : NULL;
+    }
+    return NULL;
+}
+
+void dfs_files_queue_withdraw(struct dfs_files *files, const struct files_handle *handle)
+{
+    struct queued *commit = handle->node->is_closing ? last_commit_of(&files->queue, handle->node) : NULL;
+    const bool is_waiting = commit != NULL && !commit->is_sent && !dfs_list_linked(&commit->ready);
+
+    if (!is_waiting || commit->handle != handle->number || commit->bytes > 0 || commit->doom != DFS_OK)
+        return;
+    dfs_derived_step(&files->env, &dfs_files_queue_gate, commit->traced, CHANGE_WITHDRAWN, "write");
+    dequeue(commit, DFS_OK, NULL);
 }
 
 void dfs_files_queue_abort(struct dfs_files *files)

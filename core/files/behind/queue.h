@@ -19,6 +19,7 @@ struct files_change {
     struct files_node *node;       /* what is changed; NULL: it is not known, or does not exist yet */
     const struct files_name *name; /* that comes or goes; or NULL */
     const struct files_name *to;   /* of a RENAME */
+    uint64_t handle;               /* of a PUT: the one that is being closed */
     bool is_queued;                /* see behind.h */
     struct dfs_text parent_xattrs; /* of a queued creation; valid until it starts */
 };
@@ -31,6 +32,10 @@ void dfs_files_queue_init(struct dfs_files *files);
 bool dfs_files_queue_admits(struct files_request *request);
 /* Copies the change, which must have its node. */
 void dfs_files_queue_add(struct dfs_files *files, const struct files_change *change);
+
+/* Call this before a write. A shell closes a duplicate of a new file's descriptor before it writes, so the commit of the
+ * empty file is taken back if it still waits. The last close queues another. */
+void dfs_files_queue_withdraw(struct dfs_files *files, const struct files_handle *handle);
 
 /* When queue.is_due. */
 void dfs_files_queue_advance(struct dfs_files *files);

@@ -6,6 +6,9 @@
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
 #include "core/files/state/suspension.h"
+#include "core/files/commit/writers.h"
+#include "core/files/dirty/dirty.h"
+#include "core/files/state/mode.h"
 
 #define IDLE_NS DFS_SECONDS
 /* After a refusal or a recall, the directory is taken to be shared for this long. */
@@ -257,6 +260,25 @@ void dfs_files_write_lease_recall(struct dfs_files *files, uint64_t entry)
     files->queue.is_urgent = files->queue.is_due = true;
 }
 
+/* Returns whether some new files in the directory, which programs still have open, are yet to be published. */
+static bool publish_open_files(const struct write_lease *lease)
+{
+    struct dfs_files *files = lease->base.files;
+    bool is_pending = false;
+
+    if (!lease->is_held || !dfs_files_mode_publishes(files))
+        return false;
+    dfs_list_each(at, &files->dirty_files)
+    {
+        struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
+        const struct files_node *node = dirty->node;
+
+        if (node->parent == lease->base.node && node->is_named && node->state.is_reserved != 0)
+            is_pending |= dfs_files_commit_hasten(dirty, dirty->committed + 1);
+    }
+    return is_pending;
+}
+
 void dfs_files_write_leases_advance(struct dfs_files *files)
 {
     struct files_write_leases *leases = &files->write_leases;
@@ -265,11 +287,14 @@ void dfs_files_write_leases_advance(struct dfs_files *files)
     dfs_list_each(at, &leases->all)
     {
         struct write_lease *lease = dfs_container_of(at, struct write_lease, link);
+        const bool is_busy = dfs_files_call_runs(&lease->base.call) || lease->serial > files->queue.settled;
+        const bool is_over =
+            lease->is_recalled || files->clock.now - lease->used_at >= IDLE_NS || dfs_files_is_pausing(files);
 
-        if (dfs_files_call_runs(&lease->base.call) || lease->serial > files->queue.settled)
-            leases->has_recalled |= lease->is_recalled;
-        else if (lease->is_recalled || files->clock.now - lease->used_at >= IDLE_NS || dfs_files_is_pausing(files))
+        if (is_over && !is_busy && !publish_open_files(lease))
             send(lease, true);
+        else
+            leases->has_recalled |= lease->is_recalled;
     }
 }
 

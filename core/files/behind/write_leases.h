@@ -2,6 +2,7 @@
  * write_leases.h - the directories that this mount may change before it tells the server.
  *
  * A lease is released when it is recalled or has not been used for a second, once the queue has nothing left for it.
+ * In the posix mode, the new files in it that are still open are published first.
  */
 #ifndef DFS_CORE_FILES_BEHIND_WRITE_LEASES_H
 #define DFS_CORE_FILES_BEHIND_WRITE_LEASES_H

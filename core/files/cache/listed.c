@@ -41,6 +41,11 @@ dfs_duration_ns dfs_files_listed_grant(struct dfs_files *files, struct files_nod
     return KEEP_NS;
 }
 
+void dfs_files_listed_pause(struct dfs_files *files, dfs_duration_ns pause_ns)
+{
+    files->listed.paused_until = dfs_time_max(files->listed.paused_until, files->clock.now + pause_ns);
+}
+
 bool dfs_files_listed_have_expired(struct files_request *request)
 {
     struct files_listed_names *listed = &request->files->listed;
@@ -50,7 +55,7 @@ bool dfs_files_listed_have_expired(struct files_request *request)
         return true;
     if (dfs_list_empty(&listed->waiting))
         dfs_client_timer_set_after(&listed->timer, listed->until - now);
-    listed->paused_until = now + PAUSE_NS;
+    dfs_files_listed_pause(request->files, PAUSE_NS);
     dfs_list_push(&listed->waiting, &request->waits);
     return false;
 }

@@ -272,6 +272,7 @@ static void on_renewed(struct files_call *call, const struct dfs_client_result *
     }
     note_features(files, renewed->features);
     files->has_quotas = renewed->has_quotas != 0;
+    files->cluster_writes_behind = renewed->writes_behind != 0;
     note_changed(files, renewed);
     note_repeatable(session, renewed);
     if ((session->is_repeat && renewed->was_repeated == 0) ||
@@ -302,6 +303,7 @@ static void begin(struct dfs_files *files, const struct dfs_m_session_opened *op
     session->block_bytes = opened->block_bytes;
     note_features(files, opened->features);
     files->has_quotas = opened->has_quotas != 0;
+    files->cluster_writes_behind = opened->writes_behind != 0;
     session->alive_at = session->sent_at;
     session->newest = session->echoed = (struct files_stamp){.at = files->clock.now};
     session->retry_at = 0;
@@ -330,7 +332,7 @@ void dfs_files_session_ask(struct dfs_files *files,
 {
     const struct dfs_m_session_open wanted = {.host = dfs_text_of(files->config.host),
                                               .is_mount = dfs_files_holds_leases(files),
-                                              .wants_heir = dfs_files_mode_keeps_locks(files),
+                                              .wants_heir = dfs_files_mode_publishes(files),
                                               .succeeds = files->session.id};
 
     dfs_files_call_drop(&files->adapter, &files->session.call);

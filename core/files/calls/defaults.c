@@ -22,6 +22,7 @@ static void on_defaults(struct files_call *call, const struct dfs_client_result 
         config->has_writeback_cache = false;
     if (result->status == DFS_OK && (done->features & DFS_FEATURE_ACLS) != 0)
         config->has_acls = true;
+    request->files->cluster_writes_behind = result->status == DFS_OK && done->writes_behind != 0;
     dfs_files_end(request, &(struct dfs_files_result){.is_posix = config->is_posix, .has_acls = config->has_acls});
 }
 

@@ -135,7 +135,7 @@ static void send(struct change *change, enum dfs_client_command code, const void
     change->tag = (request->other != NULL ? request->other : request->node)->lease.cache;
     dfs_files_dircache_begin_change(request->node);
     dfs_files_dircache_begin_change(request->other);
-    change->bystander = request->files->config.writes_behind ? bystander_of(change) : NULL;
+    change->bystander = bystander_of(change);
     if (change->bystander != NULL)
         dfs_files_dircache_begin_change(dfs_files_node_use(change->bystander));
     change->done = done;

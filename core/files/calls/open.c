@@ -599,7 +599,7 @@ static void close_later(struct files_request *request, struct files_node *node)
     request->go = flush_go;
     if (!dfs_files_queue_admits(request))
         return;
-    dfs_files_close_later(request->files, node);
+    dfs_files_close_later(request->files, node, request->handle);
     request->go = flushed;
     flushed(request, DFS_OK, NULL);
 }
@@ -644,10 +644,12 @@ void dfs_files_on_flush(struct dfs_files *files, uint64_t id, uint32_t code, con
     dfs_files_request_handle(request, handle);
     dfs_files_write_is_complete(handle);
     request->go = flush_go;
-    if (code == DFS_FILES_FLUSH)
+    if (code == DFS_FILES_FLUSH) {
         dfs_files_unlock_owner(request, wanted->owner);
-    else
-        flush_go(request, DFS_OK, NULL);
+        return;
+    }
+    dfs_files_burst_end(files);
+    flush_go(request, DFS_OK, NULL);
 }
 
 /* Any descriptor of the file may be the one through which its program relies on the lock. */

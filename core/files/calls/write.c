@@ -9,6 +9,7 @@
 #include "core/files/calls/space.h"
 #include "core/files/commit/failure.h"
 #include "core/files/commit/private/stream.h"
+#include "core/files/behind/queue.h"
 #include "core/files/commit/writeback.h"
 #include "core/files/dirty/appends.h"
 #include "core/files/dirty/backpressure.h"
@@ -294,6 +295,8 @@ static void try_write(struct files_request *request, enum dfs_status status, con
     }
     if (dfs_files_request_is_abandoned(request))
         status = DFS_ABORTED;
+    if (status == DFS_OK)
+        dfs_files_queue_withdraw(files, request->handle);
     if (status == DFS_OK && !dfs_files_barrier_for_content(request, request->node)) {
         write->may_lose_pages = write->may_lose_pages || request->node->invalidating != 0;
         return;

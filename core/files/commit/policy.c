@@ -2,11 +2,15 @@
 
 #include "core/files/dirty/backpressure.h"
 #include "core/files/dirty/by_path.h"
+#include "core/files/dirty/upload.h"
 #include "core/files/state/mode.h"
 #include "core/files/state/suspension.h"
 
 /* While the stage is only short, files with less than this share of it are not worth a spill. */
 #define SPILL_SHARE 16
+
+/* If an upload takes longer, the network does not keep up, and the writer may run ahead. */
+#define SLOW_UPLOAD_NS DFS_SECONDS
 
 bool dfs_files_is_durable(const struct dfs_files *files, const struct files_node *node)
 {
@@ -181,4 +185,21 @@ bool dfs_files_policy_throttles(const struct files_dirty *dirty, enum files_edit
     /* With more ranges than a commit can name, the next upload would have to send all that lies between them. */
     return kind != FILES_EDITS_APPENDS && dfs_files_runs_always(files) && !files->lacks_extents &&
            written->all.count > files->config.bounds.patches / 2;
+}
+
+dfs_time_ns dfs_files_policy_paces_until(const struct files_dirty *dirty)
+{
+    const struct dfs_files *files = dirty->files;
+    const struct files_upload *upload = dirty->upload;
+    /* Without a sync, the bytes are kept after their commit, because an fsync would send them again. */
+    const bool is_kept =
+        files->lacks_extents ||
+        (!upload->is_sync && (files->stores_async || files->config.durability == DFS_DURABILITY_ASYNC));
+    const bool will_free_memory =
+        !is_kept && upload->kind != DFS_EDIT_SPILL && upload->bytes >= files->config.bounds.stream;
+    const dfs_time_ns until = upload->began_at + SLOW_UPLOAD_NS;
+
+    if (!dfs_files_runs_always(files) || !will_free_memory || dirty->split_handle != 0)
+        return 0;
+    return files->clock.now < until && dfs_files_stage_fills_memory(dirty->stage) ? until : 0;
 }

@@ -57,4 +57,8 @@ bool dfs_files_policy_is_refused(const struct files_dirty *dirty);
 /* Whether another change of this kind must wait until the running upload has ended. */
 bool dfs_files_policy_throttles(const struct files_dirty *dirty, enum files_edits_kind kind);
 
+/* Until when a write waits for the running upload, so that a large file need not pass through the cache disk. 0: it
+ * does not wait. */
+dfs_time_ns dfs_files_policy_paces_until(const struct files_dirty *dirty);
+
 #endif

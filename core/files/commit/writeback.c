@@ -190,17 +190,21 @@ static void end(struct files_dirty *dirty)
     dfs_files_dirty_free(dirty);
 }
 
+static bool is_quiet(const struct files_dirty *dirty)
+{
+    return dirty->pins == 0 && dfs_list_empty(&dirty->fills) && dfs_list_empty(&dirty->waiting) &&
+           dirty->preparing == NULL;
+}
+
 static void advance_idle(struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
     const struct files_node *node = dirty->node;
-    const bool is_quiet = dirty->pins == 0 && dfs_list_empty(&dirty->fills) && dfs_list_empty(&dirty->waiting) &&
-                          dirty->preparing == NULL;
     /* Most of the stage holds bytes that were overwritten since. */
     const bool is_bloated =
         dirty->stage->end > files->stages.memory_file && dirty->stage->end > 4 * dirty->extents.bytes;
 
-    if (is_quiet && (dfs_files_stage_is_short(files) || is_bloated))
+    if (is_quiet(dirty) && (dfs_files_stage_is_short(files) || is_bloated))
         dfs_files_dirty_evict(dirty);
     dfs_files_answer_flushes(dirty);
     if (dfs_files_stream_begin(dirty))
@@ -208,7 +212,7 @@ static void advance_idle(struct files_dirty *dirty)
     if (dfs_files_policy_wants_upload(dirty)) {
         dirty->fill_status = DFS_OK;
         dfs_files_phase_enter(dirty, FILES_DIRTY_PREPARING, "command");
-    } else if (is_quiet && dfs_files_policy_is_unused(dirty)) {
+    } else if (is_quiet(dirty) && dfs_files_policy_is_unused(dirty)) {
         end(dirty);
     } else if (!dfs_files_has_changes(node)) {
         dfs_files_stage_rest(dirty->stage);
@@ -222,6 +226,11 @@ void dfs_files_writeback_advance(struct files_dirty *dirty)
     dfs_files_dirty_assert_valid(dirty);
     if (!dfs_files_unpark(dirty))
         return;
+    /* This precedes the waiting writes, which need that memory. */
+    if (dirty->has_stored_much && dirty->phase == FILES_DIRTY_IDLE && is_quiet(dirty)) {
+        dirty->has_stored_much = false;
+        dfs_files_dirty_evict(dirty);
+    }
     if (dirty->upload == NULL && !dfs_list_empty(&dirty->idle)) {
         dfs_files_dirty_due(dirty);
         dfs_files_wake(&dirty->idle, DFS_OK, NULL);
@@ -272,8 +281,15 @@ static uint64_t progress_of(const struct files_request *request)
 
 bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request *request, enum files_edits_kind kind)
 {
-    if (dirty->phase != FILES_DIRTY_UPLOADING || !dfs_files_policy_throttles(dirty, kind))
+    if (dirty->phase != FILES_DIRTY_UPLOADING)
         return true;
+    if (!dfs_files_policy_throttles(dirty, kind)) {
+        const dfs_time_ns until = dfs_files_policy_paces_until(dirty);
+
+        if (until == 0)
+            return true;
+        dfs_client_timer_set(&dirty->pace_timer, until);
+    }
     request->progress = progress_of;
     dfs_list_push(&dirty->idle, &request->waits);
     return false;

@@ -141,8 +141,7 @@ static void advance_ready(struct writer *writer)
 
 /* Recalls ---------------------------------------------------------------------------------------------------------- */
 
-/* Returns whether the recall must wait for this dirty file. It does not wait for the retry of a failed commit. */
-static bool hasten(struct files_dirty *dirty, uint64_t change)
+bool dfs_files_commit_hasten(struct files_dirty *dirty, uint64_t change)
 {
     if (dfs_max(dirty->committed, dirty->failed) >= dfs_min(change, dirty->change))
         return false;
@@ -166,7 +165,7 @@ static bool hasten_all(const struct writer *writer)
         struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
 
         if (dirty->node->entry == writer->entry)
-            waits |= hasten(dirty, writer->change);
+            waits |= dfs_files_commit_hasten(dirty, writer->change);
     }
     return waits;
 }

@@ -21,4 +21,8 @@ void dfs_files_writers_recall(struct dfs_files *files, const struct dfs_m_recall
 /* Call this whenever a dirty file or the session may have changed. */
 void dfs_files_writers_advance(struct dfs_files *files);
 
+/* For a recall: commits now what the timer would. Returns whether a commit of the changes up to this one is still to
+ * come; the retry of a failed one does not count. */
+bool dfs_files_commit_hasten(struct files_dirty *dirty, uint64_t change);
+
 #endif

@@ -68,6 +68,22 @@ static void on_split_timer(struct client_timer *timer)
     dfs_files_dirty_due(dirty);
 }
 
+static void on_pace_timer(struct client_timer *timer)
+{
+    struct files_dirty *dirty = dfs_container_of(timer, struct files_dirty, pace_timer);
+    struct dfs_list writes;
+
+    dfs_list_init(&writes);
+    dfs_list_each(at, &dirty->idle)
+    {
+        if (dfs_container_of(at, struct files_request, waits)->code == DFS_FILES_WRITE) {
+            dfs_list_remove(at);
+            dfs_list_push(&writes, at);
+        }
+    }
+    dfs_files_wake(&writes, DFS_OK, NULL);
+}
+
 static void on_gather_timer(struct client_timer *timer)
 {
     struct files_dirty *dirty = dfs_container_of(timer, struct files_dirty, gather_timer);
@@ -133,6 +149,7 @@ struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_nod
     dfs_client_timer_init(&dirty->commit_timer, &files->clock, on_commit_timer);
     dfs_client_timer_init(&dirty->split_timer, &files->clock, on_split_timer);
     dfs_client_timer_init(&dirty->gather_timer, &files->clock, on_gather_timer);
+    dfs_client_timer_init(&dirty->pace_timer, &files->clock, on_pace_timer);
     dfs_client_timer_init(&dirty->truncation.timer, &files->clock, on_truncation_timer);
     dfs_list_init(&dirty->due);
     dfs_list_init(&dirty->fills);
@@ -162,6 +179,7 @@ void dfs_files_dirty_free(struct files_dirty *dirty)
     dfs_client_timer_stop(&dirty->commit_timer);
     dfs_client_timer_stop(&dirty->split_timer);
     dfs_client_timer_stop(&dirty->gather_timer);
+    dfs_client_timer_stop(&dirty->pace_timer);
     dfs_client_timer_stop(&dirty->truncation.timer);
     dfs_files_call_drop(&dirty->files->adapter, &dirty->truncation.call);
     dfs_free(dirty->appends.at);

@@ -167,6 +167,8 @@ struct files_dirty {
     /* The kernel also splits a direct append of many buffers, at places that cannot be told from its end. */
     bool may_be_gathered;             /* the last append may be such a part */
     struct client_timer gather_timer; /* a commit that no program waits for is held back until this fires */
+    struct client_timer pace_timer;   /* writes stop waiting for a slow upload, and go to the cache disk */
+    bool has_stored_much;             /* the last commit was large, so its bytes are not worth keeping */
     bool has_gathered;                /* it has fired */
     struct files_appends appends;
 

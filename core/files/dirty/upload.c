@@ -254,6 +254,7 @@ static struct files_upload *upload_new(struct files_dirty *dirty, const struct f
 
     DFS_ASSERT(dirty->upload == NULL && (plan == NULL) == (kind == DFS_EDIT_NONE));
     upload->dirty = dirty;
+    upload->began_at = files->clock.now;
     upload->by_entry = dfs_files_by_entry(dirty);
     upload->is_sync = is_sync || files->config.durability == DFS_DURABILITY_SYNC;
     upload->is_patch = plan != NULL && plan->is_patch;

@@ -19,6 +19,7 @@ struct files_upload {
     void (*done)(struct files_upload *upload, const struct dfs_client_result *result); /* frees it */
     bool by_entry;
     uint64_t session;
+    dfs_time_ns began_at;
     bool is_sync; /* as requested; the cluster's setting may make it so too */
     bool reuses_blocks;
     bool merges; /* the server may apply it to another host's edits */

@@ -10,7 +10,7 @@
 /* Omitted from dfs_files_config:
  *   options, which the caller passes again: client root ack durability outage stage_bytes memory_bytes uid gid keep_ns
  *     is_mount adopts_mode commits_all_by_time writes_behind cached_names host bounds cache_name squashes_root
- *     processes
+ *     processes adopts_write_behind
  *   only read at the start: follows_loss predecessor */
 static void carry_config(struct files_codec *codec, struct dfs_files_config *config)
 {
@@ -89,7 +89,8 @@ static void carry_losses(struct files_codec *codec, struct files_losses *losses)
 }
 
 /* Omitted from files_queue:
- *   it is empty: changes ready count bytes newest released settled timer is_due is_urgent answering draining blocked */
+ *   it is empty: changes ready count bytes newest released settled timer is_due is_urgent answering draining blocked
+ *   the burst ends: burst active_at */
 static void carry_queue(struct files_codec *codec, struct files_queue *queue)
 {
     CARRY(codec, queue->paused_until);
@@ -144,7 +145,7 @@ static void carry_experience(struct files_codec *codec, struct dfs_client_experi
  *   of one process: env clock stages seed suspension is_dormant invalidations caller_pid
  *   idle: lost_names discards awaiting_discards blocked blocked_bytes due due_locks due_nodes released is_over
  *     drain is_stopping closing closing_timer stop
- *   assumed, or learned again: listed has_packs has_quotas grown_bytes
+ *   assumed, or learned again: listed has_packs has_quotas cluster_writes_behind grown_bytes
  *   abandoned: compaction prefetch lock_parked ahead_bytes ahead readers guesses scans */
 static void carry_files(struct files_codec *codec, struct dfs_files *files)
 {

@@ -9,23 +9,32 @@
 
 #include "core/files/files_internal.h"
 
-/* Whether a new file is visible when its open returns. Write-behind gives that up, and the timer commits it instead. */
-static inline bool dfs_files_mode_publishes(const struct dfs_files *files)
+/* Whether bursts of changes may be queued (behind/behind.h). */
+static inline bool dfs_files_mode_writes_behind(const struct dfs_files *files)
 {
-    return files->config.is_posix && !files->config.writes_behind;
+    return files->config.writes_behind || (files->config.adopts_write_behind && files->cluster_writes_behind);
 }
 
-/* Whether a truncation of this file, or joining its reservation, is committed before the call returns. */
+/* Whether other hosts see a new file once its open has returned. */
+static inline bool dfs_files_mode_publishes(const struct dfs_files *files)
+{
+    return files->config.is_posix;
+}
+
+/* Whether a truncation of this file, or joining its reservation, is committed before the call returns. Under a write
+ * lease no other host can look, so a new file is committed before the lease ends instead. */
 static inline bool dfs_files_mode_shows_at_once(const struct dfs_files *files, const struct files_node *node)
 {
-    return node->state.is_reserved != 0 ? dfs_files_mode_publishes(files) : files->config.is_posix && !node->is_scratch;
+    if (node->state.is_reserved == 0)
+        return files->config.is_posix && !node->is_scratch;
+    return files->config.is_posix && !(node->parent != NULL && node->parent->lease.is_exclusive);
 }
 
 /* Whether locks that nobody else wanted can outlive the session. Otherwise its end may lose names or files that their
  * holders believe to exist. */
 static inline bool dfs_files_mode_keeps_locks(const struct dfs_files *files)
 {
-    return dfs_files_mode_publishes(files);
+    return dfs_files_mode_publishes(files) && dfs_list_empty(&files->write_leases.all);
 }
 
 /* Whether the timer commits every change. */

@@ -122,6 +122,15 @@ void dfs_files_stage_write(struct files_stage *stage, uint64_t position, struct 
 void dfs_files_stage_read(struct files_stage *stage, uint64_t position, struct dfs_buf *buf, size_t buf_offset,
                           size_t bytes, struct files_join *join);
 
+/* Whether another chunk would push this file's data out of the memory. */
+static inline bool dfs_files_stage_fills_memory(const struct files_stage *stage)
+{
+    const struct files_stages *stages = stage->stages;
+    const uint64_t more = 2 * stages->chunk_bytes; /* a write may begin two of them */
+
+    return stage->staying + more > stages->memory_file || stages->memory + more > stages->memory_max;
+}
+
 /* Nobody writes just now: others may have the memory. */
 void dfs_files_stage_rest(struct files_stage *stage);
 

@@ -78,6 +78,7 @@ struct meta_intent {
     struct meta_target to;
     struct dfs_text required; /* as in PUT_OPEN_2; it needs 'r', unless it is a directory above the target */
     bool relinks;             /* it gives names to existing files, or removes some (sessions/writers.h) */
+    struct dfs_text limited;  /* the account whose quota changes; its write leases are recalled first */
     enum meta_appends appends;
     uint32_t format; /* of the journal, which all standbys must be able to read; 0: any */
 };

@@ -39,7 +39,8 @@ struct meta_result meta_on_mount_defaults(struct dfs_meta *meta, struct meta_req
     return meta_answer(meta, request,
                        &(struct dfs_m_mount_defaults_done){.mode = (uint8_t)meta->config.mount_mode,
                                                            .features = meta->records->features,
-                                                           .refuses_risks = meta->config.refuses_risks});
+                                                           .refuses_risks = meta->config.refuses_risks,
+                                                           .writes_behind = meta->config.writes_behind});
 }
 
 /* NULL: all metadata servers could read sealed files. */

@@ -18,6 +18,8 @@
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/view.h"
 
+#define QUEUE_WORDS "waiting for a mount with --write-behind to store its changes"
+
 /* Each stage returns false after it has answered or parked the request. */
 
 static bool refuse(struct dfs_meta *meta, const struct meta_request *request, enum dfs_status status, const char *words)
@@ -189,8 +191,7 @@ static bool recall_for_snapshot(struct dfs_meta *meta, struct meta_request *requ
     const dfs_time_ns until = meta_snapshot_recall(meta, *request->intent.target.path);
 
     request->has_given_up = until != 0 && meta_snapshot_has_waited(meta, request->intent.operation);
-    return request->has_given_up ||
-           wait_until(meta, request, until, "waiting for a mount with --write-behind to store its changes");
+    return request->has_given_up || wait_until(meta, request, until, QUEUE_WORDS);
 }
 
 static bool recall_for_read(struct dfs_meta *meta, struct meta_request *request, uint64_t session,
@@ -223,6 +224,9 @@ static bool recall_leases(struct dfs_meta *meta, struct meta_request *request)
         return false;
     if (!recall_for_read(meta, request, session, &intent->target) ||
         !recall_for_read(meta, request, session, &intent->to))
+        return false;
+    if (intent->limited.count > 0 &&
+        !wait_until(meta, request, meta_recall_for_account(meta, intent->limited), QUEUE_WORDS))
         return false;
     if (!intent->target.changes && !intent->to.changes)
         return true;

@@ -6,6 +6,7 @@
 #include "core/meta/content/put.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/persist/slices.h"
+#include "core/meta/sessions/queue_room.h"
 #include "core/meta/state/tally.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/usage.h"
@@ -32,8 +33,9 @@ struct change {
     const struct meta_peer *peer;
     struct effect *effects;
     uint32_t count;
-    struct meta_usage charged; /* to the peer's account */
-    uint64_t pending_bytes;    /* of its other uploads */
+    struct meta_usage charged;        /* to the peer's account */
+    uint64_t pending_bytes;           /* of its other uploads */
+    const struct meta_folder *new_in; /* the directory of a new file that is small enough to be queued; or NULL */
     bool is_compaction;
     bool is_optional;      /* any compaction; the trash does not yield to it */
     meta_total left_bytes; /* set by `decide`: what the tightest quota has left after the change */
@@ -129,6 +131,9 @@ static void add_upload(struct change *change, const struct meta_upload *upload, 
     const struct meta_version *consumed = consumed_by(change->meta->ns, upload);
     const struct meta_usage usage = {.files = 1, .bytes = size_bytes};
 
+    if (edited != NULL && meta_version_is_reserved(edited) && size_bytes <= DFS_QUEUED_FILE_BYTES_MAX)
+        change->new_in =
+            meta_folder_at(&change->meta->ns->folders, meta_version_path(change->meta->ns, edited)->folder);
     add_object_of_part(change, upload, size_bytes);
     add(change, META_ROOT, meta_multipart_credit(change->meta, upload), -1);
     if (consumed != NULL)
@@ -186,9 +191,20 @@ static struct meta_account *account_of(const struct dfs_meta *meta, const struct
     return meta_accounts_take(&meta->ns->accounts, peer->claims.subject, strlen(peer->claims.subject));
 }
 
+static struct meta_limits with_overdraft(const struct change *change, struct meta_limits limits)
+{
+    return meta_queue_limits(change->meta, change->new_in, limits);
+}
+
+static enum excess excess_in(struct change *change, const struct effect *effect)
+{
+    return excess_of(change, effect->folder->usage, effect->more,
+                     with_overdraft(change, meta_folder_limits(effect->folder)));
+}
+
 static struct meta_limits account_limits(const struct change *change, const struct meta_account *account)
 {
-    struct meta_limits limits = account->limits;
+    struct meta_limits limits = with_overdraft(change, account->limits);
 
     if (change->is_compaction && limits.bytes != META_UNLIMITED)
         limits.bytes += dfs_max(limits.bytes / HEADROOM_SHARE, dfs_min(limits.bytes, HEADROOM_BYTES));
@@ -198,9 +214,7 @@ static struct meta_limits account_limits(const struct change *change, const stru
 static bool exceeds_directory(struct change *change)
 {
     for (uint32_t i = 0; i < change->count; i++) {
-        const struct effect *effect = &change->effects[i];
-
-        if (excess_of(change, effect->folder->usage, effect->more, meta_folder_limits(effect->folder)) != EXCESS_NONE)
+        if (excess_in(change, &change->effects[i]) != EXCESS_NONE)
             return true;
     }
     return false;
@@ -223,6 +237,7 @@ static enum dfs_status decide(struct change *change, const char **ret_words)
     struct meta_usage used = account->usage;
     char path[DFS_PATH_BYTES_MAX];
 
+    meta_queue_room_check(change->meta);
     used.bytes += change->pending_bytes;
     change->left_bytes = META_UNLIMITED;
     enum excess excess = excess_of(change, used, change->charged, account_limits(change, account));
@@ -232,7 +247,7 @@ static enum dfs_status decide(struct change *change, const char **ret_words)
         excess = EXCESS_NONE;
     for (uint32_t i = 0; i < change->count && excess == EXCESS_NONE; i++) {
         folder = change->effects[i].folder;
-        excess = excess_of(change, folder->usage, change->effects[i].more, meta_folder_limits(folder));
+        excess = excess_in(change, &change->effects[i]);
     }
     dfs_free(change->effects);
     if (excess == EXCESS_NONE)
@@ -257,6 +272,8 @@ enum dfs_status meta_quota_new_file(struct dfs_meta *meta, const struct meta_pee
 {
     struct change change = {.meta = meta, .peer = peer, .charged = {.files = 1}};
 
+    if (meta->sessions->holds_by_entry.count > 0)
+        change.new_in = meta_folder_at(&meta->ns->folders, folder_above(meta->ns, path));
     add_at_path(&change, path, change.charged, false);
     return decide(&change, ret_words);
 }

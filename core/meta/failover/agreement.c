@@ -45,7 +45,8 @@
     X(metrics_access, config->shares_metrics) \
     X(trash_when_full, config->trash_yields) \
     X(risky_copies, config->refuses_risks) \
-    X(snapshots_directory, config->indexes_only_top)
+    X(snapshots_directory, config->indexes_only_top) \
+    X(write_behind, config->writes_behind)
 
 static const char *const names[] = {
 #define X(name, value) #name,

@@ -181,6 +181,7 @@ struct meta_intent meta_intent_set_quota(struct dfs_m_set_quota *body)
         .appends = META_APPENDS_ALWAYS,
         .format = META_FORMAT_SESSIONS,
         .is_admin = body->is_account != 0,
+        .limited = body->is_account != 0 ? body->path : (struct dfs_text){.count = 0},
         .target = {.path = body->is_account != 0 ? NULL : &body->path, .modes = "a", .reach = META_REACH_TREE}};
 }
 

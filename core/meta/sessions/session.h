@@ -76,6 +76,7 @@ struct meta_clients {
     struct meta_writer_wait writer_waits[META_WRITER_WAITS];
     uint64_t writer_waits_count; /* ever; the oldest is overwritten */
     struct meta_sights sights;
+    dfs_time_ns room_check_at; /* mono: see queue_room.h */
 };
 
 void meta_clients_init(struct dfs_meta *meta);

@@ -1,5 +1,6 @@
 #include "core/meta/sessions/write_lease.h"
 
+#include "core/base/minmax.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/sessions/session.h"
@@ -21,6 +22,21 @@ void meta_write_lease_append(struct dfs_meta *meta, uint64_t session, uint64_t f
     meta_append(meta, META_RECORD_HOLD, &(struct meta_r_hold){.session = session, .entry = folder, .reserves = 1});
 }
 
+const struct meta_folder *meta_write_lease_next(const struct dfs_meta *meta, uint64_t session, uint64_t *after)
+{
+    const struct meta_hold *hold;
+
+    *after = dfs_max(*after, META_FOLDERS_FIRST);
+    while ((hold = meta_holds_of_session(meta->sessions, session, *after)) != NULL) {
+        const struct meta_folder *folder = meta_folders_find_entry(&meta->ns->folders, hold->entry);
+
+        *after = hold->entry;
+        if (folder != NULL && hold->reserves)
+            return folder;
+    }
+    return NULL;
+}
+
 static bool is_reached(const struct meta_target *target, const char *path, size_t path_bytes)
 {
     const struct dfs_text top = *target->path;
@@ -40,16 +56,12 @@ static dfs_time_ns recall_tree(struct dfs_meta *meta, const struct meta_target *
     dfs_time_ns until = 0;
 
     for (uint64_t id = 0; (session = meta_sessions_after(meta->sessions, id)) != NULL;) {
-        const struct meta_hold *hold;
+        const struct meta_folder *folder;
 
         id = session->id;
-        for (uint64_t entry = META_FOLDERS_FIRST; (hold = meta_holds_of_session(meta->sessions, id, entry)) != NULL;) {
-            const struct meta_folder *folder = meta_folders_find_entry(&meta->ns->folders, hold->entry);
-
-            entry = hold->entry;
-            if (folder != NULL &&
-                is_reached(target, path, meta_path_write(meta->ns, meta_path_at(&meta->ns->paths, folder->path), path)))
-                until = dfs_time_max(until, recall(meta, entry, 0));
+        for (uint64_t after = 0; (folder = meta_write_lease_next(meta, id, &after)) != NULL;) {
+            if (is_reached(target, path, meta_path_write(meta->ns, meta_path_at(&meta->ns->paths, folder->path), path)))
+                until = dfs_time_max(until, recall(meta, after, 0));
         }
     }
     return until;
@@ -89,4 +101,19 @@ dfs_time_ns meta_recall_for_snapshot(struct dfs_meta *meta, struct dfs_text path
 {
     return recall_target(meta, 0, &(struct meta_target){.path = &path, .reach = META_REACH_TREE},
                          meta_write_lease_recall);
+}
+
+dfs_time_ns meta_recall_for_account(struct dfs_meta *meta, struct dfs_text account)
+{
+    const struct meta_session *session;
+    dfs_time_ns until = 0;
+
+    for (uint64_t id = 0; (session = meta_sessions_after(meta->sessions, id)) != NULL;) {
+        const bool is_its = dfs_text_equal(dfs_text_of(session->user), account);
+
+        id = session->id;
+        for (uint64_t after = 0; is_its && meta_write_lease_next(meta, id, &after) != NULL;)
+            until = dfs_time_max(until, meta_write_lease_recall(meta, after, 0));
+    }
+    return until;
 }

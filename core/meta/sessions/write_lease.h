@@ -19,6 +19,12 @@ dfs_time_ns meta_recall_for_read(struct dfs_meta *meta, uint64_t session, const 
 /* The same for a whole tree. It waits for silent holders too, because the snapshot must say what it may lack. */
 dfs_time_ns meta_recall_for_snapshot(struct dfs_meta *meta, struct dfs_text path);
 
+/* The same for all write leases of an account's mounts. */
+dfs_time_ns meta_recall_for_account(struct dfs_meta *meta, struct dfs_text account);
+
+/* The next directory on which the session has a write lease, or NULL. `*after` begins as 0, and becomes its entry. */
+const struct meta_folder *meta_write_lease_next(const struct dfs_meta *meta, uint64_t session, uint64_t *after);
+
 /* Whether the session may give this inode number to something new. 0 leaves the choice to the server. */
 bool meta_entry_is_free(const struct dfs_meta *meta, uint64_t session, uint64_t entry);
 #define META_ENTRY_NOT_FREE "invalid request: the inode number is in use, or does not belong to this session"

@@ -6,6 +6,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/holds.h"
+#include "core/meta/sessions/queue_room.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/write_lease.h"
@@ -86,10 +87,12 @@ static bool may_grant(struct dfs_meta *meta, const struct meta_peer *peer, const
         return false;
     const struct dfs_text path = meta_path_text(meta, meta_path_at(&meta->ns->paths, folder->path));
 
-    return dfs_scope_allows(peer->claims.scope, 'r', path.at, path.count) &&
-           dfs_scope_allows(peer->claims.scope, 'w', path.at, path.count) &&
-           !meta_lease_is_shared(meta, folder->entry, session->id) &&
-           !has_foreign_reservation(meta, folder, session->id) && !meta_writers_use_folder(meta, folder, session->id);
+    if (!dfs_scope_allows(peer->claims.scope, 'r', path.at, path.count) ||
+        !dfs_scope_allows(peer->claims.scope, 'w', path.at, path.count))
+        return false;
+    return !meta_lease_is_shared(meta, folder->entry, session->id) &&
+           !has_foreign_reservation(meta, folder, session->id) && !meta_writers_use_folder(meta, folder, session->id) &&
+           meta_queue_has_room(meta, session, folder);
 }
 
 /* They come from the numbers of directories, because those of files are also their version numbers. */

@@ -167,6 +167,7 @@ struct meta_result meta_on_session_open(struct dfs_meta *meta, struct meta_reque
         .session = dfs_hash64(0, &body->operation, sizeof body->operation) >> 11 | 1,
         .features = meta->records->features,
         .has_quotas = meta_quota_may_apply(meta, request->peer),
+        .writes_behind = meta->config.writes_behind,
         .block_bytes =
             dfs_seal_plain_bytes(meta->config.block_max_bytes)}; /* sealing may be enabled during the session */
     struct meta_session *heir = meta_session_heir(meta, request->peer, body->succeeds);
@@ -238,7 +239,8 @@ struct meta_result meta_on_renew(struct dfs_meta *meta, struct meta_request *req
     struct dfs_m_renewed renewed = {.epoch = meta->epoch,
                                     .stamp = meta->now,
                                     .features = meta->records->features,
-                                    .has_quotas = meta_quota_may_apply(meta, request->peer)};
+                                    .has_quotas = meta_quota_may_apply(meta, request->peer),
+                                    .writes_behind = meta->config.writes_behind};
 
     note_heard(meta, session);
     if (session->is_mount && body->has_acls == 0)

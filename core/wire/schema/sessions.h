@@ -21,7 +21,8 @@
  * session has had a conflicting lock on them in between. */
 #define DFS_FIELDS_M_SESSION_OPENED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, session) DFS_U32(NUM, S, block_bytes) \
-    DFS_U32(NUM, S, features) LIST(S, inherited, inode, DFS_INHERITED_RANGES_MAX) DFS_BOOL(NUM, S, has_quotas)
+    DFS_U32(NUM, S, features) LIST(S, inherited, inode, DFS_INHERITED_RANGES_MAX) DFS_BOOL(NUM, S, has_quotas) \
+    DFS_BOOL(NUM, S, writes_behind)
 
 /* Lists all versions that the client needs, in pages 0, 1, ...; the list replaces the previous one when its last page
  * arrives. A pin keeps that version and the newest one of its entry. epoch and stamp repeat a RENEWED that the client
@@ -36,11 +37,12 @@
 
 /* changed: the indexes of this page's pins that are no longer the newest version of their entry. was_repeated: the
  * server has accepted is_repeat; otherwise the client sends the page in full. may_repeat: it will accept that next
- * time. */
+ * time. has_quotas: the account has one on its size, or some directory has one. writes_behind: the setting
+ * write_behind is on. */
 #define DFS_FIELDS_M_RENEWED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, stamp) LIST(S, changed, number, DFS_PINS_PAGE_MAX) \
     DFS_U32(NUM, S, features) DFS_BOOL(NUM, S, was_repeated) DFS_BOOL(NUM, S, may_repeat) \
-    DFS_BOOL(NUM, S, has_quotas) /* the account has one on its size, or some directory has one */
+    DFS_BOOL(NUM, S, has_quotas) DFS_BOOL(NUM, S, writes_behind)
 
 /* Another account's session needs mode 'a' on the whole cluster. NOT_FOUND: it has already ended. */
 #define DFS_FIELDS_M_SESSION_CLOSE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -148,7 +150,7 @@
 
 /* mode: enum dfs_mount_mode. features: DFS_FEATURE_... refuses_risks: the setting risky_copies is "refuse". */
 #define DFS_FIELDS_M_MOUNT_DEFAULTS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U8(NUM, S, mode) DFS_U32(NUM, S, features) DFS_BOOL(NUM, S, refuses_risks)
+    DFS_U8(NUM, S, mode) DFS_U32(NUM, S, features) DFS_BOOL(NUM, S, refuses_risks) DFS_BOOL(NUM, S, writes_behind)
 
 /* clang-format on */
 

@@ -53,6 +53,7 @@ static int set_up_leased(void **state)
 
     (void)set_up(state);
     r.config.writes_behind = true;
+    r.config.bounds.burst = 1;
     files_rig_start(&r);
     assert_ok(host_put(ann, "top", "top"));
     struct host_ask *ask = host_begin(ann, DFS_FILES_MAKE_FOLDER, &make, sizeof make);

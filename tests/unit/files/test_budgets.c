@@ -31,6 +31,8 @@ static void count_bytes(void *arg, const struct sim_message *message)
     }
 }
 
+static uint32_t stream_bytes; /* at which `start` lets a file count as large; 0: the default */
+
 static void start(bool writes_behind)
 {
     struct sim_link_options slow = r.world_options.link;
@@ -46,6 +48,11 @@ static void start(bool writes_behind)
     r.config.bounds = DFS_FILES_BOUNDS;
     r.config.memory_bytes = r.config.stage_bytes;
     r.config.writes_behind = writes_behind;
+    r.config.bounds.burst = 1;
+    if (stream_bytes != 0) {
+        r.config.bounds.stream = stream_bytes;
+        r.config.bounds.memory_file = 3 * stream_bytes;
+    }
     files_rig_start(&r);
     sim_world_observe(r.world, &(struct sim_observer){.frame_delivered = count_bytes});
     slow.latency.min = slow.latency.max = ROUND_TRIP_NS / 2;
@@ -345,6 +352,36 @@ static void random_access(void **state)
     assert_ok(host_close(&large));
 }
 
+/* Returns how many files the mount has made on its cache disk for a long write. */
+static uint64_t write_long_file(bool is_outage)
+{
+    uint8_t *bytes = dfs_alloc_zero(LARGE_BYTES / 4);
+    const struct dfs_files *files = sim_host_machine(ann->host);
+    struct host_file file;
+
+    assert_ok(host_open(ann, "long", RIG_WRITES | RIG_CREATES | RIG_TRUNCATES, &file));
+    for (unsigned i = 0; i < RIG_DATA && is_outage; i++)
+        sim_host_pause(r.cluster->data[i].host);
+    for (uint64_t i = 0; i < 24; i++)
+        assert_ok(host_write(&file, i * (LARGE_BYTES / 4), bytes, LARGE_BYTES / 4));
+    for (unsigned i = 0; i < RIG_DATA && is_outage; i++)
+        sim_host_resume(r.cluster->data[i].host);
+    assert_ok(host_close(&file));
+    dfs_free(bytes);
+    return files->stages.file_last;
+}
+
+static void long_writes_use_the_cache_disk_only_if_uploads_are_slow(void **state)
+{
+    (void)state;
+    r.config.is_posix = true;
+    stream_bytes = LARGE_BYTES / 2;
+    start(false);
+    stream_bytes = 0;
+    assert_int_equal(write_long_file(false), 0);
+    assert_int_not_equal(write_long_file(true), 0);
+}
+
 /* Tier: quick. */
 int main(void)
 {
@@ -356,6 +393,7 @@ int main(void)
         test_unstarted(random_access),
         test_unstarted(names_that_outlive_their_listing),
         test_unstarted(medium_files_have_one_block),
+        test_unstarted(long_writes_use_the_cache_disk_only_if_uploads_are_slow),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
