@@ -137,6 +137,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                    *one("packs-swarm", f"{SIM} sweep --packs {seeds} --time {seconds}s")]),
         "stream": ("50 power cuts, and 100 kills or pauses, of metadata servers that stream their journal",
                    suite.real("stream_soak", prefix="soak/")),
+        "stream-upgrade": ("a cluster of 0.5 with a million files gets the stream under load",
+                           suite.real("stream_upgrade", prefix="soak/")),
         "troubles": ("every fault that dfs status must name", real("troubles", "troubles.py --all")),
         "upgrade": ("upgrades in every order",
                     [dataclasses.replace(test, command=f"DFS_ALL_ORDERS=1 {test.command}")

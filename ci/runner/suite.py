@@ -69,7 +69,7 @@ PATH_TESTS = ("unit/auth/*", "unit/client/*", "unit/data/*", "unit/meta/*", "sto
 REAL_ELSEWHERE = ("hosts", "hosts_backup", "hosts_control", "hosts_daily", "hosts_failover", "hosts_soak",
                   "hosts_upgrade", "discovery_control", "library_sanitized", "mount_soak", "old_kernel", "s3_suite",
                   "sim_exec_soak", "hosts_reboots", "hosts_mount", "mount_replace_soak", "packs_soak", "stream_soak",
-                  "containers", "kubernetes")
+                  "stream_upgrade", "containers", "kubernetes")
 
 # A change to one of these adds the tests in fresh Debian systems, which download them.
 PACKAGING = ("CMakeLists.txt", "apps/*CMakeLists.txt", "sim/CMakeLists.txt", "apps/packages/*", "ci/github/*",

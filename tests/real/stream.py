@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import sys
@@ -41,11 +42,14 @@ class Writer:
         self.stops.set()
         self.thread.join(harness.PATIENCE_S)
 
+    def change(self, name: str) -> None:
+        os.mkdir(self.mount.file(f"work/{name}"))
+
     def work(self) -> None:
         while not self.stops.wait(0.005):
             name = str(len(self.made))
             try:
-                os.mkdir(self.mount.file(f"work/{name}"))
+                self.change(name)
             except OSError as error:
                 self.failure = error
                 return
@@ -76,19 +80,17 @@ def await_servers(cluster: Cluster, count: int) -> None:
     wait_until(lambda: len(cluster.status().get("metadata", [])) == count, 30, "every standby reports")
 
 
-def enable_stream(cluster: Cluster) -> None:
-    await_servers(cluster, len(SERVERS))
-    cluster.good("features", "enable", "stream")
-
-
 def await_roles(cluster: Cluster, count: int = 3) -> dict[str, str]:
     return wait_until(lambda: len(found := roles(cluster)) == count and found, 30, "the journal is streamed")
 
 
 def test_migration_and_failovers() -> None:
-    with Cluster(data=1, metadata=3, config=CONFIG) as cluster, Mount(cluster) as mount, Writer(mount) as writer:
+    with Cluster(data=1, metadata=3, config=CONFIG, released_defaults=True) as cluster, Mount(cluster) as mount, \
+            Writer(mount) as writer:
         writer.await_progress()
-        enable_stream(cluster)
+        await_servers(cluster, len(SERVERS))
+        expect(not roles(cluster), "the journal is in etcd")
+        cluster.good("config", "recommend", "--apply", "--yes")
         first = await_roles(cluster)
         expect("standby (in sync)" in cluster.dfs("status")[1].decode(), "the status names the in-sync standby")
         writer.await_progress()
@@ -115,9 +117,11 @@ def test_two_servers_must_confirm() -> None:
         await_servers(cluster, 2)
         code, _, err = cluster.dfs("features", "enable", "stream")
         expect(code != 0 and b"single disk" in err, f"it is refused: {err!r}")
-        expect(not cluster.json("features")["features"]["stream"], "nothing was enabled")
+        expect(not roles(cluster), "the recommended settings leave the journal of two servers in etcd")
         cluster.good("features", "enable", "stream", "--yes")
-        cluster.kill(await_roles(cluster, 2)["in sync"])
+        standby = await_roles(cluster, 2)["in sync"]
+        expect(json.loads(cluster.good("cluster", "scenario"))["cluster"]["stream_pair"], "drills use the stream too")
+        cluster.kill(standby)
         cluster.good("mkdir", "alone")
         expect("JOURNAL_ONE_COPY" in cluster.checks(), "the status reports the single copy")
 

@@ -19,7 +19,7 @@ from etcd_rig import is_installed
 from harness import Cluster, expect, run, wait_until
 from mount_rig import Mount, skip_without_fuse
 from packs_soak import NO_SYNCS
-from stream import CONFIG, SERVERS, Writer, await_roles, enable_stream
+from stream import CONFIG, SERVERS, Writer, await_roles
 
 CUTS = 50
 KILLS = 100
@@ -48,7 +48,6 @@ def power_cuts(cuts: int, standbys_sync: bool) -> None:
     with Cluster(data=1, metadata=3, config=QUICK) as cluster, contextlib.ExitStack() as stack:
         disks = {name: stack.enter_context(own_disk(cluster, name, "ext4", 300)) for name in SERVERS}
         cluster.up()
-        enable_stream(cluster)
         writer = stack.enter_context(Writer(stack.enter_context(Mount(cluster))))
         if not standbys_sync:
             expect(run("cc", "-shared", "-xc", "-o", cluster.file("no-syncs.so"), "-", stdin=NO_SYNCS)[0] == 0, "cc")
@@ -92,7 +91,6 @@ def test_kills_and_pauses() -> None:
     """A control host is a metadata server with its etcd member."""
     with Cluster(data=1, metadata=3, config=QUICK) as cluster, Mount(cluster) as mount, Writer(mount) as writer:
         members = sorted(name for name, daemon in cluster.daemons().items() if daemon["role"] == "etcd")
-        enable_stream(cluster)
         await_roles(cluster)
         for _ in range(KILLS):
             host = random.choice(list(zip(SERVERS, members, strict=True)))

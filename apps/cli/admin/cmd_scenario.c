@@ -200,6 +200,8 @@ static void add_control_hosts(struct export *export, json_t *cluster)
     if (json_array_size(survey->metadata) > count)
         note(export, "a scenario has at most %d metadata servers", METADATA_MAX);
     (void)json_object_set_new(cluster, "metadata", cli_json_number(dfs_max(count, 1)));
+    if (count == 2 && survey->is_streamed)
+        (void)json_object_set_new(cluster, "stream_pair", json_true());
     (void)json_object_set_new(cluster, "auth", json_integer(survey->auth_servers > 1 ? 2 : 1));
     for (size_t i = 0; i < count; i++) {
         json_t *server = json_array_get(survey->metadata, i);

@@ -29,6 +29,7 @@ static bool is_silent(const struct dfs_w_metadata_server *server)
 
 static void take_metadata(struct cli_survey *survey, const struct dfs_m_health_done *done)
 {
+    survey->is_streamed = done->metadata_roles_count > 0 && done->metadata_roles[0].value != DFS_STANDBY_OF_ETCD;
     for (uint32_t i = 0; i < done->metadata_count; i++) {
         if (is_silent(&done->metadata[i])) {
             survey->metadata_down++;

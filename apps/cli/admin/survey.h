@@ -21,7 +21,8 @@ struct cli_survey {
     uint32_t auth_down;
     bool has_control_hosts;
     uint64_t unsafe_blocks; /* that are under-replicated or misplaced */
-    uint32_t features;      /* DFS_FEATURE_... */
+    bool is_streamed;
+    uint32_t features; /* DFS_FEATURE_... */
     bool has_census;
 };
 
