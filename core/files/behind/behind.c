@@ -50,6 +50,12 @@ static void count_change(struct dfs_files *files)
         dfs_files_listed_pause(files, BURST_PAUSE_NS);
 }
 
+void dfs_files_burst_keep(struct dfs_files *files, struct files_node *node)
+{
+    if (dfs_files_mode_writes_behind(files) && node->is_named && dfs_files_dircache_is_complete(files, node->parent))
+        node->is_listed = files->nodes.has_listed = true;
+}
+
 void dfs_files_burst_end(struct dfs_files *files)
 {
     files->queue.burst = 0;

@@ -22,6 +22,10 @@ void dfs_files_change_start(struct files_request *request, const struct files_ch
 bool dfs_files_close_can_wait(const struct dfs_files *files, const struct files_node *node);
 void dfs_files_close_later(struct dfs_files *files, struct files_node *node, const struct files_handle *handle);
 
+/* Call this with each node that this mount has created. Creations are queued only in a directory that is known
+ * completely, so the node stays cached for a burst that may follow. */
+void dfs_files_burst_keep(struct dfs_files *files, struct files_node *node);
+
 /* Call this at each fsync. */
 void dfs_files_burst_end(struct dfs_files *files);
 

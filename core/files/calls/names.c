@@ -217,6 +217,7 @@ static void on_made(struct files_call *call, const struct dfs_client_result *res
             dfs_files_dircache_set_complete(files, node);
             node->lease.has_times = true;
         }
+        dfs_files_burst_keep(files, node);
         dfs_files_end_node(&change->base, node, true);
         dfs_files_node_leave(&files->nodes, node);
     }

@@ -378,6 +378,7 @@ static void on_reserved(struct files_call *call, const struct dfs_client_result 
         dfs_files_end_status(&open->base, DFS_UNAVAILABLE, FILES_TOO_MANY_NODES);
         return;
     }
+    dfs_files_burst_keep(files, node);
     dfs_files_room_note(files, node, made->quota_size);
     open->base.other = folder;
     open->base.node = node;

@@ -237,6 +237,16 @@ static void check_probes(struct dfs_meta *meta)
     }
 }
 
+/* With the stream, a successor serves only once another server has synced its first batch, unless they are a pair. */
+static bool could_successor_commit(const struct dfs_meta *meta)
+{
+    uint32_t fit = 0;
+
+    for (uint32_t i = 0; i < meta->servers->count; i++)
+        fit += rank_of(meta, &meta->servers->at[i]) > 0;
+    return !meta_lead_streams(meta->lead) || meta->servers->count <= 2 || fit >= 2;
+}
+
 static void check_disk(struct dfs_meta *meta)
 {
     struct meta_handover *handover = meta->handover;
@@ -251,7 +261,7 @@ static void check_disk(struct dfs_meta *meta)
         return;
     const struct meta_server *best = best_standby(meta);
 
-    if (best == NULL)
+    if (best == NULL || !could_successor_commit(meta))
         return;
     (void)snprintf(reason, sizeof reason, "this server's disk %s", meta_disk_trouble(state));
     begin(meta, best, reason);

@@ -628,7 +628,7 @@ static void use_cache(void)
     GOOD(dfs_connect(&options, &other, &fault));
     CHECK(chdir("/") == 0);
     GOOD(dfs_open(other, "cached", DFS_OPEN_WRITE | DFS_OPEN_CREATE, 0644, &file, &fault));
-    for (uint64_t i = 30; i > 0; i--) /* more than stays in memory */
+    for (uint64_t i = 60; i > 0; i--) /* more than stays in memory */
         GOOD(dfs_write_at(file, piece, sizeof piece, i * sizeof piece, &fault));
     for (int waited_ms = 0; entries_of(folder) == 0; waited_ms += 10) { /* another thread creates the file */
         CHECK(waited_ms < 60000);
