@@ -2,8 +2,8 @@
 #include "apps/cli/cli.h"
 #include "apps/common/os/output.h"
 #include "apps/common/os/program.h"
+#include "apps/mount/behind_flag.h"
 #include "apps/mount/options.h"
-#include "apps/mount/control.h"
 #include "apps/mount/place.h"
 #include "core/base/mem.h"
 
@@ -74,8 +74,9 @@ static int sync_mount(const char *place)
     return WEXITSTATUS(state);
 }
 
-static int unmount(const char *place, bool is_lazy, bool writes_behind)
+static int unmount(const char *place, bool is_lazy, const struct mount_entry *entry)
 {
+    const bool writes_behind = entry->writes_behind || mount_behind_flag_is_set(entry->owner, entry->device);
     const int error = writes_behind && !is_lazy ? sync_mount(place) : 0;
     struct dfs_why why;
     int rc = 0;
@@ -114,7 +115,7 @@ int cli_umount(int argc, char **argv)
     if (!mount_find(place, &entry) || !entry.is_dfs)
         rc = cli_bad_usage(&cli, "%s is not a dfs mount; list the mounts with: findmnt -t fuse.dfs", place);
     else
-        rc = unmount(place, is_lazy, entry.writes_behind || mount_control_writes_behind(entry.device));
+        rc = unmount(place, is_lazy, &entry);
     dfs_free(place);
     return rc;
 }

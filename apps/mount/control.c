@@ -13,8 +13,7 @@
 #include <unistd.h>
 
 #define NAME_PREFIX "dfs-mount/%s/"
-#define REPLACE "replace"
-#define WRITE_BEHIND "write-behind"
+#define REQUEST "replace"
 #define MESSAGE_BYTES 1024
 
 /* The request follows the connection at once. The loop waits for it, but only for the mount's own user. */
@@ -22,9 +21,6 @@
 
 /* Longer than a suspension and a check can take, and shorter than systemd waits for a reload. */
 #define REPLY_MS 80000
-
-/* The loop answers a question at once, unless it is stopped. */
-#define ANSWER_MS 2000
 
 static int new_socket(void)
 {
@@ -76,7 +72,7 @@ int mount_control_listen(const char *device)
     return -1;
 }
 
-int mount_control_accept(int listener, bool writes_behind)
+int mount_control_accept(int listener)
 {
     const int connection = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
     char request[MESSAGE_BYTES];
@@ -88,12 +84,9 @@ int mount_control_accept(int listener, bool writes_behind)
         return -1;
     }
     receive(connection, REQUEST_MS, request);
-    if (strcmp(request, REPLACE) == 0)
+    if (strcmp(request, REQUEST) == 0)
         return connection;
-    if (strcmp(request, WRITE_BEHIND) == 0)
-        mount_control_reply(connection, writes_behind, "");
-    else
-        mount_control_reply(connection, false, "the mount received no valid request");
+    mount_control_reply(connection, false, "the mount received no valid request");
     return -1;
 }
 
@@ -112,7 +105,7 @@ void mount_control_reply(int connection, bool is_done, const char *message)
 }
 
 /* Returns the connection, or -1. */
-static int send_request(const char *name, const char *request)
+static int send_request(const char *name)
 {
     struct sockaddr_un address;
     const socklen_t bytes = address_of(name, &address);
@@ -121,13 +114,13 @@ static int send_request(const char *name, const char *request)
     if (fd < 0)
         return -1;
     if (connect(fd, (const struct sockaddr *)&address, bytes) == 0 && is_own_user(fd) &&
-        send(fd, request, strlen(request), MSG_NOSIGNAL) > 0)
+        send(fd, REQUEST, strlen(REQUEST), MSG_NOSIGNAL) > 0)
         return fd;
     (void)close(fd);
     return -1;
 }
 
-static int ask_mount(const char *device, const char *request)
+static int ask_mount(const char *device)
 {
     FILE *sockets = fopen("/proc/net/unix", "re");
     char wanted[64];
@@ -142,22 +135,10 @@ static int ask_mount(const char *device, const char *request)
 
         line[strcspn(line, "\n")] = '\0';
         if (found != NULL)
-            connection = send_request(found + strlen(" @"), request);
+            connection = send_request(found + strlen(" @"));
     }
     (void)fclose(sockets);
     return connection;
-}
-
-bool mount_control_writes_behind(const char *device)
-{
-    const int connection = ask_mount(device, WRITE_BEHIND);
-    char reply[MESSAGE_BYTES];
-
-    if (connection < 0)
-        return false;
-    receive(connection, ANSWER_MS, reply);
-    (void)close(connection);
-    return reply[0] == '+';
 }
 
 static int refuse(enum dfs_status status, const char *place, const char *why)
@@ -177,7 +158,7 @@ int mount_control_replace(const char *place)
         (void)snprintf(reply, sizeof reply, "it belongs to user %u; run this command as that user", entry.owner);
         return refuse(DFS_DENIED, place, reply);
     }
-    const int connection = ask_mount(entry.device, REPLACE);
+    const int connection = ask_mount(entry.device);
 
     if (connection < 0 && mount_is_dead(place))
         return refuse(DFS_IO, place, "its process has exited; mount it again");

@@ -8,6 +8,7 @@
 #include "apps/mount/machine.h"
 #include "apps/mount/shutdown.h"
 #include "core/base/mem.h"
+#include "apps/mount/behind_flag.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -110,6 +111,7 @@ static int attach(struct mount *mount, const struct mount_caller *caller)
         status = mount_threads_start(mount, &why);
     if (status != DFS_OK)
         return fail(status, why.text);
+    mount_behind_flag_remove(geteuid(), mount->device); /* of an earlier mount with this device number */
     mount_replace_listen(mount);
     while (mount->init.bytes == 0 && mount->phase != MOUNT_OVER)
         poll_once(mount);
@@ -140,7 +142,6 @@ static int connect_then_mount(struct mount *mount, struct mount_options *options
         return fail(DFS_ABORTED, INTERRUPTED);
     if (mount->is_posix)
         mount_options_drop_writeback(options, "in the cluster's posix mode; to use it, add --no-posix");
-    options->writes_behind = dfs_files_writes_behind(mount->files); /* so that the mount table shows it */
     const int rc =
         mount->phase == MOUNT_SERVING ? attach(mount, caller) : fail(mount->connect.status, mount->connect.words);
 
@@ -197,7 +198,7 @@ static void log_start(const struct mount *mount, bool follows_loss)
     if (follows_loss)
         dfs_log(DFS_LOG_ERROR, "lost",
                 "the previous mount here died while write-behind had unconfirmed changes; repeat the jobs that "
-                "were running. The next sync of a directory fails");
+                "were running. A sync of any directory fails until the mount's top directory has been synced");
 }
 
 int mount_serve(struct mount *mount)
@@ -214,6 +215,8 @@ int mount_serve(struct mount *mount)
         dfs_log(DFS_LOG_INFO, "unmounted", "%s", mount->place);
     if (has_served) /* the exit code reports the rest */
         mount_stage_mark(&mount->stage, false);
+    if (mount->is_flagged && !mount->is_lost)
+        mount_behind_flag_remove(geteuid(), mount->device);
     mount_free(mount);
     return rc;
 }

@@ -7,6 +7,7 @@
 #include "apps/mount/shutdown.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
+#include "apps/mount/behind_flag.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -127,6 +128,11 @@ static dfs_time_ns step(void *ctx, const struct dfs_event *event)
     struct mount *mount = ctx;
     const dfs_time_ns due = dfs_files_step(mount->files, event);
 
+    if (!mount->is_flagged && !mount->options->writes_behind && dfs_files_has_unconfirmed(mount->files) &&
+        mount->device[0] != '\0') {
+        mount_behind_flag_set(geteuid(), mount->device);
+        mount->is_flagged = true;
+    }
     mount_stage_mark(&mount->stage, dfs_files_has_unconfirmed(mount->files));
     mount_predecessor_record(&mount->predecessor, dfs_files_session_to_record(mount->files), event->mono);
     return due;

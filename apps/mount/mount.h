@@ -123,6 +123,7 @@ struct mount {
     struct dfs_files_attributes root; /* as last seen */
     uint64_t cluster_hash;            /* of its CA certificate; tells its inode numbers from another cluster's */
 
+    bool is_flagged;  /* see behind_flag.h */
     char device[24];  /* of the file system, as mount_entry has it; "": nothing is mounted */
     char covered[24]; /* the same for a dead mount beneath it */
     pthread_t detacher;

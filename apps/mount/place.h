@@ -14,7 +14,7 @@
 /* On any open directory of a mount of 0.6 or later, gives the lib_account_cluster of its cluster. */
 #define MOUNT_IOCTL_CLUSTER _IOR(0xDF, 1, uint64_t)
 
-/* Marks a mount that starts with write-behind in the mount table, which is readable even if the mount hangs or has died. FUSE has
+/* Marks a mount with --write-behind in the mount table, which is readable even if the mount hangs or has died. FUSE has
  * no custom options, so this one is set to the limit that applies anyway. Users cannot pass it. */
 #define MOUNT_WRITE_BEHIND_MARK ",max_read="
 

@@ -72,8 +72,7 @@ static const char *obstacle_of(const struct mount *mount)
 static void on_request(void *ctx)
 {
     struct mount *mount = ctx;
-    struct mount_attempt attempt = {
-        .connection = mount_control_accept(mount->replace.listener, dfs_files_writes_behind(mount->files))};
+    struct mount_attempt attempt = {.connection = mount_control_accept(mount->replace.listener)};
     const char *obstacle = obstacle_of(mount);
     struct dfs_why why;
 

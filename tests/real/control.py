@@ -159,6 +159,9 @@ class Site:
         expect(code == 0, f"dfs {words}: exit {code}: {err.decode()}")
         return str(out.decode())
 
+    def count_standbys(self) -> int:
+        return len(re.findall(" (standby|in sync|spare)  ", self.client("control", "list")))
+
     def start(self) -> Host:
         self.first.start()
         wait_until(lambda: harness.http_status(self.first.config("auth")["http"], "/readyz") == 200, 10, "auth serves")
@@ -277,7 +280,7 @@ def test_failover_right_after_joining() -> None:
         h1 = site.start()
         h2, _ = site.host("h2").join(h1), site.host("h3").join(h1)
         h1.wait_for_voters(3)
-        wait_until(lambda: " standby  " in site.client("control", "list"), 10, "a standby has fetched the metadata")
+        wait_until(lambda: site.count_standbys() > 0, 10, "a standby has fetched the metadata")
         expect("--fresh-store" not in h2.log("meta"), h2.log("meta"))
         h1.kill()
         site.client("mkdir", "after")
@@ -366,14 +369,14 @@ def test_recovery_without_etcd() -> None:
 
 @harness.tier("gate")
 def test_recovery_loses_nothing_unasked() -> None:
-    with Site() as site:
+    with Site(released_defaults=True) as site:  # with the stream, h1 could make no changes alone
         h1, data = site.start(), site.host("data")
         data.good("node", "join", h1.address, "--token", site.made["token"], "--disk", data.top / "disk",
                   "--name", "data", "--port", ports.reserve()[0])
         data.start("data")
         h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
         h1.wait_for_voters(3)
-        wait_until(lambda: site.client("control", "list").count(" standby  ") == 2, 30, "both have the metadata")
+        wait_until(lambda: site.count_standbys() == 2, 30, "both have the metadata")
         h2.kill("meta")
         h3.kill("meta")
         h1.kill("meta")
@@ -422,7 +425,7 @@ def test_recovery_from_etcd_without_a_data_server() -> None:
             data.start("data")
         h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
         h1.wait_for_voters(3)
-        wait_until(lambda: site.client("control", "list").count(" standby  ") == 2, 30, "both have the metadata")
+        wait_until(lambda: site.count_standbys() == 2, 30, "both have the metadata")
         site.client("meta", "leader", "h1")
         h2.kill("meta")
         h3.kill()  # so h2's member has every acknowledged change

@@ -112,6 +112,18 @@ def test_migration_and_failovers() -> None:
         writer.check(cluster)
 
 
+def test_status_without_etcd() -> None:
+    with Cluster(data=1, metadata=3, config=CONFIG) as cluster:
+        await_roles(cluster)
+        for name in ("etcd1", "etcd2"):
+            cluster.kill(name)
+        wait_until(lambda: not any(server["responding"] for server in cluster.status()["metadata"]
+                                   if not server["leads"]), 60, "the standbys' reports are outdated")
+        cluster.good("mkdir", "without-etcd")
+        wait_until(lambda: cluster.checks() == ["JOURNAL_MEMBERS"], 60, "the status blames etcd alone")
+        expect(b"there is no failover" in cluster.dfs("status")[1], "the status says what that means")
+
+
 def test_two_servers_must_confirm() -> None:
     with Cluster(data=1, metadata=2, config=CONFIG) as cluster:
         await_servers(cluster, 2)

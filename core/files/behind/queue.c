@@ -459,6 +459,6 @@ void dfs_files_queue_init(struct dfs_files *files)
     if (files->config.follows_loss) {
         queue->errors = 1;
         queue->error = DFS_IO;
-        dfs_files_losses_add(&queue->losses, files->nodes.root_path);
+        dfs_files_losses_assume(&queue->losses, files->nodes.root_path);
     }
 }

@@ -143,6 +143,7 @@ static void hold(struct write_lease *lease, const struct dfs_m_write_leased *rep
     struct files_write_leases *leases = &request->files->write_leases;
     struct files_node *folder = request->node;
 
+    request->files->has_quotas |= reply->has_quotas != 0; /* the first one may be newer than the last renewal */
     if (reply->first_entry > leases->first_entry) {
         leases->first_entry = reply->first_entry;
         leases->entries_used = 0;

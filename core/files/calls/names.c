@@ -10,6 +10,7 @@
 #include "core/files/commit/writeback.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/dirty/upload.h"
+#include "core/files/state/mode.h"
 
 /* S_ISVTX. */
 #define STICKY 01000u
@@ -418,7 +419,10 @@ static bool must_commit_first(struct change *change, struct files_node *source)
 {
     const bool replaces = change->must_commit || dfs_files_node_at(&change->base.files->nodes, &change->to) != NULL;
 
-    return source != NULL && (replaces || !is_unpublished(source)) &&
+    /* In the posix mode, only a write lease may hide it. */
+    const bool must_show = dfs_files_mode_publishes(change->base.files) && !change->to.parent->lease.is_exclusive;
+
+    return source != NULL && (replaces || must_show || !is_unpublished(source)) &&
            commits_first(change, source, &change->has_committed);
 }
 

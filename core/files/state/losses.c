@@ -1,5 +1,6 @@
 #include "core/files/state/losses.h"
 
+#include "core/base/assert.h"
 #include "core/base/mem.h"
 
 #include <string.h>
@@ -34,6 +35,14 @@ void dfs_files_losses_add(struct files_losses *losses, const char *directory)
         losses->overflow = memcpy(dfs_alloc(bytes), directory, bytes);
     else
         widen(losses->overflow, directory);
+}
+
+void dfs_files_losses_assume(struct files_losses *losses, const char *directory)
+{
+    const size_t bytes = strlen(directory) + 1;
+
+    DFS_ASSERT(!dfs_files_losses_exist(losses));
+    losses->overflow = memcpy(dfs_alloc(bytes), directory, bytes);
 }
 
 bool dfs_files_losses_settle(struct files_losses *losses, const char *directory)

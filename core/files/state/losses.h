@@ -28,6 +28,9 @@ static inline bool dfs_files_losses_exist(const struct files_losses *losses)
 /* Copies the path. */
 void dfs_files_losses_add(struct files_losses *losses, const char *directory);
 
+/* The losses may be anywhere in or below the directory. There must be none yet. */
+void dfs_files_losses_assume(struct files_losses *losses, const char *directory);
+
 /* Removes those in and below the directory, and returns whether there were any. "" removes all. Every
  * directory below `overflow` counts as having one. */
 bool dfs_files_losses_settle(struct files_losses *losses, const char *directory);

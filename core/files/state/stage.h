@@ -21,6 +21,7 @@
 #include "core/base/buf.h"
 #include "core/base/gate.h"
 #include "core/base/map.h"
+#include "core/base/minmax.h"
 #include "core/env/env.h"
 
 #define FILES_STAGE_PLACES(X) X(MEMORY) X(MAKING) X(DISK)
@@ -126,7 +127,8 @@ void dfs_files_stage_read(struct files_stage *stage, uint64_t position, struct d
 static inline bool dfs_files_stage_fills_memory(const struct files_stage *stage)
 {
     const struct files_stages *stages = stage->stages;
-    const uint64_t more = 2 * stages->chunk_bytes; /* a write may begin two of them */
+    /* A write may begin two of them. */
+    const uint64_t more = dfs_min(2 * stages->chunk_bytes, stages->memory_max / 4);
 
     return stage->staying + more > stages->memory_file || stages->memory + more > stages->memory_max;
 }

@@ -5,6 +5,7 @@
 #include "core/meta/failover/discovery.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
+#include "core/meta/journal/lead.h"
 
 static const struct {
     const char *name;
@@ -19,6 +20,8 @@ static const struct {
 #define MANAGED_ETCD "dfs-control compacts and defragments etcd; check journalctl -u dfs-control on the control hosts"
 
 /* For clusters with control hosts, whose servers and etcd members are not configured by hand. */
+#define WITHOUT_MAJORITY "Without etcd's majority there is no failover"
+
 static const char *const control_remedies[META_CHECK_COUNT] = {
     [META_CHECK_OTHER_JOURNAL] =
         ("if those data servers joined an abandoned recovery, restart them with --accept-older-journal; otherwise "
@@ -51,6 +54,11 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_LOST_BLOCKS && (meta_nodes_present(meta->nodes) == 0 || meta_following_refusals(meta) > 0))
         return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
                "have not joined; get those servers to join first";
+    if (check == META_CHECK_JOURNAL_MEMBERS && meta_lead_streams(meta->lead))
+        return meta->config.has_agent
+                   ? "start dfs-control on that host, or check its log and free space; if the host is lost or its etcd "
+                     "keeps crashing, run dfs control remove NAME. " WITHOUT_MAJORITY
+                   : "start the etcd members that are down. " WITHOUT_MAJORITY;
     if (check == META_CHECK_NO_SERVERS && meta->nodes->warm && meta_discovery_is_deserted(meta))
         return "data servers are running, so check their logs; if the cluster was restored on another host, point "
                "the clients there, and disable dfs-auth, dfs-meta and dfs-control on the former control hosts";

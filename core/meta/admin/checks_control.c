@@ -175,6 +175,22 @@ static void check_running_standby(const struct meta_saying *saying, const struct
         check_clock(saying, whose, meta_server_skew_s(server));
 }
 
+static bool streams_without_etcd(const struct dfs_meta *meta)
+{
+    const struct meta_servers *servers = meta->servers;
+
+    return meta_lead_streams(meta->lead) && servers->members > 0 && 2 * servers->members_present <= servers->members;
+}
+
+/* Nobody can report to an etcd that is full or lacks its majority. The stream then shows whether a standby runs. */
+static bool is_gone(const struct dfs_meta *meta, const struct meta_server *server)
+{
+    const struct meta_follower *follower = streams_without_etcd(meta) ? meta_stream_find(meta, &server->id) : NULL;
+
+    return !meta_server_is_heard(meta, server) && !meta->servers->is_engine_full &&
+           (follower == NULL || !meta_follower_keeps_up(meta, follower));
+}
+
 static void check_standby(const struct meta_saying *saying, const struct meta_server *server)
 {
     const struct dfs_meta *meta = saying->meta;
@@ -185,7 +201,7 @@ static void check_standby(const struct meta_saying *saying, const struct meta_se
         meta->settings->changed_at == 0 || (server->heard_at > meta->settings->changed_at + META_SERVER_SILENCE_NS);
 
     (void)meta_server_label(server, text);
-    if (!meta_server_is_heard(meta, server) && !meta->servers->is_engine_full) /* nobody can write to a full one */
+    if (is_gone(meta, server))
         meta_say(saying, META_CHECK_STANDBY_GONE, NULL, "the metadata server %s is not responding", text);
     if (meta_server_is_heard(meta, server))
         check_running_standby(saying, server, text);

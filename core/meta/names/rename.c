@@ -11,6 +11,7 @@
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/trace.h"
+#include "core/meta/sessions/queue_room.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -126,6 +127,7 @@ struct meta_result meta_on_rename(struct dfs_meta *meta, struct meta_request *re
         note_move(meta, body->session, source.folder, body->to_path);
         meta_folder_place(meta, source.folder, meta_spot_make_for_new(meta, body->to_path), body->to_path);
         meta_trace_moved(meta, &(struct dfs_id){{0}}, body->path, body->to_path, 0, source.folder->entry);
+        meta_queue_room_on_move(meta);
     } else {
         meta_name_move(meta, request, body->path, body->to_path);
         source.name = meta_version_path(meta->ns, source.version);

@@ -36,7 +36,7 @@ static uint32_t count_holders(const struct dfs_meta *meta, const struct meta_ses
     uint32_t count = 0;
 
     for (uint64_t id = 0; (session = meta_sessions_after(meta->sessions, id)) != NULL; id = session->id)
-        count += session == asker || has_write_lease(meta, session);
+        count += session == asker || (!session->has_lapsed && has_write_lease(meta, session));
     return count;
 }
 
@@ -100,10 +100,20 @@ void meta_queue_room_check(struct dfs_meta *meta)
             if (has_room(meta, session, folder, &need))
                 continue;
             DFS_MARK(&meta->env, RECALL_FOR_ROOM);
+            /* The holder may be creating subdirectories, and each of them comes with a lease. */
+            if (meta_holds_find(meta->sessions, session->id, folder->entry)->recalled_at == 0)
+                meta->clients->room_check_at = meta->now;
             (void)meta_write_lease_recall(meta, folder->entry, 0);
-            meta->clients->room_check_at = meta->now; /* each new subdirectory comes with a lease */
         }
     }
+}
+
+void meta_queue_room_on_move(struct dfs_meta *meta)
+{
+    if (meta->ns->folders.quotas.count == 0)
+        return;
+    meta->clients->room_check_at = meta->now;
+    meta_queue_room_check(meta);
 }
 
 static uint64_t raised(uint64_t limit, uint64_t queue)

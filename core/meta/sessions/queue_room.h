@@ -19,6 +19,9 @@ bool meta_queue_has_room(const struct dfs_meta *meta, const struct meta_session 
 /* Call this when something is about to use more room. Recalls the write leases that lack it. */
 void meta_queue_room_check(struct dfs_meta *meta);
 
+/* Call this after a directory has moved, because its write leases may be below another quota now. */
+void meta_queue_room_on_move(struct dfs_meta *meta);
+
 /* The limits for a small new file in this directory (NULL: none), which are higher if it may have been queued. */
 struct meta_limits meta_queue_limits(const struct dfs_meta *meta, const struct meta_folder *folder,
                                      struct meta_limits limits);

@@ -3,6 +3,7 @@
  */
 #include "core/base/minmax.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/quota.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/holds.h"
@@ -131,6 +132,7 @@ static void acquire(struct dfs_meta *meta, const struct meta_peer *peer, struct 
     meta_item_of(meta, peer, &found, &reply->item);
     reply->state = meta_state_of_found(meta, &found);
     reply->first_entry = session->first_entry;
+    reply->has_quotas = meta_quota_may_apply(meta, peer);
 }
 
 struct meta_intent meta_intent_write_lease(struct dfs_m_write_lease *body)

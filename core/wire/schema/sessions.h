@@ -142,9 +142,10 @@
     DFS_U64(NUM, S, used_up)
 
 /* lease: a read lease; ID 0: the write lease was not granted. item: the directory. first_entry: begins the session's
- * DFS_ENTRY_RANGE inode numbers, for CREATE and MAKE. */
+ * DFS_ENTRY_RANGE inode numbers, for CREATE and MAKE. has_quotas: as in RENEWED. */
 #define DFS_FIELDS_M_WRITE_LEASED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    PART(S, lease, lease) PART(S, item, item) PART(S, state, state) DFS_U64(NUM, S, first_entry)
+    PART(S, lease, lease) PART(S, item, item) PART(S, state, state) DFS_U64(NUM, S, first_entry) \
+    DFS_BOOL(NUM, S, has_quotas)
 #define DFS_FIELDS_M_MOUNT_DEFAULTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U8(NUM, S, reserved)
 
