@@ -91,6 +91,7 @@ EXCEPTIONS = {
     "core/s3/s3.h": ("core/s3/server",),
     "core/meta/meta.h": ("core/meta/server",),
     # `dfs mount` lists the options of mount.dfs, and finds its mounts.
+    "apps/mount/behind_flag.h": ("apps/cli",),
     "apps/mount/options.h": ("apps/cli",),
     "apps/mount/place.h": ("apps/cli", "apps/csi"),
 }

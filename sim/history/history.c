@@ -244,7 +244,7 @@ bool sim_history_is_leader(const struct sim_history *history, const struct dfs_m
 {
     if (meta == NULL || meta->phase == META_BOOTING || meta->phase == META_FOLLOWING || meta->journal->failed)
         return false;
-    /* With the stream, what the leader journals after another server's claim can survive, unless that one takes over. */
+    /* With the stream, what the leader journals after another's claim can survive, unless that one takes over. */
     const bool may_append = meta == sim_host_machine(sim_cluster_meta_host(history->run->cluster)) ||
                             (meta->lead->has_led && meta_lead_streams(meta->lead));
 

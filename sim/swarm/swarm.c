@@ -68,7 +68,7 @@
 
 /* Some incidents then need another `ack` or a single metadata server, which leaves half of the seeds, and half of
  * those. */
-#define RECOMMENDED_PERCENT 67
+#define RECOMMENDED_PERCENT 69
 #define FAILOVER_PERCENT 62
 
 /* Of the other seeds. */
@@ -393,9 +393,14 @@ static void broad(struct swarm *swarm)
 }
 
 /* A server that keeps less room than a mount can queue would refuse acknowledged changes. */
-static void allow_for_queues(struct sim_cluster_words *cluster)
+static void allow_for_queues(struct sim_scenario *scenario)
 {
-    cluster->bounds.meta_queue_changes = cluster->mount.queue;
+    struct sim_cluster_words *cluster = &scenario->cluster;
+    const bool operator_has_mounts = scenario->admin.lifecycle > 0;
+
+    if (!operator_has_mounts && sim_scenario_mounts(scenario) == 0)
+        return;
+    cluster->bounds.meta_queue_changes = operator_has_mounts ? DFS_META_MOST_queue_changes : cluster->mount.queue;
     cluster->bounds.meta_queue_bytes = DFS_META_MOST_queue_bytes;
 }
 
@@ -436,7 +441,7 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
     sim_swarm_handovers(&swarm);
     sim_swarm_packs(&swarm);
     sim_swarm_stream(&swarm);
-    allow_for_queues(&scenario->cluster);
+    allow_for_queues(scenario);
     allow_for_operator(scenario);
     if (chance(&swarm, DRAW_TOPIC, 2, REBOOTS_PERCENT))
         scenario->admin.reboots = between(&swarm, DRAW_TOPIC, 3, 1, 3);

@@ -2,9 +2,8 @@
 
 #include <stdio.h>
 
-#define STREAM_RECOMMENDED_PERCENT 85
-#define STREAM_PERCENT 45   /* of the other seeds */
-#define INCIDENT_PERCENT 70 /* of the seeds that can take one */
+#define STREAM_PERCENT 45   /* of the seeds that are not entirely recommended */
+#define INCIDENT_PERCENT 50 /* of the seeds that can take one */
 
 /* Numbers within DRAW_STREAM. Those of an incident follow. */
 enum { WANTED, HAS_INCIDENT, WHICH, WHEN, BACKLOG, INCIDENT };
@@ -137,8 +136,7 @@ void sim_swarm_stream(struct swarm *swarm)
 
     if (cluster->metadata < 2 || (!cluster->features && scenario->admin.features_ns == 0))
         return;
-    cluster->stream =
-        chance(swarm, DRAW_STREAM, WANTED, cluster->recommended ? STREAM_RECOMMENDED_PERCENT : STREAM_PERCENT);
+    cluster->stream = sim_scenario_is_recommended(scenario) || chance(swarm, DRAW_STREAM, WANTED, STREAM_PERCENT);
     cluster->stream_pair = cluster->stream && cluster->metadata == 2;
     if (cluster->stream && chance(swarm, DRAW_STREAM, BACKLOG, 50))
         cluster->bounds.meta_backlog_bytes = 1024;

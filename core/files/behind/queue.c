@@ -44,12 +44,17 @@ static const uint32_t state_edges[CHANGE_STATE_COUNT] = {
     [CHANGE_SENT] = TO(READY) | TO(STORED) | TO(LOST),
 };
 static const struct dfs_path paths[] = {
-    {CHANGE_NEW, "command", TO(BATCHED)},     {CHANGE_BATCHED, "timeout batch_full urgent", TO(BLOCKED) | TO(READY)},
-    {CHANGE_BLOCKED, "turn", TO(READY)},      {CHANGE_READY, "turn", TO(SENT)},
-    {CHANGE_READY, "OK", TO(STORED)},         {CHANGE_READY, "doomed error", TO(LOST)},
-    {CHANGE_SENT, "OK", TO(STORED)},          {CHANGE_SENT, "error", TO(LOST)},
-    {CHANGE_SENT, "session_over", TO(READY)}, {CHANGE_BATCHED, "write", TO(WITHDRAWN)},
-    {CHANGE_BLOCKED, "write", TO(WITHDRAWN)},
+    {CHANGE_NEW, "command", TO(BATCHED)},
+    {CHANGE_BATCHED, "timeout batch_full urgent", TO(BLOCKED) | TO(READY)},
+    {CHANGE_BLOCKED, "turn", TO(READY)},
+    {CHANGE_READY, "turn", TO(SENT)},
+    {CHANGE_READY, "OK", TO(STORED)},
+    {CHANGE_READY, "doomed error", TO(LOST)},
+    {CHANGE_SENT, "OK", TO(STORED)},
+    {CHANGE_SENT, "error", TO(LOST)},
+    {CHANGE_SENT, "session_over", TO(READY)},
+    {CHANGE_BATCHED, "command", TO(WITHDRAWN)},
+    {CHANGE_BLOCKED, "command", TO(WITHDRAWN)},
 };
 #undef TO
 const struct dfs_gate dfs_files_queue_gate = {
@@ -425,7 +430,7 @@ void dfs_files_queue_withdraw(struct dfs_files *files, const struct files_handle
 
     if (!is_waiting || commit->handle != handle->number || commit->bytes > 0 || commit->doom != DFS_OK)
         return;
-    dfs_derived_step(&files->env, &dfs_files_queue_gate, commit->traced, CHANGE_WITHDRAWN, "write");
+    dfs_derived_step(&files->env, &dfs_files_queue_gate, commit->traced, CHANGE_WITHDRAWN, "command");
     dequeue(commit, DFS_OK, NULL);
 }
 

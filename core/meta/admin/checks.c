@@ -18,10 +18,9 @@ static const struct {
 
 #define OR_REMOVE(remedy) (remedy "; if that host is permanently lost, run dfs control remove NAME")
 #define MANAGED_ETCD "dfs-control compacts and defragments etcd; check journalctl -u dfs-control on the control hosts"
-
-/* For clusters with control hosts, whose servers and etcd members are not configured by hand. */
 #define WITHOUT_MAJORITY "Without etcd's majority there is no failover"
 
+/* For clusters with control hosts, whose servers and etcd members are not configured by hand. */
 static const char *const control_remedies[META_CHECK_COUNT] = {
     [META_CHECK_OTHER_JOURNAL] =
         ("if those data servers joined an abandoned recovery, restart them with --accept-older-journal; otherwise "
@@ -55,7 +54,7 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
         return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
                "have not joined; get those servers to join first";
     if (check == META_CHECK_JOURNAL_MEMBERS && meta_lead_streams(meta->lead))
-        return meta->config.has_agent
+        return meta_has_control_hosts(meta)
                    ? "start dfs-control on that host, or check its log and free space; if the host is lost or its etcd "
                      "keeps crashing, run dfs control remove NAME. " WITHOUT_MAJORITY
                    : "start the etcd members that are down. " WITHOUT_MAJORITY;

@@ -6,6 +6,8 @@
 #include "core/meta/failover/recovery.h"
 #include "core/wire/bytes_8.h"
 #include "core/meta/persist/checkpoint.h"
+#include "core/meta/journal/tail.h"
+#include "core/base/minmax.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -85,6 +87,16 @@ static void ask(struct dfs_meta *meta, uint32_t number, const void *message)
     dfs_link_send(link, request, number, message);
 }
 
+/* The newest batch that this server must not lose unasked. A start cannot tell whether its last batches were committed,
+ * so they count if the very next epoch, such as that of a forced recovery, may have left them out. */
+static uint64_t newest_to_keep(const struct dfs_meta *meta)
+{
+    const uint64_t tail_epoch = meta_tail_position(meta->journal) >> 40;
+    const bool is_next_epoch = tail_epoch == meta->epoch && meta->lead->term.epoch == meta->epoch + 1;
+
+    return is_next_epoch ? dfs_max(meta->journal->synced, meta_tail_last(meta->journal)) : meta->journal->synced;
+}
+
 bool meta_fetch_is_transferring(const struct dfs_meta *meta)
 {
     return meta->fetch->peer != NULL || meta->fetch->name[0] != '\0';
@@ -111,7 +123,7 @@ dfs_time_ns meta_fetch_step(struct dfs_meta *meta)
         ask(meta, DFS_MSG_FETCH, &(struct dfs_m_fetch){.mark = meta->mark, .batch = meta->journal->synced});
     else
         ask(meta, DFS_MSG_BACKUP,
-            &(struct dfs_m_backup){.operation = fetch->operation, .mark = meta->mark, .batch = meta->journal->synced});
+            &(struct dfs_m_backup){.operation = fetch->operation, .mark = meta->mark, .batch = newest_to_keep(meta)});
     return DFS_NEVER;
 }
 

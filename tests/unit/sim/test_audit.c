@@ -63,7 +63,7 @@ static unsigned differs(const struct writer *writer, const char *faults, const c
 
 #define STEP(at, words) "{'at':'" at "','client':'c1'," words "}"
 #define WRITE(words) STEP("3s", words)
-#define BEHIND ",'features':true,'mount':{'write_behind':true}"
+#define BEHIND ",'features':true,'mount':{'write_behind':true,'burst_start':1}"
 
 static const struct writer writers[] = {
     {"", WRITE("'put':'f'"), "f", 1},

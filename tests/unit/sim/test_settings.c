@@ -120,6 +120,7 @@ static const struct {
     {"trash_when_full", "sim/scenarios/scripts/quotas/trash-yields-to-writes.json: a refused write then succeeds"},
     {"risky_copies", "tests/real/trees_risks.py: a mistaken copy is refused"},
     {"snapshots_directory", "sim/scenarios/scripts/snapshots/index-only-at-the-top.json: the name is free below"},
+    {"write_behind", "sim/scenarios/scripts/mount/mount-behind-bursts.json: running mounts follow it"},
     {"metrics_access", "tests/real/prometheus.py: the daemons open and close their ports"},
     {"lost_keep",
      "unit/meta/copies/deletion: blocks of an earlier epoch go when it has passed; metadata looks once a minute"},

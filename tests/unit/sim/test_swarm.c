@@ -161,6 +161,7 @@ static const struct {
     {" scrypt_n ", "it only costs CPU time"},
     {" congestion certificate_lifetime metrics_access ", "only net_real and the daemons use them"},
     {" login_rate login_lifetime follow_limit ", "unit/auth tests them"},
+    {" write_behind ", "the swarm draws the mounts' option of that name"},
     {" snapshots_directory ", "the script index-only-at-the-top tests it"},
 };
 
