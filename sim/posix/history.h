@@ -87,7 +87,6 @@ struct sim_posix_history {
     uint64_t wall_ns;       /* what they showed at time 0 */
     bool has_older_hosts;   /* their protocol neither announces writers nor marks the times of writes */
     bool has_timed_commits; /* of all writes, not only of appends */
-    bool has_write_behind;  /* a creation may be queued, and then sends nothing that publishes */
     uint64_t clock;
 };
 

@@ -437,7 +437,7 @@ static void add_reservation(struct search *search, const struct event *create)
             publish->is_optional = false;
             return;
         }
-    } else if (history->calls[create->step.call].is_posix && !history->has_write_behind) {
+    } else if (history->calls[create->step.call].is_posix) {
         /* The request itself publishes the file, even if its reply is lost. */
         reservation_event(search, PUBLISH, create)->step.began = create->step.began;
     }

@@ -930,7 +930,6 @@ static void check_directory(struct sim_run *run, struct directory *directory)
     struct sim_posix_history *history = &directory->history;
 
     history->has_timed_commits = run->scenario->cluster.mount.timed_commit;
-    history->has_write_behind = run->scenario->cluster.mount.write_behind;
     history->faults_from = first_fault_at(run);
     sim_nemesis_each(run->nemesis, note_skew, &history->skews_from);
     history->delays_from = is_prompt(run->scenario) ? history->faults_from : 0;

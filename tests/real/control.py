@@ -415,7 +415,7 @@ def test_recovery_loses_nothing_unasked() -> None:
 
 def test_recovery_from_etcd_without_a_data_server() -> None:
     """The survivor's metadata server was down, so only its etcd member has the last changes."""
-    with Site() as site:
+    with Site(released_defaults=True) as site:
         h1 = site.start()
         for name in ("kept", "gone"):
             data = site.host(name)

@@ -33,8 +33,8 @@ bool dfs_files_queue_admits(struct files_request *request);
 /* Copies the change, which must have its node. */
 void dfs_files_queue_add(struct dfs_files *files, const struct files_change *change);
 
-/* Call this before a write. A shell closes a duplicate of a new file's descriptor before it writes, so the commit of the
- * empty file is taken back if it still waits. The last close queues another. */
+/* Call this before a write. A shell closes a duplicate of a new file's descriptor before it writes, so the commit of
+ * the empty file is taken back if it still waits. The last close queues another. */
 void dfs_files_queue_withdraw(struct dfs_files *files, const struct files_handle *handle);
 
 /* When queue.is_due. */

@@ -88,13 +88,12 @@ static void ask(struct dfs_meta *meta, uint32_t number, const void *message)
 }
 
 /* The newest batch that this server must not lose unasked. A start cannot tell whether its last batches were committed,
- * so they count if the very next epoch, such as that of a forced recovery, may have left them out. */
+ * and a forced recovery may have left them out. */
 static uint64_t newest_to_keep(const struct dfs_meta *meta)
 {
-    const uint64_t tail_epoch = meta_tail_position(meta->journal) >> 40;
-    const bool is_next_epoch = tail_epoch == meta->epoch && meta->lead->term.epoch == meta->epoch + 1;
+    const bool is_of_own_epoch = meta_tail_position(meta->journal) >> 40 == meta->epoch;
 
-    return is_next_epoch ? dfs_max(meta->journal->synced, meta_tail_last(meta->journal)) : meta->journal->synced;
+    return dfs_max(meta->journal->synced, is_of_own_epoch ? meta_tail_last(meta->journal) : 0);
 }
 
 bool meta_fetch_is_transferring(const struct dfs_meta *meta)

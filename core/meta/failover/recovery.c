@@ -93,10 +93,11 @@ struct others {
     bool silent_is_ahead; /* one of those had reported more than the journal has */
 };
 
-/* With the stream, a server that was cut off may have many batches that were never committed. */
+/* With the stream, a server that was cut off may have many batches that were never committed, and one that has restarted
+ * has not applied its last committed ones. */
 static uint64_t reach_of(const struct meta_recovery_facts *facts, const struct meta_server *server)
 {
-    return facts->position != 0 ? server->told.position : server->told.applied;
+    return facts->reach != 0 ? server->told.position : server->told.applied;
 }
 
 static struct others compare(struct dfs_meta *meta, const struct meta_recovery_facts *facts)
@@ -169,10 +170,10 @@ static void decide(struct dfs_meta *meta, const struct meta_recovery_facts *fact
                              facts->last < facts->needed || others.silent_is_ahead);
     const bool is_forced = is_ahead && meta->config.force;
     char host[DFS_HOST_TEXT_BYTES];
+    const uint64_t newest = others.newest != NULL ? reach_of(facts, others.newest) : 0;
+    const bool is_in_etcd = facts->position == 0 && (newest & META_BATCH_MASK) <= facts->last;
 
-    if (!is_forced && others.newest != NULL &&
-        reach_of(facts, others.newest) > dfs_max(facts->position, facts->applied) &&
-        reach_of(facts, others.newest) > facts->last)
+    if (!is_forced && newest > dfs_max(facts->reach, facts->applied) && !is_in_etcd)
         report(meta, DFS_OLDER_JOURNAL, "the server at %s has newer changes; run this command there",
                dfs_addr_text(&others.newest->told.addr, host));
     else if (!is_ahead)

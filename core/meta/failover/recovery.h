@@ -23,6 +23,7 @@ struct meta_recovery_facts {
     uint64_t needed;   /* the batch up to which its checkpoint must be replayed */
     uint64_t last;     /* the journal's newest batch; 0: it is empty */
     uint64_t position; /* of this server's newest batch, if the term has an in-sync set; otherwise 0 */
+    uint64_t reach;    /* the same, but also if the term with the set may have been lost together with etcd */
     bool diverges;     /* the journal has later batches, and they may be of another history */
 };
 

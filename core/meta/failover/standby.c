@@ -207,6 +207,16 @@ bool meta_standby_apply(struct dfs_meta *meta, uint64_t last)
 
 /* Who leads ---------------------------------------------------------------------------------------------- */
 
+/* false: the host was removed, and the service has failed. */
+static bool check_membership(struct dfs_meta *meta)
+{
+    if (!meta_hosts_revokes(meta->hosts, &meta->config.node))
+        return true;
+    meta_fail(meta, DFS_BAD_CONFIG,
+              "this control host was removed from the cluster; to add it again, run dfs control join");
+    return false;
+}
+
 static void take_over(struct dfs_meta *meta)
 {
     struct meta_standby *standby = meta->standby;
@@ -214,7 +224,8 @@ static void take_over(struct dfs_meta *meta)
 
     if (standby->next <= meta_tail_last(meta->journal))
         DFS_MARK(&meta->env, STREAM_TAIL_INHERITED);
-    if (!apply_tail(meta, meta_tail_last(meta->journal)) || !end_boot(meta))
+    /* The tail may remove this very host. Its predecessor is still in the set then, and claims the term again. */
+    if (!apply_tail(meta, meta_tail_last(meta->journal)) || !check_membership(meta) || !end_boot(meta))
         return;
     meta->recovered = meta->journal->epoch << 40 | (standby->next - 1 - standby->skipped);
     DFS_ASSERT(lead->term.epoch > meta->epoch);
@@ -318,13 +329,8 @@ static void on_end(struct dfs_meta *meta)
 
     if ((!meta_lead_streams(lead) || is_consistent(meta)) && !end_boot(meta))
         return;
-    if (!meta_seal_check(meta))
+    if (!meta_seal_check(meta) || !check_membership(meta))
         return;
-    if (meta_hosts_revokes(meta->hosts, &meta->config.node)) {
-        meta_fail(meta, DFS_BAD_CONFIG,
-                  "this control host was removed from the cluster; to add it again, run dfs control join");
-        return;
-    }
     if (meta_lead_has_term(lead)) {
         take_over(meta);
         return;
@@ -351,6 +357,7 @@ static void on_end(struct dfs_meta *meta)
 static bool may_recover(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
     const struct meta_standby *standby = meta->standby;
+    const bool has_stream = (meta->records->features & DFS_FEATURE_STREAM) != 0;
     struct meta_batch batch;
     size_t count;
     const struct meta_recovery_facts facts = {
@@ -358,6 +365,7 @@ static bool may_recover(struct dfs_meta *meta, const struct dfs_log_done *done)
         .needed = standby->needed,
         .last = done->last,
         .position = meta_lead_streams(meta->lead) ? meta_tail_position(meta->journal) : 0,
+        .reach = meta_lead_streams(meta->lead) || has_stream ? meta_tail_position(meta->journal) : 0,
         .diverges = standby->diverges || done->first > standby->next ||
                     (done->count > 0 && !continues(meta, standby->buf->bytes, done->count, &batch, &count))};
 

@@ -618,7 +618,7 @@ static void a_pass_hides_no_doubt(void **state)
     (void)state;
     shows(SCENARIO("", PUT_F THEN("'mkdir':'d'"), ROLL_BACK, ""), SIM_PASS, "\"rollback\":");
     shows(SCENARIO("", STEP("0s", "'mkdir':'d'"), ROLL_BACK, VERIFIED), SIM_PASS, "\"unchecked\":{}");
-    shows(SCENARIO(BEHIND, WRITE("'untar':'t'"), "{'at':'3s','disk_full':'data'}", VERIFIED), SIM_FAIL,
+    shows(SCENARIO(BEHIND, WRITE("'untar':'t'"), "{'at':'3020ms','disk_full':'data'}", VERIFIED), SIM_FAIL,
           "not confirmed 3 changes");
     shows(SCENARIO(BEHIND, WRITE("'untar':'t'"), "{'at':'2s','crash':'data','for':'9s'},{'at':'5s','crash':'c1'}",
                    VERIFIED),
