@@ -83,7 +83,7 @@ def test_upgrade_and_migration() -> None:
             writer.report("failover")
             writer.check(cluster)
             expect(all(read(mount.file("work", name)) == name.encode() for name in writer.made[::10]), "the contents")
-        expect(cluster.json("du", "old")["files"] == FILES, "all old files are there")
+        expect(cluster.json("du", "old")[-1]["files"] == FILES, "all old files are there")
         expect(cluster.good("get", "old/0/0/file-0", "-") == b"content", "an old file is readable")
 
 
