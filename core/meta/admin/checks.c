@@ -53,7 +53,7 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_LOST_BLOCKS && (meta_nodes_present(meta->nodes) == 0 || meta_following_refusals(meta) > 0))
         return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
                "have not joined; get those servers to join first";
-    if (check == META_CHECK_JOURNAL_MEMBERS && meta_lead_streams(meta->lead))
+    if (check == META_CHECK_JOURNAL_MEMBERS && meta->lead != NULL && meta_lead_streams(meta->lead))
         return meta_has_control_hosts(meta)
                    ? "start dfs-control on that host, or check its log and free space; if the host is lost or its etcd "
                      "keeps crashing, run dfs control remove NAME. " WITHOUT_MAJORITY

@@ -93,8 +93,8 @@ struct others {
     bool silent_is_ahead; /* one of those had reported more than the journal has */
 };
 
-/* With the stream, a server that was cut off may have many batches that were never committed, and one that has restarted
- * has not applied its last committed ones. */
+/* With the stream, a server that was cut off may have many batches that were never committed, and one that has
+ * restarted has not applied its last committed ones. */
 static uint64_t reach_of(const struct meta_recovery_facts *facts, const struct meta_server *server)
 {
     return facts->reach != 0 ? server->told.position : server->told.applied;
