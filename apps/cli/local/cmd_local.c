@@ -36,6 +36,8 @@
 #define DOWN_MS 10000
 
 #define POLL_MS 50
+/* The journal is streamed from this many metadata servers on. */
+#define STREAM_SERVERS 3
 
 /* --config and --bucket may be given this often. */
 #define PAIRS_MAX 64
@@ -348,6 +350,27 @@ static int check_recommended(struct local_options *local, struct cli_session *se
     return is_marked ? rc : 0;
 }
 
+static void take_streamed(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_health_done *done = result->message;
+
+    if (result->status == DFS_OK && result->number == DFS_MSG_HEALTH_DONE)
+        *(bool *)ctx = done->metadata_roles_count > 0 && done->metadata_roles[0].value != DFS_STANDBY_OF_ETCD;
+}
+
+/* A new cluster begins with its journal in etcd, and works meanwhile, so a timeout is no failure. */
+static void await_stream(const struct local_options *local, struct cli_session *session, dfs_time_ns until)
+{
+    const bool is_expected = json_object_get(local->stored, "stream") != NULL &&
+                             local_count(&local->cluster, DFS_ROLE_META) >= STREAM_SERVERS;
+    bool is_streamed = false;
+
+    while (is_expected && dfs_real_mono() < until && session->interrupts == 0 &&
+           cli_session_do(session, "local up", DFS_CLIENT_HEALTH, NULL, take_streamed, &is_streamed) == 0 &&
+           !is_streamed)
+        pause_ms(POLL_MS);
+}
+
 static int wait_active(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
@@ -398,6 +421,8 @@ static int wait_active(struct local_options *local)
         rc = check_recommended(local, &session);
     if (rc == 0 && local->wants_s3)
         rc = make_buckets(local, &session);
+    if (rc == 0)
+        await_stream(local, &session, until);
     cli_session_close(&session);
     return rc;
 }
