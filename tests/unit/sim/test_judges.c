@@ -620,7 +620,7 @@ static void a_pass_hides_no_doubt(void **state)
     shows(SCENARIO("", STEP("0s", "'mkdir':'d'"), ROLL_BACK, VERIFIED), SIM_PASS, "\"unchecked\":{}");
     shows(SCENARIO(BEHIND, WRITE("'untar':'t'"), "{'at':'3020ms','disk_full':'data'}", VERIFIED), SIM_FAIL,
           "not confirmed 3 changes");
-    shows(SCENARIO(BEHIND, WRITE("'untar':'t'"), "{'at':'2s','crash':'data','for':'9s'},{'at':'5s','crash':'c1'}",
+    shows(SCENARIO(BEHIND, WRITE("'untar':'t'"), "{'at':'3020ms','crash':'data','for':'9s'},{'at':'5s','crash':'c1'}",
                    VERIFIED),
           SIM_FAIL, "not confirmed 3 changes");
     shows(SCENARIO("", PUT_F, AT("'disk_vanish':'meta'"), NONE_LOST), SIM_FAIL, "cannot be counted");
