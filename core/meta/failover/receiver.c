@@ -1,5 +1,6 @@
 #include "core/meta/failover/receiver.h"
 
+#include "core/base/assert.h"
 #include "core/base/minmax.h"
 #include "core/meta/failover/candidacy.h"
 #include "core/meta/failover/fetch.h"
@@ -54,6 +55,7 @@ void meta_receiver_on_stream(struct dfs_meta *meta, struct meta_peer *peer, cons
     struct meta_peer *previous = meta_peer_find(meta, receiver->peer);
     const struct dfs_m_stream *message = in->body;
 
+    DFS_ASSERT(peer != NULL);
     if (is_outdated(meta, peer, message) || (previous != NULL && message->epoch < receiver->last.epoch) ||
         meta_hosts_revokes(meta->hosts, &peer->link.peer.node)) {
         drop(meta, peer, "replaced");
