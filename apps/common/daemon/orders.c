@@ -14,6 +14,7 @@
 
 #define CHECK_EVERY_NS 500000000L
 #define OBSTACLE_LAPSES_S 60
+#define FINDINGS_BYTES_MAX 16384
 
 struct dfs_orders_timer {
     int fd;
@@ -65,19 +66,33 @@ struct dfs_addr dfs_order_unreached(const char *config_file)
     return addr;
 }
 
-static struct dfs_obstacle read_obstacle(const char *config_file, const char *order, uint8_t kind)
+/* NULL: there is no such order, or it has lapsed. */
+static char *read_current(const char *config_file, const char *order, size_t bytes_max)
 {
     char *path = path_of(config_file, order);
-    struct dfs_obstacle obstacle = {.kind = DFS_OBSTACLE_NONE};
     struct stat facts;
     char *text = NULL;
 
-    if (stat(path, &facts) == 0 && llabs(time(NULL) - facts.st_mtime) < OBSTACLE_LAPSES_S &&
-        dfs_file_read(path, DFS_WORDS_BYTES_MAX, &text, NULL, NULL) == DFS_OK)
-        obstacle = dfs_obstacle_make(kind, "%s", text);
-    dfs_free(text);
+    if (stat(path, &facts) != 0 || llabs(time(NULL) - facts.st_mtime) >= OBSTACLE_LAPSES_S ||
+        dfs_file_read(path, bytes_max, &text, NULL, NULL) != DFS_OK)
+        text = NULL;
     dfs_free(path);
+    return text;
+}
+
+static struct dfs_obstacle read_obstacle(const char *config_file, const char *order, uint8_t kind)
+{
+    char *text = read_current(config_file, order, DFS_WORDS_BYTES_MAX);
+    const struct dfs_obstacle obstacle =
+        text != NULL ? dfs_obstacle_make(kind, "%s", text) : (struct dfs_obstacle){.kind = DFS_OBSTACLE_NONE};
+
+    dfs_free(text);
     return obstacle;
+}
+
+char *dfs_order_findings(const char *config_file)
+{
+    return read_current(config_file, DFS_ORDER_FINDINGS, FINDINGS_BYTES_MAX);
 }
 
 struct dfs_obstacle dfs_order_obstacle(const char *config_file)

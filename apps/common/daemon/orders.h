@@ -17,6 +17,7 @@
 #define DFS_ORDER_UNREACHED ".unreached" /* report the etcd peer address in this file as unreachable */
 #define DFS_ORDER_OBSTACLE ".obstacle"   /* report this text: why the agent or etcd could not restart */
 #define DFS_ORDER_WITNESS ".witness"     /* the same for a witness */
+#define DFS_ORDER_FINDINGS ".findings"   /* what the agent cannot do, and why: one sentence on each line */
 
 bool dfs_order_exists(const char *config_file, const char *order);
 /* Deletes the order, or for DFS_ORDER_NEXT renames it. false: there is none, or that failed. */
@@ -27,6 +28,9 @@ struct dfs_addr dfs_order_unreached(const char *config_file);
 
 /* DFS_ORDER_OBSTACLE, or else DFS_ORDER_WITNESS. Each lapses unless the agent keeps touching it. */
 struct dfs_obstacle dfs_order_obstacle(const char *config_file);
+
+/* The text of DFS_ORDER_FINDINGS, which lapses in the same way. NULL: there is none. The caller frees it. */
+char *dfs_order_findings(const char *config_file);
 
 struct dfs_orders_timer;
 
