@@ -252,7 +252,7 @@ foreach(package SERVER CLIENT SIM SIM-EXEC MOUNT S3)
 endforeach()
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_DEPENDS "dfs-client (= ${PROJECT_VERSION}), age, passwd, procps, libcurl4 | libcurl4t64")
-set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_SUGGESTS etcd-server)
+set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_RECOMMENDS etcd-server)
 set(scripts ${PROJECT_SOURCE_DIR}/apps/packages)
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_CONTROL_EXTRA ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm)
 set(CPACK_COMPONENT_DFS-SERVER_DESCRIPTION

@@ -2,7 +2,7 @@
 #include "apps/common/auth/auth_control.h"
 #include "apps/common/auth/authority.h"
 #include "apps/common/auth/roster.h"
-#include "apps/common/control/local.h"
+#include "apps/common/control/primary.h"
 #include "apps/common/daemon/daemon.h"
 #include "apps/common/os/file.h"
 #include "apps/common/daemon/line_socket.h"
@@ -298,8 +298,8 @@ static void help(void)
                  "       dfs-auth key rotate [--now]\n"
                  "       dfs-auth promote               make this secondary the primary, if the primary is "
                  "permanently lost\n"
-                 "Manage the auth server's accounts and signing keys. With three control hosts, run this on the "
-                 "primary\nwhile it is running; otherwise the server may also be stopped.\n\n");
+                 "Manage the auth server's accounts and signing keys. Run this as root on any control host. "
+                 "With only\none, its auth server may be stopped.\n\n");
     dfs_options_help(option_list, OPTION_COUNT);
     (void)printf("\n"
                  "A scope is a list of MODE:PREFIX, where MODE combines r (read), w (write) and a (administer); "
@@ -627,17 +627,19 @@ static int carry_out(const struct order *order, struct dfs_daemon_config *config
     char *directory = dfs_path_beside(order->config, ".");
     enum dfs_status status = control_check_member(directory, &why);
     int rc;
+    struct dfs_waiting *waiting = dfs_waiting_start(PROGRAM ": waiting for the auth server at %s", config->control);
+    const bool forwards =
+        status == DFS_OK && strcmp(order->verb, "list") != 0 && control_primary_is_elsewhere(directory);
 
-    if (status == DFS_OK) {
-        struct dfs_waiting *waiting = dfs_waiting_start(PROGRAM ": waiting for the auth server at %s", config->control);
-
+    if (forwards)
+        status = control_change_accounts(directory, line, &reply, &why);
+    else if (status == DFS_OK)
         status = dfs_line_socket_ask(config->control, line, ANSWER_MS, &reply, &why);
-        dfs_waiting_stop(waiting);
-    }
+    dfs_waiting_stop(waiting);
     if (status == DFS_UNREACHABLE && strcmp(order->verb, PROMOTE) == 0)
         dfs_why_set(&why, "dfs-auth is not running on this host; start it and retry. A secondary must be running to be "
                           "promoted, because it first checks that the primary is down");
-    else if (status == DFS_UNREACHABLE && (status = check_primary(order, directory, &why)) == DFS_OK)
+    else if (status == DFS_UNREACHABLE && !forwards && (status = check_primary(order, directory, &why)) == DFS_OK)
         status = run_offline(config, line, is_order(order, "user", "add") || is_order(order, "gateway", "add"), &reply,
                              &why);
     dfs_free(directory);

@@ -410,19 +410,41 @@ enum dfs_status dfs_ca_sign_tenure(const struct dfs_cert *ca, const char *public
     return sign(ca, public_key, subject, life_s, ret_certificate);
 }
 
-enum dfs_status dfs_ca_sign_host(const struct dfs_cert *ca, const char *public_key, const char *name,
-                                 const struct dfs_id *id, const struct dfs_addr *addr, uint64_t life_s,
-                                 char **ret_certificate)
+static const char *ip_text(const struct dfs_addr *addr, char ret_text[INET6_ADDRSTRLEN])
 {
     static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
     const bool is_v4 = memcmp(addr->ip, mapped, sizeof mapped) == 0;
-    char ip[INET6_ADDRSTRLEN] = "";
-    struct subject subject = {.serial = id};
 
-    (void)inet_ntop(is_v4 ? AF_INET : AF_INET6, addr->ip + (is_v4 ? sizeof mapped : 0), ip, sizeof ip);
+    ret_text[0] = '\0';
+    (void)inet_ntop(is_v4 ? AF_INET : AF_INET6, addr->ip + (is_v4 ? sizeof mapped : 0), ret_text, INET6_ADDRSTRLEN);
+    return ret_text;
+}
+
+enum dfs_status dfs_ca_sign_host(const struct dfs_cert *ca, const char *public_key, const char *name,
+                                 const struct dfs_id *id, const struct dfs_addr *addrs, size_t addrs_count,
+                                 uint64_t life_s, char **ret_certificate)
+{
+    struct subject subject = {.serial = id};
+    char ip[INET6_ADDRSTRLEN];
+
     (void)snprintf(subject.name, sizeof subject.name, "%s", name);
-    (void)snprintf(subject.alt_names, sizeof subject.alt_names, "IP:%s", ip);
+    for (size_t i = 0; i < addrs_count; i++) {
+        const size_t used = strlen(subject.alt_names);
+
+        (void)snprintf(subject.alt_names + used, sizeof subject.alt_names - used, "%sIP:%s", i > 0 ? "," : "",
+                       ip_text(&addrs[i], ip));
+    }
     return sign(ca, public_key, subject, life_s, ret_certificate);
+}
+
+bool dfs_cert_has_address(const char *pem, const struct dfs_addr *addr)
+{
+    X509 *x509 = read_certificate(pem);
+    char ip[INET6_ADDRSTRLEN];
+    const bool has = x509 != NULL && X509_check_ip_asc(x509, ip_text(addr, ip), 0) == 1;
+
+    X509_free(x509);
+    return has;
 }
 
 bool dfs_cert_is_signed_by(const char *pem, const char *ca_pem)

@@ -68,12 +68,15 @@ struct x509_st;
 struct dfs_tenure dfs_cert_tenure(const struct x509_st *x509);
 
 /*
- * As dfs_ca_sign, for a server that its peers know by IP address, such as an etcd member. All of its certificates have `id` as
+ * As dfs_ca_sign, for a server that its peers know by up to four IP addresses, such as an etcd member. All of its certificates have `id` as
  * their serial number, so that they can be revoked without a record of each.
  */
 enum dfs_status dfs_ca_sign_host(const struct dfs_cert *ca, const char *public_key, const char *name,
-                                 const struct dfs_id *id, const struct dfs_addr *addr, uint64_t life_s,
-                                 char **ret_certificate) DFS_MUST_CHECK;
+                                 const struct dfs_id *id, const struct dfs_addr *addrs, size_t addrs_count,
+                                 uint64_t life_s, char **ret_certificate) DFS_MUST_CHECK;
+
+/* Whether the PEM certificate names this IP address. */
+bool dfs_cert_has_address(const char *pem, const struct dfs_addr *addr);
 
 /* Whether the key of the first certificate in `ca_pem` has signed this one. Dates are not checked. */
 bool dfs_cert_is_signed_by(const char *pem, const char *ca_pem);

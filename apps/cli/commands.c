@@ -2,6 +2,7 @@
 
 #include "apps/cli/cli.h"
 #include "apps/cli/files/usage.h"
+#include "apps/cli/host/commands.h"
 #include "apps/cli/snapshot/commands.h"
 #include "core/base/minmax.h"
 
@@ -14,9 +15,10 @@
 /* Rows without a name are headings. */
 static const struct cli_command commands[] = {
     {.name = "", .help = "Files and directories"},
-    {"put", "LOCAL... PATH", "Upload files, or directories with -r. Use - for standard input.", .run = cli_put},
+    {"put", "LOCAL... PATH", "Upload files, or directories with -r. Use - for standard input.", .run = cli_put,
+     .needs_login = true},
     {"get", "PATH... LOCAL", "Download files, or a directory with -r. Use - for standard output.", .run = cli_get,
-     .absent = NO_FILE},
+     .needs_login = true, .absent = NO_FILE},
     {"ls", "[-l] [-r] [PREFIX...]", "List a directory, or the paths that start with PREFIX.", .run = cli_ls,
      .absent = NO_FILE},
     {"stat", "PATH...", "Show a file's size, version, mode, blocks and replica locations.", .run = cli_stat,
@@ -60,7 +62,7 @@ static const struct cli_command commands[] = {
      .run = cli_snapshot_restore, .refuses_empty = true},
     {"snapshot du", "DIR", "Show how much data each snapshot has that the next one lacks.", .run = cli_snapshot_du},
     {"mirror", "DIR TARGET --local | --to-profile FILE", "Copy snapshots to a local directory or another cluster.",
-     .run = cli_mirror, .absent = NO_FILE, .refuses_empty = true},
+     .run = cli_mirror, .needs_login = true, .absent = NO_FILE, .refuses_empty = true},
     {"touch", "PATH...", "Set modification times, or create empty files.", .run = cli_touch, .absent = NO_FILE,
      .refuses_empty = true},
     {"chmod", "MODE PATH...", "Change the mode, for example to 750 or go-rwx.", .run = cli_chmod, .absent = NO_FILE,
@@ -83,6 +85,15 @@ static const struct cli_command commands[] = {
 
     {.name = "", .help = "Administration"},
     {"status", "", "Check cluster health and suggest fixes; exit with 1 if a check fails.", .run = cli_status},
+    {"join", "HOST --token TOKEN --disk DIR --start", "Add this host to a cluster, with its disks and roles.",
+     .run = cli_join},
+    {"host", "list|token|remove|reconnect [NAME]", "List, admit and remove whole hosts.", .run = cli_group},
+    {"host list", "", "List the hosts, with their roles and disks.", .run = cli_host_list},
+    {"host token", "[--control] [--gateway]", "Print the line with which another host joins.", .run = cli_host_token},
+    {"host remove", "NAME", "Remove a dead or running host with all its roles, unless that would lose data.",
+     .run = cli_host_remove},
+    {"host reconnect", "HOST", "After a change of addresses, tell this host's servers where a control host is.",
+     .run = cli_host_reconnect},
     {"node", "list|drain|safe-to-stop|... [NAME]", "Add, list, drain and remove data servers.", .run = cli_group,
      .absent = "no such server; see dfs node list",
      .note = "NAME is a data server's name, its ID, or the first eight digits of its ID."},
@@ -147,10 +158,12 @@ static const struct cli_command commands[] = {
     {"meta restore", "FILE --dir DIRECTORY", "Create a metadata server's directory from such a backup.",
      .options = "dir"},
     {"meta leader", "[NAME]", "Show the leader, or make another metadata server the leader.", .options = NULL},
-    {"bench", "[--size SIZE] [--files N]", "Measure upload and download speed with temporary files.", .run = cli_bench},
+    {"bench", "[--size SIZE] [--files N]", "Measure upload and download speed with temporary files.", .run = cli_bench,
+     .needs_login = true},
     {"cluster", "init|backup|verify|restore|... [FILE]", "Create, back up or restore a cluster.", .run = cli_cluster},
-    {"cluster init", "[--recommended] [--address HOST]", "Create a cluster whose first control host is this one.",
-     .options = "address|config-dir|data-dir|ca|ca-key|recommended|no-features|expires", .ignored = "out"},
+    {"cluster init", "[--recommended] [--disk DIR] [--start]", "Create a cluster whose first host is this one.",
+     .options = "address|config-dir|data-dir|ca|ca-key|recommended|no-features|expires|disk|start|zone|host",
+     .ignored = "out"},
     {"cluster token", "[--replace NAME]", "Create a token for dfs node join.", .options = "config-dir|expires|replace",
      .ignored = "address|data-dir|ca|ca-key|out"},
     {"cluster backup", "FILE|DIR", "Write the metadata, accounts, CA and secrets to an encrypted archive.",
@@ -187,7 +200,7 @@ static const struct cli_command commands[] = {
     {"local", "up|down|status [--data N] [--s3] [--dir DIR]", "Run a complete cluster on this machine.",
      .run = cli_local},
     {"local up", "[--recommended] [--data N] [--s3] [--dir DIR]", "Start the cluster, and create it first if needed.",
-     .options = "recommended|data|metadata|dir|config|s3|s3-listen|bucket|foreground|faults"},
+     .options = "recommended|data|metadata|dir|config|s3|s3-listen|bucket|foreground|faults", .needs_login = true},
     {"local down", "[--dir DIR]", "Stop the cluster; its files stay.", .options = "dir",
      .ignored = "data|metadata|config|faults"},
     {"local status", "[--dir DIR]", "List the cluster's servers and their addresses.", .options = "dir",

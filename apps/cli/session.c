@@ -1,6 +1,8 @@
 /* A session is a connection of libdfs that this process runs itself until its calls have ended. */
+#include "apps/cli/admin/host_session.h"
 #include "apps/cli/cli.h"
 #include "apps/common/os/waiting.h"
+#include "apps/common/setup/service.h"
 #include "apps/lib/inside.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
@@ -111,6 +113,8 @@ static int open_account(struct cli_session *session, struct lib_account *account
 
 int cli_session_open(struct cli_session *session, const struct cli_options *cli, bool wants_token, const char *what)
 {
+    if (wants_token && !cli_running()->command->needs_login && cli_host_session_is_default(cli, SERVICE_CONFIG_DIR))
+        return cli_host_session_administer(SERVICE_CONFIG_DIR, cli->deadline, what, session);
     struct lib_account *account = dfs_alloc_zero(sizeof *account);
     int rc;
 

@@ -1,28 +1,15 @@
 /* Control tokens, and the joins that redeem them. Only the issuing host knows a token, so it cannot be used twice. */
+#include "apps/common/control/host_token.h"
 #include "apps/common/setup/making.h"
 #include "apps/common/os/file.h"
 #include "apps/control/certificates.h"
 #include "apps/control/etcd_admin.h"
 #include "apps/control/request.h"
 
-#include <openssl/crypto.h>
-#include <openssl/sha.h>
 #include <stdio.h>
 #include <string.h>
 
-#define HASH_TEXT_BYTES (2 * SHA256_DIGEST_LENGTH + 1)
 #define NEW_TOKEN "create a new one with: dfs control token "
-
-/* A secret has 120 random bits, so it needs neither a slow hash nor a rate limit. */
-static const char *hash_of(const void *bytes, size_t count, char ret_text[HASH_TEXT_BYTES])
-{
-    uint8_t digest[SHA256_DIGEST_LENGTH];
-
-    (void)SHA256(bytes, count, digest);
-    for (size_t i = 0; i < sizeof digest; i++)
-        (void)snprintf(ret_text + 2 * i, 3, "%02x", digest[i]);
-    return ret_text;
-}
 
 static json_t *read_tokens(const struct request *request)
 {
@@ -51,27 +38,27 @@ static enum dfs_status check_name(struct request *request, const char *name)
     if (strcmp(name, request->local->name) == 0 ||
         (at >= 0 && (hosts->at[at].flags & ~DFS_HOST_WITNESS) != DFS_HOST_JOINING))
         return REQUEST_REFUSE(request, DFS_EXISTS,
-                              "%s is already a control host; choose another name, or remove it first", name);
+                              "%s is already a control host; choose another name, or first run: dfs host remove %s",
+                              name, name);
     if (at < 0 && hosts->count == DFS_METADATA_MAX)
         return REQUEST_REFUSE(request, DFS_REFUSED, "a cluster can have at most %d control hosts", DFS_METADATA_MAX);
     return DFS_OK;
 }
 
-static void add_token(struct request *request, json_t *tokens, const char *name)
+static void add_token(struct request *request, json_t *tokens, const char *name, uint64_t life_s)
 {
-    const uint64_t life_s = control_number(request->body, "life_s");
     const uint64_t expires_s = dfs_real_wall() / DFS_SECONDS + life_s;
     char secret[MAKING_PASSWORD_BYTES];
-    char hash[HASH_TEXT_BYTES];
+    char hash[CONTROL_HASH_TEXT_BYTES];
     char id[sizeof CONTROL_TOKEN_PREFIX + 8];
 
     making_password(secret);
     (void)snprintf(id, sizeof id, CONTROL_TOKEN_PREFIX "%.8s", secret);
     making_password(secret);
     (void)json_object_set_new(tokens, name,
-                              json_pack("{s:s, s:s, s:I, s:b}", "id", id, "hash", hash_of(secret, strlen(secret), hash),
-                                        "expires_s", (json_int_t)expires_s, "witness",
-                                        json_is_true(json_object_get(request->body, "witness"))));
+                              json_pack("{s:s, s:s, s:I, s:b}", "id", id, "hash",
+                                        control_hash(secret, strlen(secret), hash), "expires_s", (json_int_t)expires_s,
+                                        "witness", json_is_true(json_object_get(request->body, "witness"))));
     (void)json_object_set_new(request->reply, name, json_sprintf("%s.%s", id, secret));
     dfs_log(DFS_LOG_INFO, "audit", "control token %s created for %s, valid for %llu s", id, name,
             (unsigned long long)life_s);
@@ -90,8 +77,20 @@ enum dfs_status request_token(struct request *request)
     json_t *tokens = read_tokens(request);
 
     for (size_t i = 0; i < json_array_size(names); i++)
-        add_token(request, tokens, json_string_value(json_array_get(names, i)));
+        add_token(request, tokens, json_string_value(json_array_get(names, i)),
+                  control_number(request->body, "life_s"));
     status = write_tokens(request, tokens);
+    json_decref(tokens);
+    return status;
+}
+
+enum dfs_status request_add_token(struct request *request, const char *name, uint64_t life_s)
+{
+    json_t *tokens = read_tokens(request);
+
+    add_token(request, tokens, name, life_s);
+    const enum dfs_status status = write_tokens(request, tokens);
+
     json_decref(tokens);
     return status;
 }
@@ -119,17 +118,13 @@ enum dfs_status request_cancel_token(struct request *request, const char *name)
 /* The name of the host that the presented token is for; NULL: there is no such token. */
 static const char *find_token(const struct request *request, json_t *tokens)
 {
-    char hash[HASH_TEXT_BYTES];
     const char *name;
     json_t *token;
 
-    (void)hash_of(request->message->secret.at, request->message->secret.count, hash);
     json_object_foreach(tokens, name, token)
     {
-        const char *known = control_text(token, "hash");
-
         if (dfs_text_equal(request->message->user, dfs_text_of(control_text(token, "id"))) &&
-            strlen(known) == strlen(hash) && CRYPTO_memcmp(known, hash, strlen(hash)) == 0)
+            control_secret_matches(token, request->message->secret))
             return name;
     }
     return NULL;
@@ -140,9 +135,9 @@ static enum dfs_status claim_token(struct request *request, json_t *token, const
 {
     const char *used_by = control_text(token, "used_by");
     const bool is_for_witness = json_is_true(json_object_get(token, "witness"));
-    char sender[HASH_TEXT_BYTES];
+    char sender[CONTROL_HASH_TEXT_BYTES];
 
-    (void)hash_of(request->peer->fingerprint, DFS_FINGERPRINT_BYTES, sender);
+    (void)control_hash(request->peer->fingerprint, DFS_FINGERPRINT_BYTES, sender);
     if (used_by[0] != '\0' && (strcmp(used_by, sender) != 0 || is_witness != is_for_witness))
         return REQUEST_REFUSE(request, DFS_DENIED, "this token was already used; " NEW_TOKEN "NAME");
     if (dfs_real_wall() / DFS_SECONDS >= control_number(token, "expires_s"))
@@ -190,6 +185,13 @@ static enum dfs_status check_release(struct request *request)
                           "this host has etcd %s, which cannot join the cluster's etcd %s; "
                           "install the same minor version here, and run this command again",
                           joining.text, cluster.text);
+}
+
+enum dfs_status request_check_newcomer(struct request *request, const char *name)
+{
+    const enum dfs_status status = check_name(request, name);
+
+    return status == DFS_OK ? check_release(request) : status;
 }
 
 /* The first host enters the list with the address at which the second one has reached it. */
@@ -272,9 +274,7 @@ static enum dfs_status admit(struct request *request, json_t *tokens, const char
     if (status == DFS_OK)
         status = request_refresh(request);
     if (status == DFS_OK)
-        status = check_name(request, name);
-    if (status == DFS_OK)
-        status = check_release(request);
+        status = request_check_newcomer(request, name);
     if (status == DFS_OK)
         status = add_first_host(request);
     if (status == DFS_OK)

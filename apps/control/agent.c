@@ -2,17 +2,21 @@
 
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/call.h"
+#include "apps/common/control/moves.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/daemon/rehearsal.h"
+#include "apps/common/own_address.h"
 #include "apps/control/certificates.h"
 #include "apps/control/coordinator.h"
 #include "apps/control/data_secrets.h"
 #include "apps/control/etcd_admin.h"
 #include "apps/control/etcd_process.h"
+#include "apps/control/findings.h"
 #include "apps/control/listener.h"
 #include "apps/control/obstacles.h"
 #include "apps/control/peer_ports.h"
 #include "apps/control/restored.h"
+#include "apps/control/search.h"
 #include "apps/control/servers.h"
 #include "apps/control/wal_watch.h"
 #include "core/base/mem.h"
@@ -26,11 +30,11 @@
 #define BUSY_NS (10 * DFS_SECONDS)
 #define PEERS_EVERY_NS (5 * DFS_SECONDS)
 #define RENEW_EVERY_NS (3600 * DFS_SECONDS)
-/* Most failures are part of a normal change: etcd, for example, accepts a new member only every five seconds. */
-#define WARN_AFTER_NS (10 * DFS_SECONDS)
-#define WARN_EVERY_NS (60 * DFS_SECONDS)
-
-enum task { START, LIST, PEERS, CERTIFICATE, CRL, ETCD, SPACE, JOIN, AUTH, META, PORTS, PLAN, TASKS };
+/* A search may wait for a name server, so it is rare while the cluster has a leader. */
+#define SEARCH_EVERY_NS (20 * DFS_SECONDS)
+#define URGENT_SEARCH_EVERY_NS (2 * DFS_SECONDS)
+/* An interface that is only being restarted has its address back by then. */
+#define ADDRESS_PATIENCE_NS (5 * DFS_SECONDS)
 
 struct agent {
     const char *directory;
@@ -52,26 +56,17 @@ struct agent {
     dfs_time_ns busy_until;
     dfs_time_ns peers_at;
     dfs_time_ns renew_at;
-    dfs_time_ns warn_at[TASKS]; /* 0: the task succeeded last time */
+    dfs_time_ns searched_at;
+    dfs_time_ns lost_since; /* this host lacks its listed address; 0: it has it */
+    struct findings findings;
+    struct dfs_why other_etcd; /* what another agent has found about its member, in this round of ask_peers */
     struct dfs_why why;
 };
 
-/* Logs a task that keeps failing. Returns whether it has succeeded. */
+/* Returns whether the task has succeeded. */
 static bool report(struct agent *agent, enum task task, enum dfs_status status)
 {
-    static const char *const names[TASKS] = {"start", "hosts", "peers", "certificate", "revocation", "etcd",
-                                             "space", "join",  "auth",  "metadata",    "ports",      "step"};
-    const dfs_time_ns now = dfs_real_mono();
-
-    if (status == DFS_OK) {
-        agent->warn_at[task] = 0;
-    } else if (agent->warn_at[task] == 0) {
-        agent->warn_at[task] = dfs_time_add(now, WARN_AFTER_NS);
-    } else if (now >= agent->warn_at[task]) {
-        agent->warn_at[task] = dfs_time_add(now, WARN_EVERY_NS);
-        dfs_log(DFS_LOG_WARNING, names[task], "%s (retrying)", agent->why.text);
-    }
-    return status == DFS_OK;
+    return findings_note(&agent->findings, task, status, &agent->why);
 }
 
 static enum dfs_status reload_meta(struct agent *agent)
@@ -154,7 +149,8 @@ static enum dfs_status adopt(struct agent *agent, const struct control_hosts *ho
         agent->is_crl_current = false;
     agent->hosts = *hosts;
     agent->own = control_find_node(hosts, &agent->local.node);
-    return control_write_json(agent->directory, CONTROL_HOSTS_FILE, control_hosts_to_json(hosts), &agent->why);
+    control_moves_apply(agent->directory, &agent->hosts);
+    return control_write_json(agent->directory, CONTROL_HOSTS_FILE, control_hosts_to_json(&agent->hosts), &agent->why);
 }
 
 /* Older metadata was restored, but the hosts are still there. Repeated until the revision has caught up. */
@@ -201,9 +197,29 @@ static bool is_newer(const struct control_hosts *hosts, const struct control_hos
            (hosts->revision == known->revision && hosts->revoked_count > known->revoked_count);
 }
 
-static enum dfs_status ask_peer(struct agent *agent, const struct control_host *peer)
+/* Takes what another agent knows of this host's address and of the others'. */
+static enum dfs_status compare_addresses(struct agent *agent, const struct control_hosts *theirs,
+                                         const struct dfs_addr *present)
+{
+    for (int i = 0; i < theirs->count; i++) {
+        const int at = control_find_node(&agent->hosts, &theirs->at[i].auth_node);
+
+        if (at >= 0 && !dfs_address_has_ip_of(&agent->hosts.at[at].etcd, &theirs->at[i].etcd))
+            search_suggest(&theirs->at[i].auth_node, &theirs->at[i].etcd);
+    }
+    if (agent->own < 0 || dfs_address_is_own(&agent->hosts.at[agent->own].etcd))
+        return DFS_OK;
+    const enum dfs_status status =
+        control_moves_record(agent->directory, &agent->hosts.at[agent->own], present, &agent->why);
+
+    control_moves_apply(agent->directory, &agent->hosts);
+    return status;
+}
+
+static enum dfs_status ask_peer(struct agent *agent, const struct control_host *own, const struct control_host *peer)
 {
     const struct control_route route = control_route_to(&agent->local, peer);
+    const struct dfs_addr present = search_own_address(own, &route.to);
     struct control_hosts hosts;
     json_t *reply = NULL;
     uint32_t highest = 0;
@@ -212,35 +228,123 @@ static enum dfs_status ask_peer(struct agent *agent, const struct control_host *
 
     if (status == DFS_OK)
         status = control_ask(&route,
-                             json_pack("{s:s, s:i, s:s}", "verb", "state", "highest_secret", (int)highest, "obstacle",
-                                       agent->obstacle.words),
+                             json_pack("{s:s, s:i, s:s, s:o}", "verb", "state", "highest_secret", (int)highest,
+                                       "obstacle", agent->obstacle.words, "address", control_address_json("", present)),
                              &reply, &agent->why);
     agent->is_removed |= status == DFS_FENCED || (status == DFS_UNREACHABLE && is_revoked_by_successor(route));
-    if (status == DFS_OK && control_hosts_from_json(json_object_get(reply, "list"), &hosts) &&
-        is_newer(&hosts, &agent->hosts))
+    const bool has_list = status == DFS_OK && control_hosts_from_json(json_object_get(reply, "list"), &hosts);
+
+    if (has_list && is_newer(&hosts, &agent->hosts))
         status = adopt(agent, &hosts);
+    if (has_list && status == DFS_OK)
+        status = compare_addresses(agent, &hosts, &present);
     if (status == DFS_OK && !agent->local.is_witness && json_object_get(reply, "secrets") != NULL)
         status = data_secrets_append(&agent->local, control_text(reply, "secrets"), &agent->why);
+    if (control_text(reply, "etcd_finding")[0] != '\0')
+        dfs_why_set(&agent->other_etcd, "on %s, %s", peer->name, control_text(reply, "etcd_finding"));
     json_decref(reply);
     return status;
 }
 
-/* The other agents have new data secrets. They also inform witnesses and removed hosts, as the leader does not. */
-static enum dfs_status ask_peers(struct agent *agent)
+static void explain_silence(struct agent *agent, const char *names)
 {
+    const struct dfs_why last = agent->why;
+
+    dfs_why_set(&agent->why,
+                "no response from the control hosts %.200s (%.150s); start them, or after a change of addresses, run "
+                "dfs host reconnect",
+                names, last.text);
+}
+
+/* The other agents have new data secrets. They also inform witnesses and removed hosts, as the leader does not. */
+static enum dfs_status ask_peers(struct agent *agent, bool has_leader)
+{
+    const bool searches =
+        dfs_real_mono() - agent->searched_at >= (has_leader ? SEARCH_EVERY_NS : URGENT_SEARCH_EVERY_NS);
     const struct control_hosts known = agent->hosts;
     const int own = agent->own;
+    const struct control_host unlisted = {0};
+    struct dfs_conf_text silent = {0};
     enum dfs_status result = DFS_OK;
 
+    agent->other_etcd.text[0] = '\0';
     for (int i = 0; i < known.count && !agent->is_removed; i++) {
-        const enum dfs_status status =
-            i != own && control_serves(&known.at[i]) ? ask_peer(agent, &known.at[i]) : DFS_OK;
+        if (i == own || !control_serves(&known.at[i]))
+            continue;
+        const enum dfs_status status = ask_peer(agent, own >= 0 ? &known.at[own] : &unlisted, &known.at[i]);
 
         if (status != DFS_OK)
             result = status;
+        if (status != DFS_UNREACHABLE && status != DFS_TIMEOUT)
+            continue;
+        dfs_conf_text_add(&silent, "%s%s", silent.count > 0 ? ", " : "", known.at[i].name);
+        if (own >= 0 && search_peer(&agent->local, &known, own, i, searches))
+            agent->busy_until = dfs_time_add(dfs_real_mono(), BUSY_NS);
     }
+    if (silent.count > 0)
+        explain_silence(agent, silent.bytes);
+    if (silent.count > 0 && searches)
+        agent->searched_at = dfs_real_mono();
+    if (result == DFS_OK)
+        control_remove(agent->directory, CONTROL_HINT_FILE);
+    (void)findings_note(&agent->findings, OTHER_ETCD, agent->other_etcd.text[0] == '\0' ? DFS_OK : DFS_UNAVAILABLE,
+                        &agent->other_etcd);
+    dfs_conf_text_close(&silent);
     agent->peers_at = dfs_time_add(dfs_real_mono(), PEERS_EVERY_NS);
     return result;
+}
+
+/* Addresses -------------------------------------------------------------------------------------------------------- */
+
+static bool has_peers(const struct agent *agent)
+{
+    for (int i = 0; i < agent->hosts.count; i++)
+        if (i != agent->own && control_serves(&agent->hosts.at[i]))
+            return true;
+    return false;
+}
+
+/* With peers, this host takes the address from which it has reached one of them. */
+static enum dfs_status tend_address(struct agent *agent)
+{
+    char text[DFS_ADDRESS_TEXT_BYTES];
+
+    control_moves_apply(agent->directory, &agent->hosts);
+    if (agent->own < 0 || dfs_address_is_own(&agent->hosts.at[agent->own].etcd)) {
+        if (agent->lost_since != 0)
+            agent->renew_at = 0;
+        agent->lost_since = 0;
+        return DFS_OK;
+    }
+    const struct control_host *own = &agent->hosts.at[agent->own];
+
+    if (agent->lost_since == 0)
+        agent->lost_since = dfs_real_mono();
+    agent->busy_until = dfs_time_add(dfs_real_mono(), BUSY_NS);
+    if (!has_peers(agent) && dfs_real_mono() - agent->lost_since >= ADDRESS_PATIENCE_NS &&
+        search_own_alone(&agent->local, own))
+        return DFS_OK;
+    dfs_why_set(&agent->why,
+                "this host no longer has its address %s, and has not found another control host; "
+                "run dfs host reconnect with the present address of one",
+                dfs_address_print_ip(&own->etcd, text));
+    return DFS_UNAVAILABLE;
+}
+
+/* The former addresses are needed until the journal and etcd have the new ones. */
+static void forget_moves(const struct agent *agent)
+{
+    const struct control_hosts *hosts = &agent->hosts;
+    struct control_members members;
+
+    if (hosts->has_unrecorded_move || !control_has(agent->directory, CONTROL_MOVES_FILE))
+        return;
+    etcd_admin_observe(&agent->local, hosts, &members, NULL);
+    for (int i = 0; i < hosts->count; i++)
+        if (members.at[i].has_old_url || (hosts->at[i].member != 0 && !members.is_known))
+            return;
+    if (hosts->at[agent->own].member == 0 || members.at[agent->own].is_healthy)
+        control_moves_forget(agent->directory, hosts);
 }
 
 /* This host -------------------------------------------------------------------------------------------------------- */
@@ -263,7 +367,7 @@ static enum dfs_status renew(struct agent *agent)
 
 static void tend_etcd(struct agent *agent)
 {
-    if (agent->own < 0)
+    if (!report(agent, ADDRESS, tend_address(agent)) || agent->lost_since != 0 || agent->own < 0)
         return;
     (void)report(agent, CERTIFICATE, renew(agent));
     if (!agent->is_crl_current && control_has(agent->directory, CONTROL_ETCD_CA))
@@ -332,7 +436,7 @@ static unsigned reconcile(struct agent *agent)
     const bool is_current = !local->is_witness && report(agent, LIST, ask_leader(agent));
 
     if (!is_current || dfs_real_mono() >= agent->peers_at)
-        (void)report(agent, PEERS, ask_peers(agent));
+        (void)report(agent, PEERS, ask_peers(agent, is_current));
     if (agent->is_removed)
         retire(agent);
     if (agent->is_removed || agent->own < 0)
@@ -352,6 +456,8 @@ static unsigned reconcile(struct agent *agent)
         (void)report(agent, PLAN, coordinator_step(&agent->coordinator, local, hosts, &has_acted, &agent->why));
     else if (is_current)
         agent->coordinator = (struct coordinator){0};
+    if (is_current || local->is_witness)
+        forget_moves(agent);
     return has_acted ? NEXT_STEP_MS : dfs_real_mono() < agent->busy_until ? BUSY_MS : QUIET_MS;
 }
 
@@ -408,6 +514,7 @@ void agent_hurry(struct agent *agent)
 unsigned agent_round(struct agent *agent)
 {
     const char *directory = agent->directory;
+    unsigned pause_ms = BUSY_MS;
 
     if (control_has(directory, CONTROL_RESTORED_FILE) && !control_has_external_etcd(directory)) {
         deactivate(agent);
@@ -415,9 +522,10 @@ unsigned agent_round(struct agent *agent)
     } else if (is_idle(directory)) {
         deactivate(agent);
     } else if (agent->is_active || report(agent, START, activate(agent))) {
-        return reconcile(agent);
+        pause_ms = reconcile(agent);
     }
-    return BUSY_MS;
+    findings_publish(&agent->findings, directory);
+    return pause_ms;
 }
 
 struct agent *agent_new(const char *directory)

@@ -5,6 +5,8 @@
 #include "core/base/mem.h"
 #include "net_real/ca.h"
 
+#include <string.h>
+
 static enum dfs_status read_pem(const struct control_local *local, const char *name, char **ret_text,
                                 struct dfs_why *ret_why)
 {
@@ -15,14 +17,16 @@ enum dfs_status certificates_sign(const struct control_local *local, const struc
                                   const char *public_key, json_t *reply, struct dfs_why *ret_why)
 {
     const uint64_t life_s = (uint64_t)local->auth.settings.certificate_lifetime_ns / DFS_SECONDS;
+    struct dfs_addr addrs[1 + CONTROL_FORMER_MAX] = {host->etcd};
     struct dfs_cert ca = {0};
     char *certificate = NULL;
     enum dfs_status status = read_pem(local, CONTROL_ETCD_CA, &ca.certificate, ret_why);
 
     if (status == DFS_OK)
         status = read_pem(local, CONTROL_ETCD_CA_KEY, &ca.key, ret_why);
-    if (status == DFS_OK && (status = dfs_ca_sign_host(&ca, public_key, host->name, &host->auth_node, &host->etcd,
-                                                       life_s, &certificate)) != DFS_OK)
+    memcpy(addrs + 1, host->former, sizeof host->former);
+    if (status == DFS_OK && (status = dfs_ca_sign_host(&ca, public_key, host->name, &host->auth_node, addrs,
+                                                       1 + (size_t)host->former_count, life_s, &certificate)) != DFS_OK)
         dfs_why_set(ret_why, "cannot issue a certificate for etcd: %s", dfs_ca_reason());
     if (status == DFS_OK)
         (void)json_object_set_new(reply, "certificate", json_string(certificate));
@@ -36,7 +40,8 @@ bool certificates_are_due(const struct control_local *local, const struct contro
     char *pem = NULL;
     struct dfs_cert_life life;
     const bool is_good = read_pem(local, CONTROL_ETCD_CERTIFICATE, &pem, NULL) == DFS_OK &&
-                         dfs_cert_life(pem, &life) == DFS_OK && dfs_cert_has_serial(pem, &own->auth_node);
+                         dfs_cert_life(pem, &life) == DFS_OK && dfs_cert_has_serial(pem, &own->auth_node) &&
+                         dfs_cert_has_address(pem, &own->etcd);
 
     dfs_free(pem);
     return !is_good || dfs_cert_is_due_at(&life, dfs_real_wall() / DFS_SECONDS);

@@ -12,7 +12,7 @@ enum dfs_status certificates_create(const struct control_local *local, const str
 enum dfs_status certificates_sign(const struct control_local *local, const struct control_host *host,
                                   const char *public_key, json_t *reply, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
-/* Whether this host's certificate is unreadable, cannot be revoked, or is past two thirds of its lifetime. */
+/* Whether this host's certificate is unreadable, irrevocable, for another address, or past two thirds of its life. */
 bool certificates_are_due(const struct control_local *local, const struct control_host *own);
 
 /* A witness asks the other hosts. The key stays the same, so that one rename replaces the pair. */

@@ -12,6 +12,9 @@ static const struct {
     bool names_host;
 } descriptions[] = {
     [CONTROL_WAIT] = {"wait for etcd's members", false},
+    [CONTROL_RECORD_ADDRESSES] = {"record the new addresses of control hosts", false},
+    [CONTROL_PARK_MEMBER] = {"release the former address of the etcd member of ", true},
+    [CONTROL_UPDATE_MEMBER] = {"update the address of the etcd member of ", true},
     [CONTROL_HAND_OVER] = {"move the metadata leadership away from ", true},
     [CONTROL_LEAD_ETCD] = {"move etcd's leadership to ", true},
     [CONTROL_REMOVE_MEMBER] = {"remove the etcd member of ", true},
@@ -53,6 +56,8 @@ static enum dfs_status carry_out(const struct control_local *local, const struct
         return hand_over(local, hosts, ret_why);
     case CONTROL_MOVE_JOURNAL:
         return servers_move_journal(local, hosts, control_find_node(hosts, &local->node), ret_why);
+    case CONTROL_PARK_MEMBER:
+    case CONTROL_UPDATE_MEMBER:
     case CONTROL_LEAD_ETCD:
     case CONTROL_REMOVE_MEMBER:
     case CONTROL_REMOVE_STRAY:
@@ -61,6 +66,8 @@ static enum dfs_status carry_out(const struct control_local *local, const struct
     case CONTROL_DEFRAGMENT:
     case CONTROL_CLEAR_ALARM:
         return etcd_admin_change(local, hosts, members, step, ret_why);
+    case CONTROL_RECORD_ADDRESSES:
+        break;
     case CONTROL_DROP_HOST:
         control_hosts_drop(&next, step.host);
         break;

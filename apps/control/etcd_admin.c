@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "net_real/etcd/verbs.h"
 #include "net_real/real.h"
+#include "apps/common/control/moves.h"
 
 #include <admin.pb-c.h>
 #include <stdio.h>
@@ -150,17 +151,53 @@ static void observe_status(const struct control_local *local, const struct contr
     admin__status__free_unpacked(status, NULL);
 }
 
+static int host_at_url(const struct control_hosts *hosts, const char *url)
+{
+    for (int i = 0; i < hosts->count; i++)
+        if (strcmp(url, url_of(&hosts->at[i], CONTROL_PORT_PEER).text) == 0)
+            return i;
+    return -1;
+}
+
+static bool had_url(const struct control_host *host, const char *url)
+{
+    struct control_host before = *host;
+
+    for (int i = 0; i < host->former_count; i++) {
+        control_host_move(&before, &host->former[i]);
+        if (strcmp(url, url_of(&before, CONTROL_PORT_PEER).text) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Only a member that is not recorded yet is recognized by its URL. */
+static int host_of(const struct control_hosts *hosts, const Admin__Member *member, const char *url)
+{
+    for (int i = 0; i < hosts->count; i++)
+        if (hosts->at[i].member == member->id)
+            return i;
+    for (int i = 0; i < hosts->count; i++)
+        if (hosts->at[i].member == 0 && had_url(&hosts->at[i], url))
+            return i;
+    return host_at_url(hosts, url);
+}
+
 static void note_member(const struct control_hosts *hosts, const Admin__Member *member, struct control_members *members)
 {
-    for (int i = 0; i < hosts->count && member->n_peer_urls > 0; i++) {
-        if (strcmp(member->peer_urls[0], url_of(&hosts->at[i], CONTROL_PORT_PEER).text) == 0) {
-            members->at[i].id = member->id;
-            members->at[i].is_learner = member->is_learner != 0;
-            return;
-        }
+    const char *url = member->n_peer_urls > 0 ? member->peer_urls[0] : "";
+    const int at = host_of(hosts, member, url);
+    const int addressed = host_at_url(hosts, url);
+
+    if (at < 0) {
+        if (member->is_learner)
+            members->stray_learner = member->id;
+        return;
     }
-    if (member->is_learner)
-        members->stray_learner = member->id;
+    members->at[at].id = member->id;
+    members->at[at].is_learner = member->is_learner != 0;
+    members->at[at].has_old_url = addressed != at;
+    members->at[at].blocks_other = addressed != at && addressed >= 0;
 }
 
 static int leader_of(const struct control_members *members)
@@ -248,6 +285,8 @@ enum dfs_status etcd_admin_change(const struct control_local *local, const struc
                                   struct dfs_why *ret_why)
 {
     static const char *const methods[] = {
+        [CONTROL_PARK_MEMBER] = "etcdserverpb.Cluster/MemberUpdate",
+        [CONTROL_UPDATE_MEMBER] = "etcdserverpb.Cluster/MemberUpdate",
         [CONTROL_LEAD_ETCD] = "etcdserverpb.Maintenance/MoveLeader",
         [CONTROL_REMOVE_MEMBER] = "etcdserverpb.Cluster/MemberRemove",
         [CONTROL_REMOVE_STRAY] = "etcdserverpb.Cluster/MemberRemove",
@@ -262,11 +301,20 @@ enum dfs_status etcd_admin_change(const struct control_local *local, const struc
     struct url peer = url_of(&hosts->at[step.host], CONTROL_PORT_PEER);
     char *urls[] = {peer.text};
     Admin__MemberAdd add = ADMIN__MEMBER_ADD__INIT;
+    Admin__MemberUpdate update = ADMIN__MEMBER_UPDATE__INIT;
     Admin__Target target = ADMIN__TARGET__INIT;
     struct rpc rpc = {.method = methods[step.action], .request = &target.base};
 
     DFS_ASSERT(rpc.method != NULL && callee >= 0);
-    if (step.action == CONTROL_ADD_LEARNER) {
+    /* Two members work together as long as either can connect to the other. */
+    if (step.action == CONTROL_PARK_MEMBER)
+        (void)snprintf(peer.text, sizeof peer.text, "https://member-%d.invalid:1", step.host);
+    if (step.action == CONTROL_PARK_MEMBER || step.action == CONTROL_UPDATE_MEMBER) {
+        update.id = members->at[step.host].id;
+        update.n_peer_urls = 1;
+        update.peer_urls = urls;
+        rpc.request = &update.base;
+    } else if (step.action == CONTROL_ADD_LEARNER) {
         add.n_peer_urls = 1;
         add.peer_urls = urls;
         add.is_learner = true;

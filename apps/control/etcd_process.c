@@ -2,6 +2,8 @@
 
 #include "apps/common/control/plan.h"
 #include "apps/common/os/file.h"
+#include "apps/common/own_address.h"
+#include "apps/control/relay.h"
 #include "core/base/assert.h"
 #include "net_real/real.h"
 
@@ -15,6 +17,7 @@
 #include <unistd.h>
 
 #define RESTART_NS (3 * DFS_SECONDS)
+#define STABLE_NS (5 * DFS_SECONDS) /* after RESTART_NS */
 #define STOP_NS (8 * DFS_SECONDS)
 #define STOP_POLL_US 20000
 /* etcd releases its log only at a snapshot, and an entry has up to half a megabyte. */
@@ -112,8 +115,8 @@ static json_t *member_flags(const struct control_local *local, const struct cont
     return flags;
 }
 
-enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags, pid_t *ret_pid,
-                                   struct dfs_why *ret_why)
+static enum dfs_status spawn(struct control_etcd *etcd, json_t *take_flags, char *const *variables, pid_t *ret_pid,
+                             struct dfs_why *ret_why)
 {
     struct dfs_conf_text texts[ARGUMENTS_MAX] = {0};
     char *argv[ARGUMENTS_MAX + 2] = {etcd->path};
@@ -131,7 +134,7 @@ enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags
         argv[count + 1] = texts[count].bytes;
         count++;
     }
-    const pid_t pid = control_spawn_etcd(argv, -1);
+    const pid_t pid = control_spawn_etcd(argv, variables, -1);
     const enum dfs_status status = pid < 0 ? dfs_file_failed(etcd->path, errno, ret_why) : DFS_OK;
 
     while (count > 0)
@@ -139,6 +142,29 @@ enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags
     json_decref(take_flags);
     *ret_pid = pid < 0 ? 0 : pid;
     return status;
+}
+
+enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags, pid_t *ret_pid,
+                                   struct dfs_why *ret_why)
+{
+    return spawn(etcd, take_flags, NULL, ret_pid, ret_why);
+}
+
+/* A member that has moved may know only the former addresses of the others, and they only its former one. */
+static enum dfs_status spawn_member(struct etcd_process *process, struct control_etcd *etcd, json_t *take_flags,
+                                    const struct control_host *own, struct dfs_why *ret_why)
+{
+    char client[DFS_ADDRESS_TEXT_BYTES];
+    char proxy[64];
+    char no_proxy[DFS_ADDRESS_TEXT_BYTES + 16];
+    char *const variables[CONTROL_ETCD_VARIABLES] = {proxy, no_proxy};
+    const uint16_t relay_port = own->former_count > 0 ? relay_start() : 0;
+
+    dfs_address_print(&own->etcd, client);
+    (void)snprintf(proxy, sizeof proxy, "HTTPS_PROXY=http://127.0.0.1:%u", relay_port);
+    (void)snprintf(no_proxy, sizeof no_proxy, "NO_PROXY=%s", client);
+    process->address = own->etcd;
+    return spawn(etcd, take_flags, relay_port != 0 ? variables : NULL, &process->pid, ret_why);
 }
 
 bool etcd_process_has_data(const char *directory)
@@ -185,8 +211,8 @@ static enum dfs_status start(struct etcd_process *process, const struct control_
         etcd_process_remove_data(etcd_process_data_dir(local, old).text);
     status = dfs_directory_make(data_dir.text, 0700, ret_why);
     if (status == DFS_OK)
-        status = etcd_process_spawn(&etcd, member_flags(local, hosts, own, mode == CONTROL_ETCD_NEW, etcd.release),
-                                    &process->pid, ret_why);
+        status = spawn_member(process, &etcd, member_flags(local, hosts, own, mode == CONTROL_ETCD_NEW, etcd.release),
+                              &hosts->at[own], ret_why);
     if (status != DFS_OK)
         return status;
     process->start_at = dfs_time_add(dfs_real_mono(), RESTART_NS);
@@ -212,17 +238,30 @@ enum dfs_status etcd_process_tend(struct etcd_process *process, const struct con
 {
     int code;
 
-    if (process->generation != hosts->flags / CONTROL_GENERATION)
+    relay_set_hosts(hosts);
+    if (process->generation != hosts->flags / CONTROL_GENERATION ||
+        !dfs_address_has_ip_of(&process->address, &hosts->at[own].etcd))
         etcd_process_stop(process);
     process->generation = hosts->flags / CONTROL_GENERATION;
     if (process->pid != 0 && waitpid(process->pid, &code, WNOHANG) == process->pid) {
         dfs_log(DFS_LOG_WARNING, "etcd", "ended with %s %d", WIFEXITED(code) ? "exit code" : "signal",
                 WIFEXITED(code) ? WEXITSTATUS(code) : WTERMSIG(code));
         process->pid = 0;
+        process->exits++;
     }
+    if (process->pid != 0 && dfs_real_mono() >= dfs_time_add(process->start_at, STABLE_NS))
+        process->exits = 0;
     stop_if_log_deleted(process, local);
-    return process->pid == 0 && dfs_real_mono() >= process->start_at ? start(process, local, hosts, own, ret_why)
-                                                                     : DFS_OK;
+    if (process->pid == 0 && dfs_real_mono() >= process->start_at) {
+        const enum dfs_status status = start(process, local, hosts, own, ret_why);
+
+        if (status != DFS_OK)
+            return status;
+    }
+    if (process->exits < 2)
+        return DFS_OK;
+    dfs_why_set(ret_why, "etcd keeps exiting; see its messages with journalctl -u dfs-control");
+    return DFS_UNAVAILABLE;
 }
 
 void etcd_process_stop(struct etcd_process *process)

@@ -11,8 +11,10 @@
 struct etcd_process {
     pid_t pid; /* 0: not running */
     uint32_t generation;
-    bool has_log;         /* the running member has written one */
-    dfs_time_ns start_at; /* the earliest time for the next start */
+    struct dfs_addr address; /* at which it was started */
+    unsigned exits;          /* in a row, each soon after a start */
+    bool has_log;            /* the running member has written one */
+    dfs_time_ns start_at;    /* the earliest time for the next start */
 };
 
 /* Starts, restarts or stops the member, as the list requires of host `own`. */

@@ -12,7 +12,7 @@
 #define FAILING_NS (20 * DFS_SECONDS)
 #define ORDER "meta.json" DFS_ORDER_UNREACHED
 
-static bool accepts_connections(const struct dfs_addr *addr)
+bool peer_ports_accepts(const struct dfs_addr *addr)
 {
     static const struct timeval timeout = {.tv_sec = 1};
     struct sockaddr_storage system;
@@ -36,9 +36,9 @@ static struct dfs_addr first_unreachable(const struct control_hosts *hosts, int 
 
         if (i == own || hosts->at[i].member == 0)
             continue;
-        if (!accepts_connections(&peer))
+        if (!peer_ports_accepts(&peer))
             return peer;
-        if (!accepts_connections(&hosts->at[i].etcd))
+        if (!peer_ports_accepts(&hosts->at[i].etcd))
             return hosts->at[i].etcd;
     }
     return (struct dfs_addr){.port = 0};

@@ -1,10 +1,17 @@
 #include "apps/control/request.h"
 
 #include "apps/common/auth/stored_rank.h"
+#include "apps/common/control/moves.h"
+#include "apps/common/control/primary.h"
+#include "apps/common/daemon/line_socket.h"
+#include "apps/common/own_address.h"
+#include "apps/common/setup/making.h"
 #include "apps/control/certificates.h"
 #include "apps/control/data_secrets.h"
 #include "apps/control/etcd_admin.h"
+#include "apps/control/findings.h"
 #include "apps/control/obstacles.h"
+#include "apps/control/search.h"
 
 #include <string.h>
 
@@ -68,6 +75,25 @@ static json_t *auth_state(const struct control_local *local)
                      (json_int_t)(rank.heard_s != 0 ? dfs_auth_edition(rank.turn, rank.changes) : 0));
 }
 
+/* Nobody can call a witness to confirm its address, so its word counts. */
+static enum dfs_status exchange_addresses(struct request *request, const struct control_host *sender)
+{
+    const int own = control_find_node(&request->hosts, &request->local->node);
+    struct dfs_addr addr;
+
+    if (own >= 0 && dfs_address_is_own(&request->hosts.at[own].etcd))
+        (void)json_object_set_new(request->reply, "address", control_address_json("", request->hosts.at[own].etcd));
+    if (dfs_address_resolve(request->from, &addr, NULL) == DFS_OK && !dfs_address_has_ip_of(&addr, &sender->etcd))
+        search_suggest(&sender->auth_node, &addr);
+    const char *claim = control_text(request->body, "address");
+    const bool is_numeric = claim[0] == '[' || claim[strspn(claim, "0123456789.:")] == '\0';
+
+    if (!control_is(sender, DFS_HOST_WITNESS) || !is_numeric || dfs_address_resolve(claim, &addr, NULL) != DFS_OK ||
+        addr.port != sender->etcd.port)
+        return DFS_OK;
+    return control_moves_record(request->local->directory, sender, &addr, &request->why);
+}
+
 static enum dfs_status on_state(struct request *request)
 {
     struct control_host *sender = sender_of(request);
@@ -76,8 +102,12 @@ static enum dfs_status on_state(struct request *request)
         wants_secrets ? data_secrets_above(request->local, control_number(request->body, "highest_secret")) : NULL;
     enum dfs_status status = sender == NULL || secrets != NULL ? confirm_sender(request, &sender) : DFS_OK;
 
+    if (status == DFS_OK)
+        status = exchange_addresses(request, sender);
     if (status == DFS_OK) {
         (void)json_object_update_new(request->reply, auth_state(request->local));
+        (void)json_object_set_new(request->reply, "etcd_finding",
+                                  json_string(findings_of_etcd(request->local->directory).text));
         (void)json_object_set_new(request->reply, "list", control_hosts_to_json(&request->hosts));
         if (control_is(sender, DFS_HOST_WITNESS))
             obstacles_report_witness(request->local->directory, sender->name, control_text(request->body, "obstacle"));
@@ -88,6 +118,13 @@ static enum dfs_status on_state(struct request *request)
     }
     json_decref(secrets);
     return status;
+}
+
+static enum dfs_status on_member(struct request *request)
+{
+    struct control_host *sender = NULL;
+
+    return confirm_sender(request, &sender);
 }
 
 static enum dfs_status on_started(struct request *request)
@@ -112,6 +149,52 @@ static enum dfs_status on_renew(struct request *request)
                              &request->why);
 }
 
+/* Commands that another control host forwards to the primary ------------------------------------------------------- */
+
+static enum dfs_status confirm_forwarder(struct request *request)
+{
+    struct control_host *sender = NULL;
+    const enum dfs_status status = confirm_sender(request, &sender);
+
+    if (status != DFS_OK)
+        return status;
+    if (control_is(sender, DFS_HOST_WITNESS | CONTROL_HOST_LEAVING))
+        return REQUEST_REFUSE(request, DFS_DENIED, "run this command on a control host that stays, and is no witness");
+    if (control_find_flag(&request->hosts, DFS_HOST_PRIMARY) !=
+        control_find_node(&request->hosts, &request->local->node))
+        return REQUEST_REFUSE(request, DFS_UNAVAILABLE, "another host has just become the primary; retry");
+    dfs_log(DFS_LOG_INFO, "audit", "command \"%s\" forwarded by %s", control_text(request->body, "verb"), sender->name);
+    return DFS_OK;
+}
+
+static enum dfs_status on_accounts(struct request *request)
+{
+    struct dfs_conf_text reply = {0};
+    enum dfs_status status = confirm_forwarder(request);
+
+    if (status == DFS_OK)
+        status = dfs_line_socket_ask(request->local->auth.control, control_text(request->body, "line"),
+                                     CONTROL_ACCOUNTS_MS, &reply, &request->why);
+    if (status == DFS_OK)
+        (void)json_object_set_new(request->reply, "line", json_string(reply.bytes));
+    dfs_conf_text_close(&reply);
+    return status;
+}
+
+static enum dfs_status on_secret(struct request *request)
+{
+    const char *const arguments[] = {"cluster", "secret", "--config-dir", request->local->directory, NULL};
+    uint32_t number = 0;
+    enum dfs_status status = confirm_forwarder(request);
+
+    if (status == DFS_OK && making_run("dfs", arguments, NULL) != 0)
+        return REQUEST_REFUSE(request, DFS_REFUSED, "dfs cluster secret failed there; see the log of its dfs-control");
+    if (status == DFS_OK)
+        status = data_secrets_highest(request->local, &number, &request->why);
+    (void)json_object_set_new(request->reply, "number", json_integer(number));
+    return status;
+}
+
 /* Commands on this host -------------------------------------------------------------------------------------------- */
 
 /* NULL: its agent does not respond. */
@@ -130,11 +213,17 @@ static const char *trouble_of(const struct request *request, const struct contro
 {
     const struct control_host *host = &request->hosts.at[index];
     const struct control_member *member = &members->at[index];
-    const bool is_own = index == control_find_node(&request->hosts, &request->local->node);
 
     /* A member that has started without a majority answers no request. */
-    if (control_is(host, CONTROL_HOST_VOTER) && !member->is_healthy)
-        return member->size_bytes > 0 || (is_own && !members->is_known) ? "no majority" : "down";
+    if (control_is(host, CONTROL_HOST_VOTER) && !member->is_healthy) {
+        json_t *state = member->size_bytes == 0 && control_serves(host) ? auth_state_of(request, host) : NULL;
+        const bool runs = state != NULL;
+
+        json_decref(state);
+        if (member->size_bytes > 0 || (runs && !members->is_known))
+            return "no majority";
+        return runs ? "not ready" : "down";
+    }
     if (host->member != 0 && (!member->is_healthy || !etcd_admin_keeps_up(request->local, host, members)))
         return "not ready";
     if (!control_serves(host))
@@ -147,7 +236,7 @@ static const char *trouble_of(const struct request *request, const struct contro
     return trouble;
 }
 
-static enum dfs_status on_list(struct request *request)
+enum dfs_status request_list(struct request *request)
 {
     struct control_hosts *hosts = &request->hosts;
     struct control_members members;
@@ -187,19 +276,38 @@ static int next_primary(const struct request *request, uint64_t *ret_edition)
     return best;
 }
 
-static enum dfs_status begin_removal(struct request *request, int at)
+static enum dfs_status check_removal(struct request *request, int at)
 {
-    struct control_hosts *hosts = &request->hosts;
-    struct control_host *host = &hosts->at[at];
+    const struct control_hosts *hosts = &request->hosts;
     struct control_members members;
 
     etcd_admin_observe(request->local, hosts, &members, NULL);
     const char *obstacle = control_removal_obstacle(hosts, &members, at);
 
-    if (obstacle == NULL && dfs_id_equal(&host->meta_node, &request->local->node))
+    if (obstacle == NULL && dfs_id_equal(&hosts->at[at].meta_node, &request->local->node))
         obstacle = "it is this host; run the command on a control host that stays";
     if (obstacle != NULL)
-        return REQUEST_REFUSE(request, DFS_REFUSED, "cannot remove %s: %s", host->name, obstacle);
+        return REQUEST_REFUSE(request, DFS_REFUSED, "cannot remove %s: %s", hosts->at[at].name, obstacle);
+    return DFS_OK;
+}
+
+static enum dfs_status on_removable(struct request *request)
+{
+    const enum dfs_status status = request_refresh(request);
+    const int at = control_find_name(&request->hosts, control_text(request->body, "name"));
+
+    if (status != DFS_OK || at < 0 || control_is(&request->hosts.at[at], CONTROL_HOST_LEAVING))
+        return status;
+    return check_removal(request, at);
+}
+
+static enum dfs_status begin_removal(struct request *request, int at)
+{
+    struct control_hosts *hosts = &request->hosts;
+    struct control_host *host = &hosts->at[at];
+
+    if (check_removal(request, at) != DFS_OK)
+        return DFS_REFUSED;
     host->flags |= CONTROL_HOST_LEAVING;
     if (control_is(host, DFS_HOST_PRIMARY)) {
         uint64_t edition;
@@ -242,9 +350,12 @@ enum dfs_status request_handle(struct request *request)
         enum dfs_status (*handle)(struct request *request);
         bool is_command; /* it requires this host's metadata key; other handlers check the sender themselves */
     } handlers[] = {
-        {"token", request_token, true}, {"list", on_list, true},    {"remove", on_remove, true},
-        {"join", request_join, false},  {"state", on_state, false}, {"started", on_started, false},
-        {"renew", on_renew, false},
+        {"token", request_token, true},        {"list", request_list, true},   {"removable", on_removable, true},
+        {"remove", on_remove, true},           {"join", request_join, false},  {"state", on_state, false},
+        {"member", on_member, false},          {"started", on_started, false}, {"renew", on_renew, false},
+        {"accounts", on_accounts, false},      {"secret", on_secret, false},   {"offer", request_offer, false},
+        {"admit", request_admit, false},       {"disk", request_disk, false},  {"gateway", request_gateway, false},
+        {"progress", request_progress, false},
     };
     const bool is_own = is_from_metadata(request) && dfs_id_equal(&request->peer->node, &request->local->node);
 

@@ -1,31 +1,22 @@
 #include "apps/control/restored.h"
 
 #include "apps/common/control/call.h"
+#include "apps/common/control/moves.h"
+#include "apps/common/own_address.h"
 
-#include <ifaddrs.h>
-#include <net/if.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 
-/* Debian maps a host's own name to 127.0.1.1, which data servers cannot reach. */
-static void prefer_interface(struct dfs_addr *addr)
+/* Debian maps a host's own name to 127.0.1.1, which data servers cannot reach. A recovered host may have moved. */
+static void prefer_present(const char *name, bool was_listed, struct dfs_addr *addr)
 {
     static const uint8_t own_name[16] = {[10] = 0xff, 0xff, 127, 0, 1, 1};
-    struct ifaddrs *all;
-    struct sockaddr_in v4;
+    const bool is_useless =
+        memcmp(addr->ip, own_name, sizeof own_name) == 0 || (was_listed && !dfs_address_is_own(addr));
+    struct dfs_addr present;
 
-    if (memcmp(addr->ip, own_name, sizeof own_name) != 0 || getifaddrs(&all) != 0)
-        return;
-    for (const struct ifaddrs *at = all; at != NULL; at = at->ifa_next) {
-        if (at->ifa_addr != NULL && at->ifa_addr->sa_family == AF_INET &&
-            (at->ifa_flags & (IFF_UP | IFF_LOOPBACK)) == IFF_UP) {
-            memcpy(&v4, at->ifa_addr, sizeof v4);
-            memcpy(addr->ip + 12, &v4.sin_addr, sizeof v4.sin_addr);
-            break;
-        }
-    }
-    freeifaddrs(all);
+    if (is_useless && control_present_address(name, &present))
+        *addr = dfs_address_with_ip_of(*addr, &present);
 }
 
 static enum dfs_status replace_hosts(struct control_local *local, json_t *note, struct dfs_why *ret_why)
@@ -47,7 +38,7 @@ static enum dfs_status replace_hosts(struct control_local *local, json_t *note, 
     if (control_name_is_valid(control_text(note, "name")))
         (void)snprintf(local->name, sizeof local->name, "%s", control_text(note, "name"));
     hosts.flags = (hosts.flags / CONTROL_GENERATION + 1) * CONTROL_GENERATION;
-    prefer_interface(&addr);
+    prefer_present(local->name, control_find_node(&hosts, &local->node) >= 0, &addr);
     hosts.count = 1;
     hosts.at[0] = control_local_entry(local, addr);
     return control_store_hosts(local, &hosts, ret_why);
@@ -68,6 +59,7 @@ enum dfs_status restored_complete(const char *directory, struct dfs_why *ret_why
     if (status != DFS_OK)
         return status;
     control_remove(directory, CONTROL_HOSTS_FILE);
+    control_remove(directory, CONTROL_MOVES_FILE);
     control_remove(directory, CONTROL_TOKENS_FILE);
     control_remove(directory, CONTROL_REMOVED_FILE);
     control_remove(directory, CONTROL_ETCD_CA);

@@ -3,6 +3,7 @@
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/daemon/line_socket.h"
 #include "apps/common/daemon/orders.h"
+#include "apps/common/own_address.h"
 
 #define PROMOTE_MS 5000
 
@@ -71,6 +72,19 @@ enum dfs_status servers_tend_auth(const struct control_local *local, const struc
     return status;
 }
 
+static bool advertises_former(json_t *config, const struct control_host *own)
+{
+    bool is_former = false;
+
+    for (int i = 0; i < own->former_count; i++) {
+        json_t *former = control_address_json("", dfs_address_with_ip_of(own->meta, &own->former[i]));
+
+        is_former |= json_equal(json_object_get(config, "advertise"), former);
+        json_decref(former);
+    }
+    return is_former;
+}
+
 enum dfs_status servers_tend_meta(const struct control_local *local, const struct control_hosts *hosts, int own,
                                   struct dfs_why *ret_why)
 {
@@ -85,6 +99,9 @@ enum dfs_status servers_tend_meta(const struct control_local *local, const struc
 
     if (json_object_get(config, "journal_servers") != NULL)
         has_changed |= set_key(config, "journal_servers", control_journal_servers(hosts, own));
+    if (advertises_former(config, &hosts->at[own]) &&
+        set_key(config, "advertise", control_address_json("", hosts->at[own].meta)))
+        return control_write_json(local->directory, "meta.json" DFS_ORDER_NEXT, config, ret_why);
     if (has_changed)
         return control_write_json(local->directory, "meta.json", config, ret_why);
     json_decref(config);

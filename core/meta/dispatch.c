@@ -272,8 +272,11 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
         meta->nodes_stirred = true;
     if (peer->kind == META_PEER_DATA && meta_is_serving(meta))
         meta->handover->reached_at = meta->fair;
+    const bool is_of_control_host =
+        peer->kind == META_PEER_STANDBY || (peer->kind == META_PEER_CLIENT && peer->link.peer.kind == DFS_PEER_NODE);
+
     if (peer->kind == META_PEER_INVITED ||
-        (peer->kind == META_PEER_STANDBY && meta_hosts_revokes(meta->hosts, &peer->link.peer.node))) {
+        (is_of_control_host && meta_hosts_revokes(meta->hosts, &peer->link.peer.node))) {
         meta_peer_close(meta, peer, DFS_DENIED, "unexpected");
         return;
     }

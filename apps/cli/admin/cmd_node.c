@@ -1,23 +1,16 @@
 /*
  * dfs node: what an operator does with data servers. dfs nodes, drain and undrain are older names of three of them.
  */
-#include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/services.h"
-#include "apps/common/setup/service.h"
-#include "apps/cli/admin/without.h"
+#include "apps/cli/admin/drain.h"
 #include "apps/common/status/json.h"
 #include "core/base/mem.h"
-#include "core/base/minmax.h"
 #include "core/conf/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
-
-/* How often --wait looks how far the drain is. */
-#define DRAIN_LOOK_NS DFS_SECONDS
 
 static const struct dfs_option plain_list[] = {CLI_OPTIONS};
 
@@ -104,9 +97,7 @@ static int list(const char *name, int argc, char **argv)
 
     if (rc >= 0)
         return rc;
-    rc = cli_host_session_is_default(&cli, SERVICE_CONFIG_DIR)
-             ? cli_host_session_begin(SERVICE_CONFIG_DIR, 0, "NODES", &session)
-             : cli_session_open(&session, &cli, true, "NODES");
+    rc = cli_session_open(&session, &cli, true, "NODES");
     if (rc != 0)
         return rc;
     rc = cli_servers_read(&session, "NODES", &servers);
@@ -127,89 +118,10 @@ static const struct dfs_option drain_list[] = {
     CLI_OPTIONS,
 };
 
-/* A block that is still to be copied is also still to be compared. */
-static uint64_t blocks_left(const struct cli_without *left)
-{
-    return dfs_max(left->thin, dfs_max(left->uncompared, left->disputed));
-}
-
-/* Why a drain can never end; "": it can. */
-static const char *drain_obstacle(const struct cli_without *left, char words[CLI_WORDS_BYTES])
-{
-    char room[CLI_SIZE_BYTES];
-    char needed[CLI_SIZE_BYTES];
-
-    words[0] = '\0';
-    if (left->thin > 0 && left->keepers < left->wanted)
-        (void)snprintf(
-            words, CLI_WORDS_BYTES,
-            "the drain cannot complete: blocks need %u replicas, but only %u other data servers can hold them; "
-            "add a data server, or cancel with dfs node undrain",
-            left->wanted, left->keepers);
-    else if (left->thin > 0 && left->room_bytes < left->thin_bytes)
-        (void)snprintf(words, CLI_WORDS_BYTES,
-                       "the drain cannot complete: %s must be copied, but the other data servers have only %s free; "
-                       "add a data server, or delete files",
-                       cli_size(left->thin_bytes, needed), cli_size(left->room_bytes, room));
-    else if (left->thin + left->uncompared == 0 && left->disputed > 0)
-        (void)snprintf(words, CLI_WORDS_BYTES,
-                       "the drain cannot complete: the replicas of %llu block%s differ, and this server may have "
-                       "the only intact ones; keep it running, and see dfs fsck",
-                       (unsigned long long)left->disputed, cli_plural(left->disputed));
-    return words;
-}
-
-/* "1204 blocks (3.4 GB) left, about 5 min". */
-static const char *drain_left(const struct cli_without *left, char words[CLI_WORDS_BYTES])
-{
-    const uint64_t seconds = left->bytes_per_s > 0 ? left->thin_bytes / left->bytes_per_s : 0;
-    char size[CLI_SIZE_BYTES];
-    char time[32] = "";
-
-    if (left->thin == 0) {
-        (void)snprintf(words, CLI_WORDS_BYTES, "%llu block%s left to compare", (unsigned long long)left->uncompared,
-                       cli_plural(left->uncompared));
-        return words;
-    }
-    if (seconds >= 7200)
-        (void)snprintf(time, sizeof time, ", about %llu h", (unsigned long long)(seconds / 3600));
-    else if (seconds >= 120)
-        (void)snprintf(time, sizeof time, ", about %llu min", (unsigned long long)(seconds / 60));
-    else if (left->bytes_per_s > 0)
-        (void)snprintf(time, sizeof time, ", about %llu s", (unsigned long long)seconds + 1);
-    (void)snprintf(words, CLI_WORDS_BYTES, "%llu block%s (%s) left to copy%s", (unsigned long long)left->thin,
-                   cli_plural(left->thin), cli_size(left->thin_bytes, size), time);
-    return words;
-}
-
-/* Shows on a terminal how far the drain is, and returns when it has ended: 0, or 1 when it can never end. */
-static int drain_wait(struct cli_session *session, const char *what, struct cli_stopping *typed,
-                      struct cli_without *left)
-{
-    const bool shows = isatty(STDERR_FILENO) != 0;
-    char words[CLI_WORDS_BYTES];
-    int rc = 0;
-
-    while (rc == 0 && blocks_left(left) > 0 && drain_obstacle(left, words)[0] == '\0' && session->interrupts == 0) {
-        const dfs_time_ns until = dfs_time_add(dfs_real_mono(), DRAIN_LOOK_NS);
-
-        if (shows)
-            (void)fprintf(stderr, "\r\033[K%s", drain_left(left, words));
-        while (dfs_real_mono() < until && session->interrupts == 0)
-            cli_session_poll(session, (int)(DRAIN_LOOK_NS / DFS_MILLISECONDS / 10));
-        rc = cli_without_ask(session, what, typed, left);
-    }
-    if (shows)
-        (void)fprintf(stderr, "\r\033[K");
-    if (session->interrupts > 0)
-        return dfs_status_exit_code(DFS_ABORTED);
-    return rc != 0 ? rc : blocks_left(left) > 0;
-}
-
 static void print_drain(const struct dfs_id *node, const struct cli_without *left, const char *label, bool as_json)
 {
     char words[CLI_WORDS_BYTES];
-    const char *obstacle = drain_obstacle(left, words);
+    const char *obstacle = cli_drain_obstacle(left, words);
 
     if (left->refusal[0] != '\0')
         (void)fprintf(stderr, "warning: without %s, %s\n", label, dfs_quote_text(left->refusal).text);
@@ -225,16 +137,16 @@ static void print_drain(const struct dfs_id *node, const struct cli_without *lef
                       label, (unsigned long long)left->orphans, cli_plural(left->orphans));
     if (as_json) {
         cli_print_json(json_pack("{s:o, s:b, s:o, s:o, s:s}", "node", cli_json_id(node), "draining", 1, "blocks_left",
-                                 cli_json_number(blocks_left(left)), "bytes_left", cli_json_number(left->thin_bytes),
-                                 "obstacle", obstacle));
+                                 cli_json_number(cli_drain_blocks_left(left)), "bytes_left",
+                                 cli_json_number(left->thin_bytes), "obstacle", obstacle));
         return;
     }
-    if (blocks_left(left) == 0)
+    if (cli_drain_blocks_left(left) == 0)
         (void)printf("%s: all its blocks have enough replicas on other data servers; it can be switched off\n", label);
     else if (obstacle[0] != '\0')
         (void)printf("%s: %s\n", label, obstacle);
     else
-        (void)printf("%s: %s\n", label, drain_left(left, words));
+        (void)printf("%s: %s\n", label, cli_drain_left(left, words));
 }
 
 static int drain(const char *name, bool on, int argc, char **argv)
@@ -274,7 +186,7 @@ static int drain(const char *name, bool on, int argc, char **argv)
         session.quiet = !waits; /* older metadata cannot say how far a drain is */
         rc = cli_without_ask(&session, what, &typed, &left);
         if (rc == 0 && waits)
-            rc = drain_wait(&session, what, &typed, &left);
+            rc = cli_drain_wait(&session, what, &typed, &left);
         dfs_id_print(&order.node, id);
         if (rc <= 1)
             print_drain(&order.node, &left, cli_server_label(labels, id), cli.json);

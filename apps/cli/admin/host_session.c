@@ -5,11 +5,15 @@
 #include "apps/common/map_file.h"
 #include "apps/lib/account.h"
 #include "core/base/mem.h"
+#include "core/wire/host_login.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+/* The client must never try to renew it. */
+#define LOGIN_LIFE_S (INT64_C(365) * 86400)
 
 bool cli_host_session_is_default(const struct cli_options *cli, const char *config_dir)
 {
@@ -41,7 +45,13 @@ static void add_control_hosts(const struct control_local *local, struct dfs_addr
             dfs_addrs_add(addrs, &hosts.at[i].meta);
 }
 
-static enum dfs_status connect_as_host(const struct control_local *local, unsigned timeouts, dfs_time_ns deadline,
+struct manner {
+    unsigned timeouts;
+    dfs_time_ns deadline;
+    bool administers;
+};
+
+static enum dfs_status connect_as_host(const struct control_local *local, struct manner manner,
                                        struct cli_session *session, struct dfs_fault *ret_fault)
 {
     const struct dfs_map_key key = dfs_map_key_of_daemon(&local->meta);
@@ -60,9 +70,13 @@ static enum dfs_status connect_as_host(const struct control_local *local, unsign
     add_control_hosts(local, &account->learned.map.meta);
     /* Time for a server that is starting; and for a failover, another backup or a large checkpoint. */
     account->unreached_after_ns = timeout_ms / 4 * DFS_MILLISECONDS;
-    account->options.give_up_after_ms = timeouts * timeout_ms;
-    account->no_login = true;
-    account->deadline = deadline;
+    account->options.give_up_after_ms = manner.timeouts * timeout_ms;
+    account->no_login = !manner.administers;
+    if (manner.administers) {
+        (void)snprintf(profile->token, sizeof profile->token, DFS_HOST_LOGIN_TOKEN);
+        profile->token_expires_s = (int64_t)(dfs_real_wall() / DFS_SECONDS) + LOGIN_LIFE_S;
+    }
+    account->deadline = manner.deadline;
     const enum dfs_status status = cli_session_connect(session, account, ret_fault);
 
     lib_account_close(account);
@@ -73,13 +87,13 @@ static enum dfs_status connect_as_host(const struct control_local *local, unsign
 enum dfs_status cli_host_session_open(const struct control_local *local, unsigned timeouts, struct cli_session *session,
                                       struct dfs_fault *ret_fault)
 {
-    const enum dfs_status status = connect_as_host(local, timeouts, 0, session, ret_fault);
+    const enum dfs_status status = connect_as_host(local, (struct manner){.timeouts = timeouts}, session, ret_fault);
 
     session->quiet = true; /* it mostly runs unattended, so only the outcome is printed */
     return status;
 }
 
-int cli_host_session_begin(const char *directory, dfs_time_ns deadline, const char *what, struct cli_session *session)
+static int begin(const char *directory, struct manner manner, const char *what, struct cli_session *session)
 {
     struct control_local *local = dfs_alloc_zero(sizeof *local);
     struct dfs_fault fault;
@@ -92,10 +106,21 @@ int cli_host_session_begin(const char *directory, dfs_time_ns deadline, const ch
         status = control_local_read(directory, local, &why);
     if (status != DFS_OK)
         rc = cli_fail(what, status, why.text);
-    else if ((status = connect_as_host(local, 1, deadline, session, &fault)) != DFS_OK)
+    else if ((status = connect_as_host(local, manner, session, &fault)) != DFS_OK)
         rc = cli_fail(what, status, fault.words);
     dfs_free(local);
     return rc;
+}
+
+int cli_host_session_begin(const char *directory, dfs_time_ns deadline, const char *what, struct cli_session *session)
+{
+    return begin(directory, (struct manner){.timeouts = 1, .deadline = deadline}, what, session);
+}
+
+int cli_host_session_administer(const char *directory, dfs_time_ns deadline, const char *what,
+                                struct cli_session *session)
+{
+    return begin(directory, (struct manner){.timeouts = 2, .deadline = deadline, .administers = true}, what, session);
 }
 
 int cli_host_servers_read(const char *directory, const char *what, struct cli_session *session, json_t **ret_servers)

@@ -21,6 +21,7 @@ static void take_without(void *ctx, const struct dfs_client_result *result)
         (void)snprintf(without->objection, sizeof without->objection, "%.*s", (int)page->objection.count,
                        page->objection.at);
     without->unreadable += page->unreadable;
+    without->nowhere_else += page->nowhere_else;
     without->thin += page->thin;
     without->uncompared += page->uncompared;
     without->incomparable += page->incomparable;

@@ -14,9 +14,10 @@ struct cli_stopping {
 /* The sum of all pages of WITHOUT_PAGE. The caller owns `paths`, an array or NULL. */
 struct cli_without {
     uint32_t next;
-    uint64_t unreadable; /* blocks that no other server could send */
-    json_t *paths;       /* of some of them */
-    uint64_t thin;       /* blocks that need more copies on other servers */
+    uint64_t unreadable;   /* blocks that no other server could send */
+    json_t *paths;         /* of some of them */
+    uint64_t nowhere_else; /* blocks of which no other server is known to have a replica */
+    uint64_t thin;         /* blocks that need more copies on other servers */
     uint64_t thin_bytes;
     uint32_t wanted; /* the most copies that one of them needs */
     uint32_t keepers;

@@ -9,6 +9,7 @@
 #include "core/auth/access.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
+#include "apps/common/daemon/probe.h"
 
 #include <netinet/in.h>
 #include <stdio.h>
@@ -21,7 +22,6 @@
 #define NAME "s3" /* of the daemon and of its account */
 
 #define AUTH_ANSWER_MS 30000
-#define READY_ANSWER_S 3
 
 struct local_daemon *local_s3_find(struct local_cluster *cluster)
 {
@@ -282,22 +282,7 @@ enum dfs_status local_s3_prepare(struct local_cluster *cluster, const struct dfs
 
 bool local_s3_is_ready(const struct local_daemon *gateway)
 {
-    static const char request[] = "GET /readyz HTTP/1.0\r\n\r\n";
-    static const char ready[] = "HTTP/1.1 200";
-    const struct sockaddr_in addr = {
-        .sin_family = AF_INET, .sin_port = htons(gateway->http), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    const struct timeval limit = {.tv_sec = READY_ANSWER_S};
-    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    char reply[sizeof ready] = "";
-
-    if (fd < 0)
-        return false;
-    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-    if (connect(fd, (const struct sockaddr *)&addr, sizeof addr) == 0 &&
-        send(fd, request, sizeof request - 1, MSG_NOSIGNAL) > 0)
-        (void)recv(fd, reply, sizeof reply - 1, MSG_WAITALL);
-    (void)close(fd);
-    return strcmp(reply, ready) == 0;
+    return dfs_probe_http((struct dfs_addr){.ip = {[10] = 0xff, 0xff, 127, 0, 0, 1}, .port = gateway->http}, "/readyz");
 }
 
 char *local_s3_endpoint(const struct local_daemon *gateway)

@@ -2,6 +2,7 @@
 
 #include "apps/common/setup/making.h"
 #include "apps/common/control/call.h"
+#include "apps/common/control/primary.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
@@ -10,6 +11,9 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
+
+#define POLL_US 200000
 
 /* The file with one more line. What it had stays as it is, comments too. */
 static enum dfs_status add_line(const char *file, uint32_t number, bool is_lost, struct dfs_why *ret_why)
@@ -116,6 +120,36 @@ static const char *next_step(const char *config_dir)
     return control_has_peers(config_dir) ? "The other control hosts fetch it automatically.\n" : "";
 }
 
+/* This host's agent fetches the new secret from there. */
+static enum dfs_status add_on_primary(const char *config_dir, const char *file, uint32_t *ret_number,
+                                      struct dfs_why *ret_why)
+{
+    const dfs_time_ns until = dfs_time_add(dfs_real_mono(), CONTROL_COMMAND_NS);
+    struct dfs_data_secrets secrets;
+    json_t *reply = NULL;
+    const enum dfs_status status =
+        control_ask_primary(config_dir, json_pack("{s:s}", "verb", "secret"), &reply, ret_why);
+
+    *ret_number = (uint32_t)control_number(reply, "number");
+    json_decref(reply);
+    while (status == DFS_OK) {
+        const bool has_arrived =
+            dfs_data_secrets_read(file, &secrets, NULL) == DFS_OK &&
+            (dfs_data_secrets_next(&secrets) == 0 || dfs_data_secrets_next(&secrets) > *ret_number);
+
+        dfs_wipe(&secrets, sizeof secrets);
+        if (has_arrived)
+            break;
+        if (dfs_real_mono() >= until) {
+            dfs_why_set(ret_why, "data secret %u was created, but this host has not fetched it; start dfs-control",
+                        *ret_number);
+            return DFS_TIMEOUT;
+        }
+        (void)usleep(POLL_US);
+    }
+    return status;
+}
+
 /* *number: the secret to declare lost; 0: a new one is generated, and its number is returned. */
 static enum dfs_status add(const char *config_dir, struct dfs_daemon_config *config, uint32_t *number,
                            struct dfs_why *ret_why)
@@ -134,6 +168,8 @@ static enum dfs_status add(const char *config_dir, struct dfs_daemon_config *con
     status = dfs_become_owner(config->root_secret, config->key, ret_why);
     if (status == DFS_OK)
         status = control_check_member(config_dir, ret_why);
+    if (status == DFS_OK && !is_lost && control_primary_is_elsewhere(config_dir))
+        return add_on_primary(config_dir, config->data_secrets, number, ret_why);
     if (status == DFS_OK && !is_lost)
         status = check_primary(config_dir, ret_why);
     if (status == DFS_OK)

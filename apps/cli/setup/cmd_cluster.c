@@ -5,6 +5,7 @@
 #include "apps/cli/admin/survey.h"
 #include "apps/cli/backup/commands.h"
 #include "apps/cli/cli.h"
+#include "apps/cli/host/init.h"
 #include "apps/cli/setup/cluster_auth.h"
 #include "apps/cli/setup/cluster_metadata.h"
 #include "apps/cli/setup/cluster_secret.h"
@@ -31,6 +32,10 @@
 #define HTTP_STEP 10 /* from a daemon's port to that of its /metrics */
 
 enum {
+    CLUSTER_DISK,
+    CLUSTER_START,
+    CLUSTER_ZONE,
+    CLUSTER_HOST,
     CLUSTER_ADDRESS,
     CLUSTER_CONFIG_DIR,
     CLUSTER_DATA_DIR,
@@ -53,6 +58,10 @@ enum {
 };
 
 static const struct dfs_option cluster_list[] = {
+    [CLUSTER_DISK] = {"disk", 0, "DIR", "an empty directory on a disk, for this host's blocks; can be repeated"},
+    [CLUSTER_START] = {"start", 0, NULL, "enable and start the servers with systemd, and wait until they work"},
+    [CLUSTER_ZONE] = {"zone", 0, "ZONE", "with --disk: failure domain, such as a rack"},
+    [CLUSTER_HOST] = {"host", 0, "NAME", "with --disk: the physical machine, if other hosts share it"},
     [CLUSTER_ADDRESS] = {"address", 0, "HOST[:PORT]",
                          "the name at which others reach this host; default: its host "
                          "name.\n"
@@ -67,7 +76,8 @@ static const struct dfs_option cluster_list[] = {
     [CLUSTER_RECOMMENDED] = CLI_OPTION_RECOMMENDED,
     [CLUSTER_NO_FEATURES] = {"no-features", 0, NULL,
                              "leave all features off, so that clients of 0.2 can read all files; see dfs features"},
-    [CLUSTER_EXPIRES] = {"expires", 0, "TIME", "lifetime of the join token; default: " TOKEN_LIFE},
+    [CLUSTER_EXPIRES] = {"expires", 0, "TIME",
+                         "lifetime of the join token; default: " TOKEN_LIFE ", or 1h with --disk or --start"},
     [CLUSTER_REPLACE] = {"replace", 0, "NAME", "for dfs node join --replace, as the existing data server NAME"},
     [CLUSTER_OUT] = {"out", 0, "DIR", "write the new server's files to this new directory"},
     [CLUSTER_LOST] = {"lost", 0, "NUMBER", "mark secret NUMBER as lost, so that dfs-meta starts without it"},
@@ -90,6 +100,7 @@ struct plan {
     unsigned port;
     struct dfs_id cluster;
     struct dfs_cert ca;
+    struct host_disks disks;
 };
 
 /* What the operator needs next. Shown once. */
@@ -102,6 +113,12 @@ struct made {
 static const char *option_or(const char *given, const char *otherwise)
 {
     return given != NULL ? given : otherwise;
+}
+
+/* Such a command prints a line for dfs join instead of a token for dfs node join. */
+static bool sets_up_host(const struct plan *plan)
+{
+    return plan->given[CLUSTER_DISK] != NULL || plan->given[CLUSTER_START] != NULL;
 }
 
 /* Making the files ------------------------------------------------------------------------------------------------- */
@@ -215,7 +232,7 @@ static int make_stores(const struct plan *plan, struct made *made)
         *option = "--recommended";
     making_password(made->password);
     rc = making_run("dfs-auth", admin, made->password);
-    if (rc == 0)
+    if (rc == 0 && !sets_up_host(plan))
         rc = join_token_make(auth, option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE), made->fingerprint, NULL, false,
                              made->token);
     if (rc == 0)
@@ -402,6 +419,40 @@ static int init(struct plan *plan)
     return rc;
 }
 
+static int create_for_host(void *ctx, const char *address)
+{
+    struct plan *plan = ctx;
+    const struct cli_options *own = plan->cli;
+    struct cli_options cli = *own;
+
+    cli.json = true;
+    plan->cli = &cli;
+    plan->given[CLUSTER_ADDRESS] = address;
+    const int rc = init(plan);
+
+    plan->cli = own;
+    return rc;
+}
+
+static int init_host(struct plan *plan)
+{
+    if (plan->disks.count == 0 && (plan->given[CLUSTER_ZONE] != NULL || plan->given[CLUSTER_HOST] != NULL))
+        return cli_bad_usage(plan->cli, "--zone and --host require --disk");
+    if (!sets_up_host(plan))
+        return init(plan);
+    return host_init(&(struct host_init){.cli = plan->cli,
+                                         .config_dir = plan->config_dir,
+                                         .address = plan->given[CLUSTER_ADDRESS],
+                                         .life = plan->given[CLUSTER_EXPIRES],
+                                         .zone = plan->given[CLUSTER_ZONE],
+                                         .machine = plan->given[CLUSTER_HOST],
+                                         .disks = &plan->disks,
+                                         .starts = plan->given[CLUSTER_START] != NULL,
+                                         .exists = is_complete(plan),
+                                         .create = create_for_host,
+                                         .ctx = plan});
+}
+
 /* dfs cluster token ------------------------------------------------------------------------------------------------ */
 
 static void take_without(void *ctx, const struct dfs_client_result *result)
@@ -541,53 +592,63 @@ static int scenario(const struct plan *plan)
     return cli_cluster_scenario(plan->cli);
 }
 
-int cli_cluster(int argc, char **argv)
+static int run(struct plan *plan, struct cli_options *cli, int argc, char **argv)
 {
-    struct plan plan = {.port = 0};
-    struct cli_options cli;
     const char *verb;
     int at;
     int rc;
 
-    cli_options_init(&cli, "cluster", cluster_list, sizeof cluster_list / sizeof cluster_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        plan.given[at] = option_or(cli.options.value, "");
+    cli_options_init(cli, "cluster", cluster_list, sizeof cluster_list / sizeof cluster_list[0]);
+    while ((at = cli_options_next(cli, argc, argv)) >= 0) {
+        plan->given[at] = option_or(cli->options.value, "");
+        if (at == CLUSTER_DISK && (rc = host_disks_add(&plan->disks, cli, cli->options.value)) >= 0)
+            return rc;
+    }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 1, 2, "subcommand");
+    rc = cli_check_arguments(cli, 1, 2, "subcommand");
     if (rc >= 0)
         return rc;
-    plan.cli = &cli;
-    plan.config_dir = option_or(plan.given[CLUSTER_CONFIG_DIR], SERVICE_CONFIG_DIR);
-    verb = cli.subcommand;
+    plan->cli = cli;
+    plan->config_dir = option_or(plan->given[CLUSTER_CONFIG_DIR], SERVICE_CONFIG_DIR);
+    verb = cli->subcommand;
     for (size_t i = 0; i < sizeof archive_verbs / sizeof archive_verbs[0]; i++)
         if (strcmp(verb, archive_verbs[i].name) == 0)
-            return run_archive_verb(&plan, &archive_verbs[i]);
+            return run_archive_verb(plan, &archive_verbs[i]);
     if (strcmp(verb, "scenario") == 0)
-        return scenario(&plan);
+        return scenario(plan);
     if (strcmp(verb, "metadata") == 0 || strcmp(verb, "auth") == 0) {
-        if (cli.options.arguments_count != 2 || plan.given[CLUSTER_OUT] == NULL)
-            return cli_bad_usage(&cli, "%s: requires the argument HOST and the option --out DIR", verb);
-        if (control_has_peers(plan.config_dir))
-            return cli_bad_usage(&cli, "%s: this cluster has control hosts; add one with: dfs control token NAME",
-                                 verb);
+        if (cli->options.arguments_count != 2 || plan->given[CLUSTER_OUT] == NULL)
+            return cli_bad_usage(cli, "%s: requires the argument HOST and the option --out DIR", verb);
+        if (control_has_peers(plan->config_dir))
+            return cli_bad_usage(cli, "%s: this cluster has control hosts; add one with: dfs control token NAME", verb);
         if (verb[0] == 'a') {
-            rc = check_plan(&plan);
+            rc = check_plan(plan);
             return rc >= 0 ? rc
-                           : cluster_auth(&cli, plan.config_dir, cli.options.arguments[1], plan.address,
-                                          plan.given[CLUSTER_OUT]);
+                           : cluster_auth(cli, plan->config_dir, cli->options.arguments[1], plan->address,
+                                          plan->given[CLUSTER_OUT]);
         }
-        return cluster_metadata(&cli, plan.config_dir, cli.options.arguments[1], plan.given[CLUSTER_OUT]);
+        return cluster_metadata(cli, plan->config_dir, cli->options.arguments[1], plan->given[CLUSTER_OUT]);
     }
-    if (cli.options.arguments_count > 1)
-        return cli_bad_usage(&cli, "unexpected argument \"%s\"", dfs_quote_text(cli.options.arguments[1]).text);
+    if (cli->options.arguments_count > 1)
+        return cli_bad_usage(cli, "unexpected argument \"%s\"", dfs_quote_text(cli->options.arguments[1]).text);
     if (strcmp(verb, "init") == 0) {
-        plan.data_dir = dfs_path_absolute(option_or(plan.given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR));
-        rc = init(&plan);
-        dfs_free(plan.data_dir);
+        plan->data_dir = dfs_path_absolute(option_or(plan->given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR));
+        rc = init_host(plan);
+        dfs_free(plan->data_dir);
         return rc;
     }
     if (strcmp(verb, "token") == 0)
-        return token(&plan);
-    return cluster_secret(&cli, plan.config_dir, plan.given[CLUSTER_LOST]);
+        return token(plan);
+    return cluster_secret(cli, plan->config_dir, plan->given[CLUSTER_LOST]);
+}
+
+int cli_cluster(int argc, char **argv)
+{
+    struct plan plan = {.port = 0};
+    struct cli_options cli;
+    const int rc = run(&plan, &cli, argc, argv);
+
+    host_disks_close(&plan.disks);
+    return rc;
 }

@@ -340,7 +340,7 @@ static void print_shortfall(const struct control_hosts *hosts)
     if (hosts->count == 0 && hosts->is_shared)
         (void)printf("This cluster has no control hosts: its journal is in an external etcd.\n");
     else if (missing > 0)
-        (void)printf("To survive the loss of a host, add %d more control host%s: dfs control token NAME...\n", missing,
+        (void)printf("To survive the loss of a host, add %d more control host%s: dfs host token --control\n", missing,
                      cli_plural((uint64_t)missing));
     else if (full < 2)
         (void)printf("To survive the loss of a host, add a control host that is not a witness.\n");

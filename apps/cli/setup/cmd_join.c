@@ -2,6 +2,10 @@
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/cli.h"
 #include "apps/cli/setup/join_token.h"
+#include "apps/cli/setup/neighbors.h"
+#include "apps/cli/setup/node_join.h"
+#include "apps/common/control/host_token.h"
+#include "apps/common/own_address.h"
 #include "apps/common/os/json_file.h"
 #include "apps/common/setup/service.h"
 #include "apps/common/auth/ask_auth.h"
@@ -15,10 +19,6 @@
 #include "core/base/mem.h"
 #include "net_real/ca_fetch.h"
 
-#include <arpa/inet.h>
-#include <dirent.h>
-#include <ifaddrs.h>
-#include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,7 +27,6 @@
 #include <fcntl.h>
 #include <sys/statvfs.h>
 
-#define HTTP_STEP 10 /* from a daemon's port to that of its /metrics */
 #define PEM_FILE_BYTES_MAX (256 * 1024)
 
 enum {
@@ -59,8 +58,7 @@ static const struct dfs_option join_list[] = {
         {"address", 0, "HOST",
          "the address at which clients reach this host; default: the local address of its connection to the cluster"},
     [JOIN_PORT] = {"port", 0, "PORT",
-                   "port to listen on; default: " DFS_PORT_DATA
-                   ", or the next port that no data server on this host uses"},
+                   "port to listen on; default: " DFS_PORT_DATA ", or the next one that no server of this host needs"},
     [JOIN_METADATA] = {"metadata", 0, "HOST:PORT[,...]",
                        "addresses of the metadata servers; default: the auth servers' hosts, on the next higher port"},
     [JOIN_CONFIG_DIR] = {"config-dir", 0, "DIR",
@@ -79,90 +77,13 @@ struct join {
     char advertise[DFS_ADDRESS_TEXT_BYTES];
     unsigned port;
     struct join_token token;
-    struct dfs_id replaced; /* with --replace */
-    bool is_loopback;       /* the address was not given, and only this host can reach it */
+    struct dfs_id replaced;                 /* with --replace */
+    const char *server_name;                /* NULL: derived from the options */
+    const struct node_certifier *certifier; /* NULL: the auth server */
+    bool is_loopback;                       /* the address was not given, and only this host can reach it */
 };
 
-/* The host's other servers ----------------------------------------------------------------------------------------- */
-
-static unsigned port_of(json_t *config)
-{
-    const char *listen = json_string_value(json_object_get(config, "listen"));
-    const char *colon = listen != NULL ? strrchr(listen, ':') : NULL;
-
-    return colon != NULL ? (unsigned)strtoul(colon + 1, NULL, 10) : 0;
-}
-
-/* true: this host has a data server already, which is called by the host's name. */
-static bool has_others(const char *config_dir)
-{
-    DIR *open = opendir(config_dir);
-    const struct dirent *entry;
-    bool found = false;
-
-    while (open != NULL && !found && (entry = readdir(open)) != NULL) {
-        char *path = dfs_path_join(config_dir, entry->d_name);
-        json_t *config = dfs_json_file_load(path, NULL);
-
-        found = json_object_get(config, "metadata") != NULL; /* only data servers have this key */
-        json_decref(config);
-        dfs_free(path);
-    }
-    if (open != NULL)
-        (void)closedir(open);
-    return found;
-}
-
-/* The lowest port from the default one on that no configuration of this host has, for TCP or /metrics. */
-static unsigned find_port(const char *config_dir)
-{
-    bool used[1000] = {false};
-    const unsigned first = (unsigned)strtoul(DFS_PORT_DATA, NULL, 10);
-    DIR *open = opendir(config_dir);
-    const struct dirent *entry;
-    unsigned at = 0;
-
-    while (open != NULL && (entry = readdir(open)) != NULL) {
-        char *path = dfs_path_join(config_dir, entry->d_name);
-        json_t *config = dfs_json_file_load(path, NULL);
-        const unsigned port = port_of(config);
-
-        for (unsigned step = 0; step <= HTTP_STEP; step += HTTP_STEP)
-            if (port + step >= first && port + step - first < sizeof used)
-                used[port + step - first] = true;
-        json_decref(config);
-        dfs_free(path);
-    }
-    if (open != NULL)
-        (void)closedir(open);
-    while (at + HTTP_STEP < sizeof used && (used[at] || used[at + HTTP_STEP]))
-        at++;
-    return first + at;
-}
-
 /* Address ---------------------------------------------------------------------------------------------------------- */
-
-/* Counts the IPv4 addresses at which other hosts may reach this one, and puts the last into `addr`. */
-static unsigned find_routable(struct dfs_addr *addr)
-{
-    struct ifaddrs *all = NULL;
-    struct sockaddr_in v4;
-    unsigned count = 0;
-
-    if (getifaddrs(&all) != 0)
-        return 0;
-    for (const struct ifaddrs *at = all; at != NULL; at = at->ifa_next) {
-        if (at->ifa_addr == NULL || at->ifa_addr->sa_family != AF_INET ||
-            (at->ifa_flags & (IFF_UP | IFF_LOOPBACK)) != IFF_UP)
-            continue;
-        memcpy(&v4, at->ifa_addr, sizeof v4);
-        *addr = (struct dfs_addr){.ip = {[10] = 0xff, [11] = 0xff}};
-        memcpy(addr->ip + 12, &v4.sin_addr, sizeof v4.sin_addr);
-        count++;
-    }
-    freeifaddrs(all);
-    return count;
-}
 
 /* true: the operator typed a loopback address, and not a host name that /etc/hosts maps to one. */
 static bool names_loopback(const char *auth)
@@ -173,7 +94,7 @@ static bool names_loopback(const char *auth)
 /* `self` is the local address of the connection to the auth server. */
 static enum dfs_status choose_address(struct join *join, struct dfs_addr self, struct dfs_why *ret_why)
 {
-    if (dfs_address_is_loopback(&self) && !names_loopback(join->auth) && find_routable(&self) > 1) {
+    if (dfs_address_is_loopback(&self) && !names_loopback(join->auth) && dfs_address_guess(&self) > 1) {
         dfs_why_set(ret_why,
                     "%.200s resolves to a loopback address, and this host has several other addresses; "
                     "specify the one at which clients reach it with --address",
@@ -206,27 +127,23 @@ static enum dfs_status keep_ca(const struct join *join, const char *ca, struct d
     return status;
 }
 
-/* Gets CA and certificate, and writes them. Certificate and key are in one file, so that they can be replaced at once. */
-static enum dfs_status get_certificate(struct join *join, struct dfs_why *ret_why)
+/* The caller frees both texts. */
+static enum dfs_status enroll(struct join *join, const struct dfs_cert *own, const char *public_key, char **ret_ca,
+                              char **ret_certificate, struct dfs_why *ret_why)
 {
     struct dfs_ca_fetched ca = {.certificate = NULL};
     struct dfs_enrolled enrolled = {.certificate = NULL};
-    struct dfs_cert own = {NULL, NULL};
-    char *public_key = NULL;
     struct dfs_waiting *waiting = dfs_waiting_start("dfs: waiting for the auth server at %s", join->auth);
     enum dfs_status status = cluster_ca(join->auth, join->token.fingerprint, &ca, ret_why);
 
     if (status == DFS_OK && join->advertise[0] == '\0')
         status = choose_address(join, ca.self, ret_why);
-    if (status == DFS_OK)
-        status = dfs_cert_self_signed(join->name, &own);
     if (status == DFS_OK) {
         const struct dfs_auth_at at = {.servers = join->auth,
                                        .ca = {.text = ca.certificate},
-                                       .certificate = {.text = own.certificate},
-                                       .key = {.text = own.key}};
+                                       .certificate = {.text = own->certificate},
+                                       .key = {.text = own->key}};
 
-        public_key = dfs_cert_public_key(own.key);
         status = dfs_enroll(&at, join->token.name, join->token.secret, public_key, &enrolled, ret_why);
     }
     dfs_waiting_stop(waiting);
@@ -234,20 +151,38 @@ static enum dfs_status get_certificate(struct join *join, struct dfs_why *ret_wh
         dfs_why_set(ret_why, "the auth server does not support --replace; upgrade it");
         status = DFS_REFUSED;
     }
+    *ret_ca = ca.certificate;
+    *ret_certificate = enrolled.certificate;
+    return status;
+}
+
+/* Gets CA and certificate, and writes them. Certificate and key are in one file, so that they can be replaced at once. */
+static enum dfs_status get_certificate(struct join *join, struct dfs_why *ret_why)
+{
+    const struct node_certifier *certifier = join->certifier;
+    struct dfs_cert own = {NULL, NULL};
+    char *ca = NULL;
+    char *certificate = NULL;
+    enum dfs_status status = dfs_cert_self_signed(join->name, &own);
+    char *public_key = status == DFS_OK ? dfs_cert_public_key(own.key) : NULL;
+
     if (status == DFS_OK)
-        status = keep_ca(join, ca.certificate, ret_why);
+        status = certifier != NULL ? certifier->issue(certifier->ctx, public_key, &certificate, ret_why)
+                                   : enroll(join, &own, public_key, &ca, &certificate, ret_why);
+    if (status == DFS_OK)
+        status = keep_ca(join, certifier != NULL ? certifier->ca : ca, ret_why);
     if (status == DFS_OK) {
         struct dfs_conf_text both = {0};
 
-        dfs_conf_text_add(&both, "%s", enrolled.certificate);
+        dfs_conf_text_add(&both, "%s", certificate);
         dfs_conf_text_add(&both, "%s", own.key);
         status = making_text(join->config_dir, join->name, ".pem", both.bytes, ret_why);
         dfs_wipe(both.bytes, strlen(both.bytes));
         dfs_conf_text_close(&both);
     }
     dfs_free(public_key);
-    dfs_free(ca.certificate);
-    dfs_free(enrolled.certificate);
+    dfs_free(ca);
+    dfs_free(certificate);
     dfs_cert_close(&own);
     return status;
 }
@@ -263,32 +198,40 @@ static void keep_settings(const struct join *join, json_t *old, json_t *config)
                    {"zone", JOIN_ZONE},      {"host", JOIN_HOST},         {"name", JOIN_NAME},
                    {"data_dir", JOIN_DISK},  {"certificate", JOIN_TOKEN}, {"key", JOIN_TOKEN}};
 
-    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++)
-        if (join->given[changes[i].option] != NULL)
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+        if (join->given[changes[i].option] == NULL)
+            continue;
+        if (json_object_get(config, changes[i].key) == NULL)
+            (void)json_object_del(old, changes[i].key);
+        else
             (void)json_object_set(old, changes[i].key, json_object_get(config, changes[i].key));
+    }
     (void)json_object_clear(config);
     (void)json_object_update(config, old);
 }
-
-/* A new server's configuration has this ending until its store exists, so that an interrupted join can be repeated. */
-#define UNFINISHED ".joining"
 
 /* `old` is the server's present configuration, or NULL. */
 static enum dfs_status write_config(const struct join *join, json_t *old, struct dfs_why *ret_why)
 {
     char listen[32];
     char http[32];
+    json_t *others = neighbors_data_servers(join->config_dir);
+    const bool has_others = json_object_size(others) > 0;
     json_t *config;
 
-    (void)snprintf(listen, sizeof listen, "%s:%u", making_wildcard(join->advertise), join->port);
-    (void)snprintf(http, sizeof http, "127.0.0.1:%u", join->port + HTTP_STEP);
-    config = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:s+, s:s+, s:s}", "listen", listen, "http", http, "advertise",
-                       join->advertise, "auth", join->auth, "metadata", join->metadata, "ca", "ca.pem", "certificate",
-                       join->name, ".pem", "key", join->name, ".pem", "data_dir", join->disk);
+    json_decref(others);
+    (void)snprintf(listen, sizeof listen, "%s:%u",
+                   making_wildcard(join->advertise[0] != '\0' ? join->advertise : join->auth), join->port);
+    (void)snprintf(http, sizeof http, "127.0.0.1:%u", join->port + NEIGHBORS_HTTP_STEP);
+    /* Without "advertise", the server follows its host's address. */
+    config = json_pack("{s:s, s:s, s:s*, s:s, s:s, s:s, s:s+, s:s+, s:s}", "listen", listen, "http", http, "advertise",
+                       join->given[JOIN_ADDRESS] != NULL ? join->advertise : NULL, "auth", join->auth, "metadata",
+                       join->metadata, "ca", "ca.pem", "certificate", join->name, ".pem", "key", join->name, ".pem",
+                       "data_dir", join->disk);
     /* The first server of a host is called by the host's name, which is the default. */
-    if (join->given[JOIN_NAME] != NULL) {
-        (void)json_object_set_new(config, "name", json_string(join->name));
-    } else if (has_others(join->config_dir)) {
+    if (join->server_name != NULL) {
+        (void)json_object_set_new(config, "name", json_string(join->server_name));
+    } else if (has_others) {
         char name[DFS_SERVER_NAME_BYTES_MAX + 1] = "";
         char own[DFS_SERVER_NAME_BYTES_MAX / 2] = "";
 
@@ -302,7 +245,7 @@ static enum dfs_status write_config(const struct join *join, json_t *old, struct
         (void)json_object_set_new(config, "host", json_string(join->given[JOIN_HOST]));
     if (old != NULL)
         keep_settings(join, old, config);
-    return making_json(join->config_dir, join->name, old != NULL ? ".json" : UNFINISHED, config, ret_why);
+    return making_json(join->config_dir, join->name, old != NULL ? ".json" : NODE_JOIN_UNFINISHED, config, ret_why);
 }
 
 /* Joining ---------------------------------------------------------------------------------------------------------- */
@@ -325,14 +268,14 @@ static void say(const struct join *join, const char *what)
                      "Without systemd:  dfs-data --config %s/%s.json\n",
                      join->name, what, join->name, join->config_dir, join->name);
     if (!join->cli->json && join->is_loopback)
-        (void)printf("Only this host can reach it, at %s. For other hosts, change \"advertise\" in that file.\n",
+        (void)printf("Only this host can reach it, at %s. For other hosts, set \"advertise\" in that file.\n",
                      join->advertise);
 }
 
 /* The disk has its store. Returns the exit code. */
 static int finish_config(const struct join *join)
 {
-    char *file = file_of(join, UNFINISHED);
+    char *file = file_of(join, NODE_JOIN_UNFINISHED);
     json_t *config = dfs_json_file_load(file, NULL);
     struct dfs_why why;
     enum dfs_status status = DFS_OK;
@@ -346,7 +289,7 @@ static int finish_config(const struct join *join)
     }
     json_decref(config);
     dfs_free(file);
-    return status == DFS_OK ? 0 : cli_fail("node join", status, why.text);
+    return status == DFS_OK ? 0 : cli_fail("JOIN", status, why.text);
 }
 
 /* dfs-data would wait for such a disk indefinitely. */
@@ -367,7 +310,7 @@ static enum dfs_status check_writable(const char *disk, struct dfs_why *ret_why)
 /* Makes the store on the disk, which tells an empty disk from one that is not mounted. */
 static int make_store(const struct join *join, bool is_new)
 {
-    char *config = file_of(join, is_new ? UNFINISHED : ".json");
+    char *config = file_of(join, is_new ? NODE_JOIN_UNFINISHED : ".json");
     const char *const arguments[] = {"--config", config, "--make-store", "--log-level", "error", NULL};
     const int rc = making_run("dfs-data", arguments, NULL);
 
@@ -416,7 +359,7 @@ static int check_owners(const struct join *join, const char *config, bool has_st
     if (has_store && (!replaces || (has_owner && !dfs_id_equal(&owner, &join->replaced))))
         return cli_bad_usage(join->cli,
                              "%s already belongs to a data server%s; to adopt it with its blocks, use --replace with "
-                             "a token from: dfs cluster token --replace %s",
+                             "a token from: dfs cluster token --replace %s. If that server was removed, use dfs join",
                              join->disk, replaces ? " other than the token's" : "", id);
     if (dfs_directory_is_locked(join->disk))
         return cli_bad_usage(join->cli, "%s is in use by a running server; stop it, and retry", join->disk);
@@ -447,7 +390,7 @@ static int add(struct join *join, json_t *old, bool has_store)
     if (status == DFS_OK)
         status = write_config(join, old, &why);
     if (status != DFS_OK)
-        return cli_fail("node join", status, why.text);
+        return cli_fail("JOIN", status, why.text);
     const int rc = make_store(join, old == NULL);
 
     if (rc == 0 && !has_store && replaces_last_replicas(join))
@@ -484,20 +427,23 @@ static unsigned default_port(const struct join *join)
 {
     char *file = file_of(join, ".json");
     json_t *old = join->given[JOIN_REPLACE] != NULL ? dfs_json_file_load(file, NULL) : NULL;
-    const unsigned port = port_of(old);
+    const unsigned port = neighbors_port_of(old, "listen");
 
     json_decref(old);
     dfs_free(file);
-    return port != 0 ? port : find_port(join->config_dir);
+    return port != 0 ? port : neighbors_data_port(join->config_dir);
 }
 
-/* Returns -1 to go on, otherwise the exit code. */
-static int take(struct join *join)
+bool node_join_name_is_free(const char *name)
+{
+    return name[0] != '\0' && dfs_words_find("auth|meta|ca|restored", name) < 0;
+}
+
+/* These return -1 to continue, otherwise the exit code. */
+
+static int take_token(struct join *join)
 {
     const struct cli_options *cli = join->cli;
-    const char *cluster = cli->options.arguments[0];
-    const char *metadata = join->given[JOIN_METADATA];
-    struct dfs_address_list list;
     struct dfs_why why;
 
     if (join->given[JOIN_TOKEN] == NULL)
@@ -510,10 +456,22 @@ static int take(struct join *join)
     if (strncmp(join->token.name, CONTROL_TOKEN_PREFIX, strlen(CONTROL_TOKEN_PREFIX)) == 0)
         return cli_bad_usage(
             cli, "--token: this token is for a control host; create one for data servers with: dfs cluster token");
+    if (strncmp(join->token.name, HOST_TOKEN_PREFIX, strlen(HOST_TOKEN_PREFIX)) == 0)
+        return cli_bad_usage(cli, "--token: this token is for a whole host; use it with dfs join");
     if (dfs_auth_token_replaces(dfs_text_of(join->token.name), &join->replaced) != (join->given[JOIN_REPLACE] != NULL))
         return cli_bad_usage(cli, join->given[JOIN_REPLACE] != NULL
                                       ? "--replace requires a token for that server: dfs cluster token --replace NAME"
                                       : "--token: this token replaces an existing data server; add --replace");
+    return -1;
+}
+
+static int take(struct join *join, const char *cluster)
+{
+    const struct cli_options *cli = join->cli;
+    const char *metadata = join->given[JOIN_METADATA];
+    struct dfs_address_list list;
+    struct dfs_why why;
+
     if (cluster_addresses(cluster, 0, join->auth, &why) != DFS_OK ||
         cluster_addresses(cluster, 1, join->metadata, &why) != DFS_OK)
         return cli_bad_usage(cli, "\"%s\": %s", dfs_quote_text(cluster).text, why.text);
@@ -523,21 +481,50 @@ static int take(struct join *join)
         (void)snprintf(join->metadata, sizeof join->metadata, "%s", metadata);
     join->disk = dfs_path_absolute(join->given[JOIN_DISK]);
     join->name = dfs_path_base(join->given[JOIN_NAME] != NULL ? join->given[JOIN_NAME] : join->disk);
-    if (join->name[0] == '\0' || strcmp(join->name, "auth") == 0 || strcmp(join->name, "meta") == 0 ||
-        strcmp(join->name, "ca") == 0 || strcmp(join->name, "restored") == 0 ||
+    if (!node_join_name_is_free(join->name) ||
         (join->given[JOIN_NAME] != NULL && strchr(join->given[JOIN_NAME], '/') != NULL))
         return cli_bad_usage(cli, "invalid data server name \"%s\"; use another --name",
                              dfs_quote_text(join->name).text);
     join->port =
         join->given[JOIN_PORT] != NULL ? (unsigned)strtoul(join->given[JOIN_PORT], NULL, 10) : default_port(join);
-    if (join->port == 0 || join->port + HTTP_STEP > UINT16_MAX)
-        return cli_bad_usage(cli, "--port must be a number from 1 to %d", UINT16_MAX - HTTP_STEP);
+    if (join->port == 0 || join->port + NEIGHBORS_HTTP_STEP > UINT16_MAX)
+        return cli_bad_usage(cli, "--port must be a number from 1 to %d", UINT16_MAX - NEIGHBORS_HTTP_STEP);
     if (join->given[JOIN_ADDRESS] != NULL) {
         (void)snprintf(join->advertise, sizeof join->advertise, "%.200s:%u", join->given[JOIN_ADDRESS], join->port);
         if (dfs_address_check(join->advertise, &why) != DFS_OK)
             return cli_bad_usage(cli, "--address: %s", why.text);
     }
     return -1;
+}
+
+static int take_and_run(struct join *join, const char *cluster)
+{
+    int rc = take(join, cluster);
+
+    if (rc < 0)
+        rc = run(join);
+    dfs_free(join->disk);
+    dfs_free(join->name);
+    return rc;
+}
+
+int node_join(const struct cli_options *cli, const struct node_join_options *options)
+{
+    struct join join = {.cli = cli,
+                        .config_dir = options->config_dir,
+                        .server_name = options->server_name,
+                        .certifier = &options->certifier,
+                        .given = {[JOIN_TOKEN] = "",
+                                  [JOIN_DISK] = options->disk,
+                                  [JOIN_REPLACE] = options->replaced != NULL ? "" : NULL,
+                                  [JOIN_NAME] = options->file_name,
+                                  [JOIN_ZONE] = options->zone,
+                                  [JOIN_HOST] = options->host,
+                                  [JOIN_ADDRESS] = options->address}};
+
+    if (options->replaced != NULL)
+        join.replaced = *options->replaced;
+    return take_and_run(&join, options->cluster);
 }
 
 int cli_node_join(int argc, char **argv)
@@ -557,11 +544,10 @@ int cli_node_join(int argc, char **argv)
         return rc;
     join.cli = &cli;
     join.config_dir = join.given[JOIN_CONFIG_DIR] != NULL ? join.given[JOIN_CONFIG_DIR] : SERVICE_CONFIG_DIR;
-    rc = take(&join);
+    join.server_name = join.given[JOIN_NAME];
+    rc = take_token(&join);
     if (rc < 0)
-        rc = run(&join);
+        rc = take_and_run(&join, cli.options.arguments[0]);
     dfs_wipe(&join.token, sizeof join.token);
-    dfs_free(join.disk);
-    dfs_free(join.name);
     return rc;
 }

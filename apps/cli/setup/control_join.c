@@ -1,6 +1,10 @@
 #include "apps/cli/setup/control_join.h"
 
 #include "apps/cli/setup/join_token.h"
+#include "apps/cli/setup/neighbors.h"
+#include "apps/common/control/host_token.h"
+#include "apps/common/control/moves.h"
+#include "apps/common/own_address.h"
 #include "apps/common/setup/service.h"
 #include "apps/common/auth/authority.h"
 #include "apps/common/control/call.h"
@@ -11,15 +15,12 @@
 #include "core/base/mem.h"
 #include "net_real/ca_fetch.h"
 
-#include <arpa/inet.h>
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#define HTTP_STEP 10 /* from a daemon's port to that of its /metrics */
 
 struct join {
     const struct control_join_options *options;
@@ -35,6 +36,7 @@ struct join {
     struct control_hosts hosts;
     int index;
     struct control_local local;
+    bool is_former; /* it has a control host's files, but the cluster does not list it */
     struct dfs_why why;
 };
 
@@ -45,22 +47,19 @@ static const char *const stores[] = {"auth", "meta", "etcd"};
 
 static enum dfs_status check_token(struct join *join)
 {
-    char text[FINGERPRINT_TEXT_BYTES];
-    uint8_t fingerprint[DFS_FINGERPRINT_BYTES];
     const bool is_token = join_token_parse(join->options->token, &join->token, NULL) == DFS_OK;
+    const bool is_for_host = strncmp(join->token.name, HOST_TOKEN_PREFIX, strlen(HOST_TOKEN_PREFIX)) == 0;
 
+    if (is_for_host) {
+        dfs_why_set(&join->why, "this token is for a whole host; use it with dfs join");
+        return DFS_BAD_USAGE;
+    }
     if (!is_token || strncmp(join->token.name, CONTROL_TOKEN_PREFIX, strlen(CONTROL_TOKEN_PREFIX)) != 0) {
         dfs_why_set(&join->why, "%s; create a control token with: dfs control token NAME",
                     is_token ? "this token is for data servers" : "the token is incomplete or malformed");
         return DFS_BAD_USAGE;
     }
-    if (fingerprint_of_file(control_path(join->directory, "ca.pem").text, text, NULL) == DFS_OK &&
-        fingerprint_parse(text, fingerprint) && memcmp(fingerprint, join->token.fingerprint, sizeof fingerprint) != 0) {
-        dfs_why_set(&join->why, "this host belongs to another cluster: %s/ca.pem does not match the token",
-                    join->directory);
-        return DFS_WRONG_CLUSTER;
-    }
-    return DFS_OK;
+    return join_token_check_cluster(&join->token, join->directory, &join->why);
 }
 
 static bool has_files(const char *directory)
@@ -80,7 +79,7 @@ static enum dfs_status check_host(struct join *join)
 {
     if (control_find_etcd(&join->program, &join->why) != DFS_OK)
         return DFS_BAD_CONFIG;
-    if (control_has(join->directory, CONTROL_JOIN_FILE) || control_has(join->directory, CONTROL_REMOVED_FILE))
+    if (control_has(join->directory, CONTROL_JOIN_FILE) || join->is_former)
         return DFS_OK;
     if (control_has(join->directory, "auth.json") || control_has(join->directory, "meta.json")) {
         dfs_why_set(&join->why, "%s already configures an auth or metadata server; run this command on a new host",
@@ -104,9 +103,10 @@ static enum dfs_status resolve(const char *typed, struct dfs_addr *ret_addr, str
 
     if (status == DFS_OK)
         status = dfs_address_resolve(text, ret_addr, ret_why);
-    if (status == DFS_OK && (ret_addr->port <= CONTROL_PORT_PEER || ret_addr->port >= UINT16_MAX - HTTP_STEP)) {
+    if (status == DFS_OK &&
+        (ret_addr->port <= CONTROL_PORT_PEER || ret_addr->port >= UINT16_MAX - NEIGHBORS_HTTP_STEP)) {
         dfs_why_set(ret_why, "%s: the port must be from %d to %d", text, CONTROL_PORT_PEER + 1,
-                    UINT16_MAX - HTTP_STEP - 1);
+                    UINT16_MAX - NEIGHBORS_HTTP_STEP - 1);
         status = DFS_BAD_USAGE;
     }
     return status;
@@ -114,25 +114,7 @@ static enum dfs_status resolve(const char *typed, struct dfs_addr *ret_addr, str
 
 int control_bind_error(const struct dfs_addr *addr)
 {
-    struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(addr->port)};
-    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(addr->port)};
-    const int on = 1;
-
-    memcpy(&v4.sin_addr, addr->ip + 12, sizeof v4.sin_addr);
-    memcpy(&v6.sin6_addr, addr->ip, sizeof v6.sin6_addr);
-    if (dfs_address_is_ipv4(addr) ? v4.sin_addr.s_addr == 0 : IN6_IS_ADDR_UNSPECIFIED(&v6.sin6_addr))
-        return EADDRNOTAVAIL;
-    const int fd = socket(dfs_address_is_ipv4(addr) ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    if (fd < 0)
-        return errno;
-    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    const int rc = dfs_address_is_ipv4(addr) ? bind(fd, (struct sockaddr *)&v4, sizeof v4)
-                                             : bind(fd, (struct sockaddr *)&v6, sizeof v6);
-    const int error = rc == 0 ? 0 : errno;
-
-    (void)close(fd);
-    return error;
+    return dfs_address_is_wildcard(addr) ? EADDRNOTAVAIL : dfs_address_bind_error(addr);
 }
 
 static enum dfs_status check_ports(struct join *join)
@@ -269,6 +251,7 @@ static enum dfs_status clear_removed_host(struct join *join)
 {
     static const char *const files[] = {CONTROL_HOST_FILE,
                                         CONTROL_TOKENS_FILE,
+                                        CONTROL_MOVES_FILE,
                                         CONTROL_RESTORED_FILE,
                                         "auth.json",
                                         "meta.json",
@@ -278,8 +261,10 @@ static enum dfs_status clear_removed_host(struct join *join)
                                         "auth.json" DFS_ORDER_REMOVED,
                                         "meta.json" DFS_ORDER_REMOVED,
                                         CONTROL_REMOVED_FILE};
-    enum dfs_status status = DFS_OK;
+    /* An interrupted join must not leave a control host without its stores. */
+    enum dfs_status status = control_write_text(join->directory, CONTROL_REMOVED_FILE, "", &join->why);
 
+    (void)host_token_revoke_all(join->directory);
     for (size_t i = 0; i < STORES && status == DFS_OK; i++)
         if (has_files(control_path(join->data_dir, stores[i]).text))
             status = control_set_aside(control_path(join->data_dir, stores[i]).text, &join->why);
@@ -348,8 +333,9 @@ static enum dfs_status write_server(struct join *join, enum dfs_role role)
     (void)json_object_update_new(
         config, json_pack("{s:o, s:o, s:s, s:s+, s:s+, s:s}", "listen",
                           json_sprintf("%s:%d", dfs_address_is_ipv4(&join->own) ? "0.0.0.0" : "[::]", port), "http",
-                          json_sprintf("%s:%d", is_http_open ? "0.0.0.0" : "127.0.0.1", port + HTTP_STEP), "ca",
-                          "ca.pem", "certificate", name, ".pem", "key", name, ".key", "data_dir",
+                          json_sprintf("%s:%u", is_http_open ? "0.0.0.0" : "127.0.0.1",
+                                       neighbors_http_port(join->directory, (unsigned)port + NEIGHBORS_HTTP_STEP)),
+                          "ca", "ca.pem", "certificate", name, ".pem", "key", name, ".key", "data_dir",
                           control_path(join->data_dir, name).text));
     if (role == DFS_ROLE_AUTH) {
         (void)json_object_update_new(
@@ -370,7 +356,7 @@ static enum dfs_status write_files(struct join *join)
     static const char *const copies[] = {"ca.pem", CONTROL_ETCD_CA, CONTROL_ETCD_CA_KEY,
                                          "ca.key", "root.secret",   "data.secrets"};
     struct control_local *local = &join->local;
-    enum dfs_status status = control_has(join->directory, CONTROL_REMOVED_FILE) ? clear_removed_host(join) : DFS_OK;
+    enum dfs_status status = join->is_former ? clear_removed_host(join) : DFS_OK;
 
     local->directory = join->directory;
     local->etcd_dir = control_path(join->data_dir, "etcd");
@@ -394,15 +380,20 @@ static enum dfs_status write_files(struct join *join)
     return status == DFS_OK ? control_local_write(local, &join->why) : status;
 }
 
-static enum dfs_status run(struct join *join)
+static enum dfs_status check(struct join *join)
 {
-    const char *const directories[] = {join->directory, join->data_dir, NULL};
     enum dfs_status status = check_host(join);
 
     if (status == DFS_OK)
         status = find_cluster(join);
-    if (status == DFS_OK)
-        status = check_ports(join);
+    return status == DFS_OK ? check_ports(join) : status;
+}
+
+static enum dfs_status run(struct join *join)
+{
+    const char *const directories[] = {join->directory, join->data_dir, NULL};
+    enum dfs_status status = check(join);
+
     if (status == DFS_OK)
         status = service_become(directories, &join->why);
     if (status == DFS_OK)
@@ -427,47 +418,103 @@ static void print_result(const struct cli_options *cli, const struct control_loc
                      local->directory, local->directory);
 }
 
-/* A host that was removed while it was down has not heard of it. */
-static enum dfs_status notice_removal(struct join *join)
+/* A host may have been removed while it was down, or be unknown to a cluster that was restored. */
+static enum dfs_status ask_standing(struct join *join, enum control_standing *ret_standing)
 {
+    const dfs_time_ns began = dfs_real_mono();
     enum dfs_status status = control_local_read(join->directory, &join->local, &join->why);
     json_t *reply = NULL;
 
-    if (status != DFS_OK || find_cluster(join) != DFS_OK)
+    if (status == DFS_OK)
+        status = find_cluster(join);
+    if (status != DFS_OK)
         return status;
     struct control_route route = control_route_to(&join->local, NULL);
 
+    /* A cluster's only control host is in no list, and this request succeeds only if it has called itself. */
     route.to = join->agent;
+    status = join->local.is_witness ? DFS_UNREACHABLE
+                                    : control_ask(&route, json_pack("{s:s}", "verb", "list"), &reply, &join->why);
     route.node = NULL;
-    if (control_ask(&route, json_pack("{s:s}", "verb", "state"), &reply, NULL) == DFS_FENCED)
-        status = control_write_text(join->directory, CONTROL_REMOVED_FILE, "", &join->why);
+    while (status != DFS_OK) {
+        status = control_ask(&route, json_pack("{s:s}", "verb", "member"), &reply, &join->why);
+        if (status == DFS_BAD_REQUEST) /* from 0.5, which may answer from an outdated list */
+            status = control_ask(&route, json_pack("{s:s}", "verb", "state"), &reply, &join->why);
+        if (!control_pause_for_retry(status, began))
+            break;
+    }
     json_decref(reply);
+    *ret_standing = status == DFS_OK ? CONTROL_MEMBER : CONTROL_FORMER;
+    return status == DFS_FENCED || status == DFS_DENIED ? DFS_OK : status;
+}
+
+static enum dfs_status find_standing(struct join *join, enum control_standing *ret_standing)
+{
+    enum dfs_status status = DFS_OK;
+
+    *ret_standing = CONTROL_STRANGER;
+    if (control_has(join->directory, CONTROL_REMOVED_FILE))
+        *ret_standing = CONTROL_FORMER;
+    else if (control_has(join->directory, CONTROL_HOST_FILE))
+        status = ask_standing(join, ret_standing);
+    join->is_former = *ret_standing == CONTROL_FORMER;
     return status;
 }
 
-static bool is_joined(const char *directory)
+static struct join *join_new(const struct control_join_options *options)
 {
-    return control_has(directory, CONTROL_HOST_FILE) && !control_has(directory, CONTROL_REMOVED_FILE);
+    struct join *join = dfs_alloc_zero(sizeof *join);
+
+    join->options = options;
+    join->directory = options->config_dir;
+    join->data_dir = dfs_path_absolute(options->data_dir);
+    return join;
+}
+
+/* Returns `status`. */
+static enum dfs_status join_free(struct join *join, enum dfs_status status, struct dfs_why *ret_why)
+{
+    *ret_why = join->why;
+    json_decref(join->reply);
+    dfs_cert_close(&join->etcd);
+    dfs_free(join->ca.certificate);
+    dfs_free(join->data_dir);
+    dfs_wipe(&join->token, sizeof join->token);
+    dfs_free(join);
+    return status;
+}
+
+enum dfs_status control_join_standing(const struct control_join_options *options, enum control_standing *ret_standing,
+                                      struct dfs_why *ret_why)
+{
+    struct join *join = join_new(options);
+    const enum dfs_status status = join_token_parse(options->token, &join->token, &join->why);
+
+    return join_free(join, status == DFS_OK ? find_standing(join, ret_standing) : status, ret_why);
+}
+
+enum dfs_status control_join_check(const struct control_join_options *options, enum control_standing standing,
+                                   struct dfs_why *ret_why)
+{
+    struct join *join = join_new(options);
+    const enum dfs_status status = join_token_parse(options->token, &join->token, &join->why);
+
+    join->is_former = standing == CONTROL_FORMER;
+    return join_free(join, status == DFS_OK ? check(join) : status, ret_why);
 }
 
 int control_join(const struct cli_options *cli, const struct control_join_options *options)
 {
-    struct join join = {
-        .options = options, .directory = options->config_dir, .data_dir = dfs_path_absolute(options->data_dir)};
-    enum dfs_status status = check_token(&join);
+    struct join *join = join_new(options);
+    enum control_standing standing = CONTROL_STRANGER;
+    struct dfs_why why;
+    enum dfs_status status = check_token(join);
 
-    if (status == DFS_OK && is_joined(join.directory))
-        status = notice_removal(&join);
-    const bool was_joined = is_joined(join.directory);
-
-    if (status == DFS_OK && !was_joined)
-        status = run(&join);
     if (status == DFS_OK)
-        print_result(cli, &join.local, was_joined);
-    json_decref(join.reply);
-    dfs_cert_close(&join.etcd);
-    dfs_free(join.ca.certificate);
-    dfs_free(join.data_dir);
-    dfs_wipe(&join.token, sizeof join.token);
-    return status == DFS_OK ? 0 : cli_fail("control join", status, join.why.text);
+        status = find_standing(join, &standing);
+    if (status == DFS_OK && standing != CONTROL_MEMBER)
+        status = run(join);
+    if (status == DFS_OK)
+        print_result(cli, &join->local, standing == CONTROL_MEMBER);
+    return join_free(join, status, &why) == DFS_OK ? 0 : cli_fail("JOIN", status, why.text);
 }

@@ -16,6 +16,16 @@ struct control_join_options {
 /* Returns the exit code. */
 int control_join(const struct cli_options *cli, const struct control_join_options *options);
 
+/* FORMER: it has the files of a control host, but the cluster does not list it. */
+enum control_standing { CONTROL_STRANGER, CONTROL_MEMBER, CONTROL_FORMER };
+
+/* These change nothing, and use only the fingerprint of the token, which may be of any kind. */
+enum dfs_status control_join_standing(const struct control_join_options *options, enum control_standing *ret_standing,
+                                      struct dfs_why *ret_why) DFS_MUST_CHECK;
+/* Whether this host has etcd, empty directories and free ports. */
+enum dfs_status control_join_check(const struct control_join_options *options, enum control_standing standing,
+                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+
 /* Returns 0, or why no server could listen there. */
 int control_bind_error(const struct dfs_addr *addr);
 

@@ -111,6 +111,21 @@ enum dfs_status join_token_parse(const char *text, struct join_token *ret_token,
     return DFS_OK;
 }
 
+enum dfs_status join_token_check_cluster(const struct join_token *token, const char *config_dir,
+                                         struct dfs_why *ret_why)
+{
+    char text[FINGERPRINT_TEXT_BYTES];
+    uint8_t fingerprint[DFS_FINGERPRINT_BYTES];
+    char *ca = dfs_path_join(config_dir, "ca.pem");
+    const bool differs = fingerprint_of_file(ca, text, NULL) == DFS_OK && fingerprint_parse(text, fingerprint) &&
+                         memcmp(fingerprint, token->fingerprint, sizeof fingerprint) != 0;
+
+    if (differs)
+        dfs_why_set(ret_why, "this host belongs to another cluster: %s does not match the token", ca);
+    dfs_free(ca);
+    return differs ? DFS_WRONG_CLUSTER : DFS_OK;
+}
+
 /* Addresses -------------------------------------------------------------------------------------------------------- */
 
 enum dfs_status cluster_address(const char *typed, unsigned step, char ret_text[DFS_ADDRESS_TEXT_BYTES],

@@ -41,6 +41,10 @@ int join_token_make(const char *auth_config, const char *life, const char *finge
 enum dfs_status join_token_parse(const char *text, struct join_token *ret_token,
                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+/* WRONG_CLUSTER: the directory has the CA of another cluster than the token's. */
+enum dfs_status join_token_check_cluster(const struct join_token *token, const char *config_dir,
+                                         struct dfs_why *ret_why) DFS_MUST_CHECK;
+
 /* "HOST" or "HOST:PORT" as HOST:PORT, with `step` added to the port (metadata's is auth's and one). BAD_USAGE: neither. */
 enum dfs_status cluster_address(const char *typed, unsigned step, char ret_text[DFS_ADDRESS_TEXT_BYTES],
                                 struct dfs_why *ret_why) DFS_MUST_CHECK;

@@ -1,5 +1,6 @@
 #include "apps/common/control/call.h"
 
+#include "apps/common/control/moves.h"
 #include "core/wire/link.h"
 
 #include <stdlib.h>
@@ -8,12 +9,20 @@
 
 #define RETRY_PAUSE_US 500000
 
+struct page {
+    void (*take)(void *ctx, const struct dfs_w_server *server);
+    void *ctx;
+    struct dfs_m_nodes_2 ask;
+    bool has_more;
+};
+
 struct call {
     const struct control_route *route;
     uint32_t number;
     const void *body;
     json_t **ret_json;               /* for CONTROL */
     struct control_hosts *ret_hosts; /* for HOSTS */
+    struct page *page;               /* for NODES_2 */
     struct dfs_why *why;
 
     struct dfs_real *real;
@@ -72,6 +81,15 @@ static void start(struct call *call, dfs_time_ns now)
     dfs_link_send(&call->link, call->request, call->number, body);
 }
 
+static void take_page(struct page *page, const struct dfs_m_nodes_2_page *message)
+{
+    for (uint32_t i = 0; i < message->servers_count; i++) {
+        page->take(page->ctx, &message->servers[i]);
+        page->ask.after = message->servers[i].node;
+    }
+    page->has_more = message->more != 0 && message->servers_count > 0;
+}
+
 static void on_message(struct call *call, const struct dfs_incoming *in)
 {
     const union dfs_any_message *m = in->body;
@@ -86,6 +104,9 @@ static void on_message(struct call *call, const struct dfs_incoming *in)
         finish(call, *call->ret_json != NULL ? DFS_OK : DFS_BAD_REQUEST, none);
     } else if (in->number == DFS_MSG_HOSTS_DONE && call->ret_hosts != NULL) {
         control_hosts_from_wire(&m->hosts_done, call->ret_hosts);
+        finish(call, DFS_OK, none);
+    } else if (in->number == DFS_MSG_NODES_2_PAGE && call->page != NULL) {
+        take_page(call->page, &m->nodes_2_page);
         finish(call, DFS_OK, none);
     } else if (in->number == DFS_MSG_CHANGED && call->number == DFS_MSG_SET_HOSTS) {
         finish(call, (enum dfs_status)m->changed.status, m->changed.words);
@@ -224,15 +245,30 @@ enum dfs_status control_fetch_hosts(const struct control_local *local, struct co
     struct dfs_why why;
     struct call call = {.number = DFS_MSG_HOSTS, .body = &message, .ret_hosts = hosts, .why = &why};
     const int last = control_find_node(hosts, &hosts->leader);
+    bool is_fetched = call_meta(local, hosts, last, call) == DFS_OK;
 
-    if (call_meta(local, hosts, last, call) == DFS_OK)
-        return DFS_OK;
     call.why = NULL;
-    for (int i = 0; i < hosts->count; i++)
-        if (i != last && !control_is(&hosts->at[i], DFS_HOST_WITNESS) && call_meta(local, hosts, i, call) == DFS_OK)
-            return DFS_OK;
-    dfs_why_set(ret_why, "no metadata leader responds (%s)", why.text);
-    return DFS_UNAVAILABLE;
+    for (int i = 0; i < hosts->count && !is_fetched; i++)
+        is_fetched =
+            i != last && !control_is(&hosts->at[i], DFS_HOST_WITNESS) && call_meta(local, hosts, i, call) == DFS_OK;
+    if (is_fetched)
+        control_moves_apply(local->directory, hosts);
+    else
+        dfs_why_set(ret_why, "no metadata leader responds (%s)", why.text);
+    return is_fetched ? DFS_OK : DFS_UNAVAILABLE;
+}
+
+enum dfs_status control_each_data_server(const struct control_local *local, const struct control_hosts *hosts,
+                                         void (*take)(void *ctx, const struct dfs_w_server *server), void *ctx,
+                                         struct dfs_why *ret_why)
+{
+    struct page page = {.take = take, .ctx = ctx, .has_more = true};
+    enum dfs_status status = DFS_OK;
+
+    while (status == DFS_OK && page.has_more)
+        status = call_meta(local, hosts, control_find_node(hosts, &hosts->leader),
+                           (struct call){.number = DFS_MSG_NODES_2, .body = &page.ask, .page = &page, .why = ret_why});
+    return status == DFS_OK ? DFS_OK : DFS_UNAVAILABLE;
 }
 
 enum dfs_status control_store_hosts(const struct control_local *local, struct control_hosts *hosts,

@@ -38,6 +38,10 @@ bool control_pause_for_retry(enum dfs_status status, dfs_time_ns began);
 /* Looks for the leader among `hosts`, and replaces them with its list. */
 enum dfs_status control_fetch_hosts(const struct control_local *local, struct control_hosts *hosts,
                                     struct dfs_why *ret_why) DFS_MUST_CHECK;
+/* Asks the leader of `hosts` for its data servers. `server` is valid during the call of `take`. */
+enum dfs_status control_each_data_server(const struct control_local *local, const struct control_hosts *hosts,
+                                         void (*take)(void *ctx, const struct dfs_w_server *server), void *ctx,
+                                         struct dfs_why *ret_why) DFS_MUST_CHECK;
 /* Advances the revision. PRECONDITION_FAILED: the list was changed since it was fetched, or the new primary auth
  * server is not ready yet. */
 enum dfs_status control_store_hosts(const struct control_local *local, struct control_hosts *hosts,

@@ -28,13 +28,17 @@ struct control_release control_release_of(const char *text)
     return release;
 }
 
-pid_t control_spawn_etcd(char *const argv[], int output)
+pid_t control_spawn_etcd(char *const argv[], char *const variables[CONTROL_ETCD_VARIABLES], int output)
 {
+    char *environment[CONTROL_ETCD_VARIABLES + 2] = {NULL};
+    size_t count = 0;
+
+    for (; variables != NULL && count < CONTROL_ETCD_VARIABLES; count++)
+        environment[count] = variables[count];
 #ifdef __aarch64__
     char arm[] = "ETCD_UNSUPPORTED_ARCH=arm64"; /* etcd 3.4 needs it */
-    char *const environment[] = {arm, NULL};
-#else
-    char *const environment[] = {NULL};
+
+    environment[count] = arm;
 #endif
     const pid_t parent = getpid();
     const pid_t pid = fork();
@@ -77,7 +81,7 @@ static enum dfs_status ask_release(struct control_etcd *etcd, struct dfs_why *re
 
     if (pipe2(ends, O_CLOEXEC) != 0)
         return dfs_file_failed(etcd->path, errno, ret_why);
-    const pid_t pid = control_spawn_etcd(argv, ends[1]);
+    const pid_t pid = control_spawn_etcd(argv, NULL, ends[1]);
     const enum dfs_status status = pid < 0 ? dfs_file_failed(etcd->path, errno, ret_why) : DFS_OK;
 
     (void)close(ends[1]);

@@ -26,10 +26,13 @@ struct control_release control_release_of(const char *text);
 /* Looks in PATH, and runs the program to learn its release. BAD_CONFIG: it is missing, broken or too old. */
 enum dfs_status control_find_etcd(struct control_etcd *ret_etcd, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+#define CONTROL_ETCD_VARIABLES 2
+
 /*
- * Starts argv[0] with an environment for etcd. The child is killed when the calling thread ends. `output` becomes its
- * standard output and error; -1: it shares the caller's. Returns its process ID, or -1 with errno set.
+ * Starts argv[0] with an environment for etcd, and with `variables` unless that is NULL. The child is killed when the
+ * calling thread ends. `output` becomes its standard output and error; -1: it shares the caller's. Returns its process
+ * ID, or -1 with errno set.
  */
-pid_t control_spawn_etcd(char *const argv[], int output);
+pid_t control_spawn_etcd(char *const argv[], char *const variables[CONTROL_ETCD_VARIABLES], int output);
 
 #endif

@@ -22,6 +22,8 @@
 /* Distances below the auth server's port. Data servers take the ports above it. */
 enum control_port { CONTROL_PORT_AGENT = 1, CONTROL_PORT_ETCD, CONTROL_PORT_PEER };
 
+#define CONTROL_FORMER_MAX 3
+
 struct control_host {
     char name[DFS_SERVER_NAME_BYTES_MAX + 1];
     uint32_t flags;
@@ -33,6 +35,8 @@ struct control_host {
     uint64_t member;   /* its ID in etcd; 0: none yet */
     bool is_in_sync;   /* with the streamed journal; not journaled */
     bool has_metadata; /* as the leader sees it; not journaled */
+    int former_count;
+    struct dfs_addr former[CONTROL_FORMER_MAX]; /* earlier values of `etcd`, which etcd may still use (moves.h) */
 };
 
 struct control_hosts {
@@ -42,7 +46,8 @@ struct control_hosts {
     struct control_host at[DFS_METADATA_MAX];
     struct dfs_id leader;
     bool is_shared;
-    uint64_t auth_edition; /* the accounts of this edition have every acknowledged change; 0: not known */
+    bool has_unrecorded_move; /* an address differs from that in the journal (moves.h) */
+    uint64_t auth_edition;    /* the accounts of this edition have every acknowledged change; 0: not known */
     uint32_t revoked_count;
     struct dfs_id revoked[DFS_REVOKED_MAX];
 };

@@ -1,5 +1,6 @@
 #include "apps/common/control/local.h"
 
+#include "apps/common/control/moves.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/json_file.h"
@@ -231,6 +232,7 @@ void control_cached_hosts(const char *directory, struct control_hosts *ret_hosts
     if (!control_hosts_from_json(json, ret_hosts))
         *ret_hosts = (struct control_hosts){0};
     json_decref(json);
+    control_moves_apply(directory, ret_hosts);
 }
 
 /* NULL: the list names this host, or none. */

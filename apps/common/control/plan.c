@@ -166,12 +166,30 @@ static struct control_step plan_upkeep(const struct control_hosts *hosts, const 
     return step(CONTROL_REST, 0);
 }
 
+/* etcd refuses a URL that another member has, as when two hosts have swapped their addresses. */
+static struct control_step plan_addresses(const struct control_hosts *hosts, const struct control_members *members)
+{
+    if (hosts->has_unrecorded_move)
+        return step(CONTROL_RECORD_ADDRESSES, 0);
+    for (int i = 0; i < hosts->count; i++)
+        if (members->at[i].blocks_other)
+            return step(CONTROL_PARK_MEMBER, i);
+    for (int i = 0; i < hosts->count; i++)
+        if (members->at[i].has_old_url)
+            return step(CONTROL_UPDATE_MEMBER, i);
+    return step(CONTROL_REST, 0);
+}
+
 struct control_step control_plan(const struct control_hosts *hosts, const struct control_members *members)
 {
     const int leaving = control_find_flag(hosts, CONTROL_HOST_LEAVING);
 
     if (hosts->is_shared && is_committed(hosts) && (hosts->flags & CONTROL_MOVED) == 0)
         return step(CONTROL_RECORD_MOVE, 0);
+    const struct control_step addresses = plan_addresses(hosts, members);
+
+    if (addresses.action != CONTROL_REST)
+        return addresses;
     if (leaving >= 0)
         return plan_removal(hosts, members, leaving);
     if (!wants_etcd(hosts))

@@ -19,8 +19,10 @@ struct control_member {
     bool is_healthy; /* it responds, and has a leader */
     bool is_leader;
     bool has_just_failed;
-    bool is_full;     /* it reports the NOSPACE alarm, with which the whole cluster rejects writes */
-    uint64_t applied; /* its position in the Raft log */
+    bool has_old_url;  /* its peer URL is not the host's present address */
+    bool blocks_other; /* that URL is the present address of another host */
+    bool is_full;      /* it reports the NOSPACE alarm, with which the whole cluster rejects writes */
+    uint64_t applied;  /* its position in the Raft log */
     struct control_release release;
     uint64_t size_bytes;
     uint64_t used_bytes;
@@ -35,6 +37,9 @@ struct control_members {
 enum control_action {
     CONTROL_REST,
     CONTROL_WAIT,
+    CONTROL_RECORD_ADDRESSES,
+    CONTROL_PARK_MEMBER, /* it gives up its peer URL, which another member needs */
+    CONTROL_UPDATE_MEMBER,
     CONTROL_HAND_OVER, /* away from the host */
     CONTROL_LEAD_ETCD, /* the host becomes etcd's leader */
     CONTROL_REMOVE_MEMBER,

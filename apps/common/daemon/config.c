@@ -123,9 +123,9 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
              AT(advertise), \
              .read = dfs_config_read_address, \
              .schema = STRING_SCHEMA, \
-             .help = "Address at which clients and other servers reach this server; default: the value of listen, " \
-                     "unless that is a wildcard address. A metadata server needs this setting only if its journal " \
-                     "is in etcd."}, \
+             .help = "Address at which clients and other servers reach this server; default: the value of listen. " \
+                     "If that is a wildcard address, a data server uses the local address of its route to the " \
+                     "metadata servers. A metadata server needs this setting only if its journal is in etcd."}, \
             {.name = "auth", \
              .type = DFS_KEY_CUSTOM, \
              .roles = DFS_FOR_META | DFS_FOR_DATA, \

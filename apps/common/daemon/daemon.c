@@ -16,6 +16,8 @@
 #include "apps/common/daemon/monitor.h"
 #include "apps/common/daemon/notify.h"
 #include "apps/common/daemon/orders.h"
+#include "apps/common/daemon/route.h"
+#include "apps/common/own_address.h"
 #include "apps/common/map_file.h"
 #include "apps/common/os/owner.h"
 #include "apps/common/auth/renewal.h"
@@ -75,7 +77,8 @@ struct daemon {
     struct dfs_rehearsal *rehearsal;
 
     struct dfs_orders_timer *orders;
-    bool restarts; /* after a clean stop, by order of the control agent */
+    bool restarts; /* after a clean stop: by order of the control agent, or at a new address */
+    struct dfs_route route;
     bool stopping;
     dfs_time_ns stop_until;
     enum dfs_status failure;
@@ -284,8 +287,12 @@ static void on_tick(void *ctx)
                          dfs_rehearsal_result(daemon->rehearsal));
     if (daemon->role->role == DFS_ROLE_META)
         report_host(daemon);
-    if (daemon->role->role != DFS_ROLE_DATA)
-        check_orders(daemon);
+    check_orders(daemon);
+    if (!daemon->stopping && dfs_route_has_changed(&daemon->route, dfs_real_map(daemon->real), dfs_real_mono())) {
+        dfs_log(DFS_LOG_WARNING, "address", "this host's address has changed: restarting");
+        daemon->restarts = true;
+        begin_stop(daemon);
+    }
     dfs_kept_file_check(&daemon->root_file, dfs_real_mono());
     dfs_kept_file_check(&daemon->secrets_file, dfs_real_mono());
 }
@@ -395,8 +402,19 @@ static bool has_shared_journal(const struct daemon *daemon)
     return daemon->role->journal != NULL && daemon->config.journal == DFS_JOURNAL_ETCD;
 }
 
+/* After a power cut, the network may come up later than this server. */
+static void await_route(struct daemon *daemon, struct dfs_addr *addr)
+{
+    for (unsigned tries = 0; !dfs_route_find(&daemon->route, daemon->config_file, &daemon->config, addr); tries++) {
+        if (tries % (WAITING_SAID_S / RESOLVE_EVERY_S) == 0)
+            dfs_log(DFS_LOG_WARNING, "waiting", "this host has no network address yet (retrying)");
+        (void)sleep(RESOLVE_EVERY_S);
+    }
+    *addr = dfs_address_with_ip_of(*addr, &daemon->route.own);
+}
+
 /* The addresses at which this server listens, and is reached. Returns 0, or the exit code. */
-static int resolve(const struct daemon *daemon, struct dfs_addr *ret_listen, struct dfs_daemon_start *start)
+static int resolve(struct daemon *daemon, struct dfs_addr *ret_listen, struct dfs_daemon_start *start)
 {
     const struct dfs_daemon_config *config = &daemon->config;
     struct dfs_why why;
@@ -408,6 +426,11 @@ static int resolve(const struct daemon *daemon, struct dfs_addr *ret_listen, str
     start->addr = *ret_listen;
     if (config->advertise[0] != '\0' && resolve_own(daemon, config->advertise, &start->addr, &why) != DFS_OK)
         return refuse(daemon, "advertise", why.text);
+    if (daemon->role->role == DFS_ROLE_DATA && config->advertise[0] == '\0' && dfs_address_is_wildcard(ret_listen)) {
+        if (!daemon->rehearses)
+            await_route(daemon, &start->addr);
+        return 0;
+    }
     if (dfs_address_is_wildcard(&start->addr))
         return refuse(daemon, "advertise",
                       "must be set to the address at which other hosts reach this server, because \"listen\" is a "

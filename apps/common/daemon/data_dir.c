@@ -88,18 +88,24 @@ static bool has_files_of(const char *directory, enum dfs_role role)
     return found;
 }
 
-bool dfs_data_dir_owner(const char *directory, struct dfs_id *ret_node)
+bool dfs_data_dir_marker(const char *directory, struct dfs_id *ret_cluster, struct dfs_id *ret_node)
 {
     char *path = dfs_path_join(directory, DATA_MARKER_NAME);
     char *bytes = NULL;
     size_t count = 0;
-    struct dfs_id cluster;
     const bool found = dfs_file_read(path, MARKER_BYTES_MAX, &bytes, &count, NULL) == DFS_OK &&
-                       data_marker_parse((const uint8_t *)bytes, count, &cluster, ret_node);
+                       data_marker_parse((const uint8_t *)bytes, count, ret_cluster, ret_node);
 
     dfs_free(bytes);
     dfs_free(path);
     return found;
+}
+
+bool dfs_data_dir_owner(const char *directory, struct dfs_id *ret_node)
+{
+    struct dfs_id cluster;
+
+    return dfs_data_dir_marker(directory, &cluster, ret_node);
 }
 
 static bool names_node(const char *directory, const struct dfs_id *node)

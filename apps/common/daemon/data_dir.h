@@ -23,6 +23,8 @@ enum dfs_status dfs_data_dir_begin(const char *directory, bool is_new, bool only
 
 /* The data server whose store this is. false: the directory has no intact marker. */
 bool dfs_data_dir_owner(const char *directory, struct dfs_id *ret_node);
+/* The same with its cluster. */
+bool dfs_data_dir_marker(const char *directory, struct dfs_id *ret_cluster, struct dfs_id *ret_node);
 
 /* true: this server runs with the directory now. Another one's directory does not count. */
 bool dfs_data_dir_is_in_use(const char *directory, enum dfs_role role, const struct dfs_id *node);

@@ -1,5 +1,5 @@
 /*
- * orders.h - how the control agent directs the auth and metadata servers of its host.
+ * orders.h - how the control agent and commands direct the servers of their host.
  *
  * An order is a file named after the server's configuration file. It needs no privileges or process IDs, and survives a
  * crash of either side.

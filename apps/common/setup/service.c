@@ -48,7 +48,12 @@ enum dfs_status service_adopt(const char *directory, struct dfs_why *ret_why)
 
 enum dfs_status service_become(const char *const directories[], struct dfs_why *ret_why)
 {
-    const struct passwd *user = geteuid() == 0 ? getpwnam(SERVICE_USER) : NULL;
+    return service_become_user(SERVICE_USER, directories, ret_why);
+}
+
+enum dfs_status service_become_user(const char *name, const char *const directories[], struct dfs_why *ret_why)
+{
+    const struct passwd *user = geteuid() == 0 ? getpwnam(name) : NULL;
 
     for (size_t i = 0; directories[i] != NULL; i++) {
         const enum dfs_status status = dfs_directory_make(directories[i], 0750, ret_why);
@@ -59,8 +64,8 @@ enum dfs_status service_become(const char *const directories[], struct dfs_why *
             return dfs_file_failed(directories[i], errno, ret_why);
     }
     if (user != NULL &&
-        (initgroups(SERVICE_USER, user->pw_gid) != 0 || setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0)) {
-        dfs_why_set(ret_why, "cannot switch to the user " SERVICE_USER ": %s", strerror(errno));
+        (initgroups(name, user->pw_gid) != 0 || setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0)) {
+        dfs_why_set(ret_why, "cannot switch to the user %s: %s", name, strerror(errno));
         return DFS_DENIED;
     }
     return DFS_OK;

@@ -11,6 +11,7 @@
 #include "core/meta/persist/position.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/wire/host_login.h"
 #include "core/wire/release.h"
 #include "core/wire/version.h"
 
@@ -446,6 +447,19 @@ void meta_hello_auth_closed(struct dfs_meta *meta, const struct meta_peer *close
     hello->lost_words = NULL;
 }
 
+/* Only a control host's administrator is a client with a server's certificate. */
+static bool is_host_login(const struct meta_peer *peer)
+{
+    return peer->kind == META_PEER_CLIENT && peer->link.peer.kind == DFS_PEER_NODE;
+}
+
+static void admit_host_login(struct dfs_meta *meta, struct meta_peer *peer)
+{
+    peer->kind = META_PEER_CLIENT;
+    peer->claims = (struct dfs_claims){.subject = DFS_HOST_LOGIN_USER, .scope = "rwa:/"};
+    meta->conns->clients_count++;
+}
+
 void meta_on_hello(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_hello *body)
 {
     const uint16_t version = dfs_version_capped(dfs_version_of_hello(body), meta->config.protocol_cap);
@@ -458,7 +472,9 @@ void meta_on_hello(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
     }
     peer->version = version;
     meta_discovery_send(meta, peer);
-    if (peer->kind != META_PEER_CLIENT)
+    if (peer->kind == META_PEER_STANDBY && dfs_text_equal(body->token, dfs_text_of(DFS_HOST_LOGIN_TOKEN)))
+        admit_host_login(meta, peer);
+    if (peer->kind != META_PEER_CLIENT || is_host_login(peer))
         welcome(meta, peer, request); /* its certificate says it all */
     else
         check(meta, peer, request, body->token, true, "hello");
@@ -469,6 +485,8 @@ bool meta_claims_hold(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     const uint64_t wall_s = meta->wall / DFS_SECONDS;
     const uint64_t late_s = (meta->config.token_leeway_ns + meta_tokens_late(meta)) / DFS_SECONDS;
 
+    if (is_host_login(peer))
+        return true;
     if (wall_s >= late_s && wall_s - late_s >= peer->claims.expires_s) {
         refuse(meta, peer, request, DFS_TOKEN_EXPIRED, "token_expired");
         return false;

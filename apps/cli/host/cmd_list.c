@@ -1,0 +1,122 @@
+/* dfs host list: one line for each host, with its roles. */
+#include "apps/cli/admin/servers.h"
+#include "apps/cli/host/commands.h"
+#include "apps/cli/host/inventory.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct tally {
+    unsigned up;
+    unsigned all;
+};
+
+static struct tally count_disks(json_t *host)
+{
+    json_t *servers = json_object_get(host, "servers");
+    struct tally tally = {.all = (unsigned)json_array_size(servers)};
+
+    for (size_t i = 0; i < tally.all; i++)
+        tally.up += !host_server_is_stopped(json_array_get(servers, i));
+    return tally;
+}
+
+static const char *state_of(json_t *host)
+{
+    const char *control = cli_text_of(json_object_get(host, "control"), "state");
+    json_t *gateways = json_object_get(host, "gateways");
+    struct tally tally = count_disks(host);
+
+    if (strcmp(control, "leaving") == 0 || strcmp(control, "not started") == 0)
+        return control;
+    tally.up += strcmp(control, "up") == 0;
+    tally.all += strcmp(control, "up") == 0 || strcmp(control, "down") == 0;
+    for (size_t i = 0; i < json_array_size(gateways); i++) {
+        tally.up += strcmp(cli_text_of(json_array_get(gateways, i), "state"), "ok") == 0;
+        tally.all++;
+    }
+    if (tally.all == 0)
+        return control;
+    return tally.up == tally.all ? "up" : tally.up == 0 ? "down" : "degraded";
+}
+
+static json_t *row_of(json_t *host)
+{
+    json_t *control = json_object_get(host, "control");
+    const struct tally disks = count_disks(host);
+    json_t *roles = json_array();
+
+    if (!json_is_null(control))
+        (void)json_array_append_new(
+            roles, json_string(json_is_true(json_object_get(control, "witness")) ? "witness" : "control"));
+    if (disks.all > 0)
+        (void)json_array_append_new(roles, json_string("data"));
+    if (json_array_size(json_object_get(host, "gateways")) > 0)
+        (void)json_array_append_new(roles, json_string("gateway"));
+    return json_pack("{s:s, s:s, s:o, s:i, s:i, s:s}", "name", cli_text_of(host, "name"), "address",
+                     cli_text_of(host, "address"), "roles", roles, "disks", disks.all, "disks_up", disks.up, "state",
+                     state_of(host));
+}
+
+static void print_rows(json_t *rows)
+{
+    static const char format[] = "%-*s  %-15s  %-20s  %-7s  %s\n";
+    size_t width = strlen("NAME");
+    json_t *row;
+    size_t index;
+
+    json_array_foreach(rows, index, row)
+    {
+        if (strlen(cli_text_of(row, "name")) > width)
+            width = strlen(cli_text_of(row, "name"));
+    }
+    (void)printf(format, (int)width, "NAME", "ADDRESS", "ROLES", "DISKS", "STATE");
+    json_array_foreach(rows, index, row)
+    {
+        const char *address = cli_text_of(row, "address");
+        json_t *roles = json_object_get(row, "roles");
+        struct dfs_conf_text listed = {0};
+        char shown[CLI_SHOWN_BYTES];
+        char disks[32];
+
+        for (size_t i = 0; i < json_array_size(roles); i++)
+            dfs_conf_text_add(&listed, "%s%s", i > 0 ? "," : "", json_string_value(json_array_get(roles, i)));
+        (void)snprintf(disks, sizeof disks, "%u/%u", (unsigned)cli_number_of(row, "disks_up"),
+                       (unsigned)cli_number_of(row, "disks"));
+        (void)printf(format, (int)width, cli_shown(cli_text_of(row, "name"), shown), address[0] != '\0' ? address : "-",
+                     listed.bytes, cli_number_of(row, "disks") > 0 ? disks : "-", cli_text_of(row, "state"));
+        dfs_conf_text_close(&listed);
+    }
+}
+
+int cli_host_list(int argc, char **argv)
+{
+    static const struct dfs_option list[] = {HOST_OPTION_CONFIG_DIR, CLI_OPTIONS};
+    const char *config_dir = NULL;
+    struct cli_session session;
+    struct cli_options cli;
+    json_t *hosts = NULL;
+    int rc;
+
+    cli_options_init(&cli, "host list", list, sizeof list / sizeof list[0]);
+    while ((rc = cli_options_next(&cli, argc, argv)) >= 0)
+        config_dir = cli.options.value;
+    if (rc == DFS_OPTIONS_BAD)
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    if ((rc = cli_check_arguments(&cli, 0, 0, "nothing")) >= 0 ||
+        (rc = host_session_open(&cli, config_dir, &session)) != 0)
+        return rc;
+    rc = host_inventory_read(&session, config_dir, &hosts);
+    cli_session_close(&session);
+    json_t *rows = json_array();
+
+    for (size_t i = 0; i < json_array_size(hosts); i++)
+        (void)json_array_append_new(rows, row_of(json_array_get(hosts, i)));
+    if (rc == 0 && cli.json)
+        cli_print_json(json_incref(rows));
+    else if (rc == 0)
+        print_rows(rows);
+    json_decref(rows);
+    json_decref(hosts);
+    return rc;
+}

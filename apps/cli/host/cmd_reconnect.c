@@ -1,0 +1,206 @@
+/* dfs host reconnect: tells all servers of this host where a control host is now. */
+#include "apps/cli/host/commands.h"
+#include "apps/cli/host/gateway.h"
+#include "apps/cli/host/step.h"
+#include "apps/cli/host/units.h"
+#include "apps/cli/setup/join_token.h"
+#include "apps/cli/setup/neighbors.h"
+#include "apps/common/control/moves.h"
+#include "apps/common/daemon/orders.h"
+#include "apps/common/os/file.h"
+#include "apps/common/os/owner.h"
+#include "apps/common/own_address.h"
+#include "core/base/mem.h"
+#include "net_real/ca_fetch.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define WHAT "RECONNECT"
+
+enum { OPTION_ADDRESS, OPTION_CONFIG_DIR, OPTION_COUNT };
+
+static const struct dfs_option option_list[] = {
+    [OPTION_ADDRESS] = {"address", 0, "HOST",
+                        "where others reach this host's data servers, as behind NAT; default: found"},
+    [OPTION_CONFIG_DIR] = HOST_OPTION_CONFIG_DIR,
+    CLI_OPTIONS,
+};
+
+struct reconnect {
+    const char *given[OPTION_COUNT];
+    const char *directory;
+    char auth[DFS_ADDRESS_LIST_BYTES];
+    char metadata[DFS_ADDRESS_LIST_BYTES];
+    struct dfs_addr peer;
+    json_t *servers;
+    json_t *profile; /* the path of the gateway's; NULL: there is none */
+    struct dfs_why why;
+};
+
+/* A host with only a gateway has the CA in its profile. */
+static enum dfs_status find_fingerprint(struct reconnect *reconnect, uint8_t ret_fingerprint[DFS_FINGERPRINT_BYTES])
+{
+    char text[FINGERPRINT_TEXT_BYTES];
+
+    if (fingerprint_of_file(control_path(reconnect->directory, "ca.pem").text, text, NULL) == DFS_OK &&
+        fingerprint_parse(text, ret_fingerprint))
+        return DFS_OK;
+    struct dfs_profile *profile = dfs_alloc_zero(sizeof *profile);
+    struct dfs_conf_error error;
+    const bool has_profile = reconnect->profile != NULL &&
+                             dfs_profile_read(json_string_value(reconnect->profile), profile, &error) == DFS_OK;
+    const struct dfs_real_pem ca = dfs_profile_pem(profile->ca);
+    const bool is_found = has_profile && (ca.path != NULL ? fingerprint_of_file(ca.path, text, NULL) == DFS_OK &&
+                                                                fingerprint_parse(text, ret_fingerprint)
+                                                          : dfs_cert_fingerprint(ca.text, ret_fingerprint) == DFS_OK);
+
+    dfs_profile_close(profile);
+    dfs_free(profile);
+    dfs_why_set(&reconnect->why,
+                "cannot read a server's configuration in %.200s; run this command as root on a server. "
+                "On a client, use dfs login --cluster HOST",
+                reconnect->directory);
+    return is_found ? DFS_OK : DFS_BAD_CONFIG;
+}
+
+/* The auth server shows the CA also while the cluster has no leader. */
+static enum dfs_status check(struct reconnect *reconnect, const char *typed)
+{
+    uint8_t fingerprint[DFS_FINGERPRINT_BYTES];
+    struct dfs_ca_fetched ca = {.certificate = NULL};
+    char text[DFS_ADDRESS_TEXT_BYTES];
+    enum dfs_status status = cluster_address(typed, 0, reconnect->auth, &reconnect->why);
+
+    if (status == DFS_OK && reconnect->given[OPTION_ADDRESS] != NULL)
+        status = cluster_address(reconnect->given[OPTION_ADDRESS], 0, text, &reconnect->why);
+    if (status == DFS_OK)
+        status = cluster_address(typed, 1, reconnect->metadata, &reconnect->why);
+    if (status == DFS_OK)
+        status = find_fingerprint(reconnect, fingerprint);
+    if (status == DFS_OK)
+        status = dfs_address_resolve(reconnect->auth, &reconnect->peer, &reconnect->why);
+    if (status == DFS_OK)
+        status = cluster_ca(reconnect->auth, fingerprint, &ca, &reconnect->why);
+    dfs_free(ca.certificate);
+    return status;
+}
+
+static void update_advertise(const struct reconnect *reconnect, json_t *config)
+{
+    const unsigned advertised = neighbors_port_of(config, "advertise");
+    char text[DFS_ADDRESS_TEXT_BYTES];
+    struct dfs_addr addr;
+    struct dfs_why why;
+
+    if (reconnect->given[OPTION_ADDRESS] != NULL &&
+        cluster_address(reconnect->given[OPTION_ADDRESS], 0, text, &why) == DFS_OK) {
+        *strrchr(text, ':') = '\0';
+        (void)json_object_set_new(
+            config, "advertise",
+            json_sprintf("%s:%u", text, advertised != 0 ? advertised : neighbors_port_of(config, "listen")));
+    } else if (dfs_address_resolve(control_text(config, "advertise"), &addr, NULL) != DFS_OK ||
+               !dfs_address_is_own(&addr)) {
+        (void)json_object_del(config, "advertise");
+    }
+}
+
+static enum dfs_status update_server(struct reconnect *reconnect, const char *name, json_t *config)
+{
+    struct dfs_conf_text file = {0};
+
+    (void)json_object_update_new(config,
+                                 json_pack("{s:s, s:s}", "auth", reconnect->auth, "metadata", reconnect->metadata));
+    update_advertise(reconnect, config);
+    dfs_conf_text_add(&file, "%s.json", name);
+    json_t *old = control_read_json(reconnect->directory, file.bytes);
+
+    if (dfs_directory_is_locked(control_text(config, "data_dir")))
+        dfs_conf_text_add(&file, DFS_ORDER_NEXT);
+    const enum dfs_status status = json_equal(old, config) ? DFS_OK
+                                                           : control_write_json(reconnect->directory, file.bytes,
+                                                                                json_incref(config), &reconnect->why);
+
+    json_decref(old);
+    dfs_conf_text_close(&file);
+    return status;
+}
+
+static int update_servers(void *ctx)
+{
+    struct reconnect *reconnect = ctx;
+    const struct control_path ca = control_path(reconnect->directory, "ca.pem");
+    enum dfs_status status = dfs_become_owner(ca.text, ca.text, &reconnect->why);
+    char text[DFS_ADDRESS_TEXT_BYTES];
+    const char *name;
+    json_t *config;
+
+    dfs_address_print(&reconnect->peer, text);
+    if (status == DFS_OK && control_has(reconnect->directory, CONTROL_HOST_FILE))
+        status = control_write_text(reconnect->directory, CONTROL_HINT_FILE, text, &reconnect->why);
+    json_object_foreach(reconnect->servers, name, config)
+    {
+        if (status == DFS_OK)
+            status = update_server(reconnect, name, config);
+    }
+    return status == DFS_OK ? 0 : cli_fail(WHAT, status, reconnect->why.text);
+}
+
+static int update_gateway(void *ctx)
+{
+    struct reconnect *reconnect = ctx;
+    const char *profile = json_string_value(reconnect->profile);
+    enum dfs_status status = dfs_become_owner(profile, profile, &reconnect->why);
+
+    if (status == DFS_OK)
+        status = dfs_profile_change(profile,
+                                    json_pack("{s:s, s:s}", "auth", reconnect->auth, "metadata", reconnect->metadata),
+                                    &reconnect->why);
+    return status == DFS_OK ? 0 : cli_fail(WHAT, status, reconnect->why.text);
+}
+
+static int run(struct reconnect *reconnect, const struct cli_options *cli)
+{
+    const bool has_systemd = host_units_apply(reconnect->directory);
+    const enum dfs_status status = check(reconnect, cli->options.arguments[0]);
+    int rc = status == DFS_OK ? 0 : cli_fail(WHAT, status, reconnect->why.text);
+
+    if (rc == 0 && control_has(reconnect->directory, "ca.pem"))
+        rc = host_step(update_servers, reconnect, NULL);
+    if (rc == 0 && reconnect->profile != NULL)
+        rc = host_step(update_gateway, reconnect, NULL);
+    if (rc == 0 && reconnect->profile != NULL && has_systemd)
+        rc = host_systemctl((const char *const[]){"try-restart", "dfs-s3", NULL});
+    if (rc == 0 && cli->json)
+        cli_print_json(json_pack("{s:s, s:s}", "auth", reconnect->auth, "metadata", reconnect->metadata));
+    else if (rc == 0)
+        (void)printf("This host's servers now look for the cluster at %s.%s\n"
+                     "Once you have run this command on all hosts, check the result with dfs status.\n",
+                     cli->options.arguments[0], reconnect->profile != NULL && !has_systemd ? " Restart dfs-s3." : "");
+    return rc;
+}
+
+int cli_host_reconnect(int argc, char **argv)
+{
+    struct reconnect reconnect = {.servers = NULL};
+    struct cli_options cli;
+    int rc;
+
+    cli_options_init(&cli, "host reconnect", option_list, sizeof option_list / sizeof option_list[0]);
+    while ((rc = cli_options_next(&cli, argc, argv)) >= 0)
+        reconnect.given[rc] = cli.options.value;
+    if (rc == DFS_OPTIONS_BAD)
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    if ((rc = cli_check_arguments(&cli, 1, 1, "argument HOST (the present name or address of a control host)")) >= 0)
+        return rc;
+    (void)signal(SIGPIPE, SIG_IGN);
+    reconnect.directory =
+        reconnect.given[OPTION_CONFIG_DIR] != NULL ? reconnect.given[OPTION_CONFIG_DIR] : SERVICE_CONFIG_DIR;
+    reconnect.servers = neighbors_data_servers(reconnect.directory);
+    if (host_gateway_is_configured(reconnect.directory))
+        reconnect.profile = host_gateway_profile(reconnect.directory);
+    rc = run(&reconnect, &cli);
+    json_decref(reconnect.servers);
+    json_decref(reconnect.profile);
+    return rc;
+}

@@ -1,0 +1,312 @@
+/* dfs host token: prints the line with which another host joins. */
+#include "apps/cli/admin/host_session.h"
+#include "apps/cli/admin/servers.h"
+#include "apps/cli/host/commands.h"
+#include "apps/cli/host/inventory.h"
+#include "apps/cli/host/invite.h"
+#include "apps/common/auth/stored_rank.h"
+#include "apps/common/control/etcd_program.h"
+#include "apps/common/control/host_token.h"
+#include "apps/common/control/moves.h"
+#include "apps/common/control/primary.h"
+#include "apps/common/os/file.h"
+#include "apps/common/os/owner.h"
+#include "apps/common/own_address.h"
+#include "core/base/mem.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ACCOUNT_DEFAULT "gateway"
+#define ROOT_DEFAULT "/s3"
+
+enum {
+    OPTION_CONTROL,
+    OPTION_REPLACE,
+    OPTION_GATEWAY,
+    OPTION_ROOT,
+    OPTION_ACCOUNT,
+    OPTION_EXPIRES,
+    OPTION_REVOKE,
+    OPTION_CONFIG_DIR,
+    OPTION_COUNT
+};
+
+static const struct dfs_option option_list[] = {
+    [OPTION_CONTROL] = {"control", 0, NULL, "also admit one control host, or as many as failover still needs"},
+    [OPTION_REPLACE] = {"replace", 0, "NAME", "also let the disks of this host or data server be replaced or moved"},
+    [OPTION_GATEWAY] = {"gateway", 0, NULL, "admit S3 gateways instead of data hosts, and create their account"},
+    [OPTION_ROOT] = {"root", 0, "PATH", "with --gateway: the directory of the buckets; default: " ROOT_DEFAULT},
+    [OPTION_ACCOUNT] = {"account", 0, "NAME", "with --gateway: the gateways' account; default: " ACCOUNT_DEFAULT},
+    [OPTION_EXPIRES] = {"expires", 0, "TIME",
+                        "the token's lifetime; default: " HOST_INVITE_LIFE ", or " HOST_INVITE_CONTROL_LIFE
+                        " with --control"},
+    [OPTION_REVOKE] = {"revoke", 0, NULL, "instead revoke all tokens that were created on this host"},
+    [OPTION_CONFIG_DIR] = HOST_OPTION_CONFIG_DIR,
+    CLI_OPTIONS,
+};
+
+struct command {
+    struct cli_options cli;
+    const char *given[OPTION_COUNT];
+    const char *directory;
+    const char *life;
+    uint64_t life_s;
+    struct control_local local;
+    struct control_hosts hosts;
+    json_t *record;
+    struct dfs_why why;
+};
+
+static const char *option_or(const struct command *command, int option, const char *otherwise)
+{
+    return command->given[option] != NULL ? command->given[option] : otherwise;
+}
+
+static int refuse(enum dfs_status status, const char *words)
+{
+    return cli_fail("TOKEN", status, words);
+}
+
+/* All functions return 0, or the exit code. */
+
+static int open_local(struct command *command)
+{
+    if (access(control_path(command->directory, "meta.json").text, R_OK) != 0)
+        return refuse(DFS_DENIED, "run this command as root on a control host that is not a witness");
+    if (control_has_external_etcd(command->directory))
+        return refuse(DFS_REFUSED, "the journal is in an external etcd; add data servers with dfs cluster token");
+    if (control_has(command->directory, CONTROL_RESTORED_FILE))
+        return refuse(DFS_UNAVAILABLE, "this host's recovery or restore is not complete; see dfs status");
+    enum dfs_status status = control_check_member(command->directory, &command->why);
+
+    if (status == DFS_OK)
+        status = control_local_read(command->directory, &command->local, &command->why);
+    if (status == DFS_OK)
+        status = dfs_become_owner(command->local.key.text, command->local.key.text, &command->why);
+    control_cached_hosts(command->directory, &command->hosts);
+    return status == DFS_OK ? 0 : refuse(status, command->why.text);
+}
+
+static int check_host(struct command *command)
+{
+    struct control_etcd etcd;
+
+    if (command->local.auth.ca_key[0] == '\0')
+        return refuse(DFS_BAD_CONFIG, "joining needs the CA's private key, but \"ca_key\" is not set in auth.json");
+    if (!control_has(command->directory, CONTROL_HOST_FILE) &&
+        dfs_stored_rank(&command->local.auth).place != DFS_AUTH_FIRST)
+        return refuse(DFS_REFUSED, "run this command on the host of the primary auth server");
+    if (command->given[OPTION_CONTROL] != NULL && control_find_etcd(&etcd, &command->why) != DFS_OK)
+        return refuse(DFS_BAD_CONFIG, command->why.text);
+    if (!dfs_directory_is_locked(command->directory))
+        return refuse(DFS_UNREACHABLE, "dfs-control is not running on this host; run: systemctl start dfs-control");
+    return 0;
+}
+
+static int admit_control(struct command *command)
+{
+    int staying = command->hosts.count == 0;
+
+    for (int i = 0; i < command->hosts.count; i++)
+        staying += !control_is(&command->hosts.at[i], DFS_HOST_JOINING | CONTROL_HOST_LEAVING);
+    (void)json_object_set_new(command->record, "control",
+                              json_integer(staying < CONTROL_HOSTS_MIN ? CONTROL_HOSTS_MIN - staying : 1));
+    return 0;
+}
+
+/* A host's name stands for all its data servers, although the first of them has that name too. */
+static int admit_replacement(struct command *command, struct cli_session *session)
+{
+    const char *typed = command->given[OPTION_REPLACE];
+    json_t *hosts = NULL;
+    json_t *ids = json_array();
+    json_t *host;
+    size_t index;
+    const int rc = host_inventory_read(session, command->directory, &hosts);
+
+    json_array_foreach(hosts, index, host)
+    {
+        const bool is_named =
+            strcmp(cli_text_of(host, "name"), typed) == 0 || strcmp(cli_text_of(host, "address"), typed) == 0;
+        json_t *servers = json_object_get(host, "servers");
+
+        for (size_t i = 0; i < json_array_size(servers); i++) {
+            json_t *server = json_array_get(servers, i);
+
+            if (is_named || strcmp(cli_text_of(server, "name"), typed) == 0 ||
+                strcmp(cli_text_of(server, "node"), typed) == 0)
+                (void)json_array_append(ids, json_object_get(server, "node"));
+        }
+    }
+    json_decref(hosts);
+    (void)json_object_set_new(command->record, "replaces", ids);
+    if (rc == 0 && json_array_size(ids) == 0)
+        return refuse(DFS_NOT_FOUND,
+                      "--replace: no host or data server has this name; see dfs host list and dfs node list");
+    return rc;
+}
+
+/* An existing account is kept, because other gateways may be using it. */
+static int create_account(struct command *command, const char *account, const char *root)
+{
+    char password[DFS_SECRET_TEXT_BYTES];
+    struct dfs_conf_text answer = {0};
+    enum dfs_status status = host_token_gateway_password(&command->local, account, password, &command->why);
+
+    if (status != DFS_OK)
+        return refuse(status, command->why.text);
+    json_t *order =
+        json_pack("{s:{s:s, s:s, s:s+}}", "gateway_add", "user", account, "password", password, "root", "/", root);
+    char *line = json_dumps(order, JSON_COMPACT);
+
+    json_decref(order);
+    dfs_wipe(password, sizeof password);
+    if (line == NULL)
+        return cli_bad_usage(&command->cli, "--account and --root must be valid UTF-8");
+    status = control_change_accounts(command->directory, line, &answer, &command->why);
+    dfs_wipe(line, strlen(line));
+    free(line);
+    json_t *reply = status == DFS_OK ? json_loadb(answer.bytes, answer.count, 0, NULL) : NULL;
+
+    if (status == DFS_OK && !json_is_true(json_object_get(reply, "ok"))) {
+        if (!dfs_status_find(control_text(reply, "status"), &status))
+            status = DFS_IO;
+        dfs_why_set(&command->why, "cannot create the gateways' account: %s", control_text(reply, "error"));
+    }
+    json_decref(reply);
+    dfs_conf_text_close(&answer);
+    if (status == DFS_EXISTS && command->given[OPTION_ROOT] != NULL)
+        (void)fprintf(stderr,
+                      "dfs: warning: the account %s exists, and keeps its root; for another one, add --account NAME\n",
+                      dfs_quote_text(account).text);
+    return status == DFS_OK || status == DFS_EXISTS ? 0 : refuse(status, command->why.text);
+}
+
+static int admit_gateway(struct command *command, struct cli_session *session)
+{
+    const char *account = option_or(command, OPTION_ACCOUNT, ACCOUNT_DEFAULT);
+    char root[DFS_PATH_BYTES_MAX + 1];
+    struct cli_job job = {.is_done = false};
+    int rc = cli_take_folder(&command->cli, option_or(command, OPTION_ROOT, ROOT_DEFAULT), root);
+
+    if (rc >= 0 || (rc = create_account(command, account, root)) != 0)
+        return rc;
+    (void)json_object_set_new(command->record, "gateway", json_string(account));
+    if (root[0] == '\0')
+        return 0;
+    job.id = dfs_start_make_folder(session->dfs, root, true, NULL, cli_job_done, &job);
+    return cli_session_end(session, &job, "TOKEN");
+}
+
+static int ask_cluster(struct command *command)
+{
+    struct cli_session session;
+
+    if (command->given[OPTION_REPLACE] == NULL && command->given[OPTION_GATEWAY] == NULL)
+        return 0;
+    int rc = cli_host_session_administer(command->directory, 0, "TOKEN", &session);
+
+    if (rc == 0 && command->given[OPTION_REPLACE] != NULL)
+        rc = admit_replacement(command, &session);
+    if (rc == 0 && command->given[OPTION_GATEWAY] != NULL)
+        rc = admit_gateway(command, &session);
+    cli_session_close(&session);
+    return rc;
+}
+
+/* The listed address is the one that other hosts are known to reach. */
+static void find_address(const struct command *command, char ret_text[DFS_ADDRESS_TEXT_BYTES])
+{
+    const int own = control_find_node(&command->hosts, &command->local.node);
+    const struct dfs_addr *listed = &command->hosts.at[own >= 0 ? own : 0].auth;
+    struct dfs_addr named;
+
+    if (own < 0 || (control_resolve_name(command->local.name, &named) && dfs_address_has_ip_of(&named, listed)))
+        host_invite_address(command->local.name, command->local.auth_listen.port, ret_text);
+    else if (listed->port == strtoul(DFS_PORT_AUTH, NULL, 10))
+        (void)dfs_address_print_ip(listed, ret_text);
+    else
+        dfs_address_print(listed, ret_text);
+}
+
+static int create(struct command *command)
+{
+    const bool is_only_gateway = command->given[OPTION_GATEWAY] != NULL && command->given[OPTION_CONTROL] == NULL &&
+                                 command->given[OPTION_REPLACE] == NULL;
+    char address[DFS_ADDRESS_TEXT_BYTES];
+    json_t *invitation = NULL;
+    int rc = check_host(command);
+
+    (void)json_object_set_new(command->record, "disks", json_boolean(!is_only_gateway));
+    if (rc == 0 && command->given[OPTION_CONTROL] != NULL)
+        rc = admit_control(command);
+    if (rc != 0 || (rc = ask_cluster(command)) != 0)
+        return rc;
+    find_address(command, address);
+    const enum dfs_status status = host_invite(&command->local, address, json_incref(command->record), command->life_s,
+                                               &invitation, &command->why);
+
+    if (status != DFS_OK)
+        return refuse(status, command->why.text);
+    if (command->cli.json)
+        cli_print_json(json_incref(invitation));
+    else if (isatty(STDOUT_FILENO))
+        (void)printf("On the host that joins, run this line within %s, with that host's %s. Keep it secret.\n\n  %s\n",
+                     command->life, is_only_gateway ? "certificate" : "disks", control_text(invitation, "join"));
+    else
+        (void)printf("%s\n", control_text(invitation, "join"));
+    json_decref(invitation);
+    return 0;
+}
+
+static int revoke_all(const struct command *command)
+{
+    const unsigned count = host_token_revoke_all(command->directory);
+
+    if (command->cli.json)
+        cli_print_json(json_pack("{s:i}", "revoked", count));
+    else
+        (void)printf("revoked %u token%s of %s\n", count, cli_plural(count), command->local.name);
+    return 0;
+}
+
+static int run(struct command *command, int argc, char **argv)
+{
+    struct cli_options *cli = &command->cli;
+    int rc;
+
+    cli_options_init(cli, "host token", option_list, sizeof option_list / sizeof option_list[0]);
+    while ((rc = cli_options_next(cli, argc, argv)) >= 0)
+        command->given[rc] = option_list[rc].value != NULL ? cli->options.value : "";
+    if (rc == DFS_OPTIONS_BAD)
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    if ((rc = cli_check_arguments(cli, 0, 0, "nothing")) >= 0)
+        return rc;
+    if (command->given[OPTION_GATEWAY] == NULL &&
+        (command->given[OPTION_ROOT] != NULL || command->given[OPTION_ACCOUNT] != NULL))
+        return cli_bad_usage(cli, "--root and --account require --gateway");
+    if (command->given[OPTION_REVOKE] != NULL && (cli->given & ((1U << OPTION_REVOKE) - 1)) != 0)
+        return cli_bad_usage(cli, "--revoke creates no token, and accepts only --config-dir");
+    command->directory = option_or(command, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);
+    command->life = option_or(command, OPTION_EXPIRES,
+                              command->given[OPTION_CONTROL] != NULL ? HOST_INVITE_CONTROL_LIFE : HOST_INVITE_LIFE);
+    if ((rc = host_invite_read_life(cli, command->life, &command->life_s)) >= 0 || (rc = open_local(command)) != 0)
+        return rc;
+    return command->given[OPTION_REVOKE] != NULL ? revoke_all(command) : create(command);
+}
+
+int cli_host_token(int argc, char **argv)
+{
+    struct command *command = dfs_alloc_zero(sizeof *command);
+
+    command->record = json_object();
+    (void)signal(SIGPIPE, SIG_IGN);
+    const int rc = run(command, argc, argv);
+
+    json_decref(command->record);
+    dfs_free(command);
+    return rc;
+}

@@ -1,0 +1,295 @@
+#include "apps/cli/host/disks.h"
+
+#include "apps/cli/host/step.h"
+#include "apps/cli/setup/neighbors.h"
+#include "apps/common/control/local.h"
+#include "apps/common/daemon/data_dir.h"
+#include "apps/common/os/file.h"
+#include "core/base/mem.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#define NUMBER_BYTES 5 /* "-128" and its end */
+
+int host_disks_add(struct host_disks *disks, const struct cli_options *cli, const char *typed)
+{
+    json_t *text = json_string(typed);
+    const bool is_text = text != NULL && typed[0] != '\0';
+
+    json_decref(text);
+    if (!is_text)
+        return cli_bad_usage(cli, "--disk: the path is empty, or not valid UTF-8");
+    if (disks->count == HOST_DISKS_MAX)
+        return cli_bad_usage(cli, "--disk can be given at most %d times; add the others with dfs join", HOST_DISKS_MAX);
+    disks->at[disks->count++] = (struct host_disk){.typed = typed, .path = dfs_path_absolute(typed)};
+    return -1;
+}
+
+void host_disks_close(struct host_disks *disks)
+{
+    while (disks->count > 0)
+        dfs_free(disks->at[--disks->count].path);
+}
+
+/* Examining -------------------------------------------------------------------------------------------------------- */
+
+/* Whether `inner` is `outer` or below it, after links are resolved. */
+static bool is_within(const char *inner, const char *outer)
+{
+    char *below = realpath(inner, NULL);
+    char *above = realpath(outer, NULL);
+    const size_t bytes = above != NULL ? strlen(above) : 0;
+    const bool is = below != NULL && above != NULL && strncmp(below, above, bytes) == 0 &&
+                    (below[bytes] == '\0' || below[bytes] == '/');
+
+    free(below);
+    free(above);
+    return is;
+}
+
+static bool is_same(const char *one, const char *other)
+{
+    return is_within(one, other) && is_within(other, one);
+}
+
+static bool configures(const char *config_dir, const char *name, const char *suffix, const char *path)
+{
+    char file[HOST_DISK_NAME_BYTES + sizeof NODE_JOIN_UNFINISHED];
+
+    (void)snprintf(file, sizeof file, "%s%s", name, suffix);
+    json_t *config = control_read_json(config_dir, file);
+    const bool does = config != NULL && is_same(control_text(config, "data_dir"), path);
+
+    json_decref(config);
+    return does;
+}
+
+static bool is_name_taken(const struct host_disks *disks, const char *config_dir, const struct host_disk *disk)
+{
+    char file[HOST_DISK_NAME_BYTES + sizeof ".json"];
+
+    for (const struct host_disk *other = disks->at; other < disk; other++)
+        if (strcmp(other->name, disk->name) == 0)
+            return true;
+    (void)snprintf(file, sizeof file, "%s.json", disk->name);
+    return !node_join_name_is_free(disk->name) || strcmp(disk->name, "s3") == 0 || strcmp(disk->name, "profile") == 0 ||
+           control_has(config_dir, file);
+}
+
+/* The name is part of a systemd unit's, so it has only characters that need no escaping. */
+static void choose_name(const struct host_disks *disks, const char *config_dir, struct host_disk *disk)
+{
+    char *base = dfs_path_base(disk->path);
+    char plain[HOST_DISK_NAME_BYTES - NUMBER_BYTES];
+
+    (void)snprintf(plain, sizeof plain, "%s", isalnum((unsigned char)base[0]) ? base : "disk");
+    dfs_free(base);
+    for (char *at = plain; *at != '\0'; at++)
+        if (!isalnum((unsigned char)*at) && *at != '-')
+            *at = '_';
+    (void)snprintf(disk->name, sizeof disk->name, "%s", plain);
+    for (unsigned char number = 2; is_name_taken(disks, config_dir, disk); number++)
+        (void)snprintf(disk->name, sizeof disk->name, "%s-%u", plain, number);
+}
+
+static enum dfs_status check_directory(const struct host_disks *disks, const struct host_disk *disk,
+                                       struct dfs_why *ret_why)
+{
+    struct statvfs space;
+
+    if (!dfs_directory_exists(disk->path)) {
+        dfs_why_set(ret_why, "--disk %.200s is not a directory; mount the disk there, or create it", disk->typed);
+        return DFS_BAD_USAGE;
+    }
+    for (const struct host_disk *other = disks->at; other < disk; other++) {
+        if (is_within(disk->path, other->path) || is_within(other->path, disk->path)) {
+            dfs_why_set(ret_why, "--disk %.150s and --disk %.150s overlap; give each disk its own directory",
+                        other->typed, disk->typed);
+            return DFS_BAD_USAGE;
+        }
+    }
+    if (statvfs(disk->path, &space) == 0 && (space.f_flag & ST_RDONLY) != 0) {
+        dfs_why_set(ret_why, "%.200s is read-only; mount it for writing, and retry", disk->path);
+        return DFS_IO;
+    }
+    return dfs_data_dir_begin(disk->path, true, true, ret_why);
+}
+
+/* `disk` has the name of the configuration that uses its directory. */
+static enum dfs_status examine_configured(const char *config_dir, struct host_disk *disk, bool has_store,
+                                          struct dfs_why *ret_why)
+{
+    struct dfs_daemon_config *config = dfs_alloc_zero(sizeof *config);
+    struct dfs_conf_error error;
+    char file[HOST_DISK_NAME_BYTES + sizeof ".json"];
+
+    (void)snprintf(file, sizeof file, "%s.json", disk->name);
+    const struct control_path path = control_path(config_dir, file);
+    enum dfs_status status = dfs_config_read(path.text, DFS_ROLE_DATA, config, &error);
+
+    if (status == DFS_OK)
+        status = dfs_config_identify(config, DFS_ROLE_DATA, ret_why);
+    else
+        dfs_why_set(ret_why, "%s", error.text);
+    if (status == DFS_OK && has_store && !dfs_id_equal(&config->node, &disk->node)) {
+        dfs_why_set(ret_why,
+                    "%.150s holds another disk than the one that %.150s is for; mount each disk where it was, "
+                    "or delete that file to adopt this one",
+                    disk->path, path.text);
+        status = DFS_REFUSED;
+    }
+    disk->kind = has_store ? HOST_DISK_CONFIGURED : HOST_DISK_EMPTY;
+    disk->node = config->node;
+    dfs_free(config);
+    return status;
+}
+
+static enum dfs_status examine(const struct host_disks *disks, const char *config_dir, json_t *configs,
+                               struct host_disk *disk, struct dfs_why *ret_why)
+{
+    const enum dfs_status status = check_directory(disks, disk, ret_why);
+    const bool has_store = dfs_data_dir_marker(disk->path, &disk->cluster, &disk->node);
+    const char *name;
+    json_t *config;
+
+    if (status != DFS_OK)
+        return status;
+    json_object_foreach(configs, name, config)
+    {
+        const char *directory = control_text(config, "data_dir");
+
+        if (is_same(directory, disk->path) && strlen(name) < sizeof disk->name) {
+            (void)snprintf(disk->name, sizeof disk->name, "%s", name);
+            return examine_configured(config_dir, disk, has_store, ret_why);
+        }
+        if (is_within(disk->path, directory) || is_within(directory, disk->path)) {
+            dfs_why_set(ret_why, "%.150s overlaps %.150s, which the data server %.60s uses", disk->path, directory,
+                        name);
+            return DFS_BAD_USAGE;
+        }
+    }
+    choose_name(disks, config_dir, disk);
+    if (has_store)
+        disk->kind = configures(config_dir, disk->name, NODE_JOIN_UNFINISHED, disk->path) ? HOST_DISK_UNFINISHED
+                                                                                          : HOST_DISK_ADOPTED;
+    if (!dfs_directory_is_locked(disk->path))
+        return DFS_OK;
+    dfs_why_set(ret_why, "%.200s is in use by a running server; stop it, and retry", disk->path);
+    return DFS_REFUSED;
+}
+
+enum dfs_status host_disks_examine(struct host_disks *disks, const char *config_dir, struct dfs_why *ret_why)
+{
+    json_t *configs = neighbors_data_servers(config_dir);
+    enum dfs_status status = DFS_OK;
+
+    disks->is_fresh = json_object_size(configs) == 0;
+    for (int i = 0; i < disks->count && status == DFS_OK; i++)
+        status = examine(disks, config_dir, configs, &disks->at[i], ret_why);
+    json_decref(configs);
+    return status;
+}
+
+enum dfs_status host_disks_check_cluster(const struct host_disks *disks, const struct dfs_id *cluster,
+                                         struct dfs_why *ret_why)
+{
+    for (int i = 0; i < disks->count; i++) {
+        const struct host_disk *disk = &disks->at[i];
+
+        if (!dfs_id_is_zero(&disk->cluster) && !dfs_id_equal(&disk->cluster, cluster)) {
+            dfs_why_set(ret_why, "%.200s holds the blocks of another cluster; use another disk, or erase it",
+                        disk->path);
+            return DFS_WRONG_CLUSTER;
+        }
+    }
+    return DFS_OK;
+}
+
+/* Configuring ------------------------------------------------------------------------------------------------------ */
+
+struct configuring {
+    struct cli_options cli;
+    struct node_join_options options;
+};
+
+static int configure(void *ctx)
+{
+    const struct configuring *configuring = ctx;
+
+    return node_join(&configuring->cli, &configuring->options);
+}
+
+/* A host's first data server has the host's name. */
+static json_t *server_name_of(const char *config_dir, const struct host_disk *disk, const char *host_name)
+{
+    json_t *configs = neighbors_data_servers(config_dir);
+    json_t *own = json_object_get(configs, disk->name);
+    json_t *name =
+        own != NULL ? json_incref(json_object_get(own, "name"))
+        : json_object_size(configs) == 0
+            ? json_string(host_name)
+            : json_sprintf("%.*s-%s", DFS_SERVER_NAME_BYTES_MAX - (int)strlen(disk->name) - 1, host_name, disk->name);
+
+    json_decref(configs);
+    return name;
+}
+
+int host_disk_configure(const struct cli_options *cli, const struct host_disk *disk, const char *host_name,
+                        struct node_join_options options)
+{
+    if (disk->kind == HOST_DISK_CONFIGURED)
+        return 0;
+    json_t *name = server_name_of(options.config_dir, disk, host_name);
+
+    options.disk = disk->path;
+    options.file_name = disk->name;
+    options.server_name = json_string_value(name);
+    options.replaced = disk->kind == HOST_DISK_ADOPTED || disk->kind == HOST_DISK_EMPTY ? &disk->node : NULL;
+    const int rc = host_step(configure, &(struct configuring){*cli, options}, NULL);
+
+    json_decref(name);
+    return rc;
+}
+
+/* The result ------------------------------------------------------------------------------------------------------- */
+
+static const struct {
+    const char *key;
+    const char *text;
+} outcomes[] = {
+    [HOST_DISK_NEW] = {"added", "added"},
+    [HOST_DISK_UNFINISHED] = {"added", "added"},
+    [HOST_DISK_CONFIGURED] = {"unchanged", "already set up"},
+    [HOST_DISK_ADOPTED] = {"adopted", "adopted with its blocks"},
+    [HOST_DISK_EMPTY] = {"replaced", "new and empty; keep the old disk until dfs status succeeds"},
+};
+
+json_t *host_disks_json(const struct host_disks *disks)
+{
+    json_t *list = json_array();
+
+    for (const struct host_disk *disk = disks->at; disk < disks->at + disks->count; disk++)
+        (void)json_array_append_new(list, json_pack("{s:s, s:o, s:s}", "name", disk->name, "disk",
+                                                    cli_json_name(disk->path), "outcome", outcomes[disk->kind].key));
+    return list;
+}
+
+void host_disks_print(const struct host_disks *disks)
+{
+    char shown[CLI_SHOWN_BYTES];
+    struct stat root;
+    struct stat own;
+
+    for (const struct host_disk *disk = disks->at; disk < disks->at + disks->count; disk++) {
+        const bool is_on_root = stat("/", &root) == 0 && stat(disk->path, &own) == 0 && own.st_dev == root.st_dev;
+
+        (void)printf("%s: %s%s\n", cli_shown(disk->path, shown), outcomes[disk->kind].text,
+                     is_on_root ? " (on the root file system)" : "");
+    }
+}

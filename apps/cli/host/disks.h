@@ -1,0 +1,57 @@
+/* disks.h - the disks of dfs cluster init and dfs join: what each holds, and its data server. */
+#ifndef DFS_APPS_CLI_HOST_DISKS_H
+#define DFS_APPS_CLI_HOST_DISKS_H
+
+#include "apps/cli/setup/node_join.h"
+
+#define HOST_DISKS_MAX 128
+#define HOST_DISK_NAME_BYTES 32
+
+enum host_disk_kind {
+    HOST_DISK_NEW,
+    HOST_DISK_UNFINISHED, /* it has its store, but a command was interrupted before the configuration was complete */
+    HOST_DISK_CONFIGURED,
+    HOST_DISK_ADOPTED, /* it has a store, which is not configured on this host */
+    HOST_DISK_EMPTY    /* a data server is configured for it, but it has no store */
+};
+
+struct host_disk {
+    const char *typed;
+    char *path;                      /* absolute */
+    char name[HOST_DISK_NAME_BYTES]; /* of its configuration and its unit */
+    enum host_disk_kind kind;
+    struct dfs_id cluster; /* of its store; zero: it has none */
+    struct dfs_id node;    /* for ADOPTED and EMPTY */
+};
+
+struct host_disks {
+    int count;
+    struct host_disk at[HOST_DISKS_MAX];
+    bool is_fresh; /* this host has no data server yet */
+};
+
+/* Adds the value of --disk. Returns -1, or the exit code. */
+int host_disks_add(struct host_disks *disks, const struct cli_options *cli, const char *typed);
+void host_disks_close(struct host_disks *disks);
+
+/* Finds out what each disk holds, and names it. It changes nothing. */
+enum dfs_status host_disks_examine(struct host_disks *disks, const char *config_dir,
+                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+/* WRONG_CLUSTER: a disk has the store of another cluster. A zero ID stands for a cluster that does not exist yet. */
+enum dfs_status host_disks_check_cluster(const struct host_disks *disks, const struct dfs_id *cluster,
+                                         struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+static inline bool host_disk_needs_certificate(const struct host_disk *disk)
+{
+    return disk->kind != HOST_DISK_CONFIGURED && disk->kind != HOST_DISK_UNFINISHED;
+}
+
+/* Configures the disk's data server in a child process. `options` lacks what `disk` has. Returns the exit code. */
+int host_disk_configure(const struct cli_options *cli, const struct host_disk *disk, const char *host_name,
+                        struct node_join_options options);
+
+/* For the command's result. A new reference. */
+json_t *host_disks_json(const struct host_disks *disks);
+void host_disks_print(const struct host_disks *disks);
+
+#endif

@@ -1,0 +1,70 @@
+#include "apps/cli/host/step.h"
+
+#include "apps/cli/cli.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define WORDS_MAX 16
+
+int host_step(int (*run)(void *ctx), void *ctx, json_t **ret_output)
+{
+    const int output = memfd_create("step", MFD_CLOEXEC);
+    int code = 0;
+
+    (void)fflush(NULL);
+    const pid_t pid = output >= 0 ? fork() : -1;
+
+    if (pid == 0) {
+        (void)dup2(output, STDOUT_FILENO);
+        code = run(ctx);
+        (void)fflush(NULL);
+        _exit(code);
+    }
+    if (pid < 0)
+        code = cli_fail("STEP", DFS_IO, strerror(errno));
+    while (pid > 0 && waitpid(pid, &code, 0) < 0 && errno == EINTR)
+        continue;
+    if (pid > 0)
+        code = WIFEXITED(code) ? WEXITSTATUS(code) : cli_fail("STEP", DFS_ABORTED, "interrupted; repeat the command");
+    if (ret_output != NULL)
+        *ret_output = pid > 0 && lseek(output, 0, SEEK_SET) == 0 ? json_loadfd(output, 0, NULL) : NULL;
+    if (output >= 0)
+        (void)close(output);
+    return code;
+}
+
+struct call {
+    int (*command)(int argc, char **argv);
+    const char *const *words;
+};
+
+static int call_command(void *ctx)
+{
+    const struct call *call = ctx;
+    char *argv[WORDS_MAX + 1] = {NULL};
+    int argc = 0;
+
+    for (; call->words[argc] != NULL; argc++) {
+        const size_t bytes = strlen(call->words[argc]) + 1;
+
+        DFS_ASSERT(argc < WORDS_MAX);
+        argv[argc] = memcpy(dfs_alloc(bytes), call->words[argc], bytes);
+    }
+    const int rc = call->command(argc, argv);
+
+    while (argc > 0)
+        dfs_free(argv[--argc]);
+    return rc;
+}
+
+int host_step_command(int (*command)(int argc, char **argv), const char *const words[], json_t **ret_output)
+{
+    return host_step(call_command, &(struct call){command, words}, ret_output);
+}

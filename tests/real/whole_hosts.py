@@ -1,0 +1,243 @@
+#!/usr/bin/env python3
+"""The commands for whole hosts: dfs cluster init with disks, dfs join and dfs host."""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+import sys
+from typing import Any
+
+import harness
+from harness import expect, wait_until
+from lan_rig import DISKS, Host, Lan, Writer, wait_until_well
+
+COVERS = ["apps/cli/host/*", "apps/control/newcomer.c", "apps/common/control/host_token.*",
+          "apps/common/control/primary.*"]
+TIER = "soak"
+
+
+def hosts(host: Host) -> dict[str, Any]:
+    return {row["name"]: row for row in host.json("dfs host list")}
+
+
+def servers(host: Host) -> dict[str, Any]:
+    return {row["name"]: row for row in host.json("dfs node list")}
+
+
+def token(host: Host, options: str = "") -> str:
+    return host.run(f"dfs host token {options}").strip()
+
+
+def wait_until_down(via: Host, name: str) -> None:
+    wait_until(lambda: hosts(via)[name]["disks_up"] == 0, 30, f"{name} is down")
+
+
+def check_any_control_host_administers(h2: Host, h3: Host, client: Host) -> None:
+    h2.run("dfs config set trash_keep 2d && dfs features && dfs mkdir /homes && dfs quota set /homes --size 1G && "
+           "dfs snapshot schedule /homes hourly --every 1h --keep 2d && dfs fsck && dfs sessions && dfs cluster token")
+    expect(client.run("dfs config get trash_keep") == "2d\n", "root has changed a setting without a login")
+    h2.refuses("echo x | dfs put - file", "dfs login")
+    h3.run("dfs-auth user add ann --scope r:/homes", "a long password\n")
+    h2.refuses("echo another password | dfs-auth user add ann", "already exists")
+    client.run("cp ~/.config/dfs/profile.json ~/ann.json && dfs login ann --profile ~/ann.json", "a long password\n")
+    client.refuses("dfs host list --profile ~/ann.json", "DENIED")
+    client.refuses("dfs host token", "control host")
+    client.refuses("dfs host remove h2", "another control host")
+    expect(h3.json("dfs cluster secret")["number"] == 2, "a secondary has a data secret created")
+    h3.run("grep '^2 ' /etc/dfs/data.secrets")
+
+
+@harness.tier("gate")
+def test_three_hosts_and_a_dead_one() -> None:
+    with Lan() as lan:
+        h1, h2, h3, client = (lan.add(name, number) for number, name in enumerate(("h1", "h2", "h3", "client"), 1))
+        line = lan.create(h1)
+        lan.log_in(client, h1)
+        with Writer(client, "set-up"):
+            h2.set_up(line)
+            h3.set_up(line)
+            expect([row["etcd"] for row in h1.json("dfs control list")["hosts"]] == ["voter"] * 3,
+                   "the third join ends only with failover")
+            wait_until_well(client)
+        expect([(row["roles"], row["disks_up"], row["state"]) for row in hosts(client).values()] ==
+               [(["control", "data"], 2, "up")] * 3, f"three hosts: {hosts(client)}")
+        check_any_control_host_administers(h2, h3, client)
+        h2.refuses("dfs host remove h2", "it is this host")
+
+        before = {row["node"] for row in servers(h2).values()}
+        new = lan.add("h1", 9)
+        with Writer(client, "replacement") as writer:
+            h1.kill()
+            wait_until_down(h2, "h1")
+            new.take_disk(h1, DISKS[1])
+            new.refuses(token(h2, "--control") + " --name h4", "while h1 is down")
+            h2.run("dfs host remove h1")
+            result = new.set_up(token(h3, "--control"))
+            wait_until_well(client)
+        expect([disk["outcome"] for disk in result["disks"]] == ["added", "adopted"], f"the intact disk: {result}")
+        after = {row["node"] for row in servers(new).values()}
+        expect(len(after) == 6 and len(after & before) == 5, "five data servers have stayed")
+        h2.kill()
+        writer.check()
+
+
+def test_refusals_change_nothing() -> None:
+    with Lan() as lan:
+        h1, h2, other = lan.add("h1", 1), lan.add("h2", 2), lan.add("other", 3)
+        h1.run("mkdir /srv/used && touch /srv/used/notes")
+        for options, reason in (("--disk /srv/missing", "not a directory"), ("--disk /srv/used", "unrelated files"),
+                                ("--disk /srv/disk1 --disk /srv/disk1/", "overlap"), ("--zone a", "require --disk"),
+                                ("--start --address 10.78.0.2", "not an address of this host"),
+                                ("--start --expires 1y", "--expires")):
+            h1.refuses(f"dfs cluster init {options}", reason)
+        line = lan.create(h1)
+        foreign = other.json("dfs cluster init --disk /srv/disk1")["join"]
+        secret = line.split()[4]
+        h2.refuses(line.replace(secret, secret[:-5]), "malformed")
+        h2.refuses(line.replace(secret, secret[:14] + "0" + secret[15:]), "expired")
+        h2.refuses(line.replace(secret, foreign.split()[4]), "another cluster")
+        h2.refuses(line.replace(secret, h1.run("dfs cluster token").strip()), "dfs node join")
+        h2.refuses(f"dfs node join h1 --token {secret} --disk /srv/disk1", "dfs join")
+        h2.refuses(line + " --name h1", "already a control host")
+        h2.refuses(line + " --name 'a b'", "invalid host name")
+        h2.refuses(line + " --allow-http", "no gateway")
+        h2.refuses(f"dfs join h1 --token {secret} --no-control", "no role")
+        h2.refuses(f"PATH={harness.BIN} " + line, "--no-control")
+        other.refuses(line, "another cluster")
+        h2.take_disk(other, DISKS[0])
+        h2.refuses(line, "blocks of another cluster")
+        h1.refuses("dfs host remove h1", "only control host")
+        h1.refuses("dfs host remove h9", "no host has")
+        expect(h1.json("dfs host token --revoke")["revoked"] > 0, "tokens are revoked")
+        h2.refuses(line.replace("--disk /srv/disk1", ""), "expired")
+        expect(list(hosts(h1)) == ["h1"], "nobody has joined")
+
+
+def test_data_hosts_come_and_go() -> None:
+    with Lan() as lan:
+        h1, h2, h3, client = lan.add("h1", 1), lan.add("h2", 2), lan.add("h3", 3), lan.add("client", 9)
+        lan.create(h1)
+        lan.log_in(client, h1)
+        line = token(h1)
+        expect(not h2.set_up(line)["control"] and not (h2.top / "etc/dfs/ca.key").exists(), "a data host has no secrets")
+        client.run("head -c 3000000 /dev/urandom >~/file && dfs put ~/file file")
+        h1.refuses("dfs host remove h2", "first add a host")
+        expect({row["state"] for row in servers(h1).values()} == {"ACTIVE"}, "a refusal drains nothing")
+        h3.set_up(line)
+
+        h3.kill("disk2")
+        shutil.rmtree(h3.top / "srv/disk2")
+        (h3.top / "srv/disk2").mkdir()
+        wait_until(lambda: hosts(h1)["h3"]["state"] == "degraded", 30, "a disk has failed")
+        h3.refuses(line, "dfs host token --replace h3-disk2")
+        node = servers(h1)["h3-disk2"]["node"]
+        result = h3.set_up(token(h1, "--replace h3"))
+        expect([disk["outcome"] for disk in result["disks"]] == ["unchanged", "replaced"], f"a new disk: {result}")
+        expect(servers(h1)["h3-disk2"]["node"] == node, "the server keeps its identity")
+
+        with Writer(client, "drain"):
+            client.run("dfs host remove h2")
+        wait_until(lambda: all(process.poll() is not None for process in h2.processes.values()), 20, "h2's servers exit")
+        expect(list(hosts(h1)) == ["h1", "h3"], "a running host was removed")
+        client.run("dfs get file - | cmp - ~/file")
+
+        client.run("dfs config set replication 1 && for n in $(seq 20); do echo $n | dfs put - single/$n; done")
+        h3.kill()
+        wait_until_down(h1, "h3")
+        h1.refuses("dfs host remove h3", "--force")
+        h3.move(33)
+        again = lan.add("h3", 3)
+        again.refuses(line, "dfs host remove 10.78.0.3")
+        for disk in DISKS:
+            again.take_disk(h3, disk)
+        again.refuses(line, "dfs host token --replace h3")
+        again.set_up(token(h1, "--replace h3"))
+        client.run("dfs get -r single ~/single")
+
+        for disk in DISKS:
+            shutil.rmtree(h2.top / disk[1:])
+            (h2.top / disk[1:]).mkdir()
+        h2.set_up(line)
+        expect(hosts(h1)["h2"]["state"] == "up", "a removed host returns with erased disks")
+
+
+def test_a_closed_port_fails_the_join() -> None:
+    if not shutil.which("nft"):
+        raise harness.Skipped("nft is not installed")
+    with Lan() as lan:
+        h1, h2 = lan.add("h1", 1), lan.add("h2", 2)
+        line = lan.create(h1) + " --no-control"
+        h2.run("nft 'add table inet f; add chain inet f in { type filter hook input priority 0; }; "
+               "add rule inet f in tcp dport 7403 drop'")
+        h2.start(h2.json(line)["start"])
+        wait_until(lambda: len(servers(h1)) == 4, 20, "the servers have joined")
+        h2.refuses(line, "10.78.0.2:7403; open that port")
+        h2.run("nft flush ruleset")
+        h1.run("dfs host token --revoke")
+        expect(h2.json(line)["working"], "the command is repeated, after its token is gone")
+
+
+def test_many_disks_leave_the_other_ports_free() -> None:
+    with Lan() as lan:
+        h1, h2 = lan.add("h1", 1), lan.add("h2", 2)
+        line = re.sub(r" --disk \S+", "", lan.create(h1))
+        h2.run("for n in $(seq 80); do mkdir -p /srv/$n/blocks; done")
+        h2.json(line + " --no-control" + "".join(f" --disk /srv/{n}/blocks" for n in range(1, 81)))
+        configs = [json.loads(path.read_text()) for path in (h2.top / "etc/dfs").glob("blocks*.json")]
+        ports = [int(config[key].split(":")[1]) for config in configs for key in ("listen", "http")]
+        expect(len(set(ports)) == 160 and not set(ports) & {*range(7397, 7402), 7410, 7411, 7480, 7490}, str(ports))
+        expect(all("advertise" not in config for config in configs), "no address is fixed")
+
+        # Release 0.5 gave the ninth disk this port.
+        h2.run("sed -i s/:7402/:7410/ /etc/dfs/blocks.json")
+        h2.set_up(line)
+        http = json.loads((h2.top / "etc/dfs/auth.json").read_text())["http"]
+        expect(int(http.split(":")[1]) not in (7410, *ports), f"the auth server has taken a free port: {http}")
+
+
+def test_a_gateway_joins() -> None:
+    if not shutil.which("curl"):
+        raise harness.Skipped("curl is not installed")
+    with Lan() as lan:
+        h1, g1, g2 = lan.add("h1", 1), lan.add("g1", 2), lan.add("g2", 3)
+        lan.create(h1)
+        line = token(h1, "--gateway").replace(" --tls-certificate FILE --tls-key FILE", "")
+        g1.refuses(line, "--allow-http")
+        g1.refuses(line + " --allow-http --disk /srv/disk1", "only for a gateway")
+        g1.refuses(line + " --tls-certificate /etc/hosts --tls-key /etc/hosts", "PEM")
+        g1.set_up(line + " --allow-http")
+        g2.run("cd ~ && openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=g2 -keyout key -out cert")
+        g2.set_up(token(h1, "--gateway").replace("certificate FILE", "certificate ~/cert").replace("FILE", "~/key"))
+        key = h1.json("dfs-auth access add admin")
+        curl = f"curl -fsSk --aws-sigv4 aws:amz:any:s3 -u {key['key']}:{key['secret']} " \
+               "-H x-amz-content-sha256:UNSIGNED-PAYLOAD"
+        h1.run(f"{curl} -X PUT http://g1:7480/bucket && {curl} -X PUT -d text http://g1:7480/bucket/object")
+        expect(h1.run(f"{curl} https://g2:7480/bucket/object") == "text", "both gateways accept the key")
+        wait_until(lambda: hosts(h1).get("g1", {}).get("roles") == ["gateway"], 20, "the gateway is listed")
+        g1.kill()
+        h1.run("dfs host remove g1")
+        expect("g1" not in hosts(h1), "the gateway is removed")
+
+
+def test_a_host_that_joined_after_the_backup_joins_again() -> None:
+    with Lan() as lan:
+        h1, h2, h3 = lan.add("h1", 1), lan.add("h2", 2), lan.add("h3", 3)
+        line = lan.create(h1)
+        h1.run("echo a long passphrase >~/phrase && dfs cluster backup /srv/archive --passphrase-file ~/phrase")
+        h2.set_up(line)
+        h2.kill()
+        for part in ("auth", "meta", "control"):
+            h1.kill("dfs-" + part)
+        h3.run(f"dfs cluster restore {h1.top}/srv/archive --passphrase-file {h1.top}/lib/home/phrase")
+        h3.start(["dfs-auth --config /etc/dfs/auth.json", "dfs-meta --config /etc/dfs/meta.json", "dfs-control"])
+        wait_until(lambda: h3.attempt("dfs control token h2")[0] == 0, 30, "the restored cluster works")
+        h2.run("dfs control join h3", h3.run("dfs control token h2"))
+        expect([row["name"] for row in h3.json("dfs control list")["hosts"]] == ["h3", "h2"], "the cluster lists h2")
+        expect(list((h2.top / "lib/dfs").glob("meta.old-*")) or not list((h2.top / "lib/dfs/meta").iterdir()),
+               "its old metadata is set aside")
+
+
+if __name__ == "__main__":
+    sys.exit(harness.main(sys.modules[__name__]))
