@@ -15,6 +15,7 @@
 #include "core/meta/state/paths.h"
 #include "core/meta/state/snapshots.h"
 #include "core/meta/tree/exposure.h"
+#include "core/wire/snapshot.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -69,6 +70,7 @@ static json_t *limits(void)
         {"snapshots", META_SNAPSHOTS_MAX},
         {"directory_snapshots", META_PROTECTED_PER_FOLDER_MAX},
         {"account_snapshots", META_UNPROTECTED_PER_ACCOUNT_MAX},
+        {"snapshot_copies", DFS_SNAPSHOT_COPIES_MAX},
         {"account_undos", META_UNDO_PER_ACCOUNT_MAX},
         {"account_temporaries", META_TEMPORARY_PER_ACCOUNT_MAX},
         {"snapshot_holds", META_HOLDS_PER_SNAPSHOT_MAX},

@@ -19,6 +19,10 @@ static inline bool dfs_entry_is_past(uint64_t entry)
     return entry / DFS_PAST_ENTRIES == 1;
 }
 
+/* A copy is a snapshot that has the creation time of another, as those of a mirror do. A directory can have this many
+ * protected ones, and an account this many others. A year of hourly copies fits. */
+#define DFS_SNAPSHOT_COPIES_MAX 16384
+
 #define DFS_READ_ONLY_WORDS "snapshots are read-only; copy the file elsewhere, or use dfs snapshot restore"
 
 /* Why a snapshot cannot have this name, or NULL. */

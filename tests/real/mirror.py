@@ -425,6 +425,68 @@ def test_older_snapshots_are_copied_too() -> None:
         expect(lines(cluster, "mirror", "data", *to(cluster), "--keep", "1s") == [], "an expired copy has come back")
 
 
+def keep_many_copies(scope: str, count: int) -> None:
+    """The mirror reaches `count` copies, and from then on loses only those that --keep has let expire."""
+    def copy(numbers: range, *options: str) -> list[str]:
+        """Returns what it has removed."""
+        for number in numbers:
+            if number % 100 == 0:
+                source.good("put", "-", "data/a", stdin=b"%d" % number)
+            source.good("snapshot", "create", "data", f"hourly-{number}")
+        events = lines(source, "mirror", "data", *target, "--only", "hourly", *options)
+        expect(sum("copied" in event for event in events) == len(numbers), f"{numbers}: {events}")
+        return [event["removed"] for event in events if "copied" not in event]
+
+    with new_cluster() as source, new_cluster() as second:
+        profile = account(second, "writer", scope)
+        target = ("mirrors/data", "--to-profile", profile)
+        copy(range(2))
+        between = time.time()
+        time.sleep(2)
+        for first in range(2, count, 250):  # the source's account may have only 256 snapshots
+            batch = range(first, min(first + 250, count))
+            expect(copy(batch, "--keep", "90d", "--every", "1h") == [], "a copy was removed early")
+            for number in range(first - 1, batch.stop - 1):
+                source.good("snapshot", "delete", "data", f"hourly-{number}")
+        second.good("snapshot", "create", "mirrors/data", "ordinary", profile=profile)
+        source.good("snapshot", "create", "data", "hourly-last")
+        events = lines(source, "mirror", "data", *target, "--keep", f"{int((time.time() - between - 1.5) * 1000)}ms")
+        expect([event.get("copied") or event["removed"] for event in events]
+               == ["hourly-0", "hourly-1", "hourly-last"], f"{events}")
+        listed = set(re.findall(r"hourly-(\d+)", second.good("ls", "mirrors/data/tree/.snapshots").decode()))
+        expect(listed == set(map(str, range(2, count))), f"the target has {len(listed)} copies")
+        for number in range(2, count, 100):
+            expect(second.good("get", f"mirrors/data/tree/.snapshots/hourly-{number}/a", "-") == b"%d" % (number - 2),
+                   f"the copy {number} differs")
+
+
+@harness.tier("soak")
+def test_the_manuals_timer_keeps_90_days() -> None:
+    keep_many_copies("rw:/mirrors", 90 * 24 + 4)
+
+
+@harness.tier("soak")
+def test_protected_copies_exceed_a_directorys_limit() -> None:
+    keep_many_copies("rwa:/", 1030)
+
+
+def test_limit_of_copies() -> None:
+    """Copies do not count as the account's snapshots, and options that need too many are named at once."""
+    with new_cluster() as cluster:
+        profile = account(cluster, "writer", "rw:/mirrors")
+        cluster.good("put", "-", "data/a", stdin=b"a")
+        cluster.good("mkdir", "-p", "mirrors/other")
+        for number in range(256):
+            cluster.good("snapshot", "create", "mirrors/other", f"s{number}", profile=profile)
+        cluster.bad(3, "QUOTA_EXCEEDED", "snapshot", "create", "mirrors/other", "more", profile=profile)
+        for number, (options, advice) in enumerate((("--every 1h --keep 1y", None), ("--every 1d", None),
+                                                    ("--every 1h --keep 2y", b"shorten"), ("--every 1h", b"add"))):
+            cluster.good("snapshot", "create", "data", f"s{number}")
+            code, out, err = cluster.dfs("mirror", "data", "mirrors/data", "--to-profile", profile, *options.split())
+            expect(code == 0 and out.startswith(b"copied") and b"removed s" not in out, f"{options}: {out!r} {err!r}")
+            expect(b"16,384 copies; %s --keep" % advice in err if advice else b"limit" not in err, f"{err!r}")
+
+
 def test_first_run_outlasts_old_snapshots() -> None:
     with new_cluster() as cluster:
         local = cluster.file("local")

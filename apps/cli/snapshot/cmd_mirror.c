@@ -3,11 +3,16 @@
 #include "apps/cli/snapshot/commands.h"
 #include "apps/cli/snapshot/mirror.h"
 #include "apps/common/os/file.h"
+#include "apps/lib/lib.h"
 #include "core/base/mem.h"
 #include "core/conf/units.h"
+#include "core/wire/snapshot.h"
 #include "net_real/real.h"
 
 #include <stdio.h>
+
+#define OLDER_COPIES_MAX 256                                /* of an unprivileged account, before protocol 9 */
+#define LIFETIME_MS (UINT64_C(10) * 365 * 24 * 3600 * 1000) /* assumed of a mirror without --keep */
 
 enum {
     TO_PROFILE,
@@ -145,6 +150,23 @@ static enum dfs_status check_other(struct command *command, const struct dfs_id 
     return DFS_OK;
 }
 
+/* The limit may be years away, but whoever sets up the timer should hear of it. No copy is removed to stay below it. */
+static void warn_of_limit(const struct command *command)
+{
+    const bool is_older = command->other.dfs->protocol < DFS_PROTOCOL_9;
+    const uint64_t limit = is_older ? OLDER_COPIES_MAX : DFS_SNAPSHOT_COPIES_MAX;
+    const uint64_t keep_ms = command->mirror.keep_ms;
+
+    /* A new copy is made before the one that it makes expire is removed. */
+    if (command->period_ms == 0 || (keep_ms != 0 ? keep_ms : LIFETIME_MS) / command->period_ms + 2 <= limit)
+        return;
+    (void)fprintf(stderr,
+                  "dfs: mirror: warning: with a copy in each run, the mirror will stop at the target's limit of %s; "
+                  "%s --keep%s\n",
+                  is_older ? "256 copies, or 1,024 protected ones" : "16,384 copies", keep_ms != 0 ? "shorten" : "add",
+                  is_older ? ", or upgrade the target's metadata servers" : "");
+}
+
 /* A timer must not report success while nothing is protected, or after the snapshots have stopped. */
 static enum dfs_status check_newest(const struct mirror *mirror, uint64_t age_max_ms)
 {
@@ -194,6 +216,8 @@ static int run(struct command *command)
         return fault_report("MIRROR", mirror->directory);
     if (!has[LOCAL] && check_other(command, &mirror->snapshots.cluster) != DFS_OK)
         return fault_report("MIRROR", store->path);
+    if (!has[LOCAL] && !has[ADOPT] && !has[REPAIR])
+        warn_of_limit(command);
     const int rc = has[ADOPT] || has[REPAIR] ? mirror_adopt(mirror) : mirror_run(mirror);
 
     if (rc == 0 && has[MAX_AGE] && check_newest(mirror, command->age_max_ms) != DFS_OK)

@@ -173,6 +173,7 @@ static struct meta_result check_extension(const struct dfs_meta *meta, const str
 {
     const struct meta_snapshot_order order = {.folder = meta_folders_find(&meta->ns->folders, snapshot->folder),
                                               .account = snapshot->account->name,
+                                              .shown_ms = snapshot->shown_ms,
                                               .use = snapshot->is_undo ? DFS_SNAPSHOT_UNDO : DFS_SNAPSHOT_ORDINARY,
                                               .is_protected = snapshot->is_protected,
                                               .is_privileged = true};

@@ -9,6 +9,7 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/sessions/write_lease.h"
+#include "core/wire/snapshot.h"
 
 #include <string.h>
 
@@ -58,6 +59,9 @@ static const struct {
     [META_CLASS_TEMPORARY] = {"the cluster has 65,536 temporary snapshots; try again later",
                               "your account has 1,024 temporary snapshots; try again later",
                               META_TEMPORARY_PER_ACCOUNT_MAX},
+    [META_CLASS_COPY] = {"the cluster has 65,536 unprotected copies of mirrors, which is the limit; shorten --keep",
+                         "your account has created 16,384 copies of mirrors, which is the limit; shorten --keep",
+                         DFS_SNAPSHOT_COPIES_MAX},
 };
 
 static const char *limit_of_kind(const struct meta_snapshots *snapshots, enum meta_snapshot_class kind)
@@ -73,6 +77,18 @@ static const char *limit_of_rows(const struct meta_namespace *ns)
                : NULL;
 }
 
+static const char *limit_of_folder(const struct meta_snapshots *snapshots, const struct meta_snapshot_order *order)
+{
+    const uint32_t count = meta_snapshots_count(snapshots, order->folder->number, META_CLASS_PROTECTED);
+
+    if (order->shown_ms != 0)
+        return count >= DFS_SNAPSHOT_COPIES_MAX ? "the mirror has 16,384 copies, which is the limit; shorten --keep"
+                                                : NULL;
+    return count >= META_PROTECTED_PER_FOLDER_MAX
+               ? "the directory has 1,024 protected snapshots, which is the limit; delete some, or shorten --keep"
+               : NULL;
+}
+
 const char *meta_snapshot_limit(const struct dfs_meta *meta, const struct meta_snapshot_order *order)
 {
     const struct meta_namespace *ns = meta->ns;
@@ -80,14 +96,14 @@ const char *meta_snapshot_limit(const struct dfs_meta *meta, const struct meta_s
     const enum meta_snapshot_class kind =
         meta_snapshot_class_of(&(struct meta_snapshot){.is_undo = order->use == DFS_SNAPSHOT_UNDO,
                                                        .is_temporary = order->use == DFS_SNAPSHOT_TEMPORARY,
-                                                       .is_protected = order->is_protected});
+                                                       .is_protected = order->is_protected,
+                                                       .shown_ms = order->shown_ms});
     const char *words = limit_of_kind(&ns->snapshots, kind);
 
+    if (words == NULL && kind == META_CLASS_PROTECTED)
+        words = limit_of_folder(&ns->snapshots, order);
     if (words != NULL)
         return words;
-    if (kind == META_CLASS_PROTECTED &&
-        meta_snapshots_count(&ns->snapshots, order->folder->number, kind) >= META_PROTECTED_PER_FOLDER_MAX)
-        return "the directory has 1,024 protected snapshots, which is the limit; delete some, or shorten --keep";
     if (account != NULL && account->snapshots[kind] >= limits[kind].account_max)
         return limits[kind].account_words;
     return order->is_privileged ? NULL : limit_of_rows(ns);
@@ -99,6 +115,7 @@ const char *meta_snapshots_full(const struct dfs_meta *meta)
 
     words = words != NULL ? words : limit_of_kind(&meta->ns->snapshots, META_CLASS_UNPROTECTED);
     words = words != NULL ? words : limit_of_kind(&meta->ns->snapshots, META_CLASS_UNDO);
+    words = words != NULL ? words : limit_of_kind(&meta->ns->snapshots, META_CLASS_COPY);
     return words != NULL ? words : limit_of_rows(meta->ns);
 }
 

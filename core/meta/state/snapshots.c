@@ -95,7 +95,9 @@ enum meta_snapshot_class meta_snapshot_class_of(const struct meta_snapshot *snap
         return META_CLASS_TEMPORARY;
     if (snapshot->is_undo)
         return META_CLASS_UNDO;
-    return snapshot->is_protected ? META_CLASS_PROTECTED : META_CLASS_UNPROTECTED;
+    if (snapshot->is_protected)
+        return META_CLASS_PROTECTED;
+    return snapshot->shown_ms != 0 ? META_CLASS_COPY : META_CLASS_UNPROTECTED;
 }
 
 static void tally(struct meta_snapshots *snapshots, const struct meta_snapshot *snapshot, int sign)
@@ -265,7 +267,8 @@ uint32_t meta_snapshots_count(const struct meta_snapshots *snapshots, uint64_t f
 bool meta_snapshots_has_ordinary(const struct meta_snapshots *snapshots, uint64_t folder)
 {
     return meta_snapshots_count(snapshots, folder, META_CLASS_PROTECTED) > 0 ||
-           meta_snapshots_count(snapshots, folder, META_CLASS_UNPROTECTED) > 0;
+           meta_snapshots_count(snapshots, folder, META_CLASS_UNPROTECTED) > 0 ||
+           meta_snapshots_count(snapshots, folder, META_CLASS_COPY) > 0;
 }
 
 /* Schedules ---------------------------------------------------------------------------------------------- */

@@ -54,6 +54,7 @@ enum meta_snapshot_class {
     META_CLASS_UNDO,
     META_CLASS_TEMPORARY,
     META_CLASS_EXPIRED,
+    META_CLASS_COPY, /* an unprotected one of a mirror */
     META_CLASSES
 };
 

@@ -63,6 +63,45 @@ static void an_account_has_the_most_snapshots(void **state)
     assert_ok(snapshot(&one, "dir", "again", false));
 }
 
+static enum dfs_status copy(const struct fake_mount *who, unsigned number)
+{
+    const struct dfs_m_set_snapshot request = {.operation = crig_operation(&r),
+                                               .path = dfs_text_of("dir"),
+                                               .name = dfs_text_of(long_text("c", number, 9)),
+                                               .created_ms = 1,
+                                               .is_protected = who == &admin};
+
+    (void)crig_ask(&r, who->conn, DFS_MSG_SET_SNAPSHOT, &request);
+    return r.status;
+}
+
+static void fill_with_copies(const struct fake_mount *who)
+{
+    for (unsigned i = 0; i < DFS_SNAPSHOT_COPIES_MAX; i++)
+        assert_ok(copy(who, i));
+    restart(true);
+    admin = mount_start(&r, 4, "rwa:/");
+    assert_status(copy(who, DFS_SNAPSHOT_COPIES_MAX), DFS_QUOTA_EXCEEDED);
+    assert_int_equal(listed_snapshots(false), DFS_SNAPSHOT_COPIES_MAX);
+    assert_ok(snapshot(who, "dir", long_text("c", 0, 9), true));
+    assert_ok(copy(who, DFS_SNAPSHOT_COPIES_MAX));
+    assert_ok(snapshot(who, "", "ordinary", false));
+}
+
+static void an_account_has_the_most_copies(void **state)
+{
+    (void)state;
+    fill_with_copies(&one);
+    assert_true(
+        meta_snapshots_has_ordinary(&r.n.meta->ns->snapshots, meta_namespace_folder(r.n.meta->ns, "dir", 3)->number));
+}
+
+static void a_directory_has_the_most_protected_copies(void **state)
+{
+    (void)state;
+    fill_with_copies(&admin);
+}
+
 static void count_failures(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
 {
     (void)node, (void)words;
@@ -212,6 +251,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         snapshot_test(an_account_has_the_most_snapshots),
+        snapshot_test(an_account_has_the_most_copies),
+        snapshot_test(a_directory_has_the_most_protected_copies),
         snapshot_test(a_full_directory_fails_its_schedule_visibly),
         snapshot_test(a_file_with_the_most_links_is_saved_under_each_name),
         snapshot_test(the_deepest_path_is_read_after_its_removal),
