@@ -99,9 +99,53 @@ static bool detach_all(struct csi_call *call, const char *target)
     return true;
 }
 
+static bool overlaps(const char *one, const char *other)
+{
+    return one[0] == '\0' || other[0] == '\0' || strcmp(one, other) == 0 || is_below(one, other) ||
+           is_below(other, one);
+}
+
+static bool has_other_writer(const struct csi_call *call, const struct mount_entry *bind)
+{
+    FILE *table = fopen("/proc/self/mountinfo", "re");
+    struct mount_entry entry;
+    bool is_found = false;
+
+    while (table != NULL && !is_found && mount_next(table, &entry)) {
+        const bool is_other = strcmp(entry.place, bind->place) != 0 && strcmp(entry.place, call->config->mount) != 0;
+
+        is_found = is_other && !entry.is_read_only && strcmp(entry.device, bind->device) == 0 &&
+                   overlaps(directory_of(&entry), directory_of(bind));
+    }
+    if (table != NULL)
+        (void)fclose(table);
+    return is_found;
+}
+
+/*
+ * Once its pods are gone, a node may be switched off, so write-behind must have stored their changes. A sync reports a
+ * loss only once, so it is left to the last writer of the directory. A failure must not keep a pod from ending, and
+ * the mount keeps what it could not send.
+ */
+static void store_queued(const struct csi_call *call, const char *target)
+{
+    struct mount_entry bind;
+
+    if (!mount_find(target, &bind) || bind.is_read_only || has_other_writer(call, &bind))
+        return;
+    const int error = csi_probe_sync(target);
+
+    if (error != 0)
+        dfs_log(DFS_LOG_WARNING, "sync", "the last changes to /%s may not be stored: %s; see the log of dfs-mount",
+                directory_of(&bind), strerror(error));
+}
+
 bool csi_unbind(struct csi_call *call, const char *target)
 {
-    return check_target(call, target) && detach_all(call, target) &&
+    if (!check_target(call, target))
+        return false;
+    store_queued(call, target);
+    return detach_all(call, target) &&
            (rmdir(target) == 0 || errno == ENOENT || fail_for_now(call, "remove", target, errno));
 }
 
@@ -136,7 +180,7 @@ static bool fail_to_open(struct csi_call *call, const char *directory, int error
     return fail_for_now(call, "use the dfs mount at", call->config->mount, error);
 }
 
-bool csi_bind(struct csi_call *call, const char *directory, const char *target, uint64_t attributes)
+bool csi_bind(struct csi_call *call, const char *directory, const char *target, uint64_t attributes, gid_t group)
 {
     const char *place = call->config->mount;
     struct mount_entry mount;
@@ -149,10 +193,9 @@ bool csi_bind(struct csi_call *call, const char *directory, const char *target, 
         return csi_fail(call, GRPC_UNAVAILABLE,
                         "the top of the cluster is not mounted at %s; see the log of this node's dfs-mount pod", place);
     const bool is_bound = mount_find(target, &bind);
+    const bool is_read_only = mount.is_read_only || (attributes & MOUNT_ATTR_RDONLY) != 0;
 
     if (is_bound && strcmp(bind.device, mount.device) == 0 && strstr(directory_of(&bind), "//deleted") == NULL) {
-        const bool is_read_only = mount.is_read_only || (attributes & MOUNT_ATTR_RDONLY) != 0;
-
         return (strcmp(directory_of(&bind), directory) == 0 && bind.is_read_only == is_read_only) ||
                csi_fail(call, GRPC_ALREADY_EXISTS, "target_path has /%s, %s", directory_of(&bind),
                         bind.is_read_only ? "read-only" : "writable");
@@ -161,7 +204,9 @@ bool csi_bind(struct csi_call *call, const char *directory, const char *target, 
 
     if (error != 0)
         return is_bound ? fail_for_now(call, "reopen", directory, error) : fail_to_open(call, directory, error);
-    const bool is_done = attach(call, probed.fd, target, attributes);
+    const bool needs_group = group != CSI_NO_GROUP && !is_bound && !is_read_only;
+    const bool is_done = (!needs_group || csi_apply_group(call, probed.fd, directory, group)) &&
+                         attach(call, probed.fd, target, attributes);
 
     (void)close(probed.fd);
     if (is_done)

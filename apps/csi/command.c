@@ -9,6 +9,7 @@
 #include <semaphore.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -37,20 +38,51 @@ static _Noreturn void become(char *const *argv, pid_t parent, int errors)
     _exit(127);
 }
 
-/* Reads to the end, and keeps the beginning as one line. */
-static void read_errors(int fd, char ret_words[DFS_FAULT_BYTES])
+/* The exit code does not tell permanent failures from others, but a line such as "dfs: cp PATH: NAME: ..." does. */
+static enum dfs_status status_in(const char *line)
 {
-    char bytes[4096];
-    size_t kept = 0;
+    enum dfs_status status;
+    char name[32];
 
-    for (ssize_t count; (count = read(fd, bytes, sizeof bytes)) > 0;) {
-        for (ssize_t i = 0; i < count && kept < DFS_FAULT_BYTES - 1; i++)
-            ret_words[kept++] = (char)(bytes[i] == '\n' ? ' ' : bytes[i]);
+    for (const char *at = strstr(line, ": "); at != NULL; at = strstr(at + 1, ": ")) {
+        (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at + 2, ":"), at + 2);
+        if (dfs_status_find(name, &status) && status != DFS_OK)
+            return status;
     }
-    ret_words[kept] = '\0';
+    return DFS_OK;
 }
 
-static bool run(char *const *argv, char ret_words[DFS_FAULT_BYTES])
+/* A long line loses its middle, because the reason follows the path. */
+static void keep_line(const char *line, char ret_words[DFS_FAULT_BYTES])
+{
+    const int part = (DFS_FAULT_BYTES - (int)sizeof "...") / 2;
+    const int bytes = (int)strcspn(line, "\n");
+
+    if (bytes < DFS_FAULT_BYTES)
+        (void)snprintf(ret_words, DFS_FAULT_BYTES, "%.*s", bytes, line);
+    else
+        (void)snprintf(ret_words, DFS_FAULT_BYTES, "%.*s...%.*s", part, line, part, line + bytes - part);
+}
+
+/* Reads to the end, and closes `fd`. It keeps the first line that has a status, or else the last one. */
+static void read_errors(int fd, struct dfs_fault *fault)
+{
+    FILE *errors = fdopen(fd, "r");
+    char *line = NULL;
+    size_t bytes = 0;
+
+    DFS_ASSERT(errors != NULL);
+    while (getline(&line, &bytes, errors) > 0) {
+        if (fault->status != DFS_OK)
+            continue;
+        fault->status = status_in(line);
+        keep_line(line, fault->words);
+    }
+    free(line);
+    (void)fclose(errors);
+}
+
+static bool run(char *const *argv, struct dfs_fault *fault)
 {
     const pid_t parent = getpid();
     int errors[2];
@@ -63,17 +95,8 @@ static bool run(char *const *argv, char ret_words[DFS_FAULT_BYTES])
     if (child == 0)
         become(argv, parent, errors[1]);
     (void)close(errors[1]);
-    read_errors(errors[0], ret_words);
-    (void)close(errors[0]);
+    read_errors(errors[0], fault);
     return child > 0 && waitpid(child, &status, 0) == child && status == 0;
-}
-
-/* The exit code does not tell these from failures that a retry overcomes. */
-static enum dfs_status status_in(const char *words)
-{
-    if (strstr(words, ": QUOTA_EXCEEDED: ") != NULL)
-        return DFS_QUOTA_EXCEEDED;
-    return strstr(words, ": NOT_EMPTY: ") != NULL ? DFS_NOT_EMPTY : DFS_UNAVAILABLE;
 }
 
 enum dfs_status csi_command(const char *profile, const char *const *words, struct dfs_fault *ret_fault)
@@ -91,8 +114,10 @@ enum dfs_status csi_command(const char *profile, const char *const *words, struc
     (void)pthread_once(&once, init_slots);
     while (sem_wait(&slots) != 0)
         DFS_ASSERT(errno == EINTR);
-    if (!run(line.argv, ret_fault->words))
-        ret_fault->status = status_in(ret_fault->words);
+    if (run(line.argv, ret_fault))
+        ret_fault->status = DFS_OK;
+    else if (ret_fault->status == DFS_OK)
+        ret_fault->status = DFS_UNAVAILABLE;
     (void)sem_post(&slots);
     if (ret_fault->status != DFS_OK && ret_fault->words[0] == '\0')
         (void)snprintf(ret_fault->words, sizeof ret_fault->words, "%s could not start, or was killed", program);

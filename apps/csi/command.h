@@ -4,7 +4,7 @@
 
 #include "apps/lib/lib.h"
 
-/* Waits while several others run. `words` ends with NULL. If it fails, the fault has its errors. */
+/* Waits while several others run. `words` ends with NULL. If it fails, the fault has its first error. */
 enum dfs_status csi_command(const char *profile, const char *const *words, struct dfs_fault *ret_fault) DFS_MUST_CHECK;
 
 #endif

@@ -46,6 +46,11 @@ bool csi_read_id(struct csi_call *call, ProtobufCBinaryData value, const char *f
 {
     if (!csi_require(call, value.len > 0, field))
         return false;
+    if (value.data[0] == '/')
+        return csi_fail(call, GRPC_NOT_FOUND,
+                        "%s: \"%s\" is a static volume, which this driver only mounts; use dfs snapshot create, "
+                        "dfs cp -r or dfs quota set on that directory",
+                        field, dfs_quote((const char *)value.data, value.len).text);
     return csi_id_parse(value.data, value.len, ret_id) ||
            csi_fail(call, GRPC_NOT_FOUND, "%s: this driver has not created \"%s\"", field,
                     dfs_quote((const char *)value.data, value.len).text);

@@ -23,6 +23,7 @@ enum grpc_code {
     GRPC_UNIMPLEMENTED = 12,
     GRPC_INTERNAL = 13,
     GRPC_UNAVAILABLE = 14,
+    GRPC_DATA_LOSS = 15,
 };
 
 /* From grpc_start until grpc_finish, it belongs to the handler, which may pass it to another thread. */

@@ -12,7 +12,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
-enum { GET_VOLUME_STATS = 2, VOLUME_CONDITION = 4 };
+enum { GET_VOLUME_STATS = 2, VOLUME_CONDITION = 4, VOLUME_MOUNT_GROUP = 6 };
 enum { UNIT_BYTES = 1, UNIT_INODES = 2 };
 
 static bool read_target(struct csi_call *call, ProtobufCBinaryData path, char ret_target[PATH_MAX])
@@ -46,12 +46,14 @@ static bool publish(struct csi_call *call, const void *message)
     char directory[PATH_MAX];
     char target[PATH_MAX];
     uint64_t attributes;
+    gid_t group;
 
     return csi_require(call, request->volume_id.len > 0, "volume_id") &&
            read_target(call, request->target_path, target) &&
            csi_read_capability(call, request->volume_capability, &attributes) &&
+           csi_read_group(call, request->volume_capability->mount->volume_mount_group, &group) &&
            read_directory(call, request->volume_id, directory) &&
-           csi_bind(call, directory, target, attributes | (request->readonly ? MOUNT_ATTR_RDONLY : 0));
+           csi_bind(call, directory, target, attributes | (request->readonly ? MOUNT_ATTR_RDONLY : 0), group);
 }
 
 static bool unpublish(struct csi_call *call, const void *message)
@@ -108,7 +110,7 @@ static bool get_stats(struct csi_call *call, const void *message)
 static bool get_capabilities(struct csi_call *call, const void *request)
 {
     /* Without SINGLE_NODE_MULTI_WRITER, Kubernetes alone enforces ReadWriteOncePod. */
-    static const int32_t kinds[] = {GET_VOLUME_STATS, VOLUME_CONDITION};
+    static const int32_t kinds[] = {GET_VOLUME_STATS, VOLUME_CONDITION, VOLUME_MOUNT_GROUP};
 
     (void)request;
     return csi_reply_features(call, kinds, sizeof kinds / sizeof kinds[0]);

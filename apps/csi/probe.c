@@ -20,6 +20,7 @@ struct probe {
     char mount[PATH_MAX];
     char relative[PATH_MAX];
     struct csi_probed probed;
+    bool syncs;
     int error;
     enum { RUNNING, DONE, ABANDONED } state; /* the thread frees an abandoned one */
 };
@@ -28,18 +29,20 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t finished = PTHREAD_COND_INITIALIZER;
 static unsigned abandoned;
 
-static int open_below(const char *mount, const char *relative, struct csi_probed *ret_probed)
+static int open_below(const char *mount, const char *relative, bool syncs, struct csi_probed *ret_probed)
 {
-    const int flags = O_PATH | O_DIRECTORY | O_CLOEXEC;
+    const int flags = (syncs ? O_RDONLY : O_PATH) | O_DIRECTORY | O_CLOEXEC;
     const struct open_how how = {.flags = (unsigned)flags,
                                  .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV};
-    const int top = open(mount, flags);
+    const int top = open(mount, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
     if (top < 0)
         return errno;
     ret_probed->fd = (int)syscall(SYS_openat2, top, relative, &how, sizeof how);
-    /* Unlike a lookup, this is never answered from the kernel's cache, so it finds a dead mount. */
-    const int error = ret_probed->fd >= 0 && fstatvfs(ret_probed->fd, &ret_probed->space) == 0 ? 0 : errno;
+    /* Unlike a lookup, these are never answered from the kernel's cache, so they find a dead mount. */
+    const bool is_done =
+        ret_probed->fd >= 0 && (syncs ? fsync(ret_probed->fd) : fstatvfs(ret_probed->fd, &ret_probed->space)) == 0;
+    const int error = is_done ? 0 : errno;
 
     if (error != 0 && ret_probed->fd >= 0)
         (void)close(ret_probed->fd);
@@ -51,7 +54,7 @@ static void *run(void *arg)
 {
     struct probe *probe = arg;
 
-    probe->error = open_below(probe->mount, probe->relative, &probe->probed);
+    probe->error = open_below(probe->mount, probe->relative, probe->syncs, &probe->probed);
     (void)pthread_mutex_lock(&lock);
     const bool is_abandoned = probe->state == ABANDONED;
 
@@ -66,7 +69,7 @@ static void *run(void *arg)
     return NULL;
 }
 
-int csi_probe(const char *mount, const char *relative, struct csi_probed *ret_probed)
+static int open_in_time(const char *mount, const char *relative, bool syncs, struct csi_probed *ret_probed)
 {
     struct probe *probe = dfs_alloc_zero(sizeof *probe);
     struct timespec until;
@@ -74,6 +77,7 @@ int csi_probe(const char *mount, const char *relative, struct csi_probed *ret_pr
 
     (void)snprintf(probe->mount, sizeof probe->mount, "%s", mount);
     (void)snprintf(probe->relative, sizeof probe->relative, "%s", relative);
+    probe->syncs = syncs;
     (void)clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_sec += WAIT_S;
     (void)pthread_mutex_lock(&lock);
@@ -93,5 +97,20 @@ int csi_probe(const char *mount, const char *relative, struct csi_probed *ret_pr
         dfs_free(probe);
     }
     (void)pthread_mutex_unlock(&lock);
+    return error;
+}
+
+int csi_probe(const char *mount, const char *relative, struct csi_probed *ret_probed)
+{
+    return open_in_time(mount, relative, false, ret_probed);
+}
+
+int csi_probe_sync(const char *directory)
+{
+    struct csi_probed probed = {.fd = -1};
+    const int error = open_in_time(directory, ".", true, &probed);
+
+    if (error == 0)
+        (void)close(probed.fd);
     return error;
 }

@@ -11,5 +11,7 @@ struct csi_probed {
 
 /* Returns 0 or an errno, such as ETIMEDOUT. ELOOP or EXDEV: `relative` has a symbolic link, or leaves the mount. */
 int csi_probe(const char *mount, const char *relative, struct csi_probed *ret_probed);
+/* Syncs a directory, within the same time. Returns 0 or an errno. */
+int csi_probe_sync(const char *directory);
 
 #endif

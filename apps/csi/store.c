@@ -27,11 +27,23 @@ struct csi_path csi_path(const struct csi_call *call, const char *format, ...)
 /* After any code but UNAVAILABLE, the sidecars assume that nothing was created. */
 static enum grpc_code code_of(enum dfs_status status)
 {
-    if (status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED)
-        return GRPC_RESOURCE_EXHAUSTED;
-    if (status == DFS_DENIED)
-        return GRPC_PERMISSION_DENIED;
-    return status == DFS_REFUSED ? GRPC_FAILED_PRECONDITION : GRPC_UNAVAILABLE;
+    static const struct {
+        enum dfs_status status;
+        enum grpc_code code;
+    } permanent[] = {
+        {DFS_NO_SPACE, GRPC_RESOURCE_EXHAUSTED},     {DFS_QUOTA_EXCEEDED, GRPC_RESOURCE_EXHAUSTED},
+        {DFS_DENIED, GRPC_PERMISSION_DENIED},        {DFS_TOO_LARGE, GRPC_OUT_OF_RANGE},
+        {DFS_TOO_MANY_LINKS, GRPC_OUT_OF_RANGE},     {DFS_DATA_LOST, GRPC_DATA_LOSS},
+        {DFS_REFUSED, GRPC_FAILED_PRECONDITION},     {DFS_BAD_REQUEST, GRPC_FAILED_PRECONDITION},
+        {DFS_BAD_USAGE, GRPC_FAILED_PRECONDITION},   {DFS_NOT_A_FOLDER, GRPC_FAILED_PRECONDITION},
+        {DFS_IS_A_FOLDER, GRPC_FAILED_PRECONDITION}, {DFS_READ_ONLY, GRPC_FAILED_PRECONDITION},
+    };
+
+    for (size_t i = 0; i < sizeof permanent / sizeof permanent[0]; i++) {
+        if (permanent[i].status == status)
+            return permanent[i].code;
+    }
+    return GRPC_UNAVAILABLE;
 }
 
 bool csi_check(struct csi_call *call, enum dfs_status status, enum dfs_status tolerated, const struct dfs_fault *fault)
@@ -80,13 +92,13 @@ bool csi_remove_if_empty(struct csi_call *call, const char *path)
     return status == DFS_NOT_EMPTY || csi_step(call, status, DFS_NOT_FOUND, &fault);
 }
 
+/* Only the nodes' account can get at the overwritten bytes of a shared block, and it may read every volume. */
 bool csi_copy_tree(struct csi_call *call, const char *from, const char *to)
 {
+    const char *const words[] = {"cp", "-r", "--force", "--share-all", "--", from, to, NULL};
     struct dfs_fault fault;
 
-    return csi_step(
-        call, csi_command(call->config->profile, (const char *[]){"cp", "-r", "--force", "--", from, to, NULL}, &fault),
-        DFS_OK, &fault);
+    return csi_step(call, csi_command(call->config->profile, words, &fault), DFS_OK, &fault);
 }
 
 static bool has_no_files(const struct csi_call *call, const char *path)
@@ -114,14 +126,14 @@ bool csi_remove_tree(struct csi_call *call, const char *path)
 
 /* Records ---------------------------------------------------------------------------------------------------------- */
 
-static struct csi_path record_path(const struct csi_call *call, const char *kind, const struct csi_id *id)
+struct csi_path csi_record_path(const struct csi_call *call, const char *kind, const struct csi_id *id)
 {
     return csi_path(call, "records/%s.%s", kind, id->text);
 }
 
 bool csi_record_read(struct csi_call *call, const char *kind, const struct csi_id *id, struct csi_record *ret_record)
 {
-    const struct csi_path path = record_path(call, kind, id);
+    const struct csi_path path = csi_record_path(call, kind, id);
     char text[DFS_TARGET_BYTES + 1];
     struct dfs_fault fault;
     char *rest;
@@ -149,7 +161,8 @@ bool csi_record_add(struct csi_call *call, const char *kind, const struct csi_id
     (void)snprintf(text, sizeof text, "%lld %llu %s", (long long)record->created_s, (unsigned long long)record->number,
                    record->source);
     return csi_make_directory(call, csi_path(call, "records").text) &&
-           csi_step(call, dfs_make_link(call->config->dfs, record_path(call, kind, id).text, text, NULL, NULL, &fault),
+           csi_step(call,
+                    dfs_make_link(call->config->dfs, csi_record_path(call, kind, id).text, text, NULL, NULL, &fault),
                     DFS_OK, &fault);
 }
 
@@ -157,6 +170,6 @@ bool csi_record_remove(struct csi_call *call, const char *kind, const struct csi
 {
     struct dfs_fault fault;
 
-    return csi_step(call, dfs_remove(call->config->dfs, record_path(call, kind, id).text, 0, &fault), DFS_NOT_FOUND,
+    return csi_step(call, dfs_remove(call->config->dfs, csi_record_path(call, kind, id).text, 0, &fault), DFS_NOT_FOUND,
                     &fault);
 }

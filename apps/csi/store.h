@@ -30,12 +30,13 @@ bool csi_remove_tree(struct csi_call *call, const char *path);
 /* What was requested for an ID. */
 struct csi_record {
     bool exists;
-    uint64_t number; /* of a volume: its trash in percent. Of a snapshot: its size in bytes */
+    uint64_t number; /* of a volume: its trash in percent. Of a snapshot or deletion: the size in bytes */
     char source[sizeof "snapshot:" + sizeof(struct csi_id)];
     int64_t created_s;
 };
 
-/* `kind` is "volume" or "snapshot". Adding sets the time, and fails if the record exists. */
+/* `kind` is "volume", "snapshot" or "deleted". Adding sets the time, and fails if the record exists. */
+struct csi_path csi_record_path(const struct csi_call *call, const char *kind, const struct csi_id *id);
 bool csi_record_read(struct csi_call *call, const char *kind, const struct csi_id *id, struct csi_record *ret_record);
 bool csi_record_add(struct csi_call *call, const char *kind, const struct csi_id *id, struct csi_record *record);
 bool csi_record_remove(struct csi_call *call, const char *kind, const struct csi_id *id);

@@ -2,6 +2,7 @@
 
 #include "apps/common/log.h"
 
+#include <stdio.h>
 #include <uuid/uuid.h>
 
 #define DATA_MODE 0777 /* pods run as any user */
@@ -30,8 +31,10 @@ bool csi_volume_find(struct csi_call *call, struct csi_volume *volume)
         dfs_get_usage(call->config->dfs, DFS_OF_PATH, csi_volume_data(call, &volume->id).text, &usage, &fault);
 
     volume->exists = status == DFS_OK;
-    if (volume->exists)
+    if (volume->exists) {
         volume->size_bytes = usage.max_bytes != DFS_UNLIMITED ? usage.max_bytes : usage.bytes;
+        volume->files = usage.files;
+    }
     return csi_check(call, status, DFS_NOT_FOUND, &fault);
 }
 
@@ -41,7 +44,7 @@ bool csi_volume_require(struct csi_call *call, struct csi_volume *volume)
            (volume->exists || csi_fail(call, GRPC_NOT_FOUND, "the volume %s does not exist", volume->id.text));
 }
 
-static bool limit(struct csi_call *call, const struct csi_volume *volume, const char *path)
+bool csi_volume_limit(struct csi_call *call, const struct csi_volume *volume, const char *path)
 {
     struct dfs *dfs = call->config->dfs;
     struct dfs_fault fault;
@@ -58,7 +61,7 @@ static bool limit(struct csi_call *call, const struct csi_volume *volume, const 
 
 bool csi_volume_resize(struct csi_call *call, const struct csi_volume *volume)
 {
-    return limit(call, volume, csi_volume_data(call, &volume->id).text);
+    return csi_volume_limit(call, volume, csi_volume_data(call, &volume->id).text);
 }
 
 /* Removal ---------------------------------------------------------------------------------------------------------- */
@@ -104,14 +107,25 @@ static bool lift_trash_limit(struct csi_call *call, const struct csi_id *id)
                     DFS_REFUSED, &fault);
 }
 
+/* A recovery finds this record in the trash. A quota that refuses it must not prevent the deletion. */
+static bool note_deletion(struct csi_call *call, const struct csi_volume *volume)
+{
+    struct csi_record record = {.number = volume->size_bytes};
+
+    (void)snprintf(record.source, sizeof record.source, "%llu", (unsigned long long)volume->files);
+    return csi_record_remove(call, "deleted", &volume->id) &&
+           (csi_record_add(call, "deleted", &volume->id, &record) || call->grpc->code == GRPC_RESOURCE_EXHAUSTED);
+}
+
 bool csi_volume_delete(struct csi_call *call, struct csi_volume *volume)
 {
     const struct csi_id *id = &volume->id;
 
-    if (!csi_volume_find(call, volume) || (volume->exists && !lift_trash_limit(call, id)))
+    if (!csi_volume_find(call, volume) ||
+        (volume->exists && !(lift_trash_limit(call, id) && note_deletion(call, volume))))
         return false;
-    return !volume->record.exists ||
-           (discard_attempts(call, id) && discard(call, id, "data", "gone") && forget(call, id));
+    return !volume->record.exists || (discard_attempts(call, id) && discard(call, id, "data", "gone") &&
+                                      csi_record_remove(call, "deleted", id) && forget(call, id));
 }
 
 /* Creation --------------------------------------------------------------------------------------------------------- */
@@ -162,7 +176,7 @@ bool csi_volume_create(struct csi_call *call, struct csi_volume *volume, const c
 
     if (!(volume->record.exists ? discard_attempts(call, id) : add_record(call, volume)) ||
         !csi_make_directory(call, attempts.text) || !csi_find_directory(call, attempts.text, &inodes[0]) ||
-        !fill(call, volume, from, staged.text) || !limit(call, volume, staged.text) ||
+        !fill(call, volume, from, staged.text) || !csi_volume_limit(call, volume, staged.text) ||
         !csi_find_directory(call, attempts.text, &inodes[1]))
         return false;
     if (inodes[0] != inodes[1]) /* what was copied before that is missing */

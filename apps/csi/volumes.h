@@ -9,6 +9,7 @@ struct csi_volume {
     struct csi_record record;
     bool exists;         /* it has its record and its data */
     uint64_t size_bytes; /* its quota; without one, its usage */
+    uint64_t files;
 };
 
 /* Fills in the rest for volume->id. The second fails with NOT_FOUND unless it exists. */
@@ -21,6 +22,8 @@ struct csi_path csi_volume_data(const struct csi_call *call, const struct csi_id
 bool csi_volume_create(struct csi_call *call, struct csi_volume *volume, const char *from);
 /* Removes what a failed creation has left, unless the volume exists after all, which makes it fail. */
 bool csi_volume_abandon(struct csi_call *call, struct csi_volume *volume);
+/* Gives a directory the quotas of the volume. */
+bool csi_volume_limit(struct csi_call *call, const struct csi_volume *volume, const char *path);
 bool csi_volume_resize(struct csi_call *call, const struct csi_volume *volume); /* to its size_bytes */
 bool csi_volume_delete(struct csi_call *call, struct csi_volume *volume);
 

@@ -2,10 +2,10 @@
 """The calls of dfs-csi: repeated, concurrent, interrupted and invalid."""
 
 import contextlib
-import datetime
 import itertools
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -13,7 +13,7 @@ import sys
 import harness
 from csi_harness import MIB, SHARED, driver, require_driver, use_python_with_grpc, volume
 from harness import Skipped, expect, program, run, wait_until
-from sandbox import examples, output
+from sandbox import examples
 
 COVERS = ["apps/csi/*"]
 TIER = "gate"
@@ -71,24 +71,68 @@ def test_repeated_calls():
 
 
 def test_recovery_by_the_manual():
+    def recover(name, *options):
+        words = examples("kubernetes.md", "sh")[2].partition(" -- dfs-csi ")[2].split()
+        return run(program("dfs-csi"), *(name if word == "ID" else word for word in words), *options,
+                   "--profile", cluster.path("profile.json"))
+
     with new_cluster() as cluster, driver(cluster, "controller") as client:
         for name, has_snapshot in (("a", False), ("b", True)):
-            client.call("CreateVolume", **volume(name.encode()))
+            request = volume(name.encode(), 3 * MIB) | {"parameters": [{"key": "trashPercent", "value": "200"}]}
+            client.call("CreateVolume", **request)
             for path in ("d/f", "earlier", "x" * 200 + "/f", "/".join(["y" * 250] * 4)[:1023 - len(data(name))]):
                 cluster.good("put", "-", f"{data(name)}/{path}", stdin=b"kept")
             cluster.good("rm", f"{data(name)}/earlier")
             kept = names(cluster, data(name))
             if has_snapshot:
                 cluster.good("snapshot", "create", f"{data(name)}/d", "own")
-            env = {"ID": name, "TIME": datetime.datetime.now().isoformat(" ", "milliseconds"),
-                   "PATH": f"{harness.BIN}:{os.environ['PATH']}", "DFS_PROFILE": cluster.path("profile.json")}
-            client.call("DeleteVolume", id=name.encode())
-            expect(f"{name}/gone/d/f".encode() in cluster.good("restore", "-r", "--dry-run", "kubernetes/volumes"),
-                   "the trash does not show the volume")
-            output("sh", "-ec", examples("kubernetes.md", "sh")[2], env=env)
-            expect(names(cluster, data(name)) == kept and cluster.good("get", f"{data(name)}/d/f", "-") == b"kept",
-                   "the restored files")
-            expect(client.call("CreateVolume", **volume(name.encode())).volume.capacity_bytes == 10 << 30, "its size")
+            for step in range(1, 9) if name == "a" else [0]:
+                client.call("DeleteVolume", id=name.encode())
+                code, out, err = recover(name, "--crash-after", str(step))
+                if code == -signal.SIGKILL:
+                    code, out, err = recover(name)
+                expect(code == 0 and b"recovered 3 files" in out or step == 8 and b"exists" in err, f"{step}: {err}")
+                expect(names(cluster, data(name)) == kept and cluster.good("get", f"{data(name)}/d/f", "-") == b"kept",
+                       f"the files after a crash at step {step}")
+            usage = f"{cluster.json('du', data(name))}"
+            expect(f": {3 * MIB}" in usage and f": {6 * MIB}" in usage, f"the quota and the trash limit: {usage}")
+            expect(client.call("CreateVolume", **request).volume.capacity_bytes == 3 * MIB, "its size")
+        expect(names(cluster, "kubernetes/records") == ["volume.a", "volume.b"], "the records")
+
+        client.call("CreateVolume", **volume(b"empty"))
+        for name in (b"a", b"empty"):
+            client.call("DeleteVolume", id=name)
+        expect(b"deleted.empty" in cluster.good("trash", "ls", "kubernetes/records"), "the trash does not show the ID")
+        cluster.good("trash", "empty", "kubernetes/volumes/a/gone/d", "--yes")
+        for name, code, words in (("empty", 0, b"recovered 0 files"), ("a", 3, b"only 2 of its 3 files"),
+                                  ("b", 3, b"b exists"), ("c", 3, b"no record"), ("../b", 2, b"invalid ID")):
+            result = recover(name)
+            expect(result[0] == code and words in result[1] + result[2], f"{name}: {result}")
+        expect(names(cluster, "kubernetes/volumes/empty") == ["data"], "the empty volume")
+
+
+def test_permanent_failures():
+    """They are final for the sidecars, name their cause, and leave nothing behind."""
+    with new_cluster() as cluster, driver(cluster, "controller") as client:
+        for name, path in (("long", "/".join(["y" * 250] * 4)[:1023 - len(data("long"))]), ("lost", "f")):
+            client.call("CreateVolume", **volume(name.encode()))
+            cluster.good("put", "-", f"{data(name)}/{path}", stdin=f"the {name} content".encode() * 600)
+            client.call("CreateSnapshot", name=name.encode(), source_volume_id=name.encode())
+        cluster.stop("d1")
+        for replica in cluster.replicas():
+            if b"the lost content" in replica.read():
+                replica.destroy()
+        cluster.up()
+        wait_until(lambda: b"lost/data/f" in cluster.dfs("fsck")[1], 10, "dfs fsck lists the lost file")
+        for name, code, cause in ((b"long", "OUT_OF_RANGE", "longer than 1024 bytes"),
+                                  (b"lost", "DATA_LOSS", "DATA_LOST")):
+            for source in ({"snapshot": name}, {"volume": name}):
+                words = client.call("CreateVolume", code, **volume(b"x" * 50, **source))
+                expect(cause in words, words)
+                expect(names(cluster, "kubernetes/volumes") == ["long", "lost"]
+                       and len(names(cluster, "kubernetes/records")) == 4, "the attempt has left something")
+        expect("dfs snapshot create" in client.call("CreateSnapshot", "NOT_FOUND", name=b"t", source_volume_id=b"/d"),
+               "the error for a static volume has no advice")
 
 
 def test_killed_after_each_step():
@@ -186,15 +230,16 @@ def test_bad_requests():
 
 
 @contextlib.contextmanager
-def mounted(cluster):
+def mounted(cluster, *options):
     """It ends as in a crash."""
     place = cluster.file("mount")
     with subprocess.Popen([program("mount.dfs"), place, "--foreground", "--posix", "--cache", cluster.file("cache"),
-                           "--profile", cluster.path("profile.json")], stderr=subprocess.DEVNULL) as process:
+                           "--profile", cluster.path("profile.json"), *options],
+                          stderr=subprocess.DEVNULL) as process:
         try:
             # A dead mount still answers lookups from the kernel's cache, but never statfs.
             wait_until(lambda: run("stat", "-f", f"{place}/kubernetes")[0] == 0, 60, "the cluster is mounted")
-            yield
+            yield process
         finally:
             process.kill()
 
@@ -255,6 +300,105 @@ def test_node():
             node.repeat("NodeUnpublishVolume", volume_id=b"a", path=bytes(target))
             expect(not target.exists(), "the target remains")
             node.call("NodePublishVolume", "UNAVAILABLE", **publication(b"b", target))
+
+
+@contextlib.contextmanager
+def node_with_volume(*options):
+    """Yields the cluster, the two drivers and the mount's process."""
+    require_mounts()
+    with new_cluster() as cluster, driver(cluster, "controller") as client, contextlib.ExitStack() as stack:
+        os.mkdir(cluster.file("mount"))
+        client.call("CreateVolume", **volume(b"a", 2048 * MIB))
+        stack.callback(lambda: [run("umount", "-l", place) for place in mounts_below(cluster.file(""))])
+        node = stack.enter_context(driver(cluster, "node", "--node", "n1", "--mount", cluster.file("mount")))
+        yield cluster, client, node, stack.enter_context(mounted(cluster, *options))
+
+
+def publish(cluster, node, pod, group="", code="OK", **more):
+    node.call("NodePublishVolume", code, volume_id=b"a", target_path=cluster.file(pod).encode(),
+              volume_capability=SHARED | {"mount": {"volume_mount_group": group}}, **more)
+    return pathlib.Path(cluster.file(pod))
+
+
+def test_copies_share_overwritten_blocks():
+    with node_with_volume() as (cluster, client, node, _):
+        with open(publish(cluster, node, "pod") / "image", "wb", buffering=0) as image:
+            for letter, step in ((b"a", 1), (b"b", 500)):
+                for index in range(0, 9000, step):
+                    os.pwrite(image.fileno(), letter * 512, index << 16)
+                os.fsync(image.fileno())
+        client.call("CreateSnapshot", name=b"s", source_volume_id=b"a")
+        stored = sum(replica.size for replica in cluster.replicas())
+        for name, source in (("b", {"snapshot": b"s"}), ("c", {"volume": b"a"})):
+            client.call("CreateVolume", **volume(name.encode(), 2048 * MIB, **source))
+            with open(cluster.file(f"mount/{data(name)}/image"), "rb") as image:
+                for index in (*range(0, 9000, 250), 8999):
+                    expect(os.pread(image.fileno(), 512, index << 16) == (b"a" if index % 500 else b"b") * 512, name)
+        expect(sum(replica.size for replica in cluster.replicas()) <= stored, "a copy has stored blocks")
+
+
+def test_group_is_applied_once():
+    def expect_modes(why, **wanted):
+        found = {name: os.lstat(top / paths[name]) for name in wanted}
+        found = {name: f"{status.st_uid}:{status.st_gid} {status.st_mode & 0o7777:o}" for name, status in found.items()}
+        expect(found == wanted, f"{why}: {found}")
+
+    paths = {"top": ".", "db": "db", "key": "db/key", "fifo": "fifo", "link": "link", "outside": "../../../../../own"}
+    with node_with_volume() as (cluster, _, node, process):
+        expect(6 in [feature.kind.value for feature in node.call("NodeGetCapabilities").features], "VOLUME_MOUNT_GROUP")
+        top = pathlib.Path(cluster.file(f"mount/{data('a')}"))
+        (top / "db").mkdir(0o700)
+        for name in ("key", "outside"):
+            (top / paths[name]).touch(0o600)
+        os.chown(top / "db/key", 999, 0)
+        os.mkfifo(top / "fifo", 0o400)
+        (top / "link").symlink_to(cluster.file("own"))
+        for wrong in ("staff", "-1", "4294967295"):
+            publish(cluster, node, "one", wrong, "INVALID_ARGUMENT")
+        publish(cluster, node, "reader", "2000", readonly=True)
+        publish(cluster, node, "plain")
+        expect_modes("without a writable fsGroup", top="0:0 777", key="999:0 600")
+        publish(cluster, node, "one", "2000")
+        expect_modes("at first", top="0:2000 2777", db="0:2000 2770", key="999:2000 660", fifo="0:2000 660",
+                     link="0:2000 777", outside="0:0 600")
+        (top / "db").chmod(0o700)
+        (top / "db/key").chmod(0o600)
+        publish(cluster, node, "two", "2000")
+        top.chmod(0o700)
+        publish(cluster, node, "one", "2000")
+        process.kill()
+        process.wait()
+        with mounted(cluster):
+            publish(cluster, node, "one", "2000")
+            expect_modes("while the pod runs", top="0:2000 700", db="0:2000 700", key="999:2000 600")
+            publish(cluster, node, "three", "3000")
+            expect_modes("for another group", top="0:3000 2770", db="0:3000 2770", key="999:3000 660")
+
+
+def test_unpublish_stores_queued_changes():
+    def unpublish(pod):
+        node.call("NodeUnpublishVolume", volume_id=b"a", path=cluster.file(pod).encode())
+
+    with node_with_volume("--write-behind") as (cluster, _, node, process):
+        target = publish(cluster, node, "pod")
+        for number in range(100):
+            (target / str(number)).write_text("kept")
+        unpublish("pod")
+        process.kill()
+        process.wait()
+        usage, = cluster.json("du", data("a"))
+        expect((usage["files"], usage["size"]) == (100, 400), f"{usage}")
+
+        # A sync would take the report of a loss away from the other pod. On a dead mount, the log shows each attempt.
+        with mounted(cluster):
+            for pod in ("one", "two"):
+                publish(cluster, node, pod)
+        for pod in ("one", "two"):
+            unpublish(pod)
+        log = pathlib.Path(cluster.file("node.sock.log"))
+        wait_until(lambda: log.read_text().count("unmounted") == 3, 10, "the driver logs the unmounts")
+        expect(re.findall("unmounted|may not be stored", log.read_text())
+               == ["unmounted", "unmounted", "may not be stored", "unmounted"], log.read_text())
 
 
 def test_sanity():

@@ -51,7 +51,7 @@ def claim(name):
 def start_pod(name, source, **mount):
     create("Pod", name, {
         "hostNetwork": True, "terminationGracePeriodSeconds": 1, "volumes": [{"name": "v", **source}],
-        "securityContext": {"fsGroup": 2000, "fsGroupChangePolicy": "OnRootMismatch"},
+        "securityContext": {"fsGroup": 2000},
         "containers": [{"name": "c", "image": IMAGE, "imagePullPolicy": "Never", "args": ["sleep", "infinity"],
                         "volumeMounts": [{"name": "v", "mountPath": "/data", **mount}],
                         "livenessProbe": {"exec": {"command": ["stat", "-f", "/data"]}, "timeoutSeconds": 120,
@@ -79,6 +79,7 @@ def test_pods():
         start_pod("two", {"persistentVolumeClaim": {"claimName": "a"}}, subPath="d")
         shell("one", "echo old > /data/d/f")
         expect(shell("two", "stat -c %g /data/f; cat /data/f") == "2000\nold", "the shared file and its group")
+        shell("one", "umask 077; echo x > /data/key")
         controller.call("CreateSnapshot", name=b"s", source_volume_id=b"a")
 
         fill = "echo new > /data/f; dd if=/dev/urandom of=/data/large bs=1M count=12 conv=fsync status=none"
@@ -107,11 +108,9 @@ def test_pods():
             end()
             wait_until(lambda: shell("one", "cat /data/d/f") == shell("two", "cat /data/f") == "new", 40,
                        "the containers recover from the end of the mount")
+        expect(shell("one", "stat -c %a /data/key") == "600", "fsGroup has changed a mode of a running pod")
         cluster.stop("meta")
-        kubectl("delete", "pod", "three")
-        kubectl("delete", "pod", "one", "--wait=false")  # the kubelet itself may be examining it, for fsGroup
-        cluster.up()
-        kubectl("delete", "pod", "one", "--ignore-not-found")
+        kubectl("delete", "pod", "one", "three")
 
 
 if __name__ == "__main__":

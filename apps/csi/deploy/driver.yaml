@@ -9,7 +9,7 @@ kind: CSIDriver
 metadata: {name: csi.dfs}
 spec:
   attachRequired: false
-  fsGroupPolicy: File  # the default skips ReadWriteMany volumes
+  fsGroupPolicy: File  # for kubelets that do not leave fsGroup to the driver
   requiresRepublish: true  # replaces the binds of a mount that has ended
 ---
 apiVersion: storage.k8s.io/v1
