@@ -15,13 +15,8 @@
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
-#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
-
-#ifdef SYS_openat2
-#include <linux/openat2.h>
-#endif
 
 /* A file with an operation under way or an open descriptor. The loop's thread makes and frees it; the jobs of its
  * strand change its descriptors. */
@@ -446,7 +441,7 @@ static int open_for_reading(struct operation *op)
         return -1;
     }
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
-    (void)fcntl(fd, F_SETFL, O_NOATIME); /* see open_cached */
+    (void)fcntl(fd, F_SETFL, O_NOATIME); /* in read_cached, an update could wait for the journal */
     return fd;
 }
 
@@ -826,25 +821,9 @@ static bool is_local(int directory)
     return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC;
 }
 
-/* Returns -1 where it would have to wait, and before Linux 5.12. Updating the access time could wait for the journal. */
-static int open_cached(const struct operation *op)
-{
-#ifdef RESOLVE_CACHED
-    const struct open_how how = {.flags = O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NOATIME | O_NONBLOCK,
-                                 .resolve = RESOLVE_CACHED};
-    const int fd = (int)syscall(SYS_openat2, op->disk->directory, op->file->name, &how, sizeof how);
-
-    if (fd >= 0)
-        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
-    return fd;
-#else
-    (void)op;
-    return -1;
-#endif
-}
-
 /* Waking a thread, and being woken by it, costs more than copying from the page cache. Anything unusual is left to a
- * thread, and so is a file for which one has work. */
+ * thread, and so is a file for which one has work. A thread also opens each file: the call that does so without
+ * waiting, openat2, is not available under the RestrictSUIDSGID of the units. */
 static bool read_cached(const struct operation *op)
 {
     struct file *file = op->file;
@@ -852,11 +831,8 @@ static bool read_cached(const struct operation *op)
 
     if (!op->disk->is_local || op->again || file->pending > file->cached + 1)
         return false;
-    if (file->read_fd < 0)
-        file->read_fd = open_cached(op);
-    else if (is_displaced(op->disk->directory, file->name, file->read_fd))
-        return false;
-    return file->read_fd >= 0 && preadv2(file->read_fd, &into, 1, (off_t)op->offset, RWF_NOWAIT) == (ssize_t)op->length;
+    return file->read_fd >= 0 && !is_displaced(op->disk->directory, file->name, file->read_fd) &&
+           preadv2(file->read_fd, &into, 1, (off_t)op->offset, RWF_NOWAIT) == (ssize_t)op->length;
 }
 
 static void on_read_cached(struct dfs_pool_job *job)
