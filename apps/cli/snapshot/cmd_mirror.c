@@ -153,7 +153,7 @@ static enum dfs_status check_other(struct command *command, const struct dfs_id 
 /* The limit may be years away, but whoever sets up the timer should hear of it. No copy is removed to stay below it. */
 static void warn_of_limit(const struct command *command)
 {
-    const bool is_older = command->other.dfs->protocol < DFS_PROTOCOL_9;
+    const bool is_older = command->other.dfs->protocol < DFS_SINCE_MANY_COPIES;
     const uint64_t limit = is_older ? OLDER_COPIES_MAX : DFS_SNAPSHOT_COPIES_MAX;
     const uint64_t keep_ms = command->mirror.keep_ms;
 
