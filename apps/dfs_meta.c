@@ -59,6 +59,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
                                      .fresh_store = start->fresh_store};
     void *machine;
 
+    dfs_status_site_configure(start->config_file);
     config.journal_move = move_of(start->move_journal);
     config.force = start->force;
     config.has_agent = strstr(start->config->journal_ca, CONTROL_ETCD_CA) != NULL;

@@ -1,10 +1,13 @@
 #include "apps/common/log.h"
 
+#include "apps/common/log_limit.h"
 #include "apps/common/log_writer.h"
 #include "core/base/assert.h"
+#include "core/base/hash.h"
 #include "core/conf/text.h"
 
 #include <jansson.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -288,13 +291,32 @@ static struct number_names numbers_of(enum dfs_trace_kind kind)
     return (struct number_names){0};
 }
 
+/* A client retries a refused token from a new port each time, so only its IP address and the status count. */
+static bool admits_refusal(const struct dfs_trace *trace, uint64_t *ret_omitted)
+{
+    static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+    static struct dfs_log_limit limit;
+    const char *port = trace->text3 != NULL ? strrchr(trace->text3, ':') : NULL;
+    const uint64_t key =
+        port != NULL ? dfs_hash64(trace->status, trace->text3, (size_t)(port - trace->text3)) : trace->status;
+    struct timespec now = {0};
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    (void)pthread_mutex_lock(&mutex);
+    const bool is_admitted = dfs_log_limit_admits(&limit, key, (dfs_time_ns)now.tv_sec * DFS_SECONDS, ret_omitted);
+
+    (void)pthread_mutex_unlock(&mutex);
+    return is_admitted;
+}
+
 void dfs_log_trace(const struct dfs_trace *trace)
 {
     const enum dfs_log_level level = level_of(trace);
     const struct number_names names = numbers_of(trace->kind);
     struct fields fields = {.count = 0};
+    uint64_t omitted = 0;
 
-    if (!dfs_log_is_on(level))
+    if (!dfs_log_is_on(level) || (trace->kind == DFS_TRACE_TOKEN_REFUSED && !admits_refusal(trace, &omitted)))
         return;
     if (trace->kind == DFS_TRACE_STATE) {
         add_text(&fields, "machine", trace->text);
@@ -323,8 +345,12 @@ void dfs_log_trace(const struct dfs_trace *trace)
         add_text(&fields, "user", trace->text2);
         add_text(&fields, "from", trace->text3);
         add_text(&fields, "object", trace->text4);
+    } else if (trace->kind == DFS_TRACE_TOKEN_REFUSED) {
+        add_text(&fields, "from", trace->text3);
     } else {
         add_text(&fields, "to", trace->text2);
     }
+    if (omitted > 0)
+        add_number(&fields, "omitted", omitted);
     emit(level, dfs_trace_name(trace->kind), trace->text != NULL ? trace->text : "", fields.text);
 }

@@ -1,5 +1,6 @@
 # Alert rules for a Prometheus server that scrapes /metrics of all dfs daemons.
 # `dfs status` reports the same checks, with the affected server and a remedy.
+# /targets sets the label dfs_cluster, which keeps clusters apart. Targets without it count as one cluster.
 groups:
   - name: dfs
     rules:
@@ -26,8 +27,8 @@ groups:
         annotations: {summary: "dfs: a backup, mirror or gateway has failed or is overdue; run dfs status"}
       - alert: DfsS3IsDown
         expr: >-
-          sum(dfs_meta_services{kind="gateway",state=~"failed|overdue"}) > 0
-          and sum(dfs_meta_services{kind="gateway",state="ok"}) == 0
+          sum by (dfs_cluster) (dfs_meta_services{kind="gateway",state=~"failed|overdue"}) > 0
+          and sum by (dfs_cluster) (dfs_meta_services{kind="gateway",state="ok"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "dfs: no S3 gateway works; run dfs status, and check the log of dfs-s3"}
@@ -38,7 +39,7 @@ groups:
         annotations: {summary: "dfs: the S3 gateway {{ $labels.instance }} runs but cannot serve; check its log"}
       - alert: DfsS3RequestsFail
         # Status 501 only means that a client has tried an unsupported operation.
-        expr: sum by (instance) (rate(dfs_s3_errors_total{status=~"500|503|507"}[5m])) > 0
+        expr: sum by (dfs_cluster, instance) (rate(dfs_s3_errors_total{status=~"500|503|507"}[5m])) > 0
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "dfs: the S3 gateway {{ $labels.instance }} keeps failing requests; run dfs status"}
@@ -61,7 +62,11 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "dfs: {{ $labels.name }}; run dfs status for the remedy"}
       - alert: DfsMetadataIsAway
-        expr: absent(dfs_meta_ready == 1)
+        # A Prometheus that starts during the outage finds no targets, and knows the cluster only from stored samples.
+        expr: >-
+          group by (dfs_cluster) (dfs_meta_ready or up{role="meta",job="dfs"} or up{role="meta",dfs_cluster!=""}
+          or last_over_time(dfs_meta_ready{dfs_cluster!=""}[1d])) unless on (dfs_cluster) dfs_meta_ready == 1
+          or on () absent(dfs_meta_ready == 1)
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "dfs: no metadata server is ready; check the log of dfs-meta"}
@@ -70,7 +75,8 @@ groups:
         expr: >-
           (up{job="dfs"} == 0 or (up == 0 and on (job, instance) last_over_time(dfs_build_info[1d])))
           unless on (job, instance) (label_replace(up, "ip", "$1", "instance", "(.*):.*")
-          unless on (ip) label_replace(up == 1, "ip", "$1", "instance", "(.*):.*") and on () dfs_meta_hosts_down > 0)
+          unless on (ip) label_replace(up == 1, "ip", "$1", "instance", "(.*):.*")
+          and on (dfs_cluster) dfs_meta_hosts_down > 0)
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "dfs: {{ $labels.instance }} does not answer Prometheus; run dfs status, and check its log"}

@@ -243,7 +243,7 @@ static void dispatch(struct dfs_auth *auth, struct conn *conn, const struct dfs_
         return;
     case DFS_MSG_KEEP:
         say_stay(auth, "keep");
-        dfs_auth_on_keep(&auth->logins, &conn->wire, in->request, in->body);
+        dfs_auth_on_keep(&auth->logins, &conn->wire, &conn->from, in->request, in->body);
         return;
     case DFS_MSG_LOGIN_AGAIN:
         say_stay(auth, "login_again");
@@ -251,11 +251,11 @@ static void dispatch(struct dfs_auth *auth, struct conn *conn, const struct dfs_
         return;
     case DFS_MSG_REFRESH:
         say_stay(auth, "refresh");
-        dfs_auth_on_refresh(&auth->logins, &conn->wire, in->request, in->body);
+        dfs_auth_on_refresh(&auth->logins, &conn->wire, &conn->from, in->request, in->body);
         return;
     case DFS_MSG_ACCESS_KEY:
         say_stay(auth, "access_key");
-        dfs_auth_on_access_key(&auth->logins, &conn->wire, in->request, in->body);
+        dfs_auth_on_access_key(&auth->logins, &conn->wire, &conn->from, in->request, in->body);
         return;
     case DFS_MSG_ENROLL:
         say_stay(auth, "enroll");

@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/mac.h"
 #include "core/base/minmax.h"
+#include "core/env/trouble.h"
 #include "core/env/trace.h"
 
 #include <stdio.h>
@@ -232,10 +233,12 @@ void dfs_auth_on_login(struct dfs_auth_logins *logins, struct dfs_link *link, co
 
 /* REFRESH ---------------------------------------------------------------------------------------------------------------------- */
 
-static void refuse_refresh(const struct dfs_auth_registry *registry, struct dfs_link *link, uint32_t request,
-                           enum dfs_status status, const char *words)
+static void refuse_refresh(const struct dfs_auth_registry *registry, struct dfs_link *link, const struct dfs_addr *from,
+                           uint32_t request, enum dfs_status status, const char *words)
 {
-    const struct dfs_trace trace = {.kind = DFS_TRACE_TOKEN_REFUSED, .status = status};
+    char address[DFS_HOST_TEXT_BYTES];
+    const struct dfs_trace trace = {
+        .kind = DFS_TRACE_TOKEN_REFUSED, .status = status, .text3 = dfs_addr_text(from, address)};
 
     registry->counters->refreshes_refused++;
     dfs_trace_put(registry->env, &trace);
@@ -244,7 +247,8 @@ static void refuse_refresh(const struct dfs_auth_registry *registry, struct dfs_
 
 /* The account of a good token that this client has, or of one that ended less than `late` ago. NULL: it was refused, and answered. */
 static const struct dfs_account *token_account(struct dfs_auth_registry *registry, struct dfs_link *link,
-                                               uint32_t request, struct dfs_text token, dfs_duration_ns late)
+                                               const struct dfs_addr *from, uint32_t request, struct dfs_text token,
+                                               dfs_duration_ns late)
 {
     struct dfs_claims claims;
 
@@ -254,11 +258,11 @@ static const struct dfs_account *token_account(struct dfs_auth_registry *registr
         dfs_auth_registry_check_token(registry, token.at, token.count, late, link->peer.fingerprint, &claims);
 
     if (status != DFS_OK) {
-        refuse_refresh(registry, link, request, status, dfs_status_words(status));
+        refuse_refresh(registry, link, from, request, status, dfs_status_words(status));
         return NULL;
     }
     if (dfs_jwt_has_actor(token.at, token.count)) { /* it must not lead to the account's whole scope */
-        refuse_refresh(registry, link, request, DFS_DENIED,
+        refuse_refresh(registry, link, from, request, DFS_DENIED,
                        "the token of an S3 access key cannot be renewed or exchanged; request the access key again");
         return NULL;
     }
@@ -269,19 +273,19 @@ static const struct dfs_account *token_account(struct dfs_auth_registry *registr
 
     if (account == NULL || !dfs_account_is_live(account, dfs_auth_registry_now_s(registry)) ||
         claims.issued_s < account->since_s || (next != NULL && claims.issued_s < next->since_s)) {
-        refuse_refresh(registry, link, request, DFS_TOKEN_REVOKED,
+        refuse_refresh(registry, link, from, request, DFS_TOKEN_REVOKED,
                        "the account was removed or its password has changed; log in again");
         return NULL;
     }
     return account;
 }
 
-void dfs_auth_on_refresh(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
-                         const struct dfs_m_refresh *m)
+void dfs_auth_on_refresh(struct dfs_auth_logins *logins, struct dfs_link *link, const struct dfs_addr *from,
+                         uint32_t request, const struct dfs_m_refresh *m)
 {
     /* Auth may have been away when the token ended. */
     const struct dfs_account *account =
-        token_account(logins->registry, link, request, m->token, DFS_TOKEN_LATE_S * DFS_SECONDS);
+        token_account(logins->registry, link, from, request, m->token, DFS_TOKEN_LATE_S * DFS_SECONDS);
 
     if (account == NULL)
         return;
@@ -291,13 +295,13 @@ void dfs_auth_on_refresh(struct dfs_auth_logins *logins, struct dfs_link *link, 
 
 /* KEEP and LOGIN_AGAIN -------------------------------------------------------------------------------------------------------------- */
 
-void dfs_auth_on_keep(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
-                      const struct dfs_m_keep *m)
+void dfs_auth_on_keep(struct dfs_auth_logins *logins, struct dfs_link *link, const struct dfs_addr *from,
+                      uint32_t request, const struct dfs_m_keep *m)
 {
     struct dfs_auth_registry *registry = logins->registry;
     const uint64_t now_s = dfs_auth_registry_now_s(registry);
     const uint64_t life_s = registry->config->login_lifetime_ns / DFS_SECONDS;
-    const struct dfs_account *account = token_account(registry, link, request, m->token, 0);
+    const struct dfs_account *account = token_account(registry, link, from, request, m->token, 0);
     char credential[DFS_CREDENTIAL_BYTES_MAX + 1];
     struct dfs_m_kept answer = {.expires_s = now_s + life_s};
 
@@ -404,10 +408,10 @@ static void send_author(const struct dfs_auth_logins *logins, struct dfs_link *l
         refuse_key(registry, link, request);
 }
 
-void dfs_auth_on_access_key(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
-                            const struct dfs_m_access_key *m)
+void dfs_auth_on_access_key(struct dfs_auth_logins *logins, struct dfs_link *link, const struct dfs_addr *from,
+                            uint32_t request, const struct dfs_m_access_key *m)
 {
-    const struct dfs_account *gateway = token_account(logins->registry, link, request, m->token, 0);
+    const struct dfs_account *gateway = token_account(logins->registry, link, from, request, m->token, 0);
 
     if (gateway == NULL)
         return;

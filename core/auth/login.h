@@ -34,14 +34,14 @@ const struct dfs_account *dfs_auth_login_account(struct dfs_auth_logins *logins,
 
 void dfs_auth_on_login(struct dfs_auth_logins *logins, struct dfs_link *link, const struct dfs_addr *from,
                        uint32_t request, const struct dfs_m_login *m);
-void dfs_auth_on_keep(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
-                      const struct dfs_m_keep *m);
+void dfs_auth_on_keep(struct dfs_auth_logins *logins, struct dfs_link *link, const struct dfs_addr *from,
+                      uint32_t request, const struct dfs_m_keep *m);
 void dfs_auth_on_login_again(struct dfs_auth_logins *logins, struct dfs_link *link, const struct dfs_addr *from,
                              uint32_t request, const struct dfs_m_login_again *m);
-void dfs_auth_on_refresh(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
-                         const struct dfs_m_refresh *m);
-void dfs_auth_on_access_key(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
-                            const struct dfs_m_access_key *m);
+void dfs_auth_on_refresh(struct dfs_auth_logins *logins, struct dfs_link *link, const struct dfs_addr *from,
+                         uint32_t request, const struct dfs_m_refresh *m);
+void dfs_auth_on_access_key(struct dfs_auth_logins *logins, struct dfs_link *link, const struct dfs_addr *from,
+                            uint32_t request, const struct dfs_m_access_key *m);
 void dfs_auth_on_keys_get(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
                           const struct dfs_m_keys_get *m);
 

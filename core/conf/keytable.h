@@ -116,6 +116,7 @@ struct dfs_conf_key {
     const char *default_text; /* as on a command line: "1s", "3", "0.4", "true", "all"; NULL leaves the field alone */
     const char *words;        /* of a choice: "all|quorum"; of a custom key: what messages call its value, "a host" */
     const char *first_alias;  /* of a choice: another name of the first word, accepted but never written; may be NULL */
+    bool takes_several;       /* of a choice: "none", or words with commas between them; the value has a bit for each */
     const struct dfs_keytable *table;
     const struct dfs_conf_key *items;
     /*

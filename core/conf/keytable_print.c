@@ -26,7 +26,7 @@ static void help_type(const struct dfs_conf_key *row, struct dfs_conf_text *text
         dfs_conf_text_add(text, "true or false");
         break;
     case DFS_KEY_CHOICE:
-        dfs_conf_text_add(text, "%s", dfs_words_listed(row->words).text);
+        dfs_conf_text_add(text, "%s", dfs_key_wanted(row).text);
         break;
     case DFS_KEY_TEXT:
     case DFS_KEY_LIST:
@@ -216,6 +216,8 @@ static json_t *plain_schema(struct schema *schema, const struct dfs_conf_key *ro
     case DFS_KEY_FLAG:
         return typed("boolean");
     case DFS_KEY_CHOICE: {
+        if (row->takes_several)
+            return typed("string");
         plain = object_new();
         json_t *words = array_new();
         for (size_t i = 0; i < dfs_words_count(row->words); i++)

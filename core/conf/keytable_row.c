@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 /* ---- Fields -------------------------------------------------------------------------------------------- */
 
@@ -63,6 +64,8 @@ void dfs_key_range(const struct dfs_conf_key *row, bool is_relaxed, int64_t *ret
     *ret_max = row->max;
     if (row->type == DFS_KEY_FLAG)
         *ret_max = 1;
+    else if (row->takes_several)
+        *ret_max = (INT64_C(1) << dfs_words_count(row->words)) - 1;
     else if (row->type == DFS_KEY_CHOICE)
         *ret_max = (int64_t)dfs_words_count(row->words) - 1;
     else if (row->min >= 0 && row->max == 0)
@@ -103,9 +106,38 @@ enum dfs_status dfs_key_check_range(const struct dfs_conf_key *row, bool is_rela
     return DFS_BAD_CONFIG;
 }
 
+static enum dfs_status several_from_text(const struct dfs_conf_key *row, const char *text, int64_t *ret_value,
+                                         struct dfs_why *ret_why)
+{
+    const size_t count = dfs_words_count(row->words);
+    const char *at = text;
+    int64_t value = 0;
+    bool has_more = strcasecmp(text, "none") != 0;
+
+    while (has_more) {
+        const struct dfs_quoted word = dfs_quote(at, strcspn(at, ", "));
+        size_t index = 0;
+
+        while (index < count && strcasecmp(word.text, dfs_words_at(row->words, index).text) != 0)
+            index++;
+        if (index == count) {
+            dfs_why_set(ret_why, "\"%s\" is not allowed; expected %s", word.text, dfs_key_wanted(row).text);
+            return DFS_BAD_CONFIG;
+        }
+        value |= INT64_C(1) << index;
+        at += strcspn(at, ", ");
+        at += strspn(at, ", ");
+        has_more = *at != '\0';
+    }
+    *ret_value = value;
+    return DFS_OK;
+}
+
 enum dfs_status dfs_key_number_from_text(const struct dfs_conf_key *row, const char *text, int64_t *ret_value,
                                          struct dfs_why *ret_why)
 {
+    if (row->takes_several)
+        return several_from_text(row, text, ret_value, ret_why);
     switch (row->type) {
     case DFS_KEY_DURATION:
         return dfs_duration_parse(text, ret_value, ret_why);
@@ -276,6 +308,10 @@ struct dfs_why dfs_key_wanted(const struct dfs_conf_key *row)
 {
     struct dfs_why why;
     const char *such = example(row->type);
+    if (row->takes_several) {
+        dfs_why_set(&why, "\"none\", or a comma-separated list of %s", dfs_words_listed(row->words).text);
+        return why;
+    }
     if (row->type == DFS_KEY_CHOICE)
         return dfs_words_listed(row->words);
     if (row->type == DFS_KEY_CUSTOM && row->words != NULL) {
@@ -291,6 +327,20 @@ struct dfs_why dfs_key_wanted(const struct dfs_conf_key *row)
     dfs_why_set(&why, "a %s%s%s", dfs_key_type_name(row->type), such != NULL ? " such as " : "",
                 such != NULL ? such : "");
     return why;
+}
+
+static struct dfs_quoted several_text(const struct dfs_conf_key *row, int64_t value)
+{
+    char text[DFS_QUOTED_BYTES] = "";
+
+    for (size_t i = 0; i < dfs_words_count(row->words); i++) {
+        const size_t at = strlen(text);
+
+        if ((value >> i & 1) != 0)
+            (void)snprintf(text + at, sizeof text - at, "%s%.*s", at > 0 ? "," : "", DFS_WORD_BYTES_MAX,
+                           dfs_words_at(row->words, i).text);
+    }
+    return dfs_quote_text(value == 0 ? "none" : text);
 }
 
 struct dfs_quoted dfs_key_value_text(const struct dfs_conf_key *row, int64_t value)
@@ -311,7 +361,7 @@ struct dfs_quoted dfs_key_value_text(const struct dfs_conf_key *row, int64_t val
     case DFS_KEY_FLAG:
         return dfs_quote_text(value != 0 ? "true" : "false");
     case DFS_KEY_CHOICE:
-        return dfs_words_at(row->words, (size_t)value);
+        return row->takes_several ? several_text(row, value) : dfs_words_at(row->words, (size_t)value);
     case DFS_KEY_TEXT:
     case DFS_KEY_LIST:
         return dfs_quote_text(dfs_count_text(value).text); /* a length */

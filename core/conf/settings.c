@@ -1,5 +1,6 @@
 #include "core/conf/settings.h"
 
+#include "core/base/acknowledged.h"
 #include "core/base/assert.h"
 #include "core/base/limits.h"
 #include "core/conf/keytable.h"

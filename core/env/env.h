@@ -301,7 +301,7 @@ struct dfs_local_ops {
     X(BLOCK_BAD, "block_bad")         /* block, node: a copy does not verify or is missing */ \
     X(TRIMMED, "trimmed")             /* block, node: metadata ordered the removal of a surplus copy */ \
     X(SCRUB_DONE, "scrub_done")       /* node, a = blocks read, b = bad */ \
-    X(TOKEN_REFUSED, "token_refused") /* status */ \
+    X(TOKEN_REFUSED, "token_refused") /* status; text3: the address */ \
     X(CHECKPOINT, "checkpoint")       /* a = journal position */ \
     X(COMMITTED, "committed") /* meta made a version visible: block.file, text = path, a = size, b = version number */ \
     X(REMOVED, "removed")     /* meta removed or replaced a version: block.file, text = path */ \

@@ -162,35 +162,42 @@ static void send_outage(struct meta_peer *peer, uint32_t request, enum dfs_outag
     dfs_link_send(&peer->link, request, DFS_MSG_STATUS, &answer);
 }
 
-/* Refuses a request, and closes the connection, so that the peer asks the next metadata server. The address in
- * the text is for people. Clients of 0.3 match phrases of these texts (see core/client/cause.c). */
-static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_incoming *in)
+/* The address in the text is for people. Clients of 0.3 match phrases of these texts (see core/client/cause.c). */
+enum dfs_outage meta_dispatch_outage(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
     const struct meta_r_term *term = &meta->lead->term;
-    char words[DFS_WORDS_BYTES_MAX];
     char leader[DFS_HOST_TEXT_BYTES];
     const char *obstacle = meta_servers_obstacle(meta);
     enum dfs_outage outage = DFS_OUTAGE_WITH_REMEDY;
 
     if (obstacle != NULL) {
-        (void)snprintf(words, sizeof words, "%s", obstacle);
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s", obstacle);
     } else if (meta_standby_is_cut_off(meta)) {
         outage = DFS_OUTAGE_NO_JOURNAL;
-        (void)snprintf(words, sizeof words, "the shared journal is unavailable");
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "the shared journal is unavailable");
     } else if (meta->journal->is_ahead) {
-        (void)snprintf(words, sizeof words, "etcd has lost data; %s", META_REMEDY_RECOVER);
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "etcd has lost data; %s", META_REMEDY_RECOVER);
     } else if (meta_standby_is_log_closed(meta)) {
-        (void)snprintf(words, sizeof words, "%s; the journal was moved out of etcd", why_unavailable(meta));
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s; the journal was moved out of etcd", why_unavailable(meta));
     } else if (meta->candidacy->words[0] != '\0' && meta->lead->phase != META_LEAD_LEADING) {
-        (void)snprintf(words, sizeof words, "%s", meta->candidacy->words);
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s", meta->candidacy->words);
     } else if (term->epoch == 0 || term->released != 0 || dfs_id_equal(&term->node, &meta->config.node)) {
         outage = outage_of_phase(meta);
-        (void)snprintf(words, sizeof words, "%s, and there is no leader yet", why_unavailable(meta));
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s, and there is no leader yet", why_unavailable(meta));
     } else {
         outage = DFS_OUTAGE_OTHER_LEADER;
-        (void)snprintf(words, sizeof words, "%s; the leader is at %s", why_unavailable(meta),
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s; the leader is at %s", why_unavailable(meta),
                        dfs_addr_text(&term->addr, leader));
     }
+    return outage;
+}
+
+/* Refuses a request, and closes the connection, so that the peer asks the next metadata server. */
+static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_incoming *in)
+{
+    char words[DFS_WORDS_BYTES_MAX];
+    const enum dfs_outage outage = meta_dispatch_outage(meta, words);
+
     if (in->number == DFS_MSG_HELLO || in->number == DFS_MSG_JOIN) {
         peer->version = dfs_version_capped(in->number == DFS_MSG_HELLO ? dfs_version_of_hello(in->body)
                                                                        : dfs_version_of_join(in->body),

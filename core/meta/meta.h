@@ -59,7 +59,8 @@ struct dfs_data_secret {
     X(trash_when_full, trash_yields, 0) \
     X(risky_copies, refuses_risks, 0) \
     X(snapshots_directory, indexes_only_top, 0) \
-    X(write_behind, writes_behind, 0)
+    X(write_behind, writes_behind, 0) \
+    X(acknowledged_checks, acknowledged_checks, 0)
 
 enum dfs_meta_setting {
     DFS_META_SETTING_data_transport,
@@ -69,7 +70,7 @@ enum dfs_meta_setting {
         DFS_META_SETTING_COUNT
 };
 
-#define DFS_META_VALUE_BYTES 48
+#define DFS_META_VALUE_BYTES 80
 
 struct dfs_meta_range {
     uint64_t min;
@@ -125,6 +126,7 @@ struct dfs_meta_config {
     dfs_duration_ns token_leeway_ns;
     uint32_t token_cache;
     uint64_t checkpoint_every_bytes;
+    uint32_t acknowledged_checks; /* core/base/acknowledged.h */
     enum dfs_mount_mode mount_mode;
     bool refuses_risks;    /* risky_copies is "refuse" */
     bool indexes_only_top; /* snapshots_directory is "top" */

@@ -2,6 +2,9 @@
 
 #include "core/base/mem.h"
 #include "core/meta/admin/services.h"
+#include "core/meta/dispatch.h"
+#include "core/meta/failover/standby.h"
+#include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/admin/checks.h"
@@ -10,6 +13,8 @@
 #include "core/meta/admin/nodes_page.h"
 #include "core/meta/admin/sessions_page.h"
 #include "core/meta/tree/usage.h"
+
+#include <stdio.h>
 
 #define ARENA_BYTES_MAX (16u << 20)
 
@@ -132,6 +137,28 @@ void dfs_meta_status_free(struct dfs_meta_status *status)
 {
     dfs_arena_close(&status->arena);
     dfs_free(status);
+}
+
+bool dfs_meta_is_waiting(const struct dfs_meta *meta, char ret_words[DFS_STATUS_WAIT_BYTES])
+{
+    char words[DFS_WORDS_BYTES_MAX] = "it is reading its metadata from the disk";
+    const char *detail = "";
+
+    if (meta->phase >= META_SERVING)
+        return false;
+    if (!meta_lead_is_alone(meta->lead)) {
+        const enum dfs_outage outage = meta_dispatch_outage(meta, words);
+
+        detail = meta_standby_trouble(meta);
+        if (outage == DFS_OUTAGE_OTHER_LEADER && meta->phase == META_FOLLOWING && detail[0] == '\0')
+            return false;
+        if (outage == DFS_OUTAGE_WITH_REMEDY)
+            detail = "";
+    } else if (meta->phase == META_OPENING) {
+        (void)snprintf(words, sizeof words, "it is waiting for its first write to the metadata disk");
+    }
+    (void)snprintf(ret_words, DFS_STATUS_WAIT_BYTES, "%s%s%s", words, detail[0] != '\0' ? ": " : "", detail);
+    return true;
 }
 
 enum dfs_status dfs_meta_check_admin(const struct dfs_meta *meta, struct dfs_text token,

@@ -48,6 +48,10 @@ struct dfs_meta_status {
 struct dfs_meta_status *dfs_meta_status_new(const struct dfs_meta *meta, bool is_public);
 void dfs_meta_status_free(struct dfs_meta_status *status);
 
+/* Whether this server neither leads nor follows a leader. ret_words then says what it waits for. */
+#define DFS_STATUS_WAIT_BYTES (2 * DFS_WORDS_BYTES_MAX + 4)
+bool dfs_meta_is_waiting(const struct dfs_meta *meta, char ret_words[DFS_STATUS_WAIT_BYTES]);
+
 /* Checks that this is an administrator's token for the certificate `bearer`, and expired at most `late` ago. The caller
  * must prove that the sender has the certificate's key. Returns OK, DENIED or TOKEN_... */
 enum dfs_status dfs_meta_check_admin(const struct dfs_meta *meta, struct dfs_text token,

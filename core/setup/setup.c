@@ -89,6 +89,7 @@ void dfs_setup_meta(const struct dfs_settings *settings, struct dfs_meta_config 
     config->refuses_risks = settings->risky_copies != 0;
     config->indexes_only_top = settings->snapshots_directory != 0;
     config->writes_behind = settings->write_behind != 0;
+    config->acknowledged_checks = (uint32_t)settings->acknowledged_checks;
     config->shares_metrics = settings->metrics_access != 0;
     config->lead_timeout_ns = (dfs_duration_ns)settings->lead_timeout_ns;
     config->checkpoint_copies = (uint32_t)settings->checkpoint_copies;

@@ -199,7 +199,7 @@ static struct sim_finding_words finding_of(const struct sim_drill_plan *plan, en
             "one_control_host",
             words("There is only one control host. Losing it stops the cluster, and loses every file that is not in "
                   "a metadata backup."),
-            words("Add two control hosts (dfs control token, then dfs control join), and run dfs cluster backup "
+            words("Add two control hosts (dfs host token --control, then dfs join), and run dfs cluster backup "
                   "regularly.")};
     case SIM_PROBLEM_CONTROL_HOSTS:
         return (struct sim_finding_words){"control_hosts_together",

@@ -380,7 +380,7 @@ void sim_reboots_check(struct sim_console *console, uint32_t count)
         return;
     }
     note_working(&self, &working);
-    if (health->checks_count == 0)
+    if (health->checks_count == sim_findings(health, "NO_FAILOVER", NULL))
         restart_while_well(&self, &working);
     reboot_in_turn(&self, count);
     if (self.run->safe_stops == 0)

@@ -138,7 +138,7 @@ def test_space_that_others_use() -> None:
 def test_one_control_host() -> None:
     done = run("drill", write({"metadata": 1, "auth": 1, "clients": 1}), *QUICK)
     expect(done.returncode == 1 and "5 of 6 drills passed, 1 failed" in done.stdout, done)
-    expect("Problem: There is only one control host." in done.stdout and "dfs control join" in done.stdout, done.stdout)
+    expect("Problem: There is only one control host." in done.stdout and "dfs join" in done.stdout, done.stdout)
     rows = {line[:17].strip(): line[17:].split() for line in done.stdout.split("Targets:")[0].splitlines()}
     expect(rows["lose the leader"][:4] == ["fail", "lasting", "lasting", "never"], done.stdout)
     expect(10 <= float(rows["restart in turn"][1]) < 20, done.stdout)

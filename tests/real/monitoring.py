@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import sys
@@ -29,11 +30,19 @@ def test_every_figure_exists() -> None:
     for name in ("alerts.yml", "dashboard.json"):
         with open(os.path.join(FOLDER, name), encoding="utf-8") as file:
             text = file.read()
-        asked = set(re.findall(r"\bdfs_\w+", text))
+        asked = set(re.findall(r"\bdfs_\w+", text)) - {"dfs_cluster"}
         expect(asked and asked <= known, f"{name}: no daemon has {sorted(asked - known)}")
     with open(os.path.join(FOLDER, "alerts.yml"), encoding="utf-8") as file:
         checks = {check for group in re.findall(r'name[=!]~"([A-Z_|]+)"', file.read()) for check in group.split("|")}
     expect(checks and checks <= known, f"alerts.yml: no such check: {sorted(checks - known)}")
+
+
+def test_the_dashboard_keeps_clusters_apart() -> None:
+    with open(os.path.join(FOLDER, "dashboard.json"), encoding="utf-8") as file:
+        queries = [target["expr"] for panel in json.load(file)["panels"] for target in panel["targets"]]
+    for query in queries:
+        expect('{dfs_cluster=~"$cluster"}' in query, f"{query} ignores the selected cluster")
+        expect(not re.search(r"\b(sum|max|min|avg|count)\b(?! by \(dfs_cluster)", query), f"{query} mixes clusters")
 
 
 if __name__ == "__main__":

@@ -127,7 +127,10 @@ def test_opening_and_closing() -> None:
 
         expect("Anyone who reaches" in site.client("config", "set", "metrics_access", "network"), "it warns")
         wait_for_ports(following | {own}, True)
-        expect(wait_for_list([h1], following | {own, target(taken, "data")}) == {
+        found = wait_for_list([h1], following | {own, target(taken, "data")})
+        cluster = fetch(h1.config("meta")["http"], "/status.json")["cluster"][:8]
+        expect({labels.pop("dfs_cluster") for labels in found.values()} == {cluster}, "all name the cluster")
+        expect(found == {
             meta: {"role": "meta", "server": "h1", "host": ip_of(h1)},
             target(h1, "auth"): {"role": "auth", "server": "h1", "host": ip_of(h1)},
             target(odd, "data"): {"role": "data", "server": "odd", "host": ODD_TEXT, "zone": ODD_TEXT},
@@ -308,7 +311,21 @@ def test_alert_rules() -> None:
         ("DfsLoginsFail", {'dfs_meta_check{name="AUTH_AWAY"}': "1x60"}),
         ("DfsNeedsAttention", {'dfs_meta_check{name="NO_BACKUP"}': "1x60"}),
         ("DfsMetadataIsAway", {"dfs_meta_ready": "0x60"}),
+        ("DfsNeedsAttention", {'dfs_meta_check{name="NO_FAILOVER"}': "1x60"}),
+        ("DfsMetadataIsAway", {"dfs_meta_ready": "1 stale"}),
         ("DfsTargetIsDown", {'up{job="dfs"}': "0x60"}),
+        # A healthy cluster hides nothing of another one, with or without the label.
+        ("DfsMetadataIsAway", {'dfs_meta_ready{dfs_cluster="b"}': "0x60"}),
+        ("DfsMetadataIsAway", {'dfs_meta_ready{dfs_cluster="b"}': "1 stale"}),
+        ("DfsMetadataIsAway", {'up{job="other",role="meta",dfs_cluster="b"}': "0x60"}),
+        ("DfsMetadataIsAway", {'dfs_meta_ready{dfs_cluster="b"}': "1x60", "dfs_meta_ready": "0x60"}),
+        ("DfsMetadataIsAway", {'dfs_meta_ready{dfs_cluster="b"}': "0x60", "dfs_meta_ready": "1 stale"}),
+        ("", {'dfs_meta_ready{dfs_cluster="b"}': "1x60", "dfs_meta_ready": "1 stale"}),  # an upgrade adds the label
+        ("", {f'dfs_meta_ready{{dfs_cluster="b",instance="{ready}"}}': f"{ready}x60" for ready in (0, 1)}),
+        ("DfsS3IsDown", {f'dfs_meta_services{{dfs_cluster="{cluster}",kind="gateway",state="{state}"}}': f"{count}x60"
+                         for cluster, state, count in (("a", "ok", 1), ("b", "ok", 0), ("b", "failed", 1))}),
+        ("DfsTargetIsDown", {'dfs_meta_hosts_down{dfs_cluster="a"}': "0x26 1x30",
+                             'up{job="dfs",dfs_cluster="b",instance="h2:7412"}': "0x60"}),
         ("DfsTargetIsDown", {'up{job="other"}': "1 0x60", 'dfs_build_info{job="other"}': "1"}),
         ("DfsFilesInDanger", {'dfs_meta_check{name="UNREADABLE_BLOCKS"}': "1x60"}),
         ("DfsHostIsDown", {"dfs_meta_hosts_down": "1x60", 'up{job="dfs",instance="h2:7412"}': "0x60",

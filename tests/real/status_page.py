@@ -126,7 +126,7 @@ def test_in_a_browser() -> None:
             cluster.set("d2", key, value)
         cluster.up_without_waiting("d2")
         cluster.wait_state("<script>", "ACTIVE", 10)
-        expect(b"dfs control token" in cluster.dfs("status", "--timeout", "2m")[1], "two hosts, but no failover")
+        expect(b"dfs host token --control" in cluster.dfs("status", "--timeout", "2m")[1], "two hosts, but no failover")
         fill_quota(cluster)
         address = f"http://{cluster.setting('meta', 'http')}/"
         page = chromium.visit(address)
@@ -198,6 +198,35 @@ def test_standby() -> None:
         wait_until(lambda: len(cluster.status().get("metadata", [])) == 1, 10, "the old leader is forgotten")
         cluster.kill("etcd3")
         wait_for_text(page, "health", "but not etcd3;")
+
+
+@harness.tier("soak")
+def test_without_a_leader() -> None:
+    if not etcd_rig.is_installed():
+        raise harness.Skipped("etcd is not installed")
+    with browser() as chromium, Cluster(data=1, metadata=2, config=("replication=1",)) as cluster:
+        findings = pathlib.Path(cluster.path("meta.json.findings"))
+        findings.write_text("<b>etcd</b> has lost its data\n")
+        wait_until(lambda: page_json(cluster)["waiting"] is None, 10, "the server leads or follows")
+        expect("lost its data" not in fetch(cluster, "/status.json")[1], "with a leader, findings need a token")
+        for name in ("etcd1", "etcd2", "meta2", "meta"):
+            cluster.kill(name)
+        cluster.up_without_waiting("meta")
+        wait_until(lambda: harness.http_status(cluster.setting("meta", "http"), "/livez") == 200, 10, "it listens")
+
+        def is_overdue() -> bool:
+            findings.touch()
+            return bool(page_json(cluster)["waiting"]["overdue"])
+
+        wait_until(is_overdue, 60, "the start takes too long")
+        expect(page_json(cluster)["waiting"]["for_ms"] >= 30000, "a short wait is no alarm")
+        page = chromium.visit(f"http://{cluster.setting('meta', 'http')}/")
+        for text in ("Still starting", "the shared journal is unavailable", "<b>etcd</b> has lost its data"):
+            wait_for_text(page, "health", text)
+        expect(page.ask("document.querySelector('.verdict').classList.contains('critical')"), "the page is red")
+        expect("0 of 3" not in page.ask("document.body.innerText"), "a member that runs is not counted as down")
+        cluster.up()
+        wait_until(lambda: page_json(cluster)["waiting"] is None, 30, "the wait is over")
 
 
 if __name__ == "__main__":

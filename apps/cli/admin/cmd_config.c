@@ -70,6 +70,7 @@ static int take_assignment(const struct cli_options *cli, struct command *comman
         dfs_conf_text_add(&text, "%s ", cli->options.arguments[i]);
     const size_t count = strcspn(text.bytes, " =");
     const char *value = text.bytes + count + strspn(text.bytes + count, " =");
+    text.bytes[text.count - 1] = '\0'; /* the last blank */
     int rc = take_name(cli, text.bytes, count, command);
 
     if (command->row != NULL && value[0] == '\0')

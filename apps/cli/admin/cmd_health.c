@@ -1,10 +1,12 @@
 /*
  * dfs explain, status: how the cluster is, which files are not whole, and why.
  */
+#include "apps/cli/admin/data_reach.h"
 #include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/services.h"
 #include "apps/cli/admin/standby_reach.h"
+#include "apps/cli/admin/status_agent.h"
 #include "apps/cli/admin/status_problems.h"
 #include "apps/common/daemon/dial.h"
 #include "apps/common/os/deadline.h"
@@ -13,6 +15,7 @@
 #include "apps/common/status/json.h"
 #include "apps/common/status/token.h"
 #include "apps/lib/lib.h"
+#include "core/base/acknowledged.h"
 #include "core/conf/units.h"
 
 #include <stdio.h>
@@ -118,6 +121,7 @@ int cli_explain(int argc, char **argv)
 struct status {
     json_t *health;
     struct cli_standby_reach reach;
+    uint32_t acknowledged;
 };
 
 static void take_health(void *ctx, const struct dfs_client_result *result)
@@ -127,6 +131,7 @@ static void take_health(void *ctx, const struct dfs_client_result *result)
     if (result->status != DFS_OK || result->number != DFS_MSG_HEALTH_DONE)
         return;
     status->health = dfs_health_json(result->message);
+    status->acknowledged = ((const struct dfs_m_health_done *)result->message)->acknowledged;
     cli_standby_reach_init(&status->reach, result->message);
 }
 
@@ -225,6 +230,18 @@ static void print_room(json_t *room)
         cli_size(cli_number_of(room, "usable_bytes"), sizes[3]));
 }
 
+/* Without a majority, members that run fail the test too. */
+static void print_members(json_t *journal)
+{
+    if (number_of(journal, "members") == 0)
+        (void)printf("; the state of etcd is not known yet\n");
+    else if (number_of(journal, "members_present") == 0)
+        (void)printf("; etcd does not serve requests\n");
+    else
+        (void)printf("; %llu of %llu etcd members responding\n", number_of(journal, "members_present"),
+                     number_of(journal, "members"));
+}
+
 /*
  * metadata ctl1 10.0.0.1:7401 leader
  *          ctl2 10.0.0.2:7401 standby, 0 batches behind
@@ -250,6 +267,8 @@ static void print_metadata(json_t *servers, json_t *journal)
             (void)printf("leader\n");
         else if (json_is_false(json_object_get(server, "responding")))
             (void)printf("not responding for %llu s\n", (unsigned long long)silent_s);
+        else if (json_is_true(json_object_get(server, "fetching")))
+            (void)printf("standby, fetching the metadata from the leader\n");
         else
             (void)printf(
                 "standby%s, %llu journal writes behind the leader%s\n",
@@ -264,8 +283,7 @@ static void print_metadata(json_t *servers, json_t *journal)
     else
         (void)printf("journal  %s of %s used", cli_size(cli_number_of(journal, "bytes"), sizes[0]),
                      cli_size(cli_number_of(journal, "room_bytes"), sizes[1]));
-    (void)printf("; %llu of %llu etcd members responding\n", number_of(journal, "members_present"),
-                 number_of(journal, "members"));
+    print_members(journal);
 }
 
 /* Auth servers or etcd members. */
@@ -389,7 +407,7 @@ static void print_health(json_t *health)
         print_domains(json_object_get(health, "domains"), condition);
     print_control_hosts(hosts);
     if (lacks_failover(health))
-        (void)printf("control  1 host, so there is no failover; add two with dfs control token\n");
+        (void)printf("control  1 host, so there is no failover; add two with dfs host token --control\n");
     if (json_object_get(health, "metadata") != NULL)
         print_metadata(json_object_get(health, "metadata"), json_object_get(health, "journal"));
     print_services(health, "etcd");
@@ -410,6 +428,7 @@ static void print_health(json_t *health)
         print_backup_age(number_of(health, "last_backup_ms"), cli_text_of(health, "last_backup_kind"));
     cli_services_print(health);
     print_versions(json_object_get(health, "versions"));
+    cli_print_agent_findings(json_object_get(health, "agent_findings"));
     json_array_foreach(json_object_get(health, "notes"), i, note) if (!is_said(checks, json_string_value(note)))(void)
         printf("note     %s\n", json_string_value(note));
 }
@@ -490,6 +509,38 @@ static int take_status_options(struct cli_options *cli, int argc, char **argv, b
     return cli_check_arguments(cli, 0, 0, "nothing");
 }
 
+/* `config_dir`: of the host whose certificate the session uses, or NULL. */
+static int read_health(struct cli_session *session, const char *config_dir, bool as_json, struct status *status)
+{
+    struct cli_job job;
+
+    cli_session_start(session, &job, DFS_CLIENT_HEALTH, NULL, take_health, status);
+    cli_session_wait(session, &job);
+    const struct dfs_fault *fault = &job.result.fault;
+    const bool is_outage =
+        fault->status == DFS_UNAVAILABLE || fault->status == DFS_UNREACHABLE || fault->status == DFS_TIMEOUT;
+    json_t *findings = cli_agent_findings(config_dir != NULL ? config_dir : SERVICE_CONFIG_DIR);
+    int rc = dfs_status_exit_code(fault->status);
+
+    if (is_outage && json_array_size(findings) > 0)
+        cli_print_status_failure(fault, findings, config_dir != NULL, as_json);
+    else
+        rc = cli_session_end(session, &job, "STATUS");
+    if (rc == 0 && config_dir != NULL && json_array_size(findings) > 0)
+        (void)json_object_set(status->health, "agent_findings", findings);
+    json_decref(findings);
+    return rc;
+}
+
+/* The leader cannot know which servers this host reaches. */
+static void test_connections(struct cli_session *session, dfs_time_ns deadline, const struct status *status)
+{
+    cli_data_reach_report(session, deadline, (status->acknowledged & DFS_ACKNOWLEDGED_DATA_UNREACHABLE) != 0,
+                          status->health);
+    if (dfs_time_add(dfs_real_mono(), DFS_DIAL_NS) <= deadline)
+        cli_standby_reach_report(&status->reach, status->health);
+}
+
 int cli_status(int argc, char **argv)
 {
     struct cli_session session;
@@ -512,13 +563,13 @@ int cli_status(int argc, char **argv)
     dfs_deadline_clear();
     if (rc != 0)
         return rc;
-    rc = cli_session_do(&session, "STATUS", DFS_CLIENT_HEALTH, NULL, take_health, &status);
+    rc = read_health(&session, config_dir, cli.json, &status);
     json_t *health = status.health;
 
     if (rc == 0 && !wants_token)
         rc = cli_services_read(&session, health);
-    if (rc == 0 && !wants_token && dfs_time_add(dfs_real_mono(), DFS_DIAL_NS) <= cli.deadline)
-        cli_standby_reach_report(&status.reach, health);
+    if (rc == 0 && !wants_token)
+        test_connections(&session, cli.deadline, &status);
     if (rc == 0 && wants_token)
         rc = print_page_token(&session, cli.json);
     else if (rc == 0 && cli.json)

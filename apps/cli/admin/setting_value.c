@@ -84,7 +84,7 @@ enum dfs_status cli_setting_parse(const struct dfs_conf_key *row, const char *ty
     struct dfs_conf_text text = {0};
     struct dfs_settings settings;
 
-    if (strlen(typed) < TEXT_BYTES)
+    if (strlen(typed) < TEXT_BYTES && !row->takes_several)
         normalize(row->type, typed, &text);
     const char *value = text.bytes != NULL ? text.bytes : typed;
 
@@ -99,9 +99,18 @@ enum dfs_status cli_setting_parse(const struct dfs_conf_key *row, const char *ty
     return status;
 }
 
+bool cli_setting_is_known(const struct dfs_conf_key *row, uint64_t value)
+{
+    int64_t min;
+    int64_t max;
+
+    dfs_key_range(row, true, &min, &max);
+    return row->type != DFS_KEY_CHOICE || value <= (uint64_t)max;
+}
+
 json_t *cli_setting_json(const struct dfs_conf_key *row, uint64_t value)
 {
-    if (row->type == DFS_KEY_CHOICE && value >= dfs_words_count(row->words))
+    if (!cli_setting_is_known(row, value))
         return json_string("unknown to this version");
     return json_string(dfs_key_value_text(row, (int64_t)value).text);
 }

@@ -17,4 +17,7 @@ enum dfs_status cli_setting_parse(const struct dfs_conf_key *row, const char *ty
 /* A value that the leader has reported, as a JSON string. */
 json_t *cli_setting_json(const struct dfs_conf_key *row, uint64_t value);
 
+/* false: it is a choice of a newer release. */
+bool cli_setting_is_known(const struct dfs_conf_key *row, uint64_t value);
+
 #endif

@@ -1,8 +1,7 @@
 #include "apps/cli/admin/standby_reach.h"
 
-#include "apps/cli/admin/servers.h"
+#include "apps/cli/admin/status_problems.h"
 #include "apps/common/daemon/dial.h"
-#include "apps/common/status/hosts.h"
 #include "core/meta/failover/servers.h"
 
 #include <stdio.h>
@@ -78,15 +77,8 @@ void cli_standby_reach_report(const struct cli_standby_reach *reach, json_t *hea
 
     if (cli_standby_reach_test(reach, words))
         return;
-    (void)json_array_append_new(
-        json_object_get(health, "checks"),
-        json_pack("{s:s, s:s, s:s, s:s}", "name", "STANDBY_UNREACHABLE", "text", words, "remedy",
-                  "if those servers are running, open their ports to all clients in every firewall", "severity",
-                  "warning"));
-    (void)json_object_set_new(health, "problems", dfs_problems_json(health));
-    if (strcmp(cli_text_of(health, "health"), "well") == 0)
-        (void)json_object_set_new(health, "health", json_string(words));
-    /* The leader's forecast assumes that clients reach every server. */
-    (void)json_array_clear(json_object_get(health, "next"));
-    (void)json_array_clear(json_object_get(health, "hosts_stoppable"));
+    cli_add_own_check(health,
+                      json_pack("{s:s, s:s, s:s, s:s}", "name", "STANDBY_UNREACHABLE", "text", words, "remedy",
+                                "if those servers are running, open their ports to all clients in every firewall",
+                                "severity", "warning"));
 }

@@ -7,4 +7,7 @@
 /* `health` is the result of dfs_health_json. */
 void cli_print_problems(json_t *health);
 
+/* Adds a check that has failed on this host. */
+void cli_add_own_check(json_t *health, json_t *take_check);
+
 #endif

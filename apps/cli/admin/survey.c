@@ -1,5 +1,6 @@
 #include "apps/cli/admin/survey.h"
 
+#include "apps/cli/admin/setting_value.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/common/address.h"
 #include "core/conf/keytable.h"
@@ -117,8 +118,7 @@ static void add_settings(struct cli_survey *survey, const struct dfs_w_setting *
         const struct dfs_conf_key *row =
             dfs_keytable_find(&dfs_settings_table, dfs_quote(settings[i].name.at, settings[i].name.count).text);
 
-        if (row == NULL || !dfs_key_is_number(row) ||
-            (row->type == DFS_KEY_CHOICE && settings[i].value >= dfs_words_count(row->words)))
+        if (row == NULL || !dfs_key_is_number(row) || !cli_setting_is_known(row, settings[i].value))
             continue;
         dfs_key_put(row, &survey->values, (int64_t)settings[i].value);
         (void)json_object_update_new(

@@ -10,6 +10,14 @@
 /* Tries all at once, for at most DFS_DIAL_NS. Bit i of the result: addrs[i] accepts a connection. Nothing is sent. */
 uint32_t dfs_dial_each(const struct dfs_addr *addrs, unsigned count);
 
+enum dfs_dial_result { DFS_DIAL_UNTESTED, DFS_DIAL_ACCEPTED, DFS_DIAL_FAILED };
+
+/*
+ * Tries any number of addresses, as many at once as this process can open. Each has DFS_DIAL_NS, unless `until`
+ * (monotonic) comes first. UNTESTED: this host had too little time or too few resources for it. Nothing is sent.
+ */
+void dfs_dial_many(const struct dfs_addr *addrs, size_t count, dfs_time_ns until, enum dfs_dial_result *ret_results);
+
 /* Whether any server accepts a connection. `servers` is a valid list of HOST:PORT or of etcd URLs. Nothing is sent. */
 bool dfs_dial_any(const char *servers);
 

@@ -141,6 +141,7 @@ static void add_metadata(json_t *health, const struct dfs_m_health_done *done)
         if (i < done->metadata_roles_count && done->metadata_roles[i].value != DFS_STANDBY_OF_ETCD)
             (void)json_object_set_new(one, "in_sync",
                                       json_boolean(done->metadata_roles[i].value == DFS_STANDBY_IN_SYNC));
+        (void)json_object_set_new(one, "fetching", json_boolean((done->fetching >> i & 1) != 0));
         (void)json_object_set_new(one, "responding",
                                   json_boolean(server->silent_ms < META_SERVER_SILENCE_NS / DFS_MILLISECONDS));
         (void)json_object_set_new(one, "unsaved",

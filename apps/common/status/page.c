@@ -1,5 +1,6 @@
 #include "apps/common/status/page.h"
 
+#include "apps/common/status/agent.h"
 #include "apps/common/status/history.h"
 #include "apps/common/status/json.h"
 #include "apps/common/status/services.h"
@@ -13,13 +14,32 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+/* A failover, or a restart that waits for the other in-sync server, takes less. */
+#define WAIT_OVERDUE_NS (30 * DFS_SECONDS)
+
 /* Static, because a request that timed out may still be answered after the HTTP server has closed. */
 static struct {
     void *const *machine;
     int timer;
     struct dfs_real_watch *watch;
     struct dfs_history history;
+    const char *config_file;
+    dfs_time_ns waits_since; /* 0: this server leads, or follows a leader */
 } page;
+
+void dfs_status_site_configure(const char *config_file)
+{
+    page.config_file = config_file;
+}
+
+static bool note_waiting(const struct dfs_meta *meta, char ret_words[DFS_STATUS_WAIT_BYTES])
+{
+    const bool is_waiting = dfs_meta_is_waiting(meta, ret_words);
+
+    if (!is_waiting || page.waits_since == 0)
+        page.waits_since = is_waiting ? dfs_real_mono() : 0;
+    return is_waiting;
+}
 
 /* Of the metrics with labels, the page needs only the histograms. */
 static void add_metric(void *ctx, const char *name, const char *help, uint64_t value)
@@ -116,6 +136,18 @@ static json_t *lists_json(const struct dfs_meta_status *status)
                      dfs_json_number(status->sessions_total));
 }
 
+static json_t *waiting_json(const struct dfs_meta *meta)
+{
+    char words[DFS_STATUS_WAIT_BYTES];
+
+    if (!note_waiting(meta, words))
+        return json_null();
+    const dfs_duration_ns waited = dfs_real_mono() - page.waits_since;
+
+    return json_pack("{s:o, s:o, s:b}", "text", string_json(words), "for_ms",
+                     dfs_json_number(waited / DFS_MILLISECONDS), "overdue", waited >= WAIT_OVERDUE_NS);
+}
+
 /* A rejected token gets the public page and the reason, so that an open page outlives its token. */
 static json_t *page_json(const struct dfs_meta *meta, const char *token)
 {
@@ -130,6 +162,10 @@ static json_t *page_json(const struct dfs_meta *meta, const char *token)
 
     if (status->is_leader)
         (void)json_object_update_new(json, lists_json(status));
+    (void)json_object_set_new(json, "waiting", waiting_json(meta));
+    /* Findings may name local files. But only a leader can check a token, and they matter most without one. */
+    if (page.config_file != NULL && (access == DFS_OK || page.waits_since != 0))
+        (void)json_object_set_new(json, "agent_findings", dfs_agent_findings_json(page.config_file));
     dfs_meta_status_free(status);
     return json;
 }
@@ -170,6 +206,7 @@ static void answer_targets(void *ctx, struct dfs_ask *ask, const char *local_add
 
 static void sample(void *ctx)
 {
+    char words[DFS_STATUS_WAIT_BYTES];
     uint64_t times;
 
     (void)ctx;
@@ -177,6 +214,7 @@ static void sample(void *ctx)
         return;
     json_t *metrics = metrics_json(*page.machine);
 
+    (void)note_waiting(*page.machine, words);
     dfs_history_add(&page.history, dfs_real_mono() / DFS_MILLISECONDS, metrics);
     json_decref(metrics);
 }

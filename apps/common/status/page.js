@@ -5,7 +5,8 @@
 const REFRESH_MS = 3000;
 const TIMEOUT_MS = 8000;
 const TEXTS_SHOWN = 6;
-const COMMAND = /(dfs (?:(?:node|control|cluster|meta|quota|config|ca) [a-z]+|fsck|explain|rebalance|rm)(?: [A-Z]+)?)/;
+const COMMAND = new RegExp("(dfs (?:(?:node|host|control|cluster|meta|quota|config|ca) [a-z]+|" +
+  "fsck|explain|rebalance|rm|join)(?: --control| acknowledged_checks)?(?: [A-Z_]+)?)");
 const STATE_TONES = {ACTIVE: "good", SUSPECT: "warning", EVICTED: "critical"};
 
 // Formatting
@@ -77,14 +78,16 @@ const diskBar = (disk, tone) => bar(disk.capacity_bytes, [tone, ownBytes(disk)],
 
 // Sections
 
-function verdict({role, status}) {
+function verdict({role, status, waiting}) {
+  if (waiting?.overdue) return ["critical", role === "starting" ? "Still starting" : "No leader found"];
   if (role !== "leader") return ["neutral", role[0].toUpperCase() + role.slice(1)];
   if (status.checks.length === 0) return ["good", "Healthy"];
   const isCritical = status.checks.some(check => check.severity === "critical");
   return [isCritical ? "critical" : "warning", plural(status.problems.length, "problem")];
 }
 
-function summary({role, status}) {
+function summary({role, status, waiting}) {
+  if (waiting) return `This metadata server has been waiting for ${duration(waiting.for_ms / 1000)}: ${waiting.text}.`;
   if (role === "leader") {
     if (status.checks.length > 0) return "";
     return status.health === "well" ? "All checks pass." : `All checks pass, but ${status.health}.`;
@@ -106,8 +109,11 @@ function mixedVersions(versions) {
 function health(data) {
   const [tone, title] = verdict(data);
   const {checks = [], problems = [], next = [], notes = [], versions} = data.status;
+  const findings = data.agent_findings ?? [];
   const criticalFirst = [...problems].sort((a, b) => compare(a.severity, b.severity));
   return el(`.card.verdict.${tone}`, el("h1", title), el("p", summary(data)),
+    findings.length > 0 && el(".check", badge(data.waiting ? tone : "neutral", "Control agent"),
+      el("", findings.map(text => el("p", withCommands(text))))),
     groups(criticalFirst, "name").map(([name, found]) => el(".check", badge(found[0].severity, name), el("",
       found.map(check => check.text).sort(compare).slice(0, TEXTS_SHOWN).map(text => el("p", text)),
       found.length > TEXTS_SHOWN && el("p", `and ${found.length - TEXTS_SHOWN} more`),
@@ -208,7 +214,7 @@ function servers({servers: all, status, now_ms}) {
   const sorted = [...all].sort((a, b) => compare(a.zone, b.zone) || compare(a.host, b.host) || compare(a.name, b.name));
   const states = Object.entries(status.nodes).filter(([, number]) => number > 0);
   return [heading("Data servers", states.map(([state, number]) => `${number} ${state.toLowerCase()}`).join(", ")),
-    all.length === 0 && el(".card", muted("None yet. Add one with dfs node join.")),
+    all.length === 0 && el(".card", muted("None yet. Add one with dfs join.")),
     el(".grid", groups(sorted, "zone").map(([zone, inZone]) => card(zone ? `Zone ${zone}` : "No zone",
       el(".hosts", groups(inZone, "host").map(([host, onHost]) =>
         el(".host", muted(`Host ${host}`), onHost.map(server => dataServer(server, status.checks, now_ms))))))))];
@@ -231,7 +237,8 @@ function metadataServer(server) {
   if (!server.responding)
     return row(name, badge("critical", "down"), muted(`Not responding for ${duration(server.silent_ms / 1000)}`));
   return row(name, server.leads ? badge("good", "leader") : badge("neutral", standbyRole(server)),
-    !server.leads && server.behind > 0 && muted(`${plural(server.behind, "journal write")} behind`),
+    server.fetching ? muted("Fetching the metadata from the leader") :
+      !server.leads && server.behind > 0 && muted(`${plural(server.behind, "journal write")} behind`),
     metadataDisk(server.disk));
 }
 
@@ -250,9 +257,10 @@ function control(data) {
   return [heading("Control servers", hosts.map(label).join(", ")), el(".grid",
     card("Metadata", metadata ? byName(metadata).map(metadataServer) :
       row([el("b", name || "This server"), version(data)], badge("good", "leader"), metadataDisk(status.metadata_disk),
-        muted(withCommands("No standby. Add control hosts with dfs control token.")))),
+        muted(withCommands("No standby. Add control hosts with dfs host token --control.")))),
     journal && card("etcd", byName(etcd).map(service), el(".row",
-      journal.members > 0 && pair("Members responding", `${journal.members_present} of ${journal.members}`),
+      journal.members > 0 && pair("Members responding",
+        journal.members_present > 0 ? `${journal.members_present} of ${journal.members}` : "no majority"),
       pair("Journal", `${size(journal.bytes)} of ${size(journal.room_bytes)}`))),
     auth.length > 0 && card("Auth", auth.map(service)))];
 }

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/env/trouble.h"
 #include "core/wire/version.h"
 
 /* Metadata hears of new keys at about the same time as the client. */
@@ -14,8 +15,11 @@ static void answer(struct data_peer *peer, uint32_t request, enum dfs_status sta
     DFS_ASSERT(peer->kind == DATA_PEER_IN);
     peer->hello = status;
     if (status != DFS_OK) {
-        const struct dfs_trace trace = {
-            .kind = DFS_TRACE_TOKEN_REFUSED, .status = status, .node = peer->link.peer.node};
+        char from[DFS_HOST_TEXT_BYTES];
+        const struct dfs_trace trace = {.kind = DFS_TRACE_TOKEN_REFUSED,
+                                        .status = status,
+                                        .node = peer->link.peer.node,
+                                        .text3 = dfs_addr_text(&peer->to.addr, from)};
 
         server->counters.tokens_refused++;
         dfs_trace_put(&server->env, &trace);

@@ -237,7 +237,9 @@ void meta_on_keys(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
 static void refuse(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
                    const char *why)
 {
-    const struct dfs_trace trace = {.kind = DFS_TRACE_TOKEN_REFUSED, .status = status};
+    char from[DFS_HOST_TEXT_BYTES];
+    const struct dfs_trace trace = {
+        .kind = DFS_TRACE_TOKEN_REFUSED, .status = status, .text3 = dfs_addr_text(&peer->from, from)};
 
     meta->counters.tokens_refused++;
     dfs_trace_put(&meta->env, &trace);

@@ -1,6 +1,7 @@
 #include "core/meta/admin/checks.h"
 
 #include "core/meta/admin/checks_inside.h"
+#include "core/meta/admin/redundancy.h"
 #include "core/meta/admin/replicas.h"
 #include "core/meta/failover/discovery.h"
 #include "core/meta/persist/following.h"
@@ -16,7 +17,7 @@ static const struct {
 #undef X
 };
 
-#define OR_REMOVE(remedy) (remedy "; if that host is permanently lost, run dfs control remove NAME")
+#define OR_REMOVE(remedy) (remedy "; if that host is permanently lost, run dfs host remove NAME")
 #define MANAGED_ETCD "dfs-control compacts and defragments etcd; check journalctl -u dfs-control on the control hosts"
 #define WITHOUT_MAJORITY "Without etcd's majority there is no failover"
 
@@ -26,13 +27,12 @@ static const char *const control_remedies[META_CHECK_COUNT] = {
         ("if those data servers joined an abandoned recovery, restart them with --accept-older-journal; otherwise "
          "put the newest metadata directory back, or restore a backup with dfs cluster restore"),
     [META_CHECK_STANDBY_GONE] = OR_REMOVE("restart dfs-meta there and check its log"),
-    [META_CHECK_DUPLICATE_SERVER] =
-        "stop one of the two processes; add hosts with dfs control join or dfs node join, not by copying one",
+    [META_CHECK_DUPLICATE_SERVER] = "stop one of the two processes; add hosts with dfs join, not by copying one",
     [META_CHECK_JOURNAL_AWAY] =
         "start the control hosts that are down, and check the network between them; if most of them are permanently lost, run dfs control recover",
     [META_CHECK_JOURNAL_MEMBERS] =
         ("start dfs-control on that host, or check its log and free space; if the host is lost or its etcd keeps "
-         "crashing, run dfs control remove NAME. dfs stops if etcd loses its majority"),
+         "crashing, run dfs host remove NAME. dfs stops if etcd loses its majority"),
     [META_CHECK_JOURNAL_FULL] =
         OR_REMOVE("start the metadata server that is down, so that old journal entries can be deleted"),
     [META_CHECK_ETCD_FULL] = META_REMEDY_MANAGED_ETCD_FULL,
@@ -48,15 +48,40 @@ const char *meta_check_name(enum meta_check_name check)
     return checks[check].name;
 }
 
+static const char *failover_remedy(const struct dfs_meta *meta)
+{
+    switch (meta_failover_lack(meta)) {
+    case META_LACKS_JOIN:
+        return "wait for the join; if it was interrupted, run dfs join on that host again, or cancel it with dfs host "
+               "remove NAME";
+    case META_LACKS_START:
+        return "wait if a host has just joined; otherwise start dfs-auth and dfs-meta on each control host that dfs "
+               "host list shows as down or not ready, and check journalctl -u dfs-control there";
+    case META_LACKS_STANDBY:
+        return "start another metadata server, or wait until it has fetched the metadata. To run without failover, use "
+               "dfs config set acknowledged_checks NO_FAILOVER";
+    case META_LACKS_METADATA:
+        return "wait; if this persists, check the logs of the standby metadata servers";
+    case META_LACKS_NOTHING: /* control hosts share a machine */
+        return "join a control host on another machine with dfs host token --control and dfs join; then remove one "
+               "of those that share a machine with dfs control remove NAME";
+    case META_LACKS_HOSTS:
+        break;
+    }
+    return checks[META_CHECK_NO_FAILOVER].remedy;
+}
+
 const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name check)
 {
+    if (check == META_CHECK_NO_FAILOVER && meta->lead != NULL)
+        return failover_remedy(meta);
     if (check == META_CHECK_LOST_BLOCKS && (meta_nodes_present(meta->nodes) == 0 || meta_following_refusals(meta) > 0))
         return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
                "have not joined; get those servers to join first";
     if (check == META_CHECK_JOURNAL_MEMBERS && meta->lead != NULL && meta_lead_streams(meta->lead))
         return meta_has_control_hosts(meta)
                    ? "start dfs-control on that host, or check its log and free space; if the host is lost or its etcd "
-                     "keeps crashing, run dfs control remove NAME. " WITHOUT_MAJORITY
+                     "keeps crashing, run dfs host remove NAME. " WITHOUT_MAJORITY
                    : "start the etcd members that are down. " WITHOUT_MAJORITY;
     if (check == META_CHECK_NO_SERVERS && meta->nodes->warm && meta_discovery_is_deserted(meta))
         return "data servers are running, so check their logs; if the cluster was restored on another host, point "
@@ -106,10 +131,11 @@ const char *meta_check_public_words(enum meta_check_name check, const char *word
     return words;
 }
 
-void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
+static void run_checks(const struct dfs_meta *meta, bool wants_acknowledged, meta_check_say say_one, void *ctx)
 {
     uint32_t labels = 0;
-    const struct meta_saying saying = {.meta = meta, .say = say_one, .ctx = ctx, .labels = &labels};
+    const struct meta_saying saying = {
+        .meta = meta, .say = say_one, .ctx = ctx, .wants_acknowledged = wants_acknowledged, .labels = &labels};
 
     if (!meta_is_serving(meta))
         return;
@@ -119,6 +145,7 @@ void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
     meta_check_room(&saying);
     meta_check_shared(&saying);
     meta_check_auth(&saying);
+    meta_check_failover(&saying);
     meta_check_clients(&saying);
     meta_check_quotas(&saying);
     meta_check_trash(&saying);
@@ -130,4 +157,15 @@ void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
         meta_check_server(&saying, meta->nodes->by_index[meta->nodes->by_id[i]]);
     meta_check_restarts(&saying);
     meta_check_backup(&saying);
+}
+
+void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
+{
+    run_checks(meta, false, say_one, ctx);
+}
+
+void meta_checks_acknowledged(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
+{
+    if (meta->config.acknowledged_checks != 0)
+        run_checks(meta, true, say_one, ctx);
 }

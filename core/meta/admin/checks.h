@@ -39,7 +39,7 @@
     X(SERVER_DISK, "check that the disk is mounted and writable; see the kernel log and the data server's log; " \
                    "if the disk works again, restart the server; to replace it, run dfs cluster token --replace NAME") \
     X(SERVER_GONE, "restart the data server; if it is running, check its log; if it is permanently lost, run dfs " \
-                   "node forget") \
+                   "node forget, or dfs host remove for its whole host") \
     X(UDP_BLOCKED, "allow UDP to the metadata server's port in every firewall between the two hosts") \
     X(SERVER_SILENT, "if the data server does not recover, check its host and its log") \
     X(SERVER_UNREACHABLE, "allow connections between all data servers, correct \"advertise\" in the configuration, " \
@@ -76,6 +76,8 @@
                         "of the leader's disk loses changes") \
     X(NO_SPARE, "start the metadata servers that are down, and check their disks and logs; until then, the loss of " \
                 "one more blocks all changes") \
+    X(NO_FAILOVER, "add a control host: run dfs host token --control, and then dfs join on the new host. To run " \
+                   "without failover, use dfs config set acknowledged_checks NO_FAILOVER") \
     X(JOURNAL_MEMBERS, \
       "start the etcd members that are down; dfs still works, but will stop if etcd loses its majority") \
     X(ETCD_PEER_UNREACHABLE, "open that port between all control hosts; until then, etcd may lose its majority " \
@@ -134,6 +136,9 @@ const char *meta_check_public_words(enum meta_check_name check, const char *word
 /* Calls `say` for everything that is wrong. `node`: the data server that it is about, or NULL. `words` are valid during the call only. */
 typedef void (*meta_check_say)(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words);
 void meta_checks(const struct dfs_meta *meta, meta_check_say say, void *ctx);
+
+/* The same for the checks that would fail, but are left out above because the setting acknowledged_checks names them. */
+void meta_checks_acknowledged(const struct dfs_meta *meta, meta_check_say say, void *ctx);
 
 /* Blocks of files that are not removed or are in a snapshot, without a copy on any data server that is here. */
 uint64_t meta_lost_blocks(const struct dfs_meta *meta);

@@ -220,6 +220,13 @@ static void report_absent_members(const struct meta_saying *saying)
     char names[DFS_WORDS_BYTES_MAX / 3] = "";
     size_t count = 0;
 
+    /* Without a majority, members that run fail the test too. */
+    if (servers->members_present == 0) {
+        meta_say(saying, META_CHECK_JOURNAL_MEMBERS, NULL,
+                 "etcd does not serve requests: its members are down, unreachable or without a majority; %s",
+                 servers->absent_words);
+        return;
+    }
     for (uint32_t i = 0; i < servers->engine_count && count < sizeof names; i++)
         if (servers->engine[i].failure[0] != '\0')
             count += (size_t)snprintf(names + count, sizeof names - count, "%s%.64s",

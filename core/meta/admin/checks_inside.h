@@ -12,7 +12,8 @@ struct meta_saying {
     const struct dfs_meta *meta;
     meta_check_say say;
     void *ctx;
-    uint32_t *labels; /* of data servers so far */
+    bool wants_acknowledged; /* `say` gets those checks, and no others */
+    uint32_t *labels;        /* of data servers so far */
 };
 
 /* Reports a failed check. The text begins with the label of `node`, unless that is NULL. */
@@ -33,6 +34,9 @@ void meta_check_metadata(const struct meta_saying *saying);
 void meta_check_shared(const struct meta_saying *saying);
 void meta_check_auth(const struct meta_saying *saying);
 void meta_check_restarts(const struct meta_saying *saying); /* of auth and data servers */
+
+/* checks_failover.c */
+void meta_check_failover(const struct meta_saying *saying);
 
 /* checks_usage.c */
 void meta_check_trash(const struct meta_saying *saying);

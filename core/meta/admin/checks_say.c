@@ -1,8 +1,16 @@
 /* checks_say.c - formats a failed check. */
 #include "core/meta/admin/checks_inside.h"
 
+#include "core/base/acknowledged.h"
+
 #include <stdarg.h>
 #include <stdio.h>
+
+static const uint32_t acknowledged_bits[META_CHECK_COUNT] = {
+    [META_CHECK_NO_FAILOVER] = DFS_ACKNOWLEDGED_NO_FAILOVER,
+    [META_CHECK_NO_BACKUP] = DFS_ACKNOWLEDGED_NO_BACKUP,
+    [META_CHECK_OLD_BACKUP] = DFS_ACKNOWLEDGED_OLD_BACKUP,
+};
 
 void meta_say(const struct meta_saying *saying, enum meta_check_name check, const struct meta_node *node,
               const char *format, ...)
@@ -11,6 +19,8 @@ void meta_say(const struct meta_saying *saying, enum meta_check_name check, cons
     size_t count = 0;
     va_list arguments;
 
+    if (((saying->meta->config.acknowledged_checks & acknowledged_bits[check]) != 0) != saying->wants_acknowledged)
+        return;
     /* A label takes a pass over all servers. Later problems are only counted. */
     if (node != NULL && (*saying->labels)++ < META_CHECKS_SHOWN_MAX) {
         char label[META_LABEL_BYTES];

@@ -6,6 +6,7 @@
 #include "core/meta/access/releases.h"
 #include "core/meta/admin/checks.h"
 #include "core/meta/admin/health_hosts.h"
+#include "core/meta/admin/redundancy.h"
 #include "core/meta/admin/replicas.h"
 #include "core/meta/admin/restart.h"
 #include "core/meta/admit/admit.h"
@@ -34,9 +35,6 @@
 
 #include <stdio.h>
 #include <string.h>
-
-/* The smallest etcd cluster that survives the loss of a member. */
-#define CONTROL_HOSTS_WANTED 3
 
 /* Without large_dir, the index of an ext4 directory is full at about 6.3 million block names. */
 #define MANY_REPLICAS 5000000
@@ -326,12 +324,14 @@ static bool note_many_replicas(const struct dfs_meta *meta, char ret_words[DFS_W
 
 static bool note_joining(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
+    if (meta_failover_lack(meta) == META_LACKS_JOIN)
+        return false;
     for (uint32_t i = 0; meta_has_control_hosts(meta) && i < meta->hosts->record.hosts_count; i++) {
         if ((meta->hosts->at[i].flags & DFS_HOST_JOINING) == 0)
             continue;
         (void)snprintf(
             ret_words, DFS_WORDS_BYTES_MAX,
-            "the control host %s has not finished joining; if dfs control join was interrupted, run it there again, or cancel with dfs control remove",
+            "the control host %s has not finished joining; if dfs join was interrupted, run it there again, or cancel it with dfs host remove",
             meta->hosts->names[i]);
         return true;
     }
@@ -341,21 +341,11 @@ static bool note_joining(const struct dfs_meta *meta, char ret_words[DFS_WORDS_B
 /* A note and not a check, because a single control host is a valid choice. */
 static bool note_availability(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
-    const uint32_t count = meta->hosts->record.hosts_count;
-
-    if (!meta_has_control_hosts(meta))
-        return false;
-    if (count < CONTROL_HOSTS_WANTED) {
-        (void)snprintf(
-            ret_words, DFS_WORDS_BYTES_MAX,
-            "no failover: the cluster has %u of the %d control hosts that it needs to survive the loss of one; add %u more with dfs control token NAME and dfs control join",
-            count, CONTROL_HOSTS_WANTED, CONTROL_HOSTS_WANTED - count);
-        return true;
-    }
-    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "no failover yet: %s; see dfs control list",
-                   meta_lead_is_alone(meta->lead) ? "the journal has not moved to etcd"
-                                                  : "there is no standby metadata server");
-    return meta_lead_is_alone(meta->lead) || meta->servers->count == 1;
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "no failover: the cluster has 1 of the %d control hosts that it needs to survive the loss of one; "
+                   "add the others with dfs host token --control and dfs join",
+                   META_CONTROL_HOSTS_WANTED);
+    return meta_has_control_hosts(meta) && meta->hosts->record.hosts_count == 1;
 }
 
 /* A note, because their configuration files may list all metadata servers. */
@@ -466,6 +456,25 @@ static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id
                                                      .remedy = dfs_text_of(meta_check_remedy(found->meta, check))};
 }
 
+struct noting {
+    struct dfs_arena *arena;
+    bool is_public;
+    struct dfs_m_health_done *done;
+};
+
+static void note_acknowledged(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
+{
+    const struct noting *noting = ctx;
+    char note[DFS_WORDS_BYTES_MAX];
+
+    (void)node;
+    if (noting->done->notes_count == NOTES_SHOWN_MAX)
+        return;
+    (void)snprintf(note, sizeof note, "%s is acknowledged: %s", meta_check_name(check),
+                   noting->is_public ? meta_check_public_words(check, words) : words);
+    noting->done->notes[noting->done->notes_count++].words = keep(noting->arena, note);
+}
+
 static void add_room(const struct dfs_meta *meta, struct dfs_m_health_done *done)
 {
     /* Of file systems, by meta_room.first. */
@@ -533,10 +542,13 @@ static void add_metadata(const struct dfs_meta *meta, struct dfs_arena *arena, s
         const struct meta_r_told *told = &server->told;
         const bool is_own = dfs_id_equal(&server->id, &meta->config.node);
         const bool has_term = dfs_id_equal(&server->id, &meta->lead->term.node) && meta->lead->term.released == 0;
-        const struct meta_follower *follower = meta_stream_find(meta, &server->id);
-        /* The stream knows better than a report, which may be two seconds old. */
-        const uint64_t has = dfs_max(told->applied, follower != NULL ? follower->durable : 0);
+        const bool is_fetching = meta_server_is_fetching(meta, server);
+        /* The batch numbers that a recovery has skipped are no writes. */
+        const uint64_t before_own = meta_is_serving(meta) ? meta->journal->own - 1 : newest;
+        const uint64_t has = is_fetching ? before_own : meta_server_newest(meta, server);
+        const bool has_checkpoint = told->checkpoint != 0 && !is_fetching;
 
+        done->fetching |= (uint32_t)is_fetching << i;
         done->metadata_roles[i].value = meta_in_sync_role(meta, &server->id);
         done->metadata_disks[i] = is_own ? done->disk : told->disk;
         done->metadata_names[i].words = dfs_text_of(server->name);
@@ -545,7 +557,7 @@ static void add_metadata(const struct dfs_meta *meta, struct dfs_arena *arena, s
                                            .addr = told->addr,
                                            .leads = meta_is_serving(meta) ? is_own : has_term && !is_own,
                                            .behind = is_own || has >= newest ? 0 : newest - has,
-                                           .unsaved = told->checkpoint == 0       ? UINT64_MAX
+                                           .unsaved = !has_checkpoint             ? UINT64_MAX
                                                       : told->checkpoint > newest ? 0
                                                                                   : newest + 1 - told->checkpoint,
                                            .silent_ms = is_own ? 0 : (meta->now - server->heard_at) / DFS_MILLISECONDS,
@@ -607,7 +619,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
                  struct dfs_m_health_done *ret_done)
 {
     struct dfs_w_number *states = take(arena, DFS_NODE_STATE_COUNT, sizeof *states);
-    struct dfs_w_note *said = take(arena, NOTES, sizeof *said);
+    struct dfs_w_note *said = take(arena, NOTES_SHOWN_MAX, sizeof *said);
     struct found found = {
         .meta = meta, .arena = arena, .is_public = is_public, .at = take(arena, CHECKS_MAX, sizeof *found.at)};
     char words[DFS_WORDS_BYTES_MAX];
@@ -626,6 +638,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
         .notes = said,
         .trash = meta_trash_state(meta),
         .services = (uint32_t)meta->services->all.count,
+        .acknowledged = meta->config.acknowledged_checks,
         .checked = true,
         .checks = found.at,
     };
@@ -636,6 +649,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
     for (size_t i = 0; i < NOTES && done.notes_count < NOTES_SHOWN_MAX; i++)
         if (notes[i](meta, words))
             said[done.notes_count++].words = keep(arena, words);
+    meta_checks_acknowledged(meta, note_acknowledged, &(struct noting){arena, is_public, &done});
     meta_machines_init(&found.machines, meta);
     meta_checks(meta, add_check, &found);
     meta_health_add_hosts(meta, &found.machines, arena, &done);

@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/meta/access/hello.h"
 #include "core/meta/admin/handover.h"
+#include "core/meta/admin/redundancy.h"
 #include "core/meta/copies/ack.h"
 #include "core/meta/failover/servers.h"
 #include "core/meta/journal/lead.h"
@@ -49,21 +50,42 @@ static bool has_name(const struct dfs_meta *meta, const struct meta_machines *ma
                      struct dfs_text name)
 {
     const struct meta_machine *machine = &machines->at[number];
-    bool has =
-        dfs_text_equal(name, dfs_text_of(machine->name)) || dfs_text_equal(name, dfs_text_of(machine->control_name));
+    bool has = dfs_text_equal(name, dfs_text_of(machine->name));
 
+    for (uint32_t i = 0; i < machines->controls_count && !has; i++)
+        has = machines->controls[i].machine == number && dfs_text_equal(name, dfs_text_of(machines->controls[i].name));
     for (uint16_t at = machine->first; at != META_NODE_NONE && !has; at = machines->next[at])
         has = dfs_text_equal(name, dfs_text_of(meta_node_at(meta, at)->name));
     return has && name.count > 0;
 }
 
-bool meta_machine_is_called(const struct dfs_meta *meta, const struct meta_machines *machines, uint16_t machine,
-                            struct dfs_text name)
+static bool has_same_ip(const struct dfs_addr *a, const void *b)
+{
+    return memcmp(a->ip, ((const struct dfs_addr *)b)->ip, sizeof a->ip) == 0;
+}
+
+static bool is_written_as(const struct dfs_addr *addr, const void *name)
 {
     char text[DFS_HOST_TEXT_BYTES];
 
-    return has_name(meta, machines, machine, name) ||
-           dfs_text_equal(name, host_part(dfs_addr_text(&machines->at[machine].addr, text)));
+    return dfs_text_equal(*(const struct dfs_text *)name, host_part(dfs_addr_text(addr, text)));
+}
+
+/* Whether the address of any server on the host passes the test. */
+static bool has_address(const struct dfs_meta *meta, const struct meta_machines *machines, uint16_t number,
+                        bool (*test)(const struct dfs_addr *addr, const void *wanted), const void *wanted)
+{
+    bool has = test(&machines->at[number].addr, wanted);
+
+    for (uint16_t at = machines->at[number].first; at != META_NODE_NONE && !has; at = machines->next[at])
+        has = test(&meta_node_at(meta, at)->addr, wanted);
+    return has;
+}
+
+bool meta_machine_is_called(const struct dfs_meta *meta, const struct meta_machines *machines, uint16_t machine,
+                            struct dfs_text name)
+{
+    return has_name(meta, machines, machine, name) || has_address(meta, machines, machine, is_written_as, &name);
 }
 
 /* Data servers ----------------------------------------------------------------------------------------------------- */
@@ -124,7 +146,7 @@ static uint16_t find(const struct dfs_meta *meta, const struct meta_machines *ma
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < machines->count; i++) {
-        if (addr != NULL ? memcmp(addr->ip, machines->at[i].addr.ip, sizeof addr->ip) == 0
+        if (addr != NULL ? has_address(meta, machines, (uint16_t)i, has_same_ip, addr)
                          : has_name(meta, machines, (uint16_t)i, name)) {
             found = (uint16_t)i;
             count++;
@@ -133,7 +155,19 @@ static uint16_t find(const struct dfs_meta *meta, const struct meta_machines *ma
     return count == 1 ? found : META_MACHINE_NONE;
 }
 
-/* Like data servers with different values of "host", control hosts with different names are separate hosts. */
+/* The first named control host on the machine; if `addr` is given, the first with that IP address. NULL: none. */
+static const struct meta_control_host *find_control(const struct meta_machines *machines, uint16_t number,
+                                                    const struct dfs_addr *addr)
+{
+    for (const struct meta_control_host *at = machines->controls; at < machines->controls + machines->controls_count;
+         at++) {
+        if (at->machine == number && at->name[0] != '\0' && (addr == NULL || has_same_ip(&at->addr, addr)))
+            return at;
+    }
+    return NULL;
+}
+
+/* On one loopback address, as in a trial, control hosts with different names stand for separate hosts. */
 static uint16_t locate_named(struct meta_machines *machines, const struct dfs_meta *meta, struct dfs_text name,
                              const struct dfs_addr *addr)
 {
@@ -141,16 +175,20 @@ static uint16_t locate_named(struct meta_machines *machines, const struct dfs_me
 
     if (number == META_MACHINE_NONE) {
         number = find(meta, machines, name, addr);
-        if (number == META_MACHINE_NONE || machines->at[number].control_name[0] != '\0')
+        if (number == META_MACHINE_NONE || (is_local(addr) && find_control(machines, number, addr) != NULL))
             number = add(machines, name, addr);
     }
     struct meta_machine *machine = &machines->at[number];
+    const bool is_unnamed = machine->first != META_NODE_NONE && meta_node_at(meta, machine->first)->host[0] == '\0' &&
+                            find_control(machines, number, NULL) == NULL;
 
-    if (name.count == 0)
-        return number;
-    (void)snprintf(machine->control_name, sizeof machine->control_name, "%.*s", (int)name.count, name.at);
-    if (machine->first != META_NODE_NONE && meta_node_at(meta, machine->first)->host[0] == '\0')
-        memcpy(machine->name, machine->control_name, sizeof machine->name);
+    DFS_ASSERT(machines->controls_count < META_CONTROLS_MAX);
+    struct meta_control_host *control = &machines->controls[machines->controls_count++];
+
+    *control = (struct meta_control_host){.addr = *addr, .machine = number};
+    (void)snprintf(control->name, sizeof control->name, "%.*s", (int)name.count, name.count > 0 ? name.at : "");
+    if (is_unnamed && name.count > 0)
+        memcpy(machine->name, control->name, sizeof machine->name);
     return number;
 }
 
@@ -179,11 +217,13 @@ static uint16_t add_metadata(struct meta_machines *machines, const struct dfs_me
         if (dfs_id_equal(&server->id, &config->node))
             continue;
         host = meta_has_control_hosts(meta) ? meta_hosts_find(&meta->hosts->record, &server->id) : NULL;
-        add_duty(machines, (struct meta_duty){META_DUTY_METADATA, server->id,
-                                              host != NULL ? of_host[host - meta->hosts->at]
-                                                           : locate_named(machines, meta, dfs_text_of(server->name),
-                                                                          &server->told.addr),
-                                              meta_server_is_heard(meta, server), meta_standby_is_fit(meta, server)});
+        add_duty(machines,
+                 (struct meta_duty){META_DUTY_METADATA, server->id,
+                                    host != NULL
+                                        ? of_host[host - meta->hosts->at]
+                                        : locate_named(machines, meta, dfs_text_of(server->name), &server->told.addr),
+                                    meta_server_is_heard(meta, server),
+                                    meta_standby_is_fit(meta, server) && !meta_server_is_fetching(meta, server)});
     }
     return own;
 }

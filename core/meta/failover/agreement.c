@@ -46,7 +46,8 @@
     X(trash_when_full, config->trash_yields) \
     X(risky_copies, config->refuses_risks) \
     X(snapshots_directory, config->indexes_only_top) \
-    X(write_behind, config->writes_behind)
+    X(write_behind, config->writes_behind) \
+    X(acknowledged_checks, config->acknowledged_checks)
 
 static const char *const names[] = {
 #define X(name, value) #name,

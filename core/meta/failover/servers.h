@@ -132,6 +132,9 @@ const char *meta_server_label(const struct meta_server *server, char ret_label[M
 
 bool meta_server_is_heard(const struct dfs_meta *meta, const struct meta_server *server);
 
+/* A recovered journal begins so many batches after the newest known one, so that all other servers need a checkpoint. */
+#define META_RECOVERY_GAP (UINT64_C(1) << 20)
+
 /* By how much its clock is ahead of this server's; 0: they agree, or that is not known. */
 int64_t meta_server_skew_s(const struct meta_server *server);
 

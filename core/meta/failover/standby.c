@@ -27,9 +27,6 @@
  * the leader's intervals. */
 #define SILENT_BEATS 2
 
-/* A recovered journal begins so many batches after the newest known one, so that all other servers need a checkpoint. */
-#define RECOVERY_GAP (UINT64_C(1) << 20)
-
 struct meta_standby {
     uint64_t next;    /* batch to apply; 0: the checkpoint is not loaded yet */
     uint64_t needed;  /* the checkpoint is consistent only when this batch is applied */
@@ -48,7 +45,8 @@ struct meta_standby {
     bool diverges;        /* it has another one with that number */
     bool cut_off;         /* the last read had no answer */
     dfs_time_ns read_at;
-    struct dfs_trouble trouble; /* why it cannot read, or may not lead */
+    struct dfs_trouble trouble;              /* why it cannot read, or may not lead */
+    char trouble_words[DFS_WORDS_BYTES_MAX]; /* the newest reason; "": none */
 };
 
 void meta_standby_init(struct dfs_meta *meta)
@@ -97,7 +95,14 @@ static void later(struct dfs_meta *meta)
 static void say(struct dfs_meta *meta, enum dfs_status status, const char *words)
 {
     dfs_trouble_note(&meta->standby->trouble, &meta->env, meta->now, status, words);
+    (void)snprintf(meta->standby->trouble_words, sizeof meta->standby->trouble_words, "%s",
+                   words != NULL ? words : dfs_status_words(status));
     later(meta);
+}
+
+const char *meta_standby_trouble(const struct dfs_meta *meta)
+{
+    return meta->standby->trouble_words;
 }
 
 /* Batches ------------------------------------------------------------------------------------------------ */
@@ -408,7 +413,7 @@ static void replace_log(struct dfs_meta *meta, const struct dfs_log_done *done)
         standby->diverges = false;
         const uint64_t known = dfs_max(done->last, meta->lead->committed);
 
-        standby->skipped = RECOVERY_GAP + (known >= standby->next ? known + 1 - standby->next : 0);
+        standby->skipped = META_RECOVERY_GAP + (known >= standby->next ? known + 1 - standby->next : 0);
         skip_to(meta, standby->next + standby->skipped);
         meta->lead->replaces = true;
     }
@@ -520,6 +525,7 @@ static void on_read(struct dfs_meta *meta, const struct dfs_log_done *done)
     }
     standby->may_follow = true;
     dfs_trouble_over(&standby->trouble, &meta->env);
+    standby->trouble_words[0] = '\0';
     meta_servers_trimmed(meta->servers, done->first);
     if (!apply(meta, done))
         return;

@@ -35,6 +35,8 @@ void meta_standby_on_leader_lost(struct dfs_meta *meta);
 
 /* It could not read the journal the last time. */
 bool meta_standby_is_cut_off(const struct dfs_meta *meta);
+/* Why it cannot follow the journal, as a clause; "": it can. */
+const char *meta_standby_trouble(const struct dfs_meta *meta);
 
 void meta_standby_on_log(struct dfs_meta *meta, const struct dfs_log_done *done);
 /* Reads when it is time. Returns when it wants to be asked again. */

@@ -69,7 +69,8 @@
  *      snapshots
  *   7  holds, undo and temporary snapshots, postponed expiry, directories in the trash, limits on the trash,
  *      trash_when_full and DISPUTED; only DFS_FEATURE_FORMAT_7 converts a journal to it
- *   8  the settings risky_copies, snapshots_directory and write_behind, and the stream; only DFS_FEATURE_FORMAT_8
+ *   8  the settings risky_copies, snapshots_directory, write_behind and acknowledged_checks, and the stream;
+ *      only DFS_FEATURE_FORMAT_8
  *      converts a journal to it
  */
 #define META_FORMAT 8

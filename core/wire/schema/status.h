@@ -37,7 +37,9 @@
  * of the oldest such scrub.
  * degraded: blocks that are not lost, but have too few replicas on running, fit servers. unreadable: those with none.
  * stops: DFS_STOPS_... now. explained: one bit for each check that only repeats that hosts are down.
- * metadata_roles: enum dfs_standby_role, one for each of `metadata`. */
+ * metadata_roles: enum dfs_standby_role, one for each of `metadata`.
+ * fetching: one bit for each of `metadata` that must get the leader's metadata before it can take over.
+ * acknowledged: the setting acknowledged_checks. */
 #define DFS_MACHINES_SHOWN_MAX 128
 #define DFS_RELEASES_MAX 16
 enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUSTER }; /* of the newest backup */
@@ -64,7 +66,8 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
     DFS_U32(NUM, S, machines_total) LIST(S, machines, machine, DFS_MACHINES_SHOWN_MAX) \
     PART(S, trash, trash_state) DFS_U32(NUM, S, services) \
     DFS_U32(NUM, S, scrubbed) DFS_U32(NUM, S, unscrubbed) DFS_U64(NUM, S, overhead_bytes) \
-    LIST(S, metadata_roles, number, DFS_METADATA_MAX)
+    LIST(S, metadata_roles, number, DFS_METADATA_MAX) \
+    DFS_U32(NUM, S, fetching) DFS_U32(NUM, S, acknowledged)
 #define DFS_FIELDS_M_NODES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, after)
 #define DFS_FIELDS_M_NODES_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, nodes, node, 256)

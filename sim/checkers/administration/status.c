@@ -2,12 +2,54 @@
  * status: the summary, the figures, the findings and the notes of a cluster status agree with each other, also during
  * faults. sim/operator compares them with the disks at the end, and reports for `accounts` and `commands`.
  */
+#include "core/base/acknowledged.h"
+#include "core/meta/failover/servers.h"
 #include "sim/checkers/checkers.h"
 #include "sim/world/figures.h"
+
+/* A status with this many findings or notes may have left some out. */
+#define FINDINGS_MAX 48
+#define NOTES_MAX 16
+
+#define SILENCE_MS (META_SERVER_SILENCE_NS / DFS_MILLISECONDS)
 
 static bool has(const struct dfs_m_health_done *health, const char *name)
 {
     return sim_findings(health, name, NULL) > 0;
+}
+
+/* Judges the check by the lists of the status, which do not show control hosts that share a machine. */
+static const char *failover_contradiction(const struct dfs_m_health_done *health)
+{
+    const bool is_said = has(health, "NO_FAILOVER") || sim_has_note(health, "NO_FAILOVER is acknowledged");
+    const bool is_acknowledged = (health->acknowledged & DFS_ACKNOWLEDGED_NO_FAILOVER) != 0;
+    const bool has_few_servers =
+        health->metadata_count == 1 || (health->engine_members > 0 && health->engine_members < 3);
+    const bool is_shared = health->journal_room_bytes != 0;
+    uint32_t joined = 0;
+    uint32_t running = 0;
+    uint32_t fetching = 0;
+
+    for (uint32_t i = 0; i < health->control_hosts_count; i++)
+        joined += (health->control_hosts[i].flags & (DFS_HOST_JOINING | DFS_HOST_LEAVING)) == 0;
+    for (uint32_t i = 0; i < health->metadata_count; i++) {
+        const bool runs = health->metadata[i].leads == 0 && health->metadata[i].silent_ms < SILENCE_MS;
+
+        running += runs;
+        fetching += runs && (health->fetching >> i & 1) != 0;
+    }
+    const bool is_unfinished = health->control_hosts_count > 1 && (joined < 3 || !is_shared || has_few_servers);
+    const bool lacks = is_unfinished || (running > 0 && fetching == running);
+    const bool may_lack =
+        health->control_hosts_count == 0 && health->metadata_count == 1; /* unless it has just begun */
+
+    if (is_acknowledged && has(health, "NO_FAILOVER"))
+        return "the health check NO_FAILOVER fails although it is acknowledged";
+    if (lacks && !is_said && health->checks_count < FINDINGS_MAX && health->notes_count < NOTES_MAX)
+        return "the cluster is meant to have failover and has none, but the health check NO_FAILOVER passes";
+    if (!lacks && !may_lack && has(health, "NO_FAILOVER") && !sim_check_says(health, "NO_FAILOVER", "that machine"))
+        return "the health check NO_FAILOVER fails although the cluster has failover, or is not meant to";
+    return NULL;
 }
 
 static const char *contradiction(const struct sim_run *run, const struct dfs_m_health_done *health)
@@ -69,7 +111,7 @@ static const char *contradiction(const struct sim_run *run, const struct dfs_m_h
         if (!rules[i].holds)
             return rules[i].otherwise;
     }
-    return NULL;
+    return failover_contradiction(health);
 }
 
 static void on_health(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)

@@ -316,7 +316,8 @@ static void on_answered(struct sim_run *run, void *arg, const struct sim_operati
 
     if (status == NULL)
         return;
-    if (status->health.checks_count == 0 && status->health.nodes[DFS_NODE_MAINTENANCE].value == 0)
+    if (status->health.checks_count == sim_findings(&status->health, "NO_FAILOVER", NULL) &&
+        status->health.nodes[DFS_NODE_MAINTENANCE].value == 0)
         sim_run_violation(run, "health", sim_cluster_meta_host(cluster),
                           "the status reports no problem, but a PUT has failed with %s",
                           dfs_status_name(result->status));

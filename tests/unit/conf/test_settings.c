@@ -1,6 +1,7 @@
 /* The settings of the product: names, defaults, ranges, and the rules between them. */
 #include "core/conf/settings.h"
 
+#include "core/base/acknowledged.h"
 #include "core/conf/keytable.h"
 
 #include <setjmp.h>
@@ -238,6 +239,26 @@ static void help_and_schema(void **state)
     json_decref(schema);
 }
 
+static void a_choice_may_take_several_words(void **state)
+{
+    (void)state;
+    const struct dfs_conf_key *row = dfs_keytable_find(&dfs_settings_table, "acknowledged_checks");
+    struct dfs_settings s = reads("{\"acknowledged_checks\": \"old_backup, NO_FAILOVER\"}", 0, false);
+    struct dfs_why why;
+
+    assert_int_equal(s.acknowledged_checks, DFS_ACKNOWLEDGED_NO_FAILOVER | DFS_ACKNOWLEDGED_OLD_BACKUP);
+    assert_string_equal(dfs_key_value_text(row, DFS_ACKNOWLEDGED_DATA_UNREACHABLE).text, "DATA_UNREACHABLE");
+    assert_string_equal(dfs_key_value_text(row, DFS_ACKNOWLEDGED_NO_BACKUP).text, "NO_BACKUP");
+    for (int value = 0; value < 2 * (int)DFS_ACKNOWLEDGED_OLD_BACKUP; value++) {
+        assert_int_equal(dfs_settings_set(&s, row->name, dfs_key_value_text(row, value).text, false, &why), DFS_OK);
+        assert_int_equal(s.acknowledged_checks, value);
+    }
+    assert_int_equal(dfs_settings_set(&s, row->name, "", false, &why), DFS_BAD_CONFIG);
+    assert_int_equal(dfs_settings_set(&s, row->name, "none,NO_BACKUP", false, &why), DFS_BAD_CONFIG);
+    assert_int_equal(dfs_settings_set(&s, row->name, "NO_BACKUP,LOST_BLOCKS", false, &why), DFS_BAD_CONFIG);
+    assert_non_null(strstr(why.text, "\"LOST_BLOCKS\" is not allowed"));
+}
+
 /* Tier: quick. */
 int main(void)
 {
@@ -250,6 +271,7 @@ int main(void)
         cmocka_unit_test(rules_between_settings),
         cmocka_unit_test(settings_of_other_programs_are_refused),
         cmocka_unit_test(one_by_one_from_text),
+        cmocka_unit_test(a_choice_may_take_several_words),
         cmocka_unit_test(export_reads_back),
         cmocka_unit_test(help_and_schema),
     };

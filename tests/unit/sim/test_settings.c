@@ -121,6 +121,7 @@ static const struct {
     {"risky_copies", "tests/real/trees_risks.py: a mistaken copy is refused"},
     {"snapshots_directory", "sim/scenarios/scripts/snapshots/index-only-at-the-top.json: the name is free below"},
     {"write_behind", "sim/scenarios/scripts/mount/mount-behind-bursts.json: running mounts follow it"},
+    {"acknowledged_checks", "sim/scenarios/scripts/status/status-of-control-hosts.json: a check becomes a note"},
     {"metrics_access", "tests/real/prometheus.py: the daemons open and close their ports"},
     {"lost_keep",
      "unit/meta/copies/deletion: blocks of an earlier epoch go when it has passed; metadata looks once a minute"},

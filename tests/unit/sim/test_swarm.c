@@ -162,6 +162,7 @@ static const struct {
     {" congestion certificate_lifetime metrics_access ", "only net_real and the daemons use them"},
     {" login_rate login_lifetime follow_limit ", "unit/auth tests them"},
     {" write_behind ", "the swarm draws the mounts' option of that name"},
+    {" acknowledged_checks ", "the script status-of-control-hosts tests it"},
     {" snapshots_directory ", "the script index-only-at-the-top tests it"},
 };
 
