@@ -201,12 +201,7 @@ static bool is_newer(const struct control_hosts *hosts, const struct control_hos
 static enum dfs_status compare_addresses(struct agent *agent, const struct control_hosts *theirs,
                                          const struct dfs_addr *present)
 {
-    for (int i = 0; i < theirs->count; i++) {
-        const int at = control_find_node(&agent->hosts, &theirs->at[i].auth_node);
-
-        if (at >= 0 && !dfs_address_has_ip_of(&agent->hosts.at[at].etcd, &theirs->at[i].etcd))
-            search_suggest(&theirs->at[i].auth_node, &theirs->at[i].etcd);
-    }
+    search_suggest_all(&agent->hosts, theirs);
     if (agent->own < 0 || dfs_address_is_own(&agent->hosts.at[agent->own].etcd))
         return DFS_OK;
     const enum dfs_status status =
@@ -433,7 +428,8 @@ static unsigned reconcile(struct agent *agent)
 
     tend_etcd(agent); /* there may be no leader without it */
     rehearse(agent);
-    const bool is_current = !local->is_witness && report(agent, LIST, ask_leader(agent));
+    /* A host that has lost its address spends no time on calls to the leader's former one. */
+    const bool is_current = !local->is_witness && agent->lost_since == 0 && report(agent, LIST, ask_leader(agent));
 
     if (!is_current || dfs_real_mono() >= agent->peers_at)
         (void)report(agent, PEERS, ask_peers(agent, is_current));

@@ -36,6 +36,16 @@ void search_suggest(const struct dfs_id *auth_node, const struct dfs_addr *addr)
     (void)pthread_mutex_unlock(&lock);
 }
 
+void search_suggest_all(const struct control_hosts *hosts, const struct control_hosts *theirs)
+{
+    for (int i = 0; i < theirs->count; i++) {
+        const int at = control_find_node(hosts, &theirs->at[i].auth_node);
+
+        if (at >= 0 && !dfs_address_has_ip_of(&hosts->at[at].etcd, &theirs->at[i].etcd))
+            search_suggest(&theirs->at[i].auth_node, &theirs->at[i].etcd);
+    }
+}
+
 static void add(struct candidates *candidates, const struct dfs_addr *addr)
 {
     for (int i = 0; i < candidates->count; i++)
@@ -77,10 +87,11 @@ struct dfs_addr search_own_address(const struct control_host *own, const struct 
 }
 
 /* A host that does not know its own address yet learns it from this request, so a later one succeeds. */
-static bool try_address(const struct control_local *local, const struct control_host *own,
-                        const struct control_host *peer, const struct dfs_addr *addr)
+static bool try_address(const struct control_local *local, const struct control_hosts *hosts,
+                        const struct control_host *own, const struct control_host *peer, const struct dfs_addr *addr)
 {
     struct control_route route = control_route_to(local, peer);
+    struct control_hosts theirs;
     struct dfs_addr named;
     struct dfs_why why;
     json_t *reply = NULL;
@@ -92,11 +103,21 @@ static bool try_address(const struct control_local *local, const struct control_
         return false;
     const bool is_named = dfs_address_resolve(control_text(reply, "address"), &named, NULL) == DFS_OK;
 
+    if (control_hosts_from_json(json_object_get(reply, "list"), &theirs))
+        search_suggest_all(hosts, &theirs);
     json_decref(reply);
     if (!is_named)
         search_suggest(&peer->auth_node, addr);
     return control_moves_record(local->directory, own, &present, &why) == DFS_OK && is_named &&
            control_moves_record(local->directory, peer, &named, &why) == DFS_OK;
+}
+
+static bool has_address_of_other(const struct control_hosts *hosts, int own)
+{
+    for (int i = 0; i < hosts->count; i++)
+        if (i != own && dfs_address_is_own(&hosts->at[i].etcd))
+            return true;
+    return false;
 }
 
 bool search_peer(const struct control_local *local, const struct control_hosts *hosts, int own, int peer,
@@ -113,11 +134,11 @@ bool search_peer(const struct control_local *local, const struct control_hosts *
         add(&candidates, &addr);
     if (is_thorough && control_resolve_name(host->name, &addr))
         add(&candidates, &addr);
-    /* The hosts may have exchanged their addresses. */
-    for (int i = 0; i < hosts->count && is_thorough && !dfs_address_is_own(&hosts->at[own].etcd); i++)
+    /* If this host has another one's address, they may have exchanged them. */
+    for (int i = 0; i < hosts->count && is_thorough && has_address_of_other(hosts, own); i++)
         add(&candidates, &hosts->at[i].etcd);
     for (int i = 0; i < candidates.count; i++)
-        if (try_address(local, &hosts->at[own], host, &candidates.at[i]))
+        if (try_address(local, hosts, &hosts->at[own], host, &candidates.at[i]))
             return true;
     return false;
 }

@@ -11,6 +11,8 @@
 
 /* Suggests that the host with this identity has the IP address of `addr`. Any thread may call it. */
 void search_suggest(const struct dfs_id *auth_node, const struct dfs_addr *addr);
+/* Suggests the addresses of another agent's list that differ from those of `hosts`. */
+void search_suggest_all(const struct control_hosts *hosts, const struct control_hosts *theirs);
 
 /* Tries the suggestions for a host that does not respond at its listed address, and records where it is.
  * `hosts` is a corrected list (moves.h), in which this host is `own`. It blocks; with `is_thorough` also for the name

@@ -178,6 +178,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                           [suite.hosts("soak/control-hosts", "hosts_control"),
                            suite.hosts("soak/control-backup", "hosts_backup"),
                            suite.hosts("soak/control-failover", "hosts_failover")]),
+        "three-hosts": ("three hosts are set up, replaced and moved as in the manual, under systemd and load",
+                        [suite.hosts("soak/three-hosts", "hosts_three")]),
         "reboots": ("three hosts with every role are rebooted and killed in turn, under load by a mount and S3",
                     [suite.hosts("soak/reboots", "hosts_reboots")]),
         "upgrade-hosts": ("the previous release's packages are upgraded as in the manual, under load",

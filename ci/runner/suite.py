@@ -67,13 +67,13 @@ PATH_TESTS = ("unit/auth/*", "unit/client/*", "unit/data/*", "unit/meta/*", "sto
 
 # Scripts of tests/real that have no COVERS, because they are run in another way.
 REAL_ELSEWHERE = ("hosts", "hosts_backup", "hosts_control", "hosts_daily", "hosts_failover", "hosts_soak",
-                  "hosts_upgrade", "discovery_control", "library_sanitized", "mount_soak", "old_kernel", "s3_suite",
+                  "hosts_three", "hosts_upgrade", "discovery_control", "library_sanitized", "mount_soak", "old_kernel", "s3_suite",
                   "sim_exec_soak", "hosts_reboots", "hosts_mount", "mount_replace_soak", "packs_soak", "stream_soak",
                   "stream_upgrade", "containers", "kubernetes")
 
 # A change to one of these adds the tests in fresh Debian systems, which download them.
 PACKAGING = ("CMakeLists.txt", "apps/*CMakeLists.txt", "sim/CMakeLists.txt", "apps/packages/*", "ci/github/*",
-             "ci/gitlab/*", "ci/make/*", "ci/stages/pipelines.sh", "tests/real/hosts*", "docs/deploy.md")
+             "ci/gitlab/*", "ci/make/*", "ci/stages/pipelines.sh", "tests/real/hosts*", "docs/reference/hosts.md")
 
 # Small scopes, enumerated completely. If the round with faults tries every order, one without would repeat part of it.
 ANY_ORDER = "--overtakes 0 --fault-overtakes all"

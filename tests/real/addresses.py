@@ -95,7 +95,7 @@ def test_two_hosts_and_a_witness_move_with_their_names() -> None:
             code, out, _ = h1.attempt("dfs control list")
             return code == 0 and all(f" {host.address}:" in out for host in lan.hosts) and out.count("voter    up") == 3
 
-        wait_until(lambda: are_up() and "standby" in h1.run("dfs control list"), 30, "there is failover")
+        wait_until(lambda: are_up() and "standby   secondary" in h1.run("dfs control list"), 30, "there is failover")
         restart((h1, h2, witness), (21, 22, 23))
         lan.publish_names()
         wait_until(lambda: are_up() and not list(lan.top.glob("*/etc/dfs/control/moves.json")), 30, "all have moved")

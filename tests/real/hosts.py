@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands in docs/deploy.md, run on six hosts with the packages, create a cluster that stores and reads files."""
+"""The commands in docs/reference/hosts.md, run on six hosts with the packages, create a cluster that stores and reads files."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands in docs/high-availability.md, on hosts with the packages, and how many of them an operator types."""
+"""The commands in docs/reference/hosts.md, on hosts with the packages, and how many of them an operator types."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def follow_manual(site: Site, heading: str, **names: str) -> int:
     tokens: dict[str, str] = {}
     places: list[str] = []
     typed = 0
-    for line in page_lines("high-availability.md", heading):
+    for line in page_lines("reference/hosts.md", heading):
         line = re.sub(r"meta\d", lambda found: names.get(found[0], found[0]), line)
         if line.startswith("#"):
             places = re.findall(r"meta\d", line)

@@ -218,9 +218,9 @@ def page_lines(page: str, heading: str) -> list[str]:
 
 
 def page_commands() -> Iterator[tuple[str, str]]:
-    """The setup commands in docs/deploy.md, each with the host that runs it: every, first, data or client."""
+    """The setup commands for single roles, each with the host that runs it: every, first, data or client."""
     host = ""
-    for line in page_lines("deploy.md", "Set up a cluster"):
+    for line in page_lines("reference/hosts.md", "Set up a cluster"):
         found = re.match(r"# on (?:the |each |a )?(every|first|data|client)", line)
         if found:
             host = found[1]

@@ -207,6 +207,15 @@ bool control_hosts_from_json(json_t *json, struct control_hosts *ret_hosts)
     return true;
 }
 
+/* While hosts exchange their addresses, two may be listed at one. A configuration must not have it twice. */
+static bool repeats_address(const struct control_hosts *hosts, int index)
+{
+    for (int i = 0; i < index; i++)
+        if (dfs_addr_equal(&hosts->at[i].etcd, &hosts->at[index].etcd))
+            return true;
+    return false;
+}
+
 static json_t *servers_json(const struct control_hosts *hosts, bool of_etcd, int own)
 {
     struct dfs_conf_text list = {0};
@@ -216,6 +225,8 @@ static json_t *servers_json(const struct control_hosts *hosts, bool of_etcd, int
         char text[DFS_ADDRESS_TEXT_BYTES];
 
         if (of_etcd ? control_is(host, DFS_HOST_JOINING) && i != own : !control_serves(host))
+            continue;
+        if (list.count > 0 && repeats_address(hosts, i))
             continue;
         dfs_address_print(of_etcd ? &host->etcd : &host->auth, text);
         dfs_conf_text_add(&list, "%s%s%s", list.count > 0 ? "," : "", of_etcd ? "https://" : "", text);

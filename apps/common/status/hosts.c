@@ -125,8 +125,8 @@ static json_t *host_problem(json_t *down, json_t *checks)
     return json_pack(
         "{s:s, s:s+, s:s, s:s, s:O}", "name", "HOST_DOWN", "text", join(down, " and ", text),
         json_array_size(down) == 1 ? " is down or cut off" : " are down or cut off", "remedy",
-        "start the host and its servers, or check its network. If it is permanently lost, first run dfs join with "
-        "its intact disks on a new or reinstalled host, which keeps their blocks; then run dfs host remove NAME",
+        "start the host and its servers, or check its network. If it is permanently lost, run dfs host remove NAME, "
+        "and join another host; its intact disks keep their blocks if that host joins with them",
         "severity", "warning", "checks", checks);
 }
 
