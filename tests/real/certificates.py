@@ -203,14 +203,15 @@ def test_a_host_name_that_maps_to_loopback_is_not_advertised() -> None:
             token=$(dfs cluster token --config-dir etc)
             dfs-auth --config etc/auth.json 2> log & trap "kill $!" EXIT
             until grep -q started log; do sleep 0.1; done
-            dfs node join meta1 --token "$token" --disk disk1 --config-dir etc
+            dfs node join meta1 --token "$token" --disk disk1 --config-dir etc --json
             ip address add 10.8.0.1/24 dev eth0
             dfs node join meta1 --token "$token" --disk disk2 --config-dir etc"""
-        code, _, err = run("unshare", "--map-root-user", "--mount", "--net", "bash", "-c", script, "-", site.top,
-                           os.path.dirname(program("dfs")))
+        code, out, err = run("unshare", "--map-root-user", "--mount", "--net", "bash", "-c", script, "-", site.top,
+                             os.path.dirname(program("dfs")))
         expect(code == 2 and b"with --address" in err, f"of two addresses, none is guessed: {code} {err!r}")
         config = json.loads(pathlib.Path(site.path("etc", "disk1.json")).read_text())
-        expect(config["advertise"] == "10.9.0.1:7402", f"the only address is used: {config}")
+        expect(json.loads(out)["address"] == "10.9.0.1:7402" and "advertise" not in config,
+               f"the only address is used, but not fixed: {out!r} {config}")
 
 
 if __name__ == "__main__":

@@ -13,7 +13,6 @@ from s3_harness import Client
 from sandbox import ARCHIVE, TOP, examples, output, sandboxed
 
 HOSTS = ("host1", "host2", "host3")
-JOIN_TOKEN = r"(?i)token\b.*\s(\S{40,})"
 CONFIGURATION = {
     "containers.conf": '[containers]\ncgroups = "disabled"\ndefault_sysctls = []\n'
                        'default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n'
@@ -34,10 +33,8 @@ def follow_manual():
     printed = ""
     for where, script in re.findall(r"# on (.*)\n([^#]*)", "".join(examples("containers.md", "sh"))):
         for host in (host for host in HOSTS if host in where or "every" in where):
-            control = re.search(rf"^{host}:?\s+(\S{{30,}})", printed, re.MULTILINE)
-            join = re.search(JOIN_TOKEN, printed)
-            printed += on(host, script.replace("CONTROL_TOKEN", control[1] if control else "")
-                          .replace("JOIN_TOKEN", join[1] if join else ""))
+            tokens = re.findall(r"--token (\S+)", printed)
+            printed += on(host, script.replace("TOKEN", tokens[-1] if tokens else ""))
     return printed
 
 
@@ -68,9 +65,9 @@ def hosts():
         raise
 
 
-def add_disk(host, printed):
+def add_disk(host):
     """It is mounted while the container runs, and at first has the wrong owner."""
-    token = re.search(JOIN_TOKEN, printed)[1]
+    token = on(host, "docker compose exec dfs dfs cluster token").strip()
     join = f"docker compose exec dfs dfs node join host1 --token {token} --disk /disks/disk2"
     on(host, "mkdir /srv/dfs/disks/disk2 && mount -t tmpfs -o mode=755 none /srv/dfs/disks/disk2")
     expect("writable for the user 65532" in on(host, f"! {join} 2>&1"), "the error names the remedy")
@@ -96,7 +93,7 @@ def test_three_hosts():
         expect(set(users.split()) == {"Uid:", "65532"}, f"the users of the processes: {users}")
         gateways["host1"].request("PUT", "/bucket").expect(200)
         store("host1", "at-first")
-        add_disk("host3", printed)
+        add_disk("host3")
         on("host3", "docker compose exec dfs sh -c 'dfs-host stop && ! pidof dfs-meta etcd && dfs-host reload'")
         output("podman", "exec", "host2-dfs-1", "sh", "-c", "kill -9 $(pidof dfs-data)")
         wait_for_health()

@@ -225,7 +225,6 @@ def test_refusals() -> None:
         wait_until(lambda: h1.hosts()["h2"]["state"] == "up", 10, "h2 starts")
         h2.bad("only copy", "control", "remove", "h1")
         h2.bad("it is this host", "control", "remove", "h2")
-        h2.bad("run this command on h1", "cluster", "secret")
         expect("add 1 more" in site.client("control", "list") and not (h1.top / "var/etcd").exists(),
                "two hosts run no etcd")
         h2.kill()
@@ -707,10 +706,10 @@ def test_handover_of_the_primary_auth_server() -> None:
         h1.start_auth()
         h1.start("meta", "control")
         for host in (h1, other):
-            wait_until(lambda: f"a secondary of {new.name}" in host.account("logout", "admin")[1], 30,
-                       f"{host.name} names the primary")
+            wait_until(lambda: host.account("logout", "ann")[0] == 0, 30, f"{host.name} forwards to the primary")
             wait_until(lambda: host.config("auth").get("follow") == new.address, 30, f"{host.name}'s file is current")
-            host.bad(new.name, "cluster", "secret")
+            number = host.good("cluster", "secret")["number"]
+            expect(f"\n{number} " in (new.etc / "data.secrets").read_text(), "the primary has created the secret")
         wait_until(lambda: h1.has_account("ann"), 30, "the former primary copies the new account")
         for host in site.all:
             host.kill("auth")

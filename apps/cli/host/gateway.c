@@ -177,7 +177,8 @@ int host_gateway_configure(const struct host_gateway *gateway, const char *accou
     struct dfs_why why;
 
     dfs_free(directory);
-    if (strcmp(gateway->config_dir, SERVICE_CONFIG_DIR) == 0)
+    /* The package creates that directory. */
+    if (strcmp(gateway->config_dir, SERVICE_CONFIG_DIR) == 0 && dfs_directory_exists(STATE_DIR))
         (void)snprintf(setup.state.text, sizeof setup.state.text, STATE_DIR);
     const int rc = host_step(write_state, &setup, NULL);
 

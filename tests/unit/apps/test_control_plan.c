@@ -24,6 +24,7 @@ struct scene {
  *     in etcd:      L learner   V voter   * leader   ! down   f fragmented   s small and fragmented
  *                   n down only just now   ? a stray learner exists
  *                   a alarm   q at its quota   u uncompacted   b far behind
+ *                   o at an old URL   t at another host's URL   m moved, which the journal lacks
  */
 static void describe(struct scene *scene, const char *word)
 {
@@ -45,6 +46,9 @@ static void describe(struct scene *scene, const char *word)
     member->used_bytes = strchr(word, 's') ? 1 : UINT64_C(100) << 20;
     member->size_bytes = strchr(word, 's') ? UINT64_C(64) << 20 : 2 * member->used_bytes - (strchr(word, 'f') == NULL);
     member->is_full = strchr(word, 'a') != NULL;
+    member->has_old_url = strpbrk(word, "ot") != NULL;
+    member->blocks_other = strchr(word, 't') != NULL;
+    scene->hosts.has_unrecorded_move |= strchr(word, 'm') != NULL;
     member->applied = strchr(word, 'b') ? 1 : 5000;
     if (strchr(word, 'q') != NULL)
         member->size_bytes = CONTROL_ETCD_QUOTA_BYTES - 1;
@@ -105,6 +109,11 @@ static void plans_the_next_step(void **state)
         {MOVED, "vV* vVx!n vV", CONTROL_WAIT, 1},
         {MOVED, "v vx v", CONTROL_WAIT, 1},
         {MOVED, "vV* vx vV", CONTROL_DROP_HOST, 1},
+        /* New addresses */
+        {MOVED, "vV* vVom vV", CONTROL_RECORD_ADDRESSES, 0},
+        {LOCAL, "-m", CONTROL_RECORD_ADDRESSES, 0},
+        {MOVED, "vV* vVo vVx", CONTROL_UPDATE_MEMBER, 1},
+        {MOVED, "vVo* vVo vVt", CONTROL_PARK_MEMBER, 2},
         /* Defragmentation */
         {MOVED, "vV* vVf vVf", CONTROL_DEFRAGMENT, 1},
         {MOVED, "vVf* vV vV", CONTROL_LEAD_ETCD, 2},
