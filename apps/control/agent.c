@@ -353,6 +353,11 @@ static enum dfs_status renew(struct agent *agent)
 
     if (status != DFS_OK)
         return status;
+    if (!certificates_have_address(&agent->local, &agent->hosts.at[agent->own])) {
+        dfs_why_set(&agent->why,
+                    "the control host that signs this witness's certificate does not know its new address");
+        return DFS_UNAVAILABLE;
+    }
     if (certificates_are_due(&agent->local,
                              &agent->hosts.at[agent->own])) /* the signer has another clock, or is older */
         agent->renew_at = dfs_time_add(dfs_real_mono(), RENEW_EVERY_NS);

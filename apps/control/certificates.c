@@ -35,16 +35,26 @@ enum dfs_status certificates_sign(const struct control_local *local, const struc
     return status;
 }
 
+bool certificates_have_address(const struct control_local *local, const struct control_host *own)
+{
+    char *pem = NULL;
+    const bool has =
+        read_pem(local, CONTROL_ETCD_CERTIFICATE, &pem, NULL) == DFS_OK && dfs_cert_has_address(pem, &own->etcd);
+
+    dfs_free(pem);
+    return has;
+}
+
 bool certificates_are_due(const struct control_local *local, const struct control_host *own)
 {
     char *pem = NULL;
     struct dfs_cert_life life;
     const bool is_good = read_pem(local, CONTROL_ETCD_CERTIFICATE, &pem, NULL) == DFS_OK &&
-                         dfs_cert_life(pem, &life) == DFS_OK && dfs_cert_has_serial(pem, &own->auth_node) &&
-                         dfs_cert_has_address(pem, &own->etcd);
+                         dfs_cert_life(pem, &life) == DFS_OK && dfs_cert_has_serial(pem, &own->auth_node);
 
     dfs_free(pem);
-    return !is_good || dfs_cert_is_due_at(&life, dfs_real_wall() / DFS_SECONDS);
+    return !is_good || dfs_cert_is_due_at(&life, dfs_real_wall() / DFS_SECONDS) ||
+           !certificates_have_address(local, own);
 }
 
 static enum dfs_status obtain(const struct control_local *local, const struct control_hosts *hosts, int own,

@@ -15,6 +15,8 @@ enum dfs_status certificates_sign(const struct control_local *local, const struc
 /* Whether this host's certificate is unreadable, irrevocable, for another address, or past two thirds of its life. */
 bool certificates_are_due(const struct control_local *local, const struct control_host *own);
 
+bool certificates_have_address(const struct control_local *local, const struct control_host *own);
+
 /* A witness asks the other hosts. The key stays the same, so that one rename replaces the pair. */
 enum dfs_status certificates_renew(const struct control_local *local, const struct control_hosts *hosts, int own,
                                    struct dfs_why *ret_why) DFS_MUST_CHECK;

@@ -99,7 +99,8 @@ static bool try_address(const struct control_local *local, const struct control_
     route.to = dfs_address_with_ip_of(route.to, addr);
     const struct dfs_addr present = search_own_address(own, &route.to);
 
-    if (control_ask(&route, json_pack("{s:s}", "verb", "state"), &reply, NULL) != DFS_OK)
+    if (control_ask(&route, json_pack("{s:s, s:o}", "verb", "state", "address", control_address_json("", present)),
+                    &reply, NULL) != DFS_OK)
         return false;
     const bool is_named = dfs_address_resolve(control_text(reply, "address"), &named, NULL) == DFS_OK;
 

@@ -461,7 +461,7 @@ def test_old_data_server() -> None:
     with Site(released_defaults=True) as site:
         h1, data = site.start(), site.host("data")
         data.good("node", "join", h1.address, "--token", site.made["token"], "--disk", data.top / "disk",
-                  "--name", "data", "--port", ports.reserve()[0])
+                  "--name", "data", "--port", ports.reserve()[0], "--address", "127.0.0.1")
         data.processes["data"] = subprocess.Popen([f"{programs}/dfs-data", "--config", data.etc / "data.json"],
                                                   stderr=subprocess.DEVNULL)
         h2 = site.host("h2").join(h1)

@@ -256,8 +256,8 @@ const char *meta_auth_primary_carry_over(const struct dfs_meta *meta, const stru
 
     next->auth_turn = now->auth_turn;
     next->auth_edition = meta_lead_is_alone(meta->lead) ? 0 : now->auth_edition;
-    if (next->auth_edition == 0 || dfs_addr_equal(chosen, &primary_of(now)->auth))
-        return NULL;
+    if (next->auth_edition == 0 || dfs_text_equal(primary_of(next)->name, primary_of(now)->name))
+        return NULL; /* its address may have changed */
     if (has_all_changes(meta, server_at(primary, chosen)))
         next->auth_turn = next_turn(meta);
     else if (meta->fair - primary->working_at >= HAND_OVER_NS)
@@ -436,6 +436,14 @@ static void follow_hosts(struct dfs_meta *meta, struct meta_auth_primary *primar
     }
 }
 
+/* Hosts may have exchanged their addresses, and an order must not reach the wrong one. */
+static bool is_listed_elsewhere(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_addr *addr)
+{
+    const struct dfs_w_host *host = meta_hosts_find(&meta->hosts->record, &peer->link.peer.node);
+
+    return host != NULL && !dfs_addr_equal(&host->auth, addr);
+}
+
 void meta_auth_primary_on_message(struct dfs_meta *meta, struct meta_auth_primary *primary, struct meta_peer *peer,
                                   const struct dfs_incoming *in)
 {
@@ -449,7 +457,8 @@ void meta_auth_primary_on_message(struct dfs_meta *meta, struct meta_auth_primar
         server->is_old = true;
         server->connect_at = dfs_time_add(meta->fair, RETRY_OLD_NS);
     }
-    if (server == NULL || in->number != DFS_MSG_AUTH_REPORT || !meta_is_serving(meta)) {
+    if (server == NULL || in->number != DFS_MSG_AUTH_REPORT || !meta_is_serving(meta) ||
+        is_listed_elsewhere(meta, peer, &server->addr)) {
         meta_peer_close(meta, peer, DFS_OK, "unexpected");
         return;
     }

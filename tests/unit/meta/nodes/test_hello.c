@@ -10,6 +10,7 @@
 
 #include "core/meta/admin/checks.h"
 #include "core/meta/access/hello.h"
+#include "core/wire/host_login.h"
 #include "tests/support/clients_rig.h"
 
 static struct clients_rig r;
@@ -475,6 +476,27 @@ static void requests_of_other_servers_of_the_cluster_are_refused(void **state)
     assert_true(fake_conn_of(&r.n.f, conn)->closed);
 }
 
+static void only_a_control_host_needs_no_login(void **state)
+{
+    const struct dfs_peer host = {.kind = DFS_PEER_NODE, .role = DFS_ROLE_META, .node = {{7}}};
+    const struct dfs_peer data = {.kind = DFS_PEER_NODE, .role = DFS_ROLE_DATA, .node = {{8}}};
+    const struct dfs_m_stat stat = {.path = dfs_text_of("a")};
+    const dfs_conn root = fake_accept(&r.n.f, &host);
+    const dfs_conn others[] = {fake_accept(&r.n.f, &data), fake_accept(&r.n.f, &host)};
+
+    (void)state;
+    assert_int_equal(crig_hello(&r, root, DFS_HOST_LOGIN_TOKEN), DFS_OK); /* before any auth server has answered */
+    (void)crig_ask(&r, root, DFS_MSG_STAT, &stat);
+    assert_int_equal(r.status, DFS_NOT_FOUND);
+    crig_auth(&r);
+    assert_int_equal(crig_hello(&r, crig_connect(&r, 1), DFS_HOST_LOGIN_TOKEN), DFS_TOKEN_INVALID);
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(crig_hello(&r, others[i], i == 0 ? DFS_HOST_LOGIN_TOKEN : ""), DFS_OK);
+        crig_send(&r, others[i], DFS_MSG_STAT, &stat);
+        assert_true(fake_conn_of(&r.n.f, others[i])->closed);
+    }
+}
+
 static void nothing_is_served_before_the_journal_is_read(void **state)
 {
     const struct dfs_m_stat stat = {.path = dfs_text_of("a")};
@@ -525,6 +547,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_hello_of_another_version_is_refused_and_a_data_servers_is_only_polite, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(requests_of_other_servers_of_the_cluster_are_refused, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(only_a_control_host_needs_no_login, set_up, tear_down),
         cmocka_unit_test_setup_teardown(nothing_is_served_before_the_journal_is_read, set_up, tear_down),
     };
 
