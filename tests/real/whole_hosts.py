@@ -197,6 +197,46 @@ def test_many_disks_leave_the_other_ports_free() -> None:
         expect(int(http.split(":")[1]) not in (7410, *ports), f"the auth server has taken a free port: {http}")
 
 
+def interrupt_until_done(host: Host, line: str) -> None:
+    """Kills the command with all its children, each time a little later."""
+    for step in range(1, 2000):
+        code, _, err = host.attempt(f"timeout --signal KILL {step * 0.003:.3f} {line}")
+        if code == 0:
+            return
+        expect(code in (137, -9), f"after {step - 1} interruptions: exit {code}: {err}")
+    raise harness.Failed(f"{line} never ends")
+
+
+def test_interrupted_commands_are_repeated() -> None:
+    with Lan() as lan:
+        h1, h2, h3 = lan.add("h1", 1), lan.add("h2", 2), lan.add("h3", 3)
+        init = f"dfs cluster init --recommended --disk {DISKS[0]} --disk {DISKS[1]}"
+        interrupt_until_done(h1, init)
+        line = h1.set_up(init)["join"]
+        for host in (h2, h3):
+            interrupt_until_done(host, line)
+            host.set_up(line)
+        wait_until_well(h1)
+        expect(sorted(servers(h1)) == ["h1", "h1-disk2", "h2", "h2-disk2", "h3", "h3-disk2"], str(list(servers(h1))))
+
+
+def test_without_a_leader_the_status_has_the_causes() -> None:
+    with Lan() as lan:
+        h1, h2, h3, _ = lan.three_hosts()
+        wait_until_well(h1)
+        for host in (h1, h2, h3):
+            host.kill()
+        for host in (h2, h3):
+            shutil.rmtree(host.top / "lib/dfs/etcd")
+        for host in (h1, h2, h3):
+            host.start()
+        wait_until(lambda: re.search(r"on h\d, etcd's data in \S+ is missing", h1.attempt("dfs status")[2]), 30,
+                   "the status names what another host has lost")
+        expect("start dfs-control" not in h1.attempt("dfs status")[2], "a running agent need not be started")
+        states = [row["state"] for row in h1.json("dfs control list")["hosts"]]
+        expect(states == ["no majority"] * 3, f"running hosts are not down: {states}")
+
+
 def test_a_gateway_joins() -> None:
     if not shutil.which("curl"):
         raise harness.Skipped("curl is not installed")
