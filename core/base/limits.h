@@ -130,6 +130,8 @@
 #define DFS_REVOKED_MAX 128
 #define DFS_SETTING_NAME_BYTES_MAX 32
 #define DFS_SETTINGS_PAGE_MAX 64
+/* The public keys of the setting backup_recipient. An RSA key of 4096 bits takes 724. */
+#define DFS_RECIPIENT_BYTES_MAX 4096
 #define DFS_QUOTAS_PAGE_MAX 32
 #define DFS_LEASES_PAGE_MAX 256
 /* Inode numbers that a mount with write-behind gets at a time, and the directories that it may hold for writing. */

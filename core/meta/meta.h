@@ -159,6 +159,7 @@ struct dfs_meta_config {
     uint32_t lost_secrets_count;
     uint32_t initial_features; /* DFS_FEATURE_... of a cluster that this start creates */
     struct dfs_meta_initial initial_settings[DFS_META_SETTING_COUNT]; /* those that such a cluster stores */
+    const char *initial_backup_recipient;                             /* likewise, or NULL; it outlives the machine */
     uint64_t in_file; /* bit N: the configuration file names the setting N of enum dfs_meta_setting */
     bool seals; /* data_transport is "sealed": clients that can seal new files do so. There is a data secret then */
     uint32_t remove_page; /* blocks of a REMOVE_BLOCK */

@@ -286,7 +286,7 @@
     REQUEST(202, HAND_OVER, hand_over, V6, "An operator makes another metadata server the leader.", \
             STATUS, ADMIN, DFS_FROM_STANDBY, "move the leadership") \
     REQUEST(203, SETTINGS, settings, V6, "An operator lists the cluster-wide settings.", \
-            SETTINGS_DONE, ADMIN, DFS_QUIET, "settings") \
+            SETTINGS_DONE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "settings") \
     REPLY(204, SETTINGS_DONE, settings_done, V6, "The cluster-wide settings, and where their values come from.") \
     REQUEST(205, SET_SETTING, set_setting, V6, "An operator sets or unsets a cluster-wide setting.", \
             CHANGED, INTENT, DFS_ONCE, "change") \

@@ -23,7 +23,8 @@ struct bytes {
     size_t count;
 };
 
-/* Its index in `all` is that of its fault. Plus 1, it numbers the command and the sink. */
+/* Its index in `all` is that of its fault; the last one is the operator's regular one. Plus 1, the index numbers the
+ * command and the sink. */
 struct backup {
     struct sim_backups *backups;
     struct bytes tar;
@@ -143,6 +144,17 @@ static void on_due(void *arg, struct sim_world *world)
     take_next(backup->backups, world);
 }
 
+static void on_regular(void *arg, struct sim_world *world)
+{
+    struct backup *backup = arg;
+    const struct sim_run *run = backup->backups->run;
+
+    if (run->nemesis->stopped)
+        return;
+    on_due(backup, world);
+    sim_world_call(world, sim_world_now(world) + (dfs_duration_ns)run->scenario->admin.backups_ns, on_regular, backup);
+}
+
 /* Restoring -------------------------------------------------------------------------------------------------------- */
 
 struct unpacking {
@@ -243,16 +255,29 @@ dfs_time_ns sim_nemesis_taken_at(const struct sim_nemesis *nemesis, size_t index
 void sim_backups_listen(struct sim_nemesis *nemesis)
 {
     static const struct sim_hooks hooks = {.steps = 1u << DFS_ROLE_META, .after_step = after_step};
+    bool has_backups = nemesis->run->scenario->admin.backups_ns > 0;
 
-    for (size_t i = 0; i < nemesis->planned_count && nemesis->backups == NULL; i++) {
-        if (!nemesis->planned[i].fault->restored)
-            continue;
-        nemesis->backups = dfs_alloc_zero(sizeof *nemesis->backups);
-        nemesis->backups->run = nemesis->run;
-        nemesis->backups->count = nemesis->planned_count;
-        nemesis->backups->all = dfs_alloc_zero_array(nemesis->planned_count, sizeof *nemesis->backups->all);
-        sim_run_listen(nemesis->run, "backups", &hooks, nemesis->backups);
-    }
+    for (size_t i = 0; i < nemesis->planned_count; i++)
+        has_backups |= nemesis->planned[i].fault->restored;
+    if (!has_backups)
+        return;
+    nemesis->backups = dfs_alloc_zero(sizeof *nemesis->backups);
+    nemesis->backups->run = nemesis->run;
+    nemesis->backups->count = nemesis->planned_count + 1;
+    nemesis->backups->all = dfs_alloc_zero_array(nemesis->backups->count, sizeof *nemesis->backups->all);
+    sim_run_listen(nemesis->run, "backups", &hooks, nemesis->backups);
+}
+
+void sim_backups_schedule_regular(struct sim_nemesis *nemesis)
+{
+    struct sim_backups *backups = nemesis->backups;
+    const dfs_time_ns first = (dfs_time_ns)nemesis->run->scenario->admin.backups_ns;
+
+    if (first == 0)
+        return;
+    backups->all[backups->count - 1].backups = backups;
+    sim_world_call(backups->run->world, sim_run_world_time(backups->run, first), on_regular,
+                   &backups->all[backups->count - 1]);
 }
 
 void sim_backup_schedule(const struct sim_planned *plan)

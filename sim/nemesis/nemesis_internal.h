@@ -186,7 +186,8 @@ void sim_nemesis_backups(struct sim_nemesis *nemesis);
 
 /* nemesis_backups.c. With a shared journal, a fault with `restored` uses a copy of the disk instead. */
 void sim_backups_listen(struct sim_nemesis *nemesis);
-void sim_backups_free(struct sim_backups *backups); /* NULL is fine */
+void sim_backups_schedule_regular(struct sim_nemesis *nemesis); /* the scenario's operator.backups */
+void sim_backups_free(struct sim_backups *backups);             /* NULL is fine */
 bool sim_backup_is_restored_by(const struct sim_planned *plan);
 void sim_backup_schedule(const struct sim_planned *plan);
 bool sim_backup_is_complete(const struct sim_planned *plan);

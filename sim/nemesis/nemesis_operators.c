@@ -50,6 +50,7 @@ void sim_nemesis_backups(struct sim_nemesis *nemesis)
 {
     struct sim_run *run = nemesis->run;
 
+    sim_backups_schedule_regular(nemesis);
     for (size_t i = 0; i < nemesis->planned_count; i++) {
         struct sim_planned *plan = &nemesis->planned[i];
 

@@ -277,7 +277,8 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
     }
     if (scenario->admin.status_ns > 0 || scenario->admin.accounts_ns > 0 || scenario->admin.commands > 0 ||
         scenario->admin.quotas > 0 || scenario->admin.lifecycle + scenario->admin.lifecycle_acls > 0 ||
-        scenario->admin.snapshots_ns > 0 || scenario->admin.reboots > 0 || scenario->admin.shutdown) {
+        scenario->admin.snapshots_ns > 0 || scenario->admin.backups_ns > 0 || scenario->admin.reboots > 0 ||
+        scenario->admin.shutdown) {
         dfs_why_set(ret_why, "--real does not support the key \"operator\"");
         return DFS_BAD_CONFIG;
     }

@@ -119,6 +119,11 @@ static const struct dfs_conf_key operator_rows[] = {
      .help =
          "The simulated operator creates, schedules, reads or deletes a snapshot at this average interval. After "
          "the workload, the operator deletes all snapshots, and takes others during \"commands\" and \"lifecycle\"."},
+    {.name = "backups",
+     .type = DFS_KEY_DURATION,
+     .offset = offsetof(struct sim_operator_words, backups_ns),
+     .min = SIM_MS,
+     .help = "The simulated operator takes a metadata backup at this interval."},
     {.name = "commands",
      .type = DFS_KEY_COUNT,
      .offset = offsetof(struct sim_operator_words, commands),

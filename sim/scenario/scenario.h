@@ -331,6 +331,7 @@ struct sim_operator_words {
     int64_t accounts_ns;
     int64_t features_ns;
     int64_t snapshots_ns;
+    int64_t backups_ns;
     int64_t commands;
     int64_t quotas;
     int64_t lifecycle;

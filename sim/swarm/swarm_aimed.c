@@ -92,6 +92,7 @@ static void trash(struct storm *storm)
                   OP(GET) | OP(STAT) | OP(LIST) | OP(MOVE) | OP(APPEND) | OP(RESTORE) | OP(PURGE));
     if (one_in(storm, 2))
         scenario_of(storm)->cluster.settings.trash_keep_ns = S(roll(storm, 0, 4));
+    sim_swarm_regular_backups(storm->swarm);
     sim_swarm_bounds(storm->swarm, "meta_", 5);
 }
 
@@ -127,6 +128,7 @@ static void full_trash(struct storm *storm)
         *(quota->files_seen ? &quota->files : &quota->bytes) =
             roll(storm, 3, 9) * (quota->files_seen ? 1 : mix->size.high);
     }
+    sim_swarm_regular_backups(storm->swarm);
     sim_swarm_bounds(storm->swarm, "meta_", 12);
 }
 
@@ -249,6 +251,7 @@ static void programs(struct storm *storm)
     cluster->mount.timed_commit = one_in(storm, 5);
     if (one_in(storm, 3))
         raise_to(&cluster->mount.posix, roll(storm, 1, cluster->mounts));
+    sim_swarm_regular_backups(storm->swarm);
     sim_swarm_async(storm->swarm);
 }
 

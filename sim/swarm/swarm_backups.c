@@ -4,6 +4,7 @@
 #include "sim/swarm/swarm_features.h"
 
 #define NEWEST_FIRST_PERCENT 20
+#define REGULAR_PERCENT 35
 #define BACKUPS 3
 #define WRITES_END_NS S(5)
 
@@ -60,4 +61,14 @@ void sim_swarm_backups(struct swarm *swarm)
 
     lost->kind = SIM_EXPECT_LOST;
     lost->at_least_seen = true;
+}
+
+void sim_swarm_regular_backups(struct swarm *swarm)
+{
+    struct sim_scenario *scenario = swarm->scenario;
+
+    if (!chance(swarm, DRAW_BACKUPS, 20, REGULAR_PERCENT))
+        return;
+    scenario->admin.backups_ns = MS(between(swarm, DRAW_BACKUPS, 21, 1000, 3000));
+    scenario->cluster.settings.trash_keep_ns = MS(100 * between(swarm, DRAW_BACKUPS, 22, 0, 8));
 }

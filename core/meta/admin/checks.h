@@ -108,14 +108,15 @@
     X(QUOTA_NEARLY_FULL, "delete files and empty the trash, or raise the limit with dfs quota set") \
     X(TRASH_EXPIRED_EARLY, "add a disk or raise the account's quota, limit the trash of busy directories with dfs " \
                            "quota set --trash, or shorten trash_keep") \
-    X(BACKUP_INCOMPLETE, "take a new backup with dfs cluster backup") \
+    X(BACKUP_INCOMPLETE, "take a new backup with dfs cluster backup, or wait for the nightly one") \
     X(SERVICE_FAILED, "check its log on that host, and run or start it again; if it is no longer used, run dfs " \
                       "node forget NAME") \
     X(SCHEDULE_FAILED, "delete snapshots with dfs snapshot delete, or shorten --keep of the directory's schedules") \
     X(SNAPSHOT_LIMIT, "find old snapshots with dfs snapshot list, and delete them") \
-    X(NO_BACKUP, "back up the cluster nightly with dfs cluster backup") \
-    X(BACKUP_HOST_GONE, "run dfs cluster backup on another control host, and enable dfs-backup.timer there") \
-    X(OLD_BACKUP, "back up the cluster nightly with dfs cluster backup; if a timer does, see journalctl -u dfs-backup")
+    X(NO_BACKUP, "have the control hosts back up the cluster nightly: dfs config set backup_recipient KEY") \
+    X(BACKUP_HOST_GONE, "have every control host take backups: dfs config set backup_recipient KEY") \
+    X(OLD_BACKUP, "set backup_recipient for nightly backups; if they have stopped, see " \
+                  "journalctl -u dfs-control -u dfs-backup")
 
 enum meta_check_name {
 #define X(name, remedy) META_CHECK_##name,

@@ -1,6 +1,7 @@
 /* checks_usage.c - the checks of the trash, services, backups, clients, quotas and snapshots. */
 #include "core/meta/admin/checks_inside.h"
 #include "core/meta/admin/services.h"
+#include "core/meta/content/backup.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/hosts.h"
@@ -11,11 +12,8 @@
 
 #include <stdio.h>
 
-/* A cluster has time for its first backup, and for the next ones. */
+/* A cluster has time for its first backup. */
 #define FIRST_BACKUP_MS (UINT64_C(24) * 3600 * 1000)
-#define OLD_BACKUP_MS (7 * FIRST_BACKUP_MS)
-/* A control host takes one every night. */
-#define OLD_CLUSTER_BACKUP_MS (2 * FIRST_BACKUP_MS)
 
 /* A write by an old client, or a lock request, counts as recent for this long. */
 #define OLD_CLIENT_NS (600 * DFS_SECONDS)
@@ -34,8 +32,8 @@ void meta_check_trash(const struct meta_saying *saying)
                  "account's quota ran short of space");
     if (trash.backup_is_incomplete != 0)
         meta_say(saying, META_CHECK_BACKUP_INCOMPLETE, NULL,
-                 "the last backup lists files that have since left the trash early, and could not be read after a "
-                 "restore");
+                 "a backup holds no file contents, and the last one lists files that have since left the trash; "
+                 "they could not be read after a restore");
 }
 
 /* One line for each kind, so that no account can fill the list of checks. */
@@ -82,7 +80,6 @@ void meta_check_backup(const struct meta_saying *saying)
     const struct dfs_meta *meta = saying->meta;
     const uint64_t wall_ms = meta->wall / DFS_MILLISECONDS;
     const uint64_t backup_ms = meta->records->backup.wall_ms;
-    const uint64_t old_ms = dfs_id_is_zero(&meta->records->backup.host) ? OLD_BACKUP_MS : OLD_CLUSTER_BACKUP_MS;
 
     if (meta->ns->versions.count == 0)
         return;
@@ -93,7 +90,7 @@ void meta_check_backup(const struct meta_saying *saying)
     else if (meta_hosts_revokes(meta->hosts, &meta->records->backup.host))
         meta_say(saying, META_CHECK_BACKUP_HOST_GONE, NULL,
                  "the last backup was taken on a control host that has been removed, and may be lost with it");
-    else if (backup_ms != 0 && wall_ms > backup_ms + old_ms)
+    else if (meta_backup_is_old(meta))
         meta_say(saying, META_CHECK_OLD_BACKUP, NULL, "the last recorded metadata backup is %llu days old",
                  (unsigned long long)((wall_ms - backup_ms) / FIRST_BACKUP_MS));
 }

@@ -2,9 +2,11 @@
 
 #include "core/meta/access/audit.h"
 #include "core/meta/failover/servers.h"
+#include "core/meta/journal/journal.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/hosts.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/session.h"
 #include "core/wire/service.h"
@@ -18,15 +20,21 @@
 /* Every gateway's account may write here. */
 #define GATEWAY_DIRECTORY ".s3"
 
-static void append(struct dfs_meta *meta, struct dfs_w_service_entry entry, bool forgets)
+static void append(struct dfs_meta *meta, struct dfs_w_service_entry entry, struct dfs_id reporter, bool forgets)
 {
     struct meta_r_backup record = meta->records->backup;
 
     record.service = &entry;
     record.service_count = 1;
     record.forgets = forgets;
+    record.reporter = reporter;
     meta_append_group(meta);
     meta_append(meta, META_RECORD_BACKUP, &record);
+}
+
+static void forget(struct dfs_meta *meta, const struct dfs_w_service_entry *entry)
+{
+    append(meta, *entry, (struct dfs_id){{0}}, true);
 }
 
 bool meta_service_fails(const struct dfs_meta *meta, const struct dfs_w_service_entry *entry)
@@ -54,6 +62,19 @@ static bool is_overdue(const struct dfs_meta *meta, const struct meta_service *s
     return meta->wall / DFS_MILLISECONDS > service->entry.reported_ms + JOB_PERIODS * report->period_ms;
 }
 
+/*
+ * A host that was restored from the archive of a sole control host knows no identity to revoke. With a shared journal,
+ * however, an unlisted server may be one that an operator runs without an agent.
+ */
+static bool has_lost_its_host(const struct dfs_meta *meta, const struct meta_service *service)
+{
+    if (dfs_id_is_zero(&service->reporter))
+        return false;
+    return meta_hosts_revokes(meta->hosts, &service->reporter) ||
+           (!meta_journal_is_shared(meta->journal) && meta_has_control_hosts(meta) &&
+            meta_hosts_find(&meta->hosts->record, &service->reporter) == NULL);
+}
+
 dfs_time_ns meta_services_step(struct dfs_meta *meta)
 {
     struct meta_services *services = meta->services;
@@ -67,10 +88,14 @@ dfs_time_ns meta_services_step(struct dfs_meta *meta)
         struct dfs_w_service_entry entry = service->entry;
 
         key = service->key;
-        if (entry.report.state == DFS_SERVICE_OVERDUE || !is_overdue(meta, service) || !meta_may_append(meta))
-            continue;
-        entry.report.state = DFS_SERVICE_OVERDUE;
-        append(meta, entry, false);
+        if (!meta_may_append(meta))
+            break;
+        if (has_lost_its_host(meta, service)) {
+            forget(meta, &entry);
+        } else if (entry.report.state != DFS_SERVICE_OVERDUE && is_overdue(meta, service)) {
+            entry.report.state = DFS_SERVICE_OVERDUE;
+            append(meta, entry, service->reporter, false);
+        }
     }
     services->examine_at = meta->now + EXAMINE_NS;
     return services->examine_at;
@@ -118,7 +143,7 @@ static bool make_room(struct dfs_meta *meta, struct dfs_text account)
             oldest = entry;
     }
     if (count >= META_SERVICES_PER_ACCOUNT_MAX && oldest != NULL)
-        append(meta, *oldest, true);
+        forget(meta, oldest);
     return count < META_SERVICES_PER_ACCOUNT_MAX || oldest != NULL;
 }
 
@@ -163,13 +188,15 @@ struct meta_result meta_on_report_service(struct dfs_meta *meta, struct meta_req
         return meta_denied(meta);
     const struct dfs_w_service_entry entry = entry_of(meta, request->peer, &body->report);
     struct meta_service *service = meta_services_find(meta->services, &entry);
+    const struct dfs_id reporter =
+        request->peer->kind == META_PEER_STANDBY ? request->peer->link.peer.node : (struct dfs_id){{0}};
 
     if (service != NULL && is_heartbeat(&entry.report, &service->entry.report))
-        meta_services_assign(meta->services, &entry);
+        meta_services_assign(meta->services, &entry, &reporter);
     else if (!meta_may_append(meta))
         return meta_status(DFS_UNAVAILABLE, "the metadata server accepts no changes at present; see dfs status");
     else if (service != NULL || make_room(meta, entry.account))
-        append(meta, entry, false);
+        append(meta, entry, reporter, false);
     else
         return meta_status(DFS_QUOTA_EXCEEDED, "this account has 256 services, which is the limit; ask an "
                                                "administrator to remove some with dfs node forget");
@@ -210,10 +237,21 @@ struct meta_result meta_services_forget(struct dfs_meta *meta, const struct meta
     for (uint64_t key = 0; (service = meta_services_after(meta->services, key)) != NULL;) {
         key = service->key;
         if (dfs_text_equal(service->entry.report.name, name))
-            append(meta, service->entry, true);
+            forget(meta, &service->entry);
     }
     if (meta->services->all.count == count)
         return meta_status(DFS_NOT_FOUND, "no such backup, mirror or gateway; see dfs status");
     meta_audit(meta, peer, "service forgotten", name.at, name.count);
     return (struct meta_result){.is_applied = true};
+}
+
+void meta_services_forget_nightly(struct dfs_meta *meta)
+{
+    const struct meta_service *service;
+
+    for (uint64_t key = 0; (service = meta_services_after(meta->services, key)) != NULL;) {
+        key = service->key;
+        if (!dfs_id_is_zero(&service->reporter) && service->entry.report.period_ms != 0)
+            forget(meta, &service->entry);
+    }
 }

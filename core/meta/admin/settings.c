@@ -2,6 +2,7 @@
  * settings.c - SETTINGS, SET_SETTING and MOUNT_DEFAULTS.
  */
 #include "core/meta/access/audit.h"
+#include "core/meta/admin/services.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
@@ -26,10 +27,12 @@ struct meta_result meta_on_settings(struct dfs_meta *meta, struct meta_request *
         listed[i] = (struct dfs_w_setting){dfs_text_of(meta_setting_name((enum dfs_meta_setting)i)), setting->value,
                                            setting->is_set, setting->file_value};
     }
-    return meta_answer(meta, request,
-                       &(struct dfs_m_settings_done){.settings = listed,
-                                                     .settings_count = DFS_META_SETTING_COUNT,
-                                                     .in_file = meta->config.in_file});
+    return meta_answer(
+        meta, request,
+        &(struct dfs_m_settings_done){.settings = listed,
+                                      .settings_count = DFS_META_SETTING_COUNT,
+                                      .in_file = meta->config.in_file,
+                                      .backup_recipient = dfs_text_of(meta->settings->backup_recipient)});
 }
 
 struct meta_result meta_on_mount_defaults(struct dfs_meta *meta, struct meta_request *request,
@@ -108,10 +111,50 @@ static void audit(struct dfs_meta *meta, const struct meta_peer *peer, enum dfs_
     meta_audit(meta, peer, now->is_set ? "setting changed" : "setting unset", text, strlen(text));
 }
 
+static bool names_recipient(const struct dfs_m_set_setting *body)
+{
+    return dfs_text_equal(body->name, dfs_text_of(DFS_BACKUP_RECIPIENT));
+}
+
+/* The client has checked the keys. Here they only have to be safe to print. */
+static bool is_printable_lines(struct dfs_text text)
+{
+    for (uint32_t i = 0; i < text.count; i++)
+        if (text.at[i] != '\n' && (text.at[i] < ' ' || text.at[i] > '~'))
+            return false;
+    return text.count > 0;
+}
+
+static struct meta_result set_recipient(struct dfs_meta *meta, const struct meta_request *request,
+                                        const struct dfs_m_set_setting *body)
+{
+    struct dfs_w_value values[DFS_META_SETTING_COUNT];
+    struct meta_r_settings record = meta_settings_record(meta->settings, values);
+    const bool is_set = body->is_set != 0;
+    char text[DFS_WORDS_BYTES_MAX];
+
+    if (is_set && (meta->records->features & DFS_FEATURE_FORMAT_8) == 0)
+        return meta_status(DFS_REFUSED, META_NEEDS_FORMAT_8);
+    if (is_set && !is_printable_lines(body->text))
+        return meta_status(DFS_REFUSED, "invalid " DFS_BACKUP_RECIPIENT ": expected public keys, one on each line");
+    if (!is_set && record.backup_recipient.count > 0)
+        meta_services_forget_nightly(meta);
+    record.backup_recipient = is_set ? body->text : dfs_text_of("");
+    meta_append_group(meta);
+    meta_append_format(meta, request->intent.format);
+    meta_append(meta, META_RECORD_SETTINGS, &record);
+    (void)snprintf(text, sizeof text, DFS_BACKUP_RECIPIENT "%s%.*s", is_set ? " to " : "",
+                   (int)record.backup_recipient.count, record.backup_recipient.at);
+    for (char *at = text; (at = strchr(at, '\n')) != NULL;)
+        *at = ',';
+    meta_audit(meta, request->peer, is_set ? "setting changed" : "setting unset", text, strlen(text));
+    return (struct meta_result){.is_applied = true};
+}
+
 struct meta_intent meta_intent_set_setting(struct dfs_m_set_setting *body)
 {
-    const uint32_t format =
-        body->is_set != 0 ? meta_setting_format(meta_setting_find(body->name)) : META_FORMAT_SESSIONS;
+    const uint32_t needed = names_recipient(body) ? META_FORMAT_8 : meta_setting_format(meta_setting_find(body->name));
+    const uint32_t format = body->is_set != 0 ? needed : META_FORMAT_SESSIONS;
 
     return (struct meta_intent){
         .operation = &body->operation, .appends = META_APPENDS_ALWAYS, .is_admin = true, .format = format};
@@ -120,6 +163,8 @@ struct meta_intent meta_intent_set_setting(struct dfs_m_set_setting *body)
 struct meta_result meta_on_set_setting(struct dfs_meta *meta, struct meta_request *request,
                                        const struct dfs_m_set_setting *body)
 {
+    if (names_recipient(body))
+        return set_recipient(meta, request, body);
     const enum dfs_meta_setting setting = meta_setting_find(body->name);
     const char *why = objection(meta, setting, body);
     struct meta_settings next = *meta->settings;

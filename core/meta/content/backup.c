@@ -9,6 +9,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
+#include "core/meta/persist/settings.h"
 #include "core/meta/failover/export.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/session.h"
@@ -32,6 +33,7 @@ struct meta_backup {
     bool is_kept;               /* an operator takes it, not a standby */
     uint64_t serial_last;       /* versions up to this one may be in such a backup */
     struct meta_r_backup begun; /* the last such backup, until its client ends it; wall_ms 0: none */
+    uint64_t holding_ms[2];     /* the times of the backups for which versions were deferred; 0: none */
     struct meta_checkpoint_pin files;
     uint64_t first;     /* with a shared journal: the batch that follows the checkpoint */
     uint64_t exporting; /* the first batch of the export that runs, perhaps for a backup before this one */
@@ -77,11 +79,47 @@ static void backup_end(struct dfs_meta *meta)
     backup->read.request = 0;
 }
 
+static bool is_old(const struct dfs_meta *meta, const struct meta_r_backup *backup)
+{
+    const uint64_t old_ms = dfs_id_is_zero(&backup->host) ? META_OLD_BACKUP_MS : META_OLD_CLUSTER_BACKUP_MS;
+
+    return backup->wall_ms != 0 && meta->wall / DFS_MILLISECONDS > backup->wall_ms + old_ms;
+}
+
+bool meta_backup_is_old(const struct dfs_meta *meta)
+{
+    return is_old(meta, &meta->records->backup);
+}
+
+static bool is_holding(const struct dfs_meta *meta, const struct meta_r_backup *backup)
+{
+    return meta->settings->backup_recipient[0] != '\0' || (meta->config.trash_keep_ns > 0 && !is_old(meta, backup));
+}
+
+/* Returns whether versions were deferred for a backup that no longer holds them. */
+static bool update_holding(struct dfs_meta *meta)
+{
+    const struct meta_r_backup *const backups[] = {&meta->records->backup, &meta->backup->begun};
+    bool has_ended = false;
+
+    for (size_t i = 0; i < sizeof backups / sizeof backups[0]; i++) {
+        const uint64_t before_ms = meta->backup->holding_ms[i];
+
+        meta->backup->holding_ms[i] = is_holding(meta, backups[i]) ? backups[i]->wall_ms : 0;
+        has_ended |= before_ms != 0 && before_ms != meta->backup->holding_ms[i];
+    }
+    return has_ended && meta->ns->deferred > 0;
+}
+
 dfs_time_ns meta_backup_step(struct dfs_meta *meta)
 {
     const dfs_time_ns until =
         dfs_time_add(meta->backup->heard_at, META_BACKUP_TIMEOUTS * meta->config.request_timeout_ns);
 
+    if (update_holding(meta)) { /* a backup grows old without a timer, because heartbeats wake the leader */
+        meta_namespace_resume(meta->ns);
+        return meta->now;
+    }
     if (dfs_id_is_zero(&meta->backup->operation))
         return DFS_NEVER;
     if (meta->fair < until)
@@ -152,12 +190,38 @@ bool meta_backup_needs(const struct dfs_meta *meta, const struct meta_version *v
     return lists(meta, &meta->records->backup, version) || lists(meta, &meta->backup->begun, version);
 }
 
+static bool has_content(const struct meta_version *version)
+{
+    return meta_version_is_public(version) && meta_version_is_regular(version) && version->size_bytes > 0;
+}
+
+bool meta_backup_holds(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    const struct meta_r_backup *last = &meta->records->backup;
+    const struct meta_r_backup *begun = &meta->backup->begun;
+
+    return has_content(version) && ((lists(meta, last, version) && is_holding(meta, last)) ||
+                                    (lists(meta, begun, version) && is_holding(meta, begun)));
+}
+
+void meta_backup_note_loss(struct dfs_meta *meta, const struct meta_version *version)
+{
+    struct meta_r_backup record = meta->records->backup;
+
+    if (!has_content(version))
+        return;
+    meta->backup->begun.is_incomplete |= lists(meta, &meta->backup->begun, version);
+    if (record.is_incomplete != 0 || !lists(meta, &record, version))
+        return;
+    record.is_incomplete = true;
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_BACKUP, &record);
+}
+
 void meta_backup_note_expiry(struct dfs_meta *meta, const struct meta_version *version)
 {
     struct meta_r_backup record = meta->records->backup;
 
-    meta->backup->begun.is_incomplete |= lists(meta, &meta->backup->begun, version);
-    record.is_incomplete |= lists(meta, &record, version);
     record.reach_ms = dfs_time_max(record.reach_ms, meta_version_removed_ms(meta->ns, version));
     record.yielded_ms = meta_served_ms(meta);
     meta_append_group(meta);

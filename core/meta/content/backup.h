@@ -13,6 +13,10 @@
 /* The files of a client that says nothing for so many request timeouts are no longer kept. */
 #define META_BACKUP_TIMEOUTS 10
 
+/* A cluster without a backup for this long fails the check OLD_BACKUP. A control host takes one every night. */
+#define META_OLD_CLUSTER_BACKUP_MS (UINT64_C(2) * 24 * 3600 * 1000)
+#define META_OLD_BACKUP_MS (UINT64_C(7) * 24 * 3600 * 1000)
+
 void meta_backup_init(struct dfs_meta *meta);
 void meta_backup_close(struct dfs_meta *meta);
 
@@ -31,6 +35,19 @@ bool meta_backup_may_have(const struct dfs_meta *meta, uint64_t serial);
 
 /* Whether the newest backup, or one that is being taken, lists this version of the trash as current. */
 bool meta_backup_needs(const struct dfs_meta *meta, const struct meta_version *version);
+
+/* Whether the newest backup is so old that no next one can be expected. */
+bool meta_backup_is_old(const struct dfs_meta *meta);
+
+/*
+ * Whether this version of the trash outlasts trash_keep, because a backup needs its blocks. With backup_recipient, that
+ * holds until the next backup. Otherwise it holds only until the backup is old, and not if trash_keep is 0.
+ * meta_backup_step makes deferred versions due again when the answer may have changed.
+ */
+bool meta_backup_holds(const struct dfs_meta *meta, const struct meta_version *version);
+
+/* The version is about to leave the trash, for any reason. Journals it if that makes the newest backup incomplete. */
+void meta_backup_note_loss(struct dfs_meta *meta, const struct meta_version *version);
 
 /* The version, which is not an intermediate one, is about to expire for a write. Journals what the status reports. */
 void meta_backup_note_expiry(struct dfs_meta *meta, const struct meta_version *version);

@@ -4,6 +4,7 @@
 #include "core/env/marks.h"
 #include "core/meta/admit/finish.h"
 #include "core/meta/content/backup.h"
+#include "core/meta/content/shortage.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/unfinished.h"
@@ -204,6 +205,7 @@ void meta_version_purge(struct dfs_meta *meta, struct meta_version *version, enu
 {
     const struct meta_version *newest = meta_namespace_entry(meta->ns, version->entry);
 
+    meta_backup_note_loss(meta, version);
     /* What was written to the file after its removal is hidden, so no request can name it. */
     if (purge == META_PURGE_REQUESTED && newest != NULL && meta_version_is_hidden(newest))
         meta_trash_at(meta->ns, newest->trash)->purge = META_PURGE_REQUESTED;
@@ -224,6 +226,17 @@ void meta_name_skip_trash(struct dfs_meta *meta, struct dfs_text path, uint64_t 
         meta_version_hide(meta, removed);
 }
 
+/* Returns whether a version that is due stays for a backup. Otherwise the caller lets it expire. */
+static bool defer_for_backup(struct dfs_meta *meta, const struct meta_version *version)
+{
+    if (meta_backup_holds(meta, version) && !meta_shortage_takes_overdue(meta, version)) {
+        meta_namespace_defer(meta->ns, version);
+        return true;
+    }
+    meta_backup_note_loss(meta, version);
+    return false;
+}
+
 static dfs_time_ns expire_trash(struct dfs_meta *meta)
 {
     for (uint32_t i = 0; i < meta->config.bounds.uploads_ended; i++) {
@@ -234,6 +247,9 @@ static dfs_time_ns expire_trash(struct dfs_meta *meta)
         if (due >= meta->clients->reported_at)
             return DFS_NEVER; /* a session may have opened it unreported; meta_sessions_step wakes the server */
         struct meta_version *version = meta_version_at(meta->ns, meta_namespace_due(meta->ns)->version);
+
+        if (defer_for_backup(meta, version))
+            continue;
         const bool is_open = meta_version_is_open(meta, version);
         const bool is_needed = is_open || meta_rows_pin(&meta->ns->rows, &version->file.id);
         const dfs_duration_ns hold_ns =

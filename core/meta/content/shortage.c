@@ -109,6 +109,42 @@ static bool is_runaway(const struct dfs_meta *meta, const struct meta_upload *up
            written * upload->copies_wanted > meta_blockmap_stored(meta->map) / RUNAWAY_FACTOR;
 }
 
+/*
+ * With trash_when_full=keep, a write gets the space that it would have without a backup: all that is overdue expires.
+ * Returns whether the write should wait.
+ */
+static bool claim_overdue(struct dfs_meta *meta, struct meta_shortage *shortage, bool may_help)
+{
+    if (meta_deletions_are_held(meta))
+        return false;
+    if (may_help && shortage->has_overdue && meta->ns->deferred > 0) {
+        shortage->has_overdue = false;
+        shortage->overdue_at = meta->now;
+        meta_namespace_resume(meta->ns);
+        meta_shortage_freeing(meta, shortage);
+    }
+    return shortage->overdue_at != 0 && meta_shortage_is_freeing(meta, shortage);
+}
+
+bool meta_shortage_takes_overdue(struct dfs_meta *meta, const struct meta_version *version)
+{
+    const struct meta_account *account = meta_version_account(meta->ns, version);
+    struct meta_account_shortage *both = account != NULL ? meta_shortage_of(meta, account) : NULL;
+    struct meta_shortage *const shortages[] = {&meta->reclaim->disks, both != NULL ? &both->bytes : NULL,
+                                               both != NULL ? &both->files : NULL, NULL};
+    bool is_claimed = false;
+
+    for (size_t i = 0; shortages[i] != NULL; i++) {
+        if (shortages[i]->overdue_at == 0 || meta_trash_at(meta->ns, version->trash)->due > shortages[i]->overdue_at)
+            continue;
+        meta_shortage_freeing(meta, shortages[i]);
+        is_claimed = true;
+    }
+    for (size_t i = 0; shortages[i] != NULL && !is_claimed; i++)
+        shortages[i]->has_overdue = true;
+    return is_claimed;
+}
+
 uint32_t meta_shortage_servers(const struct dfs_meta *meta)
 {
     uint32_t count = 0;
@@ -128,7 +164,7 @@ bool meta_shortage_of_disks(struct dfs_meta *meta, struct meta_upload *upload, u
         return false;
     if (!meta->config.trash_yields) {
         disks->asked_at = meta->now; /* the limits of directories then apply even while blocks are unreadable */
-        return false;
+        return claim_overdue(meta, disks, bytes_lacking(meta, upload, index, servers) <= meta_trash_listed_bytes(meta));
     }
     /* Blocks are placed in parallel, and the last ones alone might fit. */
     const uint32_t first =
@@ -152,16 +188,16 @@ bool meta_shortage_of_disks(struct dfs_meta *meta, struct meta_upload *upload, u
 
 bool meta_shortage_of_quota(struct dfs_meta *meta, const struct meta_account *account, bool of_files, meta_total excess)
 {
-    if (!meta->config.trash_yields)
-        return false;
     struct meta_account_shortage *both = meta_shortage_of(meta, account);
     struct meta_shortage *shortage = of_files ? &both->files : &both->bytes;
     const meta_total target = (of_files ? account->usage.files : account->usage.bytes) - excess;
+    const meta_total trash = of_files ? account->trash_files : account->usage.trash_bytes;
 
     if (target < 0)
         return false;
-    if (meta->safety->safe_mode ||
-        !may_suffice(meta, shortage, of_files ? account->trash_files : account->usage.trash_bytes, excess))
+    if (!meta->config.trash_yields)
+        return claim_overdue(meta, shortage, excess <= trash);
+    if (meta->safety->safe_mode || !may_suffice(meta, shortage, trash, excess))
         return meta_shortage_is_freeing(meta, shortage);
     if (!meta_shortage_is_asked(meta, shortage) || target < shortage->target)
         shortage->target = target;
@@ -171,9 +207,12 @@ bool meta_shortage_of_quota(struct dfs_meta *meta, const struct meta_account *ac
 
 const char *meta_shortage_words(struct dfs_meta *meta, enum dfs_status status)
 {
+    const struct meta_shortage *disks = &meta->reclaim->disks;
+    const bool may_wait =
+        meta->config.trash_yields || (disks->overdue_at != 0 && meta_shortage_is_freeing(meta, disks));
     char size[META_SIZE_WORDS_BYTES];
 
-    if (status == DFS_UNAVAILABLE && meta->config.trash_yields && meta_nodes_have_reported(meta))
+    if (status == DFS_UNAVAILABLE && may_wait && meta_nodes_have_reported(meta))
         return meta->safety->safe_mode ? "waiting for space; the trash is kept until safe mode ends, so see dfs status"
                                        : META_WAITS_FOR_TRASH;
     if (status != DFS_NO_SPACE || meta_trash_listed_bytes(meta) == 0)

@@ -20,6 +20,9 @@ struct meta_shortage {
     dfs_time_ns freeing_at; /* the usage does not yet show what has expired until then */
     dfs_time_ns judged_at;  /* a round has found that the trash is not enough */
     meta_total unusable;    /* the part of the trash that it could not use */
+    /* With trash_when_full=keep, only the versions that outlast trash_keep for a backup give way: */
+    bool has_overdue;       /* there may be some */
+    dfs_time_ns overdue_at; /* a write has claimed those that were due by then */
 };
 
 struct meta_account_shortage {
@@ -76,6 +79,9 @@ bool meta_shortage_of_disks(struct dfs_meta *meta, struct meta_upload *upload, u
 /* A change would exceed a limit of the account by `excess`: */
 bool meta_shortage_of_quota(struct dfs_meta *meta, const struct meta_account *account, bool of_files,
                             meta_total excess);
+
+/* A backup holds this version beyond trash_keep. Returns whether a write has claimed its space; otherwise one may. */
+bool meta_shortage_takes_overdue(struct dfs_meta *meta, const struct meta_version *version);
 
 /* The explanation of a failed placement, in the scratch arena. NULL: the status says it all. */
 const char *meta_shortage_words(struct dfs_meta *meta, enum dfs_status status);

@@ -153,11 +153,11 @@
  * The other fields serve the status. They are here, where older readers ignore them, so that every format keeps them.
  * sequence: no newer version is in the backup; 0: unknown. is_incomplete, reach_ms: as in the part TRASH_STATE.
  * yielded_ms: the service time of that expiry. service: assigns, or with `forgets` removes, an entry of
- * state/services.h. */
+ * state/services.h. reporter: the metadata server of the control host that has reported it; otherwise zeros. */
 #define META_FIELDS_R_BACKUP(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, position) ID(S, host) \
     DFS_U64(NUM, S, sequence) DFS_BOOL(NUM, S, is_incomplete) DFS_U64(NUM, S, reach_ms) DFS_U64(NUM, S, yielded_ms) \
-    LIST(S, service, service_entry, 1) DFS_BOOL(NUM, S, forgets)
+    LIST(S, service, service_entry, 1) DFS_BOOL(NUM, S, forgets) ID(S, reporter)
 
 /* Behind the FILE or PLACE that says that a version is in the trash: what metadata had served in all (SERVED) when it went there. Without this record, in
  * journals of format 1, removed_ms decides. is_hidden: it is kept only for the sessions that pin it.
@@ -288,9 +288,9 @@
 #define META_FIELDS_R_ROOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, root)
 
-/* All settings that are stored in the cluster. */
+/* All settings that are stored in the cluster. backup_recipient needs format 8; empty: it is not set. */
 #define META_FIELDS_R_SETTINGS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    LIST(S, values, value, DFS_SETTINGS_PAGE_MAX)
+    LIST(S, values, value, DFS_SETTINGS_PAGE_MAX) TEXT(S, backup_recipient, DFS_RECIPIENT_BYTES_MAX)
 
 /* The limits of an account; each may be DFS_UNLIMITED. Those of a directory are in its FOLDER record. */
 #define META_FIELDS_R_QUOTA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

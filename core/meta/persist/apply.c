@@ -450,11 +450,12 @@ static void apply_backup(struct dfs_meta *meta, const struct meta_r_backup *reco
     if (record->service_count > 0 && record->forgets != 0)
         meta_services_remove(meta->services, record->service);
     else if (record->service_count > 0)
-        meta_services_assign(meta->services, record->service);
+        meta_services_assign(meta->services, record->service, &record->reporter);
     *kept = *record;
     kept->service = NULL;
     kept->service_count = 0;
     kept->forgets = 0;
+    kept->reporter = (struct dfs_id){{0}};
 }
 
 static struct meta_limits limits_of(const struct meta_r_folder *record)

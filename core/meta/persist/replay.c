@@ -115,9 +115,13 @@ static void store_initial_settings(struct dfs_meta *meta)
         next.at[i].value = meta->config.initial_settings[i].value;
         meta_append_format(meta, meta_setting_format((enum dfs_meta_setting)i));
     }
-    const struct meta_r_settings record = meta_settings_record(&next, values);
+    struct meta_r_settings record = meta_settings_record(&next, values);
 
-    if (record.values_count > 0)
+    if (meta->config.initial_backup_recipient != NULL) {
+        record.backup_recipient = dfs_text_of(meta->config.initial_backup_recipient);
+        meta_append_format(meta, META_FORMAT_8);
+    }
+    if (record.values_count > 0 || record.backup_recipient.count > 0)
         meta_append(meta, META_RECORD_SETTINGS, &record);
 }
 

@@ -3,6 +3,8 @@
 #include "core/base/mem.h"
 #include "core/meta/persist/trash.h"
 
+#include <string.h>
+
 #define PLAIN (DFS_TRANSPORT_PLAIN - DFS_TRANSPORT_TLS)
 #define SEALED (DFS_TRANSPORT_SEALED - DFS_TRANSPORT_TLS)
 
@@ -102,6 +104,9 @@ enum dfs_status meta_settings_apply(struct dfs_meta *meta, const struct meta_r_s
         at[setting].is_set = true;
         at[setting].value = value;
     }
+    if (record->backup_recipient.count > 0) /* it may be the present text */
+        memmove(meta->settings->backup_recipient, record->backup_recipient.at, record->backup_recipient.count);
+    meta->settings->backup_recipient[record->backup_recipient.count] = '\0';
     configure(meta);
     return DFS_OK;
 }
@@ -109,7 +114,7 @@ enum dfs_status meta_settings_apply(struct dfs_meta *meta, const struct meta_r_s
 struct meta_r_settings meta_settings_record(const struct meta_settings *settings,
                                             struct dfs_w_value room[DFS_META_SETTING_COUNT])
 {
-    struct meta_r_settings record = {.values = room};
+    struct meta_r_settings record = {.values = room, .backup_recipient = dfs_text_of(settings->backup_recipient)};
 
     for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++)
         if (settings->at[i].is_set)

@@ -16,7 +16,8 @@ struct meta_settings {
         uint64_t value; /* in effect */
         uint64_t file_value;
     } at[DFS_META_SETTING_COUNT];
-    dfs_time_ns changed_at; /* while this server was running; 0: never */
+    char backup_recipient[DFS_RECIPIENT_BYTES_MAX + 1]; /* "": it is not set */
+    dfs_time_ns changed_at;                             /* while this server was running; 0: never */
 };
 
 void meta_settings_init(struct dfs_meta *meta);
@@ -30,7 +31,7 @@ uint32_t meta_setting_format(enum dfs_meta_setting setting);
 
 /* REFUSED: it has a setting of a newer build. BAD_REQUEST: a value is out of range. */
 enum dfs_status meta_settings_apply(struct dfs_meta *meta, const struct meta_r_settings *record) DFS_MUST_CHECK;
-/* The record refers to `room`. */
+/* The record refers to `settings` and `room`. */
 struct meta_r_settings meta_settings_record(const struct meta_settings *settings,
                                             struct dfs_w_value room[DFS_META_SETTING_COUNT]);
 

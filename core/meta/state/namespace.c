@@ -484,7 +484,7 @@ static void trash_enter(struct meta_namespace *ns, struct meta_version *version,
     struct meta_trash *trash = meta_trash_at(ns, number);
 
     trash->version = version->number;
-    trash->removed_ms = removed_ms & (UINT64_MAX >> 2);
+    trash->removed_ms = removed_ms & (UINT64_MAX >> 3);
     trash->due = due;
     trash_push(ns, path, number);
     dfs_heap_item_init(&trash->by_due);
@@ -508,6 +508,8 @@ static void trash_leave(struct meta_namespace *ns, struct meta_version *version)
         meta_path_at(&ns->paths, version->path)->trash = trash->older;
     if (trash->older != 0)
         meta_trash_at(ns, trash->older)->newer = trash->newer;
+    ns->deferred -= trash->is_deferred;
+    trash->is_deferred = false;
     dfs_heap_remove(&ns->due, &trash->by_due);
     meta_pool_give(&ns->trash, version->trash);
     ns->trash_bytes -= content_bytes(version);
@@ -802,9 +804,32 @@ void meta_namespace_due_set(struct meta_namespace *ns, const struct meta_version
     struct meta_trash *trash = meta_trash_at(ns, version->trash);
 
     count_retained(ns, version, -1);
+    ns->deferred -= trash->is_deferred;
+    trash->is_deferred = false;
     trash->due = due;
     dfs_heap_set(&ns->due, &trash->by_due, due);
     count_retained(ns, version, 1);
+}
+
+void meta_namespace_defer(struct meta_namespace *ns, const struct meta_version *version)
+{
+    struct meta_trash *trash = meta_trash_at(ns, version->trash);
+
+    DFS_ASSERT(!trash->is_deferred && !meta_version_is_hidden(version));
+    trash->is_deferred = true;
+    ns->deferred++;
+    dfs_heap_set(&ns->due, &trash->by_due, DFS_NEVER);
+}
+
+void meta_namespace_resume(struct meta_namespace *ns)
+{
+    for (meta_trash_no number = 1; ns->deferred > 0; number++) {
+        DFS_ASSERT(number <= ns->trash.used);
+        const struct meta_trash *trash = meta_trash_at(ns, number);
+
+        if (trash->version != 0 && trash->is_deferred)
+            meta_namespace_due_set(ns, meta_version_at(ns, trash->version), trash->due);
+    }
 }
 
 /* Each version that became current at a path had a larger number than the one that it replaced, so this is the order of removals too, and no

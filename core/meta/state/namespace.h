@@ -152,7 +152,8 @@ struct meta_trash {
     meta_trash_no older;
     struct dfs_heap_item by_due; /* in namespace.due */
     dfs_time_ns due;             /* mono: when it may expire */
-    uint64_t removed_ms : 62;    /* wall, for people */
+    uint64_t removed_ms : 61;    /* wall, for people */
+    uint64_t is_deferred : 1;    /* it is due, but kept for a backup; not journaled */
     uint64_t purge : 2;          /* enum meta_purge; not journaled */
     uint64_t parent_modified_ns; /* of its directory before the removal; 0: unknown */
     struct dfs_id original;      /* of a removed hard link: the version that it is a clone of; otherwise zeros */
@@ -182,6 +183,7 @@ struct meta_namespace {
     meta_total trash_bytes;    /* the sum of the sizes of the versions in the trash */
     meta_total retained_bytes; /* the part of that, and the number of versions, which only snapshots keep */
     uint32_t retained;
+    uint32_t deferred; /* versions in the trash */
     struct meta_by_replicas by_replicas;
     uint32_t nameless; /* versions */
     bool replaying;
@@ -367,6 +369,10 @@ void meta_namespace_hide(struct meta_namespace *ns, struct meta_version *version
 
 /* Another time at which a version in the trash may expire. */
 void meta_namespace_due_set(struct meta_namespace *ns, const struct meta_version *version, dfs_time_ns due);
+/* A version that is due leaves the queue, until it gets another time or meta_namespace_resume is called. */
+void meta_namespace_defer(struct meta_namespace *ns, const struct meta_version *version);
+/* All deferred versions are due again. This visits the whole trash, if there are any. */
+void meta_namespace_resume(struct meta_namespace *ns);
 
 /* A replay is over. Folders go that nobody has made and that are empty. Listings are made, and removed versions come in order, since a checkpoint names files
  * in no order. O(n log n). false: folders do not make a tree, so what was replayed is damaged. */

@@ -63,7 +63,8 @@ struct meta_service *meta_services_after(const struct meta_services *services, u
     return key == UINT64_MAX ? NULL : service_of(dfs_avl_at_least(&services->all, &probe.node));
 }
 
-void meta_services_assign(struct meta_services *services, const struct dfs_w_service_entry *entry)
+void meta_services_assign(struct meta_services *services, const struct dfs_w_service_entry *entry,
+                          const struct dfs_id *reporter)
 {
     struct dfs_w_service_entry copy = *entry;
     struct dfs_text *const texts[] = {&copy.account, &copy.report.name, &copy.report.error, &copy.report.restart_error,
@@ -82,6 +83,7 @@ void meta_services_assign(struct meta_services *services, const struct dfs_w_ser
         at += texts[i]->count + 1;
     }
     service->entry = copy;
+    service->reporter = *reporter;
     service->key = key_of(services, &copy);
     meta_services_remove(services, &copy);
     (void)dfs_avl_insert(&services->all, &service->node);

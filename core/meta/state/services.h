@@ -10,6 +10,7 @@ struct meta_service {
     struct dfs_avl_node node;
     uint64_t key;                     /* a keyed hash of account and name; never 0 */
     struct dfs_w_service_entry entry; /* its texts are terminated, and follow this struct */
+    struct dfs_id reporter;           /* the metadata server of the control host that has reported it, or zeros */
     dfs_time_ns heard_at;             /* fair; 0: not by this leader */
     char texts[];
 };
@@ -29,7 +30,8 @@ struct meta_service *meta_services_find(const struct meta_services *services, co
 struct meta_service *meta_services_after(const struct meta_services *services, uint64_t key); /* begin with 0 */
 
 /* `entry` may point into the service that it replaces or removes. */
-void meta_services_assign(struct meta_services *services, const struct dfs_w_service_entry *entry);
+void meta_services_assign(struct meta_services *services, const struct dfs_w_service_entry *entry,
+                          const struct dfs_id *reporter);
 void meta_services_remove(struct meta_services *services, const struct dfs_w_service_entry *entry);
 
 #endif

@@ -37,13 +37,17 @@
 #define DFS_FIELDS_M_SETTINGS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U8(NUM, S, reserved)
 
-/* in_file: bit N is set if the leader's configuration file names settings[N], even with the default value. */
+/* in_file: bit N is set if the leader's configuration file names settings[N], even with the default value.
+ * backup_recipient: public keys, one on each line; empty: it is not set. */
 #define DFS_FIELDS_M_SETTINGS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    LIST(S, settings, setting, DFS_SETTINGS_PAGE_MAX) DFS_U64(NUM, S, in_file)
+    LIST(S, settings, setting, DFS_SETTINGS_PAGE_MAX) DFS_U64(NUM, S, in_file) \
+    TEXT(S, backup_recipient, DFS_RECIPIENT_BYTES_MAX)
 
-/* is_set 0: the configuration files apply again. */
+/* is_set 0: the configuration files apply again. text: the value of DFS_BACKUP_RECIPIENT, which is not a number. */
+#define DFS_BACKUP_RECIPIENT "backup_recipient"
 #define DFS_FIELDS_M_SET_SETTING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    ID(S, operation) TEXT(S, name, DFS_SETTING_NAME_BYTES_MAX) DFS_BOOL(NUM, S, is_set) DFS_U64(NUM, S, value)
+    ID(S, operation) TEXT(S, name, DFS_SETTING_NAME_BYTES_MAX) DFS_BOOL(NUM, S, is_set) DFS_U64(NUM, S, value) \
+    TEXT(S, text, DFS_RECIPIENT_BYTES_MAX)
 
 /* enable: DFS_FEATURE_..., which cannot be disabled again; 0 changes nothing. REFUSED: a standby is too old. */
 #define DFS_FIELDS_M_FEATURES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

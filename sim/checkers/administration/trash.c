@@ -3,6 +3,7 @@
  *
  * At each such expiry, this recomputes values and weights from all versions, without the leader's survey or queues.
  * A survey that has taken several steps cannot know the present order, so then only the version itself is judged.
+ * trash_backup.h has the rules for what the newest backup lists.
  */
 #include "core/base/mem.h"
 #include "core/meta/content/backup.h"
@@ -12,6 +13,7 @@
 #include "core/meta/persist/trash.h"
 #include "core/meta/reclaim/reclaim.h"
 #include "core/meta/sessions/session.h"
+#include "sim/checkers/administration/trash_backup.h"
 #include "sim/checkers/checkers.h"
 
 #define NEWEST_KEPT 4                /* by thinning */
@@ -335,4 +337,14 @@ static void on_expiring(struct sim_run *run, void *state, const struct meta_earl
                       (unsigned long long)expiry->version->version, bytes, path, wrong);
 }
 
-const struct sim_checker sim_checker_trash = {.name = "trash", .hooks = {.expiring = on_expiring}};
+static const struct sim_message_hook messages[] = {{DFS_MSG_PURGE, SIM_SENT, sim_trash_backup_on_purge}};
+
+const struct sim_checker sim_checker_trash = {.name = "trash",
+                                              .state_bytes = sizeof(struct sim_trash_backup),
+                                              .hooks = {.close = sim_trash_backup_close,
+                                                        .messages = messages,
+                                                        .messages_count = 1,
+                                                        .steps = 1u << DFS_ROLE_META,
+                                                        .after_step = sim_trash_backup_after_step,
+                                                        .metadata_changed = sim_trash_backup_on_metadata,
+                                                        .expiring = on_expiring}};
