@@ -69,6 +69,9 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     dfs_setup_meta(&start->config->settings, &config);
     dfs_config_name(start->config, config.name);
     config.initial_features = start->no_features ? 0 : DFS_FEATURES_DEFAULT;
+    config.initial_backup_recipient = start->backup_recipient;
+    if (start->backup_recipient != NULL)
+        config.initial_features |= DFS_FEATURE_FORMAT_8;
     for (size_t i = 0; i < dfs_recommendations_count && start->recommended; i++)
         recommend(start, &dfs_recommendations[i], &config);
     for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++)

@@ -171,7 +171,7 @@ static const struct cli_command commands[] = {
     {"cluster verify", "FILE", "Check that an archive is intact and can be restored.",
      .options = "config-dir|files|" KEYS},
     {"cluster restore", "FILE", "Make this host the control host of the cluster in an archive.",
-     .options = "address|config-dir|data-dir|" KEYS},
+     .options = "address|config-dir|data-dir|yes|" KEYS},
     {"cluster secret", "[--lost NUMBER]", "Create the next data secret for client-side encryption.",
      .options = "config-dir|lost", .ignored = "address|data-dir|ca|ca-key|expires|out"},
     {"cluster metadata", "HOST --out DIR", "Write the files of another metadata server, for an external etcd.",

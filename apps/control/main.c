@@ -8,6 +8,7 @@
 #include "apps/common/os/owner.h"
 #include "apps/common/os/program.h"
 #include "apps/control/agent.h"
+#include "apps/control/backups.h"
 #include "apps/control/export.h"
 #include "apps/options/options.h"
 #include "core/base/mem.h"
@@ -54,6 +55,7 @@ static enum dfs_status take_directory(const char *directory, struct dfs_why *ret
 static void serve(const char *directory)
 {
     struct agent *agent = agent_new(directory);
+    struct backups *backups = backups_new(directory);
     sigset_t signals;
     int received;
 
@@ -71,12 +73,14 @@ static void serve(const char *directory)
         const unsigned ms = agent_round(agent);
         const struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L};
 
+        backups_tend(backups);
         dfs_notify("WATCHDOG=1");
         received = sigtimedwait(&signals, NULL, &pause);
         if (received == SIGHUP)
             agent_hurry(agent);
     } while (received != SIGTERM && received != SIGINT);
     dfs_notify("STOPPING=1");
+    backups_free(backups);
     agent_free(agent);
     dfs_log_flush();
 }
@@ -117,7 +121,7 @@ static int run(int argc, char **argv)
     if (at == OPTION_HELP) {
         (void)printf("usage: " PROGRAM " [OPTION...]\n"
                      "The control agent runs this host's etcd member, and carries out the dfs control commands.\n"
-                     "It is idle until this host creates or uses a control token.\n\n");
+                     "It also writes the nightly backups, if the cluster has the setting backup_recipient.\n\n");
         dfs_options_help(option_list, OPTION_COUNT);
         return 0;
     }

@@ -100,6 +100,39 @@ def test_restore_at_a_new_address() -> None:
         expect(not (new.top / "var/etcd").exists() and list(new.top.glob("var/etcd.old-*/1")), "old etcd data is aside")
 
 
+def test_restore_on_the_former_host() -> None:
+    with Site() as site:
+        first, key, archive = start_with_a_sealed_file(site), site.top / "key", site.top / "archive"
+        first.good("cluster", "backup", archive, "--recipient", key_pair(key))
+        site.client("mkdir", "after")
+        first.good("cluster", "secret")
+        restore = ("cluster", "restore", archive, "--identity", key, *first.layout)
+        for role in ("auth", "meta", "control"):
+            first.bad("systemctl stop", *restore, "--yes")
+            first.kill(role)
+        first.bad("--yes", *restore)
+        store = first.top / "var/meta"
+        store.rename(first.top / "disk")
+        store.symlink_to(first.top / "disk")
+        first.bad("mount point or a link", *restore, "--yes")
+        store.unlink()
+        (first.top / "disk").rename(store)
+
+        before = set(first.files().values())
+        for name in ("meta.json", "auth.json"):  # as after an interruption
+            (first.etc / name).rename(first.etc / f"{name}.old-1")
+        first.bad("--yes", *restore)
+        (first.etc / "restored.json").mkdir()  # interrupts it again, just before the end
+        expect(run(program("dfs"), *restore, "--yes", "--config-dir", first.etc)[0] == 3, "the restore fails")
+        (first.etc / "restored.json").rmdir()
+        code, out, err = run(program("dfs"), *restore, "--config-dir", first.etc)
+        expect(code == 0 and b"no file contents" in out and b"until they join again" in out, f"{code} {out!r} {err!r}")
+        lost = [content for content in before - set(first.files().values()) if b'"configured"' not in content]
+        expect(not lost, f"all old files are kept, except the learned addresses: {lost}")
+        expect_service(site, first)
+        expect("after" not in site.client("ls"), "the metadata is that of the archive")
+
+
 def test_passphrase_and_retention() -> None:
     with Site() as site:
         first, new, store, phrase = site.start(), site.host("new"), site.top / "store", site.top / "phrase"

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 import sys
 
@@ -21,10 +22,15 @@ def follow(host: Host, heading: str, more: str = "") -> list[str]:
 
 def check_timer(host: Host) -> None:
     public = host.run("age-keygen -o /srv/backup.key && age-keygen -y /srv/backup.key").strip()
-    for line in page_lines("backup.md", "Nightly backups"):
+    for line in page_lines("reference/backups.md", "The timer"):
         host.run(line.replace("PUBLIC_KEY", public))
     host.run("systemctl is-active dfs-backup.timer && systemctl start dfs-backup.service")
     host.run("dfs cluster verify /var/backups/dfs/* --identity /srv/backup.key")
+
+
+def wait_for_archives(site: Site, *names: str) -> None:
+    wait_until(lambda: all(site[name].run("find /etc/dfs -name backup.state") for name in names), 60,
+               f"the agents of {names} write an archive")
 
 
 def test_all_control_hosts_are_lost() -> None:
@@ -36,6 +42,11 @@ def test_all_control_hosts_are_lost() -> None:
         add_control_hosts(site)
         client.run("dfs config set data_transport sealed && echo sealed-text | dfs put - sealed")
         check_timer(site["meta2"])
+        public = site["meta2"].run("age-keygen -y /srv/backup.key").strip()
+        for line in page_lines("backup.md", "Nightly backups"):
+            client.run(line.replace("PUBLIC_KEY", public))
+        wait_for_archives(site, "meta1", "meta2", "meta3")
+        site["meta2"].run("dfs cluster verify $(ls /var/backups/dfs/* | tail -1) --identity /srv/backup.key")
         follow(site["meta3"], "Back up the cluster")
         shutil.copy(site["meta3"].root + ARCHIVE, new.root + ARCHIVE)
         running = {name: site[name].pids() for name in DATA_HOSTS}
@@ -50,9 +61,9 @@ def test_all_control_hosts_are_lost() -> None:
         wait_until(lambda: active(site) == len(DATA_HOSTS), 10, "the data servers follow")
         expect(all(client.run(f"dfs get {name} -") == f"{name}-text\n" for name in listed), "every file is back")
 
-        check_timer(new)
         follow_manual(site, "Add control hosts", meta1="meta4", meta2="meta5", meta3="meta6")
         wait_until_redundant(site, "meta4")
+        wait_for_archives(site, "meta4", "meta5", "meta6")
         new.kill()
         client.run("echo later-text | dfs put - later")
         expect(all(client.run(f"dfs get {name} -") == f"{name}-text\n" for name in [*listed, "later"]), "it fails over")
@@ -61,9 +72,8 @@ def test_all_control_hosts_are_lost() -> None:
         expect(running == {name: site[name].pids() for name in DATA_HOSTS}, "the data servers kept running")
 
         site["meta5"].run("dfs control remove meta4")
-        wait_until(lambda: "BACKUP_HOST_GONE" in client.run("dfs status || true"), 10, "status misses the backups")
-        check_timer(site["meta5"])
-        expect("BACKUP" not in client.run("dfs status || true"), "another host has taken them over")
+        wait_until(lambda: not re.search("BACKUP|backup@meta[1-4]", client.run("dfs status || true")), 60,
+                   "the status has only the remaining hosts' backups")
 
 
 if __name__ == "__main__":

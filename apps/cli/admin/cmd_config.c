@@ -2,6 +2,7 @@
 #include "apps/cli/admin/recommend.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/setting_value.h"
+#include "apps/common/backup/recipient.h"
 #include "core/conf/words.h"
 #include "core/meta/meta.h"
 
@@ -12,16 +13,24 @@
 #define VERBS "list|get|set|unset"
 enum verb { VERB_LIST, VERB_GET, VERB_SET, VERB_UNSET };
 
-static const char *const names[DFS_META_SETTING_COUNT] = {"data_transport",
+static const char *const names[] = {"data_transport",
 #define X(name, ...) #name,
-                                                          DFS_META_SETTINGS(X)
+                                    DFS_META_SETTINGS(X)
 #undef X
-};
+                                        DFS_BACKUP_RECIPIENT};
+
+/* It is only stored in the cluster, so the table of the configuration files' settings lacks it. */
+static const struct dfs_conf_key recipient_row = {
+    .name = DFS_BACKUP_RECIPIENT, .help = "Public keys to which every control host encrypts a nightly backup."};
+
+#define NO_RECIPIENT "none"
+#define VALUE_COLUMNS 10
 
 struct command {
     enum verb verb;
     const struct dfs_conf_key *row; /* NULL: all */
     int64_t value;
+    char keys[DFS_RECIPIENT_BYTES_MAX + 1]; /* the value of recipient_row */
     json_t *settings;
 };
 
@@ -34,8 +43,9 @@ static int refuse_name(const struct cli_options *cli, const char *name)
     struct dfs_conf_text where = {0};
 
     if (roles == 0)
-        return cli_bad_usage(cli, "unknown setting \"%s\"%s", dfs_quote_text(name).text,
-                             dfs_words_suggest_see(name, names, DFS_META_SETTING_COUNT, "dfs config list").text);
+        return cli_bad_usage(
+            cli, "unknown setting \"%s\"%s", dfs_quote_text(name).text,
+            dfs_words_suggest_see(name, names, sizeof names / sizeof names[0], "dfs config list").text);
     for (unsigned bit = 0; bit < sizeof files / sizeof files[0]; bit++)
         if ((roles >> bit & 1) != 0)
             dfs_conf_text_add(&where, "%s%s", where.count == 0 ? "" : roles >> bit == 1 ? " and " : ", ", files[bit]);
@@ -54,7 +64,20 @@ static int take_name(const struct cli_options *cli, const char *typed, size_t co
     for (size_t i = 0; i < DFS_META_SETTING_COUNT; i++)
         if (strcmp(name, names[i]) == 0)
             command->row = dfs_keytable_find(&dfs_settings_table, name);
+    if (strcmp(name, recipient_row.name) == 0)
+        command->row = &recipient_row;
     return command->row != NULL ? -1 : refuse_name(cli, name);
+}
+
+/* Each word of `typed` is followed by a blank. */
+static enum dfs_status parse_value(struct command *command, const char *typed, struct dfs_why *ret_why)
+{
+    if (command->row != &recipient_row)
+        return cli_setting_parse(command->row, typed, &command->value, ret_why);
+    if (strcmp(typed, NO_RECIPIENT " ") != 0)
+        return dfs_recipient_parse(typed, command->keys, ret_why);
+    command->verb = VERB_UNSET; /* so that every value of dfs config list can be set again */
+    return DFS_OK;
 }
 
 /* NAME VALUE or NAME=VALUE. The value may be several words. */
@@ -76,7 +99,7 @@ static int take_assignment(const struct cli_options *cli, struct command *comman
     if (command->row != NULL && value[0] == '\0')
         rc = cli_bad_usage(cli, "missing argument VALUE; to remove the setting, run: dfs config unset %s",
                            command->row->name);
-    else if (command->row != NULL && cli_setting_parse(command->row, value, &command->value, &why) != DFS_OK)
+    else if (command->row != NULL && parse_value(command, value, &why) != DFS_OK)
         rc = cli_bad_usage(cli, "%s: %s", command->row->name, why.text);
     dfs_conf_text_close(&text);
     return rc;
@@ -113,6 +136,15 @@ static json_t *setting_json(const struct dfs_conf_key *row, const struct dfs_w_s
                      is_in_file && setting->file_value != setting->value, "description", row->help);
 }
 
+static json_t *recipient_json(struct dfs_text keys)
+{
+    json_t *value = keys.count > 0 ? json_stringn(keys.at, keys.count) : json_string(NO_RECIPIENT);
+
+    return json_pack("{s:s, s:o?, s:s, s:s, s:n, s:b, s:s}", "name", recipient_row.name, "value", value, "source",
+                     keys.count > 0 ? "cluster" : "default", "default", NO_RECIPIENT, "file", "conflict", false,
+                     "description", recipient_row.help);
+}
+
 static void take_settings(void *ctx, const struct dfs_client_result *result)
 {
     const struct dfs_m_settings_done *done = result->message;
@@ -131,6 +163,8 @@ static void take_settings(void *ctx, const struct dfs_client_result *result)
             (void)json_array_append_new(command->settings,
                                         setting_json(row, setting, (uint64_t)dfs_key_get(row, &defaults)));
     }
+    if (command->row == NULL || command->row == &recipient_row)
+        (void)json_array_append_new(command->settings, recipient_json(done->backup_recipient));
 }
 
 static int request(const struct cli_options *cli, struct command *command)
@@ -143,7 +177,8 @@ static int request(const struct cli_options *cli, struct command *command)
     if (command->row != NULL && command->verb != VERB_GET) {
         const struct dfs_m_set_setting change = {.name = dfs_text_of(command->row->name),
                                                  .is_set = command->verb == VERB_SET,
-                                                 .value = (uint64_t)command->value};
+                                                 .value = (uint64_t)command->value,
+                                                 .text = dfs_text_of(command->keys)};
 
         rc = cli_session_do(&session, "CONFIG", DFS_CLIENT_SET_SETTING, &change, NULL, NULL);
     }
@@ -169,8 +204,13 @@ static void print_list(json_t *settings)
     (void)printf("%-20s  %-10s  %s\n", "NAME", "VALUE", "SOURCE");
     for (size_t i = 0; i < json_array_size(settings); i++) {
         json_t *setting = json_array_get(settings, i);
+        const char *name = cli_text_of(setting, "name");
+        const char *value = cli_text_of(setting, "value");
 
-        (void)printf("%-20s  %-10s  ", cli_text_of(setting, "name"), cli_text_of(setting, "value"));
+        if (strcmp(name, recipient_row.name) == 0 && strlen(value) > VALUE_COLUMNS)
+            (void)printf("%-20s  %.*s...  ", name, VALUE_COLUMNS - 3, value);
+        else
+            (void)printf("%-20s  %-*s  ", name, VALUE_COLUMNS, value);
         print_source(setting);
         (void)printf("\n");
     }
@@ -187,6 +227,13 @@ static void print_change(json_t *setting)
     if (strcmp(name, "replication") == 0)
         (void)printf("Existing files keep their replicas. Change those with dfs replication raise, or dfs replication "
                      "set N PATH.\n");
+    if (strcmp(name, recipient_row.name) == 0)
+        (void)printf(
+            "%s\n",
+            strcmp(value, NO_RECIPIENT) == 0
+                ? "The control hosts take no more nightly backups. Their archives remain."
+                : "On each control host, dfs-control writes an archive now and every night; see dfs status.\n"
+                  "Keep the private key on another machine. A backup holds no file contents; dfs mirror copies those.");
     if (strcmp(name, "mount_mode") == 0)
         (void)printf("Running mounts keep their mode until they are remounted. Mounts older than 0.4 ignore it.\n");
     if (strcmp(name, "metrics_access") == 0 && strcmp(value, "network") == 0)
@@ -215,7 +262,7 @@ static void warn(const struct command *command)
          "server is down"},
         {"trash_keep", 0,
          "deleted and replaced files can no longer be restored, and those in the trash now are being deleted "
-         "permanently; a metadata backup loses every file that is deleted or replaced after it"},
+         "permanently; unless backup_recipient is set, a backup loses every file that is deleted or replaced after it"},
         {"durability", DFS_SETTING_DURABILITY_ASYNC,
          "writes are acknowledged before they reach the disks, so a power failure can lose recently stored files"},
     };

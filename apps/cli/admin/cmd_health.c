@@ -169,7 +169,7 @@ static void print_backup_age(uint64_t backup_ms, const char *kind)
     print_age(now_ms > backup_ms ? (now_ms - backup_ms) / 1000 : 0);
     (void)printf("%s\n", strcmp(kind, "other") == 0
                              ? "; it may lack the CA, accounts and secrets, so run dfs cluster backup"
-                             : "");
+                             : "; it holds no file contents");
 }
 
 static void print_scrubs(json_t *scrub, uint64_t oldest_ms)

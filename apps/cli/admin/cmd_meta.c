@@ -22,10 +22,10 @@ static void print_backup(const struct backup_taken *backup, const char *path, bo
                                  "position", cli_json_number(backup->position)));
         return;
     }
-    (void)printf("%s: metadata as of %s, %s\n"
+    (void)printf("%s: metadata as of %s, %s. It holds no file contents.\n"
                  "Back these up separately: data.secrets (encrypted files cannot be read without it), root.secret,\n"
                  "the CA and its key, and the auth server's data directory (accounts and keys).\n"
-                 "To restore, see dfs meta --help and /usr/share/doc/dfs/docs/backup.md.\n",
+                 "To restore, see dfs meta --help and /usr/share/doc/dfs/docs/reference/backups.md.\n",
                  cli_shown(path, (char[CLI_SHOWN_BYTES]){0}), cli_time(backup->taken_ms, taken),
                  cli_size(backup->bytes, size));
 }

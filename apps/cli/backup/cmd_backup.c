@@ -27,6 +27,9 @@
 #include <unistd.h>
 
 #define NAME_FORMAT "dfs-%.8s-%s.tar.age" /* the cluster and the time */
+/* A partial archive that was not written for this long belongs to a command that was killed. */
+#define ABANDONED_S (24 * 3600)
+#define LOCAL_ADVICE "to save a cluster of dfs local, run dfs local down and copy its directory, or use dfs meta backup"
 
 struct backup {
     const struct backup_options *options;
@@ -48,9 +51,15 @@ static enum dfs_status check_host(struct backup *backup)
     const struct dfs_daemon_config *auth = &backup->local.auth;
     const char *directory = backup->options->config_dir;
 
+    if (control_has(directory, "cluster.json") && control_has(directory, "admin.password")) {
+        dfs_why_set(&backup->why, "%s has no control host; " LOCAL_ADVICE, directory);
+        return DFS_BAD_CONFIG;
+    }
     if (!control_has(directory, "auth.json") || !control_has(directory, "meta.json")) {
-        dfs_why_set(&backup->why,
-                    "cannot read auth.json and meta.json in %s; run this command as root on a control host", directory);
+        dfs_why_set(
+            &backup->why,
+            "cannot read auth.json and meta.json in %s; run this command as root on a control host; " LOCAL_ADVICE,
+            directory);
         return DFS_BAD_CONFIG;
     }
     const enum dfs_status status = control_local_read(directory, &backup->local, &backup->why);
@@ -250,6 +259,13 @@ static enum dfs_status write_archive(struct backup *backup)
     return status;
 }
 
+static bool is_abandoned(const char *path)
+{
+    struct stat facts;
+
+    return lstat(path, &facts) == 0 && facts.st_mtime + ABANDONED_S < time(NULL);
+}
+
 /* The new archive always stays, even if the clock was set back. */
 static enum dfs_status prune(struct backup *backup, int64_t keep)
 {
@@ -258,17 +274,20 @@ static enum dfs_status prune(struct backup *backup, int64_t keep)
     enum dfs_status status = DFS_OK;
     struct dirent **entries;
     char pattern[64];
+    char partial[sizeof pattern + sizeof ".new-??????"];
     int count = scandir(directory, &entries, NULL, alphasort);
 
     if (count < 0)
         return dfs_file_failed(directory, errno, &backup->why);
     (void)snprintf(pattern, sizeof pattern, NAME_FORMAT, backup->cluster, "????????T??????Z");
+    (void)snprintf(partial, sizeof partial, "%s.new-??????", pattern);
     while (count-- > 0) {
         const char *name = entries[count]->d_name;
         const struct control_path path = control_path(directory, name);
+        const bool is_old = fnmatch(pattern, name, 0) == 0 && strcmp(name, own) != 0 && --keep <= 0;
+        const bool is_left_over = fnmatch(partial, name, 0) == 0 && is_abandoned(path.text);
 
-        if (fnmatch(pattern, name, 0) == 0 && strcmp(name, own) != 0 && --keep <= 0 && unlink(path.text) != 0 &&
-            errno != ENOENT)
+        if ((is_old || is_left_over) && unlink(path.text) != 0 && errno != ENOENT)
             status = dfs_file_failed(path.text, errno, &backup->why);
         free(entries[count]);
     }
@@ -284,8 +303,8 @@ static void print_result(const struct backup *backup, bool as_json)
         cli_print_json(json_pack("{s:o, s:s, s:o}", "file", cli_json_name(backup->path.bytes), "cluster",
                                  backup->cluster, "taken_ms", cli_json_number(backup->taken.taken_ms)));
     else if (dfs_output_is_open())
-        (void)printf("%s: the cluster as of %s. Copy it to another machine.\n", backup->path.bytes,
-                     cli_time(backup->taken.taken_ms, taken));
+        (void)printf("%s: the cluster as of %s, without file contents. Copy it to another machine.\n",
+                     backup->path.bytes, cli_time(backup->taken.taken_ms, taken));
 }
 
 /* A directory of archives is where a timer puts them, so nobody reads the advice to copy each one. */
@@ -313,6 +332,21 @@ static void report(const struct backup *backup, enum dfs_status status, uint64_t
         cli_service_report_backup(&session, NULL, period_ms, status != DFS_OK ? backup->why.text : NULL);
 }
 
+/* Nobody reads the error of a scheduled backup, so the status shows it too. */
+static int refuse_directory(const struct cli_options *cli, const struct backup_options *options, uint64_t period_ms)
+{
+    struct backup *backup = dfs_alloc_zero(sizeof *backup);
+
+    backup->options = options;
+    if (period_ms != 0)
+        (void)check_host(backup);
+    dfs_why_set(&backup->why, "%s is not a directory; create it, and let the user dfs write to it", options->archive);
+    report(backup, DFS_NOT_FOUND, period_ms);
+    dfs_wipe(backup, sizeof *backup);
+    dfs_free(backup);
+    return cli_bad_usage(cli, "--keep: %s is not a directory", options->archive);
+}
+
 int cluster_backup(const struct cli_options *cli, const struct backup_options *options)
 {
     int64_t keep = 0;
@@ -325,7 +359,7 @@ int cluster_backup(const struct cli_options *cli, const struct backup_options *o
     if (options->keep != NULL && (dfs_count_parse(options->keep, &keep, NULL) != DFS_OK || keep < 1))
         return cli_bad_usage(cli, "--keep: expected a number of at least 1");
     if (keep > 0 && !dfs_directory_exists(options->archive))
-        return cli_bad_usage(cli, "--keep: %s is not a directory", options->archive);
+        return refuse_directory(cli, options, (uint64_t)period_ns / DFS_MILLISECONDS);
     if (strcmp(options->archive, "-") == 0)
         return cli_bad_usage(cli, "-: not a regular file or a directory");
     struct backup *backup = dfs_alloc_zero(sizeof *backup);

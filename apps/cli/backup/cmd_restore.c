@@ -1,5 +1,6 @@
-/* dfs cluster restore: turns an empty host into the only control host of an archive's cluster. */
+/* dfs cluster restore: makes an empty host, or a former control host, the only one of an archive's cluster. */
 #include "apps/cli/backup/archive.h"
+#include "apps/cli/backup/former.h"
 #include "apps/cli/setup/control_join.h"
 #include "apps/common/auth/authority.h"
 #include "apps/common/setup/making.h"
@@ -31,6 +32,7 @@ struct restore {
     struct control_path meta_dir;
     struct dfs_addr addr;
     bool is_repeated;
+    bool is_former; /* files of this cluster's former control host are in the way */
     struct archive archive;
     struct dfs_why why;
 };
@@ -100,22 +102,37 @@ static bool would_lose(const struct restore *restore, int file)
     return !is_contained && control_has(restore->directory, bundle_names[file]);
 }
 
+static bool would_lose_secret(const struct restore *restore)
+{
+    return would_lose(restore, BUNDLE_CA_KEY) || would_lose(restore, BUNDLE_ROOT_SECRET) ||
+           would_lose(restore, BUNDLE_DATA_SECRETS);
+}
+
 static enum dfs_status check_host(struct restore *restore)
 {
     const char *directory = restore->directory;
     json_t *pending = control_read_json(directory, PENDING);
 
-    restore->is_repeated = strcmp(control_text(pending, "data_dir"), restore->meta_dir.text) == 0;
+    restore->is_repeated =
+        strcmp(control_text(pending, "data_dir"), restore->meta_dir.text) == 0 && !control_has(directory, "meta.json");
     json_decref(pending);
     if (would_lose(restore, BUNDLE_CA)) {
         dfs_why_set(&restore->why, "this host belongs to another cluster: %s/ca.pem does not match the archive",
                     directory);
         return DFS_WRONG_CLUSTER;
     }
-    if (control_has(directory, "meta.json") || control_has(directory, CONTROL_HOST_FILE) ||
-        (control_has(directory, "auth.json") && !restore->is_repeated)) {
+    const bool is_configured = control_has(directory, "meta.json") || control_has(directory, CONTROL_HOST_FILE) ||
+                               (control_has(directory, "auth.json") && !restore->is_repeated);
+
+    /* Only ca.pem shows that the files are this cluster's. It stays in place, also after an interruption. */
+    restore->is_former = control_has(directory, "ca.pem") &&
+                         (is_configured || would_lose_secret(restore) || visit_stores(restore, false) == DFS_EXISTS);
+    if (restore->is_former)
+        return former_check(directory, restore->options->data_dir, &restore->why);
+    if (is_configured) {
         dfs_why_set(&restore->why,
-                    "%s already configures a control host; to replace it, see /usr/share/doc/dfs/docs/backup.md",
+                    "%s already configures a control host, and has no ca.pem to tell of which cluster; "
+                    "move the directory aside",
                     directory);
         return DFS_EXISTS;
     }
@@ -257,6 +274,44 @@ static enum dfs_status commit(struct restore *restore)
     return status == DFS_OK ? control_sync_directory(directory, &restore->why) : status;
 }
 
+static enum dfs_status confirm(struct restore *restore)
+{
+    char taken[CLI_TIME_BYTES];
+
+    if (restore->options->yes)
+        return DFS_OK;
+    if (isatty(STDIN_FILENO) != 1) {
+        dfs_why_set(&restore->why, "%s already configures a control host; to set its files aside, use --yes",
+                    restore->directory);
+        return DFS_EXISTS;
+    }
+    (void)fprintf(stderr,
+                  "This was a control host of the cluster, and may have newer metadata than the archive of %s.\n",
+                  cli_time(restore->archive.replay.taken_ms, taken));
+    if (cli_ask("Rename its files to NAME.old-TIME, and restore the archive?"))
+        return DFS_OK;
+    dfs_why_set(&restore->why, "not confirmed; nothing was changed");
+    return DFS_ABORTED;
+}
+
+static enum dfs_status replace_former(struct restore *restore)
+{
+    enum dfs_status status = confirm(restore);
+
+    if (status == DFS_OK) /* the answer may have taken long */
+        status = former_check(restore->directory, restore->options->data_dir, &restore->why);
+    if (status != DFS_OK)
+        return status;
+    /* It would let a retry discard the old data directories. */
+    control_remove(restore->directory, PENDING);
+    restore->is_repeated = false;
+    status = former_set_aside(restore->directory, restore->options->data_dir, &restore->why);
+    for (int file = BUNDLE_CA_KEY; file <= BUNDLE_DATA_SECRETS && status == DFS_OK; file++)
+        if (would_lose(restore, file))
+            status = control_set_aside(control_path(restore->directory, bundle_names[file]).text, &restore->why);
+    return status;
+}
+
 static enum dfs_status run(struct restore *restore)
 {
     enum dfs_status status = archive_open(&restore->archive, restore->options, &restore->why);
@@ -267,6 +322,8 @@ static enum dfs_status run(struct restore *restore)
         status = check_host(restore);
     if (status == DFS_OK)
         status = check_address(restore);
+    if (status == DFS_OK && restore->is_former)
+        status = replace_former(restore);
     if (status != DFS_OK)
         return status;
     /* age starts before this process gives up root, which it may need to read the private key. */
@@ -285,7 +342,12 @@ static void print_result(const struct restore *restore, bool as_json)
                                  cli_json_number(replay->taken_ms), "address", restore->options->address));
         return;
     }
-    (void)printf("Restored the cluster as of %s, at %s. Former control hosts must never run their servers again.\n"
+    if (restore->is_former)
+        (void)printf("The former files in %s and %s were renamed to NAME.old-TIME.\n", restore->directory,
+                     restore->options->data_dir);
+    (void)printf("Restored the cluster as of %s, at %s.\n"
+                 "A backup holds no file contents: those come from the data servers' disks.\n"
+                 "Other former control hosts must keep their servers stopped until they join again.\n"
                  "On those hosts:   systemctl disable --now dfs-auth dfs-meta dfs-control dfs-backup.timer\n"
                  "On this host:     systemctl enable --now dfs-auth dfs-meta\n"
                  "Without systemd:  dfs-control --config-dir %s\n"

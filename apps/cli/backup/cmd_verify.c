@@ -58,7 +58,7 @@ static void print_summary(const struct archive *archive, bool as_json)
                                  (int)secrets->lost_count));
         return;
     }
-    (void)printf("The backup is intact.\n"
+    (void)printf("The backup is intact. It holds no file contents, and those on the data servers were not checked.\n"
                  "cluster       %s\n"
                  "taken         %s\n"
                  "files         %llu (%s)\n"

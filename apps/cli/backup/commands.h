@@ -17,6 +17,7 @@ struct backup_options {
     const char *every;
     const char *secrets;
     bool lists;
+    bool yes;
 };
 
 int cluster_backup(const struct cli_options *cli, const struct backup_options *options);

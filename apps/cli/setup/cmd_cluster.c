@@ -54,6 +54,7 @@ enum {
     CLUSTER_IDENTITY,
     CLUSTER_SECRETS,
     CLUSTER_FILES,
+    CLUSTER_YES,
     CLUSTER_OPTIONS
 };
 
@@ -88,6 +89,7 @@ static const struct dfs_option cluster_list[] = {
     [CLUSTER_IDENTITY] = {"identity", 0, "FILE", "the private key of a recipient"},
     [CLUSTER_SECRETS] = {"secrets", 0, "DIR", "for a file of dfs meta backup, the CA, secrets and auth/"},
     [CLUSTER_FILES] = {"files", 0, NULL, "list the files instead of a summary"},
+    [CLUSTER_YES] = {"yes", 0, NULL, "on a former control host, set its old files aside without asking"},
     CLI_OPTIONS,
 };
 
@@ -578,6 +580,7 @@ static int run_archive_verb(struct plan *plan, const struct archive_verb *verb)
                                            .keep = plan->given[CLUSTER_KEEP],
                                            .every = plan->given[CLUSTER_EVERY],
                                            .secrets = plan->given[CLUSTER_SECRETS],
+                                           .yes = plan->given[CLUSTER_YES] != NULL,
                                            .lists = plan->given[CLUSTER_FILES] != NULL};
 
     rc = verb->run(plan->cli, &options);

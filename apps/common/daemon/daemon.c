@@ -18,6 +18,7 @@
 #include "apps/common/daemon/orders.h"
 #include "apps/common/daemon/route.h"
 #include "apps/common/own_address.h"
+#include "apps/common/backup/recipient.h"
 #include "apps/common/map_file.h"
 #include "apps/common/os/owner.h"
 #include "apps/common/auth/renewal.h"
@@ -55,6 +56,7 @@ struct daemon {
     bool force;
     bool no_features;
     bool recommended;
+    char backup_recipient[DFS_RECIPIENT_BYTES_MAX + 1];
     bool unpacks;
     struct dfs_held_ports parent_ports; /* with is_child */
 
@@ -811,7 +813,9 @@ static int serve(struct daemon *daemon)
                                      .force = daemon->force,
                                      .unpacks = daemon->unpacks,
                                      .no_features = daemon->no_features,
-                                     .recommended = daemon->recommended};
+                                     .recommended = daemon->recommended,
+                                     .backup_recipient =
+                                         daemon->backup_recipient[0] != '\0' ? daemon->backup_recipient : NULL};
     struct dfs_why why;
     struct dfs_env env;
     void *machine;
@@ -907,6 +911,7 @@ enum option {
     OPTION_FORCE,
     OPTION_NO_FEATURES,
     OPTION_RECOMMENDED,
+    OPTION_BACKUP_RECIPIENT,
     OPTION_COUNT
 };
 
@@ -947,7 +952,10 @@ static const struct dfs_option own_options[DFS_ROLE_COUNT][OPTION_COUNT - OPTION
                         "with --make-store or --fresh-store: leave the new cluster's features off; see dfs features"},
                        {"recommended", 0, NULL,
                         "with --make-store or --fresh-store: store the recommended settings in the new cluster,\n"
-                        "except those in the configuration file; see dfs config recommend"}},
+                        "except those in the configuration file; see dfs config recommend"},
+                       {"backup-recipient", 0, "KEY",
+                        "with --make-store or --fresh-store: store this as the new cluster's backup_recipient,\n"
+                        "and enable the feature format8"}},
 };
 
 static void help(const struct dfs_daemon_role *role, const struct dfs_option *list, size_t options)
@@ -991,6 +999,17 @@ static int take_own(struct daemon *daemon, const char *value)
     return -1;
 }
 
+/* -1: go on. */
+static int take_recipient(struct daemon *daemon, const char *value)
+{
+    struct dfs_why why;
+
+    if (dfs_recipient_parse(value, daemon->backup_recipient, &why) == DFS_OK)
+        return -1;
+    (void)fprintf(stderr, "%s: --backup-recipient: %s\n", daemon->role->program, why.text);
+    return dfs_status_exit_code(DFS_BAD_USAGE);
+}
+
 /* Returns -1, or the exit code of a usage error. */
 static int take_recovery(struct daemon *daemon, bool recovers)
 {
@@ -1008,6 +1027,9 @@ static int take_recovery(struct daemon *daemon, bool recovers)
     else if (daemon->recommended && !daemon->fresh_store)
         mistake =
             "--recommended requires --make-store or --fresh-store; for an existing cluster, run dfs config recommend";
+    else if (daemon->backup_recipient[0] != '\0' && (!daemon->fresh_store || daemon->no_features))
+        mistake =
+            "--backup-recipient requires --make-store or --fresh-store, and cannot be combined with --no-features";
     else if (recovers)
         daemon->move_journal = DFS_JOURNAL_RECOVER;
     if (mistake == NULL)
@@ -1065,7 +1087,8 @@ static int take_options(struct daemon *daemon, int argc, char **argv)
             daemon->fresh_store = daemon->make_store = true;
             break;
         case OPTION_OWN:
-            rc = take_own(daemon, options.value);
+        case OPTION_BACKUP_RECIPIENT:
+            rc = at == OPTION_OWN ? take_own(daemon, options.value) : take_recipient(daemon, options.value);
             if (rc >= 0)
                 return rc;
             break;
