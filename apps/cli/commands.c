@@ -162,7 +162,8 @@ static const struct cli_command commands[] = {
      .needs_login = true},
     {"cluster", "init|backup|verify|restore|... [FILE]", "Create, back up or restore a cluster.", .run = cli_cluster},
     {"cluster init", "[--recommended] [--disk DIR] [--start]", "Create a cluster whose first host is this one.",
-     .options = "address|config-dir|data-dir|ca|ca-key|recommended|no-features|expires|disk|start|zone|host",
+     .options =
+         "address|config-dir|data-dir|ca|ca-key|recommended|no-features|expires|disk|start|zone|host|backup-recipient",
      .ignored = "out"},
     {"cluster token", "[--replace NAME]", "Create a token for dfs node join.", .options = "config-dir|expires|replace",
      .ignored = "address|data-dir|ca|ca-key|out"},

@@ -5,7 +5,7 @@
 #include "apps/common/os/file.h"
 #include "apps/common/os/program.h"
 #include "apps/common/setup/service.h"
-#include "apps/control/backup_call.h"
+#include "apps/common/status/services.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 
@@ -79,8 +79,8 @@ static bool load_host(struct backups *backups)
 
     if (own >= 0)
         return control_serves(&backups->hosts.at[own]);
-    /* Otherwise the agent is about to learn the list. */
-    return !control_has(directory, CONTROL_HOST_FILE) || control_has_external_etcd(directory);
+    /* A sole host has no list. One that has joined is about to learn it. */
+    return !control_has(directory, CONTROL_JOIN_FILE);
 }
 
 /* With an external etcd there is no list of hosts, so this includes those that this host's server has learned. */
@@ -113,7 +113,7 @@ static bool learn_keys(struct backups *backups)
 
     for (uint32_t i = 0; i < servers.count && dfs_real_mono() < until; i++, backups->next_server++) {
         const struct dfs_addr server = servers.at[backups->next_server % servers.count];
-        const enum dfs_status status = backup_call_recipient(&backups->local, server, backups->keys);
+        const enum dfs_status status = control_fetch_recipient(&backups->local, server, backups->keys);
 
         if (status == DFS_DENIED)
             backups->ask_at = dfs_time_add(dfs_real_mono(), ASK_OLD_LEADER_EVERY_NS);
@@ -192,8 +192,13 @@ static void fail(struct backups *backups, const char *error)
     dfs_log(DFS_LOG_WARNING, "backup", "%s (retrying in %llu s)",
             error != NULL ? error : "dfs cluster backup has failed",
             (unsigned long long)(backups->pause_ns / DFS_SECONDS));
-    if (error != NULL)
-        backup_call_failed(&backups->local, backups->leader, PERIOD_MS, error);
+    if (error != NULL) {
+        struct dfs_service_draft draft;
+
+        dfs_service_draft_init(&draft, DFS_SERVICE_BACKUP, NULL, PERIOD_MS);
+        dfs_service_draft_set(&draft, error, NULL);
+        control_report_service(&backups->local, backups->leader, &draft.message);
+    }
 }
 
 /* The process ------------------------------------------------------------------------------------------------------ */

@@ -14,7 +14,7 @@ from hosts_rig import Host, Site, page_lines, sh
 
 PACKAGES = os.environ["DFS_PACKAGES"]
 DISKS = {"/srv/disk1": "size=1g", "/srv/disk2": "size=1g"}
-WRITER = """cd /root; n=0; until [ -e stop ]; do
+WRITER = """cd; n=0; until [ -e stop ]; do
     n=$((n + 1)); echo $n >/mnt/$n && echo $n | dfs put - put-$n >/dev/null || echo $n >>failed; echo $n >count; sleep 0.3
 done; touch stopped"""
 
@@ -46,14 +46,14 @@ def set_up(site: Site) -> str:
     """Returns the CA's fingerprint. The writer starts as soon as the first host works."""
     _, init, join, login = commands("deploy.md", "Set up a cluster")
     first, client = site["host1"], site["client"]
-    key = client.run("age-keygen -o /root/backup.key 2>&1").split()[-1]
+    key = client.run("age-keygen -o ~/backup.key 2>&1").split()[-1]
     shown = first.run(init.replace("KEY", key))
     print(shown)
     fingerprint, password = (re.findall(rf"{words}.* (\S+)$", shown, re.MULTILINE)[0]
                              for words in ("fingerprint of the CA", "password of admin"))
     client.run(login.replace("FINGERPRINT", fingerprint), stdin=password + "\n")
-    client.run("cat >/root/password", stdin=password + "\n")
-    client.run("cat >/root/writer && dfs mount /mnt && systemd-run --quiet -E HOME=/root sh /root/writer", stdin=WRITER)
+    client.run("cat >~/password", stdin=password + "\n")
+    client.run("cat >~/writer && dfs mount /mnt && systemd-run --quiet -E HOME=$HOME sh ~/writer", stdin=WRITER)
     for name in ("host2", "host3"):
         print(site[name].run(join_line(shown, join)))
     return str(fingerprint)
@@ -72,14 +72,14 @@ def replace_dead_host(site: Site) -> None:
 
 
 def check_writer(client: Host) -> None:
-    client.run("touch /root/stop")
-    wait_until(lambda: client.run("ls /root/stopped || true"), 30, "the writer stops")
-    expect(client.run("cat /root/failed || true") == "", "no write has failed")
+    client.run("touch ~/stop")
+    wait_until(lambda: client.run("ls ~/stopped || true"), 30, "the writer stops")
+    expect(client.run("cat ~/failed || true") == "", "no write has failed")
     client.run("dfs umount /mnt")
 
 
 def check_files(client: Host) -> None:
-    client.run("cd $(mktemp -d) && dfs get -r / . >/dev/null && for n in $(seq $(cat /root/count)); do "
+    client.run("cd $(mktemp -d) && dfs get -r / . >/dev/null && for n in $(seq $(cat ~/count)); do "
                'test "$(cat $(find . -name $n -o -name put-$n) | xargs)" = "$n $n" || exit 1; done')
 
 
@@ -98,7 +98,7 @@ def move_cluster(site: Site, hosts: list[Host], fingerprint: str) -> None:
     for host in hosts:
         host.run(reconnect.replace("10.1.0.1", hosts[0].address))
     wait_until_well(hosts[1])
-    site["client"].run(f"dfs login admin --cluster {hosts[2].address} --fingerprint {fingerprint} </root/password")
+    site["client"].run(f"dfs login admin --cluster {hosts[2].address} --fingerprint {fingerprint} <~/password")
 
 
 def add_gateway(control: Host, gateway: Host) -> None:

@@ -139,7 +139,8 @@ def test_data_hosts_come_and_go() -> None:
 
         with Writer(client, "drain"):
             client.run("dfs host remove h2")
-        wait_until(lambda: all(process.poll() is not None for process in h2.processes.values()), 20, "h2's servers exit")
+        servers = h2.processes.values()
+        wait_until(lambda: all(process.poll() is not None for process in servers), 20, "h2's servers exit")
         expect(list(hosts(h1)) == ["h1", "h3"], "a running host was removed")
         client.run("dfs get file - | cmp - ~/file")
 

@@ -69,12 +69,11 @@ static int take_name(const struct cli_options *cli, const char *typed, size_t co
     return command->row != NULL ? -1 : refuse_name(cli, name);
 }
 
-/* Each word of `typed` is followed by a blank. */
 static enum dfs_status parse_value(struct command *command, const char *typed, struct dfs_why *ret_why)
 {
     if (command->row != &recipient_row)
         return cli_setting_parse(command->row, typed, &command->value, ret_why);
-    if (strcmp(typed, NO_RECIPIENT " ") != 0)
+    if (strcmp(typed, NO_RECIPIENT) != 0)
         return dfs_recipient_parse(typed, command->keys, ret_why);
     command->verb = VERB_UNSET; /* so that every value of dfs config list can be set again */
     return DFS_OK;

@@ -18,6 +18,7 @@
 #include "core/base/mem.h"
 #include "core/conf/units.h"
 #include "core/conf/words.h"
+#include "apps/common/backup/recipient.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -34,6 +35,7 @@
 enum {
     CLUSTER_DISK,
     CLUSTER_START,
+    CLUSTER_BACKUP_RECIPIENT,
     CLUSTER_ZONE,
     CLUSTER_HOST,
     CLUSTER_ADDRESS,
@@ -61,6 +63,8 @@ enum {
 static const struct dfs_option cluster_list[] = {
     [CLUSTER_DISK] = {"disk", 0, "DIR", "an empty directory on a disk, for this host's blocks; can be repeated"},
     [CLUSTER_START] = {"start", 0, NULL, "enable and start the servers with systemd, and wait until they work"},
+    [CLUSTER_BACKUP_RECIPIENT] = {"backup-recipient", 0, "KEY",
+                                  "take nightly backups for this age or SSH public key, or for all keys in this file"},
     [CLUSTER_ZONE] = {"zone", 0, "ZONE", "with --disk: failure domain, such as a rack"},
     [CLUSTER_HOST] = {"host", 0, "NAME", "with --disk: the physical machine, if other hosts share it"},
     [CLUSTER_ADDRESS] = {"address", 0, "HOST[:PORT]",
@@ -103,6 +107,7 @@ struct plan {
     struct dfs_id cluster;
     struct dfs_cert ca;
     struct host_disks disks;
+    char backup_keys[DFS_RECIPIENT_BYTES_MAX + 1];
 };
 
 /* What the operator needs next. Shown once. */
@@ -224,14 +229,18 @@ static int make_stores(const struct plan *plan, struct made *made)
     char *auth = dfs_path_join(plan->config_dir, "auth.json");
     char *meta = dfs_path_join(plan->config_dir, "meta.json");
     const char *const admin[] = {"user", "add", MAKING_ADMIN, "--scope", MAKING_ADMIN_SCOPE, "--config", auth, NULL};
-    const char *store[] = {"--config", meta, "--make-store", "--log-level", "error", NULL, NULL, NULL};
+    const char *store[] = {"--config", meta, "--make-store", "--log-level", "error", NULL, NULL, NULL, NULL};
     const char **option = &store[5];
     int rc;
 
     if (plan->given[CLUSTER_NO_FEATURES] != NULL)
         *option++ = "--no-features";
     if (plan->given[CLUSTER_RECOMMENDED] != NULL)
-        *option = "--recommended";
+        *option++ = "--recommended";
+    if (plan->backup_keys[0] != '\0') {
+        *option++ = "--backup-recipient";
+        *option = plan->backup_keys;
+    }
     making_password(made->password);
     rc = making_run("dfs-auth", admin, made->password);
     if (rc == 0 && !sets_up_host(plan))
@@ -438,6 +447,13 @@ static int create_for_host(void *ctx, const char *address)
 
 static int init_host(struct plan *plan)
 {
+    const char *recipient = plan->given[CLUSTER_BACKUP_RECIPIENT];
+    struct dfs_why why;
+
+    if (recipient != NULL && plan->given[CLUSTER_NO_FEATURES] != NULL)
+        return cli_bad_usage(plan->cli, "--backup-recipient cannot be combined with --no-features");
+    if (recipient != NULL && dfs_recipient_parse(recipient, plan->backup_keys, &why) != DFS_OK)
+        return cli_bad_usage(plan->cli, "--backup-recipient: %s", why.text);
     if (plan->disks.count == 0 && (plan->given[CLUSTER_ZONE] != NULL || plan->given[CLUSTER_HOST] != NULL))
         return cli_bad_usage(plan->cli, "--zone and --host require --disk");
     if (!sets_up_host(plan))

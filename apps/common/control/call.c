@@ -3,6 +3,7 @@
 #include "apps/common/control/moves.h"
 #include "core/wire/link.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -18,11 +19,13 @@ struct page {
 
 struct call {
     const struct control_route *route;
+    uint16_t protocol; /* 0: the oldest that knows control hosts */
     uint32_t number;
     const void *body;
     json_t **ret_json;               /* for CONTROL */
     struct control_hosts *ret_hosts; /* for HOSTS */
     struct page *page;               /* for NODES_2 */
+    char *ret_keys;                  /* for SETTINGS */
     struct dfs_why *why;
 
     struct dfs_real *real;
@@ -60,8 +63,9 @@ static void fail(struct call *call, enum dfs_status status, const char *reason)
 static void start(struct call *call, dfs_time_ns now)
 {
     const bool is_agent = call->number == DFS_MSG_CONTROL;
+    const uint16_t protocol = call->protocol != 0 ? call->protocol : DFS_SINCE_DISCOVERY;
     const struct dfs_m_hello hello = {
-        .is_extended = true, .least = DFS_SINCE_DISCOVERY, .most = DFS_SINCE_DISCOVERY, .token = dfs_text_of("")};
+        .is_extended = true, .least = protocol, .most = protocol, .token = dfs_text_of("")};
     struct dfs_id operation;
     struct dfs_m_set_hosts change;
     const void *body = call->body;
@@ -110,7 +114,14 @@ static void on_message(struct call *call, const struct dfs_incoming *in)
         finish(call, DFS_OK, none);
     } else if (in->number == DFS_MSG_CHANGED && call->number == DFS_MSG_SET_HOSTS) {
         finish(call, (enum dfs_status)m->changed.status, m->changed.words);
-    } else if (in->number == DFS_MSG_STATUS && call->number == DFS_MSG_HAND_OVER) {
+    } else if (in->number == DFS_MSG_SETTINGS_DONE && call->ret_keys != NULL) {
+        const struct dfs_text keys = m->settings_done.backup_recipient;
+
+        (void)snprintf(call->ret_keys, DFS_RECIPIENT_BYTES_MAX + 1, "%.*s", (int)keys.count,
+                       keys.count > 0 ? keys.at : "");
+        finish(call, DFS_OK, none);
+    } else if (call->number == DFS_MSG_REPORT_SERVICE ||
+               (in->number == DFS_MSG_STATUS && call->number == DFS_MSG_HAND_OVER)) {
         finish(call, DFS_OK, none);
     } else {
         fail(call, DFS_BAD_REQUEST, "unexpected response");
@@ -305,4 +316,30 @@ enum dfs_status control_hand_over(const struct control_local *local, const struc
 
     return call_meta(local, hosts, control_find_node(hosts, &hosts->leader),
                      (struct call){.number = DFS_MSG_HAND_OVER, .body = &message, .why = ret_why});
+}
+
+static enum dfs_status call_address(const struct control_local *local, struct dfs_addr to, struct call call)
+{
+    struct control_route route = control_route_to(local, NULL);
+
+    route.to = to;
+    route.node = NULL;
+    route.timeout_ns = CONTROL_CALL_NS;
+    call.route = &route;
+    return run(&call);
+}
+
+enum dfs_status control_fetch_recipient(const struct control_local *local, struct dfs_addr to,
+                                        char ret_keys[DFS_RECIPIENT_BYTES_MAX + 1])
+{
+    static const struct dfs_m_settings message;
+
+    return call_address(local, to, (struct call){.number = DFS_MSG_SETTINGS, .body = &message, .ret_keys = ret_keys});
+}
+
+void control_report_service(const struct control_local *local, struct dfs_addr to,
+                            const struct dfs_m_report_service *report)
+{
+    (void)call_address(local, to,
+                       (struct call){.protocol = DFS_SINCE_FORMAT_8, .number = DFS_MSG_REPORT_SERVICE, .body = report});
 }

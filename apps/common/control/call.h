@@ -49,4 +49,11 @@ enum dfs_status control_store_hosts(const struct control_local *local, struct co
 enum dfs_status control_hand_over(const struct control_local *local, const struct control_hosts *hosts, int to,
                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+/* Reads the setting backup_recipient from the metadata server at `to`. DENIED: that leader is older than 0.6. */
+enum dfs_status control_fetch_recipient(const struct control_local *local, struct dfs_addr to,
+                                        char ret_keys[DFS_RECIPIENT_BYTES_MAX + 1]) DFS_MUST_CHECK;
+/* Nothing happens if the metadata server at `to` is not the leader. */
+void control_report_service(const struct control_local *local, struct dfs_addr to,
+                            const struct dfs_m_report_service *report);
+
 #endif

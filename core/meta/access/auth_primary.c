@@ -248,6 +248,14 @@ static void hand_over(struct dfs_meta *meta, struct meta_auth_primary *primary)
     primary->working_at = meta->fair;
 }
 
+/* A server keeps its identity when its address changes, and another host may get its former address. */
+static bool is_same_auth(const struct dfs_w_host *a, const struct dfs_w_host *b)
+{
+    if (!dfs_id_is_zero(&a->auth_node) && dfs_id_equal(&a->auth_node, &b->auth_node))
+        return true;
+    return dfs_text_equal(a->name, b->name) && dfs_addr_equal(&a->auth, &b->auth);
+}
+
 const char *meta_auth_primary_carry_over(const struct dfs_meta *meta, const struct meta_auth_primary *primary,
                                          struct meta_r_hosts *next)
 {
@@ -256,8 +264,8 @@ const char *meta_auth_primary_carry_over(const struct dfs_meta *meta, const stru
 
     next->auth_turn = now->auth_turn;
     next->auth_edition = meta_lead_is_alone(meta->lead) ? 0 : now->auth_edition;
-    if (next->auth_edition == 0 || dfs_text_equal(primary_of(next)->name, primary_of(now)->name))
-        return NULL; /* its address may have changed */
+    if (next->auth_edition == 0 || is_same_auth(primary_of(next), primary_of(now)))
+        return NULL;
     if (has_all_changes(meta, server_at(primary, chosen)))
         next->auth_turn = next_turn(meta);
     else if (meta->fair - primary->working_at >= HAND_OVER_NS)
