@@ -67,7 +67,8 @@ PATH_TESTS = ("unit/auth/*", "unit/client/*", "unit/data/*", "unit/meta/*", "sto
 
 # Scripts of tests/real that have no COVERS, because they are run in another way.
 REAL_ELSEWHERE = ("hosts", "hosts_backup", "hosts_control", "hosts_daily", "hosts_failover", "hosts_soak",
-                  "hosts_three", "hosts_upgrade", "discovery_control", "library_sanitized", "mount_soak", "old_kernel", "s3_suite",
+                  "hosts_three", "hosts_upgrade", "discovery_control", "library_sanitized", "mount_soak",
+                  "old_kernel", "s3_suite",
                   "sim_exec_soak", "hosts_reboots", "hosts_mount", "mount_replace_soak", "packs_soak", "stream_soak",
                   "stream_upgrade", "containers", "kubernetes")
 

@@ -194,7 +194,8 @@ class Driver:
     def replace_disk(self) -> None:
         host = self.any_host()
         host.run(f"systemctl stop dfs-data@disk1 && find {DISK} -mindepth 1 -delete")
-        ask, *rest = (line for line in page_lines("reference/hosts.md", "Replace a failed disk") if not line.startswith("#"))
+        lines = page_lines("reference/hosts.md", "Replace a failed disk")
+        ask, *rest = (line for line in lines if not line.startswith("#"))
         token = self.primary().run(ask.replace("NAME", host.name)).strip()
         for line in rest:
             host.run(line.replace("meta1", self.control[0]).replace("TOKEN", token))

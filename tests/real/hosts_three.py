@@ -15,7 +15,8 @@ from hosts_rig import Host, Site, page_lines, sh
 PACKAGES = os.environ["DFS_PACKAGES"]
 DISKS = {"/srv/disk1": "size=1g", "/srv/disk2": "size=1g"}
 WRITER = """cd; n=0; until [ -e stop ]; do
-    n=$((n + 1)); echo $n >/mnt/$n && echo $n | dfs put - put-$n >/dev/null || echo $n >>failed; echo $n >count; sleep 0.3
+    n=$((n + 1)); echo $n >/mnt/$n && echo $n | dfs put - put-$n >/dev/null || echo $n >>failed
+    echo $n >count; sleep 0.3
 done; touch stopped"""
 
 

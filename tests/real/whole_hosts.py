@@ -121,7 +121,8 @@ def test_data_hosts_come_and_go() -> None:
         lan.create(h1)
         lan.log_in(client, h1)
         line = token(h1)
-        expect(not h2.set_up(line)["control"] and not (h2.top / "etc/dfs/ca.key").exists(), "a data host has no secrets")
+        expect(not h2.set_up(line)["control"], "a data host")
+        expect(not (h2.top / "etc/dfs/ca.key").exists(), "a data host has no secrets")
         client.run("head -c 3000000 /dev/urandom >~/file && dfs put ~/file file")
         h1.refuses("dfs host remove h2", "first add a host")
         expect({row["state"] for row in servers(h1).values()} == {"ACTIVE"}, "a refusal drains nothing")
@@ -139,8 +140,8 @@ def test_data_hosts_come_and_go() -> None:
 
         with Writer(client, "drain"):
             client.run("dfs host remove h2")
-        servers = h2.processes.values()
-        wait_until(lambda: all(process.poll() is not None for process in servers), 20, "h2's servers exit")
+        started = h2.processes.values()
+        wait_until(lambda: all(process.poll() is not None for process in started), 20, "h2's servers exit")
         expect(list(hosts(h1)) == ["h1", "h3"], "a running host was removed")
         client.run("dfs get file - | cmp - ~/file")
 

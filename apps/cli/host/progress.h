@@ -10,8 +10,8 @@ struct host_progress {
     int control_hosts; /* that have started; 0: not known */
 };
 
-/* With `starts`, starts the servers if systemd can. If all of them run, waits until the agent at `agent` reports them as
- * working. Returns the exit code, after printing why they are not. */
+/* With `starts`, starts the servers if systemd can. If all of them run, waits until the agent at `agent` reports them
+ * as working. Returns the exit code, after printing why they are not. */
 int host_progress_await(const struct host_roles *roles, bool starts, const struct dfs_addr *agent,
                         struct host_progress *ret_progress);
 
