@@ -18,14 +18,14 @@ import tempfile
 
 ROLES = ("core/auth", "core/meta", "core/data", "core/client")
 PURE = ("copies/repair", "copies/repair_choice", "copies/repair_copyings", "copies/repair_inside", "copies/repair_moves", "copies/repair_nodes",
-        "copies/repair_queues", "copies/margin",
+        "copies/repair_queues", "copies/repair_shards", "copies/margin", "copies/stripe",
         "journal/epochs", "nodes/keyring", "nodes/lateness", "nodes/placement", "nodes/room", "state/blockmap", "state/folders", "state/index", "state/layouts", "state/namespace",
         "state/order", "state/outcomes", "state/owners", "state/paths", "state/pool", "state/properties", "state/tally",
         "state/usage", "state/walk", "state/past", "state/rows", "state/snapshots")  # decision files of core/meta
 META = ("journal", "state", "server", "nodes", "persist", "failover", "copies", "members", "access", "tree",
         "sessions", "snapshots", "admit", "content", "reclaim", "names", "sharing",
         "admin")  # folders of core/meta: each uses those before it
-DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
+DATA = ("server", "store", "net", "member", "shards", "blocks")  # folders of core/data: each uses those before it
 DIRTY_FLAGS_MAX = 15
 FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls", "handover")  # each uses those before it
 S3 = ("format", "rules", "server", "operations")  # of core/s3: each uses those before it

@@ -52,6 +52,7 @@ int cli_node_safe_to_stop(int argc, char **argv);
 int cli_node_forget(int argc, char **argv);
 int cli_nodes(int argc, char **argv);
 int cli_rebalance(int argc, char **argv);
+int cli_storage(int argc, char **argv);
 int cli_replication(int argc, char **argv);
 int cli_fsck(int argc, char **argv);
 int cli_explain(int argc, char **argv);

@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/data/member/rehearsal.h"
 #include "core/wire/cause.h"
+#include "core/data/shards/fetch.h"
 
 #include <string.h>
 
@@ -33,6 +34,14 @@ static void data_on_packing(struct data_packs *packs, struct data_peer *peer, co
     data_packs_enable(packs, message->urgent_ms * DFS_MILLISECONDS);
 }
 
+static void data_on_frame(struct data_writes *writes, struct data_peer *peer, const struct dfs_incoming *in)
+{
+    if (peer->kind == DATA_PEER_OUT)
+        data_on_fetched(writes->peers, peer, in);
+    else
+        data_on_block_data(writes, peer, in);
+}
+
 #define FROM_IN (1u << DATA_PEER_IN)
 #define FROM_OUT (1u << DATA_PEER_OUT)
 #define FROM_PROBED (1u << DATA_PEER_PROBE)
@@ -56,7 +65,10 @@ static void data_on_packing(struct data_packs *packs, struct data_peer *peer, co
     X(SCRUB, scrub, FROM_META, condition) \
     X(PACKING, packing, FROM_META, store.packs) \
     X(BLOCK_WRITE, block_write, FROM_IN, writes) \
-    X(BLOCK_DATA, block_data, FROM_IN, writes) \
+    X(BLOCK_DATA, frame, FROM_IN | FROM_OUT, writes) \
+    X(BLOCK_END, fetched, FROM_OUT, peers) \
+    X(SHARD_READ, shard_read, FROM_IN, reads) \
+    X(VERIFY_SHARDS, verify_shards, FROM_META, verifies) \
     X(BLOCK_COPY, block_copy, FROM_IN, writes) \
     X(BLOCK_READ, block_read, FROM_IN, reads) \
     X(BLOCK_WRITTEN, block_written, FROM_OUT, peers)
@@ -185,6 +197,11 @@ static void on_block_unreadable(void *owner, const struct dfs_block_id *id)
         (void)data_block_failed(&data->doubts, id, DFS_IO);
 }
 
+static void on_shard_unreadable(void *owner, const struct dfs_block_id *shard, enum dfs_status status)
+{
+    (void)data_block_failed(owner, shard, status);
+}
+
 static void on_store_searched(void *owner)
 {
     struct dfs_data *data = owner;
@@ -225,11 +242,15 @@ struct dfs_data *dfs_data_new(const struct dfs_data_config *config, const struct
     data_control_init(control, server, store, peers);
     data_leave_init(&data->leave, server, store, control);
     data_doubts_init(doubts, server, store, &peers->sending, control);
+    data_decoders_init(&data->decoders, peers, control);
+    data->decoders.unreadable = on_shard_unreadable;
+    data->decoders.owner = doubts;
     data->writes = (struct data_writes){server, store, peers, control, doubts};
-    data->copies = (struct data_copies){server, store, peers, control, doubts};
+    data->copies = (struct data_copies){server, store, peers, control, doubts, &data->decoders};
     data_reads_init(&data->reads, server, store, peers, control, doubts);
     data_removals_init(&data->removals, server, store, control);
     data_verifies_init(&data->verifies, server, store, &peers->sending, control, doubts);
+    data->reads.decoders = data->verifies.decoders = &data->decoders;
     data_scrub_init(&data->scrub, server, store, &peers->sending, doubts);
     data_unsynced_init(&data->unsynced, server, store, &peers->sending, doubts);
     data->condition = (struct data_condition){.control = control, .doubts = doubts, .scrub = &data->scrub};
@@ -261,6 +282,7 @@ void dfs_data_free(struct dfs_data *data)
     data->server.ending = true;
     retire(data);
     data_doubts_close(&data->doubts);
+    data_decoders_close(&data->decoders);
     data_control_close(&data->control);
     data_peers_close(&data->peers);
     data_store_close(&data->store);

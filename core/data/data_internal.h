@@ -5,6 +5,7 @@
  *   store/   what is on the disk
  *   net/     connections, and blocks on their way over them
  *   member/  how the server belongs to the cluster: join, lease, keys, inventory
+ *   shards/  erasure coding
  *   blocks/  requests and orders about blocks: write, read, copy, remove, verify, scrub
  *
  * A part includes and calls only those above it.
@@ -29,6 +30,7 @@ struct dfs_data {
     struct data_peers peers;
     struct data_control control;
     struct data_leave leave;
+    struct data_decoders decoders;
     struct data_doubts doubts;
     struct data_writes writes;
     struct data_reads reads;

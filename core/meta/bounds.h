@@ -81,7 +81,11 @@
       "iteration, and of earlier names that it saves or examines for snapshots.") \
     X(graces, 4096, 1, \
       "Maximum number of blocks that the metadata server adds to the repair queue per event loop iteration, after " \
-      "the waiting time repair_grace has expired.")
+      "the waiting time repair_grace has expired.") \
+    X(conversions, 64, 1, "Maximum number of blocks that are being converted between replicas and shards.") \
+    X(coded_bytes, 400000, 1, \
+      "Minimum length of a block for erasure coding. The shards of a smaller one would cost too much memory, and " \
+      "too many disk operations.")
 
 struct dfs_meta_bounds {
     DFS_META_BOUND_MAP(DFS_BOUND_FIELD)

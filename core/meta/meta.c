@@ -61,6 +61,8 @@
 #include "core/meta/sessions/session_states.h"
 #include "core/meta/snapshots/schedules.h"
 #include "core/meta/snapshots/take.h"
+#include "core/meta/copies/labels.h"
+#include "core/meta/copies/conversions.h"
 
 #include <string.h>
 
@@ -169,6 +171,8 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_unfinished_init(meta);
     meta_trims_init(meta);
     meta_rebalance_init(meta);
+    meta_labels_init(meta);
+    meta_conversions_init(meta);
     meta_members_init(meta);
     meta_hello_init(meta);
     meta_backup_init(meta);
@@ -192,6 +196,8 @@ void dfs_meta_free(struct dfs_meta *meta)
     meta_hello_close(meta);
     meta_members_close(meta);
     meta_nodes_close(meta); /* before the modules that have parts of its records */
+    meta_conversions_close(meta);
+    meta_labels_close(meta);
     meta_rebalance_close(meta);
     meta_trims_close(meta);
     meta_unfinished_close(meta);
@@ -655,6 +661,7 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
         next = dfs_time_min(next, meta_services_step(meta));
         next = dfs_time_min(next, meta_replication_step(meta));
         next = dfs_time_min(next, meta_members_step(meta));
+        next = dfs_time_min(next, meta_labels_step(meta));
         next = dfs_time_min(next, meta_standby_probes_step(meta, &meta->servers->probes));
         meta_following_step(meta);
         next = dfs_time_min(

@@ -23,6 +23,7 @@
 #include "core/meta/state/trees.h"
 #include "core/meta/state/uploads.h"
 #include "core/wire/service.h"
+#include "core/meta/copies/labels.h"
 
 #include <stdio.h>
 
@@ -36,7 +37,7 @@ void dfs_meta_account(const struct dfs_meta *meta, struct dfs_meta_accounting *r
         .uploads_open = meta->uploads->count,
         .removals_waiting = meta->removals->count,
         .blocks_under = meta->repair->under,
-        .blocks = meta->map->blocks.count,
+        .blocks = meta_blockmap_count(meta->map),
         .bytes_of_memory = meta_blockmap_bytes(meta->map) + meta_layouts_bytes(meta->layouts) +
                            meta_trees_bytes(meta->trees) + meta_properties_bytes(meta->properties) +
                            meta_namespace_bytes(meta->ns),
@@ -207,6 +208,12 @@ static void emit_cluster(const struct dfs_meta *meta,
          meta->repair->one_copy);
     emit(ctx, "dfs_meta_blocks_degraded", "Blocks with too few replicas on running, fit servers.",
          meta->repair->census.degraded);
+    emit(ctx, "dfs_meta_coded_blocks", "Blocks that have erasure-coded shards.", meta->map->stripes.count);
+    emit(ctx, "dfs_meta_coded_bytes", "Size of the blocks that have erasure-coded shards.", meta->map->striped_bytes);
+    emit(ctx, "dfs_meta_conversion_waiting_bytes", "Size of the blocks that are to be converted to or from shards.",
+         meta_labels_waiting(meta));
+    emit(ctx, "dfs_meta_converted_bytes_total", "Size of the blocks that were converted to or from shards.",
+         meta->counters.converted_bytes);
     emit(ctx, "dfs_meta_blocks_lost", "Blocks without a live replica.", meta->repair->lost);
     emit(ctx, "dfs_meta_blocks_misplaced", "Blocks whose replicas could be spread over more hosts or zones.",
          meta->repair->census.misplaced);
@@ -231,7 +238,7 @@ static void emit_files(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_files", "File versions, including those in the trash.", meta->ns->versions.count);
     emit(ctx, "dfs_meta_files_in_trash", "Deleted and replaced versions in the trash.",
          meta->ns->trash.count - meta->ns->retained);
-    emit(ctx, "dfs_meta_blocks", "Blocks of completely uploaded files.", meta->map->blocks.count);
+    emit(ctx, "dfs_meta_blocks", "Blocks of completely uploaded files.", meta_blockmap_count(meta->map));
 }
 
 static void emit_nodes(const struct dfs_meta *meta,

@@ -41,6 +41,7 @@
 #include "core/wire/schema/replicas.h"
 #include "core/wire/schema/sessions.h"
 #include "core/wire/schema/status.h"
+#include "core/wire/schema/storage.h"
 #include "core/wire/schema/usage.h"
 
 /* These lists are formatted by hand, because clang-format changes them anew at each run. */
@@ -126,7 +127,7 @@
     MESSAGE(64, INVENTORY, inventory, V1, "A paginated list of the blocks on a data server's disk.") \
     MESSAGE(65, INVENTORY_END, inventory_end, V1, "A data server has listed all its blocks.") \
     MESSAGE(66, BLOCK_EVENTS, block_events, V1, "A data server reports added, removed and corrupt replicas.") \
-    MESSAGE(67, COPY, copy, V1, "The metadata server orders a block to be copied to another data server.") \
+    MESSAGE(67, COPY, copy, BOTH, "The metadata server orders a block to be copied to another data server.") \
     MESSAGE(68, COPY_DONE, copy_done, V1, "A data server reports the outcome of a copy.") \
     MESSAGE(69, REMOVE_BLOCK, remove_block, BOTH, "The metadata server orders replicas to be deleted.") \
     MESSAGE(70, REMOVE_DONE, remove_done, V1, "A data server reports the outcome of each deletion.") \
@@ -396,7 +397,14 @@
     /* Version 9: the streamed journal */ \
     MESSAGE(269, STREAM, stream, V9, "The leader sends journal batches, or a heartbeat, to a standby.") \
     MESSAGE(270, STREAM_ACK, stream_ack, V9, "A standby confirms the leader's epoch, and how much of the journal it has.") \
-    MESSAGE(271, FETCH, fetch, V9, "A standby downloads the leader's newest checkpoint.")
+    MESSAGE(271, FETCH, fetch, V9, "A standby downloads the leader's newest checkpoint.") \
+    MESSAGE(274, SHARD_READ, shard_read, V9, "A data server requests a range of another one's shard.") \
+    EXTENDED(275, COPY_2, COPY, copy, SUBSET, "The metadata server orders a shard or a replica to be computed.") \
+    MESSAGE(276, VERIFY_SHARDS, verify_shards, V9, "The metadata server orders a block to be decoded and hashed.") \
+    MESSAGE(277, SHARD_BAD, shard_bad, V9, "A data server reports a shard that does not match its block.") \
+    REQUEST(278, STORAGE, storage, V9, "An operator lists or changes the storage labels of directories.", \
+            STORAGE_PAGE, INTENT, 0, "storage of") \
+    REPLY(279, STORAGE_PAGE, storage_page, V9, "The storage labels, and the progress of their conversion.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

@@ -31,6 +31,7 @@ struct run_options {
     bool trees;
     bool mounts;
     bool packs;
+    bool erasure;
     uint64_t time_ns;
     uint64_t timeout_ns;
     struct sim_job job;
@@ -161,6 +162,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_TREES(AT(trees)),
     SIM_OPTION_MOUNTS(AT(mounts)),
     SIM_OPTION_PACKS(AT(packs)),
+    SIM_OPTION_ERASURE(AT(erasure)),
     SIM_OPTION_JSON(AT(json), "print the result as a JSON object"),
     SIM_OPTION_TRACE(AT(job.trace_file), ""),
     SIM_OPTION_HTML(AT(job.html_file), ""),
@@ -250,6 +252,7 @@ static int command_run(const struct sim_command *command, const char *program, i
     source.trees = run.trees;
     source.mounts = run.mounts;
     source.packs = run.packs;
+    source.erasure = run.erasure;
     run.job.seconds_max = sim_command_seconds(run.timeout_ns);
     run.job.progress = isatty(STDERR_FILENO) == 1;
     if (!run.seed_given)
@@ -261,9 +264,10 @@ static int command_run(const struct sim_command *command, const char *program, i
 
 const struct sim_command sim_command_run = {
     .name = "run",
-    .line = "run SCENARIO [--seed N] [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] [--s3] "
-            "[--trees] [--mounts] [--packs] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] "
-            "[--twice] [--history FILE] [--record FILE] [--real] [--why]",
+    .line =
+        "run SCENARIO [--seed N] [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] [--s3] "
+        "[--trees] [--mounts] [--packs] [--erasure] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] "
+        "[--twice] [--history FILE] [--record FILE] [--real] [--why]",
     .run = command_run,
     SIM_OPTIONS(options),
     .before = "dfs-sim run SCENARIO [options]         run a scenario file "

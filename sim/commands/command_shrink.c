@@ -20,6 +20,7 @@ struct shrink_options {
     bool trees;
     bool mounts;
     bool packs;
+    bool erasure;
 };
 
 #define AT(member) offsetof(struct shrink_options, shrink.member)
@@ -35,6 +36,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_TREES(offsetof(struct shrink_options, trees)),
     SIM_OPTION_MOUNTS(offsetof(struct shrink_options, mounts)),
     SIM_OPTION_PACKS(offsetof(struct shrink_options, packs)),
+    SIM_OPTION_ERASURE(offsetof(struct shrink_options, erasure)),
     {.name = "output",
      .letter = 'o',
      .argument = "FILE",
@@ -75,6 +77,7 @@ static int command_shrink(const struct sim_command *command, const char *program
     source.trees = wanted.trees;
     source.mounts = wanted.mounts;
     source.packs = wanted.packs;
+    source.erasure = wanted.erasure;
     if (!wanted.seed_given)
         (void)sim_own_seed(&source, &shrink->seed);
     const enum dfs_status status = sim_shrink_run(shrink, &why);
@@ -94,7 +97,7 @@ static int command_shrink(const struct sim_command *command, const char *program
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
     .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--recommended] [--features] [--sealed] "
-            "[--write-behind] [--s3] [--trees] [--mounts] [--packs] [-j N] [--time 50s]",
+            "[--write-behind] [--s3] [--trees] [--mounts] [--packs] [--erasure] [-j N] [--time 50s]",
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"

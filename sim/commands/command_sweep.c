@@ -21,6 +21,7 @@ struct sweep_options {
     bool trees;
     bool mounts;
     bool packs;
+    bool erasure;
     uint64_t timeout_ns;
 };
 
@@ -85,6 +86,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_TREES(offsetof(struct sweep_options, trees)),
     SIM_OPTION_MOUNTS(offsetof(struct sweep_options, mounts)),
     SIM_OPTION_PACKS(offsetof(struct sweep_options, packs)),
+    SIM_OPTION_ERASURE(offsetof(struct sweep_options, erasure)),
     SIM_OPTION_JOBS(AT(workers), SIM_WORKERS_MAX),
     SIM_OPTION_TIME(AT(time_ns), 0, "60s", "start no more seeds"),
     SIM_OPTION_TIMEOUT(offsetof(struct sweep_options, timeout_ns)),
@@ -183,7 +185,8 @@ static int command_sweep(const struct sim_command *command, const char *program,
                                          .s3 = wanted.s3,
                                          .trees = wanted.trees,
                                          .mounts = wanted.mounts,
-                                         .packs = wanted.packs};
+                                         .packs = wanted.packs,
+                                         .erasure = wanted.erasure};
     wanted.sweep.seconds_max = sim_command_seconds(wanted.timeout_ns);
     wanted.sweep.sources = sources;
     wanted.sweep.sources_count = given > 0 ? given : 1;
@@ -198,8 +201,9 @@ static int command_sweep(const struct sim_command *command, const char *program,
 
 const struct sim_command sim_command_sweep = {
     .name = "sweep",
-    .line = "sweep [SCENARIO...] --seeds A..B [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] "
-            "[--s3] [--trees] [--mounts] [--packs] [-j N] [--time 60s] [--first] [--shard I/N] [--json] [--junit FILE]",
+    .line =
+        "sweep [SCENARIO...] --seeds A..B [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] "
+        "[--s3] [--trees] [--mounts] [--packs] [--erasure] [-j N] [--time 60s] [--first] [--shard I/N] [--json] [--junit FILE]",
     .run = command_sweep,
     SIM_OPTIONS(options),
     .before = "dfs-sim sweep [SCENARIO...] --seeds A..B [options]\n\n"

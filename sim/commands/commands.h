@@ -74,6 +74,12 @@
         .help = "the swarm generates only clusters with S3 gateways, and mounts that use the same paths" \
     }
 
+#define SIM_OPTION_ERASURE(at) \
+    { \
+        .name = "erasure", .type = SIM_OPTION_FLAG, .offset = (at), \
+        .help = "the swarm generates only clusters that convert their blocks to shards" \
+    }
+
 #define SIM_OPTION_PACKS(at) \
     { \
         .name = "packs", .type = SIM_OPTION_FLAG, .offset = (at), \

@@ -49,11 +49,11 @@ void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WOR
 
     if (source->metadata > 0)
         (void)snprintf(metadata, sizeof metadata, " --metadata %u", (uint8_t)source->metadata);
-    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s%s%s%s%s%s", metadata,
+    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s%s%s%s%s%s%s", metadata,
                    source->recommended ? " --recommended" : "", source->features ? " --features" : "",
                    source->sealed ? " --sealed" : "", source->write_behind ? " --write-behind" : "",
                    source->s3 ? " --s3" : "", source->trees ? " --trees" : "", source->mounts ? " --mounts" : "",
-                   source->packs ? " --packs" : "");
+                   source->packs ? " --packs" : "", source->erasure ? " --erasure" : "");
 }
 
 /* Names a scenario after its file: "sim/scenarios/crash-one-node.json" gives "crash-one-node". */
@@ -73,7 +73,7 @@ static bool has_wanted(const struct sim_source *source, const struct sim_scenari
         return false;
     return (!source->features || scenario->cluster.features) && (!source->s3 || scenario->s3.gateways > 0) &&
            (!source->trees || scenario->trees.runs > 0) && (!source->mounts || sim_scenario_mounts(scenario) > 0) &&
-           (!source->packs || scenario->cluster.packs) &&
+           (!source->packs || scenario->cluster.packs) && (!source->erasure || scenario->cluster.erasure) &&
            (!(source->write_behind || source->s3) || sim_scenario_mounts(scenario) > 0);
 }
 

@@ -23,6 +23,7 @@ struct sim_source {
     bool s3;           /* every seed of the swarm has gateways and mounts (--s3) */
     bool trees;        /* every seed of the swarm runs tree commands (--trees) */
     bool mounts;       /* every seed of the swarm has mounts (--mounts) */
+    bool erasure;      /* every seed of the swarm converts blocks to shards (--erasure) */
     bool packs;        /* every seed of the swarm has that feature (--packs) */
 };
 

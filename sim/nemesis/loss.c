@@ -3,6 +3,7 @@
 #include "sim/nemesis/nemesis_internal.h"
 #include "sim/world/settings.h"
 #include "sim/world/exemptions.h"
+#include "sim/replicas/shards.h"
 
 #include <string.h>
 
@@ -31,6 +32,15 @@ static enum sim_loss loss_of_block(struct sim_run *run, const struct sim_block *
 
         if (sim_copies_has(run, data, block))
             loss = is_within_reach(run, data, lately) ? SIM_LOSS_NONE : SIM_LOSS_REACH;
+    }
+    if (loss != SIM_LOSS_NONE && sim_shards_on(run, block, NULL) >= DFS_SHARDS_NEEDED) {
+        struct sim_host_set reached = {{0}};
+
+        for (uint32_t data = 0; data < run->cluster->options.data; data++) {
+            if (is_within_reach(run, data, lately))
+                sim_host_set_add(&reached, 2 + data);
+        }
+        loss = sim_shards_on(run, block, &reached) >= DFS_SHARDS_NEEDED ? SIM_LOSS_NONE : SIM_LOSS_REACH;
     }
     return loss;
 }

@@ -65,6 +65,14 @@ static void send_setting(struct sim_control *control, const struct sim_changes *
     send_command(control, DFS_CLIENT_SET_SETTING, &set, sizeof set);
 }
 
+static void send_label(struct sim_control *control, enum dfs_label label)
+{
+    const struct dfs_m_storage set = {
+        .action = DFS_STORAGE_SET, .path = dfs_text_of(""), .label = (uint8_t)label, .is_confirmed = 1};
+
+    send_command(control, DFS_CLIENT_STORAGE, &set, sizeof set);
+}
+
 static void send_replication(struct sim_control *control, uint32_t replicas)
 {
     struct sim_cluster *cluster = control->run->cluster;
@@ -206,6 +214,8 @@ static void send_next(void *arg, struct sim_world *world)
         send_setting(control, &fault->stored, order->item);
     else if (fault->kind == SIM_FAULT_REPLICATION)
         send_replication(control, (uint32_t)fault->replicas);
+    else if (fault->kind == SIM_FAULT_STORAGE)
+        send_label(control, (enum dfs_label)fault->label);
     else if (fault->kind == SIM_FAULT_HAND_OVER)
         send_hand_over(control, sim_host_peer(sim_run_host(control->run, order->item))->node);
     else if (control->has_hosts)
@@ -228,7 +238,8 @@ static void take_hosts(struct sim_control *control, const struct dfs_m_hosts_don
 
 static bool is_refusal(enum dfs_status status)
 {
-    return status == DFS_REFUSED || status == DFS_NOT_FOUND || status == DFS_BAD_REQUEST || status == DFS_NOT_A_FOLDER;
+    return status == DFS_REFUSED || status == DFS_NOT_FOUND || status == DFS_BAD_REQUEST ||
+           status == DFS_NOT_A_FOLDER || status == DFS_NOT_ENOUGH_NODES;
 }
 
 static void on_answer(void *arg, uint64_t code, const void *answer)
@@ -315,7 +326,7 @@ void sim_injection_set(struct sim_injection *injection)
         enqueue(injection, i);
 }
 
-void sim_injection_replication(struct sim_injection *injection)
+void sim_injection_command(struct sim_injection *injection)
 {
     enqueue(injection, 0);
 }

@@ -14,6 +14,7 @@ static const char *const nothing[SIM_FAULT_COUNT] = {
     [SIM_FAULT_CLONE_MOUNT] = "the client had no mount with a session",
     [SIM_FAULT_PROMOTE] = "the host was down",
     [SIM_FAULT_SET] = "the command did not succeed",
+    [SIM_FAULT_STORAGE] = "the command did not succeed",
     [SIM_FAULT_REPLICATION] = "the command did not succeed",
     [SIM_FAULT_QUOTA] = "the command did not succeed",
     [SIM_FAULT_HAND_OVER] = "the command did not succeed",

@@ -198,7 +198,7 @@ void sim_injection_configure(struct sim_injection *injection, uint32_t number, s
 
 /* nemesis_control.c */
 void sim_injection_set(struct sim_injection *injection);
-void sim_injection_replication(struct sim_injection *injection);
+void sim_injection_command(struct sim_injection *injection);
 void sim_injection_quota(struct sim_injection *injection);
 void sim_injection_quota_end(struct sim_injection *injection);
 void sim_injection_control_hosts(struct sim_injection *injection);

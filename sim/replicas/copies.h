@@ -11,6 +11,7 @@
 #include "sim/history/history.h"
 #include "sim/replicas/risk.h"
 #include "sim/world/state.h"
+#include "core/base/shard.h"
 
 /* A block has room for this many holders in its own struct. That is usually more than `replication`. */
 #define SIM_HOLDERS_OWN 4
@@ -47,6 +48,8 @@ struct sim_block {
     /* Composed versions that have it, beside the one that it was uploaded for. NULL: none. */
     struct sim_sharer *sharers;
     struct sim_risk risk;
+    struct sim_stripe *stripe; /* of a block that has had shards (shards.h); owned */
+    struct sim_block *whole;   /* of a shard: its block */
 };
 
 struct sim_sharer {
@@ -151,6 +154,8 @@ const struct sim_block *sim_copies_block(const struct sim_copies *copies, const 
  * last. Returns how many. */
 uint32_t sim_copies_active(struct sim_run *run, struct sim_host_set *ret_set);
 
+/* Whether the data server was in MAINTENANCE at the last call of that. */
+bool sim_copies_is_maintained(const struct sim_run *run, uint32_t data);
 /* The host with this data server's identity. The fault `impersonate` may have given it to another host. */
 struct sim_host *sim_copies_host(const struct sim_run *run, uint32_t data);
 
@@ -179,6 +184,11 @@ struct sim_copies_left {
  * the server never reported that it has the block. */
 bool sim_copies_removed(struct sim_run *run, uint32_t data, const struct sim_disk *disk, const struct sim_block *block,
                         struct sim_copies_left *ret_left);
+
+/* The same figures for all copies of a block or shard. Only `members`, `just_lost` and `anywhere` are set. Those two
+ * kinds of holder are added to `holders`, by index. */
+struct sim_copies_left sim_copies_standing(struct sim_run *run, const struct sim_block *block,
+                                           struct sim_host_set *holders);
 
 /* Whether the disk has the block as a file that is still being written. Then the old file was removed to make room for
  * the new one. Reads all names of the disk. */
@@ -244,6 +254,7 @@ struct sim_block_copies {
     uint32_t good;       /* copies on active servers */
     uint32_t maintained; /* on servers in MAINTENANCE */
     uint32_t anywhere;   /* on disks of any running server */
+    uint32_t shards;     /* different ones on active servers */
     uint64_t places;     /* the good copies, bits by place in `holders` */
 };
 

@@ -5,6 +5,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "sim/replicas/shards.h"
+#include "core/base/minmax.h"
 
 #include <string.h>
 
@@ -77,6 +79,7 @@ static void count_copies(struct sim_run *run, struct sim_block *block, const str
                          struct sim_block_copies *ret_copies)
 {
     memset(ret_copies, 0, sizeof *ret_copies);
+    ret_copies->shards = sim_shards_on(run, block, active);
     for (uint32_t i = 0; i < block->holders_count; i++) {
         const uint32_t data = block->holders[i].data;
         const bool is_active = sim_host_set_has(active, 2 + data);
@@ -124,6 +127,30 @@ static uint32_t count_unread(struct sim_run *run, const struct sim_block *block,
     return count;
 }
 
+/* The different shards of a block: on active servers or those in maintenance; also with damage that nobody has read yet;
+ * and on any server that runs. */
+struct shard_counts {
+    uint32_t maintained;
+    uint32_t unread;
+    uint32_t anywhere;
+};
+
+static struct shard_counts count_shards(struct sim_run *run, const struct sim_block *block,
+                                        const struct sim_host_set *active)
+{
+    struct shard_counts counts = {0};
+
+    for (uint32_t i = 0; block->stripe != NULL && i < DFS_SHARDS; i++) {
+        struct sim_block_copies copies;
+
+        count_copies(run, block->stripe->shards[i], active, &copies);
+        counts.maintained += copies.good + copies.maintained > 0;
+        counts.unread += copies.good + copies.maintained + count_unread(run, block->stripe->shards[i], active) > 0;
+        counts.anywhere += copies.anywhere > 0;
+    }
+    return counts;
+}
+
 static void look_at_block(struct sim_run *run, const struct sim_version *version, struct sim_block *block,
                           const struct sim_host_set *active, uint32_t wanted_max, struct sim_copies_count *count)
 {
@@ -134,16 +161,26 @@ static void look_at_block(struct sim_run *run, const struct sim_version *version
 
     count_copies(run, block, active, &copies);
     count->blocks++;
-    if (copies.good >= wanted) {
+    /* No server gets two shards, and fewer than four are of no use. */
+    const uint32_t shards_wanted = wanted > sim_shards_as_replicas(DFS_SHARDS)
+                                       ? UINT32_MAX
+                                       : (uint32_t)dfs_max(dfs_min(DFS_SHARDS, wanted_max), DFS_SHARDS_NEEDED);
+
+    if (copies.good >= wanted || copies.shards >= shards_wanted) {
         count->whole++;
         return;
     }
+    const struct shard_counts shards = count_shards(run, block, active);
+    const bool is_drain_stuck =
+        shards.anywhere > copies.shards && shards.anywhere >= DFS_SHARDS_NEEDED && !sim_shards_fit_on(run, active);
+
     count->under++;
-    if (copies.anywhere == 0)
+    if (copies.anywhere == 0 && shards.anywhere < DFS_SHARDS_NEEDED)
         count->lost++;
-    else if (copies.good + copies.maintained >= wanted)
+    else if (copies.good + copies.maintained >= wanted || shards.maintained >= shards_wanted || is_drain_stuck)
         count->waiting++;
-    else if (copies.good + copies.maintained + count_unread(run, block, active) >= wanted)
+    else if (copies.good + copies.maintained + count_unread(run, block, active) >= wanted ||
+             shards.unread >= shards_wanted)
         count->unread++;
     else
         is_missing = true;

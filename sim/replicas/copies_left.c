@@ -6,6 +6,7 @@
 #include "core/data/store/probe.h"
 #include "sim/world/settings.h"
 #include "sim/replicas/packed.h"
+#include "sim/replicas/shards.h"
 
 #include <string.h>
 
@@ -155,11 +156,48 @@ static bool is_just_lost(struct sim_run *run, const struct sim_block *block, uin
     return (is_torn || is_taken) && !sim_copies_has(run, data, block);
 }
 
-bool sim_copies_removed(struct sim_run *run, uint32_t data, const struct sim_disk *disk, const struct sim_block *block,
-                        struct sim_copies_left *ret_left)
+/* Counts the copies on all servers but `data`. */
+static void count_others(struct sim_run *run, uint32_t data, const struct sim_block *block,
+                         struct sim_copies_left *ret_left, struct sim_host_set *holders)
 {
     const dfs_duration_ns good_faith =
         GOOD_FAITH_INTERVALS * (dfs_duration_ns)run->cluster->options.settings.heartbeat_interval_ns;
+
+    for (uint32_t i = 0; i < block->holders_count; i++) {
+        const uint32_t other = block->holders[i].data;
+        const struct sim_disk *its = sim_host_disk(run->copies->hosts[other]);
+        const struct sim_file *file = other == data ? NULL : sim_block_file(its, SIM_NOW, block);
+
+        if (other != data && is_just_lost(run, block, i, good_faith)) {
+            ret_left->just_lost++;
+            ret_left->anywhere++;
+            sim_host_set_add(holders, other);
+            continue;
+        }
+        if (file == NULL)
+            continue;
+        const dfs_time_ns since = lost_since(run, other, its, block, file);
+
+        ret_left->members += since == DFS_NEVER;
+        ret_left->just_lost += since != DFS_NEVER && since > 0 && sim_world_now(run->world) < since + good_faith;
+        if (since > 0 && sim_world_now(run->world) < dfs_time_add(since, good_faith))
+            sim_host_set_add(holders, other);
+        ret_left->anywhere += sim_copies_has(run, other, block);
+    }
+}
+
+struct sim_copies_left sim_copies_standing(struct sim_run *run, const struct sim_block *block,
+                                           struct sim_host_set *holders)
+{
+    struct sim_copies_left left = {.members = 0};
+
+    count_others(run, UINT32_MAX, block, &left, holders);
+    return left;
+}
+
+bool sim_copies_removed(struct sim_run *run, uint32_t data, const struct sim_disk *disk, const struct sim_block *block,
+                        struct sim_copies_left *ret_left)
+{
     const uint32_t place = place_of(block, data);
     const struct sim_file *removed = sim_block_file(disk, SIM_DURABLE, block);
 
@@ -170,28 +208,11 @@ bool sim_copies_removed(struct sim_run *run, uint32_t data, const struct sim_dis
         .was_good = removed == NULL || sim_block_is_file(run->copies, block, removed),
         .was_corrupt = (block->corrupt >> place & 1) != 0,
     };
-    for (uint32_t i = 0; i < block->holders_count; i++) {
-        const uint32_t other = block->holders[i].data;
-        const struct sim_disk *its = sim_host_disk(run->copies->hosts[other]);
-        const struct sim_file *file = other == data ? NULL : sim_block_file(its, SIM_NOW, block);
-
-        if (other != data && is_just_lost(run, block, i, good_faith)) {
-            ret_left->just_lost++;
-            ret_left->anywhere++;
-            continue;
-        }
-        if (file == NULL)
-            continue;
-        const dfs_time_ns since = lost_since(run, other, its, block, file);
-
-        ret_left->members += since == DFS_NEVER;
-        ret_left->just_lost += since != DFS_NEVER && since > 0 && sim_world_now(run->world) < since + good_faith;
-        ret_left->anywhere += sim_copies_has(run, other, block);
-    }
+    count_others(run, data, block, ret_left, &(struct sim_host_set){{0}});
     return true;
 }
 
-bool sim_copies_was_taken(struct sim_run *run, const struct sim_block *block)
+static bool was_one_taken(struct sim_run *run, const struct sim_block *block)
 {
     if (block->taken != 0 || block->is_forged)
         return true;
@@ -208,4 +229,13 @@ bool sim_copies_was_taken(struct sim_run *run, const struct sim_block *block)
             return true;
     }
     return false;
+}
+
+bool sim_copies_was_taken(struct sim_run *run, const struct sim_block *block)
+{
+    for (uint32_t i = 0; block->stripe != NULL && i < DFS_SHARDS; i++) {
+        if (was_one_taken(run, block->stripe->shards[i]))
+            return true;
+    }
+    return was_one_taken(run, block);
 }

@@ -233,6 +233,7 @@ static void sharers_free(struct sim_block *block)
 void sim_records_close(struct sim_copies *copies)
 {
     for (size_t i = 0; i < copies->blocks_count; i++) {
+        dfs_free(copies->blocks[i]->stripe);
         holders_free(copies->blocks[i]);
         sharers_free(copies->blocks[i]);
         dfs_free(copies->blocks[i]);
@@ -241,6 +242,7 @@ void sim_records_close(struct sim_copies *copies)
         struct sim_copies_about *about = sim_about_part(copies->files->all[i], copies->part);
 
         version_close(&about->version);
+        dfs_free(about->block.stripe);
         holders_free(&about->block);
         sharers_free(&about->block);
     }

@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "sim/replicas/packed.h"
+#include "sim/replicas/shards.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -25,6 +26,7 @@ static void holder_add(struct sim_copies *copies, const struct dfs_block_id *id,
 {
     struct sim_block *block = sim_block_of(copies, id);
 
+    sim_shards_link(copies, block);
     if (block->sharers != NULL && sim_copies_owner(copies->run, id, sim_copies_are_kept) == NULL)
         block->is_late = true;
     for (uint32_t i = 0; i < block->holders_count; i++) {
@@ -87,13 +89,15 @@ static void holder_gone(struct sim_copies *copies, const struct dfs_block_id *id
 
     if (block == NULL)
         return;
-    if (block->live == 0 && block->risk.live && !is_kept(copies, block))
-        sim_risk_live(copies->risks, block, false, sim_world_now(copies->run->world));
+    struct sim_block *whole = block->whole != NULL ? block->whole : block;
+
+    if (whole->live == 0 && whole->risk.live && !is_kept(copies, whole))
+        sim_risk_live(copies->risks, whole, false, sim_world_now(copies->run->world));
     if (block->risk.live && sim_cluster_meta(copies->run->cluster) != NULL)
         sim_commits_note_wanted(copies, block); /* the replica may be surplus since a moment ago */
     sim_risk_copy_gone(copies->risks, block, data, sim_world_now(copies->run->world));
     if (block->holding == 0)
-        block->gone_at = sim_world_now(copies->run->world);
+        whole->gone_at = sim_world_now(copies->run->world);
 }
 
 /* Blocks are at risk from the moment that a server or its disk fails, whether or not anyone has noticed. */
@@ -380,6 +384,11 @@ uint32_t sim_copies_active(struct sim_run *run, struct sim_host_set *ret_set)
             sim_host_set_remove(ret_set, 2 + i);
     }
     return count;
+}
+
+bool sim_copies_is_maintained(const struct sim_run *run, uint32_t data)
+{
+    return sim_host_set_has(&run->copies->maintained, 2 + data);
 }
 
 struct sim_host *sim_copies_host(const struct sim_run *run, uint32_t data)

@@ -2,6 +2,8 @@
 
 #include "core/base/mem.h"
 #include "sim/replicas/copies.h"
+#include "sim/replicas/shards.h"
+#include "core/base/minmax.h"
 
 struct server {
     bool up;
@@ -50,15 +52,26 @@ static void span(bool now_so, bool *was_so, dfs_time_ns *since, dfs_time_ns now,
     *since = dfs_time_max(*since, now); /* a loss that is reported late counts from the block's last change at most */
 }
 
-static void count(struct sim_risks *risks, struct sim_block *block, dfs_time_ns now)
+static uint32_t count_intact(const struct sim_risks *risks, const struct sim_block *block)
+{
+    uint32_t intact = block->risk.copies;
+
+    for (uint64_t rest = block->risk.damaged; rest != 0; rest &= rest - 1)
+        intact -= risks->servers[block->holders[__builtin_ctzll(rest)].data].up;
+    return intact;
+}
+
+static void count_one(struct sim_risks *risks, struct sim_block *block, dfs_time_ns now)
 {
     struct sim_risk *risk = &block->risk;
     struct sim_risk_figures *figures = &risks->figures;
     const uint32_t wanted = risk->wanted != 0 ? risk->wanted : risks->wanted;
-    uint32_t intact = risk->copies;
+    uint32_t shards = 0;
 
-    for (uint64_t rest = risk->damaged; rest != 0; rest &= rest - 1)
-        intact -= risks->servers[block->holders[__builtin_ctzll(rest)].data].up;
+    for (uint32_t i = 0; block->stripe != NULL && i < DFS_SHARDS; i++)
+        shards += count_intact(risks, block->stripe->shards[i]) > 0;
+    const uint32_t intact = (uint32_t)dfs_max(count_intact(risks, block), sim_shards_as_replicas(shards));
+
     if (!risk->is_over && risk->copies > wanted)
         risk->over_since = now;
     risk->is_over = risk->copies > wanted;
@@ -66,6 +79,13 @@ static void count(struct sim_risks *risks, struct sim_block *block, dfs_time_ns 
          &figures->under_longest_ns);
     span(risk->live && intact <= 1 && wanted > 1, &risk->is_one, &risk->one_since, now, &figures->one_ns,
          &figures->one_longest_ns);
+}
+
+static void count(struct sim_risks *risks, struct sim_block *block, dfs_time_ns now)
+{
+    count_one(risks, block, now);
+    if (block->whole != NULL)
+        count_one(risks, block->whole, now);
 }
 
 /* block->holding has bits by place in block->holders. Later places are not counted. */
@@ -210,10 +230,11 @@ static void survey_block(void *arg, const struct sim_version *version, const str
 {
     struct survey *survey = arg;
     const uint32_t wanted = sim_copies_wanted(survey->run, &block->id);
+    const uint32_t intact = (uint32_t)dfs_max(copies->good, sim_shards_as_replicas(copies->shards));
 
     (void)version;
-    if (copies->good < wanted && (survey->found.blocks++ == 0 || copies->good < survey->found.intact)) {
-        survey->found.intact = copies->good;
+    if (intact < wanted && (survey->found.blocks++ == 0 || intact < survey->found.intact)) {
+        survey->found.intact = intact;
         survey->found.wanted = wanted;
     }
 }

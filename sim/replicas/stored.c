@@ -11,6 +11,7 @@
 #include "core/meta/state/trees.h"
 #include "sim/replicas/copies_internal.h"
 #include "sim/replicas/packed.h"
+#include "sim/replicas/shards.h"
 
 #include <string.h>
 
@@ -35,18 +36,8 @@ static bool read_slice(struct sim_run *run, const struct dfs_meta *meta, const s
                        struct dfs_w_slice slice, uint8_t *ret_bytes)
 {
     uint8_t *bytes = dfs_alloc(block->length_bytes + 1);
-    char name[DFS_FILE_NAME_BYTES_MAX];
-    bool is_read = false;
+    const bool is_read = sim_block_read(run, block, bytes) && unseal(meta, block, bytes);
 
-    dfs_block_name(&block->id, name);
-    for (uint32_t i = 0; i < block->holders_count && !is_read; i++) {
-        const struct sim_disk *disk = sim_host_disk(sim_copies_host(run, block->holders[i].data));
-        const struct sim_file *file = sim_store_find(disk, SIM_NOW, name);
-
-        is_read = file != NULL && sim_block_is_file(run->copies, block, file) &&
-                  sim_file_read(file, SIM_NOW, 0, bytes, block->length_bytes) == block->length_bytes &&
-                  unseal(meta, block, bytes);
-    }
     if (is_read) {
         DFS_ASSERT(slice.skip + slice.length <= block->length_bytes);
         memcpy(ret_bytes + slice.offset, bytes + slice.skip, slice.length);

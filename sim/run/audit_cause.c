@@ -3,6 +3,7 @@
 
 #include "sim/nemesis/loss.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/replicas/shards.h"
 
 #include <stdio.h>
 
@@ -56,6 +57,10 @@ static bool suspect_holders(struct sim_run *run, const struct sim_version *versi
 
         for (uint32_t k = 0; block != NULL && k < block->holders_count; k++)
             sim_host_set_add(&search->suspects, 2 + block->holders[k].data);
+        for (uint32_t n = 0; block != NULL && block->stripe != NULL && n < DFS_SHARDS; n++) {
+            for (uint32_t k = 0; k < block->stripe->shards[n]->holders_count; k++)
+                sim_host_set_add(&search->suspects, 2 + block->stripe->shards[n]->holders[k].data);
+        }
     }
     search->is_destroyed = loss == SIM_LOSS_GONE;
     return loss != SIM_LOSS_NONE && sim_loss_of_version_is_by_faults(run, version);

@@ -11,6 +11,7 @@
 #include "sim/nemesis/serving.h"
 #include "sim/operator/console.h"
 #include "sim/world/exemptions.h"
+#include "sim/replicas/shards.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -226,7 +227,7 @@ static bool is_served(const struct judging *judging, const struct sim_block *blo
         if (sim_host_set_has(&judging->serving, 2 + data) && sim_copies_has(judging->run, data, block))
             return true;
     }
-    return false;
+    return sim_shards_on(judging->run, block, &judging->serving) >= DFS_SHARDS_NEEDED;
 }
 
 /* Reading all preloaded files would take too long, so the disks decide. */

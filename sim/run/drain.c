@@ -3,6 +3,7 @@
 #include "core/meta/nodes/table.h"
 #include "sim/nemesis/serving.h"
 #include "sim/replicas/copies.h"
+#include "sim/replicas/shards.h"
 
 static bool is_ordered(const struct sim_run *run, uint32_t data)
 {
@@ -17,17 +18,24 @@ static void count_block(struct sim_run *run, uint32_t data, const struct sim_hos
                         const struct sim_block *block, struct sim_drain *drain)
 {
     bool is_holder = false;
+    bool has_shard = false;
     uint32_t replicas = 0;
 
     for (uint32_t i = 0; i < block->holders_count; i++)
         is_holder |= block->holders[i].data == data;
-    for (uint32_t i = 0; i < block->holders_count && is_holder; i++) {
+    for (uint32_t i = 0; i < block->holders_count && (is_holder || block->stripe != NULL); i++) {
         const uint32_t other = block->holders[i].data;
 
         replicas += other != data && sim_host_set_has(staying, 2 + other) && sim_copies_has(run, other, block);
     }
-    drain->blocks += is_holder;
-    drain->pending += is_holder && replicas < sim_copies_wanted(run, &block->id);
+    for (uint32_t i = 0; block->stripe != NULL && i < DFS_SHARDS; i++)
+        has_shard |= sim_copies_has(run, data, block->stripe->shards[i]);
+    struct sim_host_set others = *staying;
+
+    sim_host_set_remove(&others, 2 + data);
+    drain->blocks += is_holder || has_shard;
+    drain->pending += (is_holder || has_shard) && replicas < sim_copies_wanted(run, &block->id) &&
+                      sim_shards_on(run, block, &others) < DFS_SHARDS;
 }
 
 struct sim_drain sim_drain_measure(struct sim_run *run, uint32_t data, bool counts_all)

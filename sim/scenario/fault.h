@@ -107,7 +107,8 @@ int sim_trigger_log_verb(int operation);
     X(REPLICATION, "replication", false) \
     X(QUOTA, "quota", false) \
     X(REPLACE_MOUNT, "replace_mount", false) \
-    X(CLONE_MOUNT, "clone_mount", false)
+    X(CLONE_MOUNT, "clone_mount", false) \
+    X(STORAGE, "storage", false)
 
 enum sim_fault_kind {
 #define X(name, text, drawn) SIM_FAULT_##name,
@@ -231,6 +232,8 @@ struct sim_repeat {
     bool until_seen;
 };
 
+#define SIM_LABEL_WORDS "unset|coded|replicated" /* in the order of enum dfs_label */
+
 struct sim_fault {
     enum sim_fault_kind kind;
     uint32_t line;  /* line of the file; 0: a program made it */
@@ -267,6 +270,7 @@ struct sim_fault {
     bool now;                          /* ROTATE_KEYS: the old keys end at once */
     bool rejected;                     /* REPLACE_MOUNT */
     bool inodes;                       /* DISK_FULL */
+    int label;                         /* STORAGE: enum dfs_label */
     int64_t replicas;                  /* REPLICATION */
     int64_t blocks;                    /* BIT_ROT */
     bool checksums;                    /* BIT_ROT: they change, too */

@@ -431,6 +431,11 @@ static const struct dfs_conf_key cluster_rows[] = {
      .offset = AT(acls),
      .default_text = "false",
      .help = "Add the feature acls to `features`, which all mounts then use."},
+    {.name = "erasure",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(erasure),
+     .default_text = "false",
+     .help = "Add the feature erasure to `features`. The fault `storage` then has blocks converted."},
     {.name = "packs",
      .type = DFS_KEY_FLAG,
      .offset = AT(packs),
@@ -943,12 +948,13 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
         scenario->cluster.features = true;
     if (sim_recommended_settle(reader, cluster, scenario) != DFS_OK)
         return DFS_BAD_CONFIG;
-    if ((scenario->cluster.packs || scenario->cluster.acls || scenario->cluster.stream) &&
+    if ((scenario->cluster.packs || scenario->cluster.acls || scenario->cluster.stream || scenario->cluster.erasure) &&
         !scenario->cluster.features && scenario->admin.features_ns == 0)
         return dfs_key_refuse(reader, cluster, "\"%s\" needs the other features; set \"features\" to true",
-                              scenario->cluster.packs  ? "packs"
-                              : scenario->cluster.acls ? "acls"
-                                                       : "stream");
+                              scenario->cluster.packs     ? "packs"
+                              : scenario->cluster.erasure ? "erasure"
+                              : scenario->cluster.acls    ? "acls"
+                                                          : "stream");
     if (!has_cluster)
         scenario->cluster.settings.scrypt_n = SCRYPT_N_IN_SCENARIOS;
     if (check_tokens(reader, object, scenario) != DFS_OK && !dfs_key_keep(reader))

@@ -252,6 +252,7 @@ struct sim_cluster_words {
     bool acls;
     bool stream;
     bool stream_pair;
+    bool erasure;
     bool packs; /* see sim_scenario_has_packs */
     bool one_address;
     bool colocated;

@@ -61,7 +61,8 @@ static bool is_momentary(enum sim_fault_kind kind)
            kind == SIM_FAULT_ROTATE_KEYS || kind == SIM_FAULT_IMPERSONATE || kind == SIM_FAULT_RANDOM ||
            kind == SIM_FAULT_UNDRAIN || kind == SIM_FAULT_REBALANCE || kind == SIM_FAULT_PROMOTE ||
            kind == SIM_FAULT_SET || kind == SIM_FAULT_HAND_OVER || kind == SIM_FAULT_CONTROL_HOSTS ||
-           kind == SIM_FAULT_ADD_SECRET || kind == SIM_FAULT_REPLICATION || sim_fault_is_harmless(kind);
+           kind == SIM_FAULT_ADD_SECRET || kind == SIM_FAULT_REPLICATION || kind == SIM_FAULT_STORAGE ||
+           sim_fault_is_harmless(kind);
 }
 
 /* A fault of single hosts that is over some time. */

@@ -795,6 +795,8 @@ static const struct dfs_conf_key rows[] = {
          .help = "An operator runs `dfs config set` for each setting, or `dfs config unset` if its value is null."),
     KIND(REPLICATION, "replication", DFS_KEY_COUNT, .offset = AT(replicas), .min = 1, .max = DFS_REPLICAS_MAX,
          .help = "An operator gives all existing files this many replicas, with `dfs replication set N / -r`."),
+    KIND(STORAGE, "storage", DFS_KEY_CHOICE, .offset = AT(label), .words = SIM_LABEL_WORDS,
+         .help = "An operator runs `dfs storage set / LABEL --yes`, or `dfs storage unset /`. It needs `erasure`."),
     KIND(QUOTA, "quota", DFS_KEY_OBJECT, .offset = 0, .table = &quota_table,
          .help = "An operator runs `dfs quota set`, and `dfs quota unset` when the fault ends."),
     KIND(HAND_OVER, "hand_over", DFS_KEY_CUSTOM, OF_HOSTS,

@@ -155,6 +155,7 @@ uint32_t sim_scenario_features(const struct sim_scenario *scenario)
     return DFS_FEATURES_DEFAULT | (scenario->cluster.acls ? DFS_FEATURE_ACLS : 0) |
            (sim_scenario_has_packs(scenario) ? DFS_FEATURE_PACKS : 0) |
            (scenario->cluster.recommended || scenario->cluster.stream ? DFS_FEATURE_FORMAT_8 : 0) |
+           (scenario->cluster.erasure ? DFS_FEATURE_ERASURE | DFS_FEATURE_FORMAT_8 : 0) |
            (scenario->cluster.stream ? DFS_FEATURE_STREAM : 0) |
            (scenario->cluster.stream && scenario->cluster.stream_pair ? DFS_FEATURE_STREAM_PAIR : 0);
 }

@@ -232,6 +232,10 @@ static json_t *kind_json(const struct sim_fault *fault, const struct sim_fault *
         return fault->now ? json_string("now") : json_true();
     case SIM_FAULT_SET:
         return changes_json(&fault->stored);
+    case SIM_FAULT_STORAGE:
+        return json_string(fault->label == DFS_LABEL_CODED  ? "coded"
+                           : fault->label == DFS_LABEL_NONE ? "unset"
+                                                            : "replicated");
     case SIM_FAULT_REPLICATION:
         return json_integer(fault->replicas);
     case SIM_FAULT_REBALANCE:

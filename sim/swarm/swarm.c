@@ -14,6 +14,7 @@
 #include "sim/swarm/swarm_s3.h"
 #include "sim/swarm/swarm_packs.h"
 #include "sim/swarm/swarm_stream.h"
+#include "sim/swarm/swarm_erasure.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -178,7 +179,7 @@ static void cluster(struct swarm *swarm)
     swarm->interval_ns = settings->heartbeat_interval_ns;
     swarm->recovery_ns = 3 * swarm->interval_ns + settings->repair_grace_ns + S(3);
     swarm->data = (uint32_t)words->data;
-    swarm->replication = (uint32_t)words->replication;
+    swarm->replication = swarm->width = (uint32_t)words->replication;
 }
 
 /* An upload that is acknowledged by a quorum may have no other replicas yet. */
@@ -366,7 +367,9 @@ static void broad(struct swarm *swarm)
     if (admin->lifecycle == 0)
         admin->lifecycle_acls = 0;
     workload(swarm);
-    if (sim_swarm_disputes(swarm) || sim_swarm_power_cuts(swarm)) {
+    const bool has_shards = sim_swarm_erasure(swarm);
+
+    if ((!has_shards && sim_swarm_disputes(swarm)) || sim_swarm_power_cuts(swarm)) {
         unlike_hosts(swarm);
         return;
     }
@@ -377,14 +380,15 @@ static void broad(struct swarm *swarm)
     }
     if (swarm->beyond)
         sim_swarm_faults_beyond(swarm);
-    else if (!sim_swarm_forged(swarm) && !sim_swarm_partial(swarm) && !sim_swarm_obstructed(swarm))
+    else if ((has_shards || !sim_swarm_forged(swarm)) && !sim_swarm_partial(swarm) && !sim_swarm_obstructed(swarm))
         sim_swarm_faults(swarm);
     keep_quorums_alive(swarm);
     keep_mounts_moving(swarm);
     unlike_hosts(swarm);
     sim_swarm_auth(swarm);
     sim_swarm_releases(swarm);
-    sim_swarm_features(swarm);
+    if (!has_shards)
+        sim_swarm_features(swarm);
     sim_swarm_control(swarm);
     sim_swarm_s3(swarm);
     sim_swarm_trees(swarm);

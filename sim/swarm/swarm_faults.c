@@ -634,7 +634,7 @@ static void lasting(struct swarm *swarm)
         const int64_t to_ns = is_silent ? at_ns + swarm->recovery_ns + S(4) : INT64_MAX;
 
         /* As many servers as there are copies must stay. */
-        if (swarm->data - swarm->gone <= swarm->replication || !survivable(swarm, host, at_ns, to_ns))
+        if (swarm->data - swarm->gone <= swarm->width || !survivable(swarm, host, at_ns, to_ns))
             continue;
         sim_swarm_occupy(swarm, host, at_ns, to_ns);
         swarm->gone += is_silent;

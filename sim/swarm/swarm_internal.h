@@ -59,6 +59,7 @@ enum draw {
     DRAW_PACKS,
     DRAW_RECOMMENDED,
     DRAW_STREAM,
+    DRAW_ERASURE,
 };
 
 /* Faults beside the main crash. */
@@ -90,6 +91,7 @@ struct swarm {
     int64_t recovery_ns; /* longest expected time from the loss of a server until all copies are replaced */
     uint32_t data;
     uint32_t replication;
+    uint32_t width;          /* the servers that a block needs for its replicas or shards */
     uint32_t metadata;       /* servers */
     uint32_t metadata_given; /* by the user; 0: the seed decides */
     bool beyond;             /* more servers are lost than the copies allow */

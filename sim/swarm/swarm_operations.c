@@ -83,7 +83,7 @@ void sim_swarm_releases(struct swarm *swarm)
     struct sim_scenario *scenario = swarm->scenario;
     struct sim_cluster_words *cluster = &scenario->cluster;
 
-    if (cluster->recommended || !chance(swarm, DRAW_RELEASES, 0, RELEASES_PERCENT))
+    if (cluster->recommended || cluster->erasure || !chance(swarm, DRAW_RELEASES, 0, RELEASES_PERCENT))
         return;
     /* Mounts have sessions since version 6. */
     const bool is_recent = sim_scenario_mounts(scenario) > 0 || chance(swarm, DRAW_RELEASES, 999, 30);

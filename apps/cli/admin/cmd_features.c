@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FEATURES "extents|acls|snapshots|format7|packs|format8|stream"
+#define FEATURES "extents|acls|snapshots|format7|packs|format8|stream|erasure"
 
 json_t *cli_old_client_json(const struct dfs_w_old_client *client)
 {
@@ -35,12 +35,13 @@ static void take_report(void *ctx, const struct dfs_client_result *result)
     if (result->status != DFS_OK || result->number != DFS_MSG_FEATURES_DONE)
         return;
     (void)json_object_update_new(
-        ctx, json_pack("{s:{s:b, s:b, s:b, s:b, s:b, s:b, s:b}, s:o, s:o, s:b, s:o, s:b}", "features", "extents",
+        ctx, json_pack("{s:{s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:b}, s:o, s:o, s:b, s:o, s:b}", "features", "extents",
                        (done->features & DFS_FEATURE_EXTENTS) != 0, "acls", (done->features & DFS_FEATURE_ACLS) != 0,
                        "snapshots", (done->features & DFS_FEATURE_SNAPSHOTS) != 0, "format7",
                        (done->features & DFS_FEATURE_FORMAT_7) != 0, "packs", (done->features & DFS_FEATURE_PACKS) != 0,
                        "format8", (done->features & DFS_FEATURE_FORMAT_8) != 0, "stream",
-                       (done->features & DFS_FEATURE_STREAM) != 0, "since_ms", cli_json_number(done->since_ms),
+                       (done->features & DFS_FEATURE_STREAM) != 0, "erasure",
+                       (done->features & DFS_FEATURE_ERASURE) != 0, "since_ms", cli_json_number(done->since_ms),
                        "old_clients", clients_json(done->clients, done->clients_count), "more_old_clients",
                        done->more != 0, "mounts_without_acls", clients_json(done->mounts, done->mounts_count),
                        "more_mounts_without_acls", done->more_mounts != 0));
@@ -114,8 +115,10 @@ static void print_report(json_t *report)
                  is_enabled(report, "packs") ? "enabled" : "disabled");
     (void)printf("format8: %s (journal format 8: the settings of 0.6; includes format7)\n",
                  is_enabled(report, "format8") ? "enabled" : "disabled");
-    (void)printf("stream: %s (with failover, the journal goes directly to a standby; includes format8)\n\n",
+    (void)printf("stream: %s (with failover, the journal goes directly to a standby; includes format8)\n",
                  is_enabled(report, "stream") ? "enabled" : "disabled");
+    (void)printf("erasure: %s (dfs storage set can store cold data in half the space; includes format8)\n\n",
+                 is_enabled(report, "erasure") ? "enabled" : "disabled");
     print_clients(stdout, report);
     print_mounts(stdout, report);
     if (!is_enabled(report, "extents"))
@@ -176,6 +179,8 @@ static int enable(const struct cli_options *cli, const char *feature, bool yes, 
         return request(cli, DFS_FEATURE_FORMAT_7, report);
     if (strcmp(feature, "format8") == 0)
         return request(cli, DFS_FEATURE_FORMAT_8, report);
+    if (strcmp(feature, "erasure") == 0)
+        return request(cli, DFS_FEATURE_ERASURE, report);
     if (strcmp(feature, "packs") == 0)
         return request(cli, DFS_FEATURE_PACKS, report);
     if (strcmp(feature, "acls") == 0)

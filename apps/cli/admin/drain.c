@@ -25,6 +25,12 @@ const char *cli_drain_obstacle(const struct cli_without *left, char words[CLI_WO
             "the drain cannot complete: blocks need %u replicas, but only %u other data servers can hold them; "
             "add a data server, or cancel with dfs node undrain",
             left->wanted, left->keepers);
+    else if (left->crowded > 0)
+        (void)snprintf(
+            words, CLI_WORDS_BYTES,
+            "the drain cannot complete: %llu shard%s of coded blocks can go nowhere else, because a host or zone "
+            "holds at most two of a block; add a disk to this host, or cancel with dfs node undrain",
+            (unsigned long long)left->crowded, cli_plural(left->crowded));
     else if (left->thin > 0 && left->room_bytes < left->thin_bytes)
         (void)snprintf(words, CLI_WORDS_BYTES,
                        "the drain cannot complete: %s must be copied, but the other data servers have only %s free; "

@@ -25,6 +25,7 @@ static void take_without(void *ctx, const struct dfs_client_result *result)
     without->thin += page->thin;
     without->uncompared += page->uncompared;
     without->incomparable += page->incomparable;
+    without->crowded += page->crowded;
     without->disputed += page->disputed;
     without->thin_bytes += page->thin_bytes;
     without->wanted = page->wanted > without->wanted ? page->wanted : without->wanted;

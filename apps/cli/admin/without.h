@@ -26,6 +26,7 @@ struct cli_without {
     uint64_t uncompared;  /* these three: as in WITHOUT_PAGE */
     uint64_t incomparable;
     uint64_t disputed;
+    uint64_t crowded; /* shards that have no other place within the limit per host and zone */
     uint64_t orphans; /* on these servers; a drain does not copy them */
     char refusal[DFS_WORDS_BYTES_MAX];
     char objection[DFS_WORDS_BYTES_MAX];

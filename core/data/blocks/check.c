@@ -1,6 +1,7 @@
 #include "core/data/blocks/check.h"
 
 #include "core/base/assert.h"
+#include "core/data/store/block_file.h"
 
 static void on_sent_all(struct data_stream *stream)
 {
@@ -16,20 +17,44 @@ static void on_failed(struct data_stream *stream, enum dfs_status status)
     check->done(check, status);
 }
 
-static void on_footer(struct data_footer *footer, enum dfs_status status)
+static void on_opened(void *owner, enum dfs_status status, uint32_t crc)
 {
-    struct data_check *check = dfs_container_of(footer, struct data_check, footer);
+    struct data_check *check = owner;
     struct data_stream *stream = &check->stream;
 
     if (status != DFS_OK) {
         check->done(check, status);
         return;
     }
-    data_stream_set_file(stream, check->name, footer);
-    stream->end = footer->length_bytes;
+    check->footer.crc = crc;
+    stream->end = check->length_bytes;
     stream->sent_all = on_sent_all;
     stream->failed = on_failed;
     data_stream_pump(stream);
+}
+
+static void on_footer(struct data_footer *footer, enum dfs_status status)
+{
+    struct data_check *check = dfs_container_of(footer, struct data_check, footer);
+
+    if (status == DFS_OK)
+        data_stream_set_file(&check->stream, check->name, footer);
+    on_opened(check, status, footer->crc);
+}
+
+void data_check_decode(struct data_check *check, struct data_decoders *decoders, const struct dfs_w_grant *grant,
+                       uint32_t numbers, void (*done)(struct data_check *check, enum dfs_status status))
+{
+    DFS_ASSERT(!data_check_runs(check));
+    check->sending = &decoders->peers->sending;
+    check->block = data_block_id(&grant->block);
+    check->length_bytes = grant->length_max_bytes;
+    check->done = done;
+    data_stream_init(&check->stream, check->sending);
+    check->decoder = data_decoder_new(
+        decoders,
+        &(struct data_decoding){
+            .grant = grant, .proved = numbers, .stream = &check->stream, .opened = on_opened, .owner = check});
 }
 
 void data_check_begin(struct data_check *check, struct data_sending *sending, const struct data_block *block,
@@ -52,5 +77,7 @@ void data_check_close(struct data_check *check)
         return;
     data_stream_close(&check->stream);
     data_footer_close(&check->footer);
+    data_decoder_free(check->decoder);
+    check->decoder = NULL;
     check->sending = NULL;
 }

@@ -6,6 +6,7 @@
 
 #include "core/data/net/stream.h"
 #include "core/data/store/index.h"
+#include "core/data/shards/decoder.h"
 
 /* Part of the struct that wants to know. */
 struct data_check {
@@ -15,6 +16,7 @@ struct data_check {
     bool is_uncached; /* set by the owner: reads bypass the page cache */
     char name[DFS_FILE_NAME_BYTES_MAX];
     struct data_footer footer;
+    struct data_decoder *decoder; /* in place of the file */
     struct data_stream stream;
     void (*done)(struct data_check *check, enum dfs_status status);
 };
@@ -25,6 +27,9 @@ struct data_check {
  */
 void data_check_begin(struct data_check *check, struct data_sending *sending, const struct data_block *block,
                       void (*done)(struct data_check *check, enum dfs_status status));
+/* The same for the block that the four shards of the set `numbers` yield. It fails as a proof does (decoder.h). */
+void data_check_decode(struct data_check *check, struct data_decoders *decoders, const struct dfs_w_grant *grant,
+                       uint32_t numbers, void (*done)(struct data_check *check, enum dfs_status status));
 void data_check_close(struct data_check *check); /* harmless when none is under way */
 
 static inline bool data_check_runs(const struct data_check *check)

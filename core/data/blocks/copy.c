@@ -3,6 +3,8 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/data/net/forward.h"
+#include "core/data/shards/encoder.h"
+#include "core/base/shard.h"
 
 /* One order under way. */
 struct copy {
@@ -13,7 +15,10 @@ struct copy {
     struct dfs_w_order order;
     struct dfs_addr target_addr;
     char name[DFS_FILE_NAME_BYTES_MAX];
-    struct data_footer footer;
+    struct data_footer footer;    /* of the file that is read: busy.block */
+    struct data_decoder *decoder; /* in place of a file */
+    bool encodes;
+    struct data_encoder encoder;
     struct data_forward forward;
 };
 
@@ -33,6 +38,8 @@ static void answer(struct data_copies *copies, uint32_t request, const struct df
 static void copy_free(struct copy *copy)
 {
     data_forward_stop(&copy->forward, "aborted");
+    data_encoder_close(&copy->encoder);
+    data_decoder_free(copy->decoder);
     data_footer_close(&copy->footer);
     data_busy_end(&copy->copies->store->work.copies, &copy->busy);
     dfs_free(copy);
@@ -72,39 +79,91 @@ static void on_answered(struct data_forward *forward, const struct dfs_m_block_w
     copy_end(copy, DFS_OK, &receipt);
 }
 
+static void source_failed(struct copy *copy, enum dfs_status status)
+{
+    if (copy->decoder == NULL)
+        status = data_block_failed(copy->copies->doubts, &copy->busy.block, status);
+    copy_end(copy, status, NULL);
+}
+
 static void on_failed(struct data_forward *forward, enum dfs_status status, bool source_bad)
 {
     struct copy *copy = dfs_container_of(forward, struct copy, forward);
 
-    if (source_bad) {
-        const struct dfs_block_id block = data_block_id(&copy->order.block);
+    if (source_bad && !copy->encodes)
+        source_failed(copy, status);
+    else
+        copy_end(copy, status, NULL);
+}
 
-        status = data_block_failed(copy->copies->doubts, &block, status);
+static void on_input_failed(struct data_stream *input, enum dfs_status status)
+{
+    source_failed(dfs_container_of(input, struct copy, encoder.input), status);
+}
+
+static struct data_stream *input_of(struct copy *copy)
+{
+    return copy->encodes ? &copy->encoder.input : &copy->forward.stream;
+}
+
+static void on_opened(void *owner, enum dfs_status status, uint32_t crc)
+{
+    struct copy *copy = owner;
+    const struct dfs_block_id id = data_block_id(&copy->order.block);
+
+    if (status != DFS_OK) {
+        source_failed(copy, status);
+        return;
     }
-    copy_end(copy, status, NULL);
+    if (crc != copy->order.crc32c) {
+        copy_end(copy, DFS_EXISTS, NULL); /* whole, but not the bytes that metadata means */
+        return;
+    }
+    if (copy->encodes)
+        data_encoder_begin(&copy->encoder, &id, crc, &copy->forward.stream);
+    data_forward_begin(&copy->forward, &copy->order.target, &copy->target_addr,
+                       copy->copies->server->config.request_timeout_ns);
 }
 
 static void on_footer(struct data_footer *footer, enum dfs_status status)
 {
     struct copy *copy = dfs_container_of(footer, struct copy, footer);
 
-    if (status != DFS_OK) {
-        copy_end(copy, data_block_failed(copy->copies->doubts, &footer->block, status), NULL);
-        return;
-    }
-    if (footer->crc != copy->order.crc32c) {
-        copy_end(copy, DFS_EXISTS, NULL); /* whole, but not the bytes that metadata means */
-        return;
-    }
-    data_stream_set_file(&copy->forward.stream, copy->name, footer);
-    data_forward_begin(&copy->forward, &copy->order.target, &copy->target_addr,
-                       copy->copies->server->config.request_timeout_ns);
+    if (status == DFS_OK)
+        data_stream_set_file(input_of(copy), copy->name, footer);
+    on_opened(copy, status, footer->crc);
 }
 
-static enum dfs_status admit(struct data_copies *copies, const struct dfs_w_order *order,
+/* The block or shard that is read. */
+static struct dfs_block_id input_id(const struct dfs_m_copy *message)
+{
+    return data_block_id(message->is_extended ? &message->grant.block : &message->order.block);
+}
+
+static bool is_encoding(const struct dfs_m_copy *message)
+{
+    return message->is_extended && message->order.block.generation != message->grant.block.generation;
+}
+
+/* The order is for the block of the grant, or for one of its shards. */
+static bool fits_grant(const struct dfs_m_copy *message)
+{
+    const struct dfs_block_id output = data_block_id(&message->order.block);
+    const struct dfs_block_id input = input_id(message);
+    const struct dfs_block_id block = dfs_shard_block(&output);
+    const uint32_t length_bytes = message->grant.length_max_bytes;
+
+    return data_block_compare(&block, &input) == 0 && length_bytes > 0 &&
+           is_encoding(message) == dfs_generation_is_shard(output.generation) &&
+           message->order.length_bytes == (is_encoding(message) ? dfs_shard_bytes(length_bytes) : length_bytes);
+}
+
+/* After OK, *ret_block stays NULL if the block is to be decoded. */
+static enum dfs_status admit(struct data_copies *copies, const struct dfs_m_copy *message,
                              const struct data_block **ret_block)
 {
-    const struct dfs_block_id id = data_block_id(&order->block);
+    const struct dfs_w_order *order = &message->order;
+    const struct dfs_block_id id = input_id(message);
     const struct data_block *block = data_block_find(&copies->store->index, &id);
     struct dfs_mac *key = data_key_find(&copies->control->keys, order->key_id);
 
@@ -115,16 +174,20 @@ static enum dfs_status admit(struct data_copies *copies, const struct dfs_w_orde
         return DFS_STALE_INCARNATION;
     if (key == NULL)
         return DFS_GRANT_EXPIRED;
-    if (!dfs_order_check_source(order, key))
+    if (!dfs_order_check_source(order, key) || (message->is_extended && !fits_grant(message)))
         return DFS_GRANT_INVALID;
     if (copies->server->leaving || copies->store->work.copies.count >= copies->server->config.bounds.copies)
         return DFS_UNAVAILABLE;
+    if (message->is_extended && message->grant.replicas_count > 0)
+        return DFS_OK;
     if (block == NULL || block->removing)
         return DFS_BLOCK_MISSING;
     if (block->bad)
         return DFS_BLOCK_CORRUPT;
     *ret_block = block;
-    return block->length_bytes == order->length_bytes ? DFS_OK : DFS_EXISTS;
+    return block->length_bytes == (message->is_extended ? message->grant.length_max_bytes : order->length_bytes)
+               ? DFS_OK
+               : DFS_EXISTS;
 }
 
 static bool is_running(struct data_copies *copies, const struct dfs_id *operation)
@@ -141,7 +204,8 @@ void data_on_copy(struct data_copies *copies, struct data_peer *peer, const stru
 {
     const struct dfs_m_copy *message = in->body;
     const struct data_block *block = NULL;
-    const enum dfs_status status = admit(copies, &message->order, &block);
+    const enum dfs_status status = admit(copies, message, &block);
+    const struct dfs_block_id id = input_id(message);
     struct copy *copy;
 
     (void)peer;
@@ -152,20 +216,28 @@ void data_on_copy(struct data_copies *copies, struct data_peer *peer, const stru
         answer(copies, in->request, &message->operation, &message->order.block, status, NULL);
         return;
     }
-    DFS_ASSERT(block != NULL && block->length_bytes == message->order.length_bytes);
     copy = dfs_alloc_zero(sizeof *copy);
     copy->copies = copies;
     copy->operation = message->operation;
     copy->request = in->request;
     copy->order = message->order;
     copy->target_addr = message->target_addr;
-    dfs_block_name(&block->id, copy->name);
-    data_busy_begin(&copies->store->work.copies, &copy->busy, &block->id);
+    copy->encodes = is_encoding(message);
+    dfs_block_name(&id, copy->name);
+    data_busy_begin(&copies->store->work.copies, &copy->busy, &id);
     data_forward_init(&copy->forward, copies->peers);
     copy->forward.header = send_header;
     copy->forward.answered = on_answered;
     copy->forward.failed = on_failed;
-    data_footer_begin(&copy->footer, &copies->peers->sending, NULL, &block->id, block->length_bytes, true, on_footer);
+    data_stream_init(&copy->encoder.input, &copies->peers->sending);
+    copy->encoder.input.failed = on_input_failed;
+    if (block != NULL)
+        data_footer_begin(&copy->footer, &copies->peers->sending, NULL, &id, block->length_bytes, true, on_footer);
+    else
+        copy->decoder = data_decoder_new(copies->decoders, &(struct data_decoding){.grant = &message->grant,
+                                                                                   .stream = input_of(copy),
+                                                                                   .opened = on_opened,
+                                                                                   .owner = copy});
 }
 
 void data_copies_stop(struct data_copies *copies)

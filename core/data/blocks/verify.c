@@ -110,6 +110,56 @@ void data_verifies_on_hashed(struct data_verifies *verifies, uint64_t token)
     }
 }
 
+static struct verify *verify_new(struct data_verifies *verifies, uint32_t request, const struct dfs_id *operation,
+                                 uint32_t crc)
+{
+    struct verify *verify = dfs_alloc_zero(sizeof *verify);
+
+    verify->verifies = verifies;
+    verify->operation = *operation;
+    verify->connection = verifies->control->connection;
+    verify->request = request;
+    verify->crc = crc;
+    dfs_list_init(&verify->at);
+    dfs_list_push(&verifies->running, &verify->at);
+    verifies->count++;
+    return verify;
+}
+
+static void digest_begin(struct verify *verify)
+{
+    data_digest_init(&verify->digest);
+    verify->token = ++verify->verifies->tokens;
+    verify->check.stream.verified = on_piece;
+}
+
+static void on_decoded(struct data_check *check, enum dfs_status status)
+{
+    struct verify *verify = dfs_container_of(check, struct verify, check);
+
+    verify_end(verify, status == DFS_OK && check->footer.crc != verify->crc ? DFS_BLOCK_CORRUPT : status);
+}
+
+void data_on_verify_shards(struct data_verifies *verifies, struct data_peer *peer, const struct dfs_incoming *in)
+{
+    const struct dfs_m_verify_shards *message = in->body;
+    const bool is_valid = message->grant.replicas_count == DFS_SHARDS && message->grant.length_max_bytes > 0 &&
+                          dfs_shards_count(message->numbers) == DFS_SHARDS_NEEDED;
+
+    (void)peer;
+    if (!is_valid || verifies->count >= verifies->server->config.bounds.verifies) {
+        answer(verifies, in->request,
+               &(struct dfs_m_verify_done){.operation = message->operation,
+                                           .block = message->grant.block,
+                                           .status = is_valid ? DFS_UNAVAILABLE : DFS_BAD_REQUEST});
+        return;
+    }
+    struct verify *verify = verify_new(verifies, in->request, &message->operation, message->crc32c);
+
+    data_check_decode(&verify->check, verifies->decoders, &message->grant, message->numbers, on_decoded);
+    digest_begin(verify);
+}
+
 void data_on_verify(struct data_verifies *verifies, struct data_peer *peer, const struct dfs_incoming *in)
 {
     const struct dfs_m_verify *message = in->body;
@@ -131,22 +181,11 @@ void data_on_verify(struct data_verifies *verifies, struct data_peer *peer, cons
                    .operation = message->operation, .block = message->block, .status = (uint8_t)status});
         return;
     }
-    verify = dfs_alloc_zero(sizeof *verify);
-    verify->verifies = verifies;
-    verify->operation = message->operation;
-    verify->connection = verifies->control->connection;
-    verify->request = in->request;
-    verify->crc = message->crc32c;
-    dfs_list_init(&verify->at);
-    dfs_list_push(&verifies->running, &verify->at);
-    verifies->count++;
+    verify = verify_new(verifies, in->request, &message->operation, message->crc32c);
     verify->check.is_uncached = message->is_uncached != 0;
     data_check_begin(&verify->check, verifies->sending, block, on_verified);
-    if (!message->is_extended)
-        return;
-    data_digest_init(&verify->digest);
-    verify->token = ++verifies->tokens;
-    verify->check.stream.verified = on_piece;
+    if (message->is_extended)
+        digest_begin(verify);
 }
 
 void data_verifies_init(struct data_verifies *verifies, struct data_server *server, struct data_store *store,

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
+#include "core/base/shard.h"
 
 #include <string.h>
 
@@ -553,6 +554,16 @@ static bool has_other_form(struct data_writes *writes, const struct dfs_block_id
     return block != NULL && block->place.pack != 0;
 }
 
+/* Full disks could never be converted if shards had to leave the reserve alone. */
+static bool take_room(struct data_store *store, const struct dfs_block_id *id, uint64_t file_bytes)
+{
+    const struct dfs_block_id block = dfs_shard_block(id);
+
+    if (!dfs_generation_is_shard(id->generation))
+        return data_room_take(&store->room, file_bytes);
+    return data_room_borrow(&store->room, file_bytes, data_block_find(&store->index, &block) != NULL);
+}
+
 enum dfs_status data_write_prepare(struct data_writes *writes, const struct dfs_block_id *id, uint32_t length_bytes,
                                    bool *ret_matching)
 {
@@ -568,7 +579,7 @@ enum dfs_status data_write_prepare(struct data_writes *writes, const struct dfs_
         return DFS_EXISTS;
     if (writes->store->probe.refused)
         return DFS_IO;
-    if (data_room_take(&writes->store->room, (uint64_t)length_bytes + data_footer_bytes(length_bytes)))
+    if (take_room(writes->store, id, (uint64_t)length_bytes + data_footer_bytes(length_bytes)))
         return DFS_OK;
     data_room_short(&writes->store->probe);
     return DFS_NO_SPACE;

@@ -55,14 +55,16 @@ static const struct dfs_path paths[] = {
     {DATA_NODE_SERVING, "status", TO(WAITING) | TO(STOPPED) | TO(SERVING)},
     {DATA_NODE_SERVING, "closed fenced events disk", TO(WAITING)},
     {DATA_NODE_SERVING, "command", TO(LEFT) | TO(WAITING)},
-    {DATA_NODE_REPORTING, "copy remove_block keys_update verify position locate probe packing", TO(REPORTING)},
-    {DATA_NODE_SERVING, "copy remove_block keys_update verify position locate probe scrub packing", TO(SERVING)},
-    {DATA_NODE_LOADING, "hello block_write block_read block_copy cluster_map", TO(LOADING)},
-    {DATA_NODE_WAITING, "hello block_write block_read block_copy cluster_map", TO(WAITING)},
-    {DATA_NODE_JOINING, "hello block_write block_read block_copy cluster_map", TO(JOINING)},
-    {DATA_NODE_RESUMING, "hello block_write block_read block_copy cluster_map", TO(RESUMING)},
-    {DATA_NODE_REPORTING, "hello block_write block_read block_copy cluster_map", TO(REPORTING)},
-    {DATA_NODE_SERVING, "hello block_write block_read block_copy cluster_map", TO(SERVING)},
+    {DATA_NODE_REPORTING, "copy remove_block keys_update verify verify_shards position locate probe packing",
+     TO(REPORTING)},
+    {DATA_NODE_SERVING, "copy remove_block keys_update verify verify_shards position locate probe scrub packing",
+     TO(SERVING)},
+    {DATA_NODE_LOADING, "hello block_write block_read shard_read block_copy cluster_map", TO(LOADING)},
+    {DATA_NODE_WAITING, "hello block_write block_read shard_read block_copy cluster_map", TO(WAITING)},
+    {DATA_NODE_JOINING, "hello block_write block_read shard_read block_copy cluster_map", TO(JOINING)},
+    {DATA_NODE_RESUMING, "hello block_write block_read shard_read block_copy cluster_map", TO(RESUMING)},
+    {DATA_NODE_REPORTING, "hello block_write block_read shard_read block_copy cluster_map", TO(REPORTING)},
+    {DATA_NODE_SERVING, "hello block_write block_read shard_read block_copy cluster_map", TO(SERVING)},
 };
 #undef TO
 
@@ -114,12 +116,14 @@ static bool may_accept(const struct data_control *control)
 static void send_join(struct data_control *control, bool is_meta_old)
 {
     const uint16_t most = dfs_version_capped(DFS_PROTOCOL_MOST, control->server->config.protocol_cap);
-    const bool is_old = is_meta_old || most == DFS_PROTOCOL_LEAST;
+    /* An older leader would delete shards as orphans. */
+    const bool has_shards = control->store->index.shards_count > 0 && most >= DFS_SINCE_SHARDS;
+    const bool is_old = !has_shards && (is_meta_old || most == DFS_PROTOCOL_LEAST);
     const bool has_quota = control->store->room.capacity_bytes == control->server->config.capacity_bytes;
     const struct dfs_m_join message = {
         .is_extended = !is_old,
         .version = DFS_PROTOCOL_LEAST,
-        .least = DFS_PROTOCOL_LEAST,
+        .least = has_shards ? DFS_SINCE_SHARDS : DFS_PROTOCOL_LEAST,
         .most = most,
         .cluster = control->server->config.cluster,
         .node = control->server->config.node,

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/data/store/block_file.h"
+#include "core/data/store/shard_index.h"
 
 void data_inventory_init(struct data_inventory *inventory, struct data_index *index)
 {
@@ -108,9 +109,11 @@ void data_on_locate(const struct data_inventory *inventory, struct data_peer *pe
         const struct dfs_block_id id = data_block_id(&message->blocks[i]);
         const struct data_block *block = data_block_find(inventory->index, &id);
 
+        if (block == NULL)
+            block = data_shard_find(inventory->index, &id, DFS_SHARDS_ALL);
         if (block != NULL && data_block_is_good(block) && !block->removing && block->change <= inventory->change)
             found[reply.blocks_count++] =
-                (struct dfs_w_stored){.block = message->blocks[i], .length_bytes = block->length_bytes};
+                (struct dfs_w_stored){.block = data_w_block(&block->id), .length_bytes = block->length_bytes};
     }
     dfs_link_send(&peer->link, in->request, DFS_MSG_LOCATED, &reply);
 }

@@ -62,6 +62,7 @@ static void forward_leave(struct data_forward *forward)
     data_stream_close(&forward->stream);
     data_stream_init(&forward->stream, &forward->peers->sending);
     forward->stream.name = old.name;
+    forward->stream.source = old.source;
     forward->stream.length_bytes = old.length_bytes;
     forward->stream.crcs = old.crcs;
     forward->stream.available = old.available;
@@ -76,7 +77,8 @@ static void forward_abort(struct data_forward *forward)
     struct data_peer *peer = forward->request.peer;
 
     forward_leave(forward);
-    if (forward->phase == DATA_FORWARD_SENDING && peer->requests_count[DATA_REQUEST_FORWARD] == 0)
+    if (forward->phase == DATA_FORWARD_SENDING &&
+        peer->requests_count[DATA_REQUEST_FORWARD] + peer->requests_count[DATA_REQUEST_FETCH] == 0)
         data_peer_close(peer, DFS_ABORTED);
 }
 

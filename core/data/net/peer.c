@@ -89,7 +89,8 @@ static struct data_peer *peer_new(struct data_peers *peers, enum data_peer_kind 
 static bool is_busy(const struct data_peer *peer)
 {
     return peer->requests_count[DATA_REQUEST_WRITE] > 0 || peer->requests_count[DATA_REQUEST_READ] > 0 ||
-           peer->requests_count[DATA_REQUEST_FORWARD] > 0 || !dfs_list_empty(&peer->sent);
+           peer->requests_count[DATA_REQUEST_FORWARD] > 0 || peer->requests_count[DATA_REQUEST_FETCH] > 0 ||
+           !dfs_list_empty(&peer->sent);
 }
 
 /* Open --------------------------------------------------------------------------------------------------- */

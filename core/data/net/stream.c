@@ -120,7 +120,7 @@ static void take_piece(struct data_stream *stream, struct dfs_buf *buf, uint32_t
     stream->vain = (struct data_vain){0};
 }
 
-static void stream_failed(struct data_stream *stream, enum dfs_status status)
+void data_stream_fail(struct data_stream *stream, enum dfs_status status)
 {
     DFS_ASSERT(!stream->done);
     stream->done = true;
@@ -144,9 +144,9 @@ static void on_read(const struct data_io *io, const struct dfs_disk_done *done)
     }
     data_sending_drop(stream->sending, share_of(stream), io->buf);
     if (status == DFS_NOT_FOUND) {
-        stream_failed(stream, DFS_BLOCK_MISSING);
+        data_stream_fail(stream, DFS_BLOCK_MISSING);
     } else if (data_vain_is_enough(&stream->vain, status)) {
-        stream_failed(stream, status);
+        data_stream_fail(stream, status);
     } else {
         data_stream_pump(stream);
     }
@@ -180,11 +180,31 @@ static bool drops_cache(const struct data_stream *stream)
     return stream->is_uncached && stream->offset == 0;
 }
 
+/* false: it has to wait. */
+static bool take_from_source(struct data_stream *stream)
+{
+    const uint32_t count = piece_end(stream) - stream->offset;
+
+    if (count == 0 || !stream->source->is_ready(stream->source, stream->offset, count))
+        return false;
+    struct dfs_buf *buf = data_sending_take(stream->sending, share_of(stream), count, &stream->wait);
+
+    if (buf == NULL)
+        return false;
+    stream->source->take(stream->source, stream->offset, count, buf->bytes);
+    take_piece(stream, buf, 0, count);
+    return true;
+}
+
 void data_stream_pump(struct data_stream *stream)
 {
     DFS_ASSERT(stream->sending != NULL);
     DFS_ASSERT(stream->available <= stream->length_bytes && stream->end <= stream->length_bytes);
 
+    while (stream->source != NULL && may_go_on(stream)) {
+        if (!take_from_source(stream))
+            return;
+    }
     if (may_go_on(stream) && stream->first != NULL)
         take_first(stream);
     if (may_go_on(stream)) {

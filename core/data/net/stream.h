@@ -18,6 +18,13 @@ struct data_guard {
     uint32_t tags_each;     /* of one chunk; 0: there are none */
 };
 
+/* Verified bytes that come from no file. The stream asks for whole chunks, at most a frame at a time. */
+struct data_source {
+    /* false: it pumps the stream, or fails it, from a timer. */
+    bool (*is_ready)(struct data_source *source, uint32_t offset, uint32_t count);
+    void (*take)(struct data_source *source, uint32_t offset, uint32_t count, uint8_t *ret_bytes);
+};
+
 /*
  * The owner sets what is marked so, and then pumps. Callbacks:
  *
@@ -32,6 +39,7 @@ struct data_stream {
     uint32_t request;             /* owner */
     uint32_t window;              /* owner */
     const char *name;             /* owner, who keeps it: the file's */
+    struct data_source *source;   /* owner, who keeps it: in place of the file; NULL: none */
     uint32_t length_bytes;        /* owner: of the block */
     const uint32_t *crcs;         /* owner, who keeps them: of the block's chunks, valid below `available` */
     struct dfs_buf *first;        /* owner: the whole block, read already; the stream gives it back. NULL otherwise */
@@ -60,8 +68,9 @@ void data_stream_init(struct data_stream *stream, struct data_sending *sending);
 void data_stream_set_file(struct data_stream *stream, const char *name, struct data_footer *footer);
 void data_stream_pump(
     struct data_stream *stream); /* goes on; last statement of a caller: the stream may be gone afterwards */
-void data_stream_close(struct data_stream *stream);   /* harmless on a zeroed one */
-void data_stream_release(struct data_stream *stream); /* takes `lent` back, and pumps */
+void data_stream_fail(struct data_stream *stream, enum dfs_status status); /* for its source */
+void data_stream_close(struct data_stream *stream);                        /* harmless on a zeroed one */
+void data_stream_release(struct data_stream *stream);                      /* takes `lent` back, and pumps */
 
 /* A frame that was received just now: sends it out of the same buffer if it is next. False: the stream reads it from the file later. */
 bool data_stream_forward(struct data_stream *stream, struct dfs_buf *buf, uint32_t offset, uint32_t count);

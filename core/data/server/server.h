@@ -45,6 +45,9 @@
     X(reads_refused, "Block reads rejected") \
     X(reads_failed, "Block reads that failed") \
     X(reads_bytes, "Bytes of block data sent") \
+    X(decoded_bytes, "Bytes of erasure-coded blocks restored from their shards") \
+    X(decodings_failed, "Reads of erasure-coded blocks that found too few intact shards") \
+    X(shards_wrong, "Shards that passed their own checksums but did not match their block") \
     X(copies_done, "Repair transfers completed") \
     X(copies_failed, "Repair transfers that failed") \
     X(removes_done, "Blocks removed") \

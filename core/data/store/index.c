@@ -6,6 +6,7 @@
 #include "core/data/store/rejected.h"
 #include "core/wire/grant.h"
 #include "core/base/minmax.h"
+#include "core/base/shard.h"
 
 #define NAME_BYTES 96 /* what a block's name takes in a directory of ext4 */
 
@@ -114,6 +115,7 @@ static void count_bytes(struct data_index *index, const struct data_block *block
 {
     index->bytes += (uint64_t)(sign * block->file_bytes);
     index->data_bytes += (uint64_t)(sign * block->length_bytes);
+    index->shards_count += (uint64_t)(sign * dfs_generation_is_shard(block->id.generation));
     if (block->place.pack == 0) {
         index->allocated_bytes += (uint64_t)(sign * (data_page_end(block->file_bytes) + NAME_BYTES));
         return;

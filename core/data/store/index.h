@@ -51,6 +51,7 @@ struct data_index {
     uint64_t allocated_bytes; /* the whole pages of the block files */
     uint64_t good_count;      /* blocks that count in inventory and digest: all but the invalid ones */
     uint64_t digest;
+    uint64_t shards_count;
     uint32_t invalid_count;
     bool has_unsynced; /* a block that is not durable has come since the last sync began */
     uint32_t listing;  /* grows when the index is forgotten: an answer about an older listing is about other blocks */

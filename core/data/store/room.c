@@ -64,6 +64,14 @@ bool data_room_take(struct data_room *room, uint64_t file_bytes)
     return true;
 }
 
+bool data_room_borrow(struct data_room *room, uint64_t file_bytes, bool takes_all)
+{
+    if (room->free_bytes < file_bytes + (takes_all ? 0 : reserve_of(room) / 2))
+        return false;
+    room->free_bytes -= file_bytes;
+    return true;
+}
+
 void data_room_give(struct data_room *room, uint64_t file_bytes)
 {
     room->free_bytes += file_bytes;

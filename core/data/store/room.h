@@ -21,6 +21,8 @@ void data_room_measured(struct data_room *room, const struct dfs_disk_done *done
 
 /* False: the file does not fit above the reserve, and nothing was taken. Room that was taken is given back once the file has gone, or never came. */
 bool data_room_take(struct data_room *room, uint64_t file_bytes);
+/* The same, but down to half of the reserve, or with `takes_all` to none. */
+bool data_room_borrow(struct data_room *room, uint64_t file_bytes, bool takes_all);
 void data_room_give(struct data_room *room, uint64_t file_bytes);
 
 /* The free bytes above the reserve. */

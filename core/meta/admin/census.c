@@ -64,7 +64,7 @@ struct meta_result meta_on_census(struct dfs_meta *meta, struct meta_request *re
     for (uint32_t seen = 0; number <= meta->map->blocks.used && seen < config->bounds.fsck_blocks; number++, seen++) {
         const struct meta_block *block = meta_blockmap_block(meta->map, number);
 
-        if (block->file != NULL)
+        if (block->file != NULL && !meta_block_is_shard(meta->map, number))
             count_block(meta->map, block, classes);
     }
     page.next = number <= meta->map->blocks.used ? number : 0;

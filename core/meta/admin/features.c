@@ -7,13 +7,14 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/copies/packing.h"
+#include "core/meta/nodes/table.h"
 
 #include <string.h>
 
 static uint32_t with_implied(uint32_t features)
 {
     features |= (features & DFS_FEATURE_STREAM_PAIR) != 0 ? DFS_FEATURE_STREAM : 0;
-    features |= (features & DFS_FEATURE_STREAM) != 0 ? DFS_FEATURE_FORMAT_8 : 0;
+    features |= (features & (DFS_FEATURE_STREAM | DFS_FEATURE_ERASURE)) != 0 ? DFS_FEATURE_FORMAT_8 : 0;
     features |= (features & (DFS_FEATURE_PACKS | DFS_FEATURE_FORMAT_8)) != 0 ? DFS_FEATURE_FORMAT_7 : 0;
     return features | ((features & DFS_FEATURE_SNAPSHOTS) != 0 ? DFS_FEATURE_EXTENTS : 0);
 }
@@ -54,10 +55,24 @@ static void enable(struct dfs_meta *meta, const struct meta_request *request, ui
         meta_audit(meta, request->peer, "feature enabled", "format8", strlen("format8"));
     if ((features & (DFS_FEATURE_STREAM | DFS_FEATURE_STREAM_PAIR)) != 0)
         meta_audit(meta, request->peer, "feature enabled", "stream", strlen("stream"));
+    if ((features & DFS_FEATURE_ERASURE) != 0)
+        meta_audit(meta, request->peer, "feature enabled", "erasure", strlen("erasure"));
     if ((features & DFS_FEATURE_PACKS) != 0) {
         meta_audit(meta, request->peer, "feature enabled", "packs", strlen("packs"));
         meta_packing_tell_all(meta);
     }
+}
+
+/* Older ones could not join any more. */
+static bool are_data_servers_new(const struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        if (!node->forgotten && node->version < DFS_SINCE_SHARDS)
+            return false;
+    }
+    return true;
 }
 
 static void list(const struct meta_old_clients *clients, struct dfs_w_old_client ret_listed[DFS_OLD_CLIENTS_MAX])
@@ -79,6 +94,10 @@ struct meta_result meta_on_features(struct dfs_meta *meta, struct meta_request *
 
     if ((body->enable & ~DFS_FEATURES_ALL) != 0)
         return meta_status(DFS_REFUSED, "unknown feature; upgrade the metadata servers");
+    if ((wanted & ~meta->records->features & DFS_FEATURE_ERASURE) != 0 && !are_data_servers_new(meta))
+        return meta_status(DFS_REFUSED,
+                           "erasure coding needs release 0.6 or later on all data servers, and they must be "
+                           "running; see dfs node list");
     if ((wanted & ~meta->records->features) != 0)
         enable(meta, request, wanted & ~meta->records->features);
     list(&clients->without_extents, listed[0]);

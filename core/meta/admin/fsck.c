@@ -38,7 +38,7 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
         const meta_block_no number = meta_version_block(meta, version, i);
         const struct meta_margin margin = meta_margin_of(meta->repair, number, NULL);
         const bool gone = margin.access == META_ACCESS_NONE;
-        const bool differs = meta_dispute_of(meta, number) != NULL;
+        const bool differs = meta_block_is_disputed(meta, number);
 
         page->blocks++;
         if (meta_seal_is_lost(meta, meta_seal_number(meta_blockmap_block(meta->map, number)))) {

@@ -32,6 +32,7 @@
 #include "core/meta/state/services.h"
 #include "core/meta/admin/nodes_page.h"
 #include "core/meta/sessions/session.h"
+#include "core/meta/admin/storage.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -417,11 +418,30 @@ static bool note_refill(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BY
     return false;
 }
 
-static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes,   note_refusals,     note_lost_trash,  note_orphans,       note_history,      note_stopped,
-    note_ack,          note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,    note_plain,
-    note_joining,      note_availability, note_old_servers, note_many_replicas, note_etcd_release, note_unrehearsed,
-    note_without_acls, note_no_schedule,  note_refill};
+static bool (*const notes[])(const struct dfs_meta *meta,
+                             char ret_words[DFS_WORDS_BYTES_MAX]) = {note_no_changes,
+                                                                     note_refusals,
+                                                                     note_lost_trash,
+                                                                     note_orphans,
+                                                                     note_history,
+                                                                     note_stopped,
+                                                                     note_ack,
+                                                                     note_overloaded,
+                                                                     note_drained,
+                                                                     note_few_hosts,
+                                                                     note_misplaced,
+                                                                     note_plain,
+                                                                     note_joining,
+                                                                     note_availability,
+                                                                     note_old_servers,
+                                                                     note_many_replicas,
+                                                                     note_etcd_release,
+                                                                     note_unrehearsed,
+                                                                     note_without_acls,
+                                                                     note_no_schedule,
+                                                                     note_refill,
+                                                                     meta_note_conversions,
+                                                                     meta_note_no_spare_disk};
 #define NOTES (sizeof notes / sizeof notes[0])
 #define NOTES_SHOWN_MAX 16 /* the limit of HEALTH_2_DONE */
 

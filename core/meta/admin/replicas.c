@@ -69,6 +69,10 @@ void meta_check_replicas(const struct meta_saying *saying)
     char host[DFS_HOST_TEXT_BYTES];
 
     check_disputes(saying);
+    if (meta->map->disputed_stripes > 0)
+        meta_say(saying, META_CHECK_REPLICAS_DIFFER, NULL,
+                 "the shards of %llu coded blocks disagree with each other or with their replicas",
+                 (unsigned long long)meta->map->disputed_stripes);
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct dfs_addr *duplicate = meta_duplicate_recent(meta, meta->nodes->by_index[i]);
 

@@ -13,6 +13,7 @@
 #include "core/meta/members/fitness.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/tree/read.h"
+#include "core/base/minmax.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -58,9 +59,19 @@ static void look_at(struct dfs_meta *meta, meta_block_no number, const struct qu
     if (margin.missing == 0)
         return;
     page->thin++;
-    page->thin_bytes += (uint64_t)margin.missing * block->length_bytes;
-    if (page->wanted < block->file->copies_wanted)
-        page->wanted = block->file->copies_wanted;
+    page->thin_bytes +=
+        (uint64_t)margin.missing * (margin.shards > 0 ? dfs_shard_bytes(block->length_bytes) : block->length_bytes);
+    page->wanted = (uint32_t)dfs_max(page->wanted, margin.shards > 0 ? DFS_SHARDS : block->file->copies_wanted);
+}
+
+static void look_at_shard(struct dfs_meta *meta, meta_block_no shard, const struct question *question,
+                          struct dfs_m_without_page *page)
+{
+    const meta_copy_no first = meta_blockmap_first(meta->map, shard);
+
+    meta_count_comparisons(meta, shard, question->named, page);
+    page->crowded += first != 0 && question->named[meta_blockmap_copy(meta->map, first)->node] &&
+                     meta_blockmap_block(meta->map, shard)->queue == META_QUEUE_UNPLACED;
 }
 
 /* What the other servers are able to do. */
@@ -157,7 +168,11 @@ static struct meta_result answer(struct dfs_meta *meta, struct meta_request *req
     }
     look_at_servers(meta, &question, &page, words);
     for (; number <= meta->map->blocks.used && page.blocks < meta->config.bounds.fsck_blocks; number++) {
-        if (meta_blockmap_block(meta->map, number)->file != NULL)
+        if (meta_blockmap_block(meta->map, number)->file == NULL)
+            continue;
+        if (meta_block_is_shard(meta->map, number))
+            look_at_shard(meta, number, &question, &page);
+        else
             look_at(meta, number, &question, &page);
     }
     if (request->peer->version < DFS_SINCE_DIGESTS) /* its drain waits only for this figure */

@@ -32,7 +32,7 @@ struct meta_result meta_on_block_bad(struct dfs_meta *meta, struct meta_request 
     meta_copy_no copy;
     uint16_t node;
 
-    if (number == 0 || !meta_nodes_find(meta, &body->node, &node))
+    if (number == 0 || meta_block_is_shard(meta->map, number) || !meta_nodes_find(meta, &body->node, &node))
         return meta_status(DFS_NOT_FOUND,
                            "the report of a corrupt replica was rejected: the block or its data server is unknown");
     /* Versions at other paths may have the block too. The complaint alone changes little: the data server reads the copy. */

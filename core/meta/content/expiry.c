@@ -139,8 +139,10 @@ static size_t copies_of(const struct dfs_meta *meta, const meta_block_no *blocks
 {
     size_t count = 0;
 
-    for (uint32_t i = 0; i < blocks_count; i++)
-        count += meta_blockmap_block(meta->map, blocks[i])->copies_count;
+    for (uint32_t i = 0; i < blocks_count; i++) {
+        for (meta_copy_no at = 0; (at = meta_blockmap_stored_next(meta->map, blocks[i], at)) != 0;)
+            count++;
+    }
     return count;
 }
 
@@ -158,10 +160,8 @@ static void expire_synced(struct dfs_meta *meta, const struct meta_after *after)
     blocks_count = meta_version_release(meta, version, &blocks);
     leftovers = dfs_alloc_zero_array(copies_of(meta, blocks, blocks_count), sizeof *leftovers);
     for (uint32_t i = 0; i < blocks_count; i++) {
-        meta_copy_no at = meta_blockmap_first(meta->map, blocks[i]);
-
-        for (; at != 0; at = meta_blockmap_next(meta->map, at)) {
-            meta_block_id(meta, blocks[i], &leftovers[count].block);
+        for (meta_copy_no at = 0; (at = meta_blockmap_stored_next(meta->map, blocks[i], at)) != 0;) {
+            meta_block_id(meta, meta_copy_block(meta->map, at), &leftovers[count].block);
             leftovers[count++].node = meta_blockmap_copy(meta->map, at)->node;
         }
     }

@@ -42,7 +42,11 @@ static bool has_usable_replica(const struct dfs_meta *meta, meta_block_no number
     const uint32_t count = meta_block_readable(meta, number, nodes);
 
     for (uint32_t i = 0; i < count; i++) {
-        const struct meta_copy *copy = meta_blockmap_copy(meta->map, meta_blockmap_find(meta->map, number, nodes[i]));
+        const meta_copy_no replica = meta_blockmap_find(meta->map, number, nodes[i]);
+
+        if (replica == 0) /* it is listed for its shard */
+            return true;
+        const struct meta_copy *copy = meta_blockmap_copy(meta->map, replica);
 
         if (!copy->stays_closed && !((copy->flags & META_COPY_DOUBTED) != 0 && meta_nodes_is_early(meta, nodes[i])))
             return true;
@@ -76,6 +80,8 @@ static bool may_regain_replica(const struct dfs_meta *meta, meta_block_no number
     uint16_t nodes[DFS_REPLICAS_MAX];
     const uint32_t count = meta_block_readable(meta, number, nodes);
 
+    if (meta_stripe_of(meta->map, number) != NULL)
+        return !meta_nodes_are_all_here(meta);
     for (uint32_t i = 0; i < count && count < meta_blockmap_block(meta->map, number)->file->copies_wanted; i++) {
         const struct meta_copy *copy = meta_blockmap_copy(meta->map, meta_blockmap_find(meta->map, number, nodes[i]));
 

@@ -139,6 +139,8 @@ struct meta_result meta_on_put_place(struct dfs_meta *meta, struct meta_request 
 
     if (upload == NULL)
         return META_ANSWERED;
+    if (body->generation > DFS_GENERATION_MAX) /* higher ones name shards */
+        return meta_status(DFS_BAD_REQUEST, "the client asked for a generation of a block that is too high");
     /* An unknown size grows block by block, so that no request claims memory for what is not there. */
     end = upload->size_bytes != DFS_SIZE_UNKNOWN ? upload->blocks : DFS_BLOCKS_PER_FILE_MAX;
     if (body->first >= end || (upload->size_bytes == DFS_SIZE_UNKNOWN && body->first > upload->placed_count &&

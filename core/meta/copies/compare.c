@@ -3,6 +3,8 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/meta/copies/verify.h"
+#include "core/meta/copies/readable.h"
+#include "core/meta/copies/stripe.h"
 
 #include <string.h>
 
@@ -58,13 +60,48 @@ static void compare_digests(struct dfs_meta *meta, const struct meta_comparison 
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < comparison->count; i++) {
-        if (comparison->readings[i].has_digest)
+        if (comparison->readings[i].has_digest && meta_reading_is_of_block(comparison, &comparison->readings[i]))
             claims[count++] = comparison->readings[i].claim;
     }
     if (count > 0)
         meta_dispute_note(meta, block, claims, count);
     if (was_disputed != (meta_dispute_of(meta, block) != NULL))
         meta_block_changed(meta, block);
+}
+
+static bool has_known_damage(const struct dfs_meta *meta, meta_block_no block)
+{
+    for (meta_copy_no no = 0; (no = meta_blockmap_stored_next(meta->map, block, no)) != 0;) {
+        const struct meta_copy *copy = meta_blockmap_copy(meta->map, no);
+
+        if (meta_copy_block(meta->map, no) != block && (copy->stays_closed || (copy->flags & META_COPY_BAD) != 0))
+            return true;
+    }
+    return false;
+}
+
+/* A wrong shard that a server could identify has been reported by now, and is replaced like any bad one. */
+static void judge_proof(struct dfs_meta *meta, struct meta_comparison *comparison, meta_block_no block)
+{
+    struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
+    const struct meta_reading *decoded = &comparison->readings[comparison->count - 2];
+    const struct meta_reading *first = decoded[0].has_digest ? &decoded[0] : &decoded[1];
+    bool differs = decoded[0].status == DFS_BLOCK_CORRUPT || decoded[1].status == DFS_BLOCK_CORRUPT;
+
+    if (stripe == NULL || meta_dispute_of(meta, block) != NULL || has_known_damage(meta, block))
+        return;
+    for (uint32_t i = 0; i < comparison->count && first->has_digest; i++) {
+        const struct meta_reading *reading = &comparison->readings[i];
+
+        differs |= reading->has_digest && reading->generation == comparison->block.generation &&
+                   memcmp(reading->claim.digest, first->claim.digest, sizeof first->claim.digest) != 0;
+    }
+    comparison->is_proved = !differs && decoded[0].has_digest && decoded[1].has_digest;
+    if (differs && !stripe->is_disputed)
+        dfs_trace_note(&meta->env, DFS_BLOCK_CORRUPT,
+                       "the shards of a block disagree, so nothing of it is deleted; run dfs fsck");
+    if (differs || comparison->is_proved)
+        meta_stripe_dispute(meta->map, stripe, differs);
 }
 
 static void finish(struct dfs_meta *meta, struct meta_comparison *comparison)
@@ -76,6 +113,8 @@ static void finish(struct dfs_meta *meta, struct meta_comparison *comparison)
     dfs_list_remove(&comparison->link);
     if (block != 0)
         compare_digests(meta, comparison, block);
+    if (block != 0 && comparison->shards.count > 0)
+        judge_proof(meta, comparison, block);
     comparison->done(meta, comparison, block);
     dfs_free(comparison);
 }
@@ -107,10 +146,11 @@ static void on_verified(struct dfs_meta *meta, const struct meta_verify *verify,
     struct meta_comparison *comparison = dfs_map_find(&meta->comparisons->by_serial, &verify->note);
     struct meta_reading *reading = comparison->readings;
 
-    while (reading->claim.node != verify->node)
+    while (reading->claim.node != verify->node || reading->generation != verify->block.generation ||
+           reading->numbers != verify->numbers)
         reading++;
     DFS_ASSERT(reading < comparison->readings + comparison->count && !reading->is_waiting);
-    reading->status = apply(meta, verify, status);
+    reading->status = reading->numbers != 0 ? status : apply(meta, verify, status);
     reading->has_digest = status == DFS_OK && verify->has_digest;
     memcpy(reading->claim.digest, verify->digest, sizeof verify->digest);
     reading->is_waiting = comparison->purpose != META_COMPARE_TRIM && ++reading->tries < TRIES_MAX &&
@@ -141,6 +181,25 @@ static bool has_spare_time(const struct dfs_meta *meta, const struct meta_node *
             (!is_retry && node->evidence.load == 0 && node->verifies->count < bounds->verifies_per_node / 2));
 }
 
+static void ask_to_decode(struct dfs_meta *meta, struct meta_comparison *comparison, struct meta_reading *reading,
+                          meta_block_no block)
+{
+    struct dfs_w_replica replicas[DFS_SHARDS];
+    struct dfs_w_grant grant;
+
+    reading->is_waiting = false;
+    if (reading->status == DFS_OK && block == 0)
+        reading->status = DFS_ABORTED;
+    if (reading->status == DFS_OK &&
+        !meta_shard_grant(meta, block, comparison->shards.nodes, DFS_SHARDS, replicas, &grant))
+        reading->status = DFS_UNREACHABLE;
+    if (reading->status != DFS_OK)
+        comparison->pending--;
+    else if (!meta_verify_decode(meta, meta_node_at(meta, reading->claim.node), block, &grant, reading->numbers,
+                                 on_verified, comparison->serial))
+        reading->is_waiting = true;
+}
+
 static void ask(struct dfs_meta *meta, struct meta_comparison *comparison, struct meta_reading *reading)
 {
     struct meta_node *node = meta_node_at(meta, reading->claim.node);
@@ -151,9 +210,14 @@ static void ask(struct dfs_meta *meta, struct meta_comparison *comparison, struc
     reading->status = obstacle(meta, node, is_background);
     if (reading->status == DFS_OK && is_background && !has_spare_time(meta, node, reading->tries > 0))
         return;
-    const meta_block_no block = meta_block_find(meta, &comparison->block);
+    const struct dfs_block_id id = {comparison->block.file, comparison->block.index, reading->generation};
+    const meta_block_no block = meta_block_find(meta, &id);
     const meta_copy_no copy = block == 0 ? 0 : meta_blockmap_find(meta->map, block, node->index);
 
+    if (reading->numbers != 0) {
+        ask_to_decode(meta, comparison, reading, block);
+        return;
+    }
     if (reading->status == DFS_OK && (copy == 0 || is_surplus(meta, copy)))
         reading->status = DFS_ABORTED;
     reading->incarnation = node->member.incarnation;
@@ -172,10 +236,33 @@ static void ask_all(struct dfs_meta *meta, struct meta_comparison *comparison)
     }
 }
 
+static void add_proof(const struct dfs_meta *meta, struct meta_comparison *comparison, meta_block_no block)
+{
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
+    const uint8_t lowest = (1u << DFS_SHARDS_NEEDED) - 1;
+    const uint8_t sets[2] = {lowest, lowest << DFS_SHARDS_PARITY};
+    struct meta_kept *shards = &comparison->shards;
+
+    if (stripe == NULL || !meta_stripe_holders(meta->repair, stripe, shards->nodes))
+        return;
+    shards->form = META_GOAL_CODED;
+    shards->count = DFS_SHARDS;
+    for (uint32_t i = 0; i < DFS_SHARDS; i++)
+        shards->incarnations[i] = meta_node_at(meta, shards->nodes[i])->member.incarnation;
+    for (uint32_t i = 0; i < 2; i++)
+        comparison->readings[comparison->count++] =
+            (struct meta_reading){.claim.node = shards->nodes[i == 0 ? 0 : DFS_SHARDS - 1],
+                                  .generation = comparison->block.generation,
+                                  .numbers = sets[i],
+                                  .is_waiting = true};
+    comparison->pending = comparison->count;
+}
+
 void meta_compare(struct dfs_meta *meta, meta_block_no block, const struct meta_replica_list *list,
                   enum meta_compare_purpose purpose, meta_compared_fn *done, uint32_t note)
 {
-    struct meta_comparison *comparison = dfs_alloc_zero(sizeof *comparison + list->count * sizeof(struct meta_reading));
+    struct meta_comparison *comparison =
+        dfs_alloc_zero(sizeof *comparison + (list->count + (list->proves ? 2 : 0)) * sizeof(struct meta_reading));
 
     comparison->serial = ++meta->comparisons->serial;
     comparison->purpose = purpose;
@@ -184,8 +271,12 @@ void meta_compare(struct dfs_meta *meta, meta_block_no block, const struct meta_
     comparison->count = comparison->pending = list->count;
     meta_block_id(meta, block, &comparison->block);
     for (uint32_t i = 0; i < list->count; i++)
-        comparison->readings[i] =
-            (struct meta_reading){.claim.node = meta_blockmap_copy(meta->map, list->at[i])->node, .is_waiting = true};
+        comparison->readings[i] = (struct meta_reading){
+            .claim.node = meta_blockmap_copy(meta->map, list->at[i])->node,
+            .generation = meta_blockmap_block(meta->map, meta_copy_block(meta->map, list->at[i]))->generation,
+            .is_waiting = true};
+    if (list->proves)
+        add_proof(meta, comparison, block);
     dfs_list_push(&meta->comparisons->all, &comparison->link);
     dfs_map_insert(&meta->comparisons->by_serial, comparison);
     if (purpose == META_COMPARE_TRIM)

@@ -3,19 +3,31 @@
  *
  * A comparison acts on what it learns: corrupt and missing replicas are replaced, and a difference begins a dispute
  * (disputes.h). Servers that are too old to report a digest abstain.
+ *
+ * A *proof* also has two servers decode the block, from shards 0 to 3 and from 2 to 5. A wrong byte in any shard changes
+ * one of the results. If these agree with each other and with the replicas, any four shards yield the block.
  */
 #ifndef DFS_CORE_META_COPIES_COMPARE_H
 #define DFS_CORE_META_COPIES_COMPARE_H
 
 #include "core/meta/copies/disputes.h"
+#include "core/meta/copies/deletion.h"
 
 /* All but the first run in the background: they leave most of a disk's time to others, and retry failed reads. */
-enum meta_compare_purpose { META_COMPARE_TRIM, META_COMPARE_DRAIN, META_COMPARE_DISPUTE, META_COMPARE_DEEP };
+enum meta_compare_purpose {
+    META_COMPARE_TRIM,
+    META_COMPARE_DRAIN,
+    META_COMPARE_DISPUTE,
+    META_COMPARE_DEEP,
+    META_COMPARE_CONVERSION
+};
 
 struct meta_reading {
     struct meta_claim claim;
     uint64_t incarnation;   /* of the server when it was asked */
     enum dfs_status status; /* as for meta_verify_fn. ABORTED: the replica was deleted on purpose meanwhile */
+    uint32_t generation;    /* of the replica or shard that is read */
+    uint8_t numbers;        /* the shards from which the block is decoded instead; 0: none */
     bool has_digest;
     bool is_waiting; /* to be asked */
     uint8_t tries;
@@ -32,15 +44,24 @@ struct meta_comparison {
     struct dfs_block_id block;
     enum meta_compare_purpose purpose;
     meta_compared_fn *done;
-    uint32_t note; /* the caller's own */
+    uint32_t note;           /* the caller's own */
+    struct meta_kept shards; /* of a proof: their servers when it began. Otherwise its count is 0 */
+    bool is_proved;
     uint32_t pending;
     uint32_t count;
     struct meta_reading readings[]; /* in the order of the replicas given */
 };
 
+static inline bool meta_reading_is_of_block(const struct meta_comparison *comparison,
+                                            const struct meta_reading *reading)
+{
+    return reading->numbers == 0 && reading->generation == comparison->block.generation;
+}
+
 struct meta_replica_list {
     uint32_t count;
-    meta_copy_no at[DFS_HOLDERS_MAX];
+    meta_copy_no at[DFS_HOLDERS_MAX]; /* of the block, or of its shards */
+    bool proves;                      /* it is a proof too, if all shards can be read */
 };
 
 void meta_comparisons_init(struct dfs_meta *meta);

@@ -54,6 +54,24 @@ meta_block_no meta_block_find(const struct dfs_meta *meta, const struct dfs_bloc
     return version == NULL ? 0 : meta_file_block(meta->map, &version->file, id->index, id->generation);
 }
 
+meta_block_no meta_block_reported(struct dfs_meta *meta, const struct dfs_block_id *id)
+{
+    const meta_block_no number = meta_block_find(meta, id);
+
+    if (number != 0 || !dfs_generation_is_shard(id->generation))
+        return number;
+    const struct dfs_block_id whole = dfs_shard_block(id);
+    const meta_block_no block = meta_block_find(meta, &whole);
+    const struct meta_stripe *stripe = block != 0 ? meta_stripe_add(meta->map, block) : NULL;
+
+    /* The map had room for this stripe when it was converted. */
+    DFS_ASSERT(block == 0 || stripe != NULL);
+    if (stripe == NULL)
+        return 0;
+    meta_repair_evaluate(meta->repair, block, META_REPAIR_LOSS, meta->fair);
+    return stripe->shards[dfs_shard_number(id->generation)];
+}
+
 void meta_block_id(const struct dfs_meta *meta, meta_block_no number, struct dfs_block_id *ret_id)
 {
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
@@ -101,7 +119,7 @@ static void inherit_rejection(struct dfs_meta *meta, meta_copy_no copy, const st
 
     meta_blockmap_closed(meta->map, copy, false);
     meta_dispute_withdraw(meta, copying->block, copying->target.node);
-    if (source != 0 && meta_blockmap_copy(meta->map, source)->stays_closed)
+    if (source != 0 && !copying->is_computed && meta_blockmap_copy(meta->map, source)->stays_closed)
         meta_rejected_report(meta, copy);
 }
 
@@ -161,7 +179,7 @@ void meta_block_awaited(struct dfs_meta *meta, meta_block_no block)
     meta_repair_evaluate(meta->repair, block, META_REPAIR_LOSS, meta->fair);
 }
 
-void meta_block_forget(struct dfs_meta *meta, meta_block_no block)
+static void forget_one(struct dfs_meta *meta, meta_block_no block)
 {
     meta_copy_no no = meta_blockmap_first(meta->map, block);
 
@@ -171,4 +189,19 @@ void meta_block_forget(struct dfs_meta *meta, meta_block_no block)
     }
     meta_dispute_forget(meta, block);
     meta_repair_forget(meta->repair, block, meta->fair);
+}
+
+void meta_stripe_forget(struct dfs_meta *meta, const struct meta_stripe *stripe)
+{
+    for (uint32_t i = 0; i < DFS_SHARDS; i++)
+        forget_one(meta, stripe->shards[i]);
+}
+
+void meta_block_forget(struct dfs_meta *meta, meta_block_no block)
+{
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
+
+    if (stripe != NULL)
+        meta_stripe_forget(meta, stripe);
+    forget_one(meta, block);
 }

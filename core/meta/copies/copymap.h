@@ -29,6 +29,8 @@ void meta_copy_cursor_close(struct meta_copy_cursor *cursor); /* also one that i
 
 /* The block of the map with this id, or 0: no committed file has it (or in another generation). */
 meta_block_no meta_block_find(const struct dfs_meta *meta, const struct dfs_block_id *id);
+/* The same for what a data server has. The first shard of a block adds its stripe. */
+meta_block_no meta_block_reported(struct dfs_meta *meta, const struct dfs_block_id *id);
 void meta_block_id(const struct dfs_meta *meta, meta_block_no number, struct dfs_block_id *ret_id);
 struct dfs_block_id meta_block_of_wire(const struct dfs_w_block *block);
 struct dfs_w_block meta_block_to_wire(const struct dfs_block_id *block);
@@ -45,8 +47,10 @@ void meta_copy_is_bad(struct dfs_meta *meta, struct meta_node *node, meta_block_
 void meta_block_changed(struct dfs_meta *meta, meta_block_no block);
 /* As meta_block_changed, while a copy is still on its way to its server: repair waits for it as for a server that is away. */
 void meta_block_awaited(struct dfs_meta *meta, meta_block_no block);
-/* The block leaves the map right after: it leaves the queues, and copies under way of it end. */
+/* The block leaves the map right after, with its shards: it leaves the queues, and copies under way of it end. */
 void meta_block_forget(struct dfs_meta *meta, meta_block_no block);
+/* The same for the shards alone. */
+void meta_stripe_forget(struct dfs_meta *meta, const struct meta_stripe *stripe);
 
 /* A replica of this block that is reported from now on does not make its server count as slow. */
 void meta_block_stop_timing(struct dfs_meta *meta, meta_block_no number);

@@ -99,9 +99,11 @@ bool meta_deep_is_selected(const struct meta_deep_check *check, meta_block_no bl
 
 static uint64_t stored_bytes(const struct dfs_meta *meta, meta_block_no number)
 {
-    const struct meta_block *block = meta_blockmap_block(meta->map, number);
+    uint64_t bytes = 0;
 
-    return (uint64_t)block->length_bytes * block->copies_count;
+    for (meta_copy_no no = 0; (no = meta_blockmap_stored_next(meta->map, number, no)) != 0;)
+        bytes += meta_blockmap_block(meta->map, meta_copy_block(meta->map, no))->length_bytes;
+    return bytes;
 }
 
 void meta_deep_select(const struct dfs_meta *meta, struct meta_deep_check *check, const struct meta_version *version)
@@ -130,7 +132,7 @@ void meta_deep_select_all(const struct dfs_meta *meta, struct meta_deep_check *c
 {
     check->selects_all = true;
     check->end = meta->map->blocks.used + 1;
-    check->figures.blocks = meta->map->blocks.count;
+    check->figures.blocks = meta_blockmap_count(meta->map);
     check->figures.bytes = meta_blockmap_stored(meta->map);
 }
 
@@ -163,7 +165,7 @@ static void add_failure(struct failures *failures, const struct meta_node *node,
 /* These were not read again. */
 static void add_known_failures(const struct dfs_meta *meta, meta_block_no block, struct failures *failures)
 {
-    for (meta_copy_no no = meta_blockmap_first(meta->map, block); no != 0; no = meta_blockmap_next(meta->map, no)) {
+    for (meta_copy_no no = 0; (no = meta_blockmap_stored_next(meta->map, block, no)) != 0;) {
         const struct meta_copy *copy = meta_blockmap_copy(meta->map, no);
         const bool is_unreadable = !copy->stays_closed && (copy->flags & META_COPY_UNREAD) != 0;
 
@@ -205,6 +207,8 @@ static void tally(const struct dfs_meta *meta, struct meta_deep_check *check, co
     for (uint32_t i = 0; i < comparison->count; i++) {
         const struct meta_reading *reading = &comparison->readings[i];
 
+        if (reading->numbers != 0 && (reading->status == DFS_OK || reading->status == DFS_BLOCK_CORRUPT))
+            continue; /* the wrong shard is among the known failures, or the block is disputed */
         verified += reading->status == DFS_OK;
         check->figures.uncompared += reading->status == DFS_OK && !reading->has_digest;
         if (reading->status != DFS_OK && reading->status != DFS_ABORTED)
@@ -214,7 +218,7 @@ static void tally(const struct dfs_meta *meta, struct meta_deep_check *check, co
     if (failures.count > 0 || verified == 0)
         note_damage(check, &comparison->block, &failures);
     check->figures.verified += verified;
-    check->figures.differing += meta_dispute_of(meta, block) != NULL;
+    check->figures.differing += meta_block_is_disputed(meta, block);
     check->figures.done_bytes += stored_bytes(meta, block);
 }
 
@@ -247,11 +251,15 @@ static bool check_step(struct dfs_meta *meta, struct meta_deep_check *check)
             return true;
         const meta_block_no block = check->next++;
 
-        if (!meta_deep_is_selected(check, block) || meta_blockmap_block(meta->map, block)->file == NULL)
+        if (!meta_deep_is_selected(check, block) || meta_blockmap_block(meta->map, block)->file == NULL ||
+            meta_block_is_shard(meta->map, block))
             continue;
-        struct meta_replica_list list = {.count = 0};
+        const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
+        struct meta_replica_list list = {.proves = stripe != NULL};
 
         meta_replica_list_add(meta, block, 0, &list);
+        for (uint32_t i = 0; stripe != NULL && i < DFS_SHARDS; i++)
+            meta_replica_list_add(meta, stripe->shards[i], 0, &list);
         meta_compare(meta, block, &list, META_COMPARE_DEEP, on_compared, check->serial);
         check->running++;
     }

@@ -5,6 +5,7 @@
 #include "core/meta/copies/safety.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/state/uploads.h"
+#include "core/meta/copies/stripe.h"
 
 /* Blocks that no file has -------------------------------------------------------------------------------- */
 
@@ -51,22 +52,37 @@ static bool are_kept(const struct dfs_meta *meta, meta_block_no block, meta_copy
 {
     const uint8_t needed = META_RIGHT_COUNTS | META_RIGHT_STAYS | META_RIGHT_SOURCE;
     const uint8_t unwanted = META_COPY_BAD | META_COPY_DOUBTED | META_COPY_EXCESS;
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
 
     DFS_ASSERT(kept->count <= DFS_REPLICAS_MAX);
+    if (kept->form != META_GOAL_NONE && (stripe == NULL || stripe->is_disputed))
+        return false;
+    const meta_block_no like = kept->form == META_GOAL_REPLICATED ? stripe->block : block;
+
     for (uint32_t i = 0; i < kept->count; i++) {
         const struct meta_node *node = meta_node_at(meta, kept->nodes[i]);
-        const meta_copy_no copy = meta_blockmap_find(meta->map, block, kept->nodes[i]);
+        const meta_copy_no copy =
+            meta_blockmap_find(meta->map, kept->form == META_GOAL_CODED ? stripe->shards[i] : like, kept->nodes[i]);
 
         if (copy == 0 || (meta_blockmap_copy(meta->map, copy)->flags & unwanted) != 0 ||
             node->member.incarnation != kept->incarnations[i] || node->state != DFS_NODE_ACTIVE ||
             (meta_room_rights(&meta->nodes->rooms, node->index) & needed) != needed)
             return false;
+        if (kept->form != META_GOAL_NONE &&
+            (meta_blockmap_copy(meta->map, copy)->stays_closed || meta_blockmap_copy(meta->map, copy)->is_disputed ||
+             meta_room_fitness(&meta->nodes->rooms, node->index) == META_UNFIT))
+            return false;
         /* A reader has rejected it since, so it should go instead. */
         if (meta_blockmap_copy(meta->map, copy)->stays_closed && !meta_blockmap_copy(meta->map, victim)->stays_closed)
             return false;
     }
-    return !meta_blockmap_copy(meta->map, victim)->is_disputed &&
-           kept->count >= meta_blockmap_block(meta->map, block)->file->copies_wanted;
+    const uint32_t replicas = meta_blockmap_block(meta->map, block)->file->copies_wanted;
+
+    if (meta_blockmap_copy(meta->map, victim)->is_disputed)
+        return false;
+    if (kept->form == META_GOAL_CODED)
+        return replicas <= META_STRIPE_REPLICAS && meta_holders_are_within_limit(meta->repair, kept->nodes);
+    return kept->count >= (meta_block_is_shard(meta->map, like) ? 1 : replicas);
 }
 
 /* The copy is one as before. */
@@ -80,7 +96,7 @@ static void counts_again(struct dfs_meta *meta, meta_block_no block, meta_copy_n
 
 bool meta_deletion_holds(struct dfs_meta *meta, struct meta_node *node, const struct meta_removal *removal)
 {
-    const meta_block_no block = meta_block_find(meta, &removal->block);
+    const meta_block_no block = meta_block_reported(meta, &removal->block);
     const meta_copy_no copy = block == 0 ? 0 : meta_blockmap_find(meta->map, block, node->index);
     const bool is_ordered = copy != 0 && (meta_blockmap_copy(meta->map, copy)->flags & META_COPY_EXCESS) != 0;
     uint64_t mark;

@@ -9,6 +9,7 @@
  *   DELETED   the file's EXPIRE is synced.
  *   EXCESS    as many others as wanted were read since the copy became one too many, and all of these still stand on ACTIVE data servers that are not drained.
  *             It has the same digest as they have, unless it was rejected or a server is too old to report one.
+ *             Or it belongs to one form of a block, and the other was proved and still stands in the same way (conversions.h).
  *   BAD       the checksum was seen to be wrong, or the copy cannot be read however often it is tried, and it is replaced.
  *
  * FOREIGN blocks leave only when an operator says so: this journal did not draw their file ids, or it was cut off from their epoch. They and the UNKNOWN ones
@@ -27,6 +28,7 @@
 
 /* The copies that were read when another one became one too many: where, and in which incarnation. */
 struct meta_kept {
+    uint8_t form; /* enum meta_goal: the replicas of its block, or its shards in order. NONE: copies like itself */
     uint32_t count;
     uint16_t nodes[DFS_REPLICAS_MAX];
     uint64_t incarnations[DFS_REPLICAS_MAX];

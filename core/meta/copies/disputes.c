@@ -32,6 +32,16 @@ struct meta_dispute *meta_dispute_of(const struct dfs_meta *meta, meta_block_no 
     return meta->disputes->by_block.count == 0 ? NULL : dfs_map_find(&meta->disputes->by_block, &block);
 }
 
+bool meta_block_is_disputed(const struct dfs_meta *meta, meta_block_no block)
+{
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
+    bool is_disputed = meta_dispute_of(meta, block) != NULL || (stripe != NULL && stripe->is_disputed);
+
+    for (uint32_t i = 0; stripe != NULL && i < DFS_SHARDS; i++)
+        is_disputed |= meta_dispute_of(meta, stripe->shards[i]) != NULL;
+    return is_disputed;
+}
+
 static struct meta_claim *claim_of(const struct meta_dispute *dispute, uint16_t node)
 {
     for (uint32_t i = 0; i < dispute->count; i++) {

@@ -39,6 +39,8 @@ void meta_disputes_close(struct dfs_meta *meta);
 
 /* NULL: the block is not disputed. */
 struct meta_dispute *meta_dispute_of(const struct dfs_meta *meta, meta_block_no block);
+/* Whether the replicas of a block differ, or its shards disagree. */
+bool meta_block_is_disputed(const struct dfs_meta *meta, meta_block_no block);
 /* Numbers the contents from 1, and returns that of the server's replica; 0: it is not known. */
 uint8_t meta_dispute_group(const struct meta_dispute *dispute, uint16_t node);
 /* A replica whose digest could be requested has no claim yet. */

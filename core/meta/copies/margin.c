@@ -1,6 +1,7 @@
 #include "core/meta/copies/margin.h"
 
 #include "core/base/minmax.h"
+#include "core/meta/copies/stripe.h"
 
 struct holders {
     uint16_t nodes[META_COPIES_EXAMINED_MAX];
@@ -70,7 +71,8 @@ static bool stops_source(const struct meta_blockmap *map, meta_block_no number, 
     return false;
 }
 
-struct meta_margin meta_margin_of(const struct meta_repair *repair, meta_block_no number, const bool *stopped)
+static struct meta_margin margin_of_replicas(const struct meta_repair *repair, meta_block_no number,
+                                             const bool *stopped)
 {
     const struct meta_block *block = meta_blockmap_block(repair->map, number);
     const uint32_t wanted = block->file->copies_wanted;
@@ -114,4 +116,186 @@ struct meta_margin meta_margin_of(const struct meta_repair *repair, meta_block_n
     if (available.count > 0)
         margin.vital = vital_of(repair, &available);
     return margin;
+}
+
+/* Shards ----------------------------------------------------------------------------------------------------------- */
+
+static uint32_t set_of(const struct meta_blockmap *map, const struct meta_stripe *stripe, meta_copy_no copy)
+{
+    const meta_block_no number = meta_copy_block(map, copy);
+
+    return number == stripe->block ? DFS_SHARDS_ALL
+                                   : 1u << dfs_shard_number(meta_blockmap_block(map, number)->generation);
+}
+
+static bool suffices(uint32_t shards)
+{
+    return dfs_shards_count(shards) >= DFS_SHARDS_NEEDED;
+}
+
+/* The fewest of the domains whose loss leaves fewer than four of the shards that are in them, one each. */
+static uint32_t fatal_domains(const uint16_t *domains, uint32_t count)
+{
+    uint32_t sizes[DFS_SHARDS] = {0};
+    uint32_t left = count;
+    uint32_t lost = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t first = 0;
+
+        while (domains[first] != domains[i])
+            first++;
+        sizes[first]++;
+    }
+    for (; left >= DFS_SHARDS_NEEDED; lost++) {
+        uint32_t largest = 0;
+
+        for (uint32_t i = 1; i < count; i++)
+            largest = sizes[i] > sizes[largest] ? i : largest;
+        left -= sizes[largest];
+        sizes[largest] = 0;
+    }
+    return lost;
+}
+
+static struct meta_least fatal_of_shards(const struct meta_repair *repair, const struct meta_spread *kept)
+{
+    uint16_t zones[DFS_SHARDS];
+    uint16_t hosts[DFS_SHARDS];
+
+    for (uint32_t i = 0; i < kept->count; i++) {
+        zones[i] = dfs_keyring_domain(repair->ring, kept->nodes[i]).zone;
+        hosts[i] = dfs_keyring_domain(repair->ring, kept->nodes[i]).host;
+    }
+    return (struct meta_least){
+        fatal_domains(kept->nodes, kept->count),
+        {.zones = fatal_domains(zones, kept->count), .hosts = fatal_domains(hosts, kept->count)}};
+}
+
+/* One server for each shard that stays. Of duplicates it is the best, as trimming would choose. */
+static struct meta_spread kept_shards(const struct meta_repair *repair, const struct meta_stripe *stripe,
+                                      const bool *stopped)
+{
+    const struct meta_blockmap *map = repair->map;
+    struct meta_spread kept = {.count = 0};
+
+    for (uint32_t turn = 0; turn < 2 * DFS_SHARDS; turn++) {
+        const meta_block_no shard = stripe->shards[turn % DFS_SHARDS];
+        uint16_t best = META_NODE_NONE;
+
+        if ((meta_blockmap_block(map, shard)->copies_count > 1) != (turn >= DFS_SHARDS))
+            continue;
+        for (meta_copy_no no = meta_blockmap_first(map, shard); no != 0; no = meta_blockmap_next(map, no)) {
+            const struct meta_copy *copy = meta_blockmap_copy(map, no);
+            const bool stays = (copy->flags & (META_COPY_BAD | META_COPY_EXCESS)) == 0 &&
+                               (meta_room_rights(repair->rooms, copy->node) & META_RIGHT_STAYS) != 0;
+
+            if (stays && (stopped == NULL || !stopped[copy->node]) &&
+                (best == META_NODE_NONE ||
+                 meta_spread_cost(repair, &kept, copy->node) < meta_spread_cost(repair, &kept, best)))
+                best = copy->node;
+        }
+        if (best != META_NODE_NONE)
+            meta_spread_add(&kept, best);
+    }
+    return kept;
+}
+
+static void add_durability(const struct meta_repair *repair, const struct meta_stripe *stripe, const bool *stopped,
+                           uint32_t lacking, struct meta_margin *margin)
+{
+    const struct meta_spread kept = kept_shards(repair, stripe, stopped);
+
+    if (margin->missing == 0 || kept.count < DFS_SHARDS_NEEDED)
+        return;
+    const struct meta_least fatal = fatal_of_shards(repair, &kept);
+
+    margin->shards = kept.count;
+    margin->missing = DFS_SHARDS - kept.count + lacking;
+    margin->fatal.servers = (uint32_t)dfs_max(margin->fatal.servers, fatal.servers);
+    margin->fatal.domains.hosts = (uint32_t)dfs_max(margin->fatal.domains.hosts, fatal.domains.hosts);
+    margin->fatal.domains.zones = (uint32_t)dfs_max(margin->fatal.domains.zones, fatal.domains.zones);
+}
+
+/* A block with both forms has the better margin. */
+static void add_shards(const struct meta_repair *repair, const struct meta_stripe *stripe, const bool *stopped,
+                       struct meta_margin *margin)
+{
+    const struct meta_blockmap *map = repair->map;
+    const uint32_t wanted = meta_blockmap_block(map, stripe->block)->file->copies_wanted;
+    const uint32_t lacking = wanted - (uint32_t)dfs_min(wanted, META_STRIPE_REPLICAS);
+    uint32_t with_access[META_ACCESS_GOOD + 1] = {0};
+    uint32_t intact = 0;
+    uint32_t stored = 0;
+
+    for (meta_copy_no no = 0; (no = meta_blockmap_stored_next(map, stripe->block, no)) != 0;) {
+        const struct meta_copy *copy = meta_blockmap_copy(map, no);
+        const enum meta_access access = access_of(repair->rooms, copy);
+        const uint32_t shard = set_of(map, stripe, no);
+
+        if (shard == DFS_SHARDS_ALL)
+            continue;
+        margin->is_damaged |= copy->stays_closed || (copy->flags & (META_COPY_BAD | META_COPY_DOUBTED)) != 0;
+        if (stopped != NULL && stopped[copy->node]) {
+            margin->is_affected |= access > META_ACCESS_ERRORS;
+            continue;
+        }
+        intact |= may_be_intact(copy, meta_room_rights(repair->rooms, copy->node)) ? shard : 0;
+        stored |= (copy->flags & META_COPY_BAD) == 0 ? shard : 0;
+        for (uint32_t level = 0; level <= (uint32_t)access; level++)
+            with_access[level] |= shard;
+    }
+    margin->is_lost &= !suffices(intact);
+    margin->is_stored |= suffices(stored);
+    margin->is_rejected &= !suffices(stored);
+    while (margin->access < META_ACCESS_GOOD && suffices(with_access[margin->access + 1]))
+        margin->access++;
+    add_durability(repair, stripe, stopped, lacking, margin);
+
+    const uint32_t good = dfs_shards_count(with_access[META_ACCESS_GOOD]);
+
+    if (margin->unavailable > 0 && good >= DFS_SHARDS_NEEDED) {
+        margin->available = (uint32_t)dfs_max(margin->available, good - DFS_SHARDS_NEEDED + 1);
+        margin->unavailable = DFS_SHARDS - good + lacking;
+    }
+}
+
+struct meta_margin meta_margin_of(const struct meta_repair *repair, meta_block_no number, const bool *stopped)
+{
+    const struct meta_stripe *stripe = meta_stripe_of(repair->map, number);
+    struct meta_margin margin = margin_of_replicas(repair, number, stopped);
+
+    if (stripe != NULL) {
+        DFS_ASSERT(stripe->block == number);
+        add_shards(repair, stripe, stopped, &margin);
+    }
+    return margin;
+}
+
+void meta_margin_vitals(const struct meta_repair *repair, const struct meta_stripe *stripe, enum meta_access access,
+                        uint16_t ret_nodes[DFS_SHARDS + 1])
+{
+    const struct meta_blockmap *map = repair->map;
+    struct holders holders = {.count = 0};
+    uint32_t sets[META_COPIES_EXAMINED_MAX];
+
+    for (meta_copy_no no = 0; (no = meta_blockmap_stored_next(map, stripe->block, no)) != 0;) {
+        if (holders.count < META_COPIES_EXAMINED_MAX &&
+            access_of(repair->rooms, meta_blockmap_copy(map, no)) >= access) {
+            sets[holders.count] = set_of(map, stripe, no);
+            add(&holders, meta_blockmap_copy(map, no)->node);
+        }
+    }
+    for (uint32_t i = 0; i <= DFS_SHARDS; i++)
+        ret_nodes[i] = META_NODE_NONE;
+    for (uint32_t i = 0; i < holders.count; i++) {
+        const uint16_t host = dfs_keyring_domain(repair->ring, holders.nodes[i]).host;
+        uint32_t elsewhere = 0;
+
+        for (uint32_t k = 0; k < holders.count; k++)
+            elsewhere |= dfs_keyring_domain(repair->ring, holders.nodes[k]).host != host ? sets[k] : 0;
+        /* A vital host has something that no other host has, so it gets a place to itself. */
+        if (!suffices(elsewhere) && (sets[i] & ~elsewhere) != 0)
+            ret_nodes[sets[i] == DFS_SHARDS_ALL ? DFS_SHARDS : __builtin_ctz(sets[i])] = holders.nodes[i];
+    }
 }

@@ -9,7 +9,7 @@
 void meta_orphan_met(struct dfs_meta *meta, struct meta_node *node, const struct dfs_block_id *id,
                      uint32_t length_bytes, bool confirmed)
 {
-    const meta_block_no block = meta_block_find(meta, id);
+    const meta_block_no block = meta_block_reported(meta, id);
 
     if (block != 0) {
         /* Committed since the server's inventory named it. */

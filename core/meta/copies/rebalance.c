@@ -9,6 +9,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/copies/stripe.h"
 
 #include <string.h>
 
@@ -17,9 +18,6 @@
 
 /* A server gives blocks away only if it has this part more than its share. */
 #define SLACK_PART 50
-
-/* Spreading leaves this part of a disk free, so that it never causes the alarm SERVER_NEARLY_FULL. */
-#define HEADROOM_PART 8
 
 /* After a pass that could not move any misplaced block, the next one waits so many heartbeat intervals, and so long for
  * each of these blocks: their search for a target must stay a small part of the server's work. */
@@ -201,9 +199,9 @@ static bool holders_of(const struct dfs_meta *meta, meta_block_no number, struct
     const uint8_t needed = META_RIGHT_STAYS | META_RIGHT_SOURCE;
 
     ret_holders->count = 0;
-    if (block->file == NULL || block->queue != META_QUEUE_NONE || block->copies_count != block->file->copies_wanted ||
-        block->copies_bad > 0 || (block->file->flags & META_FILE_EXPIRING) != 0 ||
-        meta_repair_move_of(meta->repair, number) != NULL)
+    if (block->file == NULL || block->queue != META_QUEUE_NONE || block->copies_count == 0 ||
+        block->copies_count != meta_block_wanted(meta->map, number) || block->copies_bad > 0 ||
+        (block->file->flags & META_FILE_EXPIRING) != 0 || meta_repair_move_of(meta->repair, number) != NULL)
         return false;
     for (meta_copy_no no = meta_blockmap_first(meta->map, number); no != 0; no = meta_blockmap_next(meta->map, no)) {
         const struct meta_copy *copy = meta_blockmap_copy(meta->map, no);
@@ -272,7 +270,7 @@ static struct route balancing_route(const struct dfs_meta *meta, const struct ho
 static bool has_headroom(const struct dfs_meta *meta, uint16_t node, uint32_t length_bytes)
 {
     const struct meta_share *share = &meta->rebalance->shares[node];
-    const uint64_t headroom = meta_node_at(meta, node)->capacity_bytes / HEADROOM_PART;
+    const uint64_t headroom = meta_node_at(meta, node)->capacity_bytes / META_HEADROOM_PART;
 
     return share->takes_part && meta_room_fits(&meta->nodes->rooms, node, length_bytes) &&
            meta->nodes->rooms.at[node].free_bytes >= headroom + share->coming_bytes + length_bytes;
@@ -317,21 +315,58 @@ static struct route spreading_route(const struct dfs_meta *meta, const struct ho
     return best;
 }
 
-/* Begins to move the block if that helps. */
+/* Spreading takes a shard to a better place. Balancing takes it to one that is no worse, within the limit. */
+static struct route shard_route(const struct dfs_meta *meta, meta_block_no shard, uint16_t from, bool is_misplaced)
+{
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, shard);
+    const struct meta_spread siblings = meta_shard_siblings(meta->repair, shard);
+    const uint32_t length_bytes = meta_blockmap_block(meta->map, shard)->length_bytes;
+    const uint32_t present = meta_spread_cost(meta->repair, &siblings, from);
+    const bool balances = meta_rebalance_runs(meta) && may_give(&meta->rebalance->shares[from], length_bytes);
+    struct route best = {.from = from, .to = META_NODE_NONE};
+    uint32_t best_cost = present;
+
+    for (uint32_t i = 0; i < DFS_SHARDS; i++) { /* one at a time, because each move assumes that the others stay */
+        if (!stripe->has_shards || meta_repair_move_of(meta->repair, stripe->shards[i]) != NULL)
+            return best;
+    }
+    for (uint16_t to = 0; to < (uint16_t)meta->nodes->count; to++) {
+        if (!meta->rebalance->shares[to].takes_part || !meta_shard_fits(meta->repair, shard, to, 0))
+            continue;
+        const uint32_t cost = meta_spread_cost(meta->repair, &siblings, to);
+        const bool spreads = is_misplaced && cost < present && has_headroom(meta, to, length_bytes);
+        const bool evens = balances && surplus_of(meta, to) + (int64_t)length_bytes <= 0 &&
+                           meta_room_fits(&meta->nodes->rooms, to, length_bytes) &&
+                           meta_spread_allows(meta->repair, &siblings, to);
+
+        if ((!spreads && !evens) || cost > best_cost)
+            continue;
+        if (best.to == META_NODE_NONE || cost < best_cost || surplus_of(meta, to) < surplus_of(meta, best.to))
+            best.to = to;
+        best_cost = cost;
+    }
+    return best;
+}
+
+/* Begins to move the block or shard if that helps. */
 static bool try_block(struct dfs_meta *meta, meta_block_no number)
 {
     struct meta_share *shares = meta->rebalance->shares;
-    const bool is_misplaced = meta_repair_is_misplaced(meta->repair, number);
+    const bool is_misplaced =
+        meta_blockmap_block(meta->map, number)->file != NULL && meta_repair_is_misplaced(meta->repair, number);
     struct route route = {.to = META_NODE_NONE};
     struct holders holders;
 
     if ((!is_misplaced && !meta_rebalance_runs(meta)) || !holders_of(meta, number, &holders))
         return false;
     const uint32_t length_bytes = meta_blockmap_block(meta->map, number)->length_bytes;
+    const bool is_shard = meta_block_is_shard(meta->map, number);
 
-    if (is_misplaced)
+    if (is_shard)
+        route = shard_route(meta, number, holders.nodes[0], is_misplaced);
+    else if (is_misplaced)
         route = spreading_route(meta, &holders, length_bytes);
-    if (route.to == META_NODE_NONE && meta_rebalance_runs(meta))
+    if (route.to == META_NODE_NONE && !is_shard && meta_rebalance_runs(meta))
         route = balancing_route(meta, &holders, length_bytes);
     if (route.to == META_NODE_NONE)
         return false;

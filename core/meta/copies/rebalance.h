@@ -17,6 +17,9 @@
 
 #include "core/meta/server/server.h"
 
+/* Spreading leaves this part of a disk free, so that it never causes the alarm SERVER_NEARLY_FULL. */
+#define META_HEADROOM_PART 8
+
 /* Moves under way. */
 #define META_MOVES_MAX 1024
 

@@ -56,8 +56,7 @@ static void tell_server(struct dfs_meta *meta, meta_copy_no copy)
         meta_position_tell_rejected(meta, node->control.peer, &id);
 }
 
-/* Is there a replica from which the rejected ones can be replaced? */
-static bool has_other(const struct dfs_meta *meta, meta_block_no block)
+static bool has_good_copy(const struct dfs_meta *meta, meta_block_no block)
 {
     for (meta_copy_no no = meta_blockmap_first(meta->map, block); no != 0; no = meta_blockmap_next(meta->map, no)) {
         const struct meta_copy *copy = meta_blockmap_copy(meta->map, no);
@@ -66,6 +65,18 @@ static bool has_other(const struct dfs_meta *meta, meta_block_no block)
             return true;
     }
     return false;
+}
+
+/* Is there anything from which the rejected copies can be replaced? */
+static bool has_other(const struct dfs_meta *meta, meta_block_no block)
+{
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
+    uint32_t shards = 0;
+
+    for (uint32_t i = 0; stripe != NULL && i < DFS_SHARDS; i++)
+        shards += has_good_copy(meta, stripe->shards[i]);
+    return has_good_copy(meta, block) || shards >= DFS_SHARDS_NEEDED ||
+           (stripe != NULL && has_good_copy(meta, stripe->block));
 }
 
 /* Schedules a review, unless the block has no rejected replica or one is scheduled. */
@@ -90,11 +101,8 @@ static void review_later(struct dfs_meta *meta, meta_block_no block, uint32_t tr
     dfs_list_push(&meta->doubts->rejected.reviews, &review->link);
 }
 
-void meta_rejected_update(struct dfs_meta *meta, meta_block_no block)
+static void update_one(struct dfs_meta *meta, meta_block_no block)
 {
-    meta_dispute_update(meta, block);
-    if (meta->map->closed_count == 0)
-        return;
     review_later(meta, block, 0);
     if (has_other(meta, block))
         return;
@@ -108,6 +116,18 @@ void meta_rejected_update(struct dfs_meta *meta, meta_block_no block)
         copy->is_set_aside = false;
         meta_blockmap_flags(meta->map, no, 0, META_COPY_BAD | META_COPY_UNREAD | doubted);
     }
+}
+
+void meta_rejected_update(struct dfs_meta *meta, meta_block_no block)
+{
+    meta_dispute_update(meta, block);
+    if (meta->map->closed_count == 0)
+        return;
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
+
+    update_one(meta, stripe != NULL ? stripe->block : block);
+    for (uint32_t i = 0; stripe != NULL && i < DFS_SHARDS; i++)
+        update_one(meta, stripe->shards[i]);
 }
 
 void meta_rejected_report(struct dfs_meta *meta, meta_copy_no copy)

@@ -6,6 +6,8 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/meta/copies/repair_inside.h"
+#include "core/meta/copies/stripe.h"
+#include "core/base/minmax.h"
 
 #include <string.h>
 
@@ -66,7 +68,7 @@ struct view {
 static struct view view_of(const struct meta_repair *repair, meta_block_no number)
 {
     const struct meta_block *block = meta_repair_block(repair, number);
-    struct view view = {.wanted = block->file->copies_wanted, .running = block->mark & META_MARK_RUNNING};
+    struct view view = {.wanted = meta_block_wanted(repair->map, number), .running = block->mark & META_MARK_RUNNING};
 
     for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0;
          no = meta_blockmap_next(repair->map, no)) {
@@ -92,9 +94,13 @@ static struct view view_of(const struct meta_repair *repair, meta_block_no numbe
     }
     if (view.staying > 0)
         view.live = view.staying;
+    const struct meta_stripe *stripe = meta_stripe_of(repair->map, number);
     const struct meta_move *move = meta_repair_move_of(repair, number);
 
-    view.goal = view.wanted + (move != NULL && meta_repair_move_state(repair, move) == META_MOVE_COPIES);
+    if (stripe != NULL) /* its copies can also be made from the other form */
+        view.live = (uint32_t)dfs_max(view.live, stripe->live);
+    view.goal =
+        view.wanted + (view.wanted > 0 && move != NULL && meta_repair_move_state(repair, move) == META_MOVE_COPIES);
     return view;
 }
 
@@ -246,19 +252,17 @@ static void evaluate_missing(struct meta_repair *repair, meta_block_no number, c
     dfs_unreachable("unknown repair queue");
 }
 
-void meta_repair_evaluate(struct meta_repair *repair, meta_block_no number, enum meta_repair_cause cause,
-                          dfs_time_ns now)
+static bool has_surplus(const struct meta_repair *repair, meta_block_no number, const struct view *view)
 {
-    struct meta_block *block = meta_repair_block(repair, number);
-    struct view view;
+    return view->staying - view->doubted > view->wanted &&
+           !(meta_block_is_shard(repair->map, number) && meta_shard_needs_duplicate(repair, number));
+}
 
-    if (!repair->settled)
-        return;
-    const struct meta_margin margin = meta_margin_of(repair, number, NULL);
-
-    view = view_of(repair, number);
-    set_level(repair, block, level_of(&margin));
-    meta_census_count(repair, number, &margin);
+/* Puts a block or a shard into the queue in which it belongs. */
+static void enqueue(struct meta_repair *repair, meta_block_no number, enum meta_repair_cause cause, dfs_time_ns now)
+{
+    const struct meta_block *block = meta_repair_block(repair, number);
+    struct view view = view_of(repair, number);
 
     /* A copy that came back makes one under way needless; the target's copy will be found too many if it
      * still arrives. */
@@ -266,7 +270,10 @@ void meta_repair_evaluate(struct meta_repair *repair, meta_block_no number, enum
         meta_copying_end(repair, meta_copying_newest(repair, number), DFS_ABORTED, now);
         view.running--;
     }
-    if (view.live == 0) {
+    if (view.wanted == 0 || (view.live == 0 && meta_block_is_shard(repair->map, number))) {
+        trouble_end(repair, number);
+        meta_queue_move(repair, number, META_QUEUE_NONE, 0);
+    } else if (view.live == 0) {
         meta_queue_move(repair, number, META_QUEUE_LOST, 0);
     } else if (is_missing(&view)) {
         evaluate_missing(repair, number, &view, cause, now);
@@ -278,13 +285,38 @@ void meta_repair_evaluate(struct meta_repair *repair, meta_block_no number, enum
             meta_queue_move(repair, number, META_QUEUE_CLEAR, 0);
         else if (view.is_disputed)
             meta_queue_move(repair, number, META_QUEUE_DISPUTED, 0);
-        else if (view.staying - view.doubted <= view.wanted)
+        else if (!has_surplus(repair, number, &view))
             meta_queue_move(repair, number, META_QUEUE_NONE, 0);
         else if (block->queue == META_QUEUE_RUNNING && meta_repair_move_of(repair, number) != NULL)
             meta_queue_move(repair, number, META_QUEUE_MOVED, 0); /* trim_ns is for servers that come and go */
         else if (block->queue != META_QUEUE_TRIMMING && block->queue != META_QUEUE_MOVED)
             meta_queue_move(repair, number, META_QUEUE_EXCESS, now + repair->policy.trim_ns);
     }
+}
+
+void meta_repair_evaluate(struct meta_repair *repair, meta_block_no number, enum meta_repair_cause cause,
+                          dfs_time_ns now)
+{
+    if (!repair->settled)
+        return;
+    struct meta_stripe *stripe = meta_stripe_of(repair->map, number);
+
+    if (stripe != NULL) {
+        number = stripe->block;
+        meta_stripe_refresh(repair, stripe);
+    }
+    struct meta_block *block = meta_repair_block(repair, number);
+    const struct meta_margin margin = meta_margin_of(repair, number, NULL);
+
+    set_level(repair, block, level_of(&margin));
+    meta_census_count(repair, number, &margin);
+    enqueue(repair, number, cause, now);
+    if (stripe == NULL)
+        return;
+    for (uint32_t i = 0; i < DFS_SHARDS; i++)
+        enqueue(repair, stripe->shards[i], cause, now);
+    if (stripe->goal == META_GOAL_NONE && block->copies_count > 0)
+        repair->has_leftovers = repair->stirred = true;
 }
 
 void meta_repair_forget(struct meta_repair *repair, meta_block_no number, dfs_time_ns now)
@@ -361,6 +393,16 @@ void meta_repair_away(struct meta_repair *repair, dfs_time_ns until)
     repair->away_until = until;
 }
 
+/* `busy` is META_NODE_NONE if there is no source at all. */
+static void await_source(struct meta_repair *repair, meta_block_no number, uint16_t busy, uint32_t live,
+                         dfs_time_ns now)
+{
+    if (busy != META_NODE_NONE)
+        park(repair, number, busy, META_SOURCE, live, now);
+    else
+        meta_queue_move(repair, number, META_QUEUE_UNPLACED, 0);
+}
+
 /* One block whose turn it is: true with an action, or it was moved to where it has to wait. */
 static bool attempt(struct meta_repair *repair, meta_block_no number, dfs_time_ns now,
                     struct meta_repair_action *ret_action)
@@ -373,17 +415,15 @@ static bool attempt(struct meta_repair *repair, meta_block_no number, dfs_time_n
         meta_repair_evaluate(repair, number, META_REPAIR_NEWS, now);
         return false;
     }
-    const uint16_t source = meta_repair_choose_source(repair, number, trouble, now, &wait);
+    const bool has_stripe = meta_stripe_of(repair->map, number) != NULL;
+    uint16_t source = meta_repair_choose_source(repair, number, trouble, now, &wait);
+    const bool has_failed = trouble != NULL && trouble->attempts % 2 == 1 && trouble->avoid[META_SOURCE] == source;
+    const bool is_computed = has_stripe && (source == META_NODE_NONE ? wait == META_NODE_NONE : has_failed);
 
-    if (source == META_NODE_NONE && wait != META_NODE_NONE) {
-        park(repair, number, wait, META_SOURCE, view.live, now);
+    if (source == META_NODE_NONE && !is_computed) {
+        await_source(repair, number, wait, view.live, now);
         return false;
     }
-    if (source == META_NODE_NONE) {
-        meta_queue_move(repair, number, META_QUEUE_UNPLACED, 0);
-        return false;
-    }
-    DFS_ASSERT((meta_room_rights(repair->rooms, source) & META_RIGHT_SOURCE) != 0);
     const uint16_t target = meta_repair_choose_target(repair, number, trouble, now, &wait);
 
     if (target == META_NODE_NONE && wait != META_NODE_NONE) {
@@ -399,8 +439,18 @@ static bool attempt(struct meta_repair *repair, meta_block_no number, dfs_time_n
         *ret_action = (struct meta_repair_action){.verb = META_REPAIR_CLEAR, .block = number, .copy = bad};
         return bad != 0;
     }
-    const struct meta_copying *copying = meta_copying_begin(repair, number, source, target, now);
+    const uint16_t maker =
+        is_computed ? meta_repair_choose_maker(repair, number, trouble, target, now, &wait) : META_NODE_NONE;
 
+    source = maker != META_NODE_NONE ? maker : source;
+    if (source == META_NODE_NONE) {
+        await_source(repair, number, wait, view.live, now);
+        return false;
+    }
+    DFS_ASSERT((meta_room_rights(repair->rooms, source) & META_RIGHT_SOURCE) != 0);
+    struct meta_copying *copying = meta_copying_begin(repair, number, source, target, now);
+
+    copying->is_computed = maker != META_NODE_NONE;
     *ret_action = (struct meta_repair_action){.verb = META_REPAIR_COPY, .block = number, .copying = copying};
     if (view.goal == view.staying + view.running + 1)
         meta_queue_move(repair, number, META_QUEUE_RUNNING, 0);

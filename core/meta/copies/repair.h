@@ -150,6 +150,7 @@ struct meta_copying {
     meta_block_no block; /* 0: free */
     uint32_t length_bytes;
     bool is_small;
+    bool is_computed; /* the source makes it from another form of the block */
     struct meta_copying_end source;
     struct meta_copying_end target;
     struct dfs_list all; /* or in `free` */
@@ -228,6 +229,7 @@ struct meta_repair {
     struct dfs_list wakes;     /* servers with room for a block that is parked there */
     /* A queue, a copy or a server's room has changed since the owner cleared this: meta_repair_next may have something. */
     bool stirred;
+    bool has_leftovers; /* a block has had two forms without a conversion since the owner cleared this */
 
     struct dfs_map moves;      /* struct meta_move, by block */
     struct dfs_list moves_all; /* the same */
@@ -258,6 +260,8 @@ void meta_repair_close(struct meta_repair *repair);
 void meta_repair_rights(struct meta_repair *repair, uint16_t index, uint8_t rights, dfs_time_ns now);
 void meta_repair_fitness(struct meta_repair *repair, uint16_t index, enum meta_verdict fitness, dfs_time_ns now);
 void meta_repair_room(struct meta_repair *repair, uint16_t index, uint64_t room_bytes, dfs_time_ns now);
+void meta_repair_reserve(struct meta_repair *repair, uint16_t index, uint64_t bytes, uint64_t free_bytes,
+                         dfs_time_ns now);
 void meta_repair_flaps(struct meta_repair *repair, uint16_t index, uint32_t flaps);
 /* Ends all copies from a server: its control connection broke, so orders and answers may be lost. */
 void meta_repair_end_from(struct meta_repair *repair, uint16_t index, dfs_time_ns now);
@@ -280,7 +284,8 @@ enum meta_repair_cause {
     /* Anything else: at once. */
     META_REPAIR_NEWS
 };
-/* A block's copies, or the rights of their servers, have changed. Nothing happens before `settled`. */
+/* A block's copies, or the rights of their servers, have changed. A block and its shards are evaluated together. Nothing
+ * happens before `settled`. */
 void meta_repair_evaluate(struct meta_repair *repair, meta_block_no number, enum meta_repair_cause cause,
                           dfs_time_ns now);
 /* The block leaves the map. */

@@ -4,6 +4,7 @@
 #include "core/meta/copies/repair_inside.h"
 
 #include "core/base/assert.h"
+#include "core/meta/copies/stripe.h"
 
 /* Copies -------------------------------------------------------------------------------------------------- */
 
@@ -125,12 +126,29 @@ static unsigned gain_of(const struct around *around, uint16_t node)
     return dfs_placement_gain(around->repair->ring, around->holders, around->holders_count, node);
 }
 
+/* A server that a conversion to replicas has chosen for its free space. */
+static uint16_t planned_target(struct around *around, meta_block_no number)
+{
+    const struct meta_stripe *stripe = meta_stripe_of(around->repair->map, number);
+
+    for (uint32_t i = 0; stripe != NULL && stripe->goal == META_GOAL_REPLICATED && i < DFS_SHARDS; i++) {
+        const uint16_t node = stripe->targets[i];
+
+        if (node != META_NODE_NONE && !is_among(around->holders, around->holders_count, node) &&
+            may_be_target(around, node))
+            return node;
+    }
+    return META_NODE_NONE;
+}
+
 uint16_t meta_repair_choose_target(const struct meta_repair *repair, meta_block_no number,
                                    const struct meta_trouble *trouble, dfs_time_ns now, uint16_t *ret_park)
 {
     struct around filled;
     struct around *around = &filled;
 
+    if (meta_block_is_shard(repair->map, number))
+        return meta_repair_choose_shard_target(repair, number, trouble, now, ret_park);
     around_fill(around, repair, number, now);
     const struct meta_move *move = meta_repair_move_of(repair, number);
 
@@ -142,6 +160,12 @@ uint16_t meta_repair_choose_target(const struct meta_repair *repair, meta_block_
             return move->to;
         *ret_park = move->to;
         return META_NODE_NONE;
+    }
+    const uint16_t planned = trouble == NULL ? planned_target(around, number) : META_NODE_NONE;
+
+    if (planned != META_NODE_NONE) {
+        *ret_park = planned;
+        return meta_repair_side_is_free(repair, repair->nodes[planned], META_TARGET, now) ? planned : META_NODE_NONE;
     }
     const uint16_t avoid = trouble == NULL ? META_NODE_NONE : trouble->avoid[META_TARGET];
     const uint16_t best = pick_target(around, false, META_NODE_NONE);
@@ -167,21 +191,14 @@ uint16_t meta_repair_choose_target(const struct meta_repair *repair, meta_block_
     return target != META_NODE_NONE && gain_of(around, target) >= gain ? target : META_NODE_NONE;
 }
 
-static bool may_be_source(const struct meta_repair *repair, const struct meta_copy *copy)
-{
-    const uint8_t needed = META_RIGHT_SOURCE | META_RIGHT_COUNTS;
-
-    return (copy->flags & (META_COPY_BAD | META_COPY_DOUBTED | META_COPY_EXCESS)) == 0 &&
-           meta_repair_node(repair, copy->node) != NULL && (meta_repair_rights_on(repair, copy) & needed) == needed;
-}
-
 static bool has_source_that_opens(const struct meta_repair *repair, meta_block_no number, enum meta_verdict worst)
 {
     for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0;
          no = meta_blockmap_next(repair->map, no)) {
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
 
-        if (!copy->stays_closed && may_be_source(repair, copy) && meta_room_fitness(repair->rooms, copy->node) <= worst)
+        if (!copy->stays_closed && meta_repair_may_be_source(repair, copy) &&
+            meta_room_fitness(repair->rooms, copy->node) <= worst)
             return true;
     }
     return false;
@@ -193,19 +210,8 @@ static bool has_all_sources(const struct meta_repair *repair, meta_block_no numb
     uint32_t sources = 0;
 
     for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0; no = meta_blockmap_next(repair->map, no))
-        sources += may_be_source(repair, meta_blockmap_copy(repair->map, no));
-    return sources >= meta_repair_block(repair, number)->file->copies_wanted;
-}
-
-/* A throttled source is busy although nothing is running, so the blocks that wait for it count too. */
-static uint64_t backlog_of(const struct meta_repair_node *node)
-{
-    const struct meta_repair_side *side = &node->sides[META_SOURCE];
-    uint64_t blocks = side->running;
-
-    for (unsigned level = 0; level < META_PARK_LEVELS; level++)
-        blocks += side->parked[level].count;
-    return blocks;
+        sources += meta_repair_may_be_source(repair, meta_blockmap_copy(repair->map, no));
+    return sources >= meta_block_wanted(repair->map, number);
 }
 
 uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_no number,
@@ -221,7 +227,8 @@ uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
         const struct meta_repair_node *node = meta_repair_node(repair, copy->node);
 
-        if (!may_be_source(repair, copy) || (copy->stays_closed && has_source_that_opens(repair, number, META_UNFIT)))
+        if (!meta_repair_may_be_source(repair, copy) ||
+            (copy->stays_closed && has_source_that_opens(repair, number, META_UNFIT)))
             continue;
         if (avoid == META_NODE_NONE && meta_room_fitness(repair->rooms, copy->node) == META_UNFIT &&
             has_source_that_opens(repair, number, META_SLOW))
@@ -232,7 +239,7 @@ uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_
             return meta_repair_side_is_free(repair, node, META_SOURCE, now) ? copy->node : META_NODE_NONE;
         }
         if (!meta_repair_side_is_free(repair, node, META_SOURCE, now)) {
-            if (busy == NULL || backlog_of(node) < backlog_of(busy))
+            if (busy == NULL || meta_repair_backlog(node) < meta_repair_backlog(busy))
                 busy = node;
         } else if (best == NULL || best->index == avoid ||
                    (node->index != avoid && node->sides[META_SOURCE].running < best->sides[META_SOURCE].running)) {
@@ -281,9 +288,8 @@ static bool victim_before(const struct meta_repair *repair, const uint16_t *left
 
 bool meta_repair_trim_plan(const struct meta_repair *repair, meta_block_no number, struct meta_trim_plan *ret_plan)
 {
-    const struct meta_block *block = meta_repair_block(repair, number);
     const uint8_t needed = META_RIGHT_COUNTS | META_RIGHT_STAYS | META_RIGHT_SOURCE;
-    const uint32_t wanted = block->file->copies_wanted;
+    const uint32_t wanted = meta_block_wanted(repair->map, number);
     meta_copy_no left[META_COPIES_EXAMINED_MAX];
     uint32_t count = 0;
 
@@ -297,8 +303,12 @@ bool meta_repair_trim_plan(const struct meta_repair *repair, meta_block_no numbe
             meta_room_fitness(repair->rooms, copy->node) != META_UNFIT)
             left[count++] = no;
     }
-    if (count <= wanted)
+    if (count <= wanted || wanted == 0)
         return false;
+    if (meta_block_is_shard(repair->map, number)) {
+        meta_repair_choose_duplicate(repair, number, left, count, ret_plan);
+        return !meta_shard_needs_duplicate(repair, number);
+    }
     const struct meta_move *move = meta_repair_move_of(repair, number);
 
     ret_plan->victims_count = 0;

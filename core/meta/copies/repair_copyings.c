@@ -69,8 +69,8 @@ static void count_small(struct meta_repair *repair, const struct meta_copying *c
     repair->nodes[copying->target.node]->sides[META_TARGET].small += change;
 }
 
-const struct meta_copying *meta_copying_begin(struct meta_repair *repair, meta_block_no number, uint16_t source,
-                                              uint16_t target, dfs_time_ns now)
+struct meta_copying *meta_copying_begin(struct meta_repair *repair, meta_block_no number, uint16_t source,
+                                        uint16_t target, dfs_time_ns now)
 {
     struct meta_block *block = meta_repair_block(repair, number);
     struct meta_copying *copying = copying_take(repair);

@@ -24,15 +24,43 @@ static uint16_t kind_of(struct meta_least has)
     return (uint16_t)(100 * has.servers + 10 * has.domains.zones + has.domains.hosts);
 }
 
+/* Blocks that depend on shards have kinds below those of replicas. Each of their three figures is from 1 to 3. */
+#define KIND_SOME_SHARDS 1
+#define KIND_ALL_SHARDS 31
+#define KIND_REPLICAS 100
+
+static uint16_t kind_of_shards(const struct meta_margin *margin)
+{
+    const uint32_t servers = lesser(margin->fatal.servers, 3) - 1;
+    const uint32_t zones = lesser(margin->fatal.domains.zones, 3) - 1;
+    const uint32_t hosts = lesser(margin->fatal.domains.hosts, 3) - 1;
+
+    return (uint16_t)((margin->shards == DFS_SHARDS ? KIND_ALL_SHARDS : KIND_SOME_SHARDS) + 9 * servers + 3 * zones +
+                      hosts);
+}
+
 static struct meta_least what_is(uint32_t kind)
 {
-    return (struct meta_least){.servers = kind / 100, .domains = {.zones = kind / 10 % 10, .hosts = kind % 10}};
+    if (kind >= KIND_REPLICAS || kind == 0)
+        return (struct meta_least){.servers = kind / 100, .domains = {.zones = kind / 10 % 10, .hosts = kind % 10}};
+    kind -= kind >= KIND_ALL_SHARDS ? KIND_ALL_SHARDS : KIND_SOME_SHARDS;
+    return (struct meta_least){.servers = kind / 9 + 1, .domains = {.zones = kind / 3 % 3 + 1, .hosts = kind % 3 + 1}};
+}
+
+/* The fewest of so many domains that are fatal for six shards, if these are spread evenly. */
+static uint32_t best_for_shards(uint32_t domains)
+{
+    return domains >= DFS_SHARDS ? 3 : domains * DFS_SHARDS_PARITY >= DFS_SHARDS ? 2 : 1;
 }
 
 static bool is_misplaced(const struct meta_census *census, uint32_t kind)
 {
     const struct meta_least has = what_is(kind);
 
+    if (kind < KIND_REPLICAS)
+        return kind >= KIND_ALL_SHARDS && (has.servers < best_for_shards(census->servers) ||
+                                           has.domains.zones < best_for_shards(census->domains.zones) ||
+                                           has.domains.hosts < best_for_shards(census->domains.hosts));
     return has.domains.zones < lesser(has.servers, census->domains.zones) ||
            has.domains.hosts < lesser(has.servers, census->domains.hosts);
 }
@@ -77,17 +105,33 @@ static void counted_set(struct meta_repair *repair, meta_block_no number, struct
     census->counted[number] = counted;
 }
 
+static uint32_t vital_field(bool is_readable, uint16_t node)
+{
+    return is_readable && node != META_NODE_NONE ? node + 1u : 0;
+}
+
 void meta_census_count(struct meta_repair *repair, meta_block_no number, const struct meta_margin *margin)
 {
+    const struct meta_stripe *stripe = meta_stripe_of(repair->map, number);
     const bool is_readable = margin->access > META_ACCESS_UNFIT;
+    uint16_t vital = margin->vital;
 
-    counted_set(repair, number,
-                (struct meta_counted){
-                    .kind = kind_of(margin->fatal) & 0x3ffu,
-                    .vital = (is_readable && margin->vital != META_NODE_NONE ? margin->vital + 1u : 0) & 0x1fffu,
-                    .is_degraded = !margin->is_lost && margin->unavailable > 0,
-                    .is_unreadable = !margin->is_lost && margin->is_stored && !is_readable,
-                    .is_unstored = margin->is_lost || !margin->is_stored});
+    if (stripe != NULL) {
+        uint16_t vitals[DFS_SHARDS + 1];
+
+        meta_margin_vitals(repair, stripe, margin->access, vitals);
+        for (uint32_t i = 0; i < DFS_SHARDS; i++)
+            counted_set(repair, stripe->shards[i],
+                        (struct meta_counted){.vital = vital_field(is_readable, vitals[i]) & 0x1fffu});
+        vital = vitals[DFS_SHARDS];
+    }
+    counted_set(
+        repair, number,
+        (struct meta_counted){.kind = (margin->shards > 0 ? kind_of_shards(margin) : kind_of(margin->fatal)) & 0x3ffu,
+                              .vital = vital_field(is_readable, vital) & 0x1fffu,
+                              .is_degraded = !margin->is_lost && margin->unavailable > 0,
+                              .is_unreadable = !margin->is_lost && margin->is_stored && !is_readable,
+                              .is_unstored = margin->is_lost || !margin->is_stored});
 }
 
 void meta_census_forget(struct meta_repair *repair, meta_block_no number)
@@ -98,9 +142,10 @@ void meta_census_forget(struct meta_repair *repair, meta_block_no number)
 
 void meta_repair_recount(struct meta_repair *repair, meta_block_no number)
 {
-    const struct meta_margin margin = meta_margin_of(repair, number, NULL);
+    const meta_block_no block = meta_block_whole(repair->map, number);
+    const struct meta_margin margin = meta_margin_of(repair, block, NULL);
 
-    meta_census_count(repair, number, &margin);
+    meta_census_count(repair, block, &margin);
 }
 
 uint32_t meta_repair_vital_blocks(const struct meta_repair *repair, uint16_t index)
@@ -139,7 +184,7 @@ void meta_repair_domains_changed(struct meta_repair *repair)
 
 bool meta_repair_is_misplaced(const struct meta_repair *repair, meta_block_no number)
 {
-    return is_misplaced(&repair->census, counted_at(&repair->census, number).kind);
+    return is_misplaced(&repair->census, counted_at(&repair->census, meta_block_whole(repair->map, number)).kind);
 }
 
 uint64_t meta_repair_on_one_host(const struct meta_repair *repair)

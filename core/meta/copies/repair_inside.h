@@ -63,11 +63,15 @@ meta_block_no meta_repair_node_waiter(struct meta_repair *repair, struct meta_re
 /* Blocks without a target try again, but not all of them at every heartbeat that reports a little more room. */
 void meta_repair_room_came_back(struct meta_repair *repair, dfs_time_ns now);
 
+bool meta_repair_may_be_source(const struct meta_repair *repair, const struct meta_copy *copy);
+/* The copies that a source is sending, or that wait for it. */
+uint64_t meta_repair_backlog(const struct meta_repair_node *node);
+
 /* repair_copyings.c -------------------------------------------------------------------------------------- */
 
 /* Begins a copy; source and target are free, and the target has room. */
-const struct meta_copying *meta_copying_begin(struct meta_repair *repair, meta_block_no number, uint16_t source,
-                                              uint16_t target, dfs_time_ns now);
+struct meta_copying *meta_copying_begin(struct meta_repair *repair, meta_block_no number, uint16_t source,
+                                        uint16_t target, dfs_time_ns now);
 /* The one end of every copy. The block is not evaluated. */
 void meta_copying_end(struct meta_repair *repair, struct meta_copying *copying, enum dfs_status status,
                       dfs_time_ns now);
@@ -124,6 +128,19 @@ uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_
                                    const struct meta_trouble *trouble, dfs_time_ns now, uint16_t *ret_park);
 /* A bad copy (its removal not yet ordered) on a server with these rights; 0: none. `unread`: also one that may be good. */
 meta_copy_no meta_repair_bad_copy(const struct meta_repair *repair, meta_block_no number, uint8_t rights, bool unread);
+
+/* repair_shards.c ---------------------------------------------------------------------------------------- */
+
+/* As meta_repair_choose_target, which calls it. */
+uint16_t meta_repair_choose_shard_target(const struct meta_repair *repair, meta_block_no shard,
+                                         const struct meta_trouble *trouble, dfs_time_ns now, uint16_t *ret_park);
+/* The server that computes a shard or a replica for `target` from the block's other copies. Otherwise as for a source. */
+uint16_t meta_repair_choose_maker(const struct meta_repair *repair, meta_block_no number,
+                                  const struct meta_trouble *trouble, uint16_t target, dfs_time_ns now,
+                                  uint16_t *ret_park);
+/* Keeps one of several copies of a shard. */
+void meta_repair_choose_duplicate(const struct meta_repair *repair, meta_block_no shard, const meta_copy_no *copies,
+                                  uint32_t count, struct meta_trim_plan *ret_plan);
 
 /* What running copies count in the limits. */
 static inline uint32_t meta_repair_load(uint32_t running, uint32_t small)

@@ -122,6 +122,17 @@ void meta_repair_room(struct meta_repair *repair, uint16_t index, uint64_t room_
     room->free_bytes = room_bytes;
 }
 
+void meta_repair_reserve(struct meta_repair *repair, uint16_t index, uint64_t bytes, uint64_t free_bytes,
+                         dfs_time_ns now)
+{
+    struct meta_room *room = meta_room_need(repair->rooms, index);
+
+    if (free_bytes > room->reserve_free_bytes && repair->map->stripes.count > 0)
+        meta_repair_room_came_back(repair, now);
+    room->reserve_bytes = bytes;
+    room->reserve_free_bytes = free_bytes;
+}
+
 void meta_repair_fitness(struct meta_repair *repair, uint16_t index, enum meta_verdict fitness, dfs_time_ns now)
 {
     if (fitness == meta_room_fitness(repair->rooms, index))
@@ -164,4 +175,23 @@ void meta_repair_hold(struct meta_repair *repair, bool held, dfs_time_ns now)
         if (repair->nodes[i] != NULL)
             meta_repair_node_wake(repair, repair->nodes[i], now);
     }
+}
+
+bool meta_repair_may_be_source(const struct meta_repair *repair, const struct meta_copy *copy)
+{
+    const uint8_t needed = META_RIGHT_SOURCE | META_RIGHT_COUNTS;
+
+    return (copy->flags & (META_COPY_BAD | META_COPY_DOUBTED | META_COPY_EXCESS)) == 0 &&
+           meta_repair_node(repair, copy->node) != NULL && (meta_repair_rights_on(repair, copy) & needed) == needed;
+}
+
+/* A throttled source is busy although nothing is running, so the blocks that wait for it count too. */
+uint64_t meta_repair_backlog(const struct meta_repair_node *node)
+{
+    const struct meta_repair_side *side = &node->sides[META_SOURCE];
+    uint64_t blocks = side->running;
+
+    for (unsigned level = 0; level < META_PARK_LEVELS; level++)
+        blocks += side->parked[level].count;
+    return blocks;
 }

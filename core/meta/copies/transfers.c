@@ -6,6 +6,14 @@
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/copies/readable.h"
+
+static bool is_conversion(const struct dfs_meta *meta, const struct meta_copying *copying)
+{
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, copying->block);
+
+    return stripe != NULL && stripe->goal != META_GOAL_NONE;
+}
 
 static void trace_copy(struct dfs_meta *meta, const struct meta_copying *copying, enum dfs_trace_kind kind,
                        enum dfs_status status)
@@ -18,7 +26,8 @@ static void trace_copy(struct dfs_meta *meta, const struct meta_copying *copying
                               .a = status == DFS_OK ? copying->length_bytes : 0};
 
     /* b = 1: the replica was moved for balance or spread, and none was missing. */
-    trace.b = kind == DFS_TRACE_REPAIR_DONE && move != NULL && move->to == copying->target.node;
+    trace.b = kind == DFS_TRACE_REPAIR_DONE &&
+              ((move != NULL && move->to == copying->target.node) || is_conversion(meta, copying));
     meta_block_id(meta, copying->block, &trace.block);
     dfs_trace_put(&meta->env, &trace);
 }
@@ -119,6 +128,22 @@ void meta_transfers_close(struct dfs_meta *meta)
 
 /* Actions ------------------------------------------------------------------------------------------------ */
 
+/* The grant names no server if the source has a replica to read. */
+static void add_grant(struct dfs_meta *meta, const struct meta_copying *copying, struct dfs_w_replica *replicas,
+                      struct dfs_m_copy *copy)
+{
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, copying->block);
+    const meta_copy_no own = meta_blockmap_find(meta->map, stripe->block, copying->source.node);
+    const bool has_replica =
+        own != 0 && copying->block != stripe->block && meta_copy_rank(meta_blockmap_copy(meta->map, own)) == 0;
+    uint16_t nodes[DFS_REPLICAS_MAX];
+    const uint32_t count = has_replica ? 0 : meta_stripe_readable(meta, stripe, nodes);
+
+    copy->is_extended = true;
+    (void)meta_shard_grant(meta, stripe->block, nodes, count, replicas,
+                           &copy->grant); /* otherwise the source refuses */
+}
+
 static void send_copy(struct dfs_meta *meta, const struct meta_copying *copying)
 {
     struct meta_node *source = meta_node_at(meta, copying->source.node);
@@ -127,8 +152,11 @@ static void send_copy(struct dfs_meta *meta, const struct meta_copying *copying)
     struct dfs_block_id id;
     struct dfs_m_copy copy = {.target_addr = target->addr};
     struct dfs_w_order *order = &copy.order;
+    struct dfs_w_replica replicas[DFS_REPLICAS_MAX];
 
     DFS_ASSERT(source != target);
+    if (copying->is_computed)
+        add_grant(meta, copying, replicas, &copy);
     meta_block_id(meta, copying->block, &id);
     meta_order_id(meta, copying->slot, copying->generation, &copy.operation);
     order->block = meta_block_to_wire(&id);
@@ -193,8 +221,20 @@ void meta_transfers_measure(struct dfs_meta *meta)
 
 /* For people --------------------------------------------------------------------------------------------- */
 
-void meta_block_explain(const struct dfs_meta *meta, meta_block_no number, struct dfs_w_explain_block *ret_explain)
+/* The block, or one of its shards if only that has work. */
+static meta_block_no queued_part(const struct dfs_meta *meta, meta_block_no number)
 {
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, number);
+
+    for (uint32_t i = 0;
+         stripe != NULL && i < DFS_SHARDS && meta_blockmap_block(meta->map, number)->queue == META_QUEUE_NONE; i++)
+        number = stripe->shards[i];
+    return number;
+}
+
+void meta_block_explain(const struct dfs_meta *meta, meta_block_no whole, struct dfs_w_explain_block *ret_explain)
+{
+    const meta_block_no number = queued_part(meta, whole);
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
     const enum meta_queue_name queue = (enum meta_queue_name)block->queue;
     const uint64_t rate = meta->transfers->rate_per_s;

@@ -42,6 +42,6 @@ static inline dfs_time_ns meta_transfers_measure_at(const struct dfs_meta *meta)
 }
 
 /* For EXPLAIN: why, queue, position and eta of a block (static texts); copies and wanted are the caller's. */
-void meta_block_explain(const struct dfs_meta *meta, meta_block_no number, struct dfs_w_explain_block *ret_explain);
+void meta_block_explain(const struct dfs_meta *meta, meta_block_no whole, struct dfs_w_explain_block *ret_explain);
 
 #endif

@@ -9,6 +9,7 @@
 #include "core/meta/copies/replication.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/verify.h"
+#include "core/meta/copies/stripe.h"
 
 struct meta_trim {
     bool running;
@@ -164,7 +165,7 @@ static void trim_finish(struct dfs_meta *meta, const struct meta_comparison *com
         trim_give_up(meta, trim);
         return;
     }
-    DFS_ASSERT(plan.victims_count > 0 && plan.keep_count >= meta_blockmap_block(meta->map, block)->file->copies_wanted);
+    DFS_ASSERT(plan.victims_count > 0 && plan.keep_count >= meta_block_wanted(meta->map, block));
     for (uint32_t i = 0; i < plan.keep_count; i++)
         meta_blockmap_flags(meta->map, plan.keep[i], META_COPY_VERIFIED, 0);
     for (uint32_t i = 0; i < plan.victims_count; i++) {

@@ -88,6 +88,8 @@ void meta_unfinished_note(struct dfs_meta *meta, const struct meta_node *node, c
     const uint32_t count = noted == NULL ? 0 : noted->count;
     const struct meta_upload *upload = meta_uploads_find(meta->uploads, &id->file);
 
+    if (dfs_generation_is_shard(id->generation))
+        return;
     if (!may_come_back(meta) || !(is_earlier(meta, &id->file) || (upload != NULL && upload->resumed)) ||
         (noted == NULL && unfinished->by_id.count >= META_UNFINISHED_MAX))
         return;

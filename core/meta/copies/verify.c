@@ -72,36 +72,63 @@ bool meta_verify_has_room(struct dfs_meta *meta, const meta_copy_no *copies, uin
     return !verifies->is_full;
 }
 
-bool meta_verify_ask(struct dfs_meta *meta, struct meta_node *node, meta_block_no number, enum meta_verify_depth depth,
-                     meta_verify_fn ended, uint32_t note)
+/* NULL: it cannot be ordered now. */
+static struct meta_verify *verify_begin(struct dfs_meta *meta, struct meta_node *node, meta_block_no number,
+                                        meta_verify_fn ended, uint32_t note)
 {
     struct meta_verifies *verifies = meta->verifies;
-    const struct meta_block *block = meta_blockmap_block(meta->map, number);
-    struct meta_verify *verify;
-    struct dfs_m_verify message = {.length_bytes = block->length_bytes, .crc32c = block->crc32c};
 
     if (node->verifies->count >= meta->config.bounds.verifies_per_node ||
         verifies->running >= meta->config.bounds.verifies || node->control.peer == NULL)
-        return false;
-    verify = verify_take(verifies);
+        return NULL;
+    struct meta_verify *verify = verify_take(verifies);
+
     DFS_ASSERT(!verify->running);
     verify->generation++;
     verify->node = node->index;
     verify->running = true;
     verify->ended = ended;
     verify->note = note;
-    verify->has_digest = depth != META_VERIFY_CHECKSUM && node->version >= DFS_SINCE_DIGESTS;
+    verify->numbers = 0;
     meta_block_id(meta, number, &verify->block);
     dfs_list_push(&node->verifies->all, &verify->of_node);
     node->verifies->count++;
     verifies->running++;
     dfs_heap_set(&verifies->timers, &verify->timer, meta->fair + meta->config.request_timeout_ns);
+    return verify;
+}
 
+bool meta_verify_ask(struct dfs_meta *meta, struct meta_node *node, meta_block_no number, enum meta_verify_depth depth,
+                     meta_verify_fn ended, uint32_t note)
+{
+    const struct meta_block *block = meta_blockmap_block(meta->map, number);
+    struct meta_verify *verify = verify_begin(meta, node, number, ended, note);
+    struct dfs_m_verify message = {.length_bytes = block->length_bytes, .crc32c = block->crc32c};
+
+    if (verify == NULL)
+        return false;
+    verify->has_digest = depth != META_VERIFY_CHECKSUM && node->version >= DFS_SINCE_DIGESTS;
     message.is_extended = verify->has_digest;
     message.is_uncached = depth == META_VERIFY_UNCACHED;
     message.block = meta_block_to_wire(&verify->block);
     meta_order_id(meta, verify->slot, verify->generation, &message.operation);
     meta_send(meta, node->control.peer, dfs_link_request(&node->control.peer->link), DFS_MSG_VERIFY, &message);
+    return true;
+}
+
+bool meta_verify_decode(struct dfs_meta *meta, struct meta_node *node, meta_block_no number,
+                        const struct dfs_w_grant *grant, uint8_t numbers, meta_verify_fn ended, uint32_t note)
+{
+    struct meta_verify *verify = verify_begin(meta, node, number, ended, note);
+    struct dfs_m_verify_shards message = {
+        .grant = *grant, .crc32c = meta_blockmap_block(meta->map, number)->crc32c, .numbers = numbers};
+
+    if (verify == NULL)
+        return false;
+    verify->has_digest = true;
+    verify->numbers = numbers;
+    meta_order_id(meta, verify->slot, verify->generation, &message.operation);
+    meta_send(meta, node->control.peer, dfs_link_request(&node->control.peer->link), DFS_MSG_VERIFY_SHARDS, &message);
     return true;
 }
 

@@ -23,6 +23,7 @@ struct meta_verify {
     bool running;
     struct dfs_block_id block;
     meta_verify_fn ended;
+    uint8_t numbers; /* the shards from which the block is decoded; 0: a copy is read */
     uint32_t note;   /* the caller's own */
     bool has_digest; /* if it ends with OK */
     uint8_t digest[DFS_DIGEST_BYTES];
@@ -58,6 +59,9 @@ bool meta_verify_has_room(struct dfs_meta *meta, const meta_copy_no *copies, uin
 /* Sends the order. false: the data server, or all, have too many to read, or it is not connected; `ended` is not called. The block is in the map. */
 bool meta_verify_ask(struct dfs_meta *meta, struct meta_node *node, meta_block_no number, enum meta_verify_depth depth,
                      meta_verify_fn ended, uint32_t note);
+/* The same, with a digest, for the block that four of its shards yield. The grant names the servers of all six. */
+bool meta_verify_decode(struct dfs_meta *meta, struct meta_node *node, meta_block_no number,
+                        const struct dfs_w_grant *grant, uint8_t numbers, meta_verify_fn ended, uint32_t note);
 /* The answer to the order with this slot and generation; one that ended before is ignored. */
 void meta_verify_answered(struct dfs_meta *meta, const struct meta_node *node, uint32_t slot, uint32_t generation,
                           const struct dfs_m_verify_done *done);

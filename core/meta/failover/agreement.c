@@ -47,7 +47,8 @@
     X(risky_copies, config->refuses_risks) \
     X(snapshots_directory, config->indexes_only_top) \
     X(write_behind, config->writes_behind) \
-    X(acknowledged_checks, config->acknowledged_checks)
+    X(acknowledged_checks, config->acknowledged_checks) \
+    X(erasure_after, config->erasure_after_ns)
 
 static const char *const names[] = {
 #define X(name, value) #name,

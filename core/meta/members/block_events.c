@@ -30,7 +30,7 @@ static void note_lateness(struct dfs_meta *meta, struct meta_node *node, const s
     const struct dfs_m_condition *disk = &node->evidence.disk;
     const bool was_slow = meta_lateness_is_slow(&node->lateness);
 
-    if (node->state == DFS_NODE_ACTIVE &&
+    if (node->state == DFS_NODE_ACTIVE && !dfs_generation_is_shard(reported->id.generation) &&
         (reported->block == 0 ||
          (reported->copy == 0 && meta_repair_find_to(meta->repair, reported->block, node->index) == NULL)))
         meta_lateness_stored(meta->nodes->late_blocks, &node->lateness,
@@ -101,7 +101,8 @@ void meta_change_apply(struct dfs_meta *meta, struct meta_node *node, const stru
     DFS_ASSERT(number == node->report.applied + 1);
     node->report.applied = number;
     meta->counters.events++;
-    reported.block = meta_block_find(meta, &reported.id);
+    reported.block = change->kind == DFS_CHANGE_ADDED ? meta_block_reported(meta, &reported.id)
+                                                      : meta_block_find(meta, &reported.id);
     reported.copy = reported.block == 0 ? 0 : meta_blockmap_find(meta->map, reported.block, node->index);
     switch ((enum dfs_change)change->kind) {
     case DFS_CHANGE_ADDED:

@@ -54,7 +54,7 @@ void meta_on_copy_done(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     }
     if (status == DFS_OK)
         meta->counters.copy_receipts_bad++;
-    const meta_block_no block = copying->block;
+    const meta_block_no block = copying->is_computed ? meta_block_whole(meta->map, copying->block) : copying->block;
 
     DFS_ASSERT(block != 0);
     meta_repair_finish(meta->repair, copying, status == DFS_OK ? DFS_RECEIPT_INVALID : status, meta->fair);

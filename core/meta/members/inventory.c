@@ -47,7 +47,7 @@ static void keep_stray(struct dfs_meta *meta, struct meta_node *node, const stru
 static void met(struct dfs_meta *meta, struct meta_node *node, const struct dfs_w_stored *stored)
 {
     const struct dfs_block_id id = meta_block_of_wire(&stored->block);
-    const meta_block_no block = meta_block_find(meta, &id);
+    const meta_block_no block = meta_block_reported(meta, &id);
 
     DFS_ASSERT(!node->inventory->ended);
     node->inventory->count++;

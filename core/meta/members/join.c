@@ -24,6 +24,7 @@
 #include "core/wire/release.h"
 #include "core/wire/version.h"
 #include "core/meta/copies/packing.h"
+#include "core/meta/persist/apply.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -77,6 +78,11 @@ static bool is_welcome(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     if (peer->version == 0 || dfs_id_is_zero(&join->boot)) {
         refuse(meta, peer, request, DFS_BAD_REQUEST,
                "the metadata server and this data server have no protocol version in common; upgrade the older one");
+        return false;
+    }
+    if (peer->version < DFS_SINCE_SHARDS && (meta->records->features & DFS_FEATURE_ERASURE) != 0) {
+        refuse(meta, peer, request, DFS_BAD_REQUEST,
+               "the cluster uses erasure coding, which needs data servers of release 0.6 or later; upgrade this one");
         return false;
     }
     if (!meta_following_admit(meta, join)) {

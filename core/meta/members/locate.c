@@ -8,8 +8,13 @@
 static bool lacks_replicas(const struct dfs_meta *meta, meta_block_no number)
 {
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
+    const struct meta_stripe *stripe = block->file != NULL ? meta_stripe_of(meta->map, number) : NULL;
+    uint32_t shards = 0;
 
-    return block->file != NULL && block->copies_count - block->copies_bad < block->file->copies_wanted;
+    for (uint32_t i = 0; stripe != NULL && i < DFS_SHARDS; i++)
+        shards += meta_block_good(meta_blockmap_block(meta->map, stripe->shards[i])) > 0;
+    return block->file != NULL && shards < DFS_SHARDS &&
+           block->copies_count - block->copies_bad < block->file->copies_wanted;
 }
 
 void meta_locate_send(struct dfs_meta *meta, struct meta_node *node)
@@ -62,7 +67,7 @@ void meta_on_located(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
     node->inventory->is_locating = false;
     for (uint32_t i = 0; i < body->blocks_count; i++) {
         const struct dfs_block_id id = meta_block_of_wire(&body->blocks[i].block);
-        const meta_block_no number = meta_block_find(meta, &id);
+        const meta_block_no number = meta_block_reported(meta, &id);
         const struct meta_block *block = number == 0 ? NULL : meta_blockmap_block(meta->map, number);
 
         if (block == NULL || block->length_bytes != body->blocks[i].length_bytes)

@@ -8,6 +8,7 @@
 #include "core/meta/members/evidence.h"
 #include "core/meta/members/fitness.h"
 #include "core/meta/persist/append.h"
+#include "core/base/minmax.h"
 
 #include <string.h>
 
@@ -330,5 +331,6 @@ void meta_member_space(struct dfs_meta *meta, struct meta_node *node, uint64_t c
     node->free_bytes = free_bytes;
     if (dfs_keyring_has(&meta->nodes->ring, node->index))
         dfs_keyring_weigh(&meta->nodes->ring, node->index, capacity_bytes);
+    meta_repair_reserve(meta->repair, node->index, reserve, dfs_min(free_bytes, reserve), meta->fair);
     meta_repair_room(meta->repair, node->index, free_bytes > reserve ? free_bytes - reserve : 0, meta->fair);
 }

@@ -16,6 +16,7 @@
 #include "core/meta/members/key_rotation.h"
 #include "core/meta/members/members.h"
 #include "core/meta/copies/recheck.h"
+#include "core/meta/copies/conversions.h"
 
 void meta_members_init(struct dfs_meta *meta)
 {
@@ -52,6 +53,7 @@ static dfs_time_ns next_deadline(const struct dfs_meta *meta)
     fair = dfs_time_min(fair, meta_compare_deadline(meta));
     fair = dfs_time_min(fair, meta_recheck_deadline(meta));
     fair = dfs_time_min(fair, meta_rebalance_deadline(meta));
+    fair = dfs_time_min(fair, meta_conversions_deadline(meta));
     return dfs_time_min(fair, meta_removals_deadline(meta));
 }
 
@@ -98,6 +100,7 @@ static bool evaluate(struct dfs_meta *meta)
     more |= meta_scan_blocks_step(meta);
     more |= meta_recount_step(meta);
     more |= meta_rebalance_step(meta);
+    more |= meta_conversions_step(meta);
     more |= meta_transfers_step(meta);
     meta_verify_step(meta);
     meta_doubts_step(meta);

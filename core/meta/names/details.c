@@ -60,7 +60,7 @@ static bool continues(struct meta_slice slice, struct meta_slice next)
 /* Every replica gives read errors. Readers keep trying, but a repair must not wait for the disk. */
 static bool is_unreadable(const struct dfs_meta *meta, meta_block_no block)
 {
-    return meta_blockmap_block(meta->map, block)->copies_bad > 0 &&
+    return (meta_blockmap_block(meta->map, block)->copies_bad > 0 || meta_stripe_of(meta->map, block) != NULL) &&
            meta_margin_of(meta->repair, block, NULL).access <= META_ACCESS_ERRORS && meta_nodes_have_reported(meta);
 }
 

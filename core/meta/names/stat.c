@@ -15,11 +15,20 @@
 #define COPY_BYTES 17
 #define COPIES_MAX 64 /* the message's own limit */
 
+static uint32_t stored_count(const struct dfs_meta *meta, meta_block_no number)
+{
+    uint32_t count = 0;
+
+    for (meta_copy_no at = 0; count < COPIES_MAX && (at = meta_blockmap_stored_next(meta->map, number, at)) != 0;)
+        count++;
+    return count;
+}
+
 static void block_stat(struct dfs_meta *meta, meta_block_no number, uint32_t index, struct dfs_w_stat_block *ret_stat)
 {
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
-    const uint32_t room = block->copies_count < COPIES_MAX ? block->copies_count : COPIES_MAX;
-    meta_copy_no at = meta_blockmap_first(meta->map, number);
+    const uint32_t room = stored_count(meta, number);
+    meta_copy_no at = meta_blockmap_stored_next(meta->map, number, 0);
 
     *ret_stat = (struct dfs_w_stat_block){
         .index = index,
@@ -29,7 +38,7 @@ static void block_stat(struct dfs_meta *meta, meta_block_no number, uint32_t ind
         .replicas = dfs_arena_take(&meta->scratch, room, sizeof *ret_stat->replicas),
     };
     DFS_ASSERT(ret_stat->replicas != NULL);
-    for (; ret_stat->replicas_count < room; at = meta_blockmap_next(meta->map, at)) {
+    for (; ret_stat->replicas_count < room; at = meta_blockmap_stored_next(meta->map, number, at)) {
         const uint16_t node = meta_blockmap_copy(meta->map, at)->node;
 
         ret_stat->replicas[ret_stat->replicas_count++] = (struct dfs_w_copy_state){
@@ -59,7 +68,7 @@ static struct meta_result describe(struct dfs_meta *meta, const struct meta_requ
     for (uint32_t i = first_block; i < done.blocks_total && done.blocks_count < BLOCKS_MAX; i++) {
         const meta_block_no number = meta_version_block(meta, version, i);
 
-        bytes += BLOCK_BYTES + (size_t)meta_blockmap_block(meta->map, number)->copies_count * COPY_BYTES;
+        bytes += BLOCK_BYTES + (size_t)stored_count(meta, number) * COPY_BYTES;
         if (bytes > META_PAGE_BYTES_MAX)
             break;
         block_stat(meta, number, i, &done.blocks[done.blocks_count++]);

@@ -11,11 +11,13 @@
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/object.h"
+#include "core/meta/copies/labels.h"
 
 /* Whether the directory must outlast its key and its contents. */
 static bool is_anchored(const struct dfs_meta *meta, const struct meta_folder *folder)
 {
-    return folder->quota != NULL || meta_snapshots_keep_folder(meta, folder) != NULL;
+    return folder->quota != NULL || meta_label_of(meta, folder->number) != 0 ||
+           meta_snapshots_keep_folder(meta, folder) != NULL;
 }
 
 /* Directories whose quota or snapshots are gone must go with their last object again, as no listing has their keys. */

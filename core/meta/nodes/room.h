@@ -27,8 +27,10 @@ enum meta_reads { META_READS_NONE, META_READS_UNCERTAIN, META_READS_FULL };
 struct meta_room {
     uint64_t free_bytes;
     uint64_t reserved_bytes; /* of these, for copies under way to it */
-    uint64_t filesystem;     /* equal for servers that report the same free space; 0: its space is its own */
-    uint16_t first;          /* the lowest index of the servers on that file system */
+    uint64_t reserve_bytes;  /* the size of the reserve, and how much of it is free */
+    uint64_t reserve_free_bytes;
+    uint64_t filesystem; /* equal for servers that report the same free space; 0: its space is its own */
+    uint16_t first;      /* the lowest index of the servers on that file system */
     uint8_t rights;
     uint8_t fitness; /* enum meta_verdict */
     uint8_t reads;   /* enum meta_reads */
@@ -73,6 +75,15 @@ static inline uint8_t meta_room_rights(const struct meta_rooms *rooms, uint16_t 
 static inline bool meta_room_fits(const struct meta_rooms *rooms, uint16_t index, uint32_t length_bytes)
 {
     return index < rooms->count && rooms->at[index].free_bytes >= rooms->at[index].reserved_bytes + length_bytes;
+}
+
+/* The bytes that are left for shards. These may use half of the reserve, and all of it beside a replica of their block. */
+static inline uint64_t meta_room_for_shards(const struct meta_room *room, bool has_replica)
+{
+    const uint64_t kept = room->reserved_bytes + (has_replica ? 0 : room->reserve_bytes / 2);
+    const uint64_t free_bytes = room->free_bytes + room->reserve_free_bytes;
+
+    return free_bytes > kept ? free_bytes - kept : 0;
 }
 
 /* Reserves bytes for a copy that begins, and gives them back when it ends. */

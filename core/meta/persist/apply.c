@@ -733,6 +733,11 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
         for (uint32_t i = 0; i < record->disputed.blocks_count; i++)
             meta->records->disputed[i] = record->disputed.blocks[i];
         return DFS_OK;
+    case META_RECORD_LABELS:
+        meta->records->labels_count = record->labels.labels_count;
+        for (uint32_t i = 0; i < record->labels.labels_count; i++)
+            meta->records->labels[i] = record->labels.labels[i];
+        return DFS_OK;
     case META_RECORD_BACKUP:
         apply_backup(meta, &record->backup);
         return DFS_OK;

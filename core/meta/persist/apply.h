@@ -36,6 +36,8 @@ struct meta_records {
     struct meta_r_rebalance rebalance;
     struct dfs_w_block disputed[META_DISPUTED_MAX];
     uint32_t disputed_count;
+    struct dfs_w_folder_label labels[META_LABELS_MAX];
+    uint32_t labels_count;
     struct meta_r_backup backup; /* the newest that a client has finished */
     uint32_t format;             /* the newest that the journal names */
     bool seals;                  /* it has, or had, sealed files */

@@ -147,6 +147,10 @@ static void write_head(struct dfs_meta *meta)
         piece_put(meta, META_RECORD_DISPUTED,
                   &(struct meta_r_disputed){.blocks = meta->records->disputed,
                                             .blocks_count = meta->records->disputed_count});
+    if (meta->records->labels_count > 0)
+        piece_put(
+            meta, META_RECORD_LABELS,
+            &(struct meta_r_labels){.labels = meta->records->labels, .labels_count = meta->records->labels_count});
     checkpoint->stage = STAGE_EPOCHS;
 }
 

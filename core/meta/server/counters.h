@@ -62,6 +62,7 @@ struct meta_counters {
     uint64_t verified;
     uint64_t verify_failed;
     uint64_t doubts_dropped;
+    uint64_t converted_bytes;
     uint64_t trimmed;
     uint64_t trims_given_up;
     uint64_t safe_modes;

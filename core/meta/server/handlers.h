@@ -29,7 +29,7 @@
     X(VERIFY_DONE, verify_done, META_FROM_DATA) X(LEAVE, leave, META_FROM_DATA) \
     X(LOCATED, located, META_FROM_DATA | META_QUIET) X(PROBED, probed, META_FROM_DATA | META_QUIET) \
     X(CONDITION, condition, META_FROM_DATA | META_QUIET) X(REHEARSED, rehearsed, META_FROM_DATA | META_QUIET) \
-    X(FETCH, fetch, META_FROM_STANDBY | META_QUIET)
+    X(SHARD_BAD, shard_bad, META_FROM_DATA | META_QUIET) X(FETCH, fetch, META_FROM_STANDBY | META_QUIET)
 /* clang-format on */
 
 #define X(NAME, name, from) \

@@ -153,6 +153,8 @@ struct dfs_meta {
     struct meta_unfinished *unfinished;
     struct meta_trims *trims;
     struct meta_rebalance *rebalance;
+    struct meta_labels *labels;
+    struct meta_conversions *conversions;
     struct meta_transfers *transfers;
     struct meta_wake *wake;
     struct meta_hello *hello;

@@ -22,10 +22,14 @@ void meta_blockmap_init(struct meta_blockmap *map)
     *map = (struct meta_blockmap){.nodes = NULL};
     meta_pool_init(&map->blocks, sizeof(struct meta_block));
     meta_pool_init(&map->extras, sizeof(struct meta_extra));
+    dfs_map_init(&map->stripes, offsetof(struct meta_stripe, block), sizeof(meta_block_no), 0);
 }
 
 void meta_blockmap_close(struct meta_blockmap *map)
 {
+    for (meta_block_no number = 1; map->stripes.count > 0; number++)
+        dfs_free(dfs_map_remove(&map->stripes, &number));
+    dfs_map_close(&map->stripes);
     meta_pool_close(&map->blocks);
     meta_pool_close(&map->extras);
     dfs_free(map->nodes);
@@ -35,7 +39,8 @@ void meta_blockmap_close(struct meta_blockmap *map)
 uint64_t meta_blockmap_bytes(const struct meta_blockmap *map)
 {
     return meta_pool_bytes(&map->blocks) + meta_pool_bytes(&map->extras) +
-           (uint64_t)map->nodes_room * sizeof *map->nodes + map->list_bytes;
+           (uint64_t)map->nodes_room * sizeof *map->nodes + map->list_bytes +
+           map->stripes.count * (sizeof(struct meta_stripe) + 2 * sizeof(struct dfs_map_slot));
 }
 
 uint64_t meta_blockmap_stored(const struct meta_blockmap *map)
@@ -111,7 +116,7 @@ void meta_blockmap_add_one(struct meta_blockmap *map, struct meta_file *file, ui
     *place_of(file, index) = block_add(map, file, index, extent);
 }
 
-void meta_blockmap_drop_one(struct meta_blockmap *map, meta_block_no number)
+static void copies_drop(struct meta_blockmap *map, meta_block_no number)
 {
     const struct meta_block *block = meta_blockmap_block(map, number);
     meta_copy_no copy;
@@ -119,6 +124,58 @@ void meta_blockmap_drop_one(struct meta_blockmap *map, meta_block_no number)
     while ((copy = meta_blockmap_first(map, number)) != 0)
         meta_blockmap_remove(map, copy);
     DFS_ASSERT(block->copies_count == 0 && block->copies_bad == 0);
+}
+
+struct meta_stripe *meta_stripe_add(struct meta_blockmap *map, meta_block_no number)
+{
+    const struct meta_block *block = meta_blockmap_block(map, number);
+
+    if (block->generation > DFS_GENERATION_MAX || map->blocks.count + DFS_SHARDS > META_BLOCKS_MAX)
+        return NULL;
+    struct meta_stripe *stripe = dfs_alloc_zero(sizeof *stripe);
+
+    stripe->block = number;
+    for (uint32_t i = 0; i < DFS_SHARDS; i++) {
+        stripe->shards[i] = meta_pool_take(&map->blocks);
+        stripe->targets[i] = META_NODE_NONE;
+        *meta_blockmap_block(map, stripe->shards[i]) =
+            (struct meta_block){.file = block->file,
+                                .index = block->index,
+                                .generation = dfs_shard_generation(block->generation, i),
+                                .length_bytes = dfs_shard_bytes(block->length_bytes),
+                                .crc32c = block->crc32c};
+    }
+    dfs_map_insert(&map->stripes, stripe);
+    map->striped_bytes += block->length_bytes;
+    return stripe;
+}
+
+void meta_stripe_dispute(struct meta_blockmap *map, struct meta_stripe *stripe, bool is_disputed)
+{
+    map->disputed_stripes = map->disputed_stripes - stripe->is_disputed + is_disputed;
+    stripe->is_disputed = is_disputed;
+}
+
+void meta_stripe_drop(struct meta_blockmap *map, struct meta_stripe *stripe)
+{
+    for (uint32_t i = 0; i < DFS_SHARDS; i++) {
+        copies_drop(map, stripe->shards[i]);
+        meta_pool_give(&map->blocks, stripe->shards[i]);
+    }
+    meta_stripe_dispute(map, stripe, false);
+    map->striped_bytes -= meta_blockmap_block(map, stripe->block)->length_bytes;
+    (void)dfs_map_remove(&map->stripes, &stripe->block);
+    dfs_free(stripe);
+}
+
+void meta_blockmap_drop_one(struct meta_blockmap *map, meta_block_no number)
+{
+    const struct meta_block *block = meta_blockmap_block(map, number);
+    struct meta_stripe *stripe = meta_stripe_of(map, number);
+
+    if (stripe != NULL)
+        meta_stripe_drop(map, stripe);
+    copies_drop(map, number);
     DFS_ASSERT(map->distinct_bytes >= block->length_bytes);
     map->distinct_bytes -= block->length_bytes;
     *place_of(block->file, block->index) = 0;
@@ -167,6 +224,20 @@ meta_copy_no meta_blockmap_next(const struct meta_blockmap *map, meta_copy_no nu
     const uint32_t next = meta_blockmap_extra(map, number)->next;
 
     return next == 0 ? 0 : next | META_COPY_EXTRA;
+}
+
+meta_copy_no meta_blockmap_stored_next(const struct meta_blockmap *map, meta_block_no block, meta_copy_no after)
+{
+    meta_copy_no next = after == 0 ? meta_blockmap_first(map, block) : meta_blockmap_next(map, after);
+    const struct meta_stripe *stripe = next == 0 ? meta_stripe_of(map, block) : NULL;
+    const meta_block_no last = after == 0 ? block : meta_copy_block(map, after);
+
+    if (stripe == NULL)
+        return next;
+    for (uint32_t i = last == block ? 0 : dfs_shard_number(meta_blockmap_block(map, last)->generation) + 1;
+         i < DFS_SHARDS && next == 0; i++)
+        next = meta_blockmap_first(map, stripe->shards[i]);
+    return next;
 }
 
 static struct meta_node_copies *node_copies(struct meta_blockmap *map, uint16_t node)
@@ -321,7 +392,8 @@ static bool block_is_sound(const struct meta_blockmap *map, meta_block_no number
     uint32_t count = 0;
     uint32_t bad = 0;
 
-    if (block->index >= block->file->blocks_count || meta_file_at(block->file, block->index) != number)
+    if (block->index >= block->file->blocks_count ||
+        meta_file_block(map, block->file, block->index, block->generation) != number)
         return false;
     for (meta_copy_no at = meta_blockmap_first(map, number); at != 0; at = meta_blockmap_next(map, at)) {
         const struct meta_copy *copy = meta_blockmap_copy(map, at);

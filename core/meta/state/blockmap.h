@@ -20,6 +20,8 @@
 #include "core/base/time.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/pool.h"
+#include "core/base/map.h"
+#include "core/base/shard.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -97,6 +99,29 @@ static inline uint32_t meta_block_bytes(const struct meta_block *block)
 /* 536 million blocks: 39 GB of this map. */
 #define META_BLOCKS_MAX ((META_COPY_EXTRA >> 2) - 1)
 
+enum meta_goal { META_GOAL_NONE, META_GOAL_CODED, META_GOAL_REPLICATED };
+
+/*
+ * The shards of a block. Each is a block of the map too, which no file lists. A stripe is not journaled: it appears when
+ * a data server reports a shard, or a conversion begins.
+ */
+struct meta_stripe {
+    meta_block_no block; /* the key */
+    meta_block_no shards[DFS_SHARDS];
+
+    /* Of copies/conversions.h. */
+    uint16_t targets[DFS_SHARDS]; /* by shard, or of the new replicas; META_NODE_NONE: repair chooses */
+    uint8_t goal;                 /* enum meta_goal */
+    bool is_disputed;             /* a proof has failed, and no shard is known to be the cause */
+
+    /* Of copies/stripe.h, as of the block's last evaluation. */
+    uint8_t live; /* the priority of its repair, as a number of replicas; 0: nothing can be made of what is left */
+    bool has_replicas : 1; /* as many as its file wants */
+    bool has_shards : 1;   /* all six */
+    bool wants_replicas : 1;
+    bool wants_shards : 1;
+};
+
 struct meta_node_copies {
     meta_copy_no first;
     uint32_t count;
@@ -106,6 +131,9 @@ struct meta_node_copies {
 struct meta_blockmap {
     struct meta_pool blocks;
     struct meta_pool extras;
+    struct dfs_map stripes; /* by block */
+    uint64_t striped_bytes; /* the lengths of their blocks */
+    uint64_t disputed_stripes;
     struct meta_node_copies *nodes; /* by index of the data server */
     uint32_t nodes_room;
     uint64_t copies_count;
@@ -167,16 +195,66 @@ static inline meta_block_no meta_copy_block(const struct meta_blockmap *map, met
 meta_copy_no meta_blockmap_first(const struct meta_blockmap *map, meta_block_no block);
 meta_copy_no meta_blockmap_next(const struct meta_blockmap *map, meta_copy_no number);
 
-/* The number of block `index` of a file, 0 when there is none of that index, or of another generation. */
+/* The stripe of a block or of one of its shards, or NULL. */
+static inline struct meta_stripe *meta_stripe_of(const struct meta_blockmap *map, meta_block_no number)
+{
+    if (map->stripes.count == 0)
+        return NULL;
+    const struct meta_block *block = meta_blockmap_block(map, number);
+    const meta_block_no whole = meta_file_at(block->file, block->index);
+
+    return dfs_map_find(&map->stripes, &whole);
+}
+
+static inline bool meta_block_is_shard(const struct meta_blockmap *map, meta_block_no number)
+{
+    const struct meta_block *block = meta_blockmap_block(map, number);
+
+    return dfs_generation_is_shard(block->generation) && meta_file_at(block->file, block->index) != number;
+}
+
+/* The block itself, or that of a shard. */
+static inline meta_block_no meta_block_whole(const struct meta_blockmap *map, meta_block_no number)
+{
+    return meta_block_is_shard(map, number) ? meta_stripe_of(map, number)->block : number;
+}
+
+/* The blocks of files, without shards. */
+static inline uint64_t meta_blockmap_count(const struct meta_blockmap *map)
+{
+    return map->blocks.count - DFS_SHARDS * map->stripes.count;
+}
+
+static inline bool meta_stripe_is_empty(const struct meta_blockmap *map, const struct meta_stripe *stripe)
+{
+    for (uint32_t i = 0; i < DFS_SHARDS; i++) {
+        if (meta_blockmap_block(map, stripe->shards[i])->copies_count > 0)
+            return false;
+    }
+    return true;
+}
+
+/* Adds a stripe without copies to a block that has none. NULL: the block cannot have one, or the map is full. */
+struct meta_stripe *meta_stripe_add(struct meta_blockmap *map, meta_block_no number);
+/* Takes the shards and their copies out. */
+void meta_stripe_drop(struct meta_blockmap *map, struct meta_stripe *stripe);
+void meta_stripe_dispute(struct meta_blockmap *map, struct meta_stripe *stripe, bool is_disputed);
+
+/* The replicas of a block and then the copies of its shards: the first for 0, and 0 after the last. */
+meta_copy_no meta_blockmap_stored_next(const struct meta_blockmap *map, meta_block_no block, meta_copy_no after);
+
+/* The number of block `index` of a file or of one of its shards. 0: there is none of that index and generation. */
 static inline meta_block_no meta_file_block(const struct meta_blockmap *map, const struct meta_file *file,
                                             uint32_t index, uint32_t generation)
 {
-    meta_block_no number;
+    const meta_block_no number = index < file->blocks_count ? meta_file_at(file, index) : 0;
 
-    if (index >= file->blocks_count)
-        return 0;
-    number = meta_file_at(file, index);
-    return number != 0 && meta_blockmap_block(map, number)->generation == generation ? number : 0;
+    if (number == 0 || meta_blockmap_block(map, number)->generation == generation)
+        return number;
+    const struct meta_stripe *stripe = dfs_generation_is_shard(generation) ? meta_stripe_of(map, number) : NULL;
+    const meta_block_no shard = stripe != NULL ? stripe->shards[dfs_shard_number(generation)] : 0;
+
+    return shard != 0 && meta_blockmap_block(map, shard)->generation == generation ? shard : 0;
 }
 
 /* The copy on data server `node`, or 0. O(copies of the block). */

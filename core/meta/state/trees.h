@@ -45,8 +45,9 @@ struct meta_page {
     struct meta_traits traits;
     uint32_t survey; /* the newest that has visited it, and with which need (persist/replication.h) */
     uint8_t survey_need;
-    uint32_t ranked; /* for reclaim/ranks.h */
-    uint64_t from;   /* the first slice below it begins here, and the last ends at `to` */
+    uint32_t labelled; /* for copies/labels.h */
+    uint32_t ranked;   /* for reclaim/ranks.h */
+    uint64_t from;     /* the first slice below it begins here, and the last ends at `to` */
     uint64_t to;
     struct meta_sums sums;
     struct meta_slice *slices; /* of a leaf */

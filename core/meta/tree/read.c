@@ -4,6 +4,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/tree/scope.h"
 #include "core/wire/grant.h"
+#include "core/meta/copies/readable.h"
 
 #include <string.h>
 
@@ -57,22 +58,23 @@ struct meta_version *meta_version_asked(const struct dfs_meta *meta, struct dfs_
     return version;
 }
 
-/* 0: the best copies to ask, 2: the last resort, 3: never. */
-static uint32_t rank_of(const struct meta_copy *copy)
+static bool is_listed(const uint16_t *nodes, uint32_t count, uint16_t node)
 {
-    if ((copy->flags & META_COPY_UNREAD) != 0)
-        return 2;
-    if ((copy->flags & META_COPY_BAD) != 0)
-        return 3;
-    if ((copy->flags & META_COPY_EXCESS) != 0)
-        return 2;
-    return (copy->flags & META_COPY_DOUBTED) != 0 || copy->stays_closed ? 1 : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (nodes[i] == node)
+            return true;
+    }
+    return false;
 }
 
 uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, uint16_t ret_nodes[DFS_REPLICAS_MAX])
 {
     const bool is_sealed = (meta_blockmap_block(meta->map, block)->file->flags & META_FILE_SEALED) != 0;
-    uint32_t count = 0;
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
+    /* A block with both forms lists both, because either may be deleted before the plan is used. */
+    const bool lists_shards =
+        stripe != NULL && !(stripe->is_disputed && meta_block_good(meta_blockmap_block(meta->map, block)) > 0);
+    uint32_t count = lists_shards ? meta_stripe_readable(meta, stripe, ret_nodes) : 0;
 
     for (uint32_t rank = 0; rank < 3; rank++) {
         meta_copy_no at = meta_blockmap_first(meta->map, block);
@@ -82,7 +84,8 @@ uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, u
 
             if (copy->stays_closed && !is_sealed) /* an operator has rejected it, and readers cannot tell */
                 continue;
-            if (rank_of(copy) == rank && (meta_nodes_serves(meta, copy->node) || meta_nodes_is_early(meta, copy->node)))
+            if (meta_copy_rank(copy) == rank && meta_copy_is_readable(meta, copy) &&
+                !is_listed(ret_nodes, count, copy->node))
                 ret_nodes[count++] = copy->node;
         }
     }
@@ -100,9 +103,11 @@ uint32_t meta_block_without_slow(const struct dfs_meta *meta, meta_block_no bloc
     uint32_t good = 0;
     uint32_t left = 0;
 
+    if (meta_stripe_of(meta->map, block) != NULL) /* any of its shards may be needed */
+        return count;
     for (uint32_t i = 0; i < count; i++)
         good += !is_slow(meta, nodes[i]) &&
-                rank_of(meta_blockmap_copy(meta->map, meta_blockmap_find(meta->map, block, nodes[i]))) == 0;
+                meta_copy_rank(meta_blockmap_copy(meta->map, meta_blockmap_find(meta->map, block, nodes[i]))) == 0;
     /* An operator may want to inspect each replica of a disputed block. */
     if (good < 2 || meta_blockmap_copy(meta->map, meta_blockmap_first(meta->map, block))->is_disputed)
         return count;

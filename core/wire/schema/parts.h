@@ -200,9 +200,10 @@ enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
 #define DFS_FEATURE_FORMAT_8 32u     /* as FORMAT_7, which it implies */
 #define DFS_FEATURE_STREAM 64u       /* from three metadata servers on, the journal leaves etcd; it implies FORMAT_8 */
 #define DFS_FEATURE_STREAM_PAIR 128u /* it does so with two, which is less durable; it implies STREAM */
+#define DFS_FEATURE_ERASURE 256u     /* storage labels and shards; it implies FORMAT_8 */
 #define DFS_FEATURES_ALL \
     (DFS_FEATURES_DEFAULT | DFS_FEATURE_ACLS | DFS_FEATURE_PACKS | DFS_FEATURE_FORMAT_8 | DFS_FEATURE_STREAM | \
-     DFS_FEATURE_STREAM_PAIR)
+     DFS_FEATURE_STREAM_PAIR | DFS_FEATURE_ERASURE)
 #define DFS_FEATURES_DEFAULT (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7) /* of a new cluster */
 
 /* Flags of a control host. WITNESS: it runs only etcd. PRIMARY: its auth server is the primary. JOINING: it has not
@@ -257,6 +258,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(STATE, state) X(LEASE, lease) X(EDIT, edit) X(PIN, pin) X(RANGE, range) X(SESSION, session) X(HOLD, hold) \
     X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client) \
     X(DISK, disk) X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
+    X(LABEL, label) X(FOLDER_LABEL, folder_label) \
     X(RELEASE_COUNT, release_count) X(LINKS, links) X(FILE_CLASS, file_class) X(DOMAIN, domain) X(INODE, inode) \
     X(SERVICE_REPORT, service_report) X(SERVICE_ENTRY, service_entry) X(TRASH_LIMIT, trash_limit) \
     X(TRASH_STATE, trash_state) X(GROWTH, growth) \
@@ -611,6 +613,21 @@ enum dfs_standby_role { DFS_STANDBY_OF_ETCD, DFS_STANDBY_IN_SYNC, DFS_STANDBY_SP
 /* A replica in a FINDING. status: the outcome of reading it. Replicas with the same content have the same group, which
  * counts from 1; 0: the content is not known. */
 #define DFS_HOLDERS_MAX 32
+
+/* The form in which the blocks below a directory are to be stored. This is a disk format. */
+enum dfs_label { DFS_LABEL_NONE, DFS_LABEL_CODED, DFS_LABEL_REPLICATED, DFS_LABEL_LAST = DFS_LABEL_REPLICATED };
+
+/* For the journal. folder: the directory's number. */
+#define DFS_FIELDS_FOLDER_LABEL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, folder) DFS_U8(NUM, S, label)
+
+/* A labelled directory, or with the label NONE the coded blocks that are below none. The figures are bytes of blocks.
+ * done: in the label's form. waiting: to be converted. The others keep their replicas because they are too young, too
+ * small, also used outside of coded directories, of files with a replication of their own, or damaged. */
+#define DFS_FIELDS_LABEL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U8(NUM, S, label) DFS_U64(NUM, S, done) DFS_U64(NUM, S, waiting) \
+    DFS_U64(NUM, S, young) DFS_U64(NUM, S, small) DFS_U64(NUM, S, shared) DFS_U64(NUM, S, chosen) \
+    DFS_U64(NUM, S, damaged)
 #define DFS_FIELDS_HOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, node) DFS_STATUS_FIELD(NUM, S, status) DFS_U8(NUM, S, group)
 /* A block of the version `file`, in which it supplies the bytes from `offset` on. is_old: that version is not current.

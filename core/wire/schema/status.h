@@ -106,7 +106,8 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
     DFS_U64(NUM, S, repair_bytes_per_s) TEXT(S, refusal, DFS_WORDS_BYTES_MAX) LIST(S, paths, fsck_path, 16) \
     DFS_U64(NUM, S, nowhere_else) DFS_U64(NUM, S, orphans) \
     DFS_U8(NUM, S, stops) TEXT(S, objection, DFS_WORDS_BYTES_MAX) \
-    DFS_U64(NUM, S, uncompared) DFS_U64(NUM, S, incomparable) DFS_U64(NUM, S, disputed)
+    DFS_U64(NUM, S, uncompared) DFS_U64(NUM, S, incomparable) DFS_U64(NUM, S, disputed) \
+    DFS_U64(NUM, S, crowded)
 
 /* In all four, `next` is 0 for the first page, and in the reply of the last one. */
 #define DFS_FIELDS_M_CENSUS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U32(NUM, S, next)

@@ -201,7 +201,7 @@ static void check_peers(struct recount *recount, const struct data_peers *peers,
 
             for (size_t i = 0; i < DATA_REQUEST_KINDS; i++) {
                 EQUAL(peer->requests_count[i], LENGTH(peer->requests[i]));
-                if (work->writes.count + work->copies.count + work->reads_count == 0)
+                if (i != DATA_REQUEST_FETCH && work->writes.count + work->copies.count + work->reads_count == 0)
                     EQUAL(peer->requests_count[i], 0);
             }
             if (kind != DATA_PEER_CONTROL)
@@ -224,6 +224,8 @@ static void check_data(struct recount *recount, const struct dfs_data *data)
     EQUAL(data->verifies.count, LENGTH(data->verifies.running));
     EQUAL(data->store.index.by_id.count, data->store.index.blocks.count);
     check_peers(recount, &data->peers, work);
+    if (work->copies.count + work->reads_count + data->verifies.count == 0)
+        EQUAL(data->decoders.pool.bytes_out + LENGTH(data->decoders.waiting), 0);
     for (uint32_t i = 0; i < data->server.disk.count; i++, recount->visited++)
         operations += data->server.disk.ios[i]->busy;
     for (const struct data_io *io = data->server.disk.free; io != NULL; io = io->next_free)

@@ -25,6 +25,8 @@
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/exemptions.h"
 #include "sim/replicas/packed.h"
+#include "sim/replicas/shards.h"
+#include "core/meta/copies/conversions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -60,6 +62,7 @@ static const struct sim_message_hook moving_messages[] = {
     {.number = DFS_MSG_REMOVE_BLOCK, .when = SIM_SENT | SIM_BLIND, .seen = on_moved},
     {.number = DFS_MSG_REMOVE_DONE, .when = SIM_SENT | SIM_BLIND, .seen = on_moved},
     {.number = DFS_MSG_VERIFY, .when = SIM_SENT | SIM_BLIND, .seen = on_moved},
+    {.number = DFS_MSG_VERIFY_SHARDS, .when = SIM_SENT | SIM_BLIND, .seen = on_moved},
     {.number = DFS_MSG_BLOCK_COPY, .when = SIM_SENT | SIM_BLIND, .seen = on_moved},
     {.number = DFS_MSG_JOIN, .when = SIM_SENT | SIM_BLIND, .seen = on_moved},
 };
@@ -118,6 +121,26 @@ static bool standbys_follow(const struct sim_run *run, struct quiet *quiet, char
     return quiet->given_up_at == 0 || now - quiet->given_up_at >= GIVEN_UP_NS;
 }
 
+static uint32_t count_usable(struct sim_run *run, const struct sim_block *block, const struct sim_host_set *active)
+{
+    uint32_t usable = 0;
+
+    for (uint32_t k = 0; k < block->holders_count; k++)
+        usable += sim_host_set_has(active, 2 + block->holders[k].data) &&
+                  (block->corrupt >> k % SIM_COPIES_PLACES_MAX & 1) == 0 &&
+                  sim_copies_has(run, block->holders[k].data, block);
+    return usable;
+}
+
+static bool has_all_shards(struct sim_run *run, const struct sim_block *block, const struct sim_host_set *active)
+{
+    uint32_t shards = 0;
+
+    for (uint32_t i = 0; block->stripe != NULL && i < DFS_SHARDS; i++)
+        shards += count_usable(run, block->stripe->shards[i], active) > 0;
+    return shards == DFS_SHARDS && sim_copies_wanted(run, &block->id) <= sim_shards_as_replicas(shards);
+}
+
 /* Whether a block of any version that the leader keeps, be it in the trash, lacks a usable replica. */
 static bool lacks_replicas(struct sim_run *run, const struct dfs_meta *meta)
 {
@@ -127,13 +150,9 @@ static bool lacks_replicas(struct sim_run *run, const struct dfs_meta *meta)
     for (const struct sim_version *version = NULL; (version = sim_copies_version_next(run->copies, version)) != NULL;) {
         for (uint32_t i = 0; i < version->blocks_count && meta_namespace_file(meta->ns, &version->file) != NULL; i++) {
             const struct sim_block *block = version->blocks[i];
-            uint32_t usable = 0;
 
-            for (uint32_t k = 0; block != NULL && k < block->holders_count; k++)
-                usable += sim_host_set_has(&active, 2 + block->holders[k].data) &&
-                          (block->corrupt >> k % SIM_COPIES_PLACES_MAX & 1) == 0 &&
-                          sim_copies_has(run, block->holders[k].data, block);
-            if (block != NULL && usable < sim_copies_wanted(run, &block->id))
+            if (block != NULL && count_usable(run, block, &active) < sim_copies_wanted(run, &block->id) &&
+                !has_all_shards(run, block, &active))
                 return true;
         }
     }
@@ -157,7 +176,8 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     const bool was_busy = quiet->is_busy;
 
     quiet->is_busy = account.copies_running != 0 || account.removals_waiting != 0 ||
-                     meta_replication_is_pending(meta) || (account.blocks_under != 0 && !lacks_replicas(run, meta));
+                     meta_replication_is_pending(meta) || meta_conversions_are_busy(meta) ||
+                     (account.blocks_under != 0 && !lacks_replicas(run, meta));
     if (!quiet->is_busy)
         return true;
     if (!was_busy) /* the work may have just begun, for example because a session has timed out */
@@ -417,6 +437,8 @@ static bool check_block(void *arg, const char *name, const struct sim_file *file
     (void)file;
     if (!dfs_block_name_parse(name, &block))
         return true;
+    if (dfs_generation_is_shard(block.generation))
+        block = dfs_shard_block(&block);
     /* Blocks of a committed version belong to it if they have its generation. Removed versions stay in the trash for a
      * time of their own. */
     if (sim_copies_block(scan->run->copies, &block) != NULL && sim_copies_owner(scan->run, &block, is_visible) != NULL)

@@ -16,6 +16,7 @@
 #include "sim/world/exemptions.h"
 #include "sim/world/settings.h"
 #include "sim/replicas/packed.h"
+#include "sim/checkers/durability/shards.h"
 
 static void on_block_data(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
@@ -53,8 +54,11 @@ static void check_removal(struct sim_run *run, const struct sim_disk_event *even
 {
     const struct sim_node *node = sim_cluster_node(run->cluster, event->host);
     struct sim_copies_left left;
-    const uint32_t wanted = sim_copies_least(run, &id);
     const struct sim_block *block = sim_copies_block(run->copies, &id);
+
+    if (block != NULL && block->whole != NULL)
+        id = block->whole->id;
+    const uint32_t wanted = block != NULL && block->whole != NULL ? 1 : sim_copies_least(run, &id);
     const struct sim_version *version = block == NULL ? NULL : sim_copies_owner(run, &id, sim_copies_are_kept);
     const char *checker =
         version == NULL || dfs_id_equal(&version->file, &id.file) ? "copies" : sim_checker_references.name;
@@ -64,11 +68,19 @@ static void check_removal(struct sim_run *run, const struct sim_disk_event *even
         return;
     if ((left.anywhere > 0 && left.members >= wanted) || sim_copies_is_replaced(run, event->disk, block))
         return;
+    const char *lack = NULL;
+
+    if (sim_other_form_stands(run, block, &lack))
+        return;
     if (SIM_EXEMPT(run, COPIES_GOOD_FAITH, left.anywhere > 0 && left.members + left.just_lost >= wanted) ||
-        SIM_EXEMPT(run, COPIES_REPORTED_CORRUPT, left.anywhere > 0 && left.was_corrupt) ||
+        SIM_EXEMPT(run, COPIES_REPORTED_CORRUPT, (left.anywhere > 0 || lack != NULL) && left.was_corrupt) ||
         SIM_EXEMPT(run, COPIES_RESTORED, sim_loss_has_expired_since_restore(run, &id)))
         return;
-    if (left.anywhere == 0)
+    if (lack != NULL)
+        sim_run_violation(run, sim_checker_shards.name, event->host,
+                          "deleted an intact %s of block %u of \"%s\", although %s",
+                          block->whole != NULL ? "shard" : "replica", id.index, version->path, lack);
+    else if (left.anywhere == 0)
         sim_run_violation(run, checker, event->host, "deleted the last intact replica of block %u of \"%s\"", id.index,
                           version->path);
     else

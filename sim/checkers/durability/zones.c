@@ -10,6 +10,7 @@
 #include "sim/replicas/forged.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/exemptions.h"
+#include "sim/replicas/shards.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -68,13 +69,9 @@ static bool is_judged(const struct sim_run *run)
            sim_cluster_meta(run->cluster) != NULL;
 }
 
-/* An impersonator has a host to itself. */
 static uint32_t domain_of(const struct sim_run *run, enum level level, uint32_t data)
 {
-    const struct sim_node *node = &run->cluster->data[data];
-    const struct sim_host *host = sim_copies_host(run, data);
-
-    return level == ZONES ? node->has.zone : host == node->host ? node->has.first : sim_host_index(host);
+    return level == ZONES ? sim_server_zone(run, data) : sim_server_host(run, data);
 }
 
 static bool has_domain(const struct domains *domains, uint32_t id)
@@ -190,8 +187,8 @@ static void scan_block(void *arg, const struct sim_version *version, const struc
     struct misplaced *found = arg;
     const uint32_t wanted = sim_copies_wanted(found->run, &block->id);
 
-    if (copies->good != wanted || copies->anywhere != wanted || copies->maintained > 0 || block->found_bad ||
-        has_forged_replica(found->run, block))
+    if (copies->good != wanted || copies->anywhere != wanted || copies->maintained > 0 ||
+        copies->shards == DFS_SHARDS || block->found_bad || has_forged_replica(found->run, block))
         return;
     for (enum level level = 0; level < LEVELS; level++) {
         struct domains used = {0};
@@ -281,7 +278,8 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
     const uint32_t victim = sim_checker_data_index(run, &trace->node);
     const struct sim_block *block = sim_copies_block(run->copies, &trace->block);
 
-    for (enum level level = 0; level < LEVELS && block != NULL && victim != UINT32_MAX; level++) {
+    for (enum level level = 0; level < LEVELS && block != NULL && block->whole == NULL && victim != UINT32_MAX;
+         level++) {
         if (has_level(run, level))
             check_trim(run, level, block, victim);
     }

@@ -15,6 +15,8 @@
 #include "sim/replicas/copies.h"
 #include "sim/world/figures.h"
 #include "sim/world/exemptions.h"
+#include "sim/replicas/shards.h"
+#include "core/base/minmax.h"
 
 #define NOTICE_NS (60 * DFS_SECONDS)
 
@@ -214,7 +216,8 @@ static void check_server(struct sim_run *run, const struct state *state, const s
 struct survey {
     struct sim_run *run;
     struct sim_host_set unusable;
-    uint32_t least; /* usable replicas of any block */
+    struct sim_host_set usable; /* by host number */
+    uint32_t least;             /* usable replicas of any block */
 };
 
 static void survey_block(void *arg, const struct sim_version *version, const struct sim_block *block,
@@ -226,6 +229,7 @@ static void survey_block(void *arg, const struct sim_version *version, const str
     (void)version;
     for (uint64_t places = copies->places; places != 0; places &= places - 1)
         usable += !sim_host_set_has(&survey->unusable, block->holders[__builtin_ctzll(places)].data);
+    usable = (uint32_t)dfs_max(usable, sim_shards_as_replicas(sim_shards_on(survey->run, block, &survey->usable)));
     if (usable < survey->least &&
         !SIM_EXEMPT(survey->run, HEALTH_DAMAGE_UNREAD, sim_copies_was_taken(survey->run, block)))
         survey->least = usable;
@@ -243,6 +247,8 @@ static void check_losses(struct sim_run *run, const struct dfs_m_health_done *he
 
         if (is_unreachable(run, i))
             sim_host_set_add(&survey.unusable, i);
+        else if (sim_host_set_has(&active, 2 + i) || sim_copies_is_maintained(run, i))
+            sim_host_set_add(&survey.usable, 2 + i);
         if (SIM_EXEMPT(run, HEALTH_MEMBERSHIP,
                        (sim_host_is_up(node->host) && (!is_member(run, i) || !sim_host_set_has(&active, 2 + i))) ||
                            (is_old && sim_disk_is_unreadable(node->disk))))

@@ -1,0 +1,236 @@
+/*
+ * storage.c - STORAGE: an operator labels directories, or asks how far their conversion is.
+ */
+#include "core/meta/admin/storage.h"
+
+#include "core/meta/access/audit.h"
+#include "core/meta/copies/conversions.h"
+#include "core/meta/copies/labels.h"
+#include "core/meta/copies/repair.h"
+#include "core/meta/nodes/table.h"
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/persist/folders.h"
+#include "core/meta/admit/admit.h"
+#include "core/meta/tree/item.h"
+#include "core/meta/tree/read.h"
+#include "core/base/minmax.h"
+
+#include <stdio.h>
+
+/* What a label adds to its path on the wire. */
+#define LABEL_BYTES 64
+#define MEGABYTE UINT64_C(1000000)
+#define GIGABYTE (1000 * MEGABYTE)
+
+/* Of the data servers that are meant to stay, running or not. */
+struct capacity {
+    uint32_t servers;
+    uint32_t hosts;
+    uint32_t zones;
+    uint32_t shards; /* of one block that they can hold within the limit */
+};
+
+static bool stays(const struct meta_node *node)
+{
+    return !node->forgotten && !node->member.draining;
+}
+
+static struct capacity capacity_of(const struct dfs_meta *meta)
+{
+    uint16_t on_host[DFS_NODES_MAX] = {0};
+    uint16_t in_zone[DFS_ZONES_MAX] = {0};
+    struct capacity capacity = {0};
+    uint32_t by_hosts = 0;
+    uint32_t by_zones = 0;
+
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
+        const struct dfs_domain domain = dfs_keyring_domain(&meta->nodes->ring, i);
+
+        if (!stays(meta_node_at(meta, i)))
+            continue;
+        capacity.servers++;
+        capacity.hosts += on_host[domain.host] == 0;
+        if (on_host[domain.host]++ >= DFS_SHARDS_PARITY)
+            continue;
+        by_hosts++;
+        capacity.zones += in_zone[domain.zone] == 0;
+        by_zones += in_zone[domain.zone]++ < DFS_SHARDS_PARITY;
+    }
+    capacity.shards = capacity.zones > 1 ? by_zones : capacity.hosts > 1 ? by_hosts : capacity.servers;
+    return capacity;
+}
+
+static struct meta_result check_cluster(struct dfs_meta *meta, bool is_confirmed)
+{
+    const struct capacity has = capacity_of(meta);
+    char *words = dfs_arena_take(&meta->scratch, DFS_WORDS_BYTES_MAX, 1);
+    const bool by_zone = has.zones > 1;
+    const uint32_t domains = by_zone ? has.zones : has.hosts;
+
+    DFS_ASSERT(words != NULL);
+    if (has.shards >= DFS_SHARDS && (has.hosts >= DFS_SHARDS || is_confirmed))
+        return meta_status(DFS_OK, NULL);
+    if (has.shards >= DFS_SHARDS)
+        return meta_status(
+            DFS_PRECONDITION_FAILED,
+            has.hosts == 1
+                ? "all data servers are on one host, so coded data survives the loss of two disks, but not of that host"
+                : "with fewer than six hosts, coded data survives the loss of two disks or of one host, but not of two hosts");
+    if (domains == 2)
+        (void)snprintf(
+            words, DFS_WORDS_BYTES_MAX,
+            "erasure coding puts at most two of its six shards in a %s, but the cluster has only two; add a third %s with two disks",
+            by_zone ? "zone" : "host", by_zone ? "zone" : "host");
+    else
+        (void)snprintf(words, DFS_WORDS_BYTES_MAX,
+                       "erasure coding needs six disks%s, but only %u count here; add %u more",
+                       domains == 1 ? ""
+                       : by_zone    ? ", of which at most two per zone count"
+                                    : ", of which at most two per host count",
+                       has.shards, DFS_SHARDS - has.shards);
+    return meta_status(DFS_NOT_ENOUGH_NODES, words);
+}
+
+static struct meta_result set_label(struct dfs_meta *meta, const struct meta_request *request,
+                                    const struct dfs_m_storage *body)
+{
+    static const char *const deeds[] = {"storage label removed", "storage set to coded", "storage set to replicated"};
+    const struct dfs_text path = meta_folder_of(body->path);
+    const struct meta_found found = meta_find(meta, path, DFS_KIND_ANY);
+
+    if (body->label > DFS_LABEL_LAST)
+        return meta_status(DFS_REFUSED, "unknown storage label; upgrade the metadata servers");
+    if (found.folder == NULL)
+        return found.version != NULL ? meta_status(DFS_REFUSED, "this is a file; storage labels belong to directories")
+                                     : meta_status(DFS_NOT_FOUND, NULL);
+    const struct meta_result verdict =
+        body->label == DFS_LABEL_CODED ? check_cluster(meta, body->is_confirmed != 0) : meta_status(DFS_OK, NULL);
+
+    if (verdict.status != DFS_OK && verdict.status != DFS_PRECONDITION_FAILED)
+        return verdict;
+    if (body->label == DFS_LABEL_NONE && meta_label_of(meta, found.folder->number) == 0)
+        return meta_status(DFS_OK, NULL);
+    /* A restored backup may lack the feature although the disks have shards, so only their creation needs it. */
+    if (body->label == DFS_LABEL_CODED ? (meta->records->features & DFS_FEATURE_ERASURE) == 0
+                                       : (meta->records->features & DFS_FEATURE_FORMAT_8) == 0)
+        return meta_status(DFS_REFUSED, "storage labels need the feature erasure; run dfs features enable erasure");
+    if (verdict.status != DFS_OK)
+        return verdict;
+    meta_append_group(meta);
+    if (!meta_label_set(meta, found.folder->number, (enum dfs_label)body->label))
+        return meta_status(DFS_TOO_LARGE,
+                           "the cluster has 1,000 storage labels, which is the limit; label a common parent instead");
+    if (!found.folder->made && body->label != DFS_LABEL_NONE) /* it would vanish with its last file */
+        meta_folder_keep_keyless(meta, found.folder);
+    meta_audit(meta, request->peer, deeds[body->label], path.count > 0 ? path.at : "/", dfs_max(path.count, 1));
+    return meta_status(DFS_OK, NULL);
+}
+
+static struct dfs_w_label figures_of(const struct dfs_meta *meta, uint32_t place)
+{
+    static const struct meta_label_sums none;
+    const uint64_t *bytes = (meta_labels_are_surveyed(meta) ? meta_label_sums(meta, place) : &none)->bytes;
+
+    return (struct dfs_w_label){.path = dfs_text_of(""),
+                                .label = place != 0 ? meta->records->labels[place - 1].label : DFS_LABEL_NONE,
+                                .done = bytes[META_FATE_DONE],
+                                .waiting = bytes[META_FATE_TO_SHARDS] + bytes[META_FATE_TO_REPLICAS],
+                                .young = bytes[META_FATE_YOUNG],
+                                .small = bytes[META_FATE_SMALL],
+                                .shared = bytes[META_FATE_SHARED],
+                                .chosen = bytes[META_FATE_CHOSEN],
+                                .damaged = bytes[META_FATE_DAMAGED]};
+}
+
+/* NULL: it has none, or was removed. */
+static const struct meta_folder *folder_of(const struct dfs_meta *meta, uint32_t place)
+{
+    const struct meta_folder *folder =
+        place != 0 ? meta_folders_find(&meta->ns->folders, meta->records->labels[place - 1].folder) : NULL;
+
+    return folder != NULL && (folder->path == 0 || meta_folder_is_shown(folder)) ? folder : NULL;
+}
+
+static void list_labels(struct dfs_meta *meta, uint32_t place, struct dfs_m_storage_page *page)
+{
+    size_t bytes = 0;
+
+    for (; place <= meta->records->labels_count; place++) {
+        const struct meta_folder *folder = folder_of(meta, place);
+        struct dfs_w_label label = figures_of(meta, place);
+
+        if (page->labels_count == DFS_LABELS_PAGE_MAX || bytes > META_PAGE_BYTES_MAX - 2 * DFS_PATH_BYTES_MAX) {
+            page->next = place;
+            return;
+        }
+        if (folder == NULL && label.done + label.waiting + label.damaged == 0)
+            continue;
+        if (folder == NULL) /* the trash has these blocks */
+            label.label = DFS_LABEL_NONE;
+        else if (folder->path != 0)
+            label.path = meta_path_text(meta, meta_path_at(&meta->ns->paths, folder->path));
+        bytes += LABEL_BYTES + label.path.count;
+        page->labels[page->labels_count++] = label;
+    }
+}
+
+struct meta_intent meta_intent_storage(struct dfs_m_storage *body)
+{
+    if (body->action == DFS_STORAGE_LIST)
+        return (struct meta_intent){.is_admin = true};
+    return (struct meta_intent){
+        .is_admin = true,
+        .appends = META_APPENDS_ALWAYS,
+        .target = {.path = &body->path, .modes = "a", .is_prefix = true, .reach = META_REACH_TREE}};
+}
+
+struct meta_result meta_on_storage(struct dfs_meta *meta, struct meta_request *request,
+                                   const struct dfs_m_storage *body)
+{
+    struct dfs_w_label labels[DFS_LABELS_PAGE_MAX];
+    struct dfs_m_storage_page page = {.labels = labels,
+                                      .bytes_per_s = meta->config.rebalance_bandwidth_bytes_per_s,
+                                      .after_ms = meta->config.erasure_after_ns / DFS_MILLISECONDS};
+    const struct meta_result result =
+        body->action == DFS_STORAGE_SET ? set_label(meta, request, body) : meta_status(DFS_OK, NULL);
+
+    if (result.status != DFS_OK)
+        return result;
+    const char *obstacle = meta_conversions_obstacle(meta);
+
+    page.obstacle = dfs_text_of(obstacle != NULL ? obstacle : "");
+    page.is_counting = body->next == 0 && !meta_labels_refresh(meta);
+    if (body->action == DFS_STORAGE_LIST)
+        list_labels(meta, body->next, &page);
+    return meta_answer(meta, request, &page);
+}
+
+bool meta_note_conversions(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const uint64_t waiting = meta_labels_waiting(meta);
+    const char *obstacle = meta_conversions_obstacle(meta);
+    const uint64_t minutes = waiting / meta->config.rebalance_bandwidth_bytes_per_s / 60 + 1;
+    const bool in_gigabytes = waiting >= 10 * GIGABYTE;
+    const unsigned long long amount = in_gigabytes ? waiting / GIGABYTE : (waiting + MEGABYTE - 1) / MEGABYTE;
+    const char *unit = in_gigabytes ? "GB" : "MB";
+    const bool in_hours = minutes > 120;
+
+    if (obstacle != NULL)
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                       "%llu %s cannot be converted to the form of their storage label: %s", amount, unit, obstacle);
+    else
+        (void)snprintf(
+            ret_words, DFS_WORDS_BYTES_MAX,
+            "%llu %s are being converted to the form of their storage label, which takes about %llu %s; see dfs storage list",
+            amount, unit, (unsigned long long)(in_hours ? minutes / 60 : minutes), in_hours ? "h" : "min");
+    return waiting > 0;
+}
+
+bool meta_note_no_spare_disk(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    (void)snprintf(
+        ret_words, DFS_WORDS_BYTES_MAX,
+        "coded data uses all six disks, so the shards of a failed disk are rebuilt only after it is replaced; a seventh disk avoids that");
+    return meta->map->stripes.count > 0 && capacity_of(meta).servers == DFS_SHARDS;
+}

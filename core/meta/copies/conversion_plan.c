@@ -1,0 +1,177 @@
+#include "core/meta/copies/conversion_plan.h"
+
+#include "core/meta/copies/rebalance.h"
+#include "core/meta/copies/stripe.h"
+#include "core/meta/nodes/table.h"
+#include "core/base/minmax.h"
+
+#define NEEDS_REPAIR "the blocks must be repaired first; see dfs status"
+#define NEEDS_SERVERS "a data server is down; start it, or remove it with dfs host remove or dfs node forget"
+#define NEEDS_PLACES \
+    "too few data servers can take a shard; six must be fit and have free space, with at most two counted per host and zone"
+#define NEEDS_SPACE "replicas would fill the disks beyond seven eighths; free some space, or add disks"
+
+void meta_plan_add_coming(const struct dfs_meta *meta, const struct meta_stripe *stripe, uint64_t *coming)
+{
+    for (uint32_t i = 0; i < DFS_SHARDS; i++) {
+        const meta_block_no made = stripe->goal == META_GOAL_CODED ? stripe->shards[i] : stripe->block;
+        const uint16_t node = stripe->targets[i];
+
+        if (node != META_NODE_NONE && meta_blockmap_find(meta->map, made, node) == 0 &&
+            meta_repair_find_to(meta->repair, made, node) == NULL)
+            coming[node] += meta_blockmap_block(meta->map, made)->length_bytes;
+    }
+}
+
+/* To shards -------------------------------------------------------------------------------------------------------- */
+
+/* META_NODE_NONE: it has no copy that counts. */
+static uint16_t holder_of(const struct dfs_meta *meta, meta_block_no shard)
+{
+    for (meta_copy_no no = meta_blockmap_first(meta->map, shard); no != 0; no = meta_blockmap_next(meta->map, no)) {
+        const struct meta_copy *copy = meta_blockmap_copy(meta->map, no);
+
+        if ((copy->flags & META_COPY_BAD) == 0 &&
+            (meta_room_rights(&meta->nodes->rooms, copy->node) & META_RIGHT_STAYS) != 0)
+            return copy->node;
+    }
+    return META_NODE_NONE;
+}
+
+/* Among equal places, that with the most free space. */
+static uint16_t shard_target(const struct dfs_meta *meta, meta_block_no shard, const struct meta_spread *spread,
+                             const uint64_t *coming)
+{
+    const struct meta_repair *repair = meta->repair;
+    uint16_t best = META_NODE_NONE;
+    uint32_t best_cost = UINT32_MAX;
+    int64_t best_bytes = 0;
+
+    for (uint16_t node = 0; node < repair->rooms->count; node++) {
+        if (!meta_shard_fits(repair, shard, node, coming[node]) ||
+            meta_room_fitness(repair->rooms, node) == META_UNFIT || !meta_spread_allows(repair, spread, node))
+            continue;
+        const uint32_t cost = meta_spread_cost(repair, spread, node);
+        const int64_t bytes = (int64_t)meta_room_for_shards(&repair->rooms->at[node], true) - (int64_t)coming[node];
+
+        if (cost < best_cost || (cost == best_cost && bytes > best_bytes)) {
+            best = node;
+            best_cost = cost;
+            best_bytes = bytes;
+        }
+    }
+    return best;
+}
+
+static bool plan_shards(const struct dfs_meta *meta, struct meta_stripe *stripe, const uint64_t *coming)
+{
+    struct meta_spread spread = {.count = 0};
+
+    for (uint32_t i = 0; i < DFS_SHARDS; i++) {
+        const uint16_t node = holder_of(meta, stripe->shards[i]);
+
+        if (node == META_NODE_NONE)
+            continue;
+        if (!meta_spread_allows(meta->repair, &spread, node) ||
+            meta_room_fitness(&meta->nodes->rooms, node) == META_UNFIT)
+            return false;
+        meta_spread_add(&spread, node);
+    }
+    for (uint32_t i = 0; i < DFS_SHARDS; i++) {
+        if (holder_of(meta, stripe->shards[i]) != META_NODE_NONE)
+            continue;
+        stripe->targets[i] = shard_target(meta, stripe->shards[i], &spread, coming);
+        if (stripe->targets[i] == META_NODE_NONE)
+            return false;
+        meta_spread_add(&spread, stripe->targets[i]);
+    }
+    return true;
+}
+
+/* To replicas ------------------------------------------------------------------------------------------------------ */
+
+struct search {
+    const struct dfs_meta *meta;
+    meta_block_no block;
+    const uint64_t *coming;
+};
+
+static bool has_headroom(void *ctx, uint16_t node)
+{
+    const struct search *search = ctx;
+    const struct dfs_meta *meta = search->meta;
+    const struct meta_rooms *rooms = &meta->nodes->rooms;
+    const uint8_t needed = META_RIGHT_TARGET | META_RIGHT_STAYS;
+
+    if ((meta_room_rights(rooms, node) & needed) != needed || meta_blockmap_find(meta->map, search->block, node) != 0)
+        return false;
+    return meta_room_fitness(rooms, node) != META_UNFIT &&
+           rooms->at[node].free_bytes >= meta_node_at(meta, node)->capacity_bytes / META_HEADROOM_PART +
+                                             rooms->at[node].reserved_bytes + search->coming[node] +
+                                             meta_blockmap_block(meta->map, search->block)->length_bytes;
+}
+
+static bool plan_replicas(const struct dfs_meta *meta, struct meta_stripe *stripe, const uint64_t *coming)
+{
+    const struct meta_block *block = meta_blockmap_block(meta->map, stripe->block);
+    const uint32_t wanted = block->file->copies_wanted;
+    const struct dfs_keyring *ring = &meta->nodes->ring;
+    struct search search = {meta, stripe->block, coming};
+    uint16_t nodes[2 * DFS_REPLICAS_MAX];
+    struct dfs_placement_rule rule = {
+        .ctx = &search, .eligible = has_headroom, .holders = nodes, .rooms = &meta->nodes->rooms};
+
+    for (meta_copy_no no = meta_blockmap_first(meta->map, stripe->block); no != 0;
+         no = meta_blockmap_next(meta->map, no)) {
+        const struct meta_copy *copy = meta_blockmap_copy(meta->map, no);
+
+        if (rule.holders_count < wanted && (copy->flags & META_COPY_BAD) == 0 &&
+            (meta_room_rights(rule.rooms, copy->node) & META_RIGHT_STAYS) != 0)
+            nodes[rule.holders_count++] = copy->node;
+    }
+    const uint32_t missing = wanted - rule.holders_count;
+    const uint64_t hash = dfs_placement_hash(&block->file->id, block->index, block->generation);
+
+    if (dfs_placement_choose(ring, hash, missing, &rule, nodes + rule.holders_count) < missing)
+        return false;
+    for (uint32_t i = 0; i < missing && i < DFS_SHARDS; i++)
+        stripe->targets[i] = nodes[rule.holders_count + i];
+
+    const struct dfs_domains used = dfs_placement_domains(ring, nodes, wanted);
+    const struct dfs_domains all = meta->repair->census.domains;
+
+    return !stripe->has_shards ||
+           (used.hosts >= dfs_min(wanted, all.hosts) && used.zones >= dfs_min(wanted, all.zones));
+}
+
+static void clear_targets(struct meta_stripe *stripe)
+{
+    for (uint32_t i = 0; i < DFS_SHARDS; i++)
+        stripe->targets[i] = META_NODE_NONE;
+}
+
+const char *meta_plan_conversion(struct dfs_meta *meta, struct meta_stripe *stripe, bool to_shards,
+                                 const uint64_t *coming)
+{
+    meta_stripe_refresh(meta->repair, stripe);
+    clear_targets(stripe);
+    if (stripe->live == 0)
+        return NEEDS_REPAIR;
+    if (!to_shards) {
+        stripe->goal = plan_replicas(meta, stripe, coming) ? META_GOAL_REPLICATED : META_GOAL_NONE;
+        return NEEDS_SPACE;
+    }
+    if (!meta_nodes_are_all_here(meta))
+        return NEEDS_SERVERS;
+    if (!stripe->has_shards &&
+        (!stripe->has_replicas || meta_blockmap_block(meta->map, stripe->block)->queue != META_QUEUE_NONE))
+        return NEEDS_REPAIR;
+    if (plan_shards(meta, stripe, coming)) {
+        stripe->goal = META_GOAL_CODED;
+    } else if (stripe->has_replicas && !meta_stripe_is_empty(meta->map, stripe) &&
+               !meta_repair_is_misplaced(meta->repair, stripe->block)) {
+        clear_targets(stripe);
+        stripe->goal = META_GOAL_REPLICATED;
+    }
+    return NEEDS_PLACES;
+}

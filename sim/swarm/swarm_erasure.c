@@ -1,0 +1,76 @@
+#include "sim/swarm/swarm_erasure.h"
+
+#include "core/base/shard.h"
+
+#define ERASURE_PERCENT 14
+#define LARGE_BLOCKS_PERCENT 12
+#define CHANGE_PERCENT 45
+
+/* Numbers within DRAW_ERASURE. */
+enum { WANTED, SHAPE, AFTER, LABEL_AT, LARGE, BLOCK, SMALL, CHANGE, CHANGE_AT, CHANGE_TO, AGAIN, AGAIN_AT };
+
+/* The first is the cluster that most people run. */
+static const struct {
+    int64_t hosts;
+    int64_t disks; /* of each */
+    int64_t zones;
+} shapes[] = {{3, 2, 1}, {3, 2, 1}, {3, 3, 1}, {3, 3, 3}, {4, 2, 1},
+              {4, 2, 4}, {6, 1, 1}, {7, 1, 1}, {8, 1, 3}, {9, 1, 1}};
+
+static void label(struct swarm *swarm, int64_t at_ns, enum dfs_label value)
+{
+    sim_swarm_fault(swarm, SIM_FAULT_STORAGE, at_ns, 0)->label = (int)value;
+}
+
+static void shape_cluster(struct swarm *swarm)
+{
+    struct sim_cluster_words *cluster = &swarm->scenario->cluster;
+    const int64_t shape = between(swarm, DRAW_ERASURE, SHAPE, 0, COUNT_OF(shapes) - 1);
+
+    cluster->servers_per_host = shapes[shape].disks;
+    cluster->data = shapes[shape].hosts * shapes[shape].disks;
+    cluster->zones = shapes[shape].zones;
+    cluster->sites = 1;
+    cluster->colocated = false;
+    swarm->scenario->between_sites = (struct sim_network){.loss_seen = false};
+    swarm->data = (uint32_t)cluster->data;
+    swarm->width = DFS_SHARDS;
+}
+
+/* Shards of several chunks need blocks of over 256 KB. */
+static void enlarge_blocks(struct swarm *swarm)
+{
+    struct dfs_settings *settings = &swarm->scenario->cluster.settings;
+    struct sim_work *mix = &swarm->scenario->works[0];
+
+    settings->block_min_bytes = settings->block_max_bytes = 1000 * between(swarm, DRAW_ERASURE, BLOCK, 70, 600);
+    raise_to(&settings->frame_bytes, DFS_CHUNK_BYTES);
+    mix->size.high = settings->block_max_bytes;
+    mix->rate_millionths = 500000;
+}
+
+bool sim_swarm_erasure(struct swarm *swarm)
+{
+    struct sim_scenario *scenario = swarm->scenario;
+    struct sim_cluster_words *cluster = &scenario->cluster;
+
+    if (!chance(swarm, DRAW_ERASURE, WANTED, ERASURE_PERCENT))
+        return false;
+    shape_cluster(swarm);
+    cluster->features = cluster->erasure = true;
+    cluster->bounds.meta_coded_bytes = between(swarm, DRAW_ERASURE, SMALL, 1, 3000);
+    cluster->settings.erasure_after_ns = S(between(swarm, DRAW_ERASURE, AFTER, 0, 2));
+    /* The models of these steps predict replicas. */
+    scenario->admin.commands = scenario->admin.quotas = scenario->admin.lifecycle = scenario->admin.lifecycle_acls = 0;
+    if (chance(swarm, DRAW_ERASURE, LARGE, LARGE_BLOCKS_PERCENT))
+        enlarge_blocks(swarm);
+    label(swarm, MS(between(swarm, DRAW_ERASURE, LABEL_AT, 500, 4000)), DFS_LABEL_CODED);
+    if (!chance(swarm, DRAW_ERASURE, CHANGE, CHANGE_PERCENT))
+        return true;
+    const int64_t change_ns = MS(between(swarm, DRAW_ERASURE, CHANGE_AT, 4100, 17000));
+
+    label(swarm, change_ns, chance(swarm, DRAW_ERASURE, CHANGE_TO, 70) ? DFS_LABEL_REPLICATED : DFS_LABEL_NONE);
+    if (chance(swarm, DRAW_ERASURE, AGAIN, 50))
+        label(swarm, change_ns + MS(between(swarm, DRAW_ERASURE, AGAIN_AT, 1, 2000)), DFS_LABEL_CODED);
+    return true;
+}

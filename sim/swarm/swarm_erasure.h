@@ -1,0 +1,10 @@
+/* swarm_erasure.h - seeds whose blocks are converted to shards, and sometimes back, beside the usual faults. */
+#ifndef DFS_SIM_SWARM_SWARM_ERASURE_H
+#define DFS_SIM_SWARM_SWARM_ERASURE_H
+
+#include "sim/swarm/swarm_internal.h"
+
+/* Call it after the workload is drawn, and before the faults: it enlarges the cluster. false: this seed has no shards. */
+bool sim_swarm_erasure(struct swarm *swarm);
+
+#endif
