@@ -20,7 +20,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define KEYS_FILE "backup.keys"   /* the setting, for age */
 #define STATE_FILE "backup.state" /* the last success */
 #define PACKAGE_ARCHIVES "/var/backups/dfs"
 #define ARCHIVES_KEPT "14"
@@ -227,12 +226,12 @@ static _Noreturn void become_backup(const char *program, char *const argv[], pid
 
 static void start(struct backups *backups, struct attempt attempt)
 {
-    struct control_path keys = control_path(backups->directory, KEYS_FILE);
+    struct control_path keys = control_path(backups->directory, CONTROL_BACKUP_KEYS_FILE);
     struct control_path config = control_path(backups->directory, ".");
     struct dfs_why why;
 
     backups->last = attempt;
-    if (control_write_text(backups->directory, KEYS_FILE, backups->keys, &why) != DFS_OK) {
+    if (control_write_text(backups->directory, CONTROL_BACKUP_KEYS_FILE, backups->keys, &why) != DFS_OK) {
         fail(backups, why.text);
         return;
     }
@@ -305,7 +304,7 @@ void backups_tend(struct backups *backups)
         backups->succeeded = (struct attempt){0};
         backups->pause_ns = 0;
         control_remove(backups->directory, STATE_FILE);
-        control_remove(backups->directory, KEYS_FILE);
+        control_remove(backups->directory, CONTROL_BACKUP_KEYS_FILE);
     } else if (is_due(backups, next)) {
         start(backups, next);
     }

@@ -1,9 +1,9 @@
 /* The cluster's side of dfs join: what a host token admits, and how far the new host has come. */
 #include "apps/common/auth/authority.h"
+#include "apps/common/control/call.h"
 #include "apps/common/control/host_token.h"
 #include "apps/common/own_address.h"
 #include "apps/control/etcd_admin.h"
-#include "apps/control/peer_ports.h"
 #include "apps/control/request.h"
 #include "core/base/mem.h"
 
@@ -45,31 +45,66 @@ static bool has_text(json_t *array, const char *text)
 
 /* Data servers ----------------------------------------------------------------------------------------------------- */
 
-static void take_server(void *ctx, const struct dfs_w_server *server)
+/* Two objects by ID. */
+struct servers {
+    json_t *listed;
+    json_t *revoked;
+};
+
+static void take_server(void *ctx, const struct dfs_w_server *server, uint32_t flags)
 {
+    const struct servers *servers = ctx;
     char id[DFS_ID_TEXT_BYTES];
 
     dfs_id_print(&server->node, id);
     (void)json_object_set_new(
-        ctx, id,
+        (flags & DFS_SERVER_REVOKED) != 0 ? servers->revoked : servers->listed, id,
         json_pack("{s:o?, s:o, s:s, s:b}", "name", json_stringn(server->name.at, server->name.count), "address",
                   control_address_json("", server->addr), "state", dfs_node_state_name(server->state), "stopped",
                   server->state == DFS_NODE_EVICTED || server->state == DFS_NODE_MAINTENANCE));
 }
 
-/* The caller releases *ret_servers, an object by ID, in any case. */
-static enum dfs_status read_servers(struct request *request, json_t **ret_servers)
+/* The caller closes *ret_servers in any case. */
+static enum dfs_status read_servers(struct request *request, struct servers *ret_servers)
 {
-    *ret_servers = json_object();
-    return control_each_data_server(request->local, &request->hosts, take_server, *ret_servers, &request->why);
+    *ret_servers = (struct servers){.listed = json_object(), .revoked = json_object()};
+    return control_each_data_server(request->local, &request->hosts, take_server, ret_servers, &request->why);
+}
+
+static void close_servers(struct servers *servers)
+{
+    json_decref(servers->listed);
+    json_decref(servers->revoked);
+}
+
+static enum dfs_status check_revoked(struct request *request, const struct servers *servers, json_t *disk)
+{
+    if (json_is_true(json_object_get(disk, "empty")) ||
+        json_object_get(servers->revoked, control_text(disk, "node")) == NULL)
+        return DFS_OK;
+    return REQUEST_REFUSE(request, DFS_REFUSED, HOST_WORDS_REVOKED_DISK, control_text(disk, "path"));
+}
+
+/* The client stops the server of an empty disk itself if it says so, and then asks until the leader has noticed. */
+static enum dfs_status check_stopped(struct request *request, json_t *server, json_t *disk)
+{
+    const bool is_stopping = json_is_true(json_object_get(disk, "stops"));
+    const char *advice = control_text(disk, "advice");
+
+    if (json_is_true(json_object_get(server, "stopped")) || (is_stopping && disk != request->body))
+        return DFS_OK;
+    return REQUEST_REFUSE(request, is_stopping ? DFS_UNAVAILABLE : DFS_REFUSED,
+                          "%.100s belongs to the data server %s, which is running at %s; %.150s, and retry",
+                          control_text(disk, "path"), control_text(server, "name"), control_text(server, "address"),
+                          advice[0] != '\0' ? advice : "stop it there");
 }
 
 /* `disk` has the ID of the server whose identity it wants as "node", or none for a new server. */
-static enum dfs_status check_disk(struct request *request, json_t *token, json_t *servers, json_t *disk)
+static enum dfs_status check_disk(struct request *request, json_t *token, const struct servers *servers, json_t *disk)
 {
     const char *id = control_text(disk, "node");
     const char *path = control_text(disk, "path");
-    json_t *server = json_object_get(servers, id);
+    json_t *server = json_object_get(servers->listed, id);
     const char *name = control_text(server, "name");
     const bool is_named = has_text(json_object_get(token, "replaces"), id);
     struct dfs_id node = {{0}};
@@ -79,12 +114,7 @@ static enum dfs_status check_disk(struct request *request, json_t *token, json_t
     if (id[0] != '\0' && (!dfs_id_parse(id, &node) || control_find_node(&request->hosts, &node) >= 0))
         return REQUEST_REFUSE(request, DFS_BAD_REQUEST, "invalid data server ID");
     if (server == NULL) /* a new one, or one that was removed */
-        return DFS_OK;
-    if (!json_is_true(json_object_get(server, "stopped")))
-        return REQUEST_REFUSE(request, DFS_REFUSED,
-                              "%.100s belongs to the data server %s, which is running at %s; "
-                              "stop it, and retry",
-                              path, name, control_text(server, "address"));
+        return check_revoked(request, servers, disk);
     if (json_is_true(json_object_get(disk, "empty")) && !is_named)
         return REQUEST_REFUSE(request, DFS_DENIED,
                               "%.100s is empty; mount the disk of %s there, or for a new disk, "
@@ -95,21 +125,18 @@ static enum dfs_status check_disk(struct request *request, json_t *token, json_t
                               "%.100s belongs to the data server %s; to adopt it, use the line "
                               "from: dfs host token --replace %s",
                               path, name, name);
-    return DFS_OK;
+    return check_stopped(request, server, disk);
 }
 
 /* A reinstalled host would otherwise be listed beside its former self. */
-static enum dfs_status check_namesake(struct request *request, json_t *servers, json_t *disks)
+static enum dfs_status check_address(struct request *request, json_t *servers)
 {
-    bool is_new = json_is_true(json_object_get(request->body, "fresh"));
     struct dfs_addr from;
     struct dfs_addr addr;
     const char *id;
     json_t *server;
 
-    for (size_t i = 0; i < json_array_size(disks); i++)
-        is_new &= json_object_get(servers, control_text(json_array_get(disks, i), "node")) == NULL;
-    if (!is_new || dfs_address_resolve(request->from, &from, NULL) != DFS_OK || dfs_address_is_loopback(&from))
+    if (dfs_address_resolve(request->from, &from, NULL) != DFS_OK || dfs_address_is_loopback(&from))
         return DFS_OK;
     json_object_foreach(servers, id, server)
     {
@@ -126,16 +153,53 @@ static enum dfs_status check_namesake(struct request *request, json_t *servers, 
     return DFS_OK;
 }
 
-static enum dfs_status check_disks(struct request *request, json_t *token, json_t *disks)
+/* A host that adopts disks may have the name of their former host, unless that still runs. */
+static enum dfs_status check_name(struct request *request, json_t *servers, bool adopts)
 {
-    json_t *servers = NULL;
-    enum dfs_status status = json_array_size(disks) > 0 ? read_servers(request, &servers) : DFS_OK;
+    const char *name = control_text(request->body, "name");
+    const int at = control_find_name(&request->hosts, name);
+    bool is_taken = strcmp(name, request->local->name) == 0 ||
+                    (at >= 0 && !adopts && !control_is(&request->hosts.at[at], DFS_HOST_JOINING));
+    const char *id;
+    json_t *server;
 
-    for (size_t i = 0; i < json_array_size(disks) && status == DFS_OK; i++)
-        status = check_disk(request, token, servers, json_array_get(disks, i));
-    if (status == DFS_OK)
-        status = check_namesake(request, servers, disks);
-    json_decref(servers);
+    json_object_foreach(servers, id, server)
+    {
+        is_taken |= strcmp(control_text(server, "name"), name) == 0 &&
+                    (!adopts || !json_is_true(json_object_get(server, "stopped")));
+    }
+    if (!is_taken)
+        return DFS_OK;
+    return REQUEST_REFUSE(request, DFS_EXISTS,
+                          "the cluster already has a host named %.64s; choose another name with --name, or first run: "
+                          "dfs host remove %.64s",
+                          name, name);
+}
+
+/* "disks" need a certificate, and "kept" have one. A "fresh" host has no data server, and a "member" is a control
+ * host already. */
+static enum dfs_status check_disks(struct request *request, json_t *token, bool is_control)
+{
+    json_t *disks = json_object_get(request->body, "disks");
+    json_t *kept = json_object_get(request->body, "kept");
+    const bool has_disks = json_array_size(disks) > 0;
+    const bool is_fresh = json_is_true(json_object_get(request->body, "fresh")) && (has_disks || is_control);
+    struct servers servers = {0};
+    enum dfs_status status =
+        has_disks || is_fresh || json_array_size(kept) > 0 ? read_servers(request, &servers) : DFS_OK;
+    bool adopts = false;
+
+    for (size_t i = 0; i < json_array_size(kept) && status == DFS_OK; i++)
+        status = check_revoked(request, &servers, json_array_get(kept, i));
+    for (size_t i = 0; i < json_array_size(disks) && status == DFS_OK; i++) {
+        status = check_disk(request, token, &servers, json_array_get(disks, i));
+        adopts |= json_object_get(servers.listed, control_text(json_array_get(disks, i), "node")) != NULL;
+    }
+    if (status == DFS_OK && is_fresh && has_disks && !adopts)
+        status = check_address(request, servers.listed);
+    if (status == DFS_OK && is_fresh && !json_is_true(json_object_get(request->body, "member")))
+        status = check_name(request, servers.listed, adopts);
+    close_servers(&servers);
     return status;
 }
 
@@ -143,18 +207,18 @@ static enum dfs_status certify_disk(struct request *request, json_t *token)
 {
     const struct dfs_auth_authority authority = dfs_authority_of(&request->local->auth);
     struct dfs_tenure tenure = {0};
-    json_t *servers = NULL;
+    struct servers servers = {0};
     struct dfs_id node;
     uint64_t expires_s;
     enum dfs_status status = read_servers(request, &servers);
 
     if (status == DFS_OK)
-        status = check_disk(request, token, servers, request->body);
+        status = check_disk(request, token, &servers, request->body);
     /* The identity of a removed server may be revoked, and an empty disk has no use for it. */
     const bool starts_afresh = json_is_true(json_object_get(request->body, "empty")) &&
-                               json_object_get(servers, control_text(request->body, "node")) == NULL;
+                               json_object_get(servers.listed, control_text(request->body, "node")) == NULL;
 
-    json_decref(servers);
+    close_servers(&servers);
     if (status != DFS_OK)
         return status;
     if (authority.issue == NULL)
@@ -272,7 +336,7 @@ static enum dfs_status make_offer(struct request *request, json_t *token)
     enum dfs_status status = is_control ? check_control(request, name) : DFS_OK;
 
     if (status == DFS_OK)
-        status = check_disks(request, token, json_object_get(request->body, "disks"));
+        status = check_disks(request, token, is_control);
     (void)json_object_update_new(request->reply, json_pack("{s:b, s:b, s:o}", "control", is_control, "gateway",
                                                            control_text(token, "gateway")[0] != '\0', "cluster",
                                                            making_id_json(&request->local->meta.cluster)));
@@ -293,8 +357,21 @@ static void add_server_state(struct request *request, json_t *servers, const cha
         return;
     const bool is_stopped = json_is_true(json_object_get(server, "stopped"));
 
-    (void)json_object_set_new(server, "reached", json_boolean(!is_stopped && peer_ports_accepts(&addr)));
+    (void)json_object_set_new(server, "reached", json_boolean(!is_stopped && control_port_accepts(&addr)));
     (void)json_object_set(states, id, server);
+}
+
+static json_t *revoked_among(json_t *ids, const struct servers *servers)
+{
+    json_t *revoked = json_object();
+
+    for (size_t i = 0; i < json_array_size(ids) && i < DISKS_MAX; i++) {
+        const char *id = json_string_value(json_array_get(ids, i));
+
+        if (id != NULL && json_object_get(servers->revoked, id) != NULL)
+            (void)json_object_set_new(revoked, id, json_true());
+    }
+    return revoked;
 }
 
 /* Any server of the cluster may ask, so that a finished join can be repeated after its token has expired. */
@@ -302,7 +379,7 @@ enum dfs_status request_progress(struct request *request)
 {
     json_t *ids = json_object_get(request->body, "nodes");
     const bool asks_for_hosts = json_is_true(json_object_get(request->body, "control"));
-    json_t *servers = NULL;
+    struct servers servers = {0};
 
     if (request->peer->kind != DFS_PEER_NODE || (asks_for_hosts && request->peer->role != DFS_ROLE_META))
         return REQUEST_REFUSE(request, DFS_DENIED, "only servers of the cluster may send this request");
@@ -317,10 +394,11 @@ enum dfs_status request_progress(struct request *request)
     for (size_t i = 0; i < json_array_size(ids) && i < DISKS_MAX && !is_blocked; i++) {
         const char *id = json_string_value(json_array_get(ids, i));
 
-        add_server_state(request, servers, id != NULL ? id : "", states);
+        add_server_state(request, servers.listed, id != NULL ? id : "", states);
         is_blocked = id == NULL || !json_is_true(json_object_get(json_object_get(states, id), "reached"));
     }
     (void)json_object_set_new(request->reply, "servers", states);
-    json_decref(servers);
+    (void)json_object_set_new(request->reply, "revoked", revoked_among(ids, &servers));
+    close_servers(&servers);
     return status;
 }

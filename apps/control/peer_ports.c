@@ -1,32 +1,12 @@
 #include "apps/control/peer_ports.h"
 
+#include "apps/common/control/call.h"
 #include "apps/common/daemon/orders.h"
-#include "net_real/endpoint.h"
-
-#include <sys/socket.h>
-#include <sys/time.h>
-#include <unistd.h>
 
 #define CHECK_EVERY_NS (5 * DFS_SECONDS)
 /* A restart of a member takes less. */
 #define FAILING_NS (20 * DFS_SECONDS)
 #define ORDER "meta.json" DFS_ORDER_UNREACHED
-
-bool peer_ports_accepts(const struct dfs_addr *addr)
-{
-    static const struct timeval timeout = {.tv_sec = 1};
-    struct sockaddr_storage system;
-    const socklen_t bytes = dfs_endpoint_to_system(addr, &system);
-    const int fd = socket(system.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    if (fd < 0)
-        return true; /* that says nothing about the peer */
-    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-    const bool is_connected = connect(fd, (const struct sockaddr *)&system, bytes) == 0;
-
-    (void)close(fd);
-    return is_connected;
-}
 
 /* Port 0: there is none. */
 static struct dfs_addr first_unreachable(const struct control_hosts *hosts, int own)
@@ -36,9 +16,9 @@ static struct dfs_addr first_unreachable(const struct control_hosts *hosts, int 
 
         if (i == own || hosts->at[i].member == 0)
             continue;
-        if (!peer_ports_accepts(&peer))
+        if (!control_port_accepts(&peer))
             return peer;
-        if (!peer_ports_accepts(&hosts->at[i].etcd))
+        if (!control_port_accepts(&hosts->at[i].etcd))
             return hosts->at[i].etcd;
     }
     return (struct dfs_addr){.port = 0};

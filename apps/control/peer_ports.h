@@ -19,7 +19,4 @@ struct peer_ports {
 enum dfs_status peer_ports_check(struct peer_ports *ports, const struct control_local *local,
                                  const struct control_hosts *hosts, int own, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
-/* Whether a TCP connection to the address succeeds within a second. */
-bool peer_ports_accepts(const struct dfs_addr *addr);
-
 #endif

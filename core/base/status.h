@@ -56,7 +56,7 @@
     X(TIMEOUT, 3, "timed out waiting for a response") \
     X(UNAVAILABLE, 3, "the server is starting or overloaded; try again") \
     X(STALE_INCARNATION, 3, "the data server was declared failed or has restarted, so it must rejoin the cluster") \
-    X(SUPERSEDED, 3, "another process is running with this server's identity; stop one of them") \
+    X(SUPERSEDED, 3, "another process is running with this server's identity, or the server was removed") \
     X(WRONG_CLUSTER, 3, "the peer belongs to another cluster") \
     X(OLDER_JOURNAL, 3, "the metadata server has older metadata than this data server has already seen") \
     X(STORE_LOST, 3, "the data directory is missing; its disk may not be mounted") \

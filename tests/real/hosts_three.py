@@ -72,6 +72,15 @@ def replace_dead_host(site: Site) -> None:
     expect(shown.count("adopted with its blocks") == len(DISKS), f"the disks are kept: {shown}")
 
 
+def replace_disk(site: Site) -> None:
+    """Its server is still running."""
+    token, join = commands("operate.md", "Replace or move a disk")
+    site["host2"].run("rm -r /srv/disk2/*")
+    line = site["host3"].run(token).replace("--disk DIR", "--disk /srv/disk2")
+    shown = site["host2"].run(join_line(line, join))
+    expect("new and empty" in shown and "is working" in shown, shown)
+
+
 def check_writer(client: Host) -> None:
     client.run("touch ~/stop")
     wait_until(lambda: client.run("ls ~/stopped || true"), 30, "the writer stops")
@@ -119,6 +128,8 @@ def test_the_commands_of_the_manual() -> None:
         replace_dead_host(site)
         wait_until_well(client)
         check_writer(client)
+        replace_disk(site)
+        wait_until_well(client)
         hosts = [site[name] for name in ("host2", "host3", "host4")]
         for host in hosts:
             wait_until(lambda: host.run("ls /var/backups/dfs"), 60, f"{host.name} has written a backup")

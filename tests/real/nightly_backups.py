@@ -87,6 +87,14 @@ def test_only_control_host() -> None:
         wait_for_success(first, 1, "the backup is retried")
         expect(services(site) == ["ok"], f"the failure is cleared: {services(site)}")
 
+        before = status(site)
+        site.client("meta", "backup", str(site.top / "metadata.tar"))
+        expect(status(site)["last_backup_ms"] == before["last_backup_ms"], "the archive remains the newest backup")
+        code = run(program("dfs"), "cluster", "backup", site.top / "missing/archive", "--config-dir", first.etc,
+                   "--recipient", first.etc / "backup.keys")[0]
+        expect(code != 0 and before["services"][0] in status(site)["services"], "a typo is no failure of the schedule")
+        site.client("node", "forget", before["services"][0]["name"] + ":metadata")
+
         restart_agent(first)
         time.sleep(2)
         expect(len(archives(first)) == 1, "a restart is no reason for another archive")

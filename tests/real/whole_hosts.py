@@ -7,6 +7,7 @@ import json
 import re
 import shutil
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import harness
@@ -27,7 +28,15 @@ def servers(host: Host) -> dict[str, Any]:
 
 
 def token(host: Host, options: str = "") -> str:
-    return host.run(f"dfs host token {options}").strip()
+    return host.run(f"dfs host token {options}").strip().replace("--disk DIR", f"--disk {DISKS[0]} --disk {DISKS[1]}")
+
+
+def problems(host: Host) -> dict[str, Any]:
+    return {problem["name"]: problem for problem in json.loads(host.attempt("dfs status --json")[1])["problems"]}
+
+
+def draining(host: Host) -> list[str]:
+    return [name for name, server in servers(host).items() if server["draining"]]
 
 
 def wait_until_down(via: Host, name: str) -> None:
@@ -126,13 +135,21 @@ def test_data_hosts_come_and_go() -> None:
         client.run("head -c 3000000 /dev/urandom >~/file && dfs put ~/file file")
         h1.refuses("dfs host remove h2", "first add a host")
         expect({row["state"] for row in servers(h1).values()} == {"ACTIVE"}, "a refusal drains nothing")
+        for name in ("h1", "h2"):
+            h3.refuses(f"{line} --name {name}", f"already has a host named {name}")
         h3.set_up(line)
+        for host in (h1, h3):
+            host.refuses(line + " --name other", "cannot be renamed")
 
-        h3.kill("disk2")
-        shutil.rmtree(h3.top / "srv/disk2")
-        (h3.top / "srv/disk2").mkdir()
-        wait_until(lambda: hosts(h1)["h3"]["state"] == "degraded", 30, "a disk has failed")
+        h3.run("rm -r /srv/disk2/*")
+        wait_until(lambda: "SERVER_DISK" in problems(h1), 60, "a disk has failed")
+        expect("dfs host token --replace" in problems(h1)["SERVER_DISK"]["remedy"], "the remedy is for whole hosts")
+        expect((hosts(h1)["h3"]["state"], hosts(h1)["h3"]["disks_up"]) == ("degraded", 1), str(hosts(h1)))
         h3.refuses(line, "dfs host token --replace h3-disk2")
+        expect("--disk DIR" in h1.run("dfs host token --replace h3"), "the line does not have the disks of h1")
+        h3.refuses(token(h1, "--replace h3"), "stop the dfs-data that runs with disk2.json")
+        h3.kill("disk2")
+        wait_until(lambda: servers(h1)["h3-disk2"]["state"] == "EVICTED", 30, "the server is missed")
         node = servers(h1)["h3-disk2"]["node"]
         result = h3.set_up(token(h1, "--replace h3"))
         expect([disk["outcome"] for disk in result["disks"]] == ["unchanged", "replaced"], f"a new disk: {result}")
@@ -144,11 +161,17 @@ def test_data_hosts_come_and_go() -> None:
         wait_until(lambda: all(process.poll() is not None for process in started), 20, "h2's servers exit")
         expect(list(hosts(h1)) == ["h1", "h3"], "a running host was removed")
         client.run("dfs get file - | cmp - ~/file")
+        expect("or the server was removed" in h2.logs(), "the log has the cause")
+        h2.refuses(line, "erase the disk")
+        elsewhere = lan.add("h4", 4)
+        elsewhere.take_disk(h2, DISKS[0])
+        elsewhere.refuses(line, "erase the disk")
+        (h2.top / DISKS[0][1:]).mkdir()
 
         client.run("dfs config set replication 1 && for n in $(seq 20); do echo $n | dfs put - single/$n; done")
         h3.kill()
-        wait_until_down(h1, "h3")
         h1.refuses("dfs host remove h3", "--force")
+        expect(draining(h1) == [], "a host that has just died is not drained")
         h3.move(33)
         again = lan.add("h3", 3)
         again.refuses(line, "dfs host remove 10.78.0.3")
@@ -163,6 +186,68 @@ def test_data_hosts_come_and_go() -> None:
             (h2.top / disk[1:]).mkdir()
         h2.set_up(line)
         expect(hosts(h1)["h2"]["state"] == "up", "a removed host returns with erased disks")
+
+
+def test_removals_meet_failures() -> None:
+    with Lan() as lan, ThreadPoolExecutor() as pool:
+        h1, h2, h3, client = lan.three_hosts()
+        h4, line = lan.add("h4", 14), token(h3)
+        h4.set_up(line)
+        client.run("for n in $(seq 20); do echo $n | dfs put - files/$n; done")
+        removal = pool.submit(h3.run, "dfs host remove h4")
+        wait_until(lambda: draining(h3), 20, "the drain begins")
+        h4.kill()
+        expect("keep their blocks" in removal.result() and "--revoke" in removal.result(), removal.result())
+        h4.start()
+        wait_until(lambda: [server["state"] for server in servers(h3).values()] == ["ACTIVE"] * 8, 20,
+                   "a host that died during its drain returns, and is not drained")
+
+        removals = {name: pool.submit(h3.attempt, f"dfs host remove {name}") for name in ("h1", "h2")}
+        results = {name: removal.result() for name, removal in removals.items()}
+        expect(any(code == 0 and "no failover" in err for code, _, err in results.values()), str(results))
+        for name, (code, _, err) in results.items():
+            expect(hosts(h3).get(name, {}).get("disks_up") == (None if code == 0 else 2), f"all or nothing: {err}")
+        expect(draining(h3) == [], "a refusal leaves no drain")
+
+
+def test_a_control_host_without_disks() -> None:
+    with Lan() as lan:
+        h1, h2, h3, _ = lan.three_hosts()
+        wait_until_well(h1)
+        for process in h3.processes.values():
+            process.terminate()
+        for process in h3.processes.values():
+            process.wait()
+        expect(hosts(h1)["h3"]["state"] == "down", f"after a clean shutdown: {hosts(h1)}")
+        h1.run("dfs host remove h3")
+        expect(list(problems(h1)) == ["NO_FAILOVER"], f"the removed host is not missed: {problems(h1)}")
+        lan.add("h4", 14).set_up(re.sub(r" --disk \S+", "", token(h2, "--control")))
+        wait_until(lambda: "writes stop if" in problems(h1).get("NO_FAILOVER", {}).get("text", ""), 20,
+                   "two data hosts are too few")
+
+
+def test_all_system_disks_are_lost() -> None:
+    with Lan() as lan:
+        *old, client = lan.three_hosts()
+        client.run("echo content | dfs put - file")
+        old[0].run("echo a long passphrase >~/phrase && dfs cluster backup /srv/archive --passphrase-file ~/phrase")
+        new = [lan.add(host.name, 11 + number) for number, host in enumerate(old)]
+        for host, former in zip(new, old):
+            former.kill()
+            for disk in DISKS:
+                host.take_disk(former, disk)
+        first = new[0]
+        shown = first.run(f"dfs cluster restore {old[0].top}/srv/archive --passphrase-file {old[0].top}/lib/home/phrase")
+        expect("dfs host token --control" in shown, shown)
+        first.start(["dfs-auth --config /etc/dfs/auth.json", "dfs-meta --config /etc/dfs/meta.json", "dfs-control"])
+        line = token(first, "--control")
+        wait_until(lambda: "HOST_DOWN" in problems(first), 30, "the other hosts are missed")
+        expect("dfs host remove" not in problems(first)["HOST_DOWN"]["remedy"], str(problems(first)))
+        for host in new:
+            expect([disk["outcome"] for disk in host.set_up(line)["disks"]] == ["adopted"] * 2, "one line serves all")
+        wait_until_well(first)
+        lan.log_in(client, first)
+        expect(client.run("dfs get file -") == "content\n", "the file is back")
 
 
 def test_a_closed_port_fails_the_join() -> None:

@@ -111,6 +111,9 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
             if (i < message->overheads_count)
                 (void)json_object_set_new(server, "overhead_bytes",
                                           cli_json_number(message->overheads[i].value * DFS_OVERHEAD_UNIT_BYTES));
+            if (i < message->flags_count)
+                (void)json_object_set_new(server, "disk_failed",
+                                          json_boolean((message->flags[i].value & DFS_SERVER_DISK_FAILED) != 0));
             (void)json_array_append_new(page->servers, server);
             page->after = message->servers[i].node;
         }

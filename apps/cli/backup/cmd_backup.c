@@ -321,12 +321,14 @@ static void warn_of_shared_disk(const struct backup *backup)
                       backup->options->archive);
 }
 
-/* Without the host's configuration, there is no cluster to tell. */
+/* Without the host's configuration, there is no cluster to tell. A run by hand does not speak for the nightly one. */
 static void report(const struct backup *backup, enum dfs_status status, uint64_t period_ms)
 {
     struct cli_session session;
     struct dfs_fault fault;
 
+    if (period_ms == 0 && control_has(backup->options->config_dir, CONTROL_BACKUP_KEYS_FILE))
+        return;
     if (backup->cluster[0] != '\0' && cli_service_is_reported(status) &&
         cli_host_session_open(&backup->local, 1, &session, &fault) == DFS_OK)
         cli_service_report_backup(&session, NULL, period_ms, status != DFS_OK ? backup->why.text : NULL);

@@ -352,7 +352,10 @@ static void print_result(const struct restore *restore, bool as_json)
                  "On this host:     systemctl enable --now dfs-auth dfs-meta\n"
                  "Without systemd:  dfs-control --config-dir %s\n"
                  "                  dfs-auth --config %s/auth.json\n"
-                 "                  dfs-meta --config %s/meta.json\n",
+                 "                  dfs-meta --config %s/meta.json\n"
+                 "Data servers that still run reconnect. For reinstalled hosts, and to get failover back, run:\n"
+                 "On this host:     dfs host token --control\n"
+                 "On every host:    the line that it prints, with a --disk for each of that host's data disks\n",
                  cli_time(replay->taken_ms, taken), restore->options->address, restore->directory, restore->directory,
                  restore->directory);
 }

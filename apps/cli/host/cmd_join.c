@@ -4,6 +4,7 @@
 #include "apps/cli/host/step.h"
 #include "apps/cli/setup/control_join.h"
 #include "apps/cli/setup/join_token.h"
+#include "apps/cli/setup/neighbors.h"
 #include "apps/common/control/call.h"
 #include "apps/common/control/etcd_program.h"
 #include "apps/common/control/host_token.h"
@@ -234,11 +235,18 @@ static enum dfs_status ask(const struct join *join, json_t *take_request, json_t
     return status;
 }
 
-static json_t *disk_json(const struct host_disk *disk)
+/* The server of a failed disk may still be running. */
+static bool stops_server_of(const struct join *join, const struct host_disk *disk)
 {
-    return json_pack("{s:o, s:o, s:b}", "path", cli_json_name(disk->path), "node",
+    return disk->kind == HOST_DISK_EMPTY && join->given[OPTION_START] != NULL && host_units_apply(join->config_dir);
+}
+
+static json_t *disk_json(const struct join *join, const struct host_disk *disk)
+{
+    return json_pack("{s:o, s:o, s:b, s:b, s:o*}", "path", cli_json_name(disk->path), "node",
                      disk->kind == HOST_DISK_NEW ? json_string("") : making_id_json(&disk->node), "empty",
-                     disk->kind == HOST_DISK_EMPTY);
+                     disk->kind == HOST_DISK_EMPTY, "stops", stops_server_of(join, disk), "advice",
+                     disk->kind == HOST_DISK_EMPTY ? host_units_stop_advice(join->config_dir, disk) : NULL);
 }
 
 static json_t *about_host(const struct join *join, const char *verb)
@@ -296,13 +304,14 @@ static enum dfs_status get_offer(struct join *join)
 {
     json_t *request = about_host(join, "offer");
     json_t *disks = json_array();
+    json_t *kept = json_array();
     json_t *offer = NULL;
 
-    for (int i = 0; i < join->disks.count; i++)
-        if (host_disk_needs_certificate(&join->disks.at[i]))
-            (void)json_array_append_new(disks, disk_json(&join->disks.at[i]));
+    for (const struct host_disk *disk = join->disks.at; disk < join->disks.at + join->disks.count; disk++)
+        (void)json_array_append_new(host_disk_needs_certificate(disk) ? disks : kept, disk_json(join, disk));
     (void)json_object_update_new(request,
-                                 json_pack("{s:O, s:b, s:b}", "disks", disks, "fresh", join->disks.is_fresh, "control",
+                                 json_pack("{s:O, s:o, s:b, s:b, s:b}", "disks", disks, "kept", kept, "fresh",
+                                           join->disks.is_fresh, "member", join->standing == CONTROL_MEMBER, "control",
                                            join->standing != CONTROL_MEMBER && join->given[OPTION_NO_CONTROL] == NULL));
     enum dfs_status status = ask(join, request, &offer, &join->why);
 
@@ -327,6 +336,41 @@ static enum dfs_status check_privileges(struct join *join)
     return is_denied ? DFS_DENIED : DFS_OK;
 }
 
+static bool has_server_named_after(const char *config_dir, const char *host_name)
+{
+    json_t *configs = neighbors_data_servers(config_dir);
+    const size_t bytes = strlen(host_name);
+    bool has = false;
+    const char *file;
+    json_t *config;
+
+    json_object_foreach(configs, file, config)
+    {
+        const char *name = control_text(config, "name");
+
+        has |= strncmp(name, host_name, bytes) == 0 && (name[bytes] == '\0' || name[bytes] == '-');
+    }
+    json_decref(configs);
+    return has;
+}
+
+/* --name must not be ignored, as it would be if nothing gets that name. */
+static enum dfs_status check_name(struct join *join)
+{
+    json_t *own = join->standing == CONTROL_MEMBER ? control_read_json(join->config_dir, CONTROL_HOST_FILE) : NULL;
+    bool applies = join->disks.is_fresh || join->adds_control || has_server_named_after(join->config_dir, join->name);
+
+    for (int i = 0; i < join->disks.count; i++)
+        applies |= join->disks.at[i].kind != HOST_DISK_CONFIGURED && join->disks.at[i].kind != HOST_DISK_EMPTY;
+    if (own != NULL)
+        applies = strcmp(control_text(own, "name"), join->name) == 0;
+    json_decref(own);
+    if (applies || join->given[OPTION_NAME] == NULL)
+        return DFS_OK;
+    dfs_why_set(&join->why, "this host has joined under another name, and cannot be renamed; omit --name");
+    return DFS_BAD_USAGE;
+}
+
 static enum dfs_status check(struct join *join)
 {
     enum dfs_status status = check_privileges(join);
@@ -339,7 +383,9 @@ static enum dfs_status check(struct join *join)
         status = find_agent(join);
     if (status == DFS_OK)
         status = control_join_standing(&join->control, &join->standing, &join->why);
-    return status == DFS_OK ? get_offer(join) : status;
+    if (status == DFS_OK)
+        status = get_offer(join);
+    return status == DFS_OK ? check_name(join) : status;
 }
 
 /* Steps ------------------------------------------------------------------------------------------------------------ */
@@ -387,7 +433,7 @@ static int add_control(struct join *join)
 static enum dfs_status issue(void *ctx, const char *public_key, char **ret_certificate, struct dfs_why *ret_why)
 {
     const struct join *join = ctx;
-    json_t *request = disk_json(join->disk);
+    json_t *request = disk_json(join, join->disk);
     json_t *reply = NULL;
     struct dfs_conf_text text = {0};
 
@@ -410,8 +456,12 @@ static int add_disks(struct join *join)
                                               .certifier = {.ca = join->ca.certificate, .issue = issue, .ctx = join}};
     int rc = 0;
 
-    for (join->disk = join->disks.at; join->disk < join->disks.at + join->disks.count && rc == 0; join->disk++)
-        rc = host_disk_configure(&join->cli, join->disk, join->name, options);
+    for (join->disk = join->disks.at; join->disk < join->disks.at + join->disks.count && rc == 0; join->disk++) {
+        if (stops_server_of(join, join->disk))
+            rc = host_units_stop_disk(join->disk);
+        if (rc == 0)
+            rc = host_disk_configure(&join->cli, join->disk, join->name, options);
+    }
     return rc;
 }
 

@@ -8,6 +8,7 @@
 
 struct tally {
     unsigned up;
+    unsigned running; /* also those that do not work */
     unsigned all;
 };
 
@@ -16,8 +17,13 @@ static struct tally count_disks(json_t *host)
     json_t *servers = json_object_get(host, "servers");
     struct tally tally = {.all = (unsigned)json_array_size(servers)};
 
-    for (size_t i = 0; i < tally.all; i++)
-        tally.up += !host_server_is_stopped(json_array_get(servers, i));
+    for (size_t i = 0; i < tally.all; i++) {
+        json_t *server = json_array_get(servers, i);
+        const bool runs = !host_server_is_stopped(server) && strcmp(cli_text_of(server, "state"), "SUSPECT") != 0;
+
+        tally.running += runs;
+        tally.up += runs && !json_is_true(json_object_get(server, "disk_failed"));
+    }
     return tally;
 }
 
@@ -37,7 +43,7 @@ static const char *state_of(json_t *host)
     }
     if (tally.all == 0)
         return control;
-    return tally.up == tally.all ? "up" : tally.up == 0 ? "down" : "degraded";
+    return tally.up == tally.all ? "up" : tally.up + tally.running == 0 ? "down" : "degraded";
 }
 
 static json_t *row_of(json_t *host)

@@ -1,8 +1,8 @@
 /*
  * dfs host remove: removes a dead or running host with all its roles.
  *
- * All checks come before the first change. The roles that give the host its name go last, so the same command finds
- * it again after an interruption.
+ * All checks come before the first change. Then follows the drain, which is undone after a failure, and the control
+ * role, which another removal may still block. The data servers go last, because a revocation is permanent.
  */
 #include "apps/cli/admin/drain.h"
 #include "apps/cli/admin/servers.h"
@@ -10,6 +10,8 @@
 #include "apps/cli/host/inventory.h"
 #include "apps/cli/host/step.h"
 #include "apps/common/control/call.h"
+#include "apps/common/control/host_token.h"
+#include "apps/common/control/plan.h"
 #include "core/base/mem.h"
 
 #include <stdio.h>
@@ -17,6 +19,13 @@
 #include <unistd.h>
 
 #define WHAT "REMOVE"
+
+#define POLL_NS (200 * DFS_MILLISECONDS)
+#define DRAIN_POLL_NS DFS_SECONDS
+/* Much longer than the leader takes to evict a silent server. */
+#define HEARTBEAT_NS (120 * DFS_SECONDS)
+/* The leader lists a removed control host until it next hears from etcd. */
+#define STATUS_NS (15 * DFS_SECONDS)
 
 enum { OPTION_FORCE, OPTION_REVOKE, OPTION_CONFIG_DIR, OPTION_COUNT };
 
@@ -36,8 +45,12 @@ struct removal {
     const char *control; /* its name as a control host; NULL: it is none */
     struct cli_stopping stopping;
     struct cli_without left;
-    bool is_running; /* one of its data servers is */
-    json_t *secrets; /* that it knew */
+    bool is_running;                        /* one of its data servers has sent a heartbeat since the last look began */
+    bool is_drained[DFS_WITHOUT_NODES_MAX]; /* by this command, or an interrupted one; in the order of `stopping` */
+    bool has_left_control;
+    bool is_listed;    /* in the status, as a control host */
+    int control_hosts; /* before the removal */
+    json_t *secrets;   /* that it knew */
     struct dfs_why why;
 };
 
@@ -47,6 +60,68 @@ static const char *directory_of(const struct removal *removal)
 }
 
 /* All functions return 0, or the exit code. */
+
+/* Running or dead -------------------------------------------------------------------------------------------------- */
+
+static int pause_for(struct removal *removal, dfs_duration_ns pause_ns)
+{
+    const dfs_time_ns until = dfs_time_add(dfs_real_mono(), pause_ns);
+
+    while (dfs_real_mono() < until && removal->session.interrupts == 0)
+        cli_session_poll(&removal->session, (int)(POLL_NS / DFS_MILLISECONDS));
+    return removal->session.interrupts > 0 ? dfs_status_exit_code(DFS_ABORTED) : 0;
+}
+
+static bool is_own(const struct removal *removal, json_t *server)
+{
+    for (size_t i = 0; i < json_array_size(removal->servers); i++)
+        if (strcmp(cli_text_of(json_array_get(removal->servers, i), "node"), cli_text_of(server, "node")) == 0)
+            return true;
+    return false;
+}
+
+/* *ret_is_known: each server has either stopped, or sent a heartbeat after `since`. */
+static int read_heartbeats(struct removal *removal, dfs_time_ns since, bool *ret_is_known)
+{
+    const uint64_t waited_ms = (dfs_real_mono() - since) / DFS_MILLISECONDS;
+    json_t *servers = NULL;
+    const int rc = cli_servers_read(&removal->session, WHAT, &servers);
+
+    removal->is_running = false;
+    *ret_is_known = true;
+    for (size_t i = 0; i < json_array_size(servers); i++) {
+        json_t *server = json_array_get(servers, i);
+        const uint64_t silent_ms = cli_number_of(server, "last_heartbeat_ms"); /* 0 also stands for never */
+
+        if (!is_own(removal, server) || host_server_is_stopped(server))
+            continue;
+        removal->is_running = true;
+        *ret_is_known &= silent_ms > 0 && silent_ms < waited_ms;
+    }
+    json_decref(servers);
+    return rc;
+}
+
+/* Updates `is_running` and `left`. The leader lists a host that has just died as active, so only a new heartbeat
+ * counts. The first question waits until a new leader has heard from the servers. */
+static int look(struct removal *removal)
+{
+    const dfs_time_ns began = dfs_real_mono();
+    bool is_known = false;
+
+    if (removal->stopping.count == 0)
+        return 0;
+    int rc = cli_without_ask(&removal->session, WHAT, &removal->stopping, &removal->left);
+    const dfs_time_ns asked = dfs_real_mono();
+
+    while (rc == 0 && (rc = read_heartbeats(removal, began, &is_known)) == 0 && !is_known)
+        rc = dfs_real_mono() - asked < HEARTBEAT_NS
+                 ? pause_for(removal, POLL_NS)
+                 : cli_fail(WHAT, DFS_UNAVAILABLE, "this host's data servers neither work nor stop; see dfs status");
+    if (rc != 0 || removal->is_running)
+        return rc;
+    return cli_without_ask(&removal->session, WHAT, &removal->stopping, &removal->left);
+}
 
 /* Checks ----------------------------------------------------------------------------------------------------------- */
 
@@ -125,6 +200,7 @@ static int check_drain(struct removal *removal)
 static int check_servers(struct removal *removal)
 {
     struct cli_stopping *stopping = &removal->stopping;
+    uint32_t draining = 0;
     json_t *server;
     size_t index;
 
@@ -135,18 +211,78 @@ static int check_servers(struct removal *removal)
     json_array_foreach(removal->servers, index, server)
     {
         stopping->count += dfs_id_parse(cli_text_of(server, "node"), &stopping->nodes[stopping->count].node);
-        removal->is_running |= !host_server_is_stopped(server);
+        draining += json_is_true(json_object_get(server, "draining"));
     }
-    if (stopping->count == 0)
-        return 0;
-    const int rc = cli_without_ask(&removal->session, WHAT, stopping, &removal->left);
+    const int rc = look(removal);
 
-    if (rc != 0)
+    if (rc != 0 || stopping->count == 0)
         return rc;
+    /* An interrupted removal has left them so. */
+    for (uint32_t i = 0; i < stopping->count; i++)
+        removal->is_drained[i] = draining == stopping->count;
     return removal->is_running ? check_drain(removal) : check_loss(removal);
 }
 
+/* A drain cannot copy a block that no server has, and would wait for it without end. */
+static int check_progress(struct removal *removal)
+{
+    struct cli_stopping none = {.count = 0};
+    struct cli_without now = {.paths = NULL};
+    int rc = cli_without_ask(&removal->session, WHAT, &none, &now);
+
+    if (rc != 0 || now.nowhere_else == 0 || (rc = look(removal)) != 0 || !removal->is_running)
+        return rc;
+    dfs_why_set(&removal->why,
+                "the drain cannot complete: no running server has a replica of %llu block%s. Start the missing "
+                "servers, or delete the files that dfs fsck lists",
+                (unsigned long long)now.nowhere_else, cli_plural(now.nowhere_else));
+    return cli_fail(WHAT, DFS_REFUSED, removal->why.text);
+}
+
 /* Changes ---------------------------------------------------------------------------------------------------------- */
+
+static int set_drain(struct removal *removal, uint32_t index, bool is_on)
+{
+    const struct dfs_m_drain order = {.node = removal->stopping.nodes[index].node, .on = is_on};
+
+    return cli_session_do(&removal->session, WHAT, DFS_CLIENT_DRAIN, &order, NULL, NULL);
+}
+
+static int undrain(struct removal *removal)
+{
+    int rc = 0;
+
+    for (uint32_t i = 0; i < removal->stopping.count && rc == 0; i++) {
+        rc = removal->is_drained[i] ? set_drain(removal, i, false) : 0;
+        removal->is_drained[i] = rc != 0;
+    }
+    return rc;
+}
+
+/* It also ends when the host has died. */
+static int await_drain(struct removal *removal)
+{
+    const bool shows = isatty(STDERR_FILENO) != 0;
+    char words[CLI_WORDS_BYTES];
+    int rc = 0;
+
+    while (rc == 0 && removal->is_running && cli_drain_blocks_left(&removal->left) > 0) {
+        const uint64_t before = cli_drain_blocks_left(&removal->left);
+
+        if (cli_drain_obstacle(&removal->left, words)[0] != '\0')
+            return check_drain(removal) != 0 ? dfs_status_exit_code(DFS_REFUSED) : cli_fail(WHAT, DFS_REFUSED, words);
+        if (shows)
+            (void)fprintf(stderr, "%s\033[K\r", cli_drain_left(&removal->left, words));
+        rc = pause_for(removal, DRAIN_POLL_NS);
+        if (rc == 0)
+            rc = look(removal);
+        if (shows)
+            (void)fprintf(stderr, "\033[K");
+        if (rc == 0 && removal->is_running && cli_drain_blocks_left(&removal->left) >= before)
+            rc = check_progress(removal);
+    }
+    return rc;
+}
 
 static int drain(struct removal *removal)
 {
@@ -154,22 +290,36 @@ static int drain(struct removal *removal)
     int rc = 0;
 
     for (uint32_t i = 0; i < removal->stopping.count && rc == 0; i++) {
-        const struct dfs_m_drain order = {.node = removal->stopping.nodes[i].node, .on = true};
-
-        rc = cli_session_do(&removal->session, WHAT, DFS_CLIENT_DRAIN, &order, NULL, NULL);
+        removal->is_drained[i] |= !json_is_true(json_object_get(json_array_get(removal->servers, i), "draining"));
+        rc = set_drain(removal, i, true);
     }
     if (rc == 0)
-        rc = cli_without_ask(&removal->session, WHAT, &removal->stopping, &removal->left);
+        rc = look(removal);
     if (rc == 0 && cli_drain_blocks_left(&removal->left) > 0 && !removal->cli.json)
         (void)fprintf(stderr, "moving the host's blocks: %s...\n", cli_drain_left(&removal->left, words));
     if (rc == 0)
-        rc = cli_drain_wait(&removal->session, WHAT, &removal->stopping, &removal->left);
-    if (rc == 1)
-        return cli_fail(WHAT, DFS_REFUSED, cli_drain_obstacle(&removal->left, words));
-    if (removal->session.interrupts > 0)
+        rc = await_drain(removal);
+    if (rc == 0 && !removal->is_running && !removal->cli.json)
+        (void)fprintf(stderr, "the host has stopped responding, and is treated as dead\n");
+    return rc == 0 ? check_loss(removal) : rc;
+}
+
+/* After a failure. An interrupted drain continues, so that its work is not lost. */
+static void back_out(struct removal *removal)
+{
+    bool has_drained = false;
+
+    for (uint32_t i = 0; i < removal->stopping.count; i++)
+        has_drained |= removal->is_drained[i];
+    if (removal->has_left_control)
+        (void)fprintf(stderr, "dfs: the host is no longer a control host; repeat this command for its other roles\n");
+    if (!has_drained)
+        return;
+    if (removal->session.dfs != NULL && removal->session.interrupts == 0 && undrain(removal) == 0)
+        (void)fprintf(stderr, "dfs: the drain was cancelled, and the host's data servers stay in the cluster\n");
+    else
         (void)fprintf(stderr,
                       "dfs: the host's servers continue to drain; repeat this command, or run dfs node undrain\n");
-    return rc == 0 ? check_loss(removal) : rc;
 }
 
 /* Only a revocation keeps a running server from joining again. */
@@ -183,6 +333,7 @@ static int forget_servers(struct removal *removal)
                                            .revoke = removal->is_running || removal->given[OPTION_REVOKE] != NULL};
 
         rc = cli_session_do(&removal->session, WHAT, DFS_CLIENT_FORGET, &order, NULL, NULL);
+        removal->is_drained[i] &= rc != 0;
     }
     return rc;
 }
@@ -208,11 +359,43 @@ static int remove_control(struct removal *removal)
 
     if (!removal->cli.json)
         (void)fprintf(stderr, "removing the control host, which takes up to a minute after a failure...\n");
-    const int rc = host_step_command(cli_control, words, &result);
+    cli_session_close(&removal->session);
+    const int removed = host_step_command(cli_control, words, &result);
+    int rc = host_session_open(&removal->cli, removal->given[OPTION_CONFIG_DIR], &removal->session);
 
+    removal->has_left_control = removed == 0;
     removal->secrets = json_incref(json_object_get(result, "secrets"));
     json_decref(result);
-    return rc;
+    if (removed != 0)
+        return removed;
+    /* That may have taken a minute. */
+    const bool was_running = removal->is_running;
+
+    if (rc != 0 || removal->stopping.count == 0 || (rc = look(removal)) != 0)
+        return rc;
+    return removal->is_running && !was_running ? drain(removal) : check_loss(removal);
+}
+
+static void take_status(void *ctx, const struct dfs_client_result *result)
+{
+    struct removal *removal = ctx;
+    const struct dfs_m_health_done *health = result->message;
+
+    if (result->status != DFS_OK || result->number != DFS_MSG_HEALTH_DONE)
+        return;
+    removal->is_listed =
+        health->metadata_count > health->control_hosts_count || health->engine_members > health->control_hosts_count;
+}
+
+/* Otherwise the next dfs status would advise to remove the host. */
+static void await_status(struct removal *removal)
+{
+    const dfs_time_ns began = dfs_real_mono();
+
+    removal->session.quiet = true;
+    while (cli_session_do(&removal->session, WHAT, DFS_CLIENT_HEALTH, NULL, take_status, removal) == 0 &&
+           removal->is_listed && dfs_real_mono() - began < STATUS_NS && pause_for(removal, POLL_NS) == 0)
+        continue;
 }
 
 static void print_result(const struct removal *removal)
@@ -222,6 +405,9 @@ static void print_result(const struct removal *removal)
     const char *name = cli_text_of(removal->host, "name");
     char shown[CLI_SHOWN_BYTES];
 
+    if (removal->control != NULL && removal->control_hosts <= CONTROL_HOSTS_MIN)
+        (void)fprintf(stderr, "dfs: warning: the cluster has no failover until it has %d control hosts again\n",
+                      CONTROL_HOSTS_MIN);
     if (removal->cli.json) {
         cli_print_json(json_pack("{s:s, s:b, s:i, s:b, s:O?}", "removed", name, "control", removal->control != NULL,
                                  "disks", removal->stopping.count, "disks_can_return", keeps_disks, "secrets",
@@ -240,6 +426,9 @@ static void print_result(const struct removal *removal)
         (void)printf("Its system disk has secrets of the cluster; erase it, or see \"After a leak\" in SECURITY.md.\n");
     if (!removal->is_running && removal->left.refusal[0] != '\0')
         (void)printf("Until another host joins, %s.\n", cli_shown(removal->left.refusal, shown));
+    if (host_token_count(directory_of(removal)) > 0)
+        (void)printf(
+            "A join token is still valid, and the host may have it; to cancel it, run: dfs host token --revoke\n");
     (void)printf("To add a host in its place, run: dfs host token%s\n", removal->control != NULL ? " --control" : "");
 }
 
@@ -256,15 +445,20 @@ static int remove_host(struct removal *removal)
         rc = check_servers(removal);
     if (rc == 0 && removal->is_running)
         rc = drain(removal);
+    if (rc == 0 && removal->control != NULL)
+        rc = remove_control(removal);
+    if (rc == 0 && !removal->is_running) /* its disks must accept blocks if they return */
+        rc = undrain(removal);
     if (rc == 0)
         rc = forget_gateways(removal);
     if (rc == 0)
         rc = forget_servers(removal);
-    cli_session_close(&removal->session);
     if (rc == 0 && removal->control != NULL)
-        rc = remove_control(removal);
+        await_status(removal);
     if (rc == 0)
         print_result(removal);
+    else
+        back_out(removal);
     return rc;
 }
 
@@ -286,6 +480,8 @@ int cli_host_remove(int argc, char **argv)
     rc = host_inventory_read(&removal.session, removal.given[OPTION_CONFIG_DIR], &hosts);
     if (rc == 0)
         rc = host_inventory_find(hosts, cli->options.arguments[0], &removal.host);
+    for (size_t i = 0; i < json_array_size(hosts); i++)
+        removal.control_hosts += !json_is_null(json_object_get(json_array_get(hosts, i), "control"));
     if (rc == 0)
         rc = remove_host(&removal);
     cli_session_close(&removal.session);

@@ -11,6 +11,7 @@
 #include "apps/common/control/primary.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
+#include "apps/common/os/waiting.h"
 #include "apps/common/own_address.h"
 #include "core/base/mem.h"
 
@@ -21,6 +22,11 @@
 
 #define ACCOUNT_DEFAULT "gateway"
 #define ROOT_DEFAULT "/s3"
+
+#define POLL_US 200000
+#define AGENT_START_NS (5 * DFS_SECONDS)
+/* A restored metadata server accepts no change until it has stopped waiting for the data servers. */
+#define RESTORE_NS (180 * DFS_SECONDS)
 
 enum {
     OPTION_CONTROL,
@@ -70,6 +76,21 @@ static int refuse(enum dfs_status status, const char *words)
     return cli_fail("TOKEN", status, words);
 }
 
+/* The agent completes a restore soon after the servers have started. */
+static bool await_restore(const char *directory)
+{
+    if (!control_has(directory, CONTROL_RESTORED_FILE))
+        return true;
+    struct dfs_waiting *waiting = dfs_waiting_start("dfs: host token: waiting until this host's restore is complete");
+    const dfs_time_ns began = dfs_real_mono();
+
+    while (control_has(directory, CONTROL_RESTORED_FILE) &&
+           dfs_real_mono() - began < (dfs_directory_is_locked(directory) ? RESTORE_NS : AGENT_START_NS))
+        (void)usleep(POLL_US);
+    dfs_waiting_stop(waiting);
+    return !control_has(directory, CONTROL_RESTORED_FILE);
+}
+
 /* All functions return 0, or the exit code. */
 
 static int open_local(struct command *command)
@@ -78,8 +99,9 @@ static int open_local(struct command *command)
         return refuse(DFS_DENIED, "run this command as root on a control host that is not a witness");
     if (control_has_external_etcd(command->directory))
         return refuse(DFS_REFUSED, "the journal is in an external etcd; add data servers with dfs cluster token");
-    if (control_has(command->directory, CONTROL_RESTORED_FILE))
-        return refuse(DFS_UNAVAILABLE, "this host's recovery or restore is not complete; see dfs status");
+    if (!await_restore(command->directory))
+        return refuse(DFS_UNAVAILABLE, "this host's recovery or restore is not complete; start dfs-auth, dfs-meta and "
+                                       "dfs-control, and see dfs status");
     enum dfs_status status = control_check_member(command->directory, &command->why);
 
     if (status == DFS_OK)

@@ -3,6 +3,7 @@
 #include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/services.h"
+#include "apps/common/control/call.h"
 #include "apps/common/own_address.h"
 #include "apps/common/setup/service.h"
 #include "core/base/mem.h"
@@ -81,15 +82,29 @@ static void add_servers(json_t *hosts, json_t *servers)
     json_decref(by_address);
 }
 
-/* The leader hears only from metadata servers, and from those only once there is failover. */
-static const char *state_of(const struct control_hosts *list, const struct control_host *host)
+static bool has_running_server(json_t *host)
+{
+    json_t *servers = json_object_get(host, "servers");
+
+    for (size_t i = 0; i < json_array_size(servers); i++)
+        if (strcmp(cli_text_of(json_array_get(servers, i), "state"), "ACTIVE") == 0)
+            return true;
+    return false;
+}
+
+/* The leader hears only from metadata servers, and from those only once there is failover. It takes some seconds to
+ * miss one, so a host without another sign of activity is probed. */
+static const char *state_of(const struct control_hosts *list, const struct control_host *host, json_t *listed)
 {
     if (control_is(host, CONTROL_HOST_LEAVING))
         return "leaving";
     if (control_is(host, DFS_HOST_JOINING))
         return "not started";
     if (host->has_metadata)
-        return "up";
+        return dfs_id_equal(&host->meta_node, &list->leader) || has_running_server(listed) ||
+                       control_port_accepts(&host->meta)
+                   ? "up"
+                   : "down";
     return list->is_shared && !control_is(host, DFS_HOST_WITNESS) ? "down" : "joined";
 }
 
@@ -183,7 +198,7 @@ int host_inventory_read(struct cli_session *session, const char *config_dir, jso
         char ip[DFS_ADDRESS_TEXT_BYTES];
 
         add_control(hosts, host->name, dfs_address_print_ip(&host->etcd, ip), control_is(host, DFS_HOST_WITNESS),
-                    state_of(&list, host));
+                    state_of(&list, host, find_by(hosts, "name", host->name)));
     }
     if (list.count == 0 && session->profile.file == NULL)
         add_first_host(hosts, config_dir);

@@ -98,7 +98,8 @@ enum dfs_status host_invite(const struct control_local *local, const char *addre
     if (status == DFS_OK) {
         json_t *token = json_sprintf("%s.%s", json_string_value(secret), fingerprint);
 
-        if (json_is_true(json_object_get(take_record, "disks")))
+        /* The cluster does not know the paths of the disks that are replaced. */
+        if (json_is_true(json_object_get(take_record, "disks")) && json_object_get(take_record, "replaces") == NULL)
             (void)json_object_set_new(take_record, "paths", own_disks(local->directory));
         *ret_invitation = json_pack("{s:O, s:s, s:s, s:o}", "token", token, "fingerprint", fingerprint, "address",
                                     address, "join", line_of(address, json_string_value(token), take_record));

@@ -2,6 +2,7 @@
 
 #include "apps/cli/host/gateway.h"
 #include "apps/common/control/call.h"
+#include "apps/common/control/host_token.h"
 #include "apps/common/control/plan.h"
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/daemon/orders.h"
@@ -23,6 +24,7 @@
 struct lack {
     struct dfs_why why; /* "": nothing */
     bool is_lasting;
+    bool is_final; /* waiting is useless */
 };
 
 struct waiter {
@@ -68,15 +70,18 @@ static enum dfs_status ask(const struct waiter *waiter, json_t **ret_reply, stru
     return status;
 }
 
-static void judge_disks(const struct host_disks *disks, json_t *servers, struct lack *lack)
+static void judge_disks(const struct host_disks *disks, json_t *reply, struct lack *lack)
 {
     for (int i = 0; i < disks->count && lack->why.text[0] == '\0'; i++) {
         const struct host_disk *disk = &disks->at[i];
         json_t *id = node_of(disk);
-        json_t *server = json_object_get(servers, json_string_value(id));
+        json_t *server = json_object_get(json_object_get(reply, "servers"), json_string_value(id));
         const char *state = control_text(server, "state");
 
-        if (server == NULL || json_is_true(json_object_get(server, "stopped"))) {
+        if (json_object_get(json_object_get(reply, "revoked"), json_string_value(id)) != NULL) {
+            dfs_why_set(&lack->why, HOST_WORDS_REVOKED_DISK, disk->path);
+            lack->is_final = true;
+        } else if (server == NULL || json_is_true(json_object_get(server, "stopped"))) {
             dfs_why_set(&lack->why,
                         "the data server of %.150s has not joined; see journalctl -u dfs-data@%s, and open "
                         "the metadata port for TCP and UDP",
@@ -143,7 +148,7 @@ static struct lack find_lack(struct waiter *waiter)
         lack.why.text[0] = '\0';
         if (roles->is_control)
             judge_control(waiter, reply, &lack);
-        judge_disks(roles->disks, json_object_get(reply, "servers"), &lack);
+        judge_disks(roles->disks, reply, &lack);
     }
     if (lack.why.text[0] == '\0' && roles->is_gateway && !host_gateway_answers(roles->config_dir, "/readyz"))
         dfs_why_set(&lack.why, "the gateway is not ready; see journalctl -u dfs-s3");
@@ -178,6 +183,8 @@ static int await(struct waiter *waiter)
 
         if (lack.why.text[0] == '\0')
             return 0;
+        if (lack.is_final)
+            return cli_fail("JOIN", DFS_REFUSED, lack.why.text);
         if (!lack.is_lasting)
             lasting_since = now;
         if (now - began >= PATIENCE_NS || now - lasting_since >= SHORT_PATIENCE_NS)

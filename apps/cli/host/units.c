@@ -61,6 +61,20 @@ static struct unit unit_of(const struct host_disk *disk)
     return unit;
 }
 
+int host_units_stop_disk(const struct host_disk *disk)
+{
+    const struct unit unit = unit_of(disk);
+
+    return host_systemctl((const char *const[]){"stop", unit.text, NULL});
+}
+
+json_t *host_units_stop_advice(const char *config_dir, const struct host_disk *disk)
+{
+    if (host_units_apply(config_dir))
+        return json_sprintf("add --start, or run systemctl stop %s", unit_of(disk).text);
+    return json_sprintf("stop the dfs-data that runs with %s.json", disk->name);
+}
+
 static int enable(const char *unit)
 {
     return host_systemctl((const char *const[]){"enable", "--now", unit, NULL});
@@ -74,15 +88,8 @@ int host_units_start(const struct host_roles *roles)
         rc = enable("dfs-control");
     if (rc == 0 && roles->is_control)
         rc = enable("dfs-meta");
-    for (int i = 0; i < roles->disks->count && rc == 0; i++) {
-        const struct unit unit = unit_of(&roles->disks->at[i]);
-
-        /* The server of a failed disk may still be running. */
-        if (roles->disks->at[i].kind == HOST_DISK_EMPTY)
-            rc = host_systemctl((const char *const[]){"stop", unit.text, NULL});
-        if (rc == 0)
-            rc = enable(unit.text);
-    }
+    for (int i = 0; i < roles->disks->count && rc == 0; i++)
+        rc = enable(unit_of(&roles->disks->at[i]).text);
     return rc == 0 && roles->is_gateway ? enable("dfs-s3") : rc;
 }
 

@@ -2,16 +2,19 @@
 
 #include "apps/common/control/moves.h"
 #include "core/wire/link.h"
+#include "net_real/endpoint.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
 #include <unistd.h>
 
 #define RETRY_PAUSE_US 500000
 
 struct page {
-    void (*take)(void *ctx, const struct dfs_w_server *server);
+    void (*take)(void *ctx, const struct dfs_w_server *server, uint32_t flags);
     void *ctx;
     struct dfs_m_nodes_2 ask;
     bool has_more;
@@ -88,7 +91,7 @@ static void start(struct call *call, dfs_time_ns now)
 static void take_page(struct page *page, const struct dfs_m_nodes_2_page *message)
 {
     for (uint32_t i = 0; i < message->servers_count; i++) {
-        page->take(page->ctx, &message->servers[i]);
+        page->take(page->ctx, &message->servers[i], i < message->flags_count ? message->flags[i].value : 0);
         page->ask.after = message->servers[i].node;
     }
     page->has_more = message->more != 0 && message->servers_count > 0;
@@ -226,6 +229,22 @@ enum dfs_status control_ask(const struct control_route *route, json_t *take_requ
     return status;
 }
 
+bool control_port_accepts(const struct dfs_addr *addr)
+{
+    static const struct timeval timeout = {.tv_sec = 1};
+    struct sockaddr_storage system;
+    const socklen_t bytes = dfs_endpoint_to_system(addr, &system);
+    const int fd = socket(system.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0)
+        return true; /* that says nothing about the peer */
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+    const bool is_connected = connect(fd, (const struct sockaddr *)&system, bytes) == 0;
+
+    (void)close(fd);
+    return is_connected;
+}
+
 bool control_pause_for_retry(enum dfs_status status, dfs_time_ns began)
 {
     if (status != DFS_UNAVAILABLE || dfs_real_mono() - began >= CONTROL_RETRY_NS)
@@ -270,10 +289,10 @@ enum dfs_status control_fetch_hosts(const struct control_local *local, struct co
 }
 
 enum dfs_status control_each_data_server(const struct control_local *local, const struct control_hosts *hosts,
-                                         void (*take)(void *ctx, const struct dfs_w_server *server), void *ctx,
-                                         struct dfs_why *ret_why)
+                                         void (*take)(void *ctx, const struct dfs_w_server *server, uint32_t flags),
+                                         void *ctx, struct dfs_why *ret_why)
 {
-    struct page page = {.take = take, .ctx = ctx, .has_more = true};
+    struct page page = {.take = take, .ctx = ctx, .ask.with_revoked = true, .has_more = true};
     enum dfs_status status = DFS_OK;
 
     while (status == DFS_OK && page.has_more)

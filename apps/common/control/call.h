@@ -40,8 +40,8 @@ enum dfs_status control_fetch_hosts(const struct control_local *local, struct co
                                     struct dfs_why *ret_why) DFS_MUST_CHECK;
 /* Asks the leader of `hosts` for its data servers. `server` is valid during the call of `take`. */
 enum dfs_status control_each_data_server(const struct control_local *local, const struct control_hosts *hosts,
-                                         void (*take)(void *ctx, const struct dfs_w_server *server), void *ctx,
-                                         struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                         void (*take)(void *ctx, const struct dfs_w_server *server, uint32_t flags),
+                                         void *ctx, struct dfs_why *ret_why) DFS_MUST_CHECK;
 /* Advances the revision. PRECONDITION_FAILED: the list was changed since it was fetched, or the new primary auth
  * server is not ready yet. */
 enum dfs_status control_store_hosts(const struct control_local *local, struct control_hosts *hosts,
@@ -49,11 +49,17 @@ enum dfs_status control_store_hosts(const struct control_local *local, struct co
 enum dfs_status control_hand_over(const struct control_local *local, const struct control_hosts *hosts, int to,
                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+/* The setting backup_recipient, for age. It exists while this host's agent takes nightly backups. */
+#define CONTROL_BACKUP_KEYS_FILE "backup.keys"
+
 /* Reads the setting backup_recipient from the metadata server at `to`. DENIED: that leader is older than 0.6. */
 enum dfs_status control_fetch_recipient(const struct control_local *local, struct dfs_addr to,
                                         char ret_keys[DFS_RECIPIENT_BYTES_MAX + 1]) DFS_MUST_CHECK;
 /* Nothing happens if the metadata server at `to` is not the leader. */
 void control_report_service(const struct control_local *local, struct dfs_addr to,
                             const struct dfs_m_report_service *report);
+
+/* Whether a TCP connection to the address succeeds within a second. */
+bool control_port_accepts(const struct dfs_addr *addr);
 
 #endif

@@ -75,6 +75,11 @@ static unsigned delete_tokens(const char *directory, bool keeps_valid)
     return valid;
 }
 
+unsigned host_token_count(const char *directory)
+{
+    return delete_tokens(directory, true);
+}
+
 unsigned host_token_revoke_all(const char *directory)
 {
     return delete_tokens(directory, false);

@@ -18,6 +18,10 @@
 #define HOST_TOKEN_PREFIX "host-"
 #define CONTROL_HASH_TEXT_BYTES 65
 
+/* A format that takes the disk's path. */
+#define HOST_WORDS_REVOKED_DISK \
+    "the disk at %.150s was removed from the cluster, and its data server is revoked; erase the disk, and retry"
+
 /* A secret has 120 random bits, so it needs neither a slow hash nor a rate limit. Returns ret_text. */
 const char *control_hash(const void *bytes, size_t count, char ret_text[CONTROL_HASH_TEXT_BYTES]);
 /* Compares a secret with the record's "hash", in constant time. */
@@ -31,6 +35,8 @@ enum dfs_status host_token_create(const char *directory, json_t *take_record, ui
 json_t *host_token_find(const char *directory, struct dfs_text id, struct dfs_text secret);
 enum dfs_status host_token_update(const char *directory, json_t *record, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+/* The number of tokens that have not expired. */
+unsigned host_token_count(const char *directory);
 /* Deletes all tokens, and returns how many were still valid. */
 unsigned host_token_revoke_all(const char *directory);
 

@@ -118,16 +118,28 @@ json_t *dfs_hosts_json(const struct dfs_m_health_done *done)
                      (json_int_t)done->unreadable);
 }
 
-static json_t *host_problem(json_t *down, json_t *checks)
+static const char *host_remedy(json_t *failed)
+{
+    for (size_t i = 0; i < json_array_size(failed); i++) {
+        const char *name = json_string_value(json_object_get(json_array_get(failed, i), "name"));
+
+        if (name != NULL && (strcmp(name, "LOST_BLOCKS") == 0 || strcmp(name, "UNREADABLE_BLOCKS") == 0 ||
+                             strcmp(name, "NO_SERVERS") == 0))
+            return "start the host and its servers, or check its network. Its disks may hold the last replicas of "
+                   "some blocks. If its system is lost, mount them on a new one, and run the line from dfs host token "
+                   "--replace NAME there; after a restore, the line from dfs host token --control serves all hosts";
+    }
+    return "start the host and its servers, or check its network. If it is permanently lost, run dfs host remove NAME, "
+           "and join another host; its intact disks keep their blocks if that host joins with them";
+}
+
+static json_t *host_problem(json_t *down, json_t *checks, json_t *others)
 {
     char text[SENTENCE_BYTES];
 
-    return json_pack(
-        "{s:s, s:s+, s:s, s:s, s:O}", "name", "HOST_DOWN", "text", join(down, " and ", text),
-        json_array_size(down) == 1 ? " is down or cut off" : " are down or cut off", "remedy",
-        "start the host and its servers, or check its network. If it is permanently lost, run dfs host remove NAME, "
-        "and join another host; its intact disks keep their blocks if that host joins with them",
-        "severity", "warning", "checks", checks);
+    return json_pack("{s:s, s:s+, s:s, s:s, s:O}", "name", "HOST_DOWN", "text", join(down, " and ", text),
+                     json_array_size(down) == 1 ? " is down or cut off" : " are down or cut off", "remedy",
+                     host_remedy(others), "severity", "warning", "checks", checks);
 }
 
 static void add_once(json_t *list, json_t *value)
@@ -156,7 +168,7 @@ json_t *dfs_problems_json(json_t *health)
     }
     /* A host with a single failed check is described better by that check. */
     if (json_array_size(down) > 0 && json_array_size(checks) - json_array_size(problems) > json_array_size(down)) {
-        (void)json_array_insert_new(problems, 0, host_problem(down, names));
+        (void)json_array_insert_new(problems, 0, host_problem(down, names, problems));
     } else {
         (void)json_array_clear(problems);
         (void)json_array_extend(problems, checks);

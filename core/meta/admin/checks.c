@@ -62,7 +62,10 @@ static const char *failover_remedy(const struct dfs_meta *meta)
                "dfs config set acknowledged_checks NO_FAILOVER";
     case META_LACKS_METADATA:
         return "wait; if this persists, check the logs of the standby metadata servers";
-    case META_LACKS_NOTHING: /* control hosts share a machine */
+    case META_LACKS_NOTHING:
+        if (!meta_control_hosts_share_machine(meta))
+            return "add disks on another host: run dfs host token, and then dfs join there. To accept that writes "
+                   "stop, use dfs config set acknowledged_checks NO_FAILOVER";
         return "join a control host on another machine with dfs host token --control and dfs join; then remove one "
                "of those that share a machine with dfs control remove NAME";
     case META_LACKS_HOSTS:
@@ -95,6 +98,9 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if ((check == META_CHECK_SERVER_GONE || check == META_CHECK_STANDBY_GONE) && meta_following_trouble(meta) != NULL)
         return "start that server. If it is permanently lost, resolve OTHER_JOURNAL first: no server can be removed "
                "while changes are blocked";
+    if (check == META_CHECK_SERVER_GONE && meta_lost_blocks(meta) > 0)
+        return "restart the data server, or adopt its disk on another host with dfs host token --replace NAME and dfs "
+               "join; do not remove it, because it may hold the last replicas of some blocks";
     if (check == META_CHECK_METADATA_DISK_FULL && meta->servers->count > 1)
         return "free some space on that server's disk; the leadership moves automatically as soon as a standby can "
                "write to its own disk";
@@ -108,7 +114,7 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
                "server needs room for all blocks";
     if (check == META_CHECK_SERVER_READ_ERRORS && has_no_spare && meta_nodes_present(meta->nodes) > 1)
         return "check the kernel log and the disk's SMART data; if the disk is failing, stop the server, and replace "
-               "the disk with dfs cluster token --replace NAME";
+               "the disk with dfs host token --replace NAME";
     if (control_remedies[check] != NULL && meta_has_control_hosts(meta))
         return control_remedies[check];
     return checks[check].remedy;

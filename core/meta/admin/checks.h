@@ -37,7 +37,7 @@
     X(SERVER_NEARLY_FULL, "free some space on the server's disk, or run dfs rebalance to move blocks to emptier " \
                           "data servers") \
     X(SERVER_DISK, "check that the disk is mounted and writable; see the kernel log and the data server's log; " \
-                   "if the disk works again, restart the server; to replace it, run dfs cluster token --replace NAME") \
+                   "if the disk works again, restart the server; to replace it, run dfs host token --replace NAME") \
     X(SERVER_GONE, "restart the data server; if it is running, check its log; if it is permanently lost, run dfs " \
                    "node forget, or dfs host remove for its whole host") \
     X(UDP_BLOCKED, "allow UDP to the metadata server's port in every firewall between the two hosts") \

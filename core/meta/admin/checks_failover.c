@@ -1,7 +1,8 @@
 /* checks_failover.c - the check NO_FAILOVER. */
 #include "core/meta/admin/checks_inside.h"
-#include "core/meta/admin/machines.h"
+#include "core/meta/admin/outlook.h"
 #include "core/meta/admin/redundancy.h"
+#include "core/meta/copies/ack.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/persist/hosts.h"
 
@@ -22,28 +23,81 @@ static const char *what_has_not_started(const struct dfs_meta *meta)
     return meta->servers->count == 1 ? "no standby metadata server has started" : "etcd has fewer than three members";
 }
 
-/* Virtual machines may be separate control hosts, although their data servers name the same host. */
-static void check_shared_host(const struct meta_saying *saying)
+/* Virtual machines may be separate control hosts, although their data servers name the same host. Returns how many
+ * share *ret_machine, or 0 if etcd keeps its majority without any one machine. */
+static uint32_t count_sharing(const struct dfs_meta *meta, const struct meta_machines *machines, uint16_t *ret_machine)
 {
-    const struct dfs_meta *meta = saying->meta;
     const uint32_t count = meta->hosts->record.hosts_count;
-    struct meta_machines machines;
-    uint16_t fullest = 0;
     uint32_t most = 0;
 
-    meta_machines_init(&machines, meta);
     for (uint32_t i = 0; i < count; i++) {
         uint32_t sharing = 0;
 
         for (uint32_t k = 0; k < count; k++)
-            sharing += machines.controls[k].machine == machines.controls[i].machine;
-        fullest = sharing > most ? machines.controls[i].machine : fullest;
+            sharing += machines->controls[k].machine == machines->controls[i].machine;
+        *ret_machine = sharing > most ? machines->controls[i].machine : *ret_machine;
         most = sharing > most ? sharing : most;
     }
-    if (2 * most >= count)
+    return 2 * most >= count ? most : 0;
+}
+
+bool meta_control_hosts_share_machine(const struct dfs_meta *meta)
+{
+    struct meta_machines machines;
+    uint16_t machine = 0;
+
+    meta_machines_init(&machines, meta);
+    const bool shares = count_sharing(meta, &machines, &machine) > 0;
+
+    meta_machines_close(&machines);
+    return shares;
+}
+
+/* Only DFS_ACK_AVAILABLE promises writes without a host. A server that is merely down or unfit has its own check. */
+static bool promises_writes(const struct dfs_meta *meta)
+{
+    if (meta_ack_setting(meta) != DFS_ACK_AVAILABLE || !meta->nodes->warm)
+        return false;
+    for (uint16_t i = 0; i < meta->nodes->count; i++) {
+        if (!meta_node_at(meta, i)->forgotten && !meta_nodes_is_drained(meta, i) && meta_ack_is_absent(meta, i))
+            return false;
+    }
+    return (meta_outlook(meta, NULL).stops & DFS_STOPS_WRITES) == 0;
+}
+
+/* A host without which too few others have data servers; NULL: none. */
+static const struct meta_machine *vital_for_writes(const struct dfs_meta *meta, const struct meta_machines *machines)
+{
+    struct meta_stop stop = {.machines = machines};
+
+    for (uint16_t i = 0; i < machines->count; i++) {
+        meta_stop_clear(&stop);
+        (void)meta_stop_add(&stop, i);
+        const enum meta_shortage shortage = meta_outlook(meta, &stop).shortage;
+
+        if (shortage == META_SHORT_OF_MEMBERS || shortage == META_SHORT_OF_HOSTS)
+            return &machines->at[i];
+    }
+    return NULL;
+}
+
+static void check_machines(const struct meta_saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    struct meta_machines machines;
+    uint16_t fullest = 0;
+
+    meta_machines_init(&machines, meta);
+    const uint32_t sharing = count_sharing(meta, &machines, &fullest);
+    const struct meta_machine *vital = promises_writes(meta) ? vital_for_writes(meta, &machines) : NULL;
+
+    if (sharing > 0)
         meta_say(saying, META_CHECK_NO_FAILOVER, NULL,
-                 "%u of the %u control hosts run on %s, so the cluster stops if that machine fails", most, count,
-                 machines.at[fullest].name);
+                 "%u of the %u control hosts run on %s, so the cluster stops if that machine fails", sharing,
+                 meta->hosts->record.hosts_count, machines.at[fullest].name);
+    else if (vital != NULL)
+        meta_say(saying, META_CHECK_NO_FAILOVER, NULL, "too few hosts have data servers, so writes stop if %s fails",
+                 vital->name);
     meta_machines_close(&machines);
 }
 
@@ -75,7 +129,7 @@ void meta_check_failover(const struct meta_saying *saying)
         break;
     case META_LACKS_NOTHING:
         if (joined >= META_CONTROL_HOSTS_WANTED)
-            check_shared_host(saying);
+            check_machines(saying);
         break;
     }
 }

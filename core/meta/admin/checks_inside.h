@@ -37,6 +37,7 @@ void meta_check_restarts(const struct meta_saying *saying); /* of auth and data 
 
 /* checks_failover.c */
 void meta_check_failover(const struct meta_saying *saying);
+bool meta_control_hosts_share_machine(const struct dfs_meta *meta);
 
 /* checks_usage.c */
 void meta_check_trash(const struct meta_saying *saying);

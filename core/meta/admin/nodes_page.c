@@ -102,12 +102,21 @@ struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct
     return server;
 }
 
+static uint32_t flags_of(const struct meta_node *node)
+{
+    const bool has_failed = node->member.present && (node->store_away || node->free_bytes == DFS_ROOM_NONE ||
+                                                     meta_node_hangs(node) || meta_node_fails_reads(node));
+
+    return (has_failed ? DFS_SERVER_DISK_FAILED : 0) | (node->revoked ? DFS_SERVER_REVOKED : 0);
+}
+
 struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_nodes_2 *ask)
 {
     const struct meta_nodes *nodes = meta->nodes;
     struct dfs_w_number releases[DFS_SERVERS_PAGE_MAX];
     struct dfs_w_number overheads[DFS_SERVERS_PAGE_MAX];
-    struct dfs_m_nodes_2_page page = {.releases = releases, .overheads = overheads};
+    struct dfs_w_number flags[DFS_SERVERS_PAGE_MAX];
+    struct dfs_m_nodes_2_page page = {.releases = releases, .overheads = overheads, .flags = flags};
     size_t bytes = 0;
     uint32_t at = 0;
 
@@ -122,12 +131,13 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
         const struct meta_node *node = nodes->by_index[nodes->by_id[at]];
         struct dfs_w_server *server = &page.servers[page.servers_count];
 
-        if (node->forgotten)
+        if (node->forgotten && !(all && node->revoked && ask->with_revoked != 0))
             continue;
         fill_server(node, server);
         if (all)
             fill_facts(meta, node, server);
-        bytes += dfs_encoded_bytes(&dfs_layout_server, server) + sizeof releases[0].value + sizeof overheads[0].value;
+        bytes += dfs_encoded_bytes(&dfs_layout_server, server) + sizeof releases[0].value + sizeof overheads[0].value +
+                 sizeof flags[0].value;
         if (bytes > META_PAGE_BYTES_MAX)
             break;
         page.servers_count++;
@@ -135,6 +145,7 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
             releases[page.releases_count++].value = node->release;
             overheads[page.overheads_count++].value =
                 (uint32_t)dfs_min(meta_node_overhead(meta, node) / DFS_OVERHEAD_UNIT_BYTES, UINT32_MAX);
+            flags[page.flags_count++].value = flags_of(node);
         }
     }
     page.more = at < nodes->count;

@@ -14,6 +14,7 @@
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/state/namespace.h"
+#include "core/meta/state/services.h"
 #include "core/wire/bytes_8.h"
 
 #include <stdio.h>
@@ -415,6 +416,29 @@ void meta_backup_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done
 
 /* BACKUP_END --------------------------------------------------------------------------------------------- */
 
+/* Whether a control host takes full archives on a schedule. */
+static bool expects_archives(const struct dfs_meta *meta)
+{
+    const struct meta_service *at;
+
+    for (uint64_t key = 0; (at = meta_services_after(meta->services, key)) != NULL; key = at->key) {
+        const struct dfs_w_service_report *report = &at->entry.report;
+
+        if (report->kind == DFS_SERVICE_BACKUP && report->period_ms != 0 && !dfs_id_is_zero(&at->reporter))
+            return true;
+    }
+    return meta->settings->backup_recipient[0] != '\0';
+}
+
+/* A cluster with scheduled archives is restored from those, so a backup of only the metadata does not replace one. */
+static bool replaces_newest(const struct dfs_meta *meta, const struct meta_r_backup *record)
+{
+    const struct meta_r_backup *newest = &meta->records->backup;
+
+    return record->wall_ms > newest->wall_ms &&
+           (!dfs_id_is_zero(&record->host) || dfs_id_is_zero(&newest->host) || !expects_archives(meta));
+}
+
 struct meta_intent meta_intent_backup_end(struct dfs_m_backup_end *body)
 {
     (void)body;
@@ -441,7 +465,7 @@ struct meta_result meta_on_backup_end(struct dfs_meta *meta, struct meta_request
     if (dfs_id_equal(&meta->backup->operation, &end->operation))
         backup_end(meta);
     /* Its files may have gone while the client synced a large one: the backup is whole all the same. */
-    if (end->done && end->taken_ms > meta->records->backup.wall_ms) {
+    if (end->done && replaces_newest(meta, &record)) {
         meta_append_group(meta);
         meta_append(meta, META_RECORD_BACKUP, &record);
     }

@@ -73,15 +73,20 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
     DFS_BOOL(NUM, S, more) LIST(S, nodes, node, 256)
 
 /* As NODES, with what people want to know of each data server. Without mode 'a' on the whole cluster the answer has
- * only ids, names and states. */
-#define DFS_FIELDS_M_NODES_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, after)
+ * only ids, names and states. with_revoked: with that mode, also list the servers that can never join again. */
+#define DFS_FIELDS_M_NODES_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, after) DFS_BOOL(NUM, S, with_revoked)
 
-/* releases: one for each server (core/wire/release.h), or none. overheads: the same for that field of CONDITION. */
+/* releases: one for each server (core/wire/release.h), or none. overheads: the same for that field of CONDITION.
+ * flags: the same for DFS_SERVER_... */
+#define DFS_SERVER_DISK_FAILED 1u
+#define DFS_SERVER_REVOKED 2u
 #define DFS_OVERHEAD_UNIT_BYTES UINT64_C(4096)
 #define DFS_SERVERS_PAGE_MAX 256
 #define DFS_FIELDS_M_NODES_2_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, servers, server, DFS_SERVERS_PAGE_MAX) \
-    LIST(S, releases, number, DFS_SERVERS_PAGE_MAX) LIST(S, overheads, number, DFS_SERVERS_PAGE_MAX)
+    LIST(S, releases, number, DFS_SERVERS_PAGE_MAX) LIST(S, overheads, number, DFS_SERVERS_PAGE_MAX) \
+    LIST(S, flags, number, DFS_SERVERS_PAGE_MAX)
 
 /* Asks what the cluster would be without these data servers. Metadata goes through all blocks, from number `next` on; 0
  * begins. Needs mode 'a' on the whole cluster.

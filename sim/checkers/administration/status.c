@@ -18,6 +18,14 @@ static bool has(const struct dfs_m_health_done *health, const char *name)
     return sim_findings(health, name, NULL) > 0;
 }
 
+static bool has_host_vital_for_writes(const struct dfs_m_health_done *health)
+{
+    for (uint32_t i = 0; i < health->machines_count; i++)
+        if ((health->machines[i].stops & DFS_STOPS_WRITES) != 0)
+            return true;
+    return false;
+}
+
 /* Judges the check by the lists of the status, which do not show control hosts that share a machine. */
 static const char *failover_contradiction(const struct dfs_m_health_done *health)
 {
@@ -47,6 +55,9 @@ static const char *failover_contradiction(const struct dfs_m_health_done *health
         return "the health check NO_FAILOVER fails although it is acknowledged";
     if (lacks && !is_said && health->checks_count < FINDINGS_MAX && health->notes_count < NOTES_MAX)
         return "the cluster is meant to have failover and has none, but the health check NO_FAILOVER passes";
+    if (joined >= 3 && sim_check_says(health, "NO_FAILOVER", "writes stop"))
+        return has_host_vital_for_writes(health) ? NULL
+                                                 : "NO_FAILOVER says that writes depend on a host, but none does";
     if (!lacks && !may_lack && has(health, "NO_FAILOVER") && !sim_check_says(health, "NO_FAILOVER", "that machine"))
         return "the health check NO_FAILOVER fails although the cluster has failover, or is not meant to";
     return NULL;

@@ -16,6 +16,8 @@
 
 #include "core/base/mem.h"
 #include "core/meta/admin/restart.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/persist/settings.h"
 
 static struct clients_rig r;
 static dfs_conn ann;   /* puts files */
@@ -249,6 +251,31 @@ static void incarnations_go_on_after_a_restore(void **state)
     assert_true(r.n.nodes[0].incarnation > newest);
 }
 
+static void take_metadata_backup(uint8_t operation)
+{
+    forget();
+    assert_int_equal(begin(admin, operation), DFS_OK);
+    assert_int_equal(end(true), DFS_OK);
+}
+
+/* The record says what the trash keeps, and whether BACKUP_INCOMPLETE fails. */
+static void a_metadata_backup_does_not_replace_a_nightly_archive(void **state)
+{
+    struct meta_r_backup *newest = &r.n.meta->records->backup;
+
+    (void)state;
+    *newest = (struct meta_r_backup){.wall_ms = 1, .sequence = 1, .host = {{7}}, .is_incomplete = true};
+    (void)snprintf(r.n.meta->settings->backup_recipient, sizeof r.n.meta->settings->backup_recipient, "key");
+    take_metadata_backup(1);
+    assert_int_equal(newest->wall_ms, 1);
+    assert_true(newest->is_incomplete);
+
+    r.n.meta->settings->backup_recipient[0] = '\0';
+    take_metadata_backup(2);
+    assert_int_equal(newest->wall_ms, backup.taken_ms);
+    assert_false(newest->is_incomplete);
+}
+
 /* Tier: quick. */
 int main(void)
 {
@@ -257,6 +284,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_backup_has_all_that_was_synced_when_it_began, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_backup_has_nothing_that_is_not_synced, set_up, tear_down),
         cmocka_unit_test_setup_teardown(incarnations_go_on_after_a_restore, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_metadata_backup_does_not_replace_a_nightly_archive, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
