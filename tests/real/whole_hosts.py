@@ -236,8 +236,8 @@ def test_all_system_disks_are_lost() -> None:
             former.kill()
             for disk in DISKS:
                 host.take_disk(former, disk)
-        first = new[0]
-        shown = first.run(f"dfs cluster restore {old[0].top}/srv/archive --passphrase-file {old[0].top}/lib/home/phrase")
+        first, saved = new[0], old[0].top
+        shown = first.run(f"dfs cluster restore {saved}/srv/archive --passphrase-file {saved}/lib/home/phrase")
         expect("dfs host token --control" in shown, shown)
         first.start(["dfs-auth --config /etc/dfs/auth.json", "dfs-meta --config /etc/dfs/meta.json", "dfs-control"])
         line = token(first, "--control")

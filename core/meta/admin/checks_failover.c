@@ -58,7 +58,7 @@ static bool promises_writes(const struct dfs_meta *meta)
 {
     if (meta_ack_setting(meta) != DFS_ACK_AVAILABLE || !meta->nodes->warm)
         return false;
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
         if (!meta_node_at(meta, i)->forgotten && !meta_nodes_is_drained(meta, i) && meta_ack_is_absent(meta, i))
             return false;
     }
@@ -70,7 +70,7 @@ static const struct meta_machine *vital_for_writes(const struct dfs_meta *meta, 
 {
     struct meta_stop stop = {.machines = machines};
 
-    for (uint16_t i = 0; i < machines->count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)machines->count; i++) {
         meta_stop_clear(&stop);
         (void)meta_stop_add(&stop, i);
         const enum meta_shortage shortage = meta_outlook(meta, &stop).shortage;
