@@ -81,8 +81,9 @@ void data_block_read(const struct data_index *index, struct dfs_list *owner_list
 
 void data_index_measured(const struct data_index *index, const struct dfs_disk_done *done)
 {
-    const struct data_packs *packs = index->packs;
+    struct data_packs *packs = index->packs;
 
+    data_packs_review_by(packs, index->server->now); /* space may have become short */
     data_room_measured(index->room, done, index->bytes - index->packed_bytes + packs->bytes,
                        packs->bytes > 0 && packs->reserve == DATA_RESERVE_NONE ? data_packs_reserve_bytes(packs) : 0);
 }

@@ -2,11 +2,8 @@
 
 /* A pack is small below this part of the unit, and so many small ones are merged. */
 #define SMALL_PART 8
-/* Space is short if dead bytes exceed this part of what new blocks may still take. */
-#define FREE_PART 8
-/* Even then, a rewrite must free this part of what it copies. */
+/* Even while space is short, a rewrite must free this part of what it copies. */
 #define GAIN_PART 64
-#define SPACE_CHECK_NS (10 * DFS_SECONDS)
 
 struct survey {
     const struct data_packs *packs;
@@ -64,8 +61,13 @@ static struct data_pack *find_first(const struct survey *survey)
     return emptiest != NULL ? emptiest : small;
 }
 
-uint32_t data_packs_choose(const struct data_packs *packs, struct data_pack **ret_sources, uint32_t most,
-                           dfs_time_ns *ret_again)
+/* The cost of a rewrite falls with the share of dead bytes, so they may take half of the space that blocks leave. */
+static bool is_space_short(const struct data_packs *packs, uint64_t dead)
+{
+    return dead > data_room_usable(packs->room);
+}
+
+uint32_t data_packs_choose(const struct data_packs *packs, struct data_pack **ret_sources, uint32_t most)
 {
     struct survey survey = {packs, data_packs_horizon(packs, NULL), data_packs_unit(packs), false};
     uint64_t dead = 0;
@@ -73,8 +75,7 @@ uint32_t data_packs_choose(const struct data_packs *packs, struct data_pack **re
 
     for (struct data_pack *pack = NULL; (pack = next_candidate(&survey, pack)) != NULL;)
         dead += dead_bytes(&survey, pack);
-    survey.is_short = dead > data_room_usable(packs->room) / FREE_PART;
-    *ret_again = dead > 0 ? dfs_time_add(packs->server->now, SPACE_CHECK_NS) : DFS_NEVER;
+    survey.is_short = is_space_short(packs, dead);
     ret_sources[0] = find_first(&survey);
     if (ret_sources[0] == NULL)
         return 0;

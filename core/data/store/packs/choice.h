@@ -13,9 +13,8 @@
  *   - the emptiest pack that is half dead, or due to be erased, or that has some dead bytes while space is short;
  *   - small packs, once there are several.
  *
- * *ret_again is when the answer may change without a deletion. Takes linear time.
+ * Space is short while there are more dead bytes than new blocks may still take. Takes linear time.
  */
-uint32_t data_packs_choose(const struct data_packs *packs, struct data_pack **ret_sources, uint32_t most,
-                           dfs_time_ns *ret_again);
+uint32_t data_packs_choose(const struct data_packs *packs, struct data_pack **ret_sources, uint32_t most);
 
 #endif

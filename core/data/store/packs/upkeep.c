@@ -148,7 +148,6 @@ static bool begin_rewrite(struct data_upkeep *upkeep)
     struct data_rewrite *rewrite = &upkeep->rewrite;
     struct data_pack *log = data_packs_oldest_log(upkeep->packs, DATA_PACK_CLOSED);
     const struct data_pack *spent = data_packs_oldest_log(upkeep->packs, DATA_PACK_SPENT);
-    dfs_time_ns again = DFS_NEVER;
 
     upkeep->begun_at = upkeep->packs->server->now;
     rewrite->sources_count = 0;
@@ -156,8 +155,7 @@ static bool begin_rewrite(struct data_upkeep *upkeep)
     if (log != NULL && (spent == NULL || spent->first_death == DATA_PASS_NONE) && is_time(upkeep, log->retry_at))
         rewrite->sources[rewrite->sources_count++] = upkeep->subject = log;
     else if (is_time(upkeep, upkeep->retry_at))
-        rewrite->sources_count = data_packs_choose(upkeep->packs, rewrite->sources, DATA_SOURCES_MAX, &again);
-    data_packs_review_by(upkeep->packs, again);
+        rewrite->sources_count = data_packs_choose(upkeep->packs, rewrite->sources, DATA_SOURCES_MAX);
     if (rewrite->sources_count > 0)
         data_rewrite_begin(rewrite);
     return rewrite->sources_count > 0;
