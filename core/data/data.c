@@ -54,6 +54,7 @@ static void data_on_packing(struct data_packs *packs, struct data_peer *peer, co
     X(PROBE, probe, FROM_META, control) \
     X(ECHO, echo, FROM_PROBED, control) \
     X(SCRUB, scrub, FROM_META, condition) \
+    X(DISCARD_PACKS, discard_packs, FROM_META, condition) \
     X(PACKING, packing, FROM_META, store.packs) \
     X(BLOCK_WRITE, block_write, FROM_IN, writes) \
     X(BLOCK_DATA, block_data, FROM_IN, writes) \

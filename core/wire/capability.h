@@ -54,6 +54,7 @@ enum dfs_capability {
     DFS_SINCE_FORMAT_8 = DFS_PROTOCOL_9,     /* the feature of that name */
     DFS_SINCE_QUOTA_CHECKS = DFS_PROTOCOL_9, /* QUOTA_CHECK */
     DFS_SINCE_STREAM = DFS_PROTOCOL_9,       /* the feature of that name */
+    DFS_SINCE_PACK_DAMAGE = DFS_PROTOCOL_9,  /* PACK_DAMAGE and DISCARD_PACKS */
     DFS_SINCE_MANY_COPIES = DFS_PROTOCOL_9,  /* DFS_SNAPSHOT_COPIES_MAX */
 };
 

@@ -396,7 +396,10 @@
     /* Version 9: the streamed journal */ \
     MESSAGE(269, STREAM, stream, V9, "The leader sends journal batches, or a heartbeat, to a standby.") \
     MESSAGE(270, STREAM_ACK, stream_ack, V9, "A standby confirms the leader's epoch, and how much of the journal it has.") \
-    MESSAGE(271, FETCH, fetch, V9, "A standby downloads the leader's newest checkpoint.")
+    MESSAGE(271, FETCH, fetch, V9, "A standby downloads the leader's newest checkpoint.") \
+    /* Version 9: damaged packs */ \
+    MESSAGE(272, PACK_DAMAGE, pack_damage, V9, "A data server reports damaged logs and packs.") \
+    MESSAGE(273, DISCARD_PACKS, discard_packs, V9, "Repair has finished, so a data server may remove its corrupt packs.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

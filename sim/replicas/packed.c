@@ -21,6 +21,7 @@ struct container {
     const struct sim_file *file;
     uint64_t stamp;
     struct data_header header;
+    bool is_stamped;
     struct record *records; /* by offset */
     size_t count;
     /* A log changes with every write, so only its changed pages are parsed again. */
@@ -76,6 +77,17 @@ static bool read_header(const struct view *view, const struct container *contain
             return true;
     }
     return false;
+}
+
+static bool has_stamp(const struct view *view, const struct container *container, uint32_t size)
+{
+    uint8_t bytes[DATA_STAMP_BYTES];
+    struct data_stamp stamp;
+
+    return size >= DATA_TRAILER_BYTES &&
+           sim_file_read(container->file, view->which, size - DATA_TRAILER_BYTES, bytes, sizeof bytes) ==
+               sizeof bytes &&
+           data_stamp_decode(bytes, container->header.salt, &stamp);
 }
 
 struct range {
@@ -156,6 +168,7 @@ static void parse(const struct view *view, struct container *container)
     if (!is_valid || header.salt != container->header.salt)
         range = (struct range){.from = 0, .to = size};
     container->header = header;
+    container->is_stamped = has_stamp(view, container, size);
     while (container->count > 0 && end_of(&container->records[container->count - 1].entry) > range.from)
         sim_excerpt_free(view->disk, container->records[--container->count].excerpt);
     const uint32_t kept_to = container->count > 0 ? end_of(&container->records[container->count - 1].entry) : 0;
@@ -240,7 +253,7 @@ static void resolve(struct view *view)
     size_t count = 0;
 
     for (const struct container *at = view->containers; at != NULL; at = at->next) {
-        covered = at->header.covers > covered ? at->header.covers : covered;
+        covered = at->is_stamped && at->header.covers > covered ? at->header.covers : covered;
         count += at->count;
     }
     view->live = dfs_realloc_array(view->live, count + 1, sizeof(struct record *));

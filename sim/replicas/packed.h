@@ -2,7 +2,7 @@
  * packed.h - shows the blocks in a data server's logs and packs as if they were files.
  *
  * It reads only the disk, and shares nothing with the server's loader but the codec. So it shows what a start would
- * have to find. A file that it returns is valid until the disk changes.
+ * have to find. All files count as the store's own. A file that it returns is valid until the disk changes.
  */
 #ifndef DFS_SIM_REPLICAS_PACKED_H
 #define DFS_SIM_REPLICAS_PACKED_H

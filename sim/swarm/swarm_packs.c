@@ -1,11 +1,14 @@
 #include "sim/swarm/swarm_packs.h"
 
+#include <stdio.h>
+
 #define POWER_CUTS_PERCENT 8
+#define ERASES_PERCENT 30
 #define PACKS_PERCENT 40
 #define LOG_BYTES_MIN 16384
 
 /* Numbers within DRAW_PACKS. Those of the cuts are multiples of CUT, plus an offset. */
-enum { WANTED, PACKS, LOG, CUTS, TRASH, RATE, CUT = 10 };
+enum { WANTED, PACKS, LOG, CUTS, TRASH, RATE, ERASES, ERASE_CUT, ERASE_TORN, CUT = 10 };
 
 /* With small blocks, most of these operations belong to a wrap or a rewrite. */
 static void add_cut(struct swarm *swarm, uint64_t number)
@@ -29,6 +32,20 @@ static void add_cut(struct swarm *swarm, uint64_t number)
     sim_host_refs_add(&fault->on.host, SIM_HOST_DATA, data);
 }
 
+/* Packs are erased 30 s after a purge. The power fails before the zeros are synced. */
+static void add_erasure(struct swarm *swarm, struct sim_work *mix)
+{
+    struct sim_fault *fault = sim_swarm_fault(swarm, SIM_FAULT_CRASH, 0, MS(200));
+
+    raise_to(&swarm->scenario->duration_ns, S(50));
+    raise_to(&mix->weights[SIM_OP_PURGE], 2);
+    sim_host_refs_add(&fault->hosts, SIM_HOST_ALL_DATA, 0);
+    fault->unsynced = (int)between(swarm, DRAW_PACKS, ERASE_TORN, SIM_UNSYNCED_LOSE, SIM_UNSYNCED_CACHED);
+    fault->triggered = true;
+    fault->on = (struct sim_trigger){.event = SIM_EVENT_MARK, .nth = between(swarm, DRAW_PACKS, ERASE_CUT, 1, 3)};
+    (void)snprintf(fault->on.mark, sizeof fault->on.mark, "pack.erased");
+}
+
 bool sim_swarm_power_cuts(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
@@ -42,6 +59,8 @@ bool sim_swarm_power_cuts(struct swarm *swarm)
     raise_to(&mix->weights[SIM_OP_PUT], 10);
     raise_to(&mix->weights[SIM_OP_REMOVE], 3);
     raise_to(&mix->rate_millionths, 1000000 * between(swarm, DRAW_PACKS, RATE, 5, 20));
+    if (chance(swarm, DRAW_PACKS, ERASES, ERASES_PERCENT))
+        add_erasure(swarm, mix);
     for (uint32_t i = 0; i < swarm->data; i++)
         sim_swarm_occupy(swarm, i, 0, scenario->duration_ns);
     for (int64_t i = between(swarm, DRAW_PACKS, CUTS, 3, 12); i > 0; i--)

@@ -51,13 +51,16 @@ static uint32_t add_record(struct dfs_rd *in, const struct data_header *header, 
     return ret_entry->ends_group ? data_page_end(offset) : offset;
 }
 
-static void add_file(struct dfs_rd *in, uint32_t id)
+enum stamping { UNSTAMPED, OWN, FOREIGN, STAMPINGS };
+
+static void add_file(struct dfs_rd *in, uint32_t id, enum stamping stamping)
 {
     const bool is_log = data_pack_is_log(id);
     const uint32_t count = take(in, 1) % (ENTRIES_MAX + 1);
     struct data_header header = {.number = mostly(in, is_log ? FILES + id : id), .salt = UINT64_MAX - id};
     struct data_entry entries[ENTRIES_MAX];
     uint32_t end = is_log ? DATA_PAGE_BYTES : DATA_HEADER_BYTES;
+    const struct data_stamp stamp = {.node = stamping == OWN ? rig.config.node : rig.nodes[1], .last_unstamped = 3};
     char name[DFS_FILE_NAME_BYTES_MAX];
 
     memset(file, 0, sizeof file);
@@ -68,7 +71,9 @@ static void add_file(struct dfs_rd *in, uint32_t id)
     header.entries = mostly(in, count);
     for (uint32_t i = 0; i < count && !is_log; i++, end += DATA_ENTRY_BYTES)
         data_entry_encode(&entries[i], header.salt, file + end);
-    end = is_log ? FILE_BYTES : end + DATA_HEADER_BYTES;
+    end = is_log ? FILE_BYTES : end + (stamping == UNSTAMPED ? DATA_HEADER_BYTES : DATA_TRAILER_BYTES);
+    if (stamping != UNSTAMPED)
+        data_trailer_encode(&stamp, &header, id, file + end - DATA_TRAILER_BYTES);
     data_header_encode(&header, id, file);
     data_header_encode(&header, id, file + end - DATA_HEADER_BYTES);
     for (uint32_t damages = take(in, 1) % 4; damages > 0; damages--) {
@@ -85,10 +90,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     rig_init(&rig);
     rig.config.bounds.log_bytes = FILE_BYTES;
-    const bool unpacks = take(&in, 1) % 4 == 1;
+    const uint32_t choices = take(&in, 1);
+    const bool unpacks = choices % 4 == 1;
 
-    for (uint32_t id = FILES; id > 0; id--)
-        add_file(&in, id);
+    for (uint32_t id = FILES, rest = choices; id > 0; id--, rest /= STAMPINGS)
+        add_file(&in, id, (enum stamping)(rest % STAMPINGS));
     rig_start(&rig);
     DFS_ASSERT(dfs_data_has_store(rig.data));
     rig.config.unpacks = unpacks;

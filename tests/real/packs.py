@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Small blocks in logs and packs on real disks: damage, drains, a full disk, and the way back to release 0.4."""
+"""Small blocks in logs and packs on real disks: damage, drains, a full disk, and downgrades."""
 
 from __future__ import annotations
 
+import contextlib
 import os
 import pathlib
 import sys
@@ -74,6 +75,51 @@ def test_a_full_disk_can_delete() -> None:
             os.unlink(f"{source}/{name}")
         wait_until(lambda: disk.used() < full - 5000000, 60, "the space has returned")
         expect_files(cluster, "in")
+
+
+@harness.tier("soak")
+def test_release_5_shares_the_format() -> None:
+    old = releases.old_programs(releases.FIFTH)
+    if old is None:
+        raise harness.Skipped("this clone lacks release 0.5")
+
+    def purge(name: str) -> None:
+        path = pathlib.Path(cluster.file(name))
+        secret = path.read_bytes()[:64]
+        path.unlink()
+        cluster.good("rm", name)
+        cluster.good("trash", "empty", "--yes")
+        logs = [pathlib.Path(cluster.path(f"d1/log-{number}")) for number in (1, 2)]
+
+        def is_erased() -> bool:
+            with contextlib.suppress(FileNotFoundError):  # a file was just replaced
+                return not any(secret in file.read_bytes() for file in logs + packs(cluster, "d1"))
+            return False
+
+        wait_until(is_erased, 120, f"{name} is erased")
+
+    def restart(folder: str | None) -> None:
+        cluster.stop("d1")
+        cluster.up_without_waiting("d1", folder=folder)
+        cluster.wait_state("d1", "ACTIVE", 20)
+
+    with Cluster(data=1, config=[NEVER_EVICTS, "replication=1"]) as cluster:
+        wait_for_logs(cluster)
+        cluster.good("put", "-r", make_files(cluster, "new", 200, 60000), "new")
+        purge("new/f000010")
+        restart(old)
+        cluster.good("put", "-r", make_files(cluster, "old", 200, 60000), "old")
+        expect_files(cluster, "new")
+        restart(None)
+        names = packs(cluster, "d1")
+        purge("old/f000010")
+        restart(None)
+        expect({pack for pack in names if pack.exists()} >= set(names[:2]), "no pack is taken for a foreign one")
+        expect(b"packs" not in cluster.dfs("status")[1], "no release finds damage")
+        cluster.good("fsck", "--deep")
+        expect(len(cluster.replicas()) == 398, "no deleted block has returned")
+        for name in ("new", "old"):
+            expect_files(cluster, name)
 
 
 @harness.tier("soak")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Logs and packs under power cuts, and with 300,000 files. Needs root, loop devices and FUSE.
+"""Logs and packs under power cuts, under overwrites, and with 300,000 files. Needs root, loop devices and FUSE.
 
 A power cut shuts down the file systems of the only metadata server and the only data server, without a flush of their
 journals, while programs change files through a mount. A device that reorders or tears writes is left to the simulator.
@@ -17,6 +17,7 @@ import shutil
 import sys
 import threading
 import time
+import urllib.request
 
 import harness
 from disk_rig import Disk, own_disk
@@ -169,6 +170,58 @@ def test_space() -> None:
         cluster.good("rm", "-r", "--yes", "in")
         wait_until(lambda: disk.used() - idle < 10 * FILES, 300, "the space has returned")
         print(f"    after their removal: {disk.used() - empty:,} bytes, of which {idle - empty:,} for logs and reserve")
+
+
+def test_a_deep_check_reads_each_pack_once() -> None:
+    with Cluster(data=1, config=[NEVER_EVICTS, "replication=1"]) as cluster, own_disk(cluster, "d1", "ext4", 2200):
+        cluster.up()
+        wait_for_logs(cluster)
+        cluster.good("put", "-r", make_files(cluster, "in", 20000, 2000), "in")
+        counters = pathlib.Path(f"/proc/{cluster.pid('d1')}/io")
+
+        def read_bytes() -> int:
+            return int(re.findall(r"^read_bytes: (\d+)", counters.read_text(), re.M)[0])
+
+        for _ in range(2):
+            before = read_bytes()
+            cluster.good("fsck", "--deep")
+            count = read_bytes() - before
+            print(f"{count} bytes were read for 40,000,000")
+            expect(40000000 <= count < 70000000, "each check reads all blocks from the disk, and only once")
+
+
+def metric(cluster: Cluster, name: str) -> int:
+    url = f"http://{cluster.setting('d1', 'http')}/metrics"
+    with urllib.request.urlopen(url, timeout=harness.PATIENCE_S) as answer:
+        return int(float(re.findall(rf"^dfs_data_{name}(?:_total)?(?:{{.*}})? (\S+)", answer.read().decode(), re.M)[0]))
+
+
+def test_overwrites_on_a_disk_that_is_80_percent_full() -> None:
+    """Prints the bytes written to packs for each byte that is overwritten, once dead bytes have built up."""
+    size, batch, warm_up, measured = 16000, 40, 200, 200
+    chooser = random.Random(1)
+    with Cluster(data=1, config=[NEVER_EVICTS, "replication=1", "trash_keep=0s"]) as cluster, \
+            own_disk(cluster, "d1", "ext4", 256) as disk:
+        cluster.up()
+        wait_for_logs(cluster)
+        usage = shutil.disk_usage(disk.path)
+        count = int(0.8 * (usage.used + usage.free) - usage.used) // (size + 150)
+        cluster.good("put", "-r", make_files(cluster, "in", count, size), "in")
+
+        def overwrite(batches: int) -> int:
+            for _ in range(batches):
+                shutil.rmtree(cluster.file("in"))
+                os.mkdir(cluster.file("in"))
+                for number in chooser.sample(range(count), batch):
+                    pathlib.Path(cluster.file("in"), f"f{number:06}").write_bytes(os.urandom(size))
+                cluster.good("put", "-r", cluster.file("in"), "in")
+                wait_until(lambda: metric(cluster, "blocks") == count, 60, "old versions are deleted")
+            return metric(cluster, "packs_written_bytes")
+
+        before = overwrite(warm_up)
+        ratio = (overwrite(measured) - before) / (measured * batch * size)
+        print(f"{count} files: {ratio:.1f} pack bytes for each byte; {disk.used() / usage.total:.0%} full at the end")
+        expect(ratio < 5, "rewrites are rare")
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@
 #define DFS_CORE_DATA_BLOCKS_CHECK_H
 
 #include "core/data/net/stream.h"
-#include "core/data/store/index.h"
+#include "core/data/store/packs/audit.h"
 
 /* Part of the struct that wants to know. */
 struct data_check {
@@ -13,6 +13,11 @@ struct data_check {
     struct dfs_block_id block;
     uint32_t length_bytes;
     bool is_uncached; /* set by the owner: reads bypass the page cache */
+    /* The owner may set this, and audit.age_max_ns. A packed block then fails with UNAVAILABLE unless a start would
+     * find it. */
+    struct data_audits *audits;
+    struct data_audit audit;
+    bool has_failed_audit;
     char name[DFS_FILE_NAME_BYTES_MAX];
     struct data_footer footer;
     struct data_stream stream;

@@ -9,6 +9,9 @@
 #define STARVED_NS (30 * DFS_SECONDS)      /* no load explains that writes wait so long */
 #define READERS_KEPT_NS (15 * DFS_SECONDS) /* about as long as the figure for syncs remembers them */
 
+/* While corrupt packs wait for the end of repair, the metadata server is asked this often. */
+#define CORRUPT_REPEAT_NS (10 * DFS_SECONDS)
+
 /* The overhead changes with every block. */
 static bool is_close(uint64_t a_bytes, uint64_t b_bytes)
 {
@@ -33,6 +36,24 @@ static bool serves_much(struct data_condition *condition)
     return server->counters.reads_bytes - condition->bytes_before >= BUSY_BYTES;
 }
 
+static void tell_damage(struct data_condition *condition)
+{
+    const struct data_control *control = condition->control;
+    const struct dfs_m_pack_damage now = data_damage_report(&control->store->packs.damage);
+    const struct dfs_m_pack_damage *told = &condition->damage_told;
+    const bool is_same = now.damaged == told->damaged && now.unreadable == told->unreadable &&
+                         now.corrupt == told->corrupt && now.stuck == told->stuck;
+    const bool may_be_lost = condition->damage_told_on != 0 && condition->damage_told_on != control->connection;
+    const bool asks_again = now.corrupt > 0 && control->server->now - condition->damage_told_at >= CORRUPT_REPEAT_NS;
+
+    if (is_same && !may_be_lost && !asks_again)
+        return;
+    dfs_link_send(&control->peer->link, 0, DFS_MSG_PACK_DAMAGE, &now);
+    condition->damage_told = now;
+    condition->damage_told_on = control->connection;
+    condition->damage_told_at = control->server->now;
+}
+
 void data_condition_step(struct data_condition *condition)
 {
     struct data_control *control = condition->control;
@@ -49,6 +70,8 @@ void data_condition_step(struct data_condition *condition)
         condition->doubts->has_news = false;
     if (!data_control_serves(control) || control->version < DFS_SINCE_PROBES)
         return;
+    if (control->version >= DFS_SINCE_PACK_DAMAGE)
+        tell_damage(condition);
     const bool is_unreadable = store->marker.found && store->watch.errors >= UNREADABLE_CHECKS;
     const struct dfs_m_condition now = {.inodes = (uint8_t)store->room.inodes,
                                         .sync_ms = data_speed_ms(&condition->speed),
@@ -75,4 +98,15 @@ void data_on_scrub(struct data_condition *condition, struct data_peer *peer, con
     dfs_trace_note(&condition->control->server->env, DFS_IO,
                    "the disk has returned read errors, so all its blocks are being verified now; check the kernel log");
     data_scrub_hurry(condition->scrub);
+}
+
+void data_on_discard_packs(struct data_condition *condition, struct data_peer *peer, const struct dfs_incoming *in)
+{
+    struct data_store *store = condition->control->store;
+
+    (void)peer, (void)in;
+    if (condition->control->phase != DATA_NODE_SERVING || !store->marker.found)
+        return;
+    store->listing.foreign_count -= store->packs.damage.corrupt_count;
+    data_damage_discard(&store->packs.damage);
 }

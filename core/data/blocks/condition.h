@@ -20,11 +20,15 @@ struct data_condition {
     uint64_t bytes_before;
     struct dfs_m_condition told;
     uint64_t told_on; /* control->connection at that time */
+    struct dfs_m_pack_damage damage_told;
+    uint64_t damage_told_on;
+    dfs_time_ns damage_told_at;
 };
 
 /* At the end of each step. */
 void data_condition_step(struct data_condition *condition);
 
 void data_on_scrub(struct data_condition *condition, struct data_peer *peer, const struct dfs_incoming *in);
+void data_on_discard_packs(struct data_condition *condition, struct data_peer *peer, const struct dfs_incoming *in);
 
 #endif

@@ -164,6 +164,8 @@ static void on_logged(struct data_append *append, enum dfs_status status)
     const uint32_t place = (uint32_t)(deletion - removal->deletions);
     struct data_block *block = block_removed(removal, place);
 
+    if (block != NULL)
+        block->is_overridden = status == DFS_OK;
     if (block != NULL && (append->place.pack != 0 || (status == DFS_NO_SPACE && !is_old(removal))))
         data_block_removed(&removal->removals->store->index, block);
     else if (block != NULL)

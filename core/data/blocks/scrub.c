@@ -135,6 +135,8 @@ void data_scrub_init(struct data_scrub *scrub, struct data_server *server, struc
                      struct data_sending *sending, struct data_doubts *doubts)
 {
     *scrub = (struct data_scrub){.server = server, .store = store, .sending = sending, .doubts = doubts};
+    scrub->check.audits = &store->audits;
+    scrub->check.audit.age_max_ns = server->config.scrub_interval_ns / 2;
     data_timer_init(&scrub->timer, on_timer);
     dfs_mark_init(&scrub->at, &store->index.blocks);
     dfs_mark_init(&scrub->first, &store->index.blocks);

@@ -4,6 +4,9 @@
 #include "core/base/mem.h"
 #include "core/data/blocks/digest.h"
 
+/* What a deep check has read of a pack counts for this long. A second check of any block reads it again. */
+#define AUDIT_AGE_MAX_NS (600 * DFS_SECONDS)
+
 /* One order under way. */
 struct verify {
     struct dfs_list at;
@@ -141,6 +144,8 @@ void data_on_verify(struct data_verifies *verifies, struct data_peer *peer, cons
     dfs_list_push(&verifies->running, &verify->at);
     verifies->count++;
     verify->check.is_uncached = message->is_uncached != 0;
+    verify->check.audits = verify->check.is_uncached ? &verifies->store->audits : NULL;
+    verify->check.audit.age_max_ns = AUDIT_AGE_MAX_NS;
     data_check_begin(&verify->check, verifies->sending, block, on_verified);
     if (!message->is_extended)
         return;

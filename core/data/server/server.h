@@ -56,7 +56,7 @@
     X(scrub_blocks, "Blocks whose checksums were verified by the periodic scrub") \
     X(scrub_passes, "Completed scrubs (checksum verifications of all blocks)") \
     X(log_syncs, "Syncs of the log for small blocks, each of which covers all waiting blocks and deletions") \
-    X(packs_written_bytes, "Bytes written to packs of small blocks, from the log or from older packs") \
+    X(packs_written_bytes, "Bytes written to packs of small blocks, by copying or erasing") \
     X(disk_errors, "Disk operations that failed with an I/O error")
 
 struct data_counters {

@@ -204,7 +204,8 @@ void data_block_invalid(struct data_index *index, const struct dfs_block_id *id,
 void data_block_unlist(struct data_index *index, struct data_block *block)
 {
     if (block->place.pack != 0)
-        data_pack_note_death(index->packs, data_pack_get(index->packs, block->place.pack));
+        data_pack_note_death(index->packs, data_pack_get(index->packs, block->place.pack),
+                             (struct data_death){block->place.offset, block->length_bytes}, block->is_overridden);
     block_free(index, block);
 }
 
@@ -213,6 +214,7 @@ void data_block_move(struct data_index *index, struct data_block *block, struct 
     count_bytes(index, block, -1);
     block->place = place;
     block->durable = true;
+    block->audit = 0;
     count_bytes(index, block, 1);
 }
 

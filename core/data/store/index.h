@@ -25,17 +25,19 @@ struct data_block {
     struct dfs_list order; /* in index->blocks */
     struct dfs_block_id id;
     struct data_place place;
-    uint64_t change;       /* the number under which this incarnation reported it; 0: in the inventory */
-    uint32_t file_bytes;   /* data and footer, also if it is packed */
-    uint32_t length_bytes; /* 0: the file is invalid, no copy of the block */
-    uint32_t crc;          /* if `published` */
-    bool published : 1;    /* by this process */
-    bool durable : 1;      /* false: its file has the flag `suspect` (blocks/unsynced.h) */
-    bool rejected : 1;     /* a reader could not decrypt it (rejected.h) */
-    bool bad : 1;          /* its bytes were read, and do not verify: never a source */
-    bool removing : 1;     /* REMOVE is under way */
-    bool proved : 1;       /* this process has written it, or read it whole: a receipt may be given */
-    uint8_t doubt;         /* enum data_doubt_state: doubt.c reads it again */
+    uint64_t change;        /* the number under which this incarnation reported it; 0: in the inventory */
+    uint32_t file_bytes;    /* data and footer, also if it is packed */
+    uint32_t length_bytes;  /* 0: the file is invalid, no copy of the block */
+    uint32_t crc;           /* if `published` */
+    bool published : 1;     /* by this process */
+    bool durable : 1;       /* false: its file has the flag `suspect` (blocks/unsynced.h) */
+    bool rejected : 1;      /* a reader could not decrypt it (rejected.h) */
+    bool bad : 1;           /* its bytes were read, and do not verify: never a source */
+    bool removing : 1;      /* REMOVE is under way */
+    bool proved : 1;        /* this process has written it, or read it whole: a receipt may be given */
+    bool is_overridden : 1; /* a durable record deletes or replaces its own; set just before it is dropped */
+    uint8_t audit;          /* `audits` of its pack when it was last audited there (packs/audit.h) */
+    uint8_t doubt;          /* enum data_doubt_state: doubt.c reads it again */
 };
 
 struct data_index {

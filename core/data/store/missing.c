@@ -1,11 +1,16 @@
 #include "core/data/store/missing.h"
 
+#include "core/base/minmax.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* Listing a large store takes minutes, so a pause of this many times its duration follows. */
 #define PAUSE_FACTOR 4
+/* All packs are opened within so many checks, unless there are more than that many for each. */
+#define ROUNDS_MIN 4
+#define OPENED_MAX 64
 
 void data_missing_init(struct data_missing *missing, struct data_index *index, struct data_probe *probe,
                        const struct data_work *work)
@@ -37,6 +42,7 @@ static void drop_unlisted(struct data_missing *missing, const struct dfs_disk_do
     char name[DFS_FILE_NAME_BYTES_MAX];
     char words[DFS_WORDS_BYTES_MAX];
     unsigned long long count = 0;
+    bool has_packed = false;
     struct data_block *block;
 
     while ((block = data_block_before(&missing->listed)) != NULL) {
@@ -45,10 +51,13 @@ static void drop_unlisted(struct data_missing *missing, const struct dfs_disk_do
         if (has_file(listing, name) || is_changing(missing, block) ||
             (block->place.pack != 0 && data_pack_get(missing->index->packs, block->place.pack)->since >= began))
             continue;
+        has_packed |= block->place.pack != 0;
         data_block_say_bad(missing->probe->server, &block->id, DFS_BLOCK_MISSING);
         data_block_removed(missing->index, block);
         count++;
     }
+    if (has_packed)
+        data_damage_count(&missing->index->packs->damage);
     if (count == 0)
         return;
     (void)snprintf(words, sizeof words,
@@ -101,11 +110,24 @@ static void on_sampled(const struct data_io *io, const struct dfs_disk_done *don
         data_missing_search(missing);
 }
 
+/* Passes the blocks that share a file with the last sample. */
+static void skip_same_file(struct data_missing *missing)
+{
+    const struct data_block *last = data_block_before(&missing->sampled);
+    struct data_block *block;
+
+    if (last == NULL || last->place.pack == 0)
+        return;
+    while ((block = data_block_behind(&missing->sampled)) != NULL && block->place.pack == last->place.pack)
+        dfs_mark_set(&missing->sampled, &block->order);
+}
+
 static void sample_next(struct data_missing *missing)
 {
     struct data_server *server = missing->probe->server;
     char name[DFS_FILE_NAME_BYTES_MAX];
 
+    skip_same_file(missing);
     if (data_block_behind(&missing->sampled) == NULL)
         dfs_mark_rewind(&missing->sampled);
     const bool repeats = missing->repeats_sample;
@@ -129,8 +151,46 @@ static void sample_next(struct data_missing *missing)
     dfs_buf_unref(buf);
 }
 
+static void on_opened(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    struct data_missing *missing = io->owner;
+    const struct data_pack *pack = data_pack_find(missing->index->packs, (uint32_t)io->tag);
+
+    DFS_ASSERT(missing->opening > 0);
+    missing->opening--;
+    if (done->status == DFS_NOT_FOUND && pack != NULL && pack->block_bytes > 0)
+        data_missing_search(missing);
+}
+
+/* An empty read tells whether the file exists, and usually needs no disk access. */
+static void open_pack(struct data_missing *missing, const struct data_pack *pack)
+{
+    struct data_server *server = missing->probe->server;
+    struct dfs_buf *buf = dfs_buf_new_forced(&server->store_pool, 1);
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    missing->opening++;
+    data_io_submit(server, &server->disk.store_ios, on_opened, missing, pack->id,
+                   (struct dfs_disk_op){.verb = DFS_DISK_READ, .name = data_pack_name(pack->id, name), .buf = buf});
+    dfs_buf_unref(buf);
+}
+
+static void open_packs(struct data_missing *missing)
+{
+    const struct data_packs *packs = missing->index->packs;
+    const uint32_t period = (uint32_t)dfs_max((uint64_t)ROUNDS_MIN, packs->by_id.count / OPENED_MAX + 1);
+    uint32_t position = missing->rounds++;
+
+    for (const struct data_pack *pack = NULL; (pack = data_pack_next(packs, pack)) != NULL; position++) {
+        if (pack->block_bytes > 0 && (data_pack_is_log(pack->id) || position % period == 0))
+            open_pack(missing, pack);
+    }
+}
+
 void data_missing_check(struct data_missing *missing)
 {
+    if (missing->opening == 0)
+        open_packs(missing);
     if (missing->is_postponed)
         data_missing_search(missing);
     else if (!missing->is_sampling)

@@ -1,7 +1,8 @@
 /*
  * missing.h - finds block files that another program has deleted, which the scrub would need weeks to do.
  *
- * Each regular check opens one block. If this or any other read misses its file, the directory is listed. Blocks that
+ * Each regular check reads from one file, and opens the logs and some packs from all over the store.
+ * If this or any other read misses its file, the directory is listed. Blocks that
  * are absent from a listing with the marker leave the index, as they would at a restart.
  * A sample that cannot be read, for example because its owner was changed, is reported if the next check fails too.
  */
@@ -19,6 +20,8 @@ struct data_missing {
     struct dfs_block_id sample;
     struct dfs_mark listed;  /* later blocks were published after the search began */
     dfs_time_ns search_from; /* fair: none begins earlier */
+    uint32_t rounds;         /* of opening packs */
+    uint32_t opening;        /* packs of this round */
     bool is_sampling;
     bool repeats_sample; /* at the next check */
     bool is_searching;

@@ -34,7 +34,11 @@ static void on_loaded(void *owner, enum dfs_status status)
 {
     struct data_start *start = owner;
 
-    if (start->server->config.unpacks && (status != DFS_OK || start->listing->load.skipped > 0)) {
+    if (start->server->config.unpacks && status == DFS_OK && start->listing->load.skipped > 0) {
+        start_unusable(start, DFS_IO,
+                       "cannot unpack the data directory, because a pack named above is unreadable or corrupt; run "
+                       "this server until dfs status no longer reports it, or move that file away");
+    } else if (start->server->config.unpacks && status != DFS_OK) {
         on_unpacked(start, DFS_IO);
     } else if (start->server->config.unpacks) {
         data_unpack_begin(&start->unpack, on_unpacked, start);

@@ -26,6 +26,7 @@ void data_store_init(struct data_store *store, struct data_server *server, const
     store->invalid = (struct data_invalid){.index = &store->index, .work = &store->work};
     data_missing_init(&store->missing, &store->index, &store->probe, &store->work);
     data_upkeep_init(&store->upkeep, &store->log, &store->missing, &store->marker);
+    data_audits_init(&store->audits, &store->index, &store->marker);
     store->watch = (struct data_watch){.server = server,
                                        .marker = &store->marker,
                                        .listing = &store->listing,

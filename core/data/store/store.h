@@ -17,6 +17,7 @@
 #define DFS_CORE_DATA_STORE_STORE_H
 
 #include "core/data/store/block_file.h"
+#include "core/data/store/packs/audit.h"
 #include "core/data/store/start.h"
 
 struct data_store {
@@ -34,6 +35,7 @@ struct data_store {
     struct data_invalid invalid;
     struct data_missing missing;
     struct data_upkeep upkeep;
+    struct data_audits audits;
     struct data_watch watch;
     struct data_start start;
 };

@@ -17,6 +17,7 @@
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
 #include "core/meta/copies/transfers.h"
+#include "core/meta/copies/packing.h"
 #include "core/meta/failover/in_sync.h"
 #include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
@@ -421,7 +422,7 @@ static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WOR
     note_no_changes,   note_refusals,     note_lost_trash,  note_orphans,       note_history,      note_stopped,
     note_ack,          note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,    note_plain,
     note_joining,      note_availability, note_old_servers, note_many_replicas, note_etcd_release, note_unrehearsed,
-    note_without_acls, note_no_schedule,  note_refill};
+    note_without_acls, note_no_schedule,  note_refill,      meta_packing_note};
 #define NOTES (sizeof notes / sizeof notes[0])
 #define NOTES_SHOWN_MAX 16 /* the limit of HEALTH_2_DONE */
 

@@ -1,4 +1,7 @@
-/* packing.h - tells data servers to store small blocks in packs, and when to erase deleted ones promptly. */
+/*
+ * packing.h - tells data servers to store small blocks in packs, when to erase deleted ones promptly, and when to
+ * remove corrupt packs.
+ */
 #ifndef DFS_CORE_META_COPIES_PACKING_H
 #define DFS_CORE_META_COPIES_PACKING_H
 
@@ -11,5 +14,8 @@ void meta_packing_tell(struct dfs_meta *meta, const struct meta_node *node);
 void meta_packing_tell_all(struct dfs_meta *meta);
 /* A user has purged a file from the trash. */
 void meta_packing_hurry(struct dfs_meta *meta);
+
+/* Writes a note for the status about damaged logs and packs. false: there are none. */
+bool meta_packing_note(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]);
 
 #endif

@@ -30,15 +30,16 @@ struct meta_absence {
 
 /* What members/fitness.h judges it by. */
 struct meta_evidence {
-    struct dfs_m_condition disk; /* as last reported */
-    uint32_t load;               /* block operations in progress, by its last heartbeat */
-    dfs_time_ns excused_until;   /* it fell behind in a busy cluster, and is not called slow before; 0: it did not */
-    struct meta_links links;     /* from this server */
-    dfs_time_ns probe_due;       /* of the next routine probe */
-    dfs_time_ns survey_due;      /* its links are not all tested again before */
-    uint16_t partner;            /* of the last routine probe */
-    bool was_reached;            /* by a probe of this incarnation */
-    bool is_blamed;              /* for broken links */
+    struct dfs_m_condition disk;    /* as last reported */
+    struct dfs_m_pack_damage packs; /* as last reported */
+    uint32_t load;                  /* block operations in progress, by its last heartbeat */
+    dfs_time_ns excused_until;      /* it fell behind in a busy cluster, and is not called slow before; 0: it did not */
+    struct meta_links links;        /* from this server */
+    dfs_time_ns probe_due;          /* of the next routine probe */
+    dfs_time_ns survey_due;         /* its links are not all tested again before */
+    uint16_t partner;               /* of the last routine probe */
+    bool was_reached;               /* by a probe of this incarnation */
+    bool is_blamed;                 /* for broken links */
 };
 
 struct meta_node {

@@ -28,6 +28,7 @@
     X(COPY_DONE, copy_done, META_FROM_DATA) X(REMOVE_DONE, remove_done, META_FROM_DATA) \
     X(VERIFY_DONE, verify_done, META_FROM_DATA) X(LEAVE, leave, META_FROM_DATA) \
     X(LOCATED, located, META_FROM_DATA | META_QUIET) X(PROBED, probed, META_FROM_DATA | META_QUIET) \
+    X(PACK_DAMAGE, pack_damage, META_FROM_DATA | META_QUIET) \
     X(CONDITION, condition, META_FROM_DATA | META_QUIET) X(REHEARSED, rehearsed, META_FROM_DATA | META_QUIET) \
     X(FETCH, fetch, META_FROM_STANDBY | META_QUIET)
 /* clang-format on */

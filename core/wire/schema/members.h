@@ -136,6 +136,12 @@
     DFS_U64(NUM, S, scrubbed_s) DFS_U64(NUM, S, overhead_bytes)
 /* The cluster has DFS_FEATURE_PACKS. urgent_ms: for so long, deleted blocks are to be erased from packs promptly. */
 #define DFS_FIELDS_M_PACKING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U32(NUM, S, urgent_ms)
+/* Counts logs and packs, and holds like CONDITION. damaged: found damaged or missing recently. unreadable: the start
+ * could not read them. corrupt: they have no usable record; while there are any, the message is repeated. stuck: they
+ * are obsolete, but cannot be removed. */
+#define DFS_FIELDS_M_PACK_DAMAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, damaged) DFS_U32(NUM, S, unreadable) DFS_U32(NUM, S, corrupt) DFS_U32(NUM, S, stuck)
+#define DFS_FIELDS_M_DISCARD_PACKS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_SCRUB(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_COPY(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) PART(S, order, order) ADDR(S, target_addr)

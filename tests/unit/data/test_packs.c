@@ -1,4 +1,4 @@
-/* Logs and packs: shared syncs, restarts, damage, erasure and unpacking. */
+/* Logs and packs: shared syncs, restarts, damage, audits, erasure, foreign files and unpacking. */
 #include "core/data/data_internal.h"
 #include "tests/support/data_rig.h"
 
@@ -15,6 +15,7 @@
 #define LOG_BYTES (8 * DATA_PAGE_BYTES)
 #define PER_LOG 6u /* groups */
 #define BLOCKS (2 * PER_LOG + 3)
+#define PACK_BYTES (DATA_HEADER_BYTES + PER_LOG * data_packed_bytes(LENGTH) + DATA_TRAILER_BYTES)
 
 static struct data_rig r;
 
@@ -179,6 +180,7 @@ static void test_damage_to_a_pack_costs_one_block_at_most(void **state)
         assert_int_equal(lost_by_flip(0, index + i * DATA_ENTRY_BYTES + 8 * i), 0);
     }
     assert_int_equal(lost_by_flip(0, index + PER_LOG * DATA_ENTRY_BYTES + 9), 0);
+    assert_int_equal(lost_by_flip(0, index + PER_LOG * DATA_ENTRY_BYTES + DATA_STAMP_BYTES + 9), 0);
 }
 
 static void test_damage_to_a_log_costs_one_block_at_most(void **state)
@@ -266,12 +268,127 @@ static void test_deleted_bytes_are_erased(void **state)
     }
 }
 
-/* Deletes the first block, so that its pack is rewritten. */
+static uint64_t written_bytes(void)
+{
+    return r.data->server.counters.packs_written_bytes;
+}
+
+static void purge(unsigned number)
+{
+    order_removal(number);
+    enable(1000);
+    rig_keep_alive(&r, 60 * DFS_SECONDS);
+}
+
+static void test_erasing_writes_only_the_dead_record_and_only_once(void **state)
+{
+    const uint32_t record = data_record_bytes(LENGTH) - DATA_ENTRY_BYTES;
+    const uint32_t deletion_pack = DATA_HEADER_BYTES + data_packed_bytes(0) + DATA_TRAILER_BYTES;
+
+    (void)state;
+    up(BLOCKS);
+    purge(BLOCKS - 1); /* this empties the logs */
+    const uint64_t before = written_bytes();
+
+    purge(1);
+    assert_false(is_on_disk(1));
+    assert_int_equal(written_bytes() - before, record + deletion_pack);
+    restart();
+    enable(1000);
+    rig_keep_alive(&r, 2 * 3600 * DFS_SECONDS);
+    assert_int_equal(written_bytes(), 0);
+    assert_int_equal(unreadable(BLOCKS), 1u << 1 | 1u << (BLOCKS - 1));
+    rig_close(&r);
+}
+
+static void test_a_start_resumes_erasing(void **state)
+{
+    (void)state;
+    up(BLOCKS);
+    order_removal(1);
+    restart();
+    assert_true(is_on_disk(1));
+    rig_keep_alive(&r, 3700 * DFS_SECONDS);
+    assert_false(is_on_disk(1));
+    rig_close(&r);
+}
+
+/* Zeros without a deletion would be a corrupt replica after a restart. */
+static void test_a_block_whose_deletion_failed_is_erased_by_a_rewrite(void **state)
+{
+    (void)state;
+    up(BLOCKS);
+    fake_disk_fail(&r.f, DFS_DISK_SYNC, 0, 1, DFS_IO);
+    purge(1);
+    assert_false(is_on_disk(1));
+    assert_null(fake_disk_file(&r.f, "pack-00000005"));
+    assert_int_equal(unreadable(BLOCKS), 1u << 1);
+    rig_close(&r);
+}
+
+static void test_a_record_that_is_not_where_it_was_is_not_overwritten(void **state)
+{
+    (void)state;
+    up(BLOCKS);
+    file_of(1)->bytes[DATA_HEADER_BYTES + data_record_bytes(LENGTH) + 9] ^= 4;
+    purge(1);
+    assert_false(is_on_disk(1));
+    assert_null(fake_disk_file(&r.f, "pack-00000005"));
+    assert_int_equal(unreadable(BLOCKS), 1u << 1);
+    rig_close(&r);
+}
+
+static void test_an_erased_pack_does_not_keep_deletions_forever(void **state)
+{
+    (void)state;
+    up(BLOCKS);
+    purge(1);
+    const dfs_conn conn = rig_client(&r);
+
+    for (unsigned i = 0; i < 1200; i++) {
+        const struct dfs_block_id block = rig_block(100 + i);
+
+        (void)rig_write(&r, conn, &block, content(100), LENGTH, 1);
+        fake_disk_run(&r.f);
+        assert_int_equal(fake_expect(&r.f, conn, DFS_MSG_BLOCK_WRITTEN).body->block_written.receipts_count, 1);
+        order_removal(100 + i);
+        if (i % 50 == 0)
+            rig_keep_alive(&r, 2 * DFS_SECONDS);
+    }
+    assert_in_range(r.data->store.packs.bytes, 2 * LOG_BYTES, 2 * LOG_BYTES + BLOCKS * 1200 + LOG_BYTES + 8000);
+    restart();
+    assert_int_equal(r.data->store.index.blocks.count, BLOCKS - 1);
+    rig_close(&r);
+}
+
+static void test_dead_bytes_stay_until_space_is_short(void **state)
+{
+    (void)state;
+    up(BLOCKS);
+    const uint64_t reserve = r.data->store.room.free_bytes - data_room_usable(&r.data->store.room);
+
+    r.f.disk_free_bytes = reserve + 1600;
+    order_removal(0);
+    order_removal(1);
+    rig_keep_alive(&r, 30 * DFS_SECONDS);
+    assert_true(is_on_disk(0));
+    r.f.disk_free_bytes = reserve + 1400;
+    rig_keep_alive(&r, 12 * DFS_SECONDS);
+    assert_null(fake_disk_file(&r.f, "pack-00000005"));
+    assert_int_equal(unreadable(BLOCKS), 3);
+    rig_close(&r);
+}
+
+/* Deletes most blocks of the first pack, so that it is rewritten. */
+#define FIRST_DEAD 0x3bu
 static void erase_first(void)
 {
-    order_removal(0);
+    for (unsigned i = 0; i < PER_LOG; i++) {
+        if ((FIRST_DEAD >> i & 1) != 0)
+            order_removal(i);
+    }
     enable(1000);
-    rig_keep_alive(&r, 30 * DFS_SECONDS);
+    rig_keep_alive(&r, 40 * DFS_SECONDS);
 }
 
 static void test_a_rewrite_keeps_blocks_whose_entries_were_damaged_since_the_start(void **state)
@@ -285,7 +402,7 @@ static void test_a_rewrite_keeps_blocks_whose_entries_were_damaged_since_the_sta
     erase_first();
     assert_false(is_on_disk(0));
     restart();
-    assert_int_equal(unreadable(BLOCKS), 1);
+    assert_int_equal(unreadable(BLOCKS), FIRST_DEAD);
     rig_close(&r);
 }
 
@@ -301,26 +418,199 @@ static void test_a_rewrite_waits_for_an_unreadable_pack(void **state)
     enable(1000);
     rig_keep_alive(&r, 120 * DFS_SECONDS);
     assert_false(is_on_disk(0));
-    assert_int_equal(unreadable(BLOCKS), 1);
+    assert_int_equal(unreadable(BLOCKS), FIRST_DEAD);
     rig_close(&r);
 }
 
-static void test_no_pack_is_written_while_one_cannot_be_removed(void **state)
+static void test_rewrites_slow_down_while_no_pack_can_be_removed(void **state)
+{
+    const unsigned packs = 20;
+
+    (void)state;
+    up(packs * PER_LOG + 1);
+    fake_disk_fail(&r.f, DFS_DISK_REMOVE, 0, 100000, DFS_IO);
+    for (unsigned i = 0; i < packs * PER_LOG; i++) {
+        if (i % PER_LOG != 0)
+            order_removal(i);
+        rig_keep_alive(&r, DFS_SECONDS / 2);
+    }
+    uint32_t kept = 0;
+
+    for (unsigned i = 0; i < packs; i++)
+        kept += file_of(i * PER_LOG)->count == PACK_BYTES;
+    assert_in_range(kept, 4, packs - 4);
+    r.f.faults_count = 0;
+    rig_keep_alive(&r, 20 * DFS_SECONDS);
+    assert_in_range(r.data->store.packs.bytes, 2 * LOG_BYTES, 2 * LOG_BYTES + packs * 2 * LENGTH);
+    assert_int_equal(data_damage_report(&r.data->store.packs.damage).stuck, 0);
+    rig_close(&r);
+}
+
+static enum dfs_status audit_status;
+
+static void on_audited(struct data_audit *audit, enum dfs_status status)
+{
+    (void)audit;
+    audit_status = status;
+}
+
+/* Returns how often the file was dropped from the cache. */
+static unsigned audit(unsigned number, enum dfs_status expected)
+{
+    struct data_audit request = {.block = rig_block(number), .age_max_ns = 600 * DFS_SECONDS, .done = on_audited};
+    unsigned drops = 0;
+
+    data_audit_begin(&r.data->store.audits, &request);
+    fake_tick(&r.f);
+    while (request.audits != NULL) {
+        if (r.f.ops_count > 0)
+            drops += fake_disk_pending(&r.f, 0)->op.again;
+        if (!fake_disk_one(&r.f))
+            rig_keep_alive(&r, 50 * DFS_MILLISECONDS);
+    }
+    assert_int_equal(audit_status, expected);
+    return drops;
+}
+
+static void test_a_check_of_all_blocks_drops_each_file_from_the_cache_once(void **state)
 {
     (void)state;
     up(BLOCKS);
-    fake_disk_fail(&r.f, DFS_DISK_REMOVE, 0, 100000, DFS_IO);
-    erase_first();
-    const size_t packs = fake_disk_count(&r.f, "pack-");
+    for (int check = 0; check < 2; check++) {
+        unsigned drops = 0;
 
-    order_removal(PER_LOG);
-    rig_keep_alive(&r, 60 * DFS_SECONDS);
-    assert_int_equal(fake_disk_count(&r.f, "pack-"), packs);
+        for (unsigned i = 0; i < BLOCKS; i++)
+            drops += audit(i * 7 % BLOCKS, DFS_OK);
+        assert_int_equal(drops, 3);
+    }
+    store(BLOCKS); /* the cache has this record from the write */
+    assert_int_equal(audit(BLOCKS, DFS_OK), 1);
+    rig_close(&r);
+}
+
+static void expect_healed(unsigned number, size_t offset)
+{
+    up(BLOCKS);
+    file_of(number)->bytes[offset] ^= 4;
+    (void)audit(number, DFS_OK);
+    assert_int_equal(data_damage_report(&r.data->store.packs.damage).damaged, 1);
+    restart();
+    assert_int_equal(unreadable(BLOCKS), 0);
+    assert_int_equal(data_damage_report(&r.data->store.packs.damage).damaged, 0);
+    rig_close(&r);
+}
+
+static void test_an_audit_has_damaged_files_rewritten(void **state)
+{
+    const uint32_t index = DATA_HEADER_BYTES + PER_LOG * data_record_bytes(LENGTH);
+    const size_t in_pack[] = {9, DATA_HEADER_BYTES + 9, index + 3 * DATA_ENTRY_BYTES, PACK_BYTES - 40, PACK_BYTES - 9};
+    const size_t in_log[] = {9, DATA_PAGE_BYTES + 9, LOG_BYTES - 40, LOG_BYTES - 9};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof in_pack / sizeof in_pack[0]; i++)
+        expect_healed(0, in_pack[i]);
+    for (size_t i = 0; i < sizeof in_log / sizeof in_log[0]; i++)
+        expect_healed(2 * PER_LOG, in_log[i]);
+}
+
+static void test_an_audit_fails_while_the_damage_stays(void **state)
+{
+    (void)state;
+    up(BLOCKS);
+    file_of(2 * PER_LOG)->bytes[DATA_PAGE_BYTES + 9] ^= 4;
+    fake_disk_fail(&r.f, DFS_DISK_CREATE, 0, 100000, DFS_IO);
+    (void)audit(2 * PER_LOG, DFS_BLOCK_CORRUPT);
     r.f.faults_count = 0;
-    enable(1000);
-    rig_keep_alive(&r, 60 * DFS_SECONDS);
-    assert_false(is_on_disk(0) || is_on_disk(PER_LOG));
-    assert_int_equal(unreadable(BLOCKS), 1u | 1u << PER_LOG);
+    rig_keep_alive(&r, 20 * DFS_SECONDS);
+    (void)audit(2 * PER_LOG, DFS_OK);
+    rig_close(&r);
+}
+
+static struct fake_file copies[16];
+static size_t copies_count;
+
+/* Copies the files of a store that has deleted the first blocks, and has those from BLOCKS to 2 * BLOCKS - 1 in packs
+ * and the next one in a log. They get the stamp of another server, or none. */
+static void copy_foreign_files(bool is_stamped)
+{
+    up(BLOCKS);
+    for (unsigned i = 0; i < 3; i++)
+        store(100 + i);
+    for (unsigned i = 0; i < BLOCKS; i++) {
+        if (i % PER_LOG < 2)
+            order_removal(i);
+    }
+    for (unsigned i = BLOCKS; i < 2 * BLOCKS + 1; i++)
+        store(i);
+    assert_memory_equal(file_of(2 * BLOCKS)->name, "log-", 4);
+    copies_count = 0;
+    for (const struct data_pack *pack = NULL; (pack = data_pack_next(&r.data->store.packs, pack)) != NULL;) {
+        const struct data_stamp stamp = {.node = r.nodes[1]};
+        struct fake_file *copy = &copies[copies_count++];
+
+        *copy = *fake_disk_file(&r.f, data_pack_name(pack->id, copy->name));
+        copy->bytes = memcpy(malloc(copy->count), copy->bytes, copy->count);
+        data_trailer_encode(&stamp, &pack->header, pack->id, copy->bytes + copy->count - DATA_TRAILER_BYTES);
+        if (is_stamped || data_pack_is_log(pack->id))
+            continue;
+        copy->count -= DATA_STAMP_BYTES;
+        data_header_encode(&pack->header, pack->id, copy->bytes + copy->count - DATA_HEADER_BYTES);
+    }
+    rig_close(&r);
+}
+
+/* As cp -n does. */
+static void put_copies(void)
+{
+    for (const struct fake_file *copy = copies; copy < copies + copies_count; copy++) {
+        if (fake_disk_file(&r.f, copy->name) == NULL)
+            fake_disk_put(&r.f, copy->name, copy->bytes, copy->count);
+        free(copy->bytes);
+    }
+}
+
+static void test_foreign_packs_only_add_blocks(void **state)
+{
+    (void)state;
+    for (int is_stamped = 0; is_stamped < 2; is_stamped++) {
+        copy_foreign_files(is_stamped);
+        up(BLOCKS);
+        put_copies();
+        for (int start = 0; start < 2; start++) {
+            restart();
+            assert_int_equal(unreadable(BLOCKS + PER_LOG), 0);
+            for (const struct data_pack *pack = NULL; (pack = data_pack_next(&r.data->store.packs, pack)) != NULL;)
+                assert_int_equal(pack->origin, DATA_ORIGIN_OWN);
+        }
+        rig_close(&r);
+    }
+}
+
+static void test_a_whole_foreign_store_is_imported_without_its_deleted_blocks(void **state)
+{
+    (void)state;
+    copy_foreign_files(true);
+    rig_init(&r);
+    r.config.bounds.log_bytes = LOG_BYTES;
+    r.config.inventory_page = 100;
+    put_copies();
+    rig_start(&r);
+    for (int start = 0; start < 2; start++) {
+        restart();
+        assert_int_equal(unreadable(2 * BLOCKS + 1), 3u | 3u << PER_LOG | 3u << 2 * PER_LOG);
+    }
+    rig_close(&r);
+}
+
+static void test_a_pack_without_headers_is_read_by_its_first_entry(void **state)
+{
+    (void)state;
+    up(BLOCKS);
+    file_of(0)->bytes[9] ^= 4;
+    file_of(0)->bytes[PACK_BYTES - 9] ^= 4;
+    restart();
+    restart();
+    assert_int_equal(unreadable(BLOCKS), 0);
     rig_close(&r);
 }
 
@@ -353,36 +643,33 @@ static void test_a_failed_unpacking_loses_nothing(void **state)
     }
 }
 
-/* The files of release 0.5. Do not write them again once it is released. */
-static void test_the_stored_format_opens(void **state)
+/* The files of release 0.5, with PER_LOG + 1 blocks and the deletion of the second one. */
+static void test_the_format_without_stamps_opens(void **state)
 {
     static const char *const names[] = {"pack-00000005", "log-2"};
-    static uint8_t bytes[2][LOG_BYTES];
-    const bool writes = getenv("DFS_GOLDEN_WRITE") != NULL;
-    size_t counts[2];
+    static uint8_t bytes[LOG_BYTES];
     char path[512];
 
     (void)state;
-    up(PER_LOG + 1);
-    order_removal(1);
+    up(0);
+    fake_disk_vanish(&r.f);
     for (size_t i = 0; i < 2; i++) {
-        const struct fake_file *made = fake_disk_file(&r.f, names[i]);
-
         (void)snprintf(path, sizeof path, DFS_TESTS_DIR "/golden/packs/%s", names[i]);
-        FILE *file = fopen(path, writes ? "w+b" : "rb");
+        FILE *file = fopen(path, "rb");
 
         assert_non_null(file);
-        if (writes)
-            assert_true(fwrite(made->bytes, made->count, 1, file) == 1 && fseek(file, 0, SEEK_SET) == 0);
-        counts[i] = fread(bytes[i], 1, sizeof bytes[i], file);
+        fake_disk_put(&r.f, names[i], bytes, fread(bytes, 1, sizeof bytes, file));
         assert_int_equal(fclose(file), 0);
     }
-    fake_disk_vanish(&r.f);
-    for (size_t i = 0; i < 2; i++)
-        fake_disk_put(&r.f, names[i], bytes[i], counts[i]);
     rig_restart(&r, true);
     rig_join(&r);
     assert_int_equal(unreadable(PER_LOG + 1), 1u << 1);
+    restart(); /* now the logs have stamps */
+    assert_int_equal(audit(0, DFS_OK), 1);
+    purge(2);
+    assert_false(is_on_disk(1) || is_on_disk(2));
+    assert_string_equal(file_of(0)->name, names[0]);
+    assert_int_equal(unreadable(PER_LOG + 1), 3u << 1);
     rig_close(&r);
 }
 
@@ -399,11 +686,23 @@ int main(void)
         cmocka_unit_test(test_a_failed_sync_is_final),
         cmocka_unit_test(test_a_full_disk_without_a_reserve_can_delete),
         cmocka_unit_test(test_deleted_bytes_are_erased),
+        cmocka_unit_test(test_erasing_writes_only_the_dead_record_and_only_once),
+        cmocka_unit_test(test_a_start_resumes_erasing),
+        cmocka_unit_test(test_a_block_whose_deletion_failed_is_erased_by_a_rewrite),
+        cmocka_unit_test(test_a_record_that_is_not_where_it_was_is_not_overwritten),
+        cmocka_unit_test(test_an_erased_pack_does_not_keep_deletions_forever),
+        cmocka_unit_test(test_dead_bytes_stay_until_space_is_short),
         cmocka_unit_test(test_a_rewrite_keeps_blocks_whose_entries_were_damaged_since_the_start),
         cmocka_unit_test(test_a_rewrite_waits_for_an_unreadable_pack),
-        cmocka_unit_test(test_no_pack_is_written_while_one_cannot_be_removed),
+        cmocka_unit_test(test_rewrites_slow_down_while_no_pack_can_be_removed),
+        cmocka_unit_test(test_a_check_of_all_blocks_drops_each_file_from_the_cache_once),
+        cmocka_unit_test(test_an_audit_has_damaged_files_rewritten),
+        cmocka_unit_test(test_an_audit_fails_while_the_damage_stays),
+        cmocka_unit_test(test_foreign_packs_only_add_blocks),
+        cmocka_unit_test(test_a_whole_foreign_store_is_imported_without_its_deleted_blocks),
+        cmocka_unit_test(test_a_pack_without_headers_is_read_by_its_first_entry),
         cmocka_unit_test(test_a_failed_unpacking_loses_nothing),
-        cmocka_unit_test(test_the_stored_format_opens),
+        cmocka_unit_test(test_the_format_without_stamps_opens),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,12 +4,15 @@
 #define SMALL_PART 8
 /* Even while space is short, a rewrite must free this part of what it copies. */
 #define GAIN_PART 64
+/* Obsolete deletions may take this part of the space of the blocks. */
+#define DELETIONS_PART 16
 
 struct survey {
     const struct data_packs *packs;
     uint32_t horizon;
     uint32_t unit_bytes;
     bool is_short;
+    bool has_old_deletions;
 };
 
 static struct data_pack *next_candidate(const struct survey *survey, struct data_pack *pack)
@@ -28,16 +31,33 @@ static uint32_t needed_bytes(const struct survey *survey, const struct data_pack
 
 static uint32_t dead_bytes(const struct survey *survey, const struct data_pack *pack)
 {
-    const uint32_t rewritten = needed_bytes(survey, pack) + 2 * DATA_HEADER_BYTES;
+    const uint32_t rewritten = needed_bytes(survey, pack) + DATA_HEADER_BYTES + DATA_TRAILER_BYTES;
 
     return pack->bytes > rewritten ? pack->bytes - rewritten : 0;
 }
 
+/* A pack with dead records keeps all later deletions alive, even after their own targets have gone. */
+static bool has_old_deletions(const struct survey *survey)
+{
+    uint64_t kept = 0;
+    uint64_t tolerated = survey->unit_bytes;
+
+    for (struct data_pack *pack = NULL; (pack = next_candidate(survey, pack)) != NULL;) {
+        kept += needed_bytes(survey, pack) - pack->block_bytes;
+        tolerated += (uint64_t)pack->dead_records * data_packed_bytes(0) + pack->block_bytes / DELETIONS_PART;
+    }
+    return kept > tolerated;
+}
+
 static bool is_due(const struct survey *survey, const struct data_pack *pack)
 {
-    return dfs_time_max(pack->erase_at, survey->packs->erase_from) <= survey->packs->server->now ||
-           dead_bytes(survey, pack) >= (survey->is_short ? (needed_bytes(survey, pack) + GAIN_PART - 1) / GAIN_PART
-                                                         : needed_bytes(survey, pack));
+    const uint32_t needed = needed_bytes(survey, pack);
+    const bool is_erased_now =
+        pack->needs_rewrite && dfs_time_max(pack->erase_at, survey->packs->erase_from) <= survey->packs->server->now;
+    const bool holds_deletions = survey->has_old_deletions && pack->first_death == survey->horizon;
+
+    return is_erased_now || holds_deletions ||
+           dead_bytes(survey, pack) >= (survey->is_short ? (needed + GAIN_PART - 1) / GAIN_PART : needed);
 }
 
 static bool is_small(const struct survey *survey, const struct data_pack *pack)
@@ -52,6 +72,8 @@ static struct data_pack *find_first(const struct survey *survey)
     uint32_t small_count = 0;
 
     for (struct data_pack *pack = NULL; (pack = next_candidate(survey, pack)) != NULL;) {
+        if (pack->is_damaged) /* a deep check may be waiting for it */
+            return pack;
         if (is_small(survey, pack) && ++small_count == SMALL_PART)
             small = pack;
         if (is_due(survey, pack) && (emptiest == NULL || (uint64_t)needed_bytes(survey, pack) * emptiest->bytes <
@@ -61,21 +83,22 @@ static struct data_pack *find_first(const struct survey *survey)
     return emptiest != NULL ? emptiest : small;
 }
 
-/* The cost of a rewrite falls with the share of dead bytes, so they may take half of the space that blocks leave. */
+/* The cost of a rewrite falls with the share of dead bytes, so they may take 60% of the space that blocks leave. */
 static bool is_space_short(const struct data_packs *packs, uint64_t dead)
 {
-    return dead > data_room_usable(packs->room);
+    return 2 * dead > 3 * data_room_usable(packs->room);
 }
 
 uint32_t data_packs_choose(const struct data_packs *packs, struct data_pack **ret_sources, uint32_t most)
 {
-    struct survey survey = {packs, data_packs_horizon(packs, NULL), data_packs_unit(packs), false};
+    struct survey survey = {packs, data_packs_horizon(packs, NULL), data_packs_unit(packs), false, false};
     uint64_t dead = 0;
     uint32_t count = 1;
 
     for (struct data_pack *pack = NULL; (pack = next_candidate(&survey, pack)) != NULL;)
         dead += dead_bytes(&survey, pack);
     survey.is_short = is_space_short(packs, dead);
+    survey.has_old_deletions = has_old_deletions(&survey);
     ret_sources[0] = find_first(&survey);
     if (ret_sources[0] == NULL)
         return 0;
@@ -91,4 +114,20 @@ uint32_t data_packs_choose(const struct data_packs *packs, struct data_pack **re
         ret_sources[count++] = pack;
     }
     return count;
+}
+
+struct data_pack *data_packs_choose_erasure(const struct data_packs *packs)
+{
+    const struct survey survey = {.packs = packs};
+    struct data_pack *latest = NULL;
+
+    if (packs->erase_from > packs->server->now)
+        return NULL;
+    for (struct data_pack *pack = NULL; (pack = next_candidate(&survey, pack)) != NULL;) {
+        const bool is_wanted = !pack->needs_rewrite && pack->erase_at <= packs->server->now;
+
+        if (is_wanted && (latest == NULL || pack->died_at > latest->died_at))
+            latest = pack;
+    }
+    return latest;
 }

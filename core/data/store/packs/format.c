@@ -8,8 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MAGIC 0x44465350u      /* "DFSP" */
-#define NUMBER_MAX 0xf0000000u /* 30 PB of logs and packs */
+#define MAGIC 0x44465350u       /* "DFSP" */
+#define STAMP_MAGIC 0x44465353u /* "DFSS" */
+#define NUMBER_MAX 0xf0000000u  /* 30 PB of logs and packs */
 
 enum { FLAG_DELETION = 1, FLAG_ENDS_GROUP = 2 };
 
@@ -61,6 +62,29 @@ bool data_header_decode(const uint8_t bytes[DATA_HEADER_BYTES], uint32_t id, str
         header.index_offset + (uint64_t)header.entries * DATA_ENTRY_BYTES > DATA_PACK_BYTES_MAX)
         return false;
     *ret_header = header;
+    return true;
+}
+
+void data_trailer_encode(const struct data_stamp *stamp, const struct data_header *header, uint32_t id,
+                         uint8_t ret_bytes[DATA_TRAILER_BYTES])
+{
+    struct dfs_wr w = dfs_wr_make(ret_bytes, DATA_STAMP_BYTES);
+
+    dfs_wr_be(&w, STAMP_MAGIC, 4);
+    dfs_wr_bytes(&w, stamp->node.bytes, DFS_ID_BYTES);
+    dfs_wr_be(&w, stamp->last_unstamped, 4);
+    dfs_wr_be(&w, dfs_crc32c((uint32_t)header->salt, ret_bytes, dfs_wr_count(&w)), 4);
+    DFS_ASSERT(!w.bad && w.at == w.end);
+    data_header_encode(header, id, ret_bytes + DATA_STAMP_BYTES);
+}
+
+bool data_stamp_decode(const uint8_t bytes[DATA_STAMP_BYTES], uint64_t salt, struct data_stamp *ret_stamp)
+{
+    if (dfs_load_be32(bytes) != STAMP_MAGIC ||
+        dfs_load_be32(bytes + DATA_STAMP_BYTES - 4) != dfs_crc32c((uint32_t)salt, bytes, DATA_STAMP_BYTES - 4))
+        return false;
+    memcpy(ret_stamp->node.bytes, bytes + 4, DFS_ID_BYTES);
+    ret_stamp->last_unstamped = dfs_load_be32(bytes + 4 + DFS_ID_BYTES);
     return true;
 }
 
@@ -116,6 +140,11 @@ bool data_entry_find(const uint8_t *bytes, uint32_t count, uint32_t offset, uint
             return true;
     }
     return false;
+}
+
+bool data_are_zeros(const uint8_t *bytes, size_t count)
+{
+    return count == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, count - 1) == 0);
 }
 
 bool data_record_verifies(const struct data_entry *entry, const uint8_t *record)

@@ -1,13 +1,16 @@
 /*
  * format.h - the bytes of logs and packs. Pure; numbers are big endian.
  *
- *     log      header, padded to a page | groups of records, each padded to pages | ... | a page ending in the header
- *     pack     header | records | index: the entry of each record again | header
+ *     log      header, padded to a page | groups of records, each padded to pages | ... | a page ending in the trailer
+ *     pack     header | records | index: the entry of each record again | trailer
  *     header   "DFSP" | u32 number | u64 salt | u32 covers | u32 index offset | u32 entries | u32 crc32c
+ *     trailer  stamp | header
+ *     stamp    "DFSS" | node ID | u32 last unstamped pack | u32 crc32c
  *     record   entry | for a block, the bytes of its block file (block_file.h)
  *     entry    u64 salt | block | u32 offset of the record | u32 length, or pass | u8 flags | u32 crc32c
  *
  * The salt is random for each pack and each pass of a log, so neither old records nor users' bytes parse as entries.
+ * The stamp names the store. Release 0.5 writes none, and ignores it. An erased record has zeros after its entry.
  */
 #ifndef DFS_CORE_DATA_STORE_PACKS_FORMAT_H
 #define DFS_CORE_DATA_STORE_PACKS_FORMAT_H
@@ -16,6 +19,8 @@
 
 #define DATA_PAGE_BYTES 4096u
 #define DATA_HEADER_BYTES 32u
+#define DATA_STAMP_BYTES 28u
+#define DATA_TRAILER_BYTES (DATA_STAMP_BYTES + DATA_HEADER_BYTES)
 #define DATA_ENTRY_BYTES 45u
 #define DATA_PACK_BYTES_MAX (1u << 30) /* a larger file is not a pack, so offsets cannot overflow */
 #define DATA_RESERVE_NAME "pack-reserve"
@@ -34,6 +39,11 @@ struct data_header {
     uint32_t covers;       /* pack: this pass and all earlier ones have been copied to packs */
     uint32_t index_offset; /* pack */
     uint32_t entries;      /* pack */
+};
+
+struct data_stamp {
+    struct dfs_id node;
+    uint32_t last_unstamped; /* the store has no later pack without a stamp */
 };
 
 struct data_entry {
@@ -69,12 +79,19 @@ uint32_t data_pack_id(const char *name);
 void data_header_encode(const struct data_header *header, uint32_t id, uint8_t ret_bytes[DATA_HEADER_BYTES]);
 bool data_header_decode(const uint8_t bytes[DATA_HEADER_BYTES], uint32_t id, struct data_header *ret_header);
 
+void data_trailer_encode(const struct data_stamp *stamp, const struct data_header *header, uint32_t id,
+                         uint8_t ret_bytes[DATA_TRAILER_BYTES]);
+/* The checksum includes the salt, so the stamp of another file or pass is invalid. */
+bool data_stamp_decode(const uint8_t bytes[DATA_STAMP_BYTES], uint64_t salt, struct data_stamp *ret_stamp);
+
 void data_entry_encode(const struct data_entry *entry, uint64_t salt, uint8_t ret_bytes[DATA_ENTRY_BYTES]);
 bool data_entry_decode(const uint8_t bytes[DATA_ENTRY_BYTES], uint64_t salt, struct data_entry *ret_entry);
 
 /* Finds the first entry in `count` bytes, which are at `offset` of their file, that names its own offset. */
 bool data_entry_find(const uint8_t *bytes, uint32_t count, uint32_t offset, uint64_t salt,
                      struct data_entry *ret_entry);
+
+bool data_are_zeros(const uint8_t *bytes, size_t count);
 
 /* Whether the block behind the entry of this record matches its checksums. */
 bool data_record_verifies(const struct data_entry *entry, const uint8_t *record);

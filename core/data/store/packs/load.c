@@ -4,21 +4,19 @@
 #include "core/base/minmax.h"
 #include "core/env/marks.h"
 
-#include <stdio.h>
-
 /* The age of deleted bytes is not stored, and a server may be restarted daily. */
 #define ERASE_NS (3600 * DFS_SECONDS)
+
+struct data_import {
+    struct data_pack *pack;
+    struct data_entry entry;
+};
 
 static void load_next(struct data_load *load);
 
 static void report(const struct data_load *load, enum dfs_status status, const char *problem)
 {
-    char name[DFS_FILE_NAME_BYTES_MAX];
-    char words[DFS_WORDS_BYTES_MAX];
-
-    (void)snprintf(words, sizeof words, "the file \"%.20s\" in the data directory %s",
-                   data_pack_name(load->pack->id, name), problem);
-    dfs_trace_note(&load->index->server->env, status, words);
+    data_damage_log(&load->index->packs->damage, load->pack->id, status, problem);
 }
 
 void data_load_stop(struct data_load *load)
@@ -26,14 +24,24 @@ void data_load_stop(struct data_load *load)
     data_io_forget(&load->ios);
     data_window_close(&load->scan.window);
     dfs_free(load->files);
+    dfs_free(load->imports);
     load->files = NULL;
-    load->files_count = 0;
+    load->imports = NULL;
+    load->files_count = load->imports_count = 0;
 }
 
 static void finish(struct data_load *load, enum dfs_status status)
 {
     data_load_stop(load);
     load->done(load->owner, status);
+}
+
+static void list_block(struct data_load *load, const struct data_pack *pack, const struct data_entry *entry,
+                       bool is_unverified)
+{
+    if (entry->length_bytes > 0)
+        data_block_listed(load->index, &entry->block, data_record_bytes(entry->length_bytes) - DATA_ENTRY_BYTES,
+                          is_unverified, (struct data_place){pack->id, entry->offset});
 }
 
 static void apply(struct data_load *load, const struct data_pack *pack, const struct data_entry *entry)
@@ -45,21 +53,43 @@ static void apply(struct data_load *load, const struct data_pack *pack, const st
         load->files[load->files_count++] = *block;
     }
     load->index->packs->pass = entry->pass;
-    if (block != NULL)
+    if (block != NULL) {
+        block->is_overridden = !data_pack_is_log(pack->id) || !pack->is_suspect;
         data_block_unlist(load->index, block);
-    if (entry->length_bytes > 0)
-        data_block_listed(load->index, &entry->block, data_record_bytes(entry->length_bytes) - DATA_ENTRY_BYTES,
-                          pack->is_suspect, (struct data_place){pack->id, entry->offset});
+    }
+    list_block(load, pack, entry, pack->is_suspect);
+}
+
+/* The block is verified, because the other store may have erased it. */
+static void import(struct data_load *load, const struct data_pack *pack, const struct data_entry *entry)
+{
+    struct data_block *block = data_block_find(load->index, &entry->block);
+    const struct data_pack *holder = block != NULL ? data_pack_find(load->index->packs, block->place.pack) : NULL;
+    const bool is_same_store =
+        holder != NULL && holder->origin == DATA_ORIGIN_FOREIGN && dfs_id_equal(&holder->stamp.node, &pack->stamp.node);
+
+    if (is_same_store)
+        data_block_unlist(load->index, block);
+    if (is_same_store || block == NULL)
+        list_block(load, pack, entry, true);
 }
 
 static void apply_log(struct data_load *load, struct data_pack *log)
 {
+    const bool is_foreign = log->origin == DATA_ORIGIN_FOREIGN;
+
     if (log->bytes == 0)
         data_pack_drop(load->index->packs, log);
-    else if (log->entries_count == 0 || log->header.number <= load->index->packs->covered)
+    else if (log->entries_count == 0 || (!is_foreign && log->header.number <= load->index->packs->covered))
         data_pack_spend(log);
-    for (uint32_t i = 0; i < log->entries_count; i++)
+    for (uint32_t i = 0; i < log->entries_count && !is_foreign; i++)
         apply(load, log, &log->entries[i]);
+}
+
+static void import_log(struct data_load *load, const struct data_pack *log)
+{
+    for (uint32_t i = 0; i < log->entries_count && log->origin == DATA_ORIGIN_FOREIGN; i++)
+        import(load, log, &log->entries[i]);
 }
 
 static void settle_file(struct data_index *index, const struct data_block *file)
@@ -89,6 +119,10 @@ static void on_all_read(struct data_load *load)
     packs->pass = 0;
     for (size_t i = 0; i < load->files_count; i++)
         settle_file(load->index, &load->files[i]);
+    for (size_t i = 0; i < load->imports_count; i++)
+        import(load, load->imports[i].pack, &load->imports[i].entry);
+    import_log(load, &packs->logs[is_second_older]);
+    import_log(load, &packs->logs[!is_second_older]);
     for (struct data_pack *pack = NULL; (pack = data_pack_next(packs, pack)) != NULL;) {
         if (data_pack_is_log(pack->id) || pack->erase_at != DFS_NEVER)
             data_pack_erase_by(packs, pack, dfs_time_add(packs->server->now, ERASE_NS));
@@ -96,11 +130,77 @@ static void on_all_read(struct data_load *load)
     finish(load, DFS_OK);
 }
 
+/* Release 0.5 resets the logs when it starts. So while they have stamps, it has not written a pack here. */
+static void judge_origin(const struct data_packs *packs, struct data_pack *pack)
+{
+    bool is_later = false;
+
+    if (pack->origin != DATA_ORIGIN_UNSTAMPED || data_pack_is_log(pack->id))
+        return;
+    for (const struct data_pack *log = packs->logs; log < packs->logs + DATA_LOGS; log++) {
+        const bool is_stamped = log->origin == DATA_ORIGIN_OWN;
+
+        if (log->origin == DATA_ORIGIN_UNSTAMPED || (is_stamped && pack->id <= log->stamp.last_unstamped))
+            return;
+        is_later |= is_stamped;
+    }
+    if (is_later)
+        pack->origin = DATA_ORIGIN_FOREIGN;
+}
+
 static void on_entry(struct data_scan *scan, const struct data_entry *entry)
 {
-    data_pack_note(scan->pack, entry);
-    if (!data_pack_is_log(scan->pack->id))
-        apply(dfs_container_of(scan, struct data_load, scan), scan->pack, entry);
+    struct data_load *load = dfs_container_of(scan, struct data_load, scan);
+    struct data_pack *pack = scan->pack;
+
+    judge_origin(load->index->packs, pack);
+    if (data_pack_is_log(pack->id)) {
+        data_pack_note(pack, entry);
+    } else if (pack->origin == DATA_ORIGIN_FOREIGN) {
+        load->imports = dfs_grow_array(load->imports, load->imports_count, sizeof *load->imports);
+        load->imports[load->imports_count++] = (struct data_import){pack, *entry};
+    } else {
+        data_pack_note(pack, entry);
+        apply(load, pack, entry);
+    }
+}
+
+static void skip_pack(struct data_load *load, enum dfs_status status)
+{
+    struct data_damage *damage = &load->index->packs->damage;
+
+    load->skipped++;
+    if (status == DFS_BLOCK_CORRUPT) {
+        report(load, status,
+               "has no valid header, so its blocks will be re-replicated; it will be removed once repair has finished. "
+               "Check the disk");
+        data_damage_add_corrupt(damage, load->pack->id);
+        return;
+    }
+    report(load, status,
+           "is unreadable, so its blocks will be re-replicated; check its permissions and the disk and restart this "
+           "server, or delete the file once repair has finished");
+    damage->unreadable++;
+}
+
+static void keep_file(struct data_load *load)
+{
+    struct data_packs *packs = load->index->packs;
+    struct data_pack *pack = load->pack;
+
+    if (load->scan.is_damaged) {
+        DFS_MARK(&packs->server->env, PACK_DAMAGED_AT_START);
+        report(load, DFS_BLOCK_CORRUPT, "is damaged or incomplete; its intact blocks are kept");
+        data_damage_count(&packs->damage);
+    } else if (pack->origin == DATA_ORIGIN_FOREIGN) {
+        report(load, DFS_WRONG_CLUSTER, "comes from another data server; the blocks that this one lacks are imported");
+    }
+    if (load->scan.is_damaged || pack->origin == DATA_ORIGIN_FOREIGN)
+        data_pack_replace(packs, pack);
+    packs->number = (uint32_t)dfs_max(packs->number, pack->header.number);
+    /* A log that was copied already is just copied again, whereas a foreign claim would discard its blocks. */
+    if (pack->origin == DATA_ORIGIN_OWN)
+        packs->covered = (uint32_t)dfs_max(packs->covered, pack->header.covers);
 }
 
 static void on_scanned(struct data_scan *scan, enum dfs_status status)
@@ -108,28 +208,24 @@ static void on_scanned(struct data_scan *scan, enum dfs_status status)
     struct data_load *load = dfs_container_of(scan, struct data_load, scan);
     struct data_packs *packs = load->index->packs;
     struct data_pack *pack = load->pack;
-    const bool is_skipped = !data_pack_is_log(pack->id) && (status == DFS_IO || status == DFS_BLOCK_CORRUPT);
+    const bool is_log = data_pack_is_log(pack->id);
+    const bool is_skipped = !is_log && (status == DFS_IO || status == DFS_BLOCK_CORRUPT);
 
     if (is_skipped) {
-        report(load, status,
-               "is unreadable, so its blocks will be re-replicated; fix its permissions and restart "
-               "this server, or delete the file once repair has finished");
-    } else if (status != DFS_OK && status != DFS_BLOCK_CORRUPT) { /* a log that was being created has no header */
+        skip_pack(load, status);
+    } else if (status == DFS_OK || status == DFS_BLOCK_CORRUPT) { /* a log that was being created has no header */
+        keep_file(load);
+    } else {
         report(load, status,
                "cannot be read; check the disk and the permissions. If you delete the file, its blocks "
                "are re-replicated");
         finish(load, status);
         return;
-    } else if (scan->is_damaged) {
-        DFS_MARK(&packs->server->env, PACK_DAMAGED_AT_START);
-        report(load, DFS_BLOCK_CORRUPT, "has damaged or incomplete records; its other blocks are kept");
-        data_pack_erase_by(packs, pack, packs->server->now);
     }
+    if (!is_log && (pack->origin == DATA_ORIGIN_UNSTAMPED || pack->origin == DATA_ORIGIN_UNKNOWN))
+        packs->last_unstamped = pack->id;
     pack->is_reusable &= status == DFS_OK;
-    packs->number = (uint32_t)dfs_max(packs->number, pack->header.number);
-    packs->covered = (uint32_t)dfs_max(packs->covered, pack->header.covers);
     load->pack = data_pack_next(packs, pack);
-    load->skipped += is_skipped;
     if (is_skipped)
         data_pack_drop(packs, pack);
     load_next(load);

@@ -3,6 +3,8 @@
  *
  * The last entry of a block decides: packs come in the order of their numbers, then logs in that of their passes.
  * A packed block also overrides a file of its name, which an interrupted deletion or unpacking has left.
+ *
+ * Files of another store only add blocks that this one lacks. Their deletions apply only to that store's records.
  */
 #ifndef DFS_CORE_DATA_STORE_PACKS_LOAD_H
 #define DFS_CORE_DATA_STORE_PACKS_LOAD_H
@@ -19,7 +21,9 @@ struct data_load {
     struct data_pack *pack;
     struct data_block *files; /* copies of the blocks that records have displaced from the index */
     size_t files_count;
-    uint32_t skipped; /* packs without a readable header, which are left alone */
+    struct data_import *imports; /* the entries of foreign packs */
+    size_t imports_count;
+    uint32_t skipped; /* packs that are unreadable or corrupt */
 };
 
 void data_load_init(struct data_load *load, struct data_index *index, struct data_marker *marker);

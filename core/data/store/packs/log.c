@@ -112,6 +112,7 @@ static void write_group(struct data_log *log, struct data_pack *pack, uint32_t b
     }
     memset(op.buf->bytes + bytes, 0, op.length - bytes);
     pack->end = data_page_end(pack->end);
+    pack->zeros_from = (uint32_t)dfs_max(pack->zeros_from, pack->end);
     log->target = pack;
     data_io_submit(server, &log->ios, op.sync_follows ? on_written : on_group_done, log, 0, op);
     dfs_buf_unref(op.buf);
@@ -155,6 +156,7 @@ static void on_header(const struct data_io *io, const struct dfs_disk_done *done
             &log->packs->server->env, DFS_BLOCK_CORRUPT,
             "a file \"log-N\" in the data directory was truncated or overwritten, and is replaced; these files "
             "contain blocks, so never rotate or delete them");
+        data_damage_count(&log->packs->damage);
         pack->is_reusable = false;
     }
     if (!pack->is_reusable || pack->erase_at <= log->packs->server->now)

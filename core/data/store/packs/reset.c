@@ -40,6 +40,9 @@ static void finish(struct data_reset *reset, enum dfs_status status)
     if (status == DFS_OK) {
         log->state = DATA_PACK_OPEN;
         log->header = reset->header;
+        log->origin = DATA_ORIGIN_OWN;
+        log->stamp = data_packs_stamp(reset->packs);
+        log->zeros_from = reset->erases ? DATA_PAGE_BYTES : log->zeros_from;
         log->check_at = 0;
         log->end = DATA_PAGE_BYTES;
         log->first_death = DATA_PASS_NONE;
@@ -49,12 +52,20 @@ static void finish(struct data_reset *reset, enum dfs_status status)
     reset->done(reset, status);
 }
 
+static uint32_t zeros_needed(const struct data_reset *reset)
+{
+    const struct data_pack *log = reset->log;
+    const uint32_t end = (uint32_t)dfs_min(log->zeros_from + DATA_PAGE_BYTES, log->bytes);
+
+    return reset->erases && reset->zeroed + DATA_PAGE_BYTES < end ? end - DATA_PAGE_BYTES - reset->zeroed : 0;
+}
+
 static void on_step(const struct data_io *io, const struct dfs_disk_done *done)
 {
     struct data_reset *reset = io->owner;
     struct data_pack *log = reset->log;
     const enum step step = (enum step)io->tag;
-    const bool needs_zeros = reset->zeroed + DATA_PAGE_BYTES < log->bytes;
+    const bool needs_zeros = zeros_needed(reset) > 0;
 
     if (step == STEP_REMOVE && (done->status == DFS_OK || done->status == DFS_NOT_FOUND)) {
         data_pack_drop(reset->packs, log);
@@ -79,6 +90,7 @@ static void write_zeros(const struct data_reset *reset, struct dfs_disk_op *op, 
 static void run_step(struct data_reset *reset, enum step step)
 {
     const struct data_pack *log = reset->log;
+    const struct data_stamp stamp = data_packs_stamp(reset->packs);
     char name[DFS_FILE_NAME_BYTES_MAX];
     struct dfs_disk_op op = {.verb = DFS_DISK_CREATE, .name = data_pack_name(log->id, name)};
 
@@ -102,14 +114,13 @@ static void run_step(struct data_reset *reset, enum step step)
         break;
     case STEP_LAST_HEADER:
         write_zeros(reset, &op, log->bytes - DATA_PAGE_BYTES, DATA_PAGE_BYTES);
-        data_header_encode(&reset->header, log->id, op.buf->bytes + DATA_PAGE_BYTES - DATA_HEADER_BYTES);
+        data_trailer_encode(&stamp, &reset->header, log->id, op.buf->bytes + DATA_PAGE_BYTES - DATA_TRAILER_BYTES);
         break;
     case STEP_SYNC:
         op.verb = DFS_DISK_SYNC;
         break;
     case STEP_ZEROS:
-        write_zeros(reset, &op, reset->zeroed,
-                    dfs_min((uint64_t)ZEROS_BYTES, log->bytes - DATA_PAGE_BYTES - reset->zeroed));
+        write_zeros(reset, &op, reset->zeroed, dfs_min((uint64_t)ZEROS_BYTES, zeros_needed(reset)));
         reset->zeroed += (uint32_t)op.length;
         break;
     }
@@ -132,11 +143,10 @@ void data_reset_begin(struct data_reset *reset, struct data_pack *log)
     DFS_ASSERT(reset->log == NULL && log->state == DATA_PACK_SPENT);
     reset->log = log;
     reset->header = data_packs_new_header(reset->packs);
-    reset->zeroed = log->bytes;
-    if (!is_reused || log->erase_at <= reset->packs->server->now) {
-        reset->zeroed = DATA_PAGE_BYTES;
+    reset->zeroed = DATA_PAGE_BYTES;
+    reset->erases = !is_reused || log->erase_at <= reset->packs->server->now;
+    if (reset->erases)
         log->erase_at = DFS_NEVER;
-    }
     if (!is_reused) {
         data_marker_convert(reset->marker, DATA_MARKER_PACKS, &reset->ios, on_marked, reset);
         return;

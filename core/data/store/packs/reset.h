@@ -2,7 +2,7 @@
  * reset.h - begins a new pass of a spent log.
  *
  * A new salt in the headers invalidates all old records at once. A new file is filled with zeros, so that later syncs
- * need not update the file system's metadata. The same erases deleted bytes from an old one.
+ * need not update the file system's metadata. The same erases deleted bytes from the used part of an old one.
  */
 #ifndef DFS_CORE_DATA_STORE_PACKS_RESET_H
 #define DFS_CORE_DATA_STORE_PACKS_RESET_H
@@ -16,7 +16,8 @@ struct data_reset {
     void (*done)(struct data_reset *reset, enum dfs_status status);
     struct data_pack *log; /* NULL: idle */
     struct data_header header;
-    uint32_t zeroed; /* the file needs zeros from here on */
+    bool erases;
+    uint32_t zeroed; /* then the file needs zeros from here on */
     struct dfs_list ios;
 };
 

@@ -57,7 +57,7 @@ static struct data_block *block_of(const struct data_rewrite *rewrite, const str
 
 static uint32_t pack_bytes(const struct data_header *header)
 {
-    return header->index_offset + header->entries * DATA_ENTRY_BYTES + DATA_HEADER_BYTES;
+    return header->index_offset + header->entries * DATA_ENTRY_BYTES + DATA_TRAILER_BYTES;
 }
 
 /* Publishing ------------------------------------------------------------------------------------------------------- */
@@ -66,6 +66,8 @@ static void adopt(struct data_rewrite *rewrite, struct data_pack *pack)
 {
     DFS_MARK(&rewrite->index->server->env, PACK_PUBLISHED);
     pack->header = rewrite->header;
+    pack->origin = DATA_ORIGIN_OWN;
+    pack->stamp = data_packs_stamp(rewrite->index->packs);
     for (const struct data_move *move = rewrite->moves; move < rewrite->moves + rewrite->moves_count; move++) {
         const struct data_pack *source = data_pack_get(rewrite->index->packs, move->from.pack);
         struct data_block *block = block_of(rewrite, move);
@@ -76,7 +78,9 @@ static void adopt(struct data_rewrite *rewrite, struct data_pack *pack)
         } else if (move->entry.length_bytes > 0) { /* it died during the rewrite */
             DFS_MARK(&rewrite->index->server->env, PACK_DELETED_DURING_REWRITE);
             pack->first_death = source->first_death < pack->first_death ? source->first_death : pack->first_death;
-            data_pack_note_death(rewrite->index->packs, pack);
+            data_pack_note_death(rewrite->index->packs, pack,
+                                 (struct data_death){move->entry.offset, move->entry.length_bytes},
+                                 !source->needs_rewrite);
         }
     }
 }
@@ -151,7 +155,7 @@ static void copy_next(struct data_rewrite *rewrite)
             &rewrite->moves[rewrite->parts < moves ? rewrite->parts : rewrite->parts - moves];
         const uint32_t count = data_record_bytes(rewrite->parts < moves ? move->entry.length_bytes : 0);
 
-        if (out->count + count + DATA_HEADER_BYTES > out->capacity)
+        if (out->count + count + DATA_TRAILER_BYTES > out->capacity)
             break;
         if (count > DATA_ENTRY_BYTES && !copy_block(rewrite, move, out->bytes + out->count))
             return;
@@ -159,8 +163,10 @@ static void copy_next(struct data_rewrite *rewrite)
         out->count += count;
     }
     if (rewrite->parts == 2 * moves) {
-        data_header_encode(&rewrite->header, rewrite->header.number, out->bytes + out->count);
-        out->count += DATA_HEADER_BYTES;
+        const struct data_stamp stamp = data_packs_stamp(rewrite->index->packs);
+
+        data_trailer_encode(&stamp, &rewrite->header, rewrite->header.number, out->bytes + out->count);
+        out->count += DATA_TRAILER_BYTES;
     }
     submit(rewrite, (struct dfs_disk_op){
                         .verb = DFS_DISK_WRITE, .buf = out, .offset = rewrite->written_bytes, .length = out->count});
@@ -207,10 +213,12 @@ static void create(struct data_rewrite *rewrite)
 {
     struct data_packs *packs = rewrite->index->packs;
     struct data_header *header = &rewrite->header;
+    const struct data_pack *first = rewrite->sources[0];
+    const bool is_own_log = data_pack_is_log(first->id) && first->origin != DATA_ORIGIN_FOREIGN;
     char name[DFS_FILE_NAME_BYTES_MAX];
 
     *header = data_packs_new_header(packs);
-    header->covers = data_pack_is_log(rewrite->sources[0]->id) ? rewrite->sources[0]->header.number : packs->covered;
+    header->covers = is_own_log ? first->header.number : packs->covered;
     header->entries = rewrite->moves_count;
     header->index_offset = DATA_HEADER_BYTES;
     for (uint32_t i = 0; i < rewrite->moves_count; i++) {
@@ -238,14 +246,22 @@ static void plan(struct data_rewrite *rewrite, struct data_move move)
     rewrite->moves[rewrite->moves_count++] = move;
 }
 
+/* A deletion must not overtake a new record of its block in a pack. One in a log comes later anyway, and might be
+ * lost in a crash, which must not bring back the erased one. */
+static bool is_deletion_needed(const struct data_rewrite *rewrite, const struct data_entry *entry)
+{
+    const struct data_block *block = data_block_find(rewrite->index, &entry->block);
+    const bool is_packed = block != NULL && block->place.pack != 0 && !data_pack_is_log(block->place.pack);
+
+    return rewrite->scan.pack->origin != DATA_ORIGIN_FOREIGN && entry->pass >= rewrite->horizon && !is_packed;
+}
+
 static void on_entry(struct data_scan *scan, const struct data_entry *entry)
 {
     struct data_rewrite *rewrite = dfs_container_of(scan, struct data_rewrite, scan);
     const struct data_move move = {*entry, {scan->pack->id, entry->offset}};
-    const struct data_block *block = data_block_find(rewrite->index, &entry->block);
-    const bool is_packed = block != NULL && block->place.pack != 0; /* a deletion must not overtake its new record */
 
-    if (entry->length_bytes > 0 ? block_of(rewrite, &move) != NULL : entry->pass >= rewrite->horizon && !is_packed)
+    if (entry->length_bytes > 0 ? block_of(rewrite, &move) != NULL : is_deletion_needed(rewrite, entry))
         plan(rewrite, move);
 }
 

@@ -1,5 +1,6 @@
 #include "core/data/store/packs/scan.h"
 
+#include "core/base/cursor.h"
 #include "core/base/minmax.h"
 
 /* Each step returns false if the scan waits for the disk, or has ended. */
@@ -29,13 +30,65 @@ static bool begin_entries(struct data_scan *scan, const struct data_header *head
     return true;
 }
 
-/* The one at the end comes first, because it is next to the index. */
+/* Sets the origin and the stamp. false: the stamp is damaged. */
+static bool read_stamp(struct data_scan *scan, const struct data_header *header, const uint8_t *bytes)
+{
+    struct data_pack *pack = scan->pack;
+    const uint32_t unstamped_bytes = header->index_offset + header->entries * DATA_ENTRY_BYTES + DATA_HEADER_BYTES;
+
+    if (data_pack_is_log(pack->id) ? data_are_zeros(bytes, DATA_STAMP_BYTES) : pack->bytes == unstamped_bytes)
+        pack->origin = DATA_ORIGIN_UNSTAMPED;
+    else if (!data_stamp_decode(bytes, header->salt, &pack->stamp))
+        return false;
+    else if (dfs_id_equal(&pack->stamp.node, &scan->window.marker->server->config.node))
+        pack->origin = DATA_ORIGIN_OWN;
+    else
+        pack->origin = DATA_ORIGIN_FOREIGN;
+    return true;
+}
+
+/* It comes first, because it is next to the index. */
+static bool read_trailer(struct data_scan *scan)
+{
+    const struct data_pack *pack = scan->pack;
+    const uint8_t *bytes = data_window_get(&scan->window, pack->bytes - DATA_TRAILER_BYTES, DATA_TRAILER_BYTES);
+    struct data_header header = pack->header;
+
+    if (bytes == NULL)
+        return false;
+    scan->is_readable |= !scan->window.is_unreadable;
+    const bool is_known = header.number != 0;
+    const bool has_header =
+        is_known ? scan->is_readable : data_header_decode(bytes + DATA_STAMP_BYTES, pack->id, &header);
+
+    if (has_header && (is_known || read_stamp(scan, &header, bytes)))
+        return begin_entries(scan, &header);
+    if (data_window_retry(&scan->window))
+        return false;
+    scan->is_damaged = !data_pack_is_log(pack->id); /* a crash may tear that of a log */
+    scan->phase = DATA_SCAN_HEADER;
+    return !has_header || begin_entries(scan, &header);
+}
+
+/* No user's bytes are ever where the first entry is, so its salt can be trusted. The pack may have been renamed. */
+static bool salvage(struct data_scan *scan, const uint8_t *first)
+{
+    struct data_pack *pack = scan->pack;
+    const struct data_header header = {.number = pack->id, .salt = dfs_load_be64(first), .index_offset = pack->bytes};
+    struct data_entry entry;
+
+    if (data_pack_is_log(pack->id) || !data_entry_decode(first, header.salt, &entry))
+        return finish(scan, scan->is_readable ? DFS_BLOCK_CORRUPT : DFS_IO);
+    pack->origin = DATA_ORIGIN_FOREIGN;
+    (void)begin_entries(scan, &header);
+    scan->phase = DATA_SCAN_RECORDS;
+    return true;
+}
+
 static bool read_header(struct data_scan *scan)
 {
     const struct data_pack *pack = scan->pack;
-    const bool is_first = scan->phase == DATA_SCAN_HEADER && pack->bytes > DATA_HEADER_BYTES;
-    const uint8_t *bytes =
-        data_window_get(&scan->window, is_first ? pack->bytes - DATA_HEADER_BYTES : 0, DATA_HEADER_BYTES);
+    const uint8_t *bytes = data_window_get(&scan->window, 0, DATA_HEADER_BYTES + DATA_ENTRY_BYTES);
     struct data_header header = pack->header;
 
     if (bytes == NULL)
@@ -45,9 +98,9 @@ static bool read_header(struct data_scan *scan)
         return begin_entries(scan, &header);
     if (data_window_retry(&scan->window))
         return false;
-    scan->is_damaged = !data_pack_is_log(pack->id); /* a crash may tear that of a log */
-    scan->phase = DATA_SCAN_SECOND_HEADER;
-    return is_first || finish(scan, scan->is_readable ? DFS_BLOCK_CORRUPT : DFS_IO);
+    /* A log that was being created has zeros here. */
+    scan->is_damaged = !data_pack_is_log(pack->id) || !data_are_zeros(bytes, DATA_HEADER_BYTES);
+    return salvage(scan, bytes + DATA_HEADER_BYTES);
 }
 
 static bool decode_next(const struct data_scan *scan, const uint8_t *bytes, struct data_entry *ret_entry)
@@ -127,8 +180,9 @@ static bool step(struct data_scan *scan)
     if (scan->phase >= DATA_SCAN_RECORDS && scan->offset + DATA_ENTRY_BYTES > scan->end)
         return finish(scan, DFS_OK);
     switch (scan->phase) {
+    case DATA_SCAN_TRAILER:
+        return read_trailer(scan);
     case DATA_SCAN_HEADER:
-    case DATA_SCAN_SECOND_HEADER:
         return read_header(scan);
     case DATA_SCAN_INDEX:
         return read_index(scan);
@@ -160,7 +214,7 @@ void data_scan_init(struct data_scan *scan, struct data_marker *marker,
 void data_scan_begin(struct data_scan *scan, struct data_pack *pack)
 {
     scan->pack = pack;
-    scan->phase = DATA_SCAN_HEADER;
+    scan->phase = pack->bytes > DATA_TRAILER_BYTES ? DATA_SCAN_TRAILER : DATA_SCAN_HEADER;
     scan->is_damaged = scan->is_readable = false;
     scan->count = 0;
     data_window_open(&scan->window, pack, 0);

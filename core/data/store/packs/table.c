@@ -11,6 +11,9 @@
 /* During a mass deletion, a half-dead pack is usually empty a moment later. */
 #define REVIEW_NS DFS_SECONDS
 
+/* A pack is reported as unremovable after about half a minute. */
+#define STUCK_FAILURES 8
+
 /* The logs and the reserve then take at most 2% of a disk. */
 #define UNITS_PER_DISK 256
 #define UNIT_BYTES_MIN (4 * DATA_PAGE_BYTES)
@@ -25,7 +28,7 @@ static void insert(struct data_packs *packs, struct data_pack *pack, uint32_t id
 
 void data_packs_init(struct data_packs *packs, struct data_server *server, struct data_room *room)
 {
-    *packs = (struct data_packs){.server = server, .room = room, .number = DATA_LOGS};
+    *packs = (struct data_packs){.server = server, .room = room, .damage.server = server, .number = DATA_LOGS};
     dfs_list_init(&packs->all);
     dfs_map_init(&packs->by_id, offsetof(struct data_pack, id), sizeof(uint32_t), 0);
     for (uint32_t i = 0; i < DATA_LOGS; i++)
@@ -44,7 +47,8 @@ void data_packs_forget(struct data_packs *packs)
     DFS_ASSERT(packs->bytes == 0);
     packs->is_loaded = false;
     packs->reserve = DATA_RESERVE_NONE;
-    packs->pass = packs->covered = 0;
+    packs->pass = packs->covered = packs->last_unstamped = 0;
+    data_damage_forget(&packs->damage);
 }
 
 struct data_pack *data_pack_add(struct data_packs *packs, uint32_t id, uint32_t bytes)
@@ -55,7 +59,7 @@ struct data_pack *data_pack_add(struct data_packs *packs, uint32_t id, uint32_t 
 
     DFS_ASSERT(pack->bytes == 0 && bytes <= DATA_PACK_BYTES_MAX);
     pack->state = DATA_PACK_CLOSED;
-    pack->bytes = bytes;
+    pack->bytes = pack->zeros_from = bytes;
     pack->since = packs->server->now_fair;
     packs->bytes += bytes;
     packs->number = (uint32_t)dfs_max(packs->number, id);
@@ -65,6 +69,7 @@ struct data_pack *data_pack_add(struct data_packs *packs, uint32_t id, uint32_t 
 
 void data_pack_drop(struct data_packs *packs, struct data_pack *pack)
 {
+    packs->damage.stuck -= pack->state == DATA_PACK_SPENT && pack->failures >= STUCK_FAILURES;
     data_pack_spend(pack);
     packs->bytes -= pack->bytes;
     if (data_pack_is_log(pack->id)) {
@@ -77,9 +82,14 @@ void data_pack_drop(struct data_packs *packs, struct data_pack *pack)
     dfs_free(pack);
 }
 
+struct data_pack *data_pack_find(const struct data_packs *packs, uint32_t id)
+{
+    return dfs_map_find(&packs->by_id, &id);
+}
+
 struct data_pack *data_pack_get(const struct data_packs *packs, uint32_t id)
 {
-    struct data_pack *pack = dfs_map_find(&packs->by_id, &id);
+    struct data_pack *pack = data_pack_find(packs, id);
 
     DFS_ASSERT(pack != NULL);
     return pack;
@@ -119,7 +129,11 @@ void data_pack_spend(struct data_pack *pack)
 {
     DFS_ASSERT(pack->block_bytes == 0);
     dfs_free(pack->entries);
+    dfs_free(pack->deaths);
     pack->entries = NULL;
+    pack->deaths = NULL;
+    pack->deaths_count = pack->dead_records = pack->failures = pack->audited_to = 0;
+    pack->needs_rewrite = pack->is_damaged = false;
     pack->entries_count = pack->deletion_bytes = pack->last_deletion = 0;
     pack->first_death = 0; /* a restart would still find its records */
     pack->state = DATA_PACK_SPENT;
@@ -131,16 +145,44 @@ void data_pack_erase_by(struct data_packs *packs, struct data_pack *pack, dfs_ti
     data_packs_review_by(packs, at);
 }
 
-void data_pack_note_death(struct data_packs *packs, struct data_pack *pack)
+void data_pack_replace(struct data_packs *packs, struct data_pack *pack)
+{
+    pack->needs_rewrite = true;
+    data_pack_erase_by(packs, pack, packs->server->now);
+}
+
+void data_pack_note_stuck(struct data_packs *packs, struct data_pack *pack)
+{
+    DFS_ASSERT(pack->state == DATA_PACK_SPENT && !data_pack_is_log(pack->id));
+    if (++pack->failures != STUCK_FAILURES)
+        return;
+    packs->damage.stuck++;
+    data_damage_log(&packs->damage, pack->id, DFS_IO,
+                    "is obsolete, but cannot be removed; check its attributes and the disk (retrying)");
+}
+
+void data_pack_note_death(struct data_packs *packs, struct data_pack *pack, struct data_death death, bool is_final)
 {
     const dfs_time_ns now = packs->server->now;
     const dfs_time_ns at = dfs_time_add(now, now < packs->urgent_until ? URGENT_ERASE_NS : ERASE_NS);
 
+    if (!data_pack_is_log(pack->id)) {
+        pack->deaths = dfs_grow_array(pack->deaths, pack->deaths_count, sizeof *pack->deaths);
+        pack->deaths[pack->deaths_count++] = death;
+        pack->dead_records++;
+        pack->died_at = now;
+    }
+    pack->needs_rewrite |= !is_final; /* a start would take the zeros for a replica */
     pack->first_death = (uint32_t)dfs_min(pack->first_death, packs->pass);
     data_pack_erase_by(packs, pack, at);
     for (uint32_t i = 0; i < DATA_LOGS; i++) /* an earlier pass may have left the same bytes */
         data_pack_erase_by(packs, &packs->logs[i], at);
     data_packs_review_by(packs, dfs_time_add(now, REVIEW_NS));
+}
+
+struct data_stamp data_packs_stamp(const struct data_packs *packs)
+{
+    return (struct data_stamp){.node = packs->server->config.node, .last_unstamped = packs->last_unstamped};
 }
 
 struct data_header data_packs_new_header(struct data_packs *packs)

@@ -1,13 +1,14 @@
 /*
  * upkeep.h - the background work on logs and packs, one task at a time.
  *
- * It resets spent logs, removes spent packs, copies closed logs, rewrites packs and restores the reserve, in order.
- * The reserve is an empty file with allocated space, which is given up when a task finds the disk full.
+ * It resets spent logs, removes spent packs, copies closed logs, erases and rewrites packs, and restores the reserve,
+ * in this order. The reserve is an empty file with allocated space, which is given up when a task finds the disk full.
  */
 #ifndef DFS_CORE_DATA_STORE_PACKS_UPKEEP_H
 #define DFS_CORE_DATA_STORE_PACKS_UPKEEP_H
 
 #include "core/data/store/missing.h"
+#include "core/data/store/packs/erase.h"
 #include "core/data/store/packs/log.h"
 #include "core/data/store/packs/reset.h"
 #include "core/data/store/packs/rewrite.h"
@@ -18,13 +19,15 @@ struct data_upkeep {
     struct data_missing *missing;
     struct data_reset reset;
     struct data_rewrite rewrite;
+    struct data_erase erase;
     struct dfs_list ios;
     struct data_timer review;
     bool is_busy;
-    dfs_time_ns begun_at;      /* of the rewrite */
-    struct data_pack *subject; /* the log of the task, or NULL */
-    dfs_time_ns retry_at;      /* of tasks on packs and the reserve */
-    enum dfs_status failure;   /* of the last such task */
+    dfs_time_ns begun_at;      /* of the task */
+    struct data_pack *subject; /* the log of the task, or the pack that it removes; or NULL */
+    dfs_time_ns retry_at;      /* of other tasks */
+    uint32_t stuck_in_a_row;   /* packs that could not be removed, since one could */
+    dfs_time_ns rewrite_from;  /* because of them */
     uint32_t failures;         /* of any tasks, in a row */
 };
 

@@ -47,7 +47,7 @@ static void read_bytes(struct data_window *window, uint32_t count)
                                         .buf = window->buf,
                                         .offset = window->offset,
                                         .length = count,
-                                        .again = window->attempts > 0});
+                                        .again = window->attempts > 0 || (window->drops_cache && window->offset == 0)});
 }
 
 static void on_read(const struct data_io *io, const struct dfs_disk_done *done)

@@ -15,6 +15,7 @@ struct data_window {
     /* A read has ended. After OK, repeat data_window_get. Otherwise the file or the disk cannot be read now. */
     void (*resume)(struct data_window *window, enum dfs_status status);
     uint32_t ahead_bytes; /* set by the owner: how much to read at once; at most DFS_FRAME_BULK_BYTES_MAX */
+    bool drops_cache;     /* set by the owner: a read at offset 0 first drops the file from the cache */
     bool is_unreadable;   /* the bytes of the last data_window_get are zeros that stand for bad sectors */
 
     uint32_t id;
