@@ -398,6 +398,10 @@
     MESSAGE(269, STREAM, stream, V9, "The leader sends journal batches, or a heartbeat, to a standby.") \
     MESSAGE(270, STREAM_ACK, stream_ack, V9, "A standby confirms the leader's epoch, and how much of the journal it has.") \
     MESSAGE(271, FETCH, fetch, V9, "A standby downloads the leader's newest checkpoint.") \
+    /* Version 9: damaged packs */ \
+    MESSAGE(272, PACK_DAMAGE, pack_damage, V9, "A data server reports damaged logs and packs.") \
+    MESSAGE(273, DISCARD_PACKS, discard_packs, V9, "Repair has finished, so a data server may remove its corrupt packs.") \
+    /* Version 9: erasure coding */ \
     MESSAGE(274, SHARD_READ, shard_read, V9, "A data server requests a range of another one's shard.") \
     EXTENDED(275, COPY_2, COPY, copy, SUBSET, "The metadata server orders a shard or a replica to be computed.") \
     MESSAGE(276, VERIFY_SHARDS, verify_shards, V9, "The metadata server orders a block to be decoded and hashed.") \
