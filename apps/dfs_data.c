@@ -44,6 +44,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     dfs_config_name(start->config, config.name);
     (void)snprintf(config.meta_name, sizeof config.meta_name, "%s", start->metadata.name);
     (void)snprintf(config.zone, sizeof config.zone, "%s", start->config->zone);
+    config.is_fast = start->config->fast;
     (void)snprintf(config.host, sizeof config.host, "%s", start->config->host);
     (void)snprintf(config.issuer, sizeof config.issuer, "%s", start->config->issuer);
     return dfs_data_new(&config, env);

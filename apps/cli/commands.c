@@ -143,10 +143,10 @@ static const struct cli_command commands[] = {
     {"quota set", "NAME [--size SIZE] [--files N]", "Set or change the limits of a directory or an account.",
      .options = "size|files|links|trash|account"},
     {"quota unset", "NAME [--account]", "Remove all limits of a directory or an account.", .options = "account"},
-    {"storage", "list|set|unset [DIR]", "Store the cold data of a directory in half the space, with erasure coding.",
+    {"storage", "list|set|unset [DIR]", "Store a directory in half the space with erasure coding, or on SSDs.",
      .run = cli_storage, .absent = "no such directory", .fallback = "list"},
     {"storage list", "", "List the labelled directories, and the progress of their conversion.", .options = NULL},
-    {"storage set", "DIR coded|replicated [--yes]", "Label a directory. Its data is converted in the background.",
+    {"storage set", "DIR coded|replicated|fast [--yes]", "Label a directory. Its data is converted in the background.",
      .options = "yes"},
     {"storage unset", "DIR", "Remove a directory's label. Data that is coded stays so.", .options = NULL},
     {"features", "[ls | enable [NAME]]", "List or enable the features that old programs lack.", .run = cli_features,
@@ -169,8 +169,8 @@ static const struct cli_command commands[] = {
      .needs_login = true},
     {"cluster", "init|backup|verify|restore|... [FILE]", "Create, back up or restore a cluster.", .run = cli_cluster},
     {"cluster init", "[--recommended] [--disk DIR] [--start]", "Create a cluster whose first host is this one.",
-     .options =
-         "address|config-dir|data-dir|ca|ca-key|recommended|no-features|expires|disk|start|zone|host|backup-recipient",
+     .options = "address|config-dir|data-dir|ca|ca-key|recommended|no-features|expires|disk|fast-disk|start|zone|host|"
+                "backup-recipient",
      .ignored = "out"},
     {"cluster token", "[--replace NAME]", "Create a token for dfs node join.", .options = "config-dir|expires|replace",
      .ignored = "address|data-dir|ca|ca-key|out"},

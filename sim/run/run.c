@@ -366,6 +366,7 @@ static struct sim_cluster_host host_has(const void *arg, uint32_t number)
     const bool needs_5 = scenario->cluster.metadata > 1 || sim_scenario_may_seal(scenario);
 
     host.protocol = has.protocol == DFS_PROTOCOL_1 && needs_5 ? DFS_SINCE_DIRECTORIES : (uint16_t)has.protocol;
+    host.is_fast = has.fast;
     host.upgraded_ns = (dfs_duration_ns)has.upgraded_ns;
     return host;
 }

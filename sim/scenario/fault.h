@@ -232,7 +232,7 @@ struct sim_repeat {
     bool until_seen;
 };
 
-#define SIM_LABEL_WORDS "unset|coded|replicated" /* in the order of enum dfs_label */
+#define SIM_LABEL_WORDS "unset|coded|replicated|fast" /* in the order of enum dfs_label */
 
 struct sim_fault {
     enum sim_fault_kind kind;

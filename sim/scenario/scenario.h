@@ -172,6 +172,7 @@ struct sim_own {
     char machine[SIM_LABEL_BYTES];
     char filesystem[SIM_LABEL_BYTES];
     char zone_label[SIM_LABEL_BYTES];
+    bool fast;
     bool zone_seen, capacity_seen, joins_seen, stored_seen;
 };
 
@@ -461,6 +462,7 @@ struct sim_has {
     int64_t bandwidth_bytes_per_s; /* 0: as `network` says */
     int64_t protocol;              /* 0: the newest */
     int64_t upgraded_ns;           /* 0: never */
+    bool fast;
 };
 struct sim_has sim_scenario_has(const struct sim_scenario *scenario, uint32_t number);
 

@@ -69,6 +69,11 @@ static const struct dfs_conf_key rows[] = {
     LABEL_ROW("label", label, "The name of this server in the report of a drill."),
     LABEL_ROW("zone_label", zone_label, "The name of these servers' zone in the report of a drill."),
     {.name = "disk", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(disk), .table = &disk_table},
+    {.name = "fast",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(fast),
+     .default_text = "false",
+     .help = "These data servers belong to the storage class fast."},
     {.name = "joins",
      .type = DFS_KEY_DURATION,
      .offset = AT(joins_ns),
@@ -225,6 +230,7 @@ struct sim_has sim_scenario_has(const struct sim_scenario *scenario, uint32_t nu
             has.protocol = own->protocol;
             has.upgraded_ns = own->upgraded_ns;
         }
+        has.fast |= own->fast;
         has.joins_ns = own->joins_seen ? own->joins_ns : has.joins_ns;
         has.latency = own->disk.latency_seen ? &own->disk.latency : has.latency;
         has.sync_latency = own->disk.sync_latency_seen ? &own->disk.sync_latency : has.sync_latency;

@@ -233,9 +233,7 @@ static json_t *kind_json(const struct sim_fault *fault, const struct sim_fault *
     case SIM_FAULT_SET:
         return changes_json(&fault->stored);
     case SIM_FAULT_STORAGE:
-        return json_string(fault->label == DFS_LABEL_CODED  ? "coded"
-                           : fault->label == DFS_LABEL_NONE ? "unset"
-                                                            : "replicated");
+        return json_string((const char *[]){"unset", "coded", "replicated", "fast"}[fault->label]);
     case SIM_FAULT_REPLICATION:
         return json_integer(fault->replicas);
     case SIM_FAULT_REBALANCE:

@@ -505,6 +505,7 @@ static void configure(struct sim_cluster *cluster)
         memcpy(config->issuer, cluster->issuer, sizeof cluster->issuer);
         (void)snprintf(config->name, sizeof config->name, "%s", sim_host_name(node->host));
         (void)snprintf(config->zone, sizeof config->zone, "zone-%u", node->has.zone);
+        config->is_fast = node->has.is_fast;
         dfs_setup_data(settings, config);
         sim_bounds_data(bounds, &config->bounds);
     }

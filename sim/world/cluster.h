@@ -41,6 +41,7 @@
 /* What one host has. */
 struct sim_cluster_host {
     uint32_t zone; /* SIM_ZONE_NONE: none */
+    bool is_fast;
     uint32_t site;
     /* A data server with a slot above 0 has the IP address of the host numbered `first`, and port SIM_PORT + slot. */
     uint32_t slot;

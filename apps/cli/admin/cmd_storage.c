@@ -1,4 +1,4 @@
-/* dfs storage: labels the directories whose cold data is erasure-coded, and shows the progress of the conversion. */
+/* dfs storage: labels the directories whose data is erasure-coded or kept on SSDs, and shows the progress of the conversion. */
 #include "apps/cli/admin/servers.h"
 #include "core/conf/words.h"
 #include "core/conf/units.h"
@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LABELS "coded|replicated" /* in the order of enum dfs_label, after NONE */
+#define LABELS "coded|replicated|fast" /* in the order of enum dfs_label, after NONE */
 
 /* The figures are counted on request. A large cluster shows those of its last count instead. */
 #define COUNT_POLLS 30
@@ -15,7 +15,7 @@
 
 enum { STORAGE_YES };
 static const struct dfs_option storage_list[] = {
-    [STORAGE_YES] = {"yes", 'y', NULL, "accept that coded data survives fewer host failures than replicas"},
+    [STORAGE_YES] = {"yes", 'y', NULL, "accept that the cluster has too few hosts for the label's full effect"},
     CLI_OPTIONS,
 };
 
@@ -41,7 +41,9 @@ struct listing {
 
 static json_t *label_json(const struct dfs_w_label *label)
 {
-    const char *name = label->label == DFS_LABEL_CODED ? "coded" : "replicated";
+    const char *name = label->label == DFS_LABEL_CODED  ? "coded"
+                       : label->label == DFS_LABEL_FAST ? "fast"
+                                                        : "replicated";
     const bool has_label = label->label != DFS_LABEL_NONE;
 
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "path",
@@ -179,6 +181,10 @@ static void print_change(const struct dfs_m_storage *change, const struct listin
     if (change->label == DFS_LABEL_NONE)
         (void)printf("/%s has no storage label. Data that is coded stays so, unless a label above it says otherwise.\n",
                      path);
+    else if (change->label == DFS_LABEL_FAST)
+        (void)printf(
+            "/%s is now fast. New data goes to the fast disks, and existing data is moved there in the background.\n",
+            path);
     else if (change->label == DFS_LABEL_REPLICATED)
         (void)printf("/%s is now replicated. Its coded data is converted back in the background.\n", path);
     else
@@ -219,8 +225,7 @@ static int send_change(const struct cli_options *cli, struct cli_session *sessio
 static int take_change(const struct cli_options *cli, char path[DFS_PATH_BYTES_MAX + 1], struct dfs_m_storage *change)
 {
     const bool sets = cli_is(cli, "set");
-    int rc = cli_check_arguments(cli, sets ? 3 : 2, sets ? 3 : 2,
-                                 sets ? "arguments DIR and coded|replicated" : "argument DIR");
+    int rc = cli_check_arguments(cli, sets ? 3 : 2, sets ? 3 : 2, sets ? "arguments DIR and LABEL" : "argument DIR");
 
     if (rc < 0)
         rc = cli_take_folder(cli, cli->options.arguments[1], path);
@@ -232,7 +237,7 @@ static int take_change(const struct cli_options *cli, char path[DFS_PATH_BYTES_M
     change->path = dfs_text_of(path);
     change->label = (uint8_t)(dfs_words_find(LABELS, typed) + 1);
     if (sets && change->label == DFS_LABEL_NONE)
-        return cli_bad_usage(cli, "unknown label \"%s\"; use coded or replicated", dfs_quote_text(typed).text);
+        return cli_bad_usage(cli, "unknown label \"%s\"; use coded, replicated or fast", dfs_quote_text(typed).text);
     return -1;
 }
 

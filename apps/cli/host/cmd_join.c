@@ -27,6 +27,7 @@ enum {
     OPTION_TOKEN,
     OPTION_TOKEN_FILE,
     OPTION_DISK,
+    OPTION_FAST_DISK,
     OPTION_START,
     OPTION_NO_CONTROL,
     OPTION_NAME,
@@ -47,6 +48,8 @@ static const struct dfs_option option_list[] = {
     [OPTION_TOKEN] = {"token", 0, "TOKEN", "the token, from dfs cluster init or dfs host token on HOST"},
     [OPTION_TOKEN_FILE] = {"token-file", 0, "FILE", "read the token from FILE; default: standard input"},
     [OPTION_DISK] = {"disk", 0, "DIR", "an empty directory on a disk, or a disk of this cluster; can be repeated"},
+    [OPTION_FAST_DISK] = {"fast-disk", 0, "DIR",
+                          "the same for a disk, usually an SSD, that is kept for the storage label fast"},
     [OPTION_START] = {"start", 0, NULL, "enable and start the servers with systemd, and wait until they work"},
     [OPTION_NO_CONTROL] = {"no-control", 0, NULL, "do not become a control host, even if the token admits one"},
     [OPTION_NAME] = {"name", 0, "NAME", "this host's name in the cluster; default: its host name"},
@@ -158,8 +161,8 @@ static int take_options(struct join *join, int argc, char **argv)
         if (at == DFS_OPTIONS_BAD)
             return dfs_status_exit_code(DFS_BAD_USAGE);
         join->given[at] = option_list[at].value != NULL ? cli->options.value : "";
-        if (at == OPTION_DISK)
-            rc = host_disks_add(&join->disks, cli, cli->options.value);
+        if (at == OPTION_DISK || at == OPTION_FAST_DISK)
+            rc = host_disks_add(&join->disks, cli, cli->options.value, at == OPTION_FAST_DISK);
     }
     if (rc >= 0 || (rc = cli_check_arguments(cli, 1, 1, "argument HOST (on which the token was created)")) >= 0)
         return rc;

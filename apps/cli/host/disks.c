@@ -17,7 +17,7 @@
 
 #define NUMBER_BYTES 5 /* "-128" and its end */
 
-int host_disks_add(struct host_disks *disks, const struct cli_options *cli, const char *typed)
+int host_disks_add(struct host_disks *disks, const struct cli_options *cli, const char *typed, bool is_fast)
 {
     json_t *text = json_string(typed);
     const bool is_text = text != NULL && typed[0] != '\0';
@@ -27,7 +27,8 @@ int host_disks_add(struct host_disks *disks, const struct cli_options *cli, cons
         return cli_bad_usage(cli, "--disk: the path is empty, or not valid UTF-8");
     if (disks->count == HOST_DISKS_MAX)
         return cli_bad_usage(cli, "--disk can be given at most %d times; add the others with dfs join", HOST_DISKS_MAX);
-    disks->at[disks->count++] = (struct host_disk){.typed = typed, .path = dfs_path_absolute(typed)};
+    disks->at[disks->count++] =
+        (struct host_disk){.typed = typed, .is_fast = is_fast, .path = dfs_path_absolute(typed)};
     return -1;
 }
 
@@ -248,6 +249,7 @@ int host_disk_configure(const struct cli_options *cli, const struct host_disk *d
     json_t *name = server_name_of(options.config_dir, disk, host_name);
 
     options.disk = disk->path;
+    options.is_fast = disk->is_fast;
     options.file_name = disk->name;
     options.server_name = json_string_value(name);
     options.replaced = disk->kind == HOST_DISK_ADOPTED || disk->kind == HOST_DISK_EMPTY ? &disk->node : NULL;

@@ -17,6 +17,7 @@ enum host_disk_kind {
 
 struct host_disk {
     const char *typed;
+    bool is_fast;
     char *path;                      /* absolute */
     char name[HOST_DISK_NAME_BYTES]; /* of its configuration and its unit */
     enum host_disk_kind kind;
@@ -30,8 +31,8 @@ struct host_disks {
     bool is_fresh; /* this host has no data server yet */
 };
 
-/* Adds the value of --disk. Returns -1, or the exit code. */
-int host_disks_add(struct host_disks *disks, const struct cli_options *cli, const char *typed);
+/* Adds the value of --disk or --fast-disk. Returns -1, or the exit code. */
+int host_disks_add(struct host_disks *disks, const struct cli_options *cli, const char *typed, bool is_fast);
 void host_disks_close(struct host_disks *disks);
 
 /* Finds out what each disk holds, and names it. It changes nothing. */

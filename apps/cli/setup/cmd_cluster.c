@@ -34,6 +34,7 @@
 
 enum {
     CLUSTER_DISK,
+    CLUSTER_FAST_DISK,
     CLUSTER_START,
     CLUSTER_BACKUP_RECIPIENT,
     CLUSTER_ZONE,
@@ -62,6 +63,8 @@ enum {
 
 static const struct dfs_option cluster_list[] = {
     [CLUSTER_DISK] = {"disk", 0, "DIR", "an empty directory on a disk, for this host's blocks; can be repeated"},
+    [CLUSTER_FAST_DISK] = {"fast-disk", 0, "DIR",
+                           "the same for a disk, usually an SSD, that is kept for the storage label fast"},
     [CLUSTER_START] = {"start", 0, NULL, "enable and start the servers with systemd, and wait until they work"},
     [CLUSTER_BACKUP_RECIPIENT] = {"backup-recipient", 0, "KEY",
                                   "take nightly backups for this age or SSH public key, or for all keys in this file"},
@@ -125,7 +128,7 @@ static const char *option_or(const char *given, const char *otherwise)
 /* Such a command prints a line for dfs join instead of a token for dfs node join. */
 static bool sets_up_host(const struct plan *plan)
 {
-    return plan->given[CLUSTER_DISK] != NULL || plan->given[CLUSTER_START] != NULL;
+    return plan->disks.count > 0 || plan->given[CLUSTER_START] != NULL;
 }
 
 /* Making the files ------------------------------------------------------------------------------------------------- */
@@ -620,7 +623,8 @@ static int run(struct plan *plan, struct cli_options *cli, int argc, char **argv
     cli_options_init(cli, "cluster", cluster_list, sizeof cluster_list / sizeof cluster_list[0]);
     while ((at = cli_options_next(cli, argc, argv)) >= 0) {
         plan->given[at] = option_or(cli->options.value, "");
-        if (at == CLUSTER_DISK && (rc = host_disks_add(&plan->disks, cli, cli->options.value)) >= 0)
+        if ((at == CLUSTER_DISK || at == CLUSTER_FAST_DISK) &&
+            (rc = host_disks_add(&plan->disks, cli, cli->options.value, at == CLUSTER_FAST_DISK)) >= 0)
             return rc;
     }
     if (at == DFS_OPTIONS_BAD)

@@ -34,6 +34,7 @@ enum {
     JOIN_DISK,
     JOIN_REPLACE,
     JOIN_NAME,
+    JOIN_FAST,
     JOIN_ZONE,
     JOIN_HOST,
     JOIN_ADDRESS,
@@ -51,6 +52,7 @@ static const struct dfs_option join_list[] = {
                       "DIR is that server's disk with its blocks, or a new disk"},
     [JOIN_NAME] = {"name", 0, "NAME",
                    "name of the server and its configuration file; default: derived from the host name and DIR"},
+    [JOIN_FAST] = {"fast", 0, NULL, "keep this disk, usually an SSD, for the directories with the storage label fast"},
     [JOIN_ZONE] = {"zone", 0, "ZONE", "failure domain, such as a rack"},
     [JOIN_HOST] = {"host", 0, "NAME",
                    "name of this physical machine (replicas are spread across machines); default: its IP address"},
@@ -195,8 +197,9 @@ static void keep_settings(const struct join *join, json_t *old, json_t *config)
         int option;
     } changes[] = {{"listen", JOIN_PORT},    {"http", JOIN_PORT},         {"advertise", JOIN_PORT},
                    {"listen", JOIN_ADDRESS}, {"advertise", JOIN_ADDRESS}, {"metadata", JOIN_METADATA},
-                   {"zone", JOIN_ZONE},      {"host", JOIN_HOST},         {"name", JOIN_NAME},
-                   {"data_dir", JOIN_DISK},  {"certificate", JOIN_TOKEN}, {"key", JOIN_TOKEN}};
+                   {"zone", JOIN_ZONE},      {"fast", JOIN_FAST},         {"host", JOIN_HOST},
+                   {"name", JOIN_NAME},      {"data_dir", JOIN_DISK},     {"certificate", JOIN_TOKEN},
+                   {"key", JOIN_TOKEN}};
 
     for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
         if (join->given[changes[i].option] == NULL)
@@ -239,6 +242,8 @@ static enum dfs_status write_config(const struct join *join, json_t *old, struct
         (void)snprintf(name, sizeof name, "%s-%.*s", own, DFS_SERVER_NAME_BYTES_MAX / 2 - 1, join->name);
         (void)json_object_set_new(config, "name", json_string(name));
     }
+    if (join->given[JOIN_FAST] != NULL)
+        (void)json_object_set_new(config, "fast", json_true());
     if (join->given[JOIN_ZONE] != NULL)
         (void)json_object_set_new(config, "zone", json_string(join->given[JOIN_ZONE]));
     if (join->given[JOIN_HOST] != NULL)
@@ -518,6 +523,7 @@ int node_join(const struct cli_options *cli, const struct node_join_options *opt
                                   [JOIN_DISK] = options->disk,
                                   [JOIN_REPLACE] = options->replaced != NULL ? "" : NULL,
                                   [JOIN_NAME] = options->file_name,
+                                  [JOIN_FAST] = options->is_fast ? "" : NULL,
                                   [JOIN_ZONE] = options->zone,
                                   [JOIN_HOST] = options->host,
                                   [JOIN_ADDRESS] = options->address}};

@@ -19,6 +19,7 @@ struct node_join_options {
     const char *disk;    /* absolute */
     const char *file_name;
     const char *server_name;
+    bool is_fast;
     const char *zone;
     const char *host;
     const char *address;

@@ -172,6 +172,12 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
              .min = 0, \
              .default_text = "", \
              .help = "This server's failure domain, such as a rack or a room. Replicas are spread across zones."}, \
+            {.name = "fast", \
+             .type = DFS_KEY_FLAG, \
+             .roles = DFS_FOR_DATA, \
+             AT(fast), \
+             .default_text = "false", \
+             .help = "This disk is kept for the directories with the storage label fast."}, \
             {.name = "host", \
              .type = DFS_KEY_TEXT, \
              .roles = DFS_FOR_DATA, \

@@ -41,6 +41,7 @@ struct dfs_daemon_config {
     char http[DFS_ADDRESS_TEXT_BYTES];        /* "": no HTTP server */
     char name[DFS_SERVER_NAME_BYTES_MAX + 1]; /* "": its host's */
     char zone[DFS_ZONE_BYTES_MAX + 1];
+    bool fast;
     char host[DFS_HOST_NAME_BYTES_MAX + 1];
     char issuer[64];
     int64_t capacity_bytes; /* 0: the size of the disk */

@@ -143,6 +143,7 @@ static void send_join(struct data_control *control, bool is_meta_old)
         .filesystem = has_quota ? 0 : control->server->config.filesystem,
         .release = control->server->config.release,
         .http = control->server->config.http,
+        .is_fast = control->server->config.is_fast,
     };
 
     control->server->counters.joins++;

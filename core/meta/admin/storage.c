@@ -15,11 +15,13 @@
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/read.h"
 #include "core/base/minmax.h"
+#include "core/meta/copies/rebalance.h"
 
 #include <stdio.h>
 
 /* What a label adds to its path on the wire. */
 #define LABEL_BYTES 64
+#define CLASS_IS_FULL "the disks of the right class are over seven eighths full, or down; free some space, or add disks"
 #define MEGABYTE UINT64_C(1000000)
 #define GIGABYTE (1000 * MEGABYTE)
 
@@ -92,10 +94,25 @@ static struct meta_result check_cluster(struct dfs_meta *meta, bool is_confirmed
     return meta_status(DFS_NOT_ENOUGH_NODES, words);
 }
 
+static struct meta_result check_fast_disks(const struct dfs_meta *meta, bool is_confirmed)
+{
+    const uint32_t room = meta->repair->census.class_room[true];
+
+    if (room == 0)
+        return meta_status(DFS_NOT_ENOUGH_NODES,
+                           "no fast disk is running; add one with dfs join --fast-disk DIR, or dfs node join --fast");
+    if (room < meta->config.replication && !is_confirmed)
+        return meta_status(
+            DFS_PRECONDITION_FAILED,
+            "too few hosts have fast disks, so some replicas stay on other disks, and writes wait for those");
+    return meta_status(DFS_OK, NULL);
+}
+
 static struct meta_result set_label(struct dfs_meta *meta, const struct meta_request *request,
                                     const struct dfs_m_storage *body)
 {
-    static const char *const deeds[] = {"storage label removed", "storage set to coded", "storage set to replicated"};
+    static const char *const deeds[] = {"storage label removed", "storage set to coded", "storage set to replicated",
+                                        "storage set to fast"};
     const struct dfs_text path = meta_folder_of(body->path);
     const struct meta_found found = meta_find(meta, path, DFS_KIND_ANY);
 
@@ -104,17 +121,18 @@ static struct meta_result set_label(struct dfs_meta *meta, const struct meta_req
     if (found.folder == NULL)
         return found.version != NULL ? meta_status(DFS_REFUSED, "this is a file; storage labels belong to directories")
                                      : meta_status(DFS_NOT_FOUND, NULL);
-    const struct meta_result verdict =
-        body->label == DFS_LABEL_CODED ? check_cluster(meta, body->is_confirmed != 0) : meta_status(DFS_OK, NULL);
+    const struct meta_result verdict = body->label == DFS_LABEL_CODED  ? check_cluster(meta, body->is_confirmed != 0)
+                                       : body->label == DFS_LABEL_FAST ? check_fast_disks(meta, body->is_confirmed != 0)
+                                                                       : meta_status(DFS_OK, NULL);
 
     if (verdict.status != DFS_OK && verdict.status != DFS_PRECONDITION_FAILED)
         return verdict;
     if (body->label == DFS_LABEL_NONE && meta_label_of(meta, found.folder->number) == 0)
         return meta_status(DFS_OK, NULL);
-    /* A restored backup may lack the feature although the disks have shards, so only their creation needs it. */
-    if (body->label == DFS_LABEL_CODED ? (meta->records->features & DFS_FEATURE_ERASURE) == 0
-                                       : (meta->records->features & DFS_FEATURE_FORMAT_8) == 0)
-        return meta_status(DFS_REFUSED, "storage labels need the feature erasure; run dfs features enable erasure");
+    if (body->label == DFS_LABEL_CODED && (meta->records->features & DFS_FEATURE_ERASURE) == 0)
+        return meta_status(DFS_REFUSED, "this label needs the feature erasure; run dfs features enable erasure");
+    if ((meta->records->features & DFS_FEATURE_FORMAT_8) == 0)
+        return meta_status(DFS_REFUSED, "storage labels need journal format 8; run dfs features enable format8");
     if (verdict.status != DFS_OK)
         return verdict;
     meta_append_group(meta);
@@ -135,7 +153,8 @@ static struct dfs_w_label figures_of(const struct dfs_meta *meta, uint32_t place
     return (struct dfs_w_label){.path = dfs_text_of(""),
                                 .label = place != 0 ? meta->records->labels[place - 1].label : DFS_LABEL_NONE,
                                 .done = bytes[META_FATE_DONE],
-                                .waiting = bytes[META_FATE_TO_SHARDS] + bytes[META_FATE_TO_REPLICAS],
+                                .waiting = bytes[META_FATE_TO_SHARDS] + bytes[META_FATE_TO_REPLICAS] +
+                                           bytes[META_FATE_TO_CLASS],
                                 .young = bytes[META_FATE_YOUNG],
                                 .small = bytes[META_FATE_SMALL],
                                 .shared = bytes[META_FATE_SHARED],
@@ -199,6 +218,8 @@ struct meta_result meta_on_storage(struct dfs_meta *meta, struct meta_request *r
         return result;
     const char *obstacle = meta_conversions_obstacle(meta);
 
+    if (obstacle == NULL && meta->repair->census.misclassed > 0 && meta->rebalance->is_stuck)
+        obstacle = CLASS_IS_FULL;
     page.obstacle = dfs_text_of(obstacle != NULL ? obstacle : "");
     page.is_counting = body->next == 0 && !meta_labels_refresh(meta);
     if (body->action == DFS_STORAGE_LIST)
@@ -233,4 +254,27 @@ bool meta_note_no_spare_disk(const struct dfs_meta *meta, char ret_words[DFS_WOR
         ret_words, DFS_WORDS_BYTES_MAX,
         "coded data uses all six disks, so the shards of a failed disk are rebuilt only after it is replaced; a seventh disk avoids that");
     return meta->map->stripes.count > 0 && capacity_of(meta).servers == DFS_SHARDS;
+}
+
+bool meta_note_classes(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const struct meta_rooms *rooms = &meta->nodes->rooms;
+    const unsigned long long misclassed = meta->repair->census.misclassed;
+    bool is_standard[DFS_NODES_MAX];
+
+    if (rooms->fast == 0)
+        return false;
+    for (uint16_t i = 0; i < rooms->count; i++)
+        is_standard[i] = !meta_room_is_fast(rooms, i);
+    const uint64_t fast = meta_rooms_free(rooms, is_standard);
+    const uint64_t all = meta_rooms_free(rooms, NULL);
+    const int used =
+        snprintf(ret_words, DFS_WORDS_BYTES_MAX, "the fast disks have %llu MB free, and the others %llu MB",
+                 (unsigned long long)(fast / MEGABYTE), (unsigned long long)((all - dfs_min(all, fast)) / MEGABYTE));
+
+    if (misclassed > 0)
+        (void)snprintf(ret_words + used, DFS_WORDS_BYTES_MAX - (size_t)used,
+                       "; %llu blocks have replicas in the wrong class%s", misclassed,
+                       meta->rebalance->is_stuck ? ": " CLASS_IS_FULL : ", which are being moved");
+    return true;
 }

@@ -118,8 +118,8 @@ static uint32_t choose(struct dfs_meta *meta, const struct meta_upload *upload, 
 {
     const uint32_t wanted = upload->copies_wanted;
     const uint32_t needed = meta_ack_needed(meta, upload->ack, wanted, NULL);
-    const uint32_t count =
-        meta_nodes_place(meta, id, meta_upload_length(upload, id->index), wanted, excluded->nodes, skipped, nodes);
+    const uint32_t count = meta_nodes_place(meta, id, meta_upload_length(upload, id->index), upload->is_fast, wanted,
+                                            excluded->nodes, skipped, nodes);
     uint16_t present[DFS_REPLICAS_MAX] = {0};
     uint32_t present_count = 0;
 

@@ -25,6 +25,7 @@
 #include "core/meta/tree/file_id.h"
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/object.h"
+#include "core/meta/copies/labels.h"
 
 #include <string.h>
 
@@ -273,6 +274,7 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     upload->ack = ack_for(meta, peer, body);
     upload->durability = durability_for(meta, body);
     upload->copies_wanted = protection.copies;
+    upload->is_fast = meta_path_is_fast(meta, body->path);
     upload->file_copies = protection.copies_wanted;
     upload->answers_early = upload->ack == DFS_ACK_QUORUM && peer->version >= DFS_SINCE_EARLY_RECEIPTS;
     upload->is_new_inode = body->at == 0 && (body->separates_links == DFS_SEPARATES_ALL || body->is_object != 0);

@@ -118,8 +118,11 @@ static bool plan_replicas(const struct dfs_meta *meta, struct meta_stripe *strip
     const struct dfs_keyring *ring = &meta->nodes->ring;
     struct search search = {meta, stripe->block, coming};
     uint16_t nodes[2 * DFS_REPLICAS_MAX];
-    struct dfs_placement_rule rule = {
-        .ctx = &search, .eligible = has_headroom, .holders = nodes, .rooms = &meta->nodes->rooms};
+    struct dfs_placement_rule rule = {.ctx = &search,
+                                      .eligible = has_headroom,
+                                      .wants_fast = meta_repair_wants_fast(meta->repair, stripe->block),
+                                      .holders = nodes,
+                                      .rooms = &meta->nodes->rooms};
 
     for (meta_copy_no no = meta_blockmap_first(meta->map, stripe->block); no != 0;
          no = meta_blockmap_next(meta->map, no)) {

@@ -13,10 +13,12 @@
 #include "core/meta/state/trees.h"
 #include "core/meta/copies/scan.h"
 #include "core/base/minmax.h"
+#include "core/meta/persist/folders.h"
 
 /* Surveys are a quarter of erasure_after apart, within these limits, and take at most a hundredth of the time. */
 #define PAUSE_MIN_NS (5 * DFS_SECONDS)
 #define PAUSE_MAX_NS (3600 * DFS_SECONDS)
+#define PAUSE_WITH_FAST_DISKS_NS (60 * DFS_SECONDS)
 #define PAUSE_TIMES 100
 /* An operator accepts figures of this age, or of ten times the survey's duration. */
 #define FRESH_NS DFS_SECONDS
@@ -27,11 +29,12 @@
 #define USED_CODED 2u
 #define USED_REPLICATED 4u
 #define USED_CHOSEN 8u /* a file with a replication of its own */
-#define USED_BITS 4
+#define USED_FAST 16u  /* only by current versions, so that the trash and snapshots leave the fast disks */
+#define USED_BITS 5
 
 struct note {
     uint16_t serial;     /* the low bits of the origin's, because its number may go to another version */
-    uint16_t place : 12; /* of the label that decides, or else of any */
+    uint16_t place : 11; /* of the label that decides, or else of any */
     uint16_t used : USED_BITS;
 };
 
@@ -53,7 +56,7 @@ struct meta_labels {
     bool is_asked;
 };
 
-_Static_assert(META_LABELS_MAX < 1 << 12, "struct note has 12 bits for a label");
+_Static_assert(META_LABELS_MAX < 1 << 11, "struct note has 11 bits for a label");
 
 static void survey_free(struct survey *survey)
 {
@@ -122,14 +125,24 @@ bool meta_label_set(struct dfs_meta *meta, uint64_t folder, enum dfs_label label
     return true;
 }
 
-static uint32_t nearest_label(const struct dfs_meta *meta, const struct meta_path *path)
+static uint32_t nearest_label(const struct dfs_meta *meta, const struct meta_folder *folder)
 {
-    const struct meta_folder *folder = meta_folder_at(&meta->ns->folders, path->folder);
     uint32_t place = 0;
 
     for (; folder != NULL && place == 0; folder = meta_folder_parent(meta->ns, folder))
         place = meta_label_of(meta, folder->number);
     return place;
+}
+
+static enum dfs_label label_at(const struct dfs_meta *meta, uint32_t place)
+{
+    return place != 0 ? (enum dfs_label)meta->records->labels[place - 1].label : DFS_LABEL_NONE;
+}
+
+bool meta_path_is_fast(const struct dfs_meta *meta, struct dfs_text path)
+{
+    return meta->nodes->rooms.fast > 0 && meta->records->labels_count > 0 &&
+           label_at(meta, nearest_label(meta, meta_path_shown_above(meta->ns, path))) == DFS_LABEL_FAST;
 }
 
 /* Fates ------------------------------------------------------------------------------------------------------------ */
@@ -278,13 +291,14 @@ static uint32_t visit(struct dfs_meta *meta, const struct meta_version *name)
 
     if (name->path == 0 || version == NULL || !meta_version_is_regular(version))
         return 1;
-    const uint32_t place = nearest_label(meta, meta_version_path(meta->ns, name));
-    const uint8_t label = place != 0 ? meta->records->labels[place - 1].label : DFS_LABEL_NONE;
-    const uint32_t used = label == DFS_LABEL_CODED  ? USED_CODED
-                          : label == DFS_LABEL_NONE ? USED_UNLABELLED
-                                                    : USED_REPLICATED;
-    const bool is_chosen = version->file.choice != meta_choice_replicas(version->file.choice);
-    const struct note use = {.place = place & 0xfffu, .used = (used | (is_chosen ? USED_CHOSEN : 0)) & 0xfu};
+    const uint32_t place =
+        nearest_label(meta, meta_folder_at(&meta->ns->folders, meta_version_path(meta->ns, name)->folder));
+    const enum dfs_label label = label_at(meta, place);
+    uint32_t used = label == DFS_LABEL_CODED ? USED_CODED : label == DFS_LABEL_NONE ? USED_UNLABELLED : USED_REPLICATED;
+
+    used |= label == DFS_LABEL_FAST && name->trash == 0 ? USED_FAST : 0;
+    used |= version->file.choice != meta_choice_replicas(version->file.choice) ? USED_CHOSEN : 0;
+    const struct note use = {.place = place & 0x7ffu, .used = used & 0x1fu};
 
     add_use(&meta->labels->next, &version->file, use);
     if (meta_version_is_sliced(version)) {
@@ -306,8 +320,17 @@ static void count_block(struct dfs_meta *meta, meta_block_no number)
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
     struct survey *survey = &meta->labels->next;
 
-    if (block->file != NULL && !meta_block_is_shard(meta->map, number))
-        survey->sums[note_of(survey, block->file).place].bytes[fate_of(meta, survey, number)] += block->length_bytes;
+    if (block->file == NULL || meta_block_is_shard(meta->map, number))
+        return;
+    const struct note note = note_of(survey, block->file);
+
+    if (note.used != 0 && (meta->nodes->rooms.fast > 0 || meta->repair->census.misclassed > 0))
+        meta_repair_class_set(meta->repair, number,
+                              (note.used & USED_FAST) != 0 ? META_CLASS_FAST : META_CLASS_STANDARD);
+    const enum meta_fate fate = fate_of(meta, survey, number);
+    const bool is_moved = fate == META_FATE_DONE && meta_repair_is_misclassed(meta->repair, number);
+
+    survey->sums[note.place].bytes[is_moved ? META_FATE_TO_CLASS : fate] += block->length_bytes;
 }
 
 static void survey_begin(struct dfs_meta *meta)
@@ -371,10 +394,11 @@ bool meta_labels_refresh(struct dfs_meta *meta)
 static dfs_time_ns survey_due(const struct dfs_meta *meta)
 {
     const struct meta_labels *labels = meta->labels;
-    const dfs_duration_ns pause_ns =
-        dfs_time_min(dfs_time_max(meta->config.erasure_after_ns / 4, PAUSE_MIN_NS), PAUSE_MAX_NS);
+    const bool has_fast_disks = meta->nodes->rooms.fast > 0;
+    const dfs_duration_ns pause_ns = dfs_time_min(dfs_time_max(meta->config.erasure_after_ns / 4, PAUSE_MIN_NS),
+                                                  has_fast_disks ? PAUSE_WITH_FAST_DISKS_NS : PAUSE_MAX_NS);
 
-    if (!labels->is_asked && meta->records->labels_count == 0 && meta->map->stripes.count == 0)
+    if (!labels->is_asked && meta->records->labels_count == 0 && meta->map->stripes.count == 0 && !has_fast_disks)
         return DFS_NEVER;
     if (labels->is_asked || !meta_labels_are_surveyed(meta))
         return meta->now;

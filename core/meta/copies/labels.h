@@ -2,8 +2,8 @@
  * labels.h - the form in which each block is to be stored, by the labels of the directories above its files.
  *
  * Nothing records which versions share a block. So a *survey* visits all versions, and notes their nearest labels at the
- * origins of their blocks. It then adds up the bytes of each label. Surveys are repeated while the cluster has labels or
- * shards. Their results are not journaled and may be out of date, which costs only time: a conversion never makes a block
+ * origins of their blocks. It then adds up the bytes of each label. Surveys are repeated while the cluster has labels,
+ * shards or fast disks. Their results are not journaled and may be out of date, which costs only time: a conversion never makes a block
  * less safe.
  */
 #ifndef DFS_CORE_META_COPIES_LABELS_H
@@ -18,6 +18,7 @@ enum meta_fate {
     META_FATE_DONE,
     META_FATE_TO_SHARDS,
     META_FATE_TO_REPLICAS,
+    META_FATE_TO_CLASS, /* its replicas are to be moved to the fast disks, or off them (rebalance.h) */
     META_FATE_YOUNG,
     META_FATE_SMALL,
     META_FATE_SHARED,
@@ -36,6 +37,8 @@ void meta_labels_close(struct dfs_meta *meta);
 
 /* The place of a directory's label in the record's list, counted from 1; 0: it has none. */
 uint32_t meta_label_of(const struct dfs_meta *meta, uint64_t folder);
+/* Whether the nearest label above a path is `fast`. */
+bool meta_path_is_fast(const struct dfs_meta *meta, struct dfs_text path);
 /* Journals a label, or with DFS_LABEL_NONE its removal. false: there are too many. */
 bool meta_label_set(struct dfs_meta *meta, uint64_t folder, enum dfs_label label);
 

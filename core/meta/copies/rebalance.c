@@ -91,8 +91,8 @@ struct group {
     bool is_capped;
 };
 
-/* Sets share_bytes. A domain whose part would exceed its replicas of everything leaves the excess to the others. */
-static void divide(const struct dfs_meta *meta)
+/* Sets share_bytes within one storage class. A domain whose part would exceed its replicas of everything leaves the excess to the others. */
+static void divide(const struct dfs_meta *meta, bool is_fast)
 {
     struct meta_share *shares = meta->rebalance->shares;
     const uint64_t most_bytes = replicas_per_domain(meta) * meta->map->distinct_bytes;
@@ -106,7 +106,7 @@ static void divide(const struct dfs_meta *meta)
     for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
         const uint16_t domain = domain_of(meta, i);
 
-        if (!shares[i].takes_part)
+        if (!shares[i].takes_part || meta_room_is_fast(&meta->nodes->rooms, i) != is_fast)
             continue;
         domains[domain].bytes += shares[i].has_bytes;
         domains[domain].disk_bytes += shares[i].disk_bytes;
@@ -129,7 +129,8 @@ static void divide(const struct dfs_meta *meta)
         const struct group *domain = &domains[domain_of(meta, i)];
         const struct group *group = domain->is_capped ? domain : &rest;
 
-        shares[i].share_bytes = share_of(shares[i].disk_bytes, group->bytes, group->disk_bytes);
+        if (meta_room_is_fast(&meta->nodes->rooms, i) == is_fast)
+            shares[i].share_bytes = share_of(shares[i].disk_bytes, group->bytes, group->disk_bytes);
     }
     dfs_free(domains);
 }
@@ -153,7 +154,9 @@ uint64_t meta_rebalance_look(const struct dfs_meta *meta)
             continue;
         shares[i].disk_bytes = shares[i].has_bytes + rooms->at[i].free_bytes / shares[rooms->at[i].first].sharers;
     }
-    divide(meta);
+    divide(meta, false);
+    if (rooms->fast > 0)
+        divide(meta, true);
     dfs_list_each(at, &meta->repair->moves_all)
     {
         const struct meta_move *move = dfs_container_of(at, struct meta_move, all);
@@ -229,6 +232,11 @@ static bool has_copy(const struct holders *holders, uint16_t node)
     return false;
 }
 
+static bool is_same_class(const struct dfs_meta *meta, uint16_t a, uint16_t b)
+{
+    return meta_room_is_fast(&meta->nodes->rooms, a) == meta_room_is_fast(&meta->nodes->rooms, b);
+}
+
 /* The server that lacks most of its share, and may have the block. */
 static uint16_t choose_target(const struct dfs_meta *meta, const struct holders *holders, uint16_t from,
                               uint32_t length_bytes)
@@ -242,7 +250,8 @@ static uint16_t choose_target(const struct dfs_meta *meta, const struct holders 
             shares[i].share_bytes > shares[i].has_bytes ? shares[i].share_bytes - shares[i].has_bytes : 0;
 
         if (!shares[i].takes_part || lacks < length_bytes || lacks <= best_bytes || has_copy(holders, i) ||
-            !meta_room_fits(&meta->nodes->rooms, i, length_bytes) || !keeps_domains(meta, *holders, from, i))
+            !is_same_class(meta, from, i) || !meta_room_fits(&meta->nodes->rooms, i, length_bytes) ||
+            !keeps_domains(meta, *holders, from, i))
             continue;
         best = i;
         best_bytes = lacks;
@@ -284,24 +293,31 @@ static int64_t surplus_of(const struct dfs_meta *meta, uint16_t node)
     return (int64_t)(share->has_bytes - share->share_bytes);
 }
 
-/* The move that gains most in failure domains. Among equals, from the fullest server to the emptiest. */
-static struct route spreading_route(const struct dfs_meta *meta, const struct holders *holders, uint32_t length_bytes)
+/* The class counts less than any failure domain. */
+static int worth_of(const struct dfs_meta *meta, const struct holders *others, uint16_t node, bool wants_fast)
 {
-    const struct dfs_keyring *ring = &meta->nodes->ring;
+    return 2 * (int)dfs_placement_gain(&meta->nodes->ring, others->nodes, others->count, node) +
+           (meta_room_is_fast(&meta->nodes->rooms, node) == wants_fast);
+}
+
+/* The move that gains most in failure domains and class. Among equals, from the fullest server to the emptiest. */
+static struct route spreading_route(const struct dfs_meta *meta, const struct holders *holders, uint32_t length_bytes,
+                                    bool wants_fast)
+{
     struct route best = {.to = META_NODE_NONE};
     int best_gain = 0;
     int64_t best_slope = INT64_MAX;
 
     for (uint32_t i = 0; i < holders->count; i++) {
         const uint16_t from = holders->nodes[i];
-        const int lost = (int)dfs_placement_gain(ring, holders->nodes, holders->count, from);
+        const int lost = worth_of(meta, holders, from, wants_fast);
         struct holders rest = *holders;
 
         rest.nodes[i] = rest.nodes[--rest.count];
         for (uint16_t to = 0; to < (uint16_t)meta->nodes->count; to++) {
             if (!has_headroom(meta, to, length_bytes) || has_copy(holders, to))
                 continue;
-            const int gain = (int)dfs_placement_gain(ring, rest.nodes, rest.count, to) - lost;
+            const int gain = worth_of(meta, &rest, to, wants_fast) - lost;
             const int64_t slope = surplus_of(meta, from) - surplus_of(meta, to);
 
             if (gain < best_gain || (gain == best_gain && slope <= best_slope) ||
@@ -335,9 +351,9 @@ static struct route shard_route(const struct dfs_meta *meta, meta_block_no shard
             continue;
         const uint32_t cost = meta_spread_cost(meta->repair, &siblings, to);
         const bool spreads = is_misplaced && cost < present && has_headroom(meta, to, length_bytes);
-        const bool evens = balances && surplus_of(meta, to) + (int64_t)length_bytes <= 0 &&
-                           meta_room_fits(&meta->nodes->rooms, to, length_bytes) &&
-                           meta_spread_allows(meta->repair, &siblings, to);
+        const bool evens =
+            balances && is_same_class(meta, from, to) && surplus_of(meta, to) + (int64_t)length_bytes <= 0 &&
+            meta_room_fits(&meta->nodes->rooms, to, length_bytes) && meta_spread_allows(meta->repair, &siblings, to);
 
         if ((!spreads && !evens) || cost > best_cost)
             continue;
@@ -353,7 +369,8 @@ static bool try_block(struct dfs_meta *meta, meta_block_no number)
 {
     struct meta_share *shares = meta->rebalance->shares;
     const bool is_misplaced =
-        meta_blockmap_block(meta->map, number)->file != NULL && meta_repair_is_misplaced(meta->repair, number);
+        meta_blockmap_block(meta->map, number)->file != NULL &&
+        (meta_repair_is_misplaced(meta->repair, number) || meta_repair_is_misclassed(meta->repair, number));
     struct route route = {.to = META_NODE_NONE};
     struct holders holders;
 
@@ -365,7 +382,7 @@ static bool try_block(struct dfs_meta *meta, meta_block_no number)
     if (is_shard)
         route = shard_route(meta, number, holders.nodes[0], is_misplaced);
     else if (is_misplaced)
-        route = spreading_route(meta, &holders, length_bytes);
+        route = spreading_route(meta, &holders, length_bytes, meta_repair_wants_fast(meta->repair, number));
     if (route.to == META_NODE_NONE && !is_shard && meta_rebalance_runs(meta))
         route = balancing_route(meta, &holders, length_bytes);
     if (route.to == META_NODE_NONE)
@@ -434,7 +451,8 @@ static void pass_end(struct dfs_meta *meta)
         rebalance->free_at = meta->fair + interval_ns; /* what was moved is counted anew */
         return;
     }
-    rebalance->spread_at = meta->fair + STUCK_INTERVALS * interval_ns + meta->repair->census.misplaced * STUCK_BLOCK_NS;
+    rebalance->spread_at = meta->fair + STUCK_INTERVALS * interval_ns +
+                           (meta->repair->census.misplaced + meta->repair->census.misclassed) * STUCK_BLOCK_NS;
     if (meta_rebalance_runs(meta) && pass == META_PASS_PARTIAL) {
         rebalance->free_at = meta->fair + interval_ns + meta->map->blocks.used * PARTIAL_BLOCK_NS;
     } else if (meta_rebalance_runs(meta)) {
@@ -446,7 +464,7 @@ static void pass_end(struct dfs_meta *meta)
 
 static bool has_work(const struct dfs_meta *meta)
 {
-    return meta_rebalance_runs(meta) || meta->repair->census.misplaced > 0;
+    return meta_rebalance_runs(meta) || meta->repair->census.misplaced + meta->repair->census.misclassed > 0;
 }
 
 /* When the next block may be looked at. */

@@ -1,7 +1,8 @@
 /*
  * rebalance.h - moves replicas in the background, for two reasons that share `rebalance_bandwidth`.
  *
- * Spreading runs by itself: a replica that shares a zone or a host with another one goes to a domain that has none.
+ * Spreading runs by itself: a replica that shares a zone or a host with another one goes to a domain that has none, and
+ * one in the wrong storage class goes to the right one.
  *
  * Balancing runs after dfs rebalance: blocks go from fuller data servers to emptier ones, until each has its share. A
  * server's share is the part of all blocks that its disk is of all disks, counting what others use there as not there.

@@ -176,6 +176,9 @@ enum meta_move_state {
 /* The three digits of a block's kind say how many live replicas it has, in how many zones and on how many hosts. */
 #define META_KINDS 1000
 
+/* UNKNOWN: no survey has seen the block yet (labels.h), so it stays in the class that it is in. */
+enum meta_class { META_CLASS_UNKNOWN, META_CLASS_STANDARD, META_CLASS_FAST };
+
 /* How a block was last counted (margin.h). */
 struct meta_counted {
     uint32_t kind : 10;  /* 0: it has no replica that stays */
@@ -183,6 +186,8 @@ struct meta_counted {
     uint32_t is_degraded : 1;
     uint32_t is_unreadable : 1;
     uint32_t is_unstored : 1;
+    uint32_t storage_class : 2; /* enum meta_class */
+    uint32_t is_misclassed : 1; /* more of its replicas could be in that class */
 };
 
 /* How the blocks are spread over failure domains (repair_domains.c). */
@@ -193,9 +198,11 @@ struct meta_census {
     struct dfs_domains domains;  /* of the servers whose replicas stay */
     uint32_t servers;            /* how many these are */
     uint64_t misplaced;          /* blocks whose replicas could be in more of these domains */
-    uint64_t degraded;           /* blocks that are not lost, but have unavailable replicas */
-    uint64_t unreadable;         /* of these, those that only stopped or unfit servers have */
-    uint64_t unstored;           /* blocks that are lost, or have only replicas with read errors */
+    uint64_t misclassed;
+    uint32_t class_room[2]; /* the replicas of a block that standard and fast servers can hold, spread over the hosts */
+    uint64_t degraded;      /* blocks that are not lost, but have unavailable replicas */
+    uint64_t unreadable;    /* of these, those that only stopped or unfit servers have */
+    uint64_t unstored;      /* blocks that are lost, or have only replicas with read errors */
 };
 
 struct meta_trouble;
@@ -331,6 +338,10 @@ void meta_repair_domains_changed(struct meta_repair *repair);
 
 /* As of its last evaluation: could the block's replicas be in more zones, or on more hosts, of the cluster? */
 bool meta_repair_is_misplaced(const struct meta_repair *repair, meta_block_no number);
+/* Storage classes. Setting a block's class counts it again. */
+void meta_repair_class_set(struct meta_repair *repair, meta_block_no number, enum meta_class storage_class);
+bool meta_repair_wants_fast(const struct meta_repair *repair, meta_block_no number);
+bool meta_repair_is_misclassed(const struct meta_repair *repair, meta_block_no number);
 /* The misplaced blocks that would be lost with a single host. */
 uint64_t meta_repair_on_one_host(const struct meta_repair *repair);
 

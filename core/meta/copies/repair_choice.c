@@ -17,6 +17,7 @@ struct around {
     uint32_t holders_count;
     uint32_t others_count;
     uint16_t avoid;
+    bool wants_fast;
     bool limited;            /* only targets that can take a copy now */
     enum meta_verdict worst; /* of a target */
     dfs_time_ns now;
@@ -33,6 +34,7 @@ static void around_fill(struct around *around, const struct meta_repair *repair,
     around->holders_count = 0;
     around->others_count = 0;
     around->avoid = META_NODE_NONE;
+    around->wants_fast = meta_repair_wants_fast(repair, number);
     around->limited = false;
     around->worst = META_UNFIT;
     around->now = now;
@@ -86,6 +88,7 @@ static uint16_t pick_target(struct around *around, bool limited, uint16_t avoid)
 {
     const struct dfs_placement_rule rule = {.ctx = around,
                                             .eligible = may_be_target,
+                                            .wants_fast = around->wants_fast,
                                             .holders = around->holders,
                                             .holders_count = around->holders_count,
                                             .rooms = around->repair->rooms};
@@ -123,7 +126,8 @@ static uint16_t pick_own(const struct around *around, meta_block_no number, uint
 
 static unsigned gain_of(const struct around *around, uint16_t node)
 {
-    return dfs_placement_gain(around->repair->ring, around->holders, around->holders_count, node);
+    return 2 * dfs_placement_gain(around->repair->ring, around->holders, around->holders_count, node) +
+           (meta_room_is_fast(around->repair->rooms, node) == around->wants_fast);
 }
 
 /* A server that a conversion to replicas has chosen for its free space. */
@@ -268,8 +272,8 @@ meta_copy_no meta_repair_bad_copy(const struct meta_repair *repair, meta_block_n
 /* Trimming ------------------------------------------------------------------------------------------------ */
 
 /* Is `a` the better victim of the two? */
-static bool victim_before(const struct meta_repair *repair, const uint16_t *left, uint32_t count, uint32_t a,
-                          uint32_t b)
+static bool victim_before(const struct meta_repair *repair, bool wants_fast, const uint16_t *left, uint32_t count,
+                          uint32_t a, uint32_t b)
 {
     const uint16_t nodes[2] = {left[a], left[b]};
     const unsigned gains[2] = {dfs_placement_gain(repair->ring, left, count, nodes[0]),
@@ -277,6 +281,8 @@ static bool victim_before(const struct meta_repair *repair, const uint16_t *left
 
     if (gains[0] != gains[1])
         return gains[0] < gains[1];
+    if (meta_room_is_fast(repair->rooms, nodes[0]) != meta_room_is_fast(repair->rooms, nodes[1]))
+        return meta_room_is_fast(repair->rooms, nodes[0]) != wants_fast;
     const struct meta_repair_node *first = repair->nodes[nodes[0]];
     const struct meta_repair_node *second = repair->nodes[nodes[1]];
 
@@ -319,7 +325,7 @@ bool meta_repair_trim_plan(const struct meta_repair *repair, meta_block_no numbe
         for (uint32_t i = 0; i < count; i++)
             nodes[i] = meta_blockmap_copy(repair->map, left[i])->node;
         for (uint32_t i = 1; i < count; i++) {
-            if (!victim_before(repair, nodes, count, victim, i))
+            if (!victim_before(repair, meta_repair_wants_fast(repair, number), nodes, count, victim, i))
                 victim = i;
         }
         for (uint32_t i = 0; i < count && move != NULL; i++) {

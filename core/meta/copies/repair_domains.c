@@ -86,6 +86,7 @@ static void tally(struct meta_repair *repair, struct meta_counted counted, uint6
 
     census->blocks[counted.kind] += counted.kind != 0 ? one : 0;
     census->misplaced += is_misplaced(census, counted.kind) ? one : 0;
+    census->misclassed += counted.is_misclassed != 0 ? one : 0;
     census->degraded += counted.is_degraded != 0 ? one : 0;
     census->unreadable += counted.is_unreadable != 0 ? one : 0;
     census->unstored += counted.is_unstored != 0 ? one : 0;
@@ -100,9 +101,23 @@ static void counted_set(struct meta_repair *repair, meta_block_no number, struct
     if (number >= census->counted_room)
         counted_grow(census, number);
     repair->stirred |= counted.kind != census->counted[number].kind && is_misplaced(census, counted.kind);
+    repair->stirred |= counted.is_misclassed > census->counted[number].is_misclassed;
     tally(repair, census->counted[number], UINT64_MAX);
     tally(repair, counted, 1);
     census->counted[number] = counted;
+}
+
+static bool is_misclassed(const struct meta_repair *repair, meta_block_no number, uint32_t replicas)
+{
+    const uint32_t storage_class = counted_at(&repair->census, number).storage_class;
+    const bool wants_fast = storage_class == META_CLASS_FAST;
+    uint32_t matching = 0;
+
+    if (storage_class == META_CLASS_UNKNOWN || repair->rooms->fast == 0)
+        return false;
+    for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0; no = meta_blockmap_next(repair->map, no))
+        matching += meta_room_is_fast(repair->rooms, meta_blockmap_copy(repair->map, no)->node) == wants_fast;
+    return matching < lesser(replicas, repair->census.class_room[wants_fast]);
 }
 
 static uint32_t vital_field(bool is_readable, uint16_t node)
@@ -125,13 +140,15 @@ void meta_census_count(struct meta_repair *repair, meta_block_no number, const s
                         (struct meta_counted){.vital = vital_field(is_readable, vitals[i]) & 0x1fffu});
         vital = vitals[DFS_SHARDS];
     }
-    counted_set(
-        repair, number,
-        (struct meta_counted){.kind = (margin->shards > 0 ? kind_of_shards(margin) : kind_of(margin->fatal)) & 0x3ffu,
-                              .vital = vital_field(is_readable, vital) & 0x1fffu,
-                              .is_degraded = !margin->is_lost && margin->unavailable > 0,
-                              .is_unreadable = !margin->is_lost && margin->is_stored && !is_readable,
-                              .is_unstored = margin->is_lost || !margin->is_stored});
+    counted_set(repair, number,
+                (struct meta_counted){
+                    .kind = (margin->shards > 0 ? kind_of_shards(margin) : kind_of(margin->fatal)) & 0x3ffu,
+                    .vital = vital_field(is_readable, vital) & 0x1fffu,
+                    .storage_class = counted_at(&repair->census, number).storage_class,
+                    .is_misclassed = margin->shards == 0 && is_misclassed(repair, number, margin->fatal.servers),
+                    .is_degraded = !margin->is_lost && margin->unavailable > 0,
+                    .is_unreadable = !margin->is_lost && margin->is_stored && !is_readable,
+                    .is_unstored = margin->is_lost || !margin->is_stored});
 }
 
 void meta_census_forget(struct meta_repair *repair, meta_block_no number)
@@ -146,6 +163,47 @@ void meta_repair_recount(struct meta_repair *repair, meta_block_no number)
     const struct meta_margin margin = meta_margin_of(repair, block, NULL);
 
     meta_census_count(repair, block, &margin);
+}
+
+void meta_repair_class_set(struct meta_repair *repair, meta_block_no number, enum meta_class storage_class)
+{
+    struct meta_counted counted = counted_at(&repair->census, number);
+
+    counted.storage_class = storage_class & 3u;
+    counted_set(repair, number, counted);
+    meta_repair_recount(repair, number);
+}
+
+bool meta_repair_wants_fast(const struct meta_repair *repair, meta_block_no number)
+{
+    const uint32_t storage_class = counted_at(&repair->census, number).storage_class;
+    const meta_copy_no first = meta_blockmap_first(repair->map, number);
+
+    if (storage_class != META_CLASS_UNKNOWN)
+        return storage_class == META_CLASS_FAST;
+    return first != 0 && meta_room_is_fast(repair->rooms, meta_blockmap_copy(repair->map, first)->node);
+}
+
+bool meta_repair_is_misclassed(const struct meta_repair *repair, meta_block_no number)
+{
+    return counted_at(&repair->census, number).is_misclassed != 0;
+}
+
+/* Replicas share a host only in a cluster that has just one. */
+static uint32_t class_room(const struct meta_repair *repair, bool is_fast)
+{
+    bool has_host[DFS_NODES_MAX] = {false};
+    uint32_t count = 0;
+
+    for (uint16_t i = 0; i < repair->rooms->count; i++) {
+        const uint16_t host = dfs_keyring_domain(repair->ring, i).host;
+
+        if ((repair->rooms->at[i].rights & META_RIGHT_STAYS) == 0 || repair->rooms->at[i].is_fast != is_fast)
+            continue;
+        count += !has_host[host] || repair->census.domains.hosts == 1;
+        has_host[host] = true;
+    }
+    return count;
 }
 
 uint32_t meta_repair_vital_blocks(const struct meta_repair *repair, uint16_t index)
@@ -174,6 +232,8 @@ void meta_repair_domains_changed(struct meta_repair *repair)
         has_zone[domain.zone] = true;
         has_host[domain.host] = true;
     }
+    census->class_room[false] = class_room(repair, false);
+    census->class_room[true] = class_room(repair, true);
     census->misplaced = 0;
     for (uint32_t kind = 1; kind < META_KINDS; kind++) {
         if (census->blocks[kind] > 0 && is_misplaced(census, kind))

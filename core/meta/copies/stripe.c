@@ -7,9 +7,10 @@
 #define LIVE_SAFE 8
 
 /* The weights of a cost: one more of each outweighs any number of those after it. */
-#define COST_SERVER (1u << 16)
-#define COST_FULL_HOST (1u << 12)
-#define COST_ZONE (1u << 6)
+#define COST_SERVER (1u << 20)
+#define COST_FULL_HOST (1u << 14)
+#define COST_ZONE (1u << 7)
+#define COST_HOST 2u
 
 static bool counts(const struct meta_repair *repair, const struct meta_copy *copy, uint8_t rights)
 {
@@ -120,7 +121,7 @@ uint32_t meta_spread_cost(const struct meta_repair *repair, const struct meta_sp
     const struct neighbors near = neighbors_of(repair, spread, node);
 
     return near.server * COST_SERVER + (near.host >= DFS_SHARDS_PARITY ? COST_FULL_HOST : 0) + near.zone * COST_ZONE +
-           near.host;
+           near.host * COST_HOST + meta_room_is_fast(repair->rooms, node);
 }
 
 bool meta_spread_allows(const struct meta_repair *repair, const struct meta_spread *spread, uint16_t node)

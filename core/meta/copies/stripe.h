@@ -4,7 +4,7 @@
  * Nothing records the form. Repair keeps replicas that are complete, and otherwise the shards while four are left. If
  * both forms are incomplete, it works on both. A conversion adds its goal to that; only conversions.h removes a form.
  *
- * A shard goes to the zone, and then the host, with the fewest others of its block. The *limit* is one on a server and
+ * A shard goes to the zone, and then the host, with the fewest others of its block, and then avoids fast disks. The *limit* is one on a server and
  * two in a host or zone, unless the cluster has only one. Conversions and drains obey it. Repair may exceed it for hosts
  * and zones, because that still restores the tolerance of two disks; spreading corrects it later.
  */

@@ -209,6 +209,7 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
     DFS_ASSERT(dfs_id_equal(&node->id, &join->node));
     record_server(meta, node, join, replaced_s);
     node->filesystem = join->filesystem;
+    meta_room_class_set(&meta->nodes->rooms, node->index, join->is_fast != 0);
     meta_member_begin(meta, node, peer, record.incarnation);
     node->version = peer->version;
     node->release = dfs_release_of_peer(join->release, peer->version);

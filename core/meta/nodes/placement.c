@@ -136,6 +136,19 @@ static bool can_gain(const struct walk *walk, unsigned gain)
            ((gain & DFS_GAINS_HOST) == 0 || walk->unused.hosts > 0);
 }
 
+/* Adds servers with this gain to the `chosen` ones, and returns their new number. */
+static uint32_t take_all(struct walk *walk, unsigned gain, bool only_preferred, uint32_t chosen, uint32_t count,
+                         uint16_t *ret_nodes)
+{
+    for (uint32_t i = 0; chosen < count && can_gain(walk, gain) && (i < walk->found_count || walk_on(walk)); i++) {
+        if (only_preferred && meta_room_is_fast(walk->rule->rooms, walk->found[i]) != walk->rule->wants_fast)
+            continue;
+        if (take(walk, walk->found[i], gain))
+            ret_nodes[chosen++] = walk->found[i];
+    }
+    return chosen;
+}
+
 static uint32_t search(const struct dfs_keyring *ring, uint64_t hash, uint32_t count,
                        const struct dfs_placement_rule *rule, enum meta_verdict worst, uint16_t *ret_nodes)
 {
@@ -160,10 +173,9 @@ static uint32_t search(const struct dfs_keyring *ring, uint64_t hash, uint32_t c
         walk.members_left -= dfs_keyring_has(ring, index) && !seen_before(&walk.seen, index);
     }
     for (unsigned gain = (DFS_GAINS_ZONE | DFS_GAINS_HOST) + 1; gain-- > 0;) {
-        for (uint32_t i = 0; chosen < count && can_gain(&walk, gain) && (i < walk.found_count || walk_on(&walk)); i++) {
-            if (take(&walk, walk.found[i], gain))
-                ret_nodes[chosen++] = walk.found[i];
-        }
+        if (rule->rooms != NULL && rule->rooms->fast > 0)
+            chosen = take_all(&walk, gain, true, chosen, count, ret_nodes);
+        chosen = take_all(&walk, gain, false, chosen, count, ret_nodes);
     }
     return chosen;
 }

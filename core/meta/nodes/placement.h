@@ -22,7 +22,8 @@ struct dfs_placement_rule {
     const uint16_t *holders;
     uint32_t holders_count;         /* at most DFS_PLACEMENT_HOLDERS_MAX */
     const struct meta_rooms *rooms; /* for the servers' fitness; NULL: all are fit */
-    const uint16_t *on_trial;       /* a slow server that counts as fit this time, or NULL */
+    bool wants_fast;          /* which storage class is preferred among servers with the same gain; it needs `rooms` */
+    const uint16_t *on_trial; /* a slow server that counts as fit this time, or NULL */
 };
 
 /* What a replica adds to the other replicas of its block, as bits. A higher number is better. */
@@ -40,7 +41,8 @@ uint64_t dfs_placement_hash(const struct dfs_id *file, uint32_t block_index, uin
 
 /*
  * Fills ret_nodes with up to `count` distinct eligible servers (the first is the primary) and returns how many it
- * found. Each has the highest gain that is left, and among equals comes first in the search. Fewer than `count`: there
+ * found. Each has the highest gain that is left, is of the preferred class if possible, and among equals comes first in
+ * the search. Fewer than `count`: there
  * are not enough eligible servers; the caller decides whether that is enough and may retry after the next change of
  * membership.
  *

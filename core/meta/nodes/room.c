@@ -64,6 +64,14 @@ void meta_room_fitness_set(struct meta_rooms *rooms, uint16_t index, enum meta_v
     room->fitness = (uint8_t)fitness;
 }
 
+void meta_room_class_set(struct meta_rooms *rooms, uint16_t index, bool is_fast)
+{
+    struct meta_room *room = meta_room_need(rooms, index);
+
+    rooms->fast = rooms->fast - room->is_fast + is_fast;
+    room->is_fast = is_fast;
+}
+
 void meta_room_filesystem_set(struct meta_rooms *rooms, uint16_t index, uint64_t filesystem)
 {
     struct meta_room *room = meta_room_need(rooms, index);

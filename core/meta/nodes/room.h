@@ -31,6 +31,7 @@ struct meta_room {
     uint64_t reserve_free_bytes;
     uint64_t filesystem; /* equal for servers that report the same free space; 0: its space is its own */
     uint16_t first;      /* the lowest index of the servers on that file system */
+    bool is_fast;        /* its storage class */
     uint8_t rights;
     uint8_t fitness; /* enum meta_verdict */
     uint8_t reads;   /* enum meta_reads */
@@ -40,6 +41,7 @@ struct meta_rooms {
     struct meta_room *at; /* by index of the data server */
     uint32_t count;
     uint32_t targets;  /* data servers with META_RIGHT_TARGET */
+    uint32_t fast;     /* those of the class fast, present or not */
     uint32_t impaired; /* those that are not META_FIT */
 };
 
@@ -55,6 +57,13 @@ void meta_room_fitness_set(struct meta_rooms *rooms, uint16_t index, enum meta_v
 static inline enum meta_verdict meta_room_fitness(const struct meta_rooms *rooms, uint16_t index)
 {
     return index < rooms->count ? (enum meta_verdict)rooms->at[index].fitness : META_FIT;
+}
+
+void meta_room_class_set(struct meta_rooms *rooms, uint16_t index, bool is_fast);
+
+static inline bool meta_room_is_fast(const struct meta_rooms *rooms, uint16_t index)
+{
+    return index < rooms->count && rooms->at[index].is_fast;
 }
 
 static inline enum meta_reads meta_room_reads(const struct meta_rooms *rooms, uint16_t index)

@@ -530,13 +530,15 @@ static void begin_trial(const struct dfs_meta *meta, struct meta_node *node, uin
 }
 
 uint32_t meta_nodes_place(struct dfs_meta *meta, const struct dfs_block_id *block, uint32_t length_bytes,
-                          uint32_t count, const uint16_t *excluded, uint32_t excluded_count, uint16_t *ret_nodes)
+                          bool wants_fast, uint32_t count, const uint16_t *excluded, uint32_t excluded_count,
+                          uint16_t *ret_nodes)
 {
     struct place_rule rule = {
         .meta = meta, .excluded = excluded, .excluded_count = excluded_count, .length_bytes = length_bytes};
     struct meta_node *trial = next_on_trial(meta);
     const struct dfs_placement_rule placement = {.ctx = &rule,
                                                  .eligible = may_take,
+                                                 .wants_fast = wants_fast,
                                                  .rooms = &meta->nodes->rooms,
                                                  .on_trial = trial != NULL ? &trial->index : NULL};
     const uint64_t hash = dfs_placement_hash(&block->file, block->index, block->generation);

@@ -200,7 +200,8 @@ bool meta_nodes_are_all_here(const struct dfs_meta *meta);
  * excluded; returns how many were found. Only servers that may take writes (ACTIVE or early, lease good, room over
  * the reserve). Slow and unfit ones are avoided (placement.h). */
 uint32_t meta_nodes_place(struct dfs_meta *meta, const struct dfs_block_id *block, uint32_t length_bytes,
-                          uint32_t count, const uint16_t *excluded, uint32_t excluded_count, uint16_t *ret_nodes);
+                          bool wants_fast, uint32_t count, const uint16_t *excluded, uint32_t excluded_count,
+                          uint16_t *ret_nodes);
 /* How many members have room for it, or may have it again (suspected or fenced just now, or without a store that takes writes), none of the excluded. */
 uint32_t meta_nodes_with_room(const struct dfs_meta *meta, uint32_t length_bytes, const uint16_t *excluded,
                               uint32_t excluded_count);

@@ -110,6 +110,7 @@ struct meta_upload {
         answers_early; /* its client is told of a majority of copies while others are on their way (DFS_GRANT_WRITE_QUORUM) */
     uint32_t secret;     /* the client seals its blocks with a key that comes from this data secret; 0: it does not */
     uint32_t key_oldest; /* no data server has signed a receipt of it with an earlier one */
+    bool is_fast;        /* it was opened below the storage label fast */
     bool resumed;        /* an earlier epoch began it */
     uint32_t placed_before; /* resumed: that epoch may have placed blocks below this */
     uint32_t placed_count;  /* blocks 0..placed_count-1 may be placed */

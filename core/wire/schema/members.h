@@ -28,7 +28,7 @@
     DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, free_bytes) DFS_U64(NUM, S, journal_seen) \
     DFS_U64(NUM, S, mark_seen) DFS_BOOL(NUM, S, store_lost) DFS_BOOL(NUM, S, accept) DFS_U64(NUM, S, incarnation) \
     TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, filesystem) \
-    DFS_U32(NUM, S, release) ADDR(S, http)
+    DFS_U32(NUM, S, release) ADDR(S, http) DFS_BOOL(NUM, S, is_fast)
 #define DFS_FIELDS_M_JOINED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, incarnation) \
     DFS_U64(NUM, S, epoch) \

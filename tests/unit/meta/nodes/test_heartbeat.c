@@ -114,14 +114,14 @@ static void a_heartbeat_updates_free_space_and_fencing(void **state)
     uint16_t nodes[DFS_REPLICAS_MAX];
 
     (void)state;
-    assert_int_equal(meta_nodes_place(r.meta, &block, 1000, 2, NULL, 0, nodes), 2);
+    assert_int_equal(meta_nodes_place(r.meta, &block, 1000, false, 2, NULL, 0, nodes), 2);
     r.nodes[0].free_bytes = 50000999; /* the reserve is 5 %: 50,000,000 */
     nrig_beat(&r, 0);
-    assert_int_equal(meta_nodes_place(r.meta, &block, 1000, 2, NULL, 0, nodes), 1);
-    assert_int_equal(meta_nodes_place(r.meta, &block, 999, 2, NULL, 0, nodes), 2);
+    assert_int_equal(meta_nodes_place(r.meta, &block, 1000, false, 2, NULL, 0, nodes), 1);
+    assert_int_equal(meta_nodes_place(r.meta, &block, 999, false, 2, NULL, 0, nodes), 2);
     r.nodes[1].fenced = true;
     nrig_beat(&r, 1);
-    assert_int_equal(meta_nodes_place(r.meta, &block, 999, 2, NULL, 0, nodes), 1);
+    assert_int_equal(meta_nodes_place(r.meta, &block, 999, false, 2, NULL, 0, nodes), 1);
     assert_int_equal(nrig_state(&r, 1), DFS_NODE_ACTIVE); /* its copies still count */
 }
 

@@ -179,11 +179,11 @@ static void a_joining_node_is_no_target(void **state)
     assert_int_equal(nrig_join(&r, 2), DFS_OK);
     nrig_beat(&r, 2);
     assert_int_equal(meta_nodes_placeable(r.meta), 2);
-    assert_int_equal(meta_nodes_place(r.meta, &block, 1000, 3, NULL, 0, nodes), 2);
+    assert_int_equal(meta_nodes_place(r.meta, &block, 1000, false, 3, NULL, 0, nodes), 2);
     nrig_tell(&r, 2);
     assert_int_equal(meta_nodes_placeable(r.meta), 3);
-    assert_int_equal(meta_nodes_place(r.meta, &block, 1000, 3, NULL, 0, nodes), 3);
-    assert_int_equal(meta_nodes_place(r.meta, &block, 1000, 3, nodes, 2, nodes), 1);
+    assert_int_equal(meta_nodes_place(r.meta, &block, 1000, false, 3, NULL, 0, nodes), 3);
+    assert_int_equal(meta_nodes_place(r.meta, &block, 1000, false, 3, nodes, 2, nodes), 1);
     r.nodes[2].fenced = true;
     nrig_beat(&r, 2);
     assert_int_equal(meta_nodes_placeable(r.meta), 2);
