@@ -12,6 +12,8 @@
 #include "sim/world/figures.h"
 #include "sim/world/settings.h"
 #include "sim/replicas/packed.h"
+#include "core/base/minmax.h"
+#include "sim/replicas/shards.h"
 
 #include <string.h>
 
@@ -26,6 +28,7 @@ struct block {
     struct dfs_block_id id; /* the key */
     uint32_t length_bytes;
     uint64_t holders;
+    uint64_t shards[DFS_SHARDS]; /* the holders of each */
     struct block *next;
 };
 
@@ -51,6 +54,36 @@ static uint32_t count_of(uint64_t servers)
     return (uint32_t)__builtin_popcountll(servers);
 }
 
+static uint32_t shards_on(const struct block *block, uint64_t servers)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < DFS_SHARDS; i++)
+        count += (block->shards[i] & servers) != 0;
+    return count;
+}
+
+/* The replicas on these servers, or as many as would be as safe as the shards there. */
+static uint32_t safety_on(const struct block *block, uint64_t servers)
+{
+    return (uint32_t)dfs_max(count_of(block->holders & servers), sim_shards_as_replicas(shards_on(block, servers)));
+}
+
+/* The replicas that the block lacks on these servers, or else the shards. *ret_bytes is the length of one. */
+static uint32_t missing_on(const struct census *census, const struct block *block, uint64_t servers,
+                           uint32_t *ret_bytes)
+{
+    const uint32_t wanted = sim_copies_wanted(census->run, &block->id);
+    const uint32_t replicas = count_of(block->holders & servers);
+    const uint32_t shards = shards_on(block, servers);
+
+    *ret_bytes = block->length_bytes;
+    if (replicas >= wanted || shards < DFS_SHARDS_NEEDED)
+        return wanted - (uint32_t)dfs_min(wanted, replicas);
+    *ret_bytes = dfs_shard_bytes(block->length_bytes);
+    return DFS_SHARDS - shards + wanted - (uint32_t)dfs_min(wanted, sim_shards_as_replicas(DFS_SHARDS));
+}
+
 /* A deletion that found no room in the log counts until a restart, although the record stays in its pack. */
 static bool was_deleted(const struct census *census, const struct sim_block *block)
 {
@@ -72,7 +105,6 @@ static bool count_file(void *arg, const char *name, const struct sim_file *file)
     if (!dfs_block_name_parse(name, &id))
         return true;
     const struct sim_block *known = sim_copies_block(census->run->copies, &id);
-    struct block *block = dfs_map_find(&census->by_id, &id);
 
     if (known == NULL || known->length_bytes == 0 || !sim_copies_has(census->run, census->current, known)) {
         census->is_damaged = true;
@@ -80,17 +112,21 @@ static bool count_file(void *arg, const char *name, const struct sim_file *file)
     }
     if (was_deleted(census, known))
         return true;
+    const struct sim_block *whole = known->whole != NULL ? known->whole : known;
+    struct block *block = dfs_map_find(&census->by_id, &whole->id);
+
     if (block == NULL) {
         block = dfs_alloc(sizeof *block);
-        *block = (struct block){.id = id, .length_bytes = known->length_bytes, .next = census->blocks};
+        *block = (struct block){.id = whole->id, .length_bytes = whole->length_bytes, .next = census->blocks};
         census->blocks = block;
         dfs_map_insert(&census->by_id, block);
     }
-    block->holders |= UINT64_C(1) << census->current;
+    *(known == whole ? &block->holders : &block->shards[dfs_shard_number(id.generation)]) |= UINT64_C(1)
+                                                                                             << census->current;
     census->servers[census->current].blocks++;
-    census->servers[census->current].bytes += block->length_bytes;
+    census->servers[census->current].bytes += known->length_bytes;
     census->replicas++;
-    census->bytes += block->length_bytes;
+    census->bytes += known->length_bytes;
     return true;
 }
 
@@ -112,6 +148,8 @@ static void census_take(struct census *census, struct sim_run *run)
         census->up |= UINT64_C(1) << census->current;
         sim_store_each(node->disk, count_file, census);
     }
+    for (const struct block *block = census->blocks; block != NULL; block = block->next)
+        census->is_damaged |= safety_on(block, census->up) == 0;
     census->is_damaged |= sim_copies_has_forged(run);
     sim_nemesis_each(run->nemesis, note_vanished, census);
     sim_copies_look(run, NULL, &census->live);
@@ -148,12 +186,29 @@ static uint32_t domains_of(const struct census *census, uint64_t servers, bool z
     return count;
 }
 
+/* The fewest zones, or hosts, whose loss leaves too few shards. It tries the holders of every three shards. */
+static uint32_t fatal_for_shards(const struct census *census, const struct block *block, bool zones)
+{
+    uint32_t least = UINT32_MAX;
+
+    for (uint32_t lost = 0; lost <= DFS_SHARDS_ALL; lost++) {
+        uint64_t servers = 0;
+
+        for (uint32_t i = 0; i < DFS_SHARDS; i++)
+            servers |= (lost >> i & 1) != 0 ? block->shards[i] : 0;
+        if (dfs_shards_count(lost) > DFS_SHARDS_PARITY)
+            least = (uint32_t)dfs_min(least, domains_of(census, servers, zones));
+    }
+    return least;
+}
+
 static uint32_t losses_survived(const struct census *census, bool zones)
 {
     uint32_t least = census->replication;
 
     for (const struct block *block = census->blocks; block != NULL; block = block->next) {
-        const uint32_t domains = domains_of(census, block->holders, zones);
+        const uint32_t domains =
+            (uint32_t)dfs_max(domains_of(census, block->holders, zones), fatal_for_shards(census, block, zones));
 
         least = domains < least ? domains : least;
     }
@@ -168,8 +223,10 @@ static void check_redundancy(struct sim_console *console, const struct census *c
     uint64_t single = 0;
 
     for (const struct block *block = census->blocks; block != NULL; block = block->next) {
-        under += count_of(block->holders) < sim_copies_wanted(census->run, &block->id);
-        single += count_of(block->holders) == 1 && sim_copies_wanted(census->run, &block->id) > 1;
+        const bool is_under = missing_on(census, block, census->up, &(uint32_t){0}) > 0;
+
+        under += is_under;
+        single += is_under && safety_on(block, census->up) == 1;
     }
     SIM_EQUAL(console, health->own_bytes, census->bytes);
     SIM_EQUAL(console, health->one_copy, single);
@@ -343,13 +400,14 @@ static void check_without(struct sim_console *console, const struct census *cens
     for (uint64_t rest = absent; rest != 0; rest &= rest - 1)
         members[count++].node = console->run->cluster->data[__builtin_ctzll(rest)].id;
     for (const struct block *block = census->blocks; block != NULL; block = block->next) {
-        const uint32_t staying = count_of(block->holders & ~absent);
-        const uint32_t wanted = sim_copies_wanted(census->run, &block->id);
-        const uint64_t missing = staying < wanted ? wanted - staying : 0;
+        uint32_t bytes = 0;
+        const uint64_t missing = missing_on(census, block, ~absent, &bytes);
 
-        expected.unreadable += staying == 0;
+        expected.unreadable += safety_on(block, ~absent) == 0;
         expected.thin += missing > 0;
-        expected.thin_bytes += missing * block->length_bytes;
+        expected.thin_bytes += missing * bytes;
+        if (missing > 0 && bytes != block->length_bytes)
+            replication.max = DFS_SHARDS;
     }
     sim_console_subject(console, "the predicted effect of stopping %u data servers", count);
     do {

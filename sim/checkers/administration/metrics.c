@@ -146,7 +146,7 @@ static void on_message(struct sim_run *run, void *arg, const struct sim_seen *se
 
     if (tallies == NULL)
         return;
-    tallies[(is_sent ? SENT : RECEIVED) + seen->number]++;
+    tallies[(is_sent ? SENT : RECEIVED) + (seen->number == DFS_MSG_SHARD_READ ? DFS_MSG_BLOCK_READ : seen->number)]++;
     tallies[is_sent ? BULK_SENT : BULK_RECEIVED] += message->bulk_bytes;
     const struct dfs_m_status *status = is_sent && seen->number == DFS_MSG_STATUS ? sim_seen_body(run, seen) : NULL;
 

@@ -11,6 +11,7 @@
 #include "core/wire/grant.h"
 #include "sim/checkers/checkers.h"
 #include "sim/model/keys.h"
+#include "core/base/shard.h"
 
 #include <string.h>
 
@@ -142,7 +143,9 @@ static void on_request(struct sim_run *run, void *arg, const struct sim_seen *se
                                   .file = dfs_map_find(&state->files, &block->file),
                                   .index = block->index};
 
-    if (made.file == NULL || dfs_map_find(&state->transfers, &made.key) != NULL)
+    /* The checker `shards` proves that a shard is derived from its sealed block. */
+    if (made.file == NULL || dfs_generation_is_shard(block->generation) ||
+        dfs_map_find(&state->transfers, &made.key) != NULL)
         return;
     struct transfer *transfer = dfs_arena_take(&state->arena, 1, sizeof *transfer);
 
