@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/copies/compare.h"
+#include "core/meta/copies/repair.h"
 #include "core/meta/copies/scan.h"
 
 /* Comparisons at a time for each drained server. */
@@ -66,7 +67,8 @@ enum meta_drained meta_drained_state(const struct dfs_meta *meta, const struct m
 {
     const struct meta_node *node = meta_node_at(meta, copy->node);
 
-    if (!is_drained(node) || !meta_copy_is_comparable(copy) || copy->drained == META_DRAINED_COMPARED)
+    if (!is_drained(node) || !meta_copy_is_comparable(copy) || copy->drained == META_DRAINED_COMPARED ||
+        copy->drained == META_DRAINED_UNIQUE)
         return META_DRAINED_COMPARED;
     if (node->state == DFS_NODE_MAINTENANCE || node->version < DFS_SINCE_DIGESTS)
         return META_DRAINED_INCOMPARABLE;
@@ -107,11 +109,51 @@ static bool is_repaired(const struct meta_block *block)
     return block->queue == META_QUEUE_NONE || block->queue > META_QUEUE_RUNNING;
 }
 
+/* Whether a server that stays could take the content of this disputed replica, and none is likely to have it. */
+static bool needs_successor(const struct dfs_meta *meta, meta_block_no block, const struct meta_copy *copy)
+{
+    const struct meta_dispute *dispute = meta_dispute_of(meta, block);
+    const uint8_t group = dispute != NULL ? meta_dispute_group(dispute, copy->node) : 0;
+    const uint8_t target = META_RIGHT_TARGET | META_RIGHT_STAYS;
+    bool has_target = false;
+
+    if (group == 0 || !meta_copy_is_comparable(copy))
+        return false;
+    for (uint16_t node = 0; node < (uint16_t)meta->nodes->count; node++) {
+        const uint8_t rights = meta_room_rights(&meta->nodes->rooms, node);
+        const meta_copy_no other = meta_blockmap_find(meta->map, block, node);
+
+        has_target |= other == 0 && (rights & target) == target;
+        if (other == 0 || (rights & META_RIGHT_STAYS) == 0 ||
+            !meta_copy_is_comparable(meta_blockmap_copy(meta->map, other)))
+            continue;
+        /* A replica that has not been read yet may be the successor. */
+        if (meta_dispute_group(dispute, node) == 0 || meta_dispute_group(dispute, node) == group)
+            return false;
+    }
+    return has_target;
+}
+
+/* Returns whether repair is to copy the replica. */
+static bool review_successor(struct dfs_meta *meta, const struct drain *drain, meta_block_no block,
+                             struct meta_copy *copy)
+{
+    const bool is_unique = !drain->is_cancelled && needs_successor(meta, block, copy);
+
+    if (is_unique != (copy->drained == META_DRAINED_UNIQUE)) {
+        copy->drained = is_unique ? META_DRAINED_UNIQUE : META_DRAINED_COMPARED;
+        meta_repair_evaluate(meta->repair, block, META_REPAIR_NEWS, meta->fair);
+    }
+    return is_unique;
+}
+
 static void visit(struct dfs_meta *meta, struct drain *drain, meta_copy_no number)
 {
     struct meta_copy *copy = meta_blockmap_copy(meta->map, number);
     const meta_block_no block = meta_copy_block(meta->map, number);
 
+    if (review_successor(meta, drain, block, copy))
+        return;
     if (drain->is_cancelled || !is_repaired(meta_blockmap_block(meta->map, block))) {
         copy->drained = META_DRAINED_UNCOMPARED;
         drain->awaits_repair = true;

@@ -3,6 +3,9 @@
  *
  * A drain deletes nothing, but its completion tells the operator that the disk may be discarded. Each replica is
  * therefore compared once repair has replaced them all. One that cannot be read does not hold up the drain.
+ *
+ * If no replica that stays has its content, it may be the only right one, so repair copies it too. A trim and a move
+ * follow the same rule: no content is given up before a replica that stays is known to have it.
  */
 #ifndef DFS_CORE_META_COPIES_DRAINS_H
 #define DFS_CORE_META_COPIES_DRAINS_H
@@ -10,15 +13,10 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/blockmap.h"
 
-enum meta_drained {
-    META_DRAINED_UNCOMPARED,
-    META_DRAINED_COMPARED,    /* or there is no need; if it differs, the block is disputed */
-    META_DRAINED_INCOMPARABLE /* it cannot be read, or servers are too old */
-};
-
 void meta_drains_init(struct dfs_meta *meta);
 void meta_drains_close(struct dfs_meta *meta);
 
+/* Never META_DRAINED_UNIQUE, which counts as compared. */
 enum meta_drained meta_drained_state(const struct dfs_meta *meta, const struct meta_copy *copy);
 
 /* Returns whether there is more to do at once. */

@@ -61,6 +61,7 @@ struct view {
     uint32_t goal; /* wanted, and one more while the block is moved and its target has no copy */
     uint32_t running;
     bool is_disputed;
+    bool has_unique; /* the goal is then one more than `staying` at least */
 };
 
 static struct view view_of(const struct meta_repair *repair, meta_block_no number)
@@ -74,6 +75,7 @@ static struct view view_of(const struct meta_repair *repair, meta_block_no numbe
         const uint8_t rights = meta_repair_rights_on(repair, copy);
 
         view.is_disputed |= copy->is_disputed;
+        view.has_unique |= meta_repair_is_unique(repair, copy);
         if ((copy->flags & META_COPY_EXCESS) != 0)
             continue;
         if ((copy->flags & META_COPY_BAD) != 0) {
@@ -95,6 +97,8 @@ static struct view view_of(const struct meta_repair *repair, meta_block_no numbe
     const struct meta_move *move = meta_repair_move_of(repair, number);
 
     view.goal = view.wanted + (move != NULL && meta_repair_move_state(repair, move) == META_MOVE_COPIES);
+    if (view.has_unique && view.goal <= view.staying)
+        view.goal = view.staying + 1;
     return view;
 }
 
@@ -496,6 +500,10 @@ void meta_repair_finish(struct meta_repair *repair, const struct meta_copying *e
 
     DFS_ASSERT(copying == ended && number != 0);
     meta_copying_end(repair, copying, status, now);
+    const meta_copy_no sent = status == DFS_OK ? meta_blockmap_find(repair->map, number, source) : 0;
+
+    if (sent != 0 && meta_blockmap_copy(repair->map, sent)->drained == META_DRAINED_UNIQUE)
+        meta_blockmap_copy(repair->map, sent)->drained = META_DRAINED_COMPARED;
     const struct meta_block *block = meta_repair_block(repair, number);
     const struct view view = view_of(repair, number);
 

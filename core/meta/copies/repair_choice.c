@@ -223,6 +223,10 @@ uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_
 
         if (!may_be_source(repair, copy) || (copy->stays_closed && has_source_that_opens(repair, number, META_UNFIT)))
             continue;
+        if (meta_repair_is_unique(repair, copy) && (copy->node != avoid || has_all_sources(repair, number))) {
+            *ret_park = copy->node;
+            return meta_repair_side_is_free(repair, node, META_SOURCE, now) ? copy->node : META_NODE_NONE;
+        }
         if (avoid == META_NODE_NONE && meta_room_fitness(repair->rooms, copy->node) == META_UNFIT &&
             has_source_that_opens(repair, number, META_SLOW))
             continue;

@@ -131,4 +131,12 @@ static inline uint32_t meta_repair_load(uint32_t running, uint32_t small)
     return running - small + small / META_SMALL_COPIES;
 }
 
+/* Whether this replica must be copied, however many others the block has (drains.h). */
+static inline bool meta_repair_is_unique(const struct meta_repair *repair, const struct meta_copy *copy)
+{
+    return copy->drained == META_DRAINED_UNIQUE && copy->is_disputed && !copy->stays_closed &&
+           (copy->flags & (META_COPY_BAD | META_COPY_DOUBTED | META_COPY_EXCESS)) == 0 &&
+           (meta_repair_rights_on(repair, copy) & (META_RIGHT_SOURCE | META_RIGHT_STAYS)) == META_RIGHT_SOURCE;
+}
+
 #endif

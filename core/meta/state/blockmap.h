@@ -40,6 +40,14 @@ typedef uint32_t meta_copy_no;  /* 0: none */
 #define META_COPY_ASKED 64u   /* beside DOUBTED: its data server is being asked */
 #define META_COPY_UNREAD 128u /* beside BAD: its server cannot read it, but saw no wrong checksum. It may be good */
 
+/* Of a replica on a drained server (copies/drains.h). */
+enum meta_drained {
+    META_DRAINED_UNCOMPARED,
+    META_DRAINED_COMPARED,     /* or there is no need; if it differs, the block is disputed */
+    META_DRAINED_INCOMPARABLE, /* it cannot be read, or servers are too old */
+    META_DRAINED_UNIQUE        /* no replica that stays has its content, so repair copies it */
+};
+
 struct meta_copy {
     meta_copy_no node_next;
     meta_copy_no node_prev;
@@ -53,7 +61,7 @@ struct meta_copy {
     bool is_set_aside : 1; /* beside stays_closed: it is BAD and UNREAD for that reason alone */
     bool in_review : 1;    /* beside stays_closed: a review of its block is scheduled */
     bool is_disputed : 1;  /* the replicas of its block differ (copies/disputes.h) */
-    uint8_t drained : 2;   /* enum meta_drained (copies/drains.h) */
+    uint8_t drained : 2;   /* enum meta_drained */
 };
 
 /* As many as most blocks have. */
