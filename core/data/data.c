@@ -30,6 +30,7 @@ static void data_on_packing(struct data_packs *packs, struct data_peer *peer, co
     const struct dfs_m_packing *message = in->body;
 
     (void)peer;
+    packs->short_until = dfs_time_max(packs->short_until, packs->server->now + message->short_ms * DFS_MILLISECONDS);
     data_packs_enable(packs, message->urgent_ms * DFS_MILLISECONDS);
 }
 

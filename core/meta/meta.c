@@ -21,6 +21,7 @@
 #include "core/meta/copies/scan.h"
 #include "core/meta/copies/transfers.h"
 #include "core/meta/copies/trim.h"
+#include "core/meta/copies/missed.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/copies/verify.h"
 #include "core/meta/dispatch.h"
@@ -167,6 +168,7 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_deep_checks_init(meta);
     meta_doubts_init(meta);
     meta_unfinished_init(meta);
+    meta_missed_init(meta);
     meta_trims_init(meta);
     meta_rebalance_init(meta);
     meta_members_init(meta);
@@ -194,6 +196,7 @@ void dfs_meta_free(struct dfs_meta *meta)
     meta_nodes_close(meta); /* before the modules that have parts of its records */
     meta_rebalance_close(meta);
     meta_trims_close(meta);
+    meta_missed_close(meta);
     meta_unfinished_close(meta);
     meta_doubts_close(meta);
     meta_deep_checks_close(meta);
@@ -585,6 +588,7 @@ static dfs_time_ns on_served(struct dfs_meta *meta)
         meta_append(meta, META_RECORD_SERVED, &(struct meta_r_served){.served_ms = meta_served_ms(meta)});
         meta_lost_recall(meta);
         meta_unfinished_step(meta);
+        meta_missed_step(meta);
     }
     return dfs_time_add(meta->served_since, META_SERVED_EVERY_NS);
 }
@@ -673,6 +677,7 @@ dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event)
         meta->nodes_stirred = true;
     meta->now = event->mono;
     meta->lead->now = event->mono;
+    meta->ns->clock_s = (uint16_t)(event->mono / DFS_SECONDS);
     meta->wall = event->wall;
     (void)dfs_stall_step(&meta->stall, meta->now);
     meta->fair = meta->now - meta->stall.total_ns;

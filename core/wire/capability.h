@@ -51,6 +51,7 @@ enum dfs_capability {
     DFS_SINCE_OUTLOOK = DFS_PROTOCOL_8,       /* WITHOUT judges whole hosts */
     DFS_SINCE_PACKS = DFS_PROTOCOL_8,         /* PACKING */
 
+    DFS_SINCE_DEAD_BYTES = DFS_PROTOCOL_9,   /* eventual_bytes in CONDITION, and short_ms in PACKING */
     DFS_SINCE_FORMAT_8 = DFS_PROTOCOL_9,     /* the feature of that name */
     DFS_SINCE_QUOTA_CHECKS = DFS_PROTOCOL_9, /* QUOTA_CHECK */
     DFS_SINCE_STREAM = DFS_PROTOCOL_9,       /* the feature of that name */

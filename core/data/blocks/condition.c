@@ -19,7 +19,8 @@ static bool is_equal(const struct dfs_m_condition *a, const struct dfs_m_conditi
 {
     return a->inodes == b->inodes && a->sync_ms == b->sync_ms && a->has_read_errors == b->has_read_errors &&
            a->wants_scrub == b->wants_scrub && a->has_many_readers == b->has_many_readers &&
-           a->scrubbed_s == b->scrubbed_s && is_close(a->overhead_bytes, b->overhead_bytes);
+           a->scrubbed_s == b->scrubbed_s && a->eventual_bytes == b->eventual_bytes &&
+           is_close(a->overhead_bytes, b->overhead_bytes);
 }
 
 static bool serves_much(struct data_condition *condition)
@@ -50,11 +51,14 @@ void data_condition_step(struct data_condition *condition)
     if (!data_control_serves(control) || control->version < DFS_SINCE_PROBES)
         return;
     const bool is_unreadable = store->marker.found && store->watch.errors >= UNREADABLE_CHECKS;
+    const uint64_t eventual_bytes =
+        control->version >= DFS_SINCE_DEAD_BYTES ? data_eventual_step(&condition->eventual, store) : 0;
     const struct dfs_m_condition now = {.inodes = (uint8_t)store->room.inodes,
                                         .sync_ms = data_speed_ms(&condition->speed),
                                         .has_read_errors = data_doubts_are_many(condition->doubts) || is_unreadable,
                                         .wants_scrub = condition->doubts->has_news && condition->scrub->begun,
                                         .overhead_bytes = data_index_overhead(&store->index),
+                                        .eventual_bytes = eventual_bytes,
                                         .scrubbed_s = store->listing.scrubbed.ended_s,
                                         .has_many_readers = control->server->now_fair < condition->readers_until};
     /* The last report may have been lost with its connection. */

@@ -8,6 +8,7 @@
 #define DFS_CORE_DATA_BLOCKS_CONDITION_H
 
 #include "core/data/blocks/scrub.h"
+#include "core/data/store/eventual.h"
 #include "core/data/store/speed.h"
 
 struct data_condition {
@@ -15,6 +16,7 @@ struct data_condition {
     struct data_doubts *doubts;
     struct data_scrub *scrub;
     struct data_speed speed;
+    struct data_eventual eventual;
     dfs_time_ns readers_until; /* fair: it counts as having many readers until then */
     dfs_time_ns second_from;   /* fair: the bytes that readers get are counted for a second at a time */
     uint64_t bytes_before;

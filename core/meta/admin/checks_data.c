@@ -111,9 +111,9 @@ static void check_disk(const struct meta_saying *saying, const struct meta_node 
         meta_say(saying, META_CHECK_SERVER_DISK, node, "the data server's disk rejects writes, and may be failing");
     else if (node->evidence.disk.inodes == DFS_INODES_NONE)
         meta_say(saying, META_CHECK_SERVER_FULL, node, "the server's disk has no free inodes; each replica needs one");
-    else if (node->free_bytes == DFS_ROOM_FULL || room->free_bytes == 0)
+    else if (node->free_bytes == DFS_ROOM_FULL || room->free_bytes + room->coming_bytes == 0)
         meta_say(saying, META_CHECK_SERVER_FULL, node, "the server's disk is full");
-    else if (room->free_bytes < node->capacity_bytes / NEARLY_FULL_PART)
+    else if (room->free_bytes + room->coming_bytes < node->capacity_bytes / NEARLY_FULL_PART)
         meta_say(saying, META_CHECK_SERVER_NEARLY_FULL, node, "the server's disk is nearly full");
     else if (node->evidence.disk.inodes == DFS_INODES_FEW)
         meta_say(saying, META_CHECK_SERVER_NEARLY_FULL, node,
@@ -232,7 +232,7 @@ static bool is_nearly_full(const struct meta_nodes *nodes)
         if ((meta_room_rights(&nodes->rooms, (uint16_t)i) & META_RIGHT_TARGET) == 0)
             continue;
         capacity_bytes += nodes->by_index[i]->capacity_bytes;
-        room_bytes += nodes->rooms.at[i].free_bytes;
+        room_bytes += nodes->rooms.at[i].free_bytes + nodes->rooms.at[i].coming_bytes;
     }
     return room_bytes < capacity_bytes / NEARLY_FULL_PART;
 }

@@ -5,6 +5,7 @@
 #include "core/meta/access/audit.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/copies/deletion.h"
+#include "core/meta/copies/orphans.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/persist/append.h"
 
@@ -70,22 +71,13 @@ struct meta_intent meta_intent_lost_remove(struct dfs_m_lost_remove *body)
 struct meta_result meta_on_lost_remove(struct dfs_meta *meta, struct meta_request *request,
                                        const struct dfs_m_lost_remove *body)
 {
-    const struct meta_epoch *known = meta_epochs_find(meta->epochs, body->mark);
-    struct meta_r_epoch record = {.mark = body->mark, .ended_ms = meta_served_ms(meta), .released = 1};
     struct meta_lost group;
 
     if (body->mark == 0 || !next_group(meta, body->mark - 1, &group) || group.mark != body->mark)
         return meta_status(DFS_NOT_FOUND, "no data server has these blocks; see dfs lost ls");
-    if (known != NULL) {
-        record.epoch = known->number;
-        record.batch_end = known->batch_end;
-        record.ended_ms = known->ended_ms;
-        record.cut = known->cut;
-        record.beyond = known->beyond;
-    }
     meta_append_group(meta);
     meta_audit(meta, request->peer, "blocks without a file removed", "", 0);
-    meta_append(meta, META_RECORD_EPOCH, &record);
+    meta_orphans_release(meta, body->mark);
     meta_lost_recall(meta);
     return (struct meta_result){.is_applied = true};
 }

@@ -6,6 +6,7 @@
 #include "core/meta/content/backup.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/copies/copymap.h"
+#include "core/meta/copies/missed.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/failover/writable.h"
@@ -165,8 +166,13 @@ static void expire_synced(struct dfs_meta *meta, const struct meta_after *after)
             leftovers[count++].node = meta_blockmap_copy(meta->map, at)->node;
         }
     }
-    for (uint32_t i = 0; i < blocks_count; i++)
+    for (uint32_t i = 0; i < blocks_count; i++) {
+        struct dfs_block_id id;
+
+        meta_block_id(meta, blocks[i], &id);
+        meta_missed_note(meta, &id);
         meta_block_forget(meta, blocks[i]);
+    }
     meta_blocks_drop(meta, version, blocks, blocks_count);
     dfs_free(blocks);
     meta->counters.expired++;
@@ -237,6 +243,21 @@ static bool defer_for_backup(struct dfs_meta *meta, const struct meta_version *v
     return false;
 }
 
+/*
+ * Whether a session may have opened the version since its last report. A write that lacks space does not wait for
+ * the next one if the version was in the trash before that report, and nobody has asked for it since.
+ */
+static bool awaits_reports(const struct dfs_meta *meta, const struct meta_version *version, dfs_time_ns due)
+{
+    const dfs_time_ns reported_at = meta->clients->reported_at;
+
+    if (due < reported_at)
+        return false;
+    const bool may_be_known = meta_version_unseen_ns(meta->ns, version) <= meta->now - reported_at;
+
+    return may_be_known || !is_space_needed(meta, meta_version_account(meta->ns, version), due);
+}
+
 static dfs_time_ns expire_trash(struct dfs_meta *meta)
 {
     for (uint32_t i = 0; i < meta->config.bounds.uploads_ended; i++) {
@@ -244,10 +265,10 @@ static dfs_time_ns expire_trash(struct dfs_meta *meta)
 
         if (due > meta->now)
             return due; /* without examining the version */
-        if (due >= meta->clients->reported_at)
-            return DFS_NEVER; /* a session may have opened it unreported; meta_sessions_step wakes the server */
         struct meta_version *version = meta_version_at(meta->ns, meta_namespace_due(meta->ns)->version);
 
+        if (awaits_reports(meta, version, due))
+            return DFS_NEVER; /* meta_sessions_step wakes the server */
         if (defer_for_backup(meta, version))
             continue;
         const bool is_open = meta_version_is_open(meta, version);

@@ -227,6 +227,7 @@ struct meta_result meta_on_get_open(struct dfs_meta *meta, struct meta_request *
         return meta_status(status, NULL);
     if ((version->file.flags & META_FILE_LINK) != 0)
         return meta_status(DFS_BAD_REQUEST, "this is a symbolic link; request its target instead");
+    meta_version_note_shown(meta->ns, version);
     /* A client sends the first encoding also before it knows the server's version. */
     struct dfs_m_get_plan plan = {.is_extended = body->is_extended || request->peer->version >= DFS_SINCE_NEGOTIATION,
                                   .file = version->file.id,

@@ -255,7 +255,7 @@ static enum dfs_status decide(struct change *change, const char **ret_words)
     if (folder == NULL)
         account->refused_at = change->meta->now;
     if (folder == NULL && awaits_trash(change, account, used, excess == EXCESS_FILES)) {
-        *ret_words = META_WAITS_FOR_TRASH;
+        *ret_words = meta_shortage_wait_words(change->meta);
         return DFS_UNAVAILABLE;
     }
     const struct dfs_w_quota quota =

@@ -1,10 +1,13 @@
 #include "core/meta/content/shortage.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/copies/ack.h"
+#include "core/meta/copies/garbage.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/sessions/session.h"
 #include "core/meta/tree/usage.h"
 
 #include <stdio.h>
@@ -154,6 +157,18 @@ uint32_t meta_shortage_servers(const struct dfs_meta *meta)
     return count;
 }
 
+/* An upload that cannot fit in the end fails at once, since rewriting packs may take hours. */
+static bool awaits_garbage(const struct dfs_meta *meta, meta_total lacking, uint32_t length_bytes, uint32_t servers)
+{
+    meta_total hope = meta->config.trash_yields ? meta_trash_listed_bytes(meta) : 0;
+
+    if (!meta_garbage_makes_room(meta, length_bytes, servers))
+        return false;
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        hope += meta_garbage_orphans(meta, meta->nodes->by_index[i], META_GARBAGE_NOW);
+    return lacking <= 1 + hope;
+}
+
 bool meta_shortage_of_disks(struct dfs_meta *meta, struct meta_upload *upload, uint32_t index, uint32_t length_bytes,
                             uint32_t servers)
 {
@@ -162,20 +177,26 @@ bool meta_shortage_of_disks(struct dfs_meta *meta, struct meta_upload *upload, u
 
     if (upload->is_compaction || upload->is_spare) /* no program waits for these */
         return false;
-    if (!meta->config.trash_yields) {
-        disks->asked_at = meta->now; /* the limits of directories then apply even while blocks are unreadable */
-        return claim_overdue(meta, disks, bytes_lacking(meta, upload, index, servers) <= meta_trash_listed_bytes(meta));
-    }
     /* Blocks are placed in parallel, and the last ones alone might fit. */
     const uint32_t first =
         is_recent(meta, upload->refused_at) && upload->refused_index < index ? upload->refused_index : index;
 
+    if (awaits_garbage(meta, bytes_lacking(meta, upload, first, servers), length_bytes, servers)) {
+        reclaim->garbage_at = meta->now;
+        reclaim->waiting_bytes = (uint32_t)dfs_max(reclaim->waiting_bytes, length_bytes);
+        return true;
+    }
+    if (!meta->config.trash_yields) {
+        disks->asked_at = meta->now; /* the limits of directories then apply even while blocks are unreadable */
+        return claim_overdue(meta, disks, bytes_lacking(meta, upload, index, servers) <= meta_trash_listed_bytes(meta));
+    }
     if (!is_runaway(meta, upload, index) &&
         may_suffice(meta, disks, meta_trash_listed_bytes(meta), bytes_lacking(meta, upload, first, servers))) {
         if (!meta_shortage_is_asked(meta, disks) || length_bytes < reclaim->block_bytes) {
             reclaim->block_bytes = length_bytes;
             reclaim->block_servers = servers;
         }
+        reclaim->waiting_bytes = (uint32_t)dfs_max(reclaim->waiting_bytes, length_bytes);
         ask(meta, disks);
         return true;
     }
@@ -205,6 +226,22 @@ bool meta_shortage_of_quota(struct dfs_meta *meta, const struct meta_account *ac
     return true;
 }
 
+const char *meta_shortage_wait_words(struct dfs_meta *meta)
+{
+    const struct meta_session *silent = meta_session_delaying(meta, dfs_heap_next(&meta->ns->due));
+
+    if (silent == NULL)
+        return "waiting for space; old versions are being deleted from the trash";
+    char *words = dfs_arena_take(&meta->scratch, DFS_WORDS_BYTES_MAX, 1);
+
+    DFS_ASSERT(words != NULL);
+    (void)snprintf(words, DFS_WORDS_BYTES_MAX,
+                   "waiting for space; old versions stay for up to a minute, because session %llu is silent and may "
+                   "have them open; see dfs sessions",
+                   (unsigned long long)silent->id);
+    return words;
+}
+
 const char *meta_shortage_words(struct dfs_meta *meta, enum dfs_status status)
 {
     const struct meta_shortage *disks = &meta->reclaim->disks;
@@ -212,9 +249,11 @@ const char *meta_shortage_words(struct dfs_meta *meta, enum dfs_status status)
         meta->config.trash_yields || (disks->overdue_at != 0 && meta_shortage_is_freeing(meta, disks));
     char size[META_SIZE_WORDS_BYTES];
 
+    if (status == DFS_UNAVAILABLE && meta->reclaim->garbage_at == meta->now)
+        return "waiting for space; data servers are reclaiming the space of deleted files";
     if (status == DFS_UNAVAILABLE && may_wait && meta_nodes_have_reported(meta))
         return meta->safety->safe_mode ? "waiting for space; the trash is kept until safe mode ends, so see dfs status"
-                                       : META_WAITS_FOR_TRASH;
+                                       : meta_shortage_wait_words(meta);
     if (status != DFS_NO_SPACE || meta_trash_listed_bytes(meta) == 0)
         return NULL;
     char *words = dfs_arena_take(&meta->scratch, DFS_WORDS_BYTES_MAX, 1);

@@ -1,7 +1,8 @@
 /*
  * shortage.h - what handlers tell the early expiry of the trash (reclaim/): writes that lack space, and commits.
  *
- * A write that the trash can make room for gets UNAVAILABLE, which every client retries. Nothing is reserved for it.
+ * A write that garbage or the trash can make room for gets UNAVAILABLE, which every client retries. Nothing is
+ * reserved for it.
  */
 #ifndef DFS_CORE_META_CONTENT_SHORTAGE_H
 #define DFS_CORE_META_CONTENT_SHORTAGE_H
@@ -10,8 +11,6 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/uploads.h"
-
-#define META_WAITS_FOR_TRASH "waiting for space; old versions are being deleted from the trash"
 
 /* Of the disks, or of one limit of an account. All times are mono; 0: never. */
 struct meta_shortage {
@@ -41,6 +40,8 @@ struct meta_reclaim {
     struct meta_shortage disks;
     uint32_t block_bytes;   /* of the smallest block that waits for the disks */
     uint32_t block_servers; /* that must store it */
+    uint32_t waiting_bytes; /* of the longest block that was told to wait since garbage was last collected */
+    dfs_time_ns garbage_at; /* when a write was last told to wait for garbage */
     struct dfs_map accounts;
     bool is_asked;                    /* a write may be waiting */
     dfs_time_ns freed_until;          /* the map no longer has what expired before this time */
@@ -53,6 +54,8 @@ struct meta_reclaim {
     dfs_time_ns urgent_at;  /* the earliest round for a waiting write */
     dfs_time_ns routine_at; /* the same for other limits */
     dfs_time_ns freeing_at; /* the latest of all shortages */
+    dfs_time_ns collect_at; /* the earliest collection of garbage */
+    uint64_t inventories;   /* that had been completed at the last poll */
     bool is_syncing;
     bool is_settling;
     uint32_t drained;       /* data servers, by index, that have deleted the replicas of disks.freeing_at */
@@ -83,6 +86,8 @@ bool meta_shortage_of_quota(struct dfs_meta *meta, const struct meta_account *ac
 /* A backup holds this version beyond trash_keep. Returns whether a write has claimed its space; otherwise one may. */
 bool meta_shortage_takes_overdue(struct dfs_meta *meta, const struct meta_version *version);
 
+/* The explanation for a write that waits for the trash; it may be in the scratch arena. */
+const char *meta_shortage_wait_words(struct dfs_meta *meta);
 /* The explanation of a failed placement, in the scratch arena. NULL: the status says it all. */
 const char *meta_shortage_words(struct dfs_meta *meta, enum dfs_status status);
 

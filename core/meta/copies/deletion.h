@@ -5,8 +5,8 @@
  *             ABANDONED  this epoch drew the file id. Within an epoch the memory is the journal: a committed file would be in the map.
  *             UNKNOWN    an earlier epoch of this journal drew it, and `lost_keep` has passed since that epoch ended (in time served). Until then the
  *                        journal may turn out to be an older copy that lacks the file.
- *             released   an operator gave up the blocks of that epoch (`dfs lost rm`).
- *   DELETED   the file's EXPIRE is synced.
+ *             released   an operator gave up the blocks of that epoch (`dfs lost rm`), or a full disk did (garbage.h).
+ *   DELETED   the file's EXPIRE is synced. A server that was absent then gets the order when it returns (missed.h).
  *   EXCESS    as many others as wanted were read since the copy became one too many, and all of these still stand on ACTIVE data servers that are not drained.
  *             It has the same digest as they have, unless it was rejected or a server is too old to report one.
  *   BAD       the checksum was seen to be wrong, or the copy cannot be read however often it is tried, and it is replaced.

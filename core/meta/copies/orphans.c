@@ -1,10 +1,13 @@
 #include "core/meta/copies/orphans.h"
 
 #include "core/meta/copies/copymap.h"
+#include "core/meta/copies/missed.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/transfers.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/copies/upload_copies.h"
+#include "core/meta/journal/epochs.h"
+#include "core/meta/persist/append.h"
 
 void meta_orphan_met(struct dfs_meta *meta, struct meta_node *node, const struct dfs_block_id *id,
                      uint32_t length_bytes, bool confirmed)
@@ -38,10 +41,25 @@ void meta_orphan_here(struct dfs_meta *meta, struct meta_node *node, const struc
         return;
     }
     /* The block was in the map when its transfer ended, and only a synced EXPIRE record takes it out. */
-    if (meta_transfers_is_unfinished(meta, id)) {
+    if (meta_transfers_is_unfinished(meta, id) || meta_missed_has(meta, id)) {
         meta_removal_add(meta, node, id, DFS_REMOVE_DELETED);
         return;
     }
     meta_lost_add(node, mark, length_bytes);
     meta_unfinished_note(meta, node, id, length_bytes, true);
+}
+
+void meta_orphans_release(struct dfs_meta *meta, uint64_t mark)
+{
+    const struct meta_epoch *known = meta_epochs_find(meta->epochs, mark);
+    struct meta_r_epoch record = {.mark = mark, .ended_ms = meta_served_ms(meta), .released = 1};
+
+    if (known != NULL) {
+        record.epoch = known->number;
+        record.batch_end = known->batch_end;
+        record.ended_ms = known->ended_ms;
+        record.cut = known->cut;
+        record.beyond = known->beyond;
+    }
+    meta_append(meta, META_RECORD_EPOCH, &record);
 }

@@ -16,4 +16,7 @@ void meta_orphan_here(struct dfs_meta *meta, struct meta_node *node, const struc
 void meta_orphan_met(struct dfs_meta *meta, struct meta_node *node, const struct dfs_block_id *id,
                      uint32_t length_bytes, bool confirmed);
 
+/* Appends the record that gives up the orphans of this group (struct meta_lost). meta_lost_recall then finds them. */
+void meta_orphans_release(struct dfs_meta *meta, uint64_t mark);
+
 #endif

@@ -7,10 +7,17 @@
 /* The deletions of a large trash reach the data servers within this time. */
 #define URGENT_NS (1800 * DFS_SECONDS)
 #define REPEAT_NS (60 * DFS_SECONDS)
+#define SHORT_MS 3000
 
 bool meta_has_packs(const struct dfs_meta *meta)
 {
     return (meta->records->features & DFS_FEATURE_PACKS) != 0;
+}
+
+void meta_packing_reclaim(struct dfs_meta *meta, const struct meta_node *node)
+{
+    if (meta_has_packs(meta) && node->control.version >= DFS_SINCE_DEAD_BYTES && node->control.peer != NULL)
+        meta_send(meta, node->control.peer, 0, DFS_MSG_PACKING, &(struct dfs_m_packing){.short_ms = SHORT_MS});
 }
 
 void meta_packing_tell(struct dfs_meta *meta, const struct meta_node *node)
@@ -21,7 +28,7 @@ void meta_packing_tell(struct dfs_meta *meta, const struct meta_node *node)
     meta_repair_packs(meta->repair, node->index, has_packs);
     if (has_packs && node->control.peer != NULL)
         meta_send(meta, node->control.peer, 0, DFS_MSG_PACKING,
-                  &(struct dfs_m_packing){(uint32_t)(urgent_ns / DFS_MILLISECONDS)});
+                  &(struct dfs_m_packing){.urgent_ms = (uint32_t)(urgent_ns / DFS_MILLISECONDS)});
 }
 
 void meta_packing_tell_all(struct dfs_meta *meta)

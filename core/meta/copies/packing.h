@@ -6,6 +6,9 @@
 
 bool meta_has_packs(const struct dfs_meta *meta);
 
+/* A write or repair waits for the dead bytes in this server's packs, so it should rewrite them for a few seconds. */
+void meta_packing_reclaim(struct dfs_meta *meta, const struct meta_node *node);
+
 /* These do nothing without the feature. */
 void meta_packing_tell(struct dfs_meta *meta, const struct meta_node *node);
 void meta_packing_tell_all(struct dfs_meta *meta);

@@ -54,7 +54,7 @@ void meta_unfinished_close(struct dfs_meta *meta)
 }
 
 /* A client that was cut off too has the time of a lease to come back, as while metadata runs. The second one is for data servers that join late. */
-static bool may_come_back(const struct dfs_meta *meta)
+bool meta_unfinished_may_come_back(const struct dfs_meta *meta)
 {
     const uint64_t begun_ms = meta_epochs_find(meta->epochs, meta->mark)->ended_ms; /* while it runs: as it began */
 
@@ -88,7 +88,7 @@ void meta_unfinished_note(struct dfs_meta *meta, const struct meta_node *node, c
     const uint32_t count = noted == NULL ? 0 : noted->count;
     const struct meta_upload *upload = meta_uploads_find(meta->uploads, &id->file);
 
-    if (!may_come_back(meta) || !(is_earlier(meta, &id->file) || (upload != NULL && upload->resumed)) ||
+    if (!meta_unfinished_may_come_back(meta) || !(is_earlier(meta, &id->file) || (upload != NULL && upload->resumed)) ||
         (noted == NULL && unfinished->by_id.count >= META_UNFINISHED_MAX))
         return;
     if (copy == NULL) {
@@ -131,8 +131,9 @@ void meta_unfinished_bad(struct dfs_meta *meta, const struct meta_node *node, co
 
 bool meta_unfinished_may_go_on(const struct dfs_meta *meta, const struct dfs_id *file)
 {
-    return may_come_back(meta) && is_earlier(meta, file) && meta_namespace_file(meta->ns, file) == NULL &&
-           meta_outcomes_find(meta->outcomes, file) == NULL && meta_uploads_find(meta->uploads, file) == NULL;
+    return meta_unfinished_may_come_back(meta) && is_earlier(meta, file) &&
+           meta_namespace_file(meta->ns, file) == NULL && meta_outcomes_find(meta->outcomes, file) == NULL &&
+           meta_uploads_find(meta->uploads, file) == NULL;
 }
 
 void meta_unfinished_recall(struct dfs_meta *meta, struct meta_upload *upload, const struct dfs_w_block *block)
@@ -250,6 +251,6 @@ void meta_unfinished_abandoned(struct dfs_meta *meta, const struct meta_upload *
 
 void meta_unfinished_step(struct dfs_meta *meta)
 {
-    if (!may_come_back(meta))
+    if (!meta_unfinished_may_come_back(meta))
         forget_all(meta);
 }

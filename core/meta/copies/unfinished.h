@@ -31,6 +31,9 @@ void meta_unfinished_gone(struct dfs_meta *meta, const struct meta_node *node, c
 /* Its replica is bad. It stays noted, so that it is deleted if the upload does not replace it. */
 void meta_unfinished_bad(struct dfs_meta *meta, const struct meta_node *node, const struct dfs_block_id *id);
 
+/* Whether any client may still resume an upload of an earlier epoch. */
+bool meta_unfinished_may_come_back(const struct dfs_meta *meta);
+
 /* May a client go on with the upload of this file, which an earlier epoch began? */
 bool meta_unfinished_may_go_on(const struct dfs_meta *meta, const struct dfs_id *file);
 

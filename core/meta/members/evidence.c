@@ -1,5 +1,6 @@
 #include "core/meta/members/evidence.h"
 
+#include "core/meta/copies/garbage.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/members/fitness.h"
 #include "core/meta/members/rejoin.h"
@@ -234,6 +235,7 @@ void meta_on_condition(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     if (body->has_many_readers < node->evidence.disk.has_many_readers) /* they explain why it was late */
         node->lateness = (struct meta_lateness){0};
     node->evidence.disk = *body;
+    meta_garbage_note(meta, node);
     meta_node_judge(meta, node);
 }
 

@@ -10,6 +10,7 @@
 #include "core/base/mem.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/deletion.h"
+#include "core/meta/copies/missed.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/copies/upload_copies.h"
 #include "core/meta/members/locate.h"
@@ -24,7 +25,7 @@ static bool stays_unowned(struct dfs_meta *meta, struct meta_node *node, const s
 {
     uint64_t mark;
 
-    if (meta_deletion_unowned(meta, &id->file, &mark, NULL) == META_UNOWNED_GOES ||
+    if (meta_deletion_unowned(meta, &id->file, &mark, NULL) == META_UNOWNED_GOES || meta_missed_has(meta, id) ||
         meta_uploads_find(meta->uploads, &id->file) != NULL)
         return false;
     meta->counters.orphans++;

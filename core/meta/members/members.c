@@ -1,6 +1,7 @@
 #include "core/meta/members/members.h"
 
 #include "core/base/mem.h"
+#include "core/meta/copies/garbage.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
@@ -323,11 +324,11 @@ void meta_member_unlinked(struct dfs_meta *meta, struct meta_peer *peer)
 
 void meta_member_space(struct dfs_meta *meta, struct meta_node *node, uint64_t capacity_bytes, uint64_t free_bytes)
 {
-    const uint64_t ppb = meta->config.reserve_ppb;
-    const uint64_t reserve = capacity_bytes / 1000000000 * ppb + capacity_bytes % 1000000000 * ppb / 1000000000;
-
     node->capacity_bytes = capacity_bytes;
     node->free_bytes = free_bytes;
+    const uint64_t reserve = meta_node_reserve(meta, node);
+
+    meta_garbage_note(meta, node);
     if (dfs_keyring_has(&meta->nodes->ring, node->index))
         dfs_keyring_weigh(&meta->nodes->ring, node->index, capacity_bytes);
     meta_repair_room(meta->repair, node->index, free_bytes > reserve ? free_bytes - reserve : 0, meta->fair);

@@ -110,7 +110,7 @@ static uint64_t saturated_sum(uint64_t a, uint64_t b)
 
 static bool takes_blocks(const struct meta_room *room)
 {
-    return (room->rights & META_RIGHT_TARGET) != 0 && room->free_bytes > 0;
+    return (room->rights & META_RIGHT_TARGET) != 0 && (room->free_bytes > 0 || room->coming_bytes > 0);
 }
 
 /* One for each room, by meta_room.first. The caller frees them. `absent` may be NULL. */
@@ -127,6 +127,12 @@ static struct space *spaces_of(const struct meta_rooms *rooms, const bool *absen
         /* They measure at different moments. The lowest figure is the safe one. */
         if (space->servers++ == 0 || room->free_bytes < space->free_bytes)
             space->free_bytes = room->free_bytes;
+    }
+    for (uint32_t i = 0; i < rooms->count; i++) {
+        struct space *space = &spaces[rooms->at[i].first];
+
+        if (takes_blocks(&rooms->at[i]) && (absent == NULL || !absent[i]))
+            space->free_bytes = saturated_sum(space->free_bytes, rooms->at[i].coming_bytes);
     }
     for (uint32_t i = 0; i < rooms->count; i++) {
         const uint64_t reserved = rooms->at[i].reserved_bytes;

@@ -27,6 +27,7 @@ enum meta_reads { META_READS_NONE, META_READS_UNCERTAIN, META_READS_FULL };
 struct meta_room {
     uint64_t free_bytes;
     uint64_t reserved_bytes; /* of these, for copies under way to it */
+    uint64_t coming_bytes;   /* what rewrites of its packs will add to free_bytes */
     uint64_t filesystem;     /* equal for servers that report the same free space; 0: its space is its own */
     uint16_t first;          /* the lowest index of the servers on that file system */
     uint8_t rights;
@@ -79,8 +80,8 @@ static inline bool meta_room_fits(const struct meta_rooms *rooms, uint16_t index
 void meta_room_reserve(struct meta_rooms *rooms, uint16_t index, uint32_t bytes);
 void meta_room_release(struct meta_rooms *rooms, uint16_t index, uint32_t bytes);
 
-/* The free bytes of the servers that take blocks, without those that are `absent` (by index). A file system counts
- * once. */
+/* The free and coming bytes of the servers that take blocks, without those that are `absent` (by index). A file system
+ * counts once. */
 uint64_t meta_rooms_free(const struct meta_rooms *rooms, const bool *absent);
 
 /* How many bytes could still be stored on the servers that take blocks, with `copies` of each on different ones. The

@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/meta/copies/ack.h"
+#include "core/meta/copies/garbage.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/scan.h"
@@ -22,10 +23,6 @@
 #define SPARED_PERCENT 5
 /* Of a disk or quota: freed beyond what a waiting write needs. */
 #define MARGIN_PERCENT 2
-
-/* More than the header, checksums and rounding of a block's file. */
-#define OVERHEAD_BYTES 8192
-#define OVERHEAD_SHARE 64
 
 static meta_total percent_of(uint64_t whole, uint32_t percent)
 {
@@ -127,9 +124,27 @@ static void find_account(struct dfs_meta *meta, struct meta_exceeded *exceeded, 
 
 /* Disks ------------------------------------------------------------------------------------------------------------ */
 
-static uint64_t reserve_of(const struct dfs_meta *meta, const struct meta_node *node)
+/* A backlog of deletions may free enough. */
+static bool has_backlog(const struct dfs_meta *meta, const struct meta_node *node)
 {
-    return (uint64_t)((meta_total)node->capacity_bytes * meta->config.reserve_ppb / 1000000000);
+    return node->removals->count > meta->config.remove_page || node->removals->forgot;
+}
+
+bool meta_limit_lacks_headroom(const struct dfs_meta *meta, const struct meta_node *node, uint64_t coming_bytes)
+{
+    const uint64_t reserve = meta_node_reserve(meta, node);
+
+    return (meta_total)node->free_bytes + coming_bytes - reserve <
+           percent_of(node->capacity_bytes - reserve, HEADROOM_MIN_PERCENT);
+}
+
+/* If all targets have a replica, the block lacks a server and not space. */
+const struct meta_block *meta_limit_unplaced(const struct dfs_meta *meta)
+{
+    const meta_block_no first = meta->repair->queues[META_QUEUE_UNPLACED].first;
+    const struct meta_block *block = first != 0 ? meta_blockmap_block(meta->map, first) : NULL;
+
+    return block != NULL && block->copies_count < meta->nodes->rooms.targets ? block : NULL;
 }
 
 static bool is_writable(const struct dfs_meta *meta, const struct meta_node *node)
@@ -144,18 +159,22 @@ static void drop_if_met(struct meta_exceeded *exceeded, bool with_margin)
         dfs_free(exceeded->at[--exceeded->count].gauges);
 }
 
-static void find_filling(const struct dfs_meta *meta, struct meta_exceeded *exceeded)
+static void find_filling(const struct dfs_meta *meta, struct meta_exceeded *exceeded, const uint64_t *garbage)
 {
     struct meta_limit *limit =
         add(exceeded, (struct meta_limit){.key.kind = META_LIMIT_DISKS_SOON}, meta->nodes->count);
 
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta->nodes->by_index[i];
-        const meta_total used = (meta_total)node->capacity_bytes - node->free_bytes;
 
-        if (meta_ack_is_absent(meta, node->index) || used <= percent_of(node->capacity_bytes, HIGH_PERCENT))
+        if (meta_ack_is_absent(meta, node->index) || has_backlog(meta, node))
             continue;
-        struct meta_gauge *gauge = &limit->gauges[meta->nodes->rooms.at[i].first];
+        const uint16_t first = meta->nodes->rooms.at[i].first;
+        const meta_total used = (meta_total)node->capacity_bytes - node->free_bytes - garbage[first];
+
+        if (used <= percent_of(node->capacity_bytes, HIGH_PERCENT))
+            continue;
+        struct meta_gauge *gauge = &limit->gauges[first];
 
         gauge->goal = used - percent_of(node->capacity_bytes, LOW_PERCENT);
         gauge->servers++;
@@ -178,21 +197,23 @@ static bool has_ample_space(const struct dfs_meta *meta)
 }
 
 /* Freeing space takes seconds, and is impossible just after a failover, so some is kept free in advance. */
-static void find_headroom(const struct dfs_meta *meta, struct meta_exceeded *exceeded)
+static void find_headroom(const struct dfs_meta *meta, struct meta_exceeded *exceeded, const uint64_t *garbage)
 {
     struct meta_limit *limit = add(
         exceeded, (struct meta_limit){.key.kind = META_LIMIT_HEADROOM, .ceiling = META_RANK_OUTER}, meta->nodes->count);
 
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta->nodes->by_index[i];
-        const uint64_t size = node->capacity_bytes - reserve_of(meta, node);
-        const meta_total room = (meta_total)node->free_bytes - reserve_of(meta, node);
 
-        /* A backlog of deletions may free enough. */
-        if (meta_ack_is_absent(meta, node->index) || room >= percent_of(size, HEADROOM_MIN_PERCENT) ||
-            node->removals->count > meta->config.remove_page)
+        if (meta_ack_is_absent(meta, node->index) || has_backlog(meta, node))
             continue;
-        struct meta_gauge *gauge = &limit->gauges[meta->nodes->rooms.at[i].first];
+        const uint16_t first = meta->nodes->rooms.at[i].first;
+
+        if (!meta_limit_lacks_headroom(meta, node, garbage[first]))
+            continue;
+        const uint64_t size = node->capacity_bytes - meta_node_reserve(meta, node);
+        const meta_total room = (meta_total)node->free_bytes + garbage[first] - meta_node_reserve(meta, node);
+        struct meta_gauge *gauge = &limit->gauges[first];
 
         gauge->goal = percent_of(size, HEADROOM_GOAL_PERCENT) - room;
         gauge->spared = percent_of(size, SPARED_PERCENT);
@@ -210,7 +231,8 @@ static void find_full(const struct dfs_meta *meta, struct meta_exceeded *exceede
                       uint32_t length_bytes, meta_block_no repaired)
 {
     struct meta_limit *limit = add(exceeded, wanted, meta->nodes->count);
-    const meta_total file_bytes = length_bytes + length_bytes / OVERHEAD_SHARE + OVERHEAD_BYTES;
+    const meta_total file_bytes = meta_block_file_bytes(length_bytes);
+    uint64_t *garbage = meta_garbage_survey(meta, META_GARBAGE_NOW);
     const bool needs_unfit = meta_shortage_servers(meta) < limit->wanted;
 
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
@@ -223,16 +245,18 @@ static void find_full(const struct dfs_meta *meta, struct meta_exceeded *exceede
         struct meta_gauge *gauge = &limit->gauges[room->first];
 
         gauge->servers += gauge->servers < limit->wanted;
-        gauge->need = gauge->servers * file_bytes + reserve_of(meta, node) + room->reserved_bytes - node->free_bytes;
+        gauge->need = gauge->servers * file_bytes + meta_node_reserve(meta, node) + room->reserved_bytes -
+                      node->free_bytes - garbage[room->first];
         gauge->goal = gauge->need + percent_of(node->capacity_bytes, MARGIN_PERCENT);
     }
+    dfs_free(garbage);
     drop_if_met(exceeded, false);
 }
 
 static void find_disks(struct dfs_meta *meta, struct meta_exceeded *exceeded, bool is_routine)
 {
     struct meta_reclaim *reclaim = meta->reclaim;
-    const meta_block_no unplaced = meta->repair->queues[META_QUEUE_UNPLACED].first;
+    const struct meta_block *unplaced = meta_limit_unplaced(meta);
     const struct meta_limit write = {.key.kind = META_LIMIT_DISKS,
                                      .shortage = &reclaim->disks,
                                      .trash = meta_trash_listed_bytes(meta),
@@ -244,13 +268,15 @@ static void find_disks(struct dfs_meta *meta, struct meta_exceeded *exceeded, bo
     if (meta_shortage_is_freeing(meta, &reclaim->disks) || write.trash == 0)
         return;
     if (is_routine) {
-        find_filling(meta, exceeded);
-        find_headroom(meta, exceeded);
+        uint64_t *garbage = meta_garbage_survey(meta, META_GARBAGE_LATER);
+
+        find_filling(meta, exceeded, garbage);
+        find_headroom(meta, exceeded, garbage);
+        dfs_free(garbage);
     }
-    /* If all targets have a replica, the block lacks a server and not space. */
-    if (unplaced != 0 && meta_blockmap_block(meta->map, unplaced)->copies_count < meta->nodes->rooms.targets)
+    if (unplaced != NULL)
         find_full(meta, exceeded, (struct meta_limit){.key.kind = META_LIMIT_REPAIR, .wanted = 1},
-                  meta_blockmap_block(meta->map, unplaced)->length_bytes, unplaced);
+                  unplaced->length_bytes, meta->repair->queues[META_QUEUE_UNPLACED].first);
 }
 
 /* All -------------------------------------------------------------------------------------------------------------- */

@@ -1,8 +1,9 @@
-/* limits.h - which limits the trash exceeds, and by how much. */
+/* limits.h - which limits the trash exceeds, and by how much. Garbage counts as free space. */
 #ifndef DFS_CORE_META_RECLAIM_LIMITS_H
 #define DFS_CORE_META_RECLAIM_LIMITS_H
 
 #include "core/meta/content/shortage.h"
+#include "core/meta/nodes/table.h"
 #include "core/meta/reclaim/ranks.h"
 #include "core/meta/reclaim/reclaim.h"
 
@@ -54,6 +55,12 @@ bool meta_limit_is_met(const struct meta_limit *limit, bool with_margin);
 
 /* False while missing servers make blocks unreadable: an old version may then be the only readable one. */
 bool meta_reclaim_is_routine(const struct dfs_meta *meta);
+
+/* Whether the disk is about to be nearly full, even with this much more free space. */
+bool meta_limit_lacks_headroom(const struct dfs_meta *meta, const struct meta_node *node, uint64_t coming_bytes);
+
+/* The first block for which repair has a server but no space, or NULL. */
+const struct meta_block *meta_limit_unplaced(const struct dfs_meta *meta);
 
 /* Takes up the waiting writes. O(quotas + accounts + data servers). */
 struct meta_exceeded meta_exceeded_find(struct dfs_meta *meta);

@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/copies/safety.h"
+#include "core/meta/reclaim/collect.h"
 #include "core/meta/reclaim/round.h"
 #include "core/meta/reclaim/settle.h"
 #include "core/meta/reclaim/thin.h"
@@ -68,6 +69,7 @@ static void poll_limits(struct dfs_meta *meta)
     struct meta_reclaim *reclaim = meta->reclaim;
 
     reclaim->urgent_at = meta->now + POLL_NS;
+    meta_collect_step(meta);
     reclaim->is_settling = meta_settle_step(meta);
     if ((!reclaim->is_asked && meta->now < reclaim->routine_at) || !may_expire(meta))
         return;

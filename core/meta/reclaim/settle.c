@@ -42,6 +42,11 @@ static bool have_disks_settled(struct dfs_meta *meta)
 bool meta_settle_step(struct dfs_meta *meta)
 {
     struct meta_reclaim *reclaim = meta->reclaim;
+
+    /* An inventory finds the blocks that were deleted while its server was absent. */
+    if (reclaim->inventories != meta->counters.inventories && meta->config.trash_yields)
+        meta_shortage_freeing(meta, &reclaim->disks);
+    reclaim->inventories = meta->counters.inventories;
     const bool is_freeing = reclaim->freeing_at != 0 && reclaim->freed_until <= reclaim->freeing_at;
 
     if (is_freeing && !reclaim->is_syncing) {

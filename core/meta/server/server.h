@@ -151,6 +151,7 @@ struct dfs_meta {
     struct meta_deep_checks *deep_checks;
     struct meta_doubts *doubts;
     struct meta_unfinished *unfinished;
+    struct meta_missed *missed;
     struct meta_trims *trims;
     struct meta_rebalance *rebalance;
     struct meta_transfers *transfers;

@@ -245,6 +245,18 @@ dfs_duration_ns meta_session_silent_ns(const struct dfs_meta *meta, const struct
     return meta->fair - dfs_time_max(session->renewed_at, meta->clients->begun_at);
 }
 
+const struct meta_session *meta_session_delaying(const struct dfs_meta *meta, dfs_time_ns due)
+{
+    if (due > meta->now)
+        return NULL;
+    for (const struct meta_session *at = meta_sessions_after(meta->sessions, 0); at != NULL;
+         at = meta_sessions_after(meta->sessions, at->id)) {
+        if (!at->has_lapsed && at->reported_at <= due && meta_session_silent_ns(meta, at) > 2 * DFS_LEASE_NS)
+            return at;
+    }
+    return NULL;
+}
+
 void meta_session_note_version(const struct dfs_meta *meta, struct meta_session *session,
                                const struct meta_version *version)
 {

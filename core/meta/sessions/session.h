@@ -98,6 +98,9 @@ bool meta_session_is_own(const struct meta_session *session, const struct meta_p
 /* Fair time since its last accepted RENEW, or since this server became the leader. */
 dfs_duration_ns meta_session_silent_ns(const struct dfs_meta *meta, const struct meta_session *session);
 
+/* A silent session that keeps the versions which were due at this time (mono) from being freed, or NULL. */
+const struct meta_session *meta_session_delaying(const struct dfs_meta *meta, dfs_time_ns due);
+
 /* A request of this session has created or removed the version. If that is in the trash, and the session lapses before
  * its next report, it is pinned. Both may be NULL. */
 void meta_session_note_version(const struct dfs_meta *meta, struct meta_session *session,

@@ -484,7 +484,8 @@ static void trash_enter(struct meta_namespace *ns, struct meta_version *version,
     struct meta_trash *trash = meta_trash_at(ns, number);
 
     trash->version = version->number;
-    trash->removed_ms = removed_ms & (UINT64_MAX >> 3);
+    trash->removed_ms = removed_ms & (UINT64_MAX >> 19);
+    trash->shown_s = ns->clock_s;
     trash->due = due;
     trash_push(ns, path, number);
     dfs_heap_item_init(&trash->by_due);
@@ -809,6 +810,21 @@ void meta_namespace_due_set(struct meta_namespace *ns, const struct meta_version
     trash->due = due;
     dfs_heap_set(&ns->due, &trash->by_due, due);
     count_retained(ns, version, 1);
+}
+
+void meta_version_note_shown(const struct meta_namespace *ns, const struct meta_version *version)
+{
+    if (version->trash != 0)
+        meta_trash_at(ns, version->trash)->shown_s = ns->clock_s;
+}
+
+/* When the clock wraps, the result is too short, which is safe. */
+dfs_duration_ns meta_version_unseen_ns(const struct meta_namespace *ns, const struct meta_version *version)
+{
+    DFS_ASSERT(version->trash != 0);
+    const uint16_t seconds = (uint16_t)(ns->clock_s - meta_trash_at(ns, version->trash)->shown_s);
+
+    return seconds == 0 ? 0 : (dfs_duration_ns)(seconds - 1) * DFS_SECONDS;
 }
 
 void meta_namespace_defer(struct meta_namespace *ns, const struct meta_version *version)

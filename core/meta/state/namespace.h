@@ -152,7 +152,8 @@ struct meta_trash {
     meta_trash_no older;
     struct dfs_heap_item by_due; /* in namespace.due */
     dfs_time_ns due;             /* mono: when it may expire */
-    uint64_t removed_ms : 61;    /* wall, for people */
+    uint64_t removed_ms : 45;    /* wall, for people */
+    uint64_t shown_s : 16;       /* namespace.clock_s when a client could last learn of it; not journaled */
     uint64_t is_deferred : 1;    /* it is due, but kept for a backup; not journaled */
     uint64_t purge : 2;          /* enum meta_purge; not journaled */
     uint64_t parent_modified_ns; /* of its directory before the removal; 0: unknown */
@@ -186,6 +187,7 @@ struct meta_namespace {
     uint32_t deferred; /* versions in the trash */
     struct meta_by_replicas by_replicas;
     uint32_t nameless; /* versions */
+    uint16_t clock_s;  /* mono, in seconds; it wraps */
     bool replaying;
 };
 
@@ -386,5 +388,10 @@ void meta_namespace_drop(struct meta_namespace *ns, struct meta_version *version
 
 /* For tests and checkers: trees, lists and counts agree. O(n). */
 bool meta_namespace_is_sound(const struct meta_namespace *ns);
+
+/* A client is told the version's ID, with which it can open it. */
+void meta_version_note_shown(const struct meta_namespace *ns, const struct meta_version *version);
+/* For at least this long, the version has been in the trash, and no client has been told its ID. */
+dfs_duration_ns meta_version_unseen_ns(const struct meta_namespace *ns, const struct meta_version *version);
 
 #endif

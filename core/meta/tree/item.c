@@ -145,6 +145,7 @@ void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *p
     const bool has_name = (linked != NULL && linked->entry == version->entry) ||
                           (name != NULL && name == meta_version_path(meta->ns, version));
 
+    meta_version_note_shown(meta->ns, version);
     *ret_item = (struct dfs_w_item){
         .name = has_name ? (struct dfs_text){name->text, name->text_bytes} : dfs_text_of(""),
         .kind = is_link || peer->version >= DFS_SINCE_FILE_STATES ? (uint8_t)meta_version_kind(version) : DFS_KIND_FILE,

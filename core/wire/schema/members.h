@@ -129,13 +129,17 @@
  * fastest recent sync took, or how long the disk has hung; 0: it is fast. has_read_errors: in many blocks.
  * has_many_readers: at some time in the last few seconds.
  * scrubbed_s: wall time at which the last complete scrub ended; 0: none.
- * overhead_bytes: roughly what the store takes on the disk beyond the lengths of its blocks. */
+ * overhead_bytes: roughly what the store takes on the disk beyond the lengths of its blocks.
+ * eventual_bytes: the free space once packs have been rewritten; 0: no rewrite would free any. Unlike the number of
+ * dead bytes, this stays right while rewrites change the free space that heartbeats report. */
 #define DFS_FIELDS_M_CONDITION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, inodes, uint8_t, 1, 0, DFS_INODES_NONE) DFS_U32(NUM, S, sync_ms) DFS_BOOL(NUM, S, has_read_errors) \
     DFS_BOOL(NUM, S, wants_scrub) DFS_BOOL(NUM, S, has_many_readers) \
-    DFS_U64(NUM, S, scrubbed_s) DFS_U64(NUM, S, overhead_bytes)
-/* The cluster has DFS_FEATURE_PACKS. urgent_ms: for so long, deleted blocks are to be erased from packs promptly. */
-#define DFS_FIELDS_M_PACKING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U32(NUM, S, urgent_ms)
+    DFS_U64(NUM, S, scrubbed_s) DFS_U64(NUM, S, overhead_bytes) DFS_U64(NUM, S, eventual_bytes)
+/* The cluster has DFS_FEATURE_PACKS. urgent_ms: for so long, deleted blocks are to be erased from packs promptly.
+ * short_ms: for so long, a write or repair waits for the space that rewrites can free. */
+#define DFS_FIELDS_M_PACKING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, urgent_ms) DFS_U32(NUM, S, short_ms)
 #define DFS_FIELDS_M_SCRUB(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_COPY(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) PART(S, order, order) ADDR(S, target_addr)

@@ -64,7 +64,23 @@ static struct data_pack *find_first(const struct survey *survey)
 /* The cost of a rewrite falls with the share of dead bytes, so they may take half of the space that blocks leave. */
 static bool is_space_short(const struct data_packs *packs, uint64_t dead)
 {
-    return dead > data_room_usable(packs->room);
+    return dead > data_room_usable(packs->room) || packs->server->now < packs->short_until;
+}
+
+uint64_t data_packs_reclaimable(const struct data_packs *packs)
+{
+    const struct survey survey = {.packs = packs, .horizon = data_packs_horizon(packs, NULL)};
+    uint64_t bytes = 0;
+
+    for (const struct data_pack *pack = NULL; (pack = data_pack_next(packs, pack)) != NULL;) {
+        if (data_pack_is_log(pack->id) || pack->retry_at > packs->server->now)
+            continue;
+        if (pack->state == DATA_PACK_SPENT)
+            bytes += pack->bytes;
+        else if ((uint64_t)dead_bytes(&survey, pack) * GAIN_PART >= needed_bytes(&survey, pack))
+            bytes += dead_bytes(&survey, pack);
+    }
+    return bytes;
 }
 
 uint32_t data_packs_choose(const struct data_packs *packs, struct data_pack **ret_sources, uint32_t most)

@@ -60,6 +60,7 @@ struct data_packs {
     struct data_room *room;
     bool is_enabled; /* the cluster has the feature, or the store has used it */
     bool is_loaded;
+    dfs_time_ns short_until; /* until then, a write or repair waits for space */
     enum data_reserve reserve;
     struct data_pack logs[DATA_LOGS];
     struct dfs_list all; /* the logs, and then the packs in ascending order */
