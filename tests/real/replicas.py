@@ -67,7 +67,7 @@ def test_deep_check():
 
 
 def test_drain_and_keep():
-    with Cluster(data=4, config=[*CONFIG, "replication=2", "data_transport=tls"]) as cluster:
+    with Cluster(data=5, config=[*CONFIG, "replication=2", "data_transport=tls"]) as cluster:
         content = store(cluster)
         forger, honest = replicas(cluster)
         alter(replicas(cluster)[forger], FORGERY)
@@ -79,7 +79,10 @@ def test_drain_and_keep():
         expect("REPLICAS_DIFFER  f  bytes 0-299999: " in out and " vs. " in out, out)
         for server in (forger, honest):
             expect((cluster.good("get", "--prefer", server, "f", "-") == content) == (server == honest), server)
-        (without,) = {"d1", "d2", "d3", "d4"} - set(replicas(cluster))
+        wait_until(lambda: sum(pathlib.Path(path).read_bytes().startswith(content)
+                               for path in replicas(cluster).values()) == 2,
+                   PATIENCE_S, "a server that stays has the drained server's content")
+        without = min(set(cluster.data_servers()) - set(replicas(cluster)))
         cluster.bad(3, "REFUSED", "fsck", "--resolve", "--keep", without, "f")
         expect(b"resolved 1 block" in cluster.dfs("fsck", "--resolve", "--keep", honest, "f")[1], "it is resolved")
         cluster.good("node", "drain", honest, "--wait")
