@@ -140,6 +140,12 @@
  * short_ms: for so long, a write or repair waits for the space that rewrites can free. */
 #define DFS_FIELDS_M_PACKING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, urgent_ms) DFS_U32(NUM, S, short_ms)
+/* Counts logs and packs, and holds like CONDITION. damaged: found damaged or missing recently. unreadable: the start
+ * could not read them. corrupt: they have no usable record; while there are any, the message is repeated. stuck: they
+ * are obsolete, but cannot be removed. */
+#define DFS_FIELDS_M_PACK_DAMAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, damaged) DFS_U32(NUM, S, unreadable) DFS_U32(NUM, S, corrupt) DFS_U32(NUM, S, stuck)
+#define DFS_FIELDS_M_DISCARD_PACKS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_SCRUB(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_COPY(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) PART(S, order, order) ADDR(S, target_addr)
