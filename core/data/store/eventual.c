@@ -8,7 +8,9 @@
 
 static bool can_rewrite(const struct data_store *store)
 {
-    return store->packs.is_loaded && store->upkeep.failures < FAILURES_MAX && store->room.inodes != DFS_INODES_NONE &&
+    const bool is_failing = store->upkeep.failures >= FAILURES_MAX || store->upkeep.stuck_in_a_row >= FAILURES_MAX;
+
+    return store->packs.is_loaded && !is_failing && store->room.inodes != DFS_INODES_NONE &&
            data_room_offered(&store->probe) != DFS_ROOM_NONE;
 }
 
