@@ -7,6 +7,7 @@
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/journal/lead.h"
+#include "core/meta/admin/storage.h"
 
 static const struct {
     const char *name;
@@ -104,7 +105,7 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_METADATA_DISK_FULL && meta->servers->count > 1)
         return "free some space on that server's disk; the leadership moves automatically as soon as a standby can "
                "write to its own disk";
-    if (check == META_CHECK_FEW_COPIES && meta_nodes_placeable(meta) < meta->config.replication &&
+    if (check == META_CHECK_FEW_COPIES && meta_nodes_placeable(meta) < meta_servers_needed(meta) &&
         meta->nodes->count - meta->nodes->forgotten > meta_nodes_present(meta->nodes))
         return "start the data servers that are down, or add one; repair then completes these blocks";
     const bool has_no_spare = meta->nodes->count - meta->nodes->forgotten <= meta->config.replication;

@@ -6,6 +6,7 @@
 #include "core/meta/persist/replication.h"
 #include "core/meta/state/layouts.h"
 #include "core/meta/copies/ack.h"
+#include "core/base/minmax.h"
 
 #include <stdio.h>
 
@@ -42,7 +43,9 @@ void meta_check_blocks(const struct meta_saying *saying)
 {
     const struct meta_repair *repair = saying->meta->repair;
     const uint64_t lost = meta_lost_blocks(saying->meta);
-    const uint32_t unplaced = repair->queues[META_QUEUE_UNPLACED].count;
+    const uint32_t queued = repair->queues[META_QUEUE_UNPLACED].count;
+    /* Each shard of a block is queued separately, and so are those of a conversion. */
+    const uint32_t unplaced = repair->map->stripes.count > 0 ? (uint32_t)dfs_min(queued, repair->under) : queued;
 
     if (!saying->meta->nodes->warm)
         return;
@@ -66,7 +69,8 @@ void meta_check_blocks(const struct meta_saying *saying)
                  (unsigned long long)meta_repair_on_one_host(repair));
     if (unplaced > 0)
         meta_say(saying, META_CHECK_FEW_COPIES, NULL,
-                 "%u blocks are under-replicated, and no other data server can accept a replica", unplaced);
+                 "%u blocks are under-replicated, and no other data server can accept a replica%s", unplaced,
+                 repair->map->stripes.count > 0 ? " or shard" : "");
 }
 
 /* Writes the subject of a sentence, and its "is" or "are". false: nothing is affected. */
@@ -111,9 +115,9 @@ static void check_disk(const struct meta_saying *saying, const struct meta_node 
         meta_say(saying, META_CHECK_SERVER_DISK, node, "the data server's disk rejects writes, and may be failing");
     else if (node->evidence.disk.inodes == DFS_INODES_NONE)
         meta_say(saying, META_CHECK_SERVER_FULL, node, "the server's disk has no free inodes; each replica needs one");
-    else if (node->free_bytes == DFS_ROOM_FULL || room->free_bytes == 0)
+    else if (node->free_bytes == DFS_ROOM_FULL || room->free_bytes + room->coming_bytes == 0)
         meta_say(saying, META_CHECK_SERVER_FULL, node, "the server's disk is full");
-    else if (room->free_bytes < node->capacity_bytes / NEARLY_FULL_PART)
+    else if (room->free_bytes + room->coming_bytes < node->capacity_bytes / NEARLY_FULL_PART)
         meta_say(saying, META_CHECK_SERVER_NEARLY_FULL, node, "the server's disk is nearly full");
     else if (node->evidence.disk.inodes == DFS_INODES_FEW)
         meta_say(saying, META_CHECK_SERVER_NEARLY_FULL, node,
@@ -232,7 +236,7 @@ static bool is_nearly_full(const struct meta_nodes *nodes)
         if ((meta_room_rights(&nodes->rooms, (uint16_t)i) & META_RIGHT_TARGET) == 0)
             continue;
         capacity_bytes += nodes->by_index[i]->capacity_bytes;
-        room_bytes += nodes->rooms.at[i].free_bytes;
+        room_bytes += nodes->rooms.at[i].free_bytes + nodes->rooms.at[i].coming_bytes;
     }
     return room_bytes < capacity_bytes / NEARLY_FULL_PART;
 }

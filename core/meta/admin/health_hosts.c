@@ -3,6 +3,7 @@
 #include "core/meta/admin/outlook.h"
 #include "core/meta/admin/services.h"
 #include "core/meta/copies/repair.h"
+#include "core/meta/admin/storage.h"
 
 #include <string.h>
 
@@ -36,7 +37,7 @@ static bool explains_few_copies(const struct dfs_meta *meta, const struct meta_m
 
     for (uint32_t i = 0; i < meta->nodes->count; i++)
         down += is_down(machines, machines->of_node[i]) && !meta_nodes_is_drained(meta, (uint16_t)i);
-    return running < meta->config.replication && running + down >= meta->config.replication;
+    return running < meta_servers_needed(meta) && running + down >= meta_servers_needed(meta);
 }
 
 /* A service is named KIND@HOST or KIND@HOST:DETAIL. */

@@ -227,6 +227,11 @@ struct meta_result meta_on_storage(struct dfs_meta *meta, struct meta_request *r
     return meta_answer(meta, request, &page);
 }
 
+uint32_t meta_servers_needed(const struct dfs_meta *meta)
+{
+    return (uint32_t)dfs_max(meta->config.replication, meta->map->stripes.count > 0 ? DFS_SHARDS : 0);
+}
+
 bool meta_note_conversions(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
     const uint64_t waiting = meta_labels_waiting(meta);

@@ -8,4 +8,7 @@ bool meta_note_conversions(const struct dfs_meta *meta, char ret_words[DFS_WORDS
 bool meta_note_no_spare_disk(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]);
 bool meta_note_classes(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]);
 
+/* The data servers that a complete block needs, for its replicas or shards. */
+uint32_t meta_servers_needed(const struct dfs_meta *meta);
+
 #endif

@@ -150,6 +150,12 @@ static bool is_free_of_shards(const struct meta_repair *repair, meta_block_no sh
     return true;
 }
 
+bool meta_block_is_absent_from(const struct meta_repair *repair, meta_block_no number, uint16_t node)
+{
+    return meta_block_is_shard(repair->map, number) ? is_free_of_shards(repair, number, node)
+                                                    : meta_blockmap_find(repair->map, number, node) == 0;
+}
+
 static bool is_target(const struct meta_repair *repair, uint16_t node)
 {
     const uint8_t needed = META_RIGHT_TARGET | META_RIGHT_STAYS;

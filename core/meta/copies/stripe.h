@@ -49,6 +49,9 @@ uint32_t meta_spread_cost(const struct meta_repair *repair, const struct meta_sp
 /* Whether one more shard on this server is within the limit. */
 bool meta_spread_allows(const struct meta_repair *repair, const struct meta_spread *spread, uint16_t node);
 
+/* Whether the server has no replica of this block or, for a shard, no shard of its block. */
+bool meta_block_is_absent_from(const struct meta_repair *repair, meta_block_no number, uint16_t node);
+
 /* Whether the server may receive the shard, whatever the limit. `coming_bytes` of its room are promised to others. */
 bool meta_shard_fits(const struct meta_repair *repair, meta_block_no shard, uint16_t node, uint64_t coming_bytes);
 

@@ -135,11 +135,12 @@ static void weigh_slice(void *ctx, meta_block_no block, uint32_t bytes)
         put_on(scale, limit->gauges, amount);
         return;
     }
-    for (meta_copy_no at = meta_blockmap_first(meta->map, block); at != 0; at = meta_blockmap_next(meta->map, at)) {
+    for (meta_copy_no at = 0; (at = meta_blockmap_stored_next(meta->map, block, at)) != 0;) {
         const uint16_t node = meta_blockmap_copy(meta->map, at)->node;
+        const uint32_t part = meta_copy_block(meta->map, at) == block ? amount : dfs_shard_cell_bytes(amount);
 
         if (node < limit->gauges_count && node < meta->nodes->rooms.count)
-            put_on(scale, &limit->gauges[meta->nodes->rooms.at[node].first], amount);
+            put_on(scale, &limit->gauges[meta->nodes->rooms.at[node].first], part);
     }
 }
 

@@ -6,6 +6,9 @@
 
 #include "core/data/store/packs/table.h"
 
+/* What rewrites would free if space stayed short. Takes linear time. */
+uint64_t data_packs_reclaimable(const struct data_packs *packs);
+
 /*
  * Returns how many sources it has stored; what they still need fits in one pack. In order of preference:
  *
@@ -15,7 +18,8 @@
  *     keeps too many deletions alive;
  *   - small packs, once there are several.
  *
- * Space is short while dead bytes exceed 1.5 times what new blocks may still take. Takes linear time.
+ * Space is short while dead bytes exceed 1.5 times what new blocks may still take, and until `short_until`.
+ * Takes linear time.
  */
 uint32_t data_packs_choose(const struct data_packs *packs, struct data_pack **ret_sources, uint32_t most);
 
