@@ -14,6 +14,7 @@ struct sim_census {
     double missing_bytes;     /* of replicas that the other blocks lack */
     uint32_t replication;     /* the highest of a block that lacks one */
     uint32_t most_missing;    /* the most replicas that one block lacks */
+    bool lacks_shards;        /* these count as replicas above, and a coded block wants six */
 };
 
 /* Ignores the replicas on the servers that are `absent`. If those are only being drained, no block counts as lost.

@@ -109,10 +109,13 @@ static void scenario_make(const struct sim_drill_plan *plan, enum sim_drill_kind
     holds->groups[0] = (struct sim_holds_group){.files = files, .file_bytes = FILE_BYTES};
     if (cluster->replication > cluster->data)
         holds->groups[0].replication = cluster->data;
-    for (int64_t replicas = 1; replicas <= DFS_REPLICAS_MAX; replicas++) {
-        if (plan->sample.levels[replicas].blocks > 0)
+    for (int64_t level = 0; level <= DFS_REPLICAS_MAX; level++) {
+        if (plan->sample.levels[level].blocks > 0)
             holds->groups[holds->groups_count++] =
-                (struct sim_holds_group){.files = files, .file_bytes = FILE_BYTES, .replication = replicas};
+                (struct sim_holds_group){.files = files,
+                                         .file_bytes = FILE_BYTES,
+                                         .replication = level == SIM_LEVEL_CODED ? DFS_SHARDS_PARITY + 1 : level,
+                                         .coded = level == SIM_LEVEL_CODED};
     }
     add_mix(scenario, SIM_OP_GET, files * (int64_t)holds->groups_count, rate);
     add_mix(scenario, SIM_OP_PUT, files, rate);

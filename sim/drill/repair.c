@@ -6,6 +6,7 @@
 #include "sim/drill/action.h"
 #include "sim/drill/census.h"
 #include "sim/drill/target.h"
+#include "sim/replicas/shards.h"
 
 #include <math.h>
 
@@ -176,6 +177,19 @@ static uint32_t servers_with_space(const struct repair *repair)
     return count;
 }
 
+/* Unlike a repair, a drain puts no third shard on a host. */
+static bool is_drain_crowded(const struct repair *repair)
+{
+    struct sim_host_set staying = {{0}};
+
+    for (uint32_t i = 2; i < 2 + repair->action.run->cluster->options.data; i++) {
+        if (!sim_host_set_has(&repair->result->target.servers, i))
+            sim_host_set_add(&staying, i);
+    }
+    return repair->kind == SIM_DRILL_DRAIN && repair->census.lacks_shards &&
+           !sim_shards_fit_on(repair->action.run, &staying);
+}
+
 static uint32_t problems_of(const struct repair *repair)
 {
     const struct sim_cluster_words *cluster = &repair->plan->real->cluster;
@@ -201,7 +215,7 @@ static uint32_t problems_of(const struct repair *repair)
         problems |= 1u << SIM_PROBLEM_NEW_FILES;
     if (census->lost_bytes > census->lost_single_bytes)
         problems |= 1u << (repair->kind == SIM_DRILL_DISK ? SIM_PROBLEM_SHARED_DISK : SIM_PROBLEM_SHARED_HOST);
-    else if (servers < census->replication || servers < cluster->replication)
+    else if (servers < census->replication || servers < cluster->replication || is_drain_crowded(repair))
         problems |= 1u << SIM_PROBLEM_FEW_SERVERS;
     else if (servers_with_space(repair) < census->replication)
         problems |= 1u << SIM_PROBLEM_NO_SPACE;

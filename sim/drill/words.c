@@ -161,6 +161,9 @@ static struct sim_words few_servers_words(const struct sim_drill_plan *plan, con
         return words("There are too few data servers: some files need %u replicas, but the cluster has only %u "
                      "server%s. The drills give those files one replica on each.",
                      plan->replication, servers, plural(servers));
+    if (plan->sample.levels[SIM_LEVEL_CODED].blocks > 0)
+        return words("%s, too few data servers are left to restore all shards; coded blocks need six, on three hosts.",
+                     without->text);
     return words("%s, fewer data servers are left than a block needs replicas.", without->text);
 }
 
@@ -170,8 +173,8 @@ static struct sim_words space_advice(const struct sim_drill_plan *plan, const st
     const uint32_t servers = result->most_missing > 1 ? result->most_missing : 1;
     double bytes = result->missing_bytes;
 
-    for (uint32_t i = 1; i <= DFS_REPLICAS_MAX; i++)
-        bytes += SPACE_MARGIN * plan->sample.levels[i].data_bytes * i;
+    for (uint32_t i = 0; i <= DFS_REPLICAS_MAX; i++)
+        bytes += SPACE_MARGIN * plan->sample.levels[i].data_bytes * sim_level_servers(i) * sim_level_share(i);
     /* A server stores only one replica of a block. */
     return words("Add %u data server%s with at least %s%s in another host and zone, or delete data.", servers,
                  plural(servers), size_words(bytes / usable / servers).text, servers > 1 ? " each" : "");

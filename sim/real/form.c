@@ -221,8 +221,9 @@ static const char *unsupported(const struct sim_scenario *scenario, const struct
 enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_why *ret_why)
 {
     for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
-        if (scenario->cluster.owns[i].protocol != 0) {
-            dfs_why_set(ret_why, "--real does not support the key \"protocol\"");
+        if (scenario->cluster.owns[i].protocol != 0 || scenario->cluster.owns[i].fast) {
+            dfs_why_set(ret_why, "--real does not support the key \"%s\"",
+                        scenario->cluster.owns[i].fast ? "fast" : "protocol");
             return DFS_BAD_CONFIG;
         }
         if (scenario->cluster.owns[i].machine[0] != '\0' || scenario->cluster.owns[i].stored_seen ||
@@ -249,6 +250,10 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
     if (differing != NULL) {
         dfs_why_set(ret_why, "--real does not support the key \"%s\"; remove it, and choose with \"recommended\" alone",
                     differing);
+        return DFS_BAD_CONFIG;
+    }
+    if (scenario->cluster.erasure) {
+        dfs_why_set(ret_why, "--real does not support the key \"erasure\"");
         return DFS_BAD_CONFIG;
     }
     if (scenario->cluster.colocated) {

@@ -109,6 +109,8 @@ struct sim_held_block {
     uint32_t crc32c;
     uint16_t holders[DFS_REPLICAS_MAX]; /* data servers */
     uint32_t holders_count;
+    uint32_t replication;
+    bool is_coded; /* the holders are those of its shards, in order */
 };
 
 struct sim_copies *sim_copies_new(struct sim_run *run); /* adds its listener */

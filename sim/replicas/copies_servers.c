@@ -56,9 +56,12 @@ void sim_copies_hold(struct sim_copies *copies, const struct dfs_id *file, const
         block->crc32c = blocks[i].crc32c;
         version->blocks[i] = block;
         version->size_bytes += blocks[i].length_bytes;
-        for (uint32_t k = 0; k < blocks[i].holders_count; k++)
-            holder_add(copies, &blocks[i].id, blocks[i].holders[k]);
-        version->replication = blocks[i].holders_count;
+        for (uint32_t k = 0; k < blocks[i].holders_count; k++) {
+            const struct dfs_block_id id = blocks[i].is_coded ? dfs_shard_id(&blocks[i].id, k) : blocks[i].id;
+
+            holder_add(copies, &id, blocks[i].holders[k]);
+        }
+        version->replication = blocks[i].replication;
         sim_risk_wanted(copies->risks, block, version->replication, sim_world_now(copies->run->world));
     }
 }

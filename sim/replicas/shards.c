@@ -5,6 +5,8 @@
 #include "core/base/minmax.h"
 #include "core/data/store/block_file.h"
 #include "sim/replicas/copies_internal.h"
+#include "core/data/shards/code.h"
+#include "core/base/assert.h"
 
 #include <string.h>
 
@@ -86,11 +88,13 @@ static void add_multiple(uint8_t *to, const uint8_t *from, uint8_t factor, uint3
     uint8_t low[16];
     uint8_t high[16];
 
+    if (factor == 0)
+        return;
     for (uint8_t i = 0; i < 16; i++) {
         low[i] = multiply(factor, i);
         high[i] = multiply(factor, (uint8_t)(i << 4));
     }
-    for (uint32_t i = 0; i < count && factor != 0; i++)
+    for (uint32_t i = 0; i < count; i++)
         to[i] ^= low[from[i] & 15] ^ high[from[i] >> 4];
 }
 
@@ -105,32 +109,41 @@ static uint32_t cell_at(uint32_t length_bytes, uint32_t at, uint32_t cell, uint3
     return at + from;
 }
 
-bool sim_shard_is_right(const struct sim_block *shard, const struct sim_file *file, const uint8_t *block_bytes)
+uint32_t sim_shard_make(const struct dfs_block_id *shard, const uint8_t *block_bytes, uint32_t length_bytes,
+                        uint8_t *ret_bytes)
 {
-    const struct sim_block *block = shard->whole;
-    const uint32_t cells = (block->length_bytes + K - 1) / K;
-    const uint32_t count = cells + data_footer_bytes(block->length_bytes);
-    uint8_t *expected = dfs_alloc_zero(count);
-    uint8_t *found = dfs_alloc(count + 4);
+    const struct dfs_block_id block = dfs_shard_block(shard);
+    const uint32_t cells = (length_bytes + K - 1) / K;
+    const uint32_t count = cells + data_footer_bytes(length_bytes);
+    const uint32_t crc = dfs_crc32c(0, block_bytes, length_bytes);
     uint32_t crcs[DATA_CHUNKS_MAX];
 
+    memset(ret_bytes, 0, cells);
     for (uint32_t cell = 0; cell < K; cell++) {
-        const uint8_t factor = coefficient(dfs_shard_number(shard->id.generation), cell);
+        const uint8_t factor = coefficient(dfs_shard_number(shard->generation), cell);
 
-        for (uint32_t at = 0, used = 0; at < block->length_bytes; at += DFS_CHUNK_BYTES) {
-            const uint32_t from = cell_at(block->length_bytes, at, cell, &used);
+        for (uint32_t at = 0, used = 0; at < length_bytes; at += DFS_CHUNK_BYTES) {
+            const uint32_t from = cell_at(length_bytes, at, cell, &used);
 
-            add_multiple(expected + at / K, block_bytes + from, factor, used);
+            add_multiple(ret_bytes + at / K, block_bytes + from, factor, used);
         }
     }
-    for (uint32_t at = 0; at < block->length_bytes; at += DFS_CHUNK_BYTES)
-        crcs[at / DFS_CHUNK_BYTES] =
-            dfs_crc32c(0, block_bytes + at, dfs_min(DFS_CHUNK_BYTES, block->length_bytes - at));
-    data_footer_encode(&block->id, block->length_bytes, block->crc32c, crcs, expected + cells);
-    const bool is_right = sim_file_read(file, SIM_NOW, 0, found, count + 4) == count + 4 &&
-                          memcmp(expected, found, count) == 0 && dfs_crc32c(0, found, count + 4) == block->crc32c;
+    for (uint32_t at = 0; at < length_bytes; at += DFS_CHUNK_BYTES)
+        crcs[at / DFS_CHUNK_BYTES] = dfs_crc32c(0, block_bytes + at, dfs_min(DFS_CHUNK_BYTES, length_bytes - at));
+    data_footer_encode(&block, length_bytes, crc, crcs, ret_bytes + cells);
+    data_crc_fix(dfs_crc32c(0, ret_bytes, count), crc, ret_bytes + count);
+    DFS_ASSERT(dfs_crc32c(0, ret_bytes, count + DATA_CRC_FIX_BYTES) == crc);
+    return count + DATA_CRC_FIX_BYTES;
+}
 
-    dfs_free(found);
+bool sim_shard_is_right(const struct sim_block *shard, const struct sim_file *file, const uint8_t *block_bytes)
+{
+    const uint32_t room = dfs_shard_bytes(shard->whole->length_bytes);
+    uint8_t *expected = dfs_alloc(2 * (size_t)room);
+    uint8_t *found = expected + room;
+    const uint32_t count = sim_shard_make(&shard->id, block_bytes, shard->whole->length_bytes, expected);
+    const bool is_right = sim_file_read(file, SIM_NOW, 0, found, count) == count && memcmp(expected, found, count) == 0;
+
     dfs_free(expected);
     return is_right;
 }

@@ -28,6 +28,10 @@ static inline uint32_t sim_shards_as_replicas(uint32_t shards)
 /* Reads a block from an intact replica, or else decodes it. `ret_bytes` has room for its length. false: it is lost. */
 bool sim_block_read(struct sim_run *run, const struct sim_block *block, uint8_t *ret_bytes);
 
+/* Derives a shard from the bytes of its block. `ret_bytes` has room for dfs_shard_bytes, which it returns. */
+uint32_t sim_shard_make(const struct dfs_block_id *shard, const uint8_t *block_bytes, uint32_t length_bytes,
+                        uint8_t *ret_bytes);
+
 /* Whether the file of a shard has what the format derives from these bytes of its block. */
 bool sim_shard_is_right(const struct sim_block *shard, const struct sim_file *file, const uint8_t *block_bytes);
 

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "sim/risk/layout.h"
+#include "sim/replicas/shards.h"
 
 enum unit_state { UNIT_DOWN, UNIT_SAFE, UNIT_FATAL };
 
@@ -119,15 +120,49 @@ static uint32_t block_look(struct sim_exposures *exposures, const struct sim_blo
     return replicas;
 }
 
+/* The same for a block that has only shards. Returns the number of replicas that would be as safe. */
+static uint32_t shards_look(struct sim_exposures *exposures, const struct sim_stripe *stripe)
+{
+    const struct server *holders[DFS_SHARDS];
+    uint32_t count = 0;
+
+    for (uint32_t n = 0; n < DFS_SHARDS; n++) {
+        const struct sim_block *shard = stripe->shards[n];
+
+        for (uint32_t i = 0; i < shard->holders_count && i < SIM_COPIES_PLACES_MAX; i++) {
+            struct server *server = &exposures->servers[shard->holders[i].data];
+
+            if ((shard->holding >> i & 1) == 0 || !server->is_up)
+                continue;
+            server->replicas++;
+            holders[count++] = server;
+            break;
+        }
+    }
+    for (uint32_t i = 0; i < count && count >= DFS_SHARDS_NEEDED; i++) {
+        for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS; kind++) {
+            uint32_t elsewhere = 0;
+
+            for (uint32_t k = 0; k < count; k++)
+                elsewhere += holders[k]->unit[kind] != holders[i]->unit[kind];
+            if (elsewhere < DFS_SHARDS_NEEDED)
+                exposures->units[holders[i]->unit[kind]][kind] = UNIT_FATAL;
+        }
+    }
+    return sim_shards_as_replicas(count);
+}
+
 struct sim_exposure sim_exposures_look(struct sim_exposures *exposures)
 {
     struct sim_exposure exposure = {.is_whole = true};
 
     units_reset(exposures);
     for (size_t i = 0; i < exposures->blocks_count; i++) {
-        const uint32_t replicas = block_look(exposures, exposures->blocks[i]);
+        const struct sim_block *block = exposures->blocks[i];
+        const uint32_t replicas =
+            block->stripe != NULL ? shards_look(exposures, block->stripe) : block_look(exposures, block);
 
-        if (replicas > 0 && replicas < exposures->blocks[i]->risk.wanted) {
+        if (replicas > 0 && replicas < block->risk.wanted) {
             exposure.is_whole = false;
             exposure.degraded[replicas]++;
         }

@@ -60,6 +60,9 @@ static void print_cluster(FILE *out, const struct sim_risk_estimate *estimate)
     (void)fprintf(out, "  cluster      %u disks on %u hosts, replication %u, %.4g %s in %" PRIu64 " blocks\n",
                   estimate->units[SIM_UNIT_DISK], estimate->units[SIM_UNIT_HOST], estimate->replication,
                   (double)sample->data_bytes / (is_large ? 1e12 : 1e9), is_large ? "TB" : "GB", sample->real_blocks);
+    if (sample->levels[SIM_LEVEL_CODED].blocks > 0)
+        (void)fprintf(out, "  coded        %.0f%% of the data; four shards count as the last replica\n",
+                      100 * sample->levels[SIM_LEVEL_CODED].data_bytes / (double)sample->data_bytes);
     if (sample->stretch > 1)
         (void)fprintf(out,
                       "  simulated    %" PRIu64

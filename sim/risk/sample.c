@@ -49,6 +49,12 @@ static int64_t charge_of(int64_t block_bytes, int64_t scale)
     return (int64_t)((scaled + data_footer_bytes(scaled) + unit - 1) / unit * unit) * scale;
 }
 
+/* The length of one replica or shard, at full scale. */
+static int64_t part_bytes(const struct sim_holds_group *group, int64_t scale)
+{
+    return group->coded ? scale * dfs_shard_bytes((uint32_t)sim_scaled(group->block_bytes, scale)) : group->block_bytes;
+}
+
 /*
  * A full disk is left with half a block of free space. The leader keeps offering blocks to a disk that lacks space only
  * for their footer, and that is far more likely with a sample's tiny blocks than with real ones.
@@ -60,9 +66,10 @@ static int64_t with_half_a_block(const struct sim_cluster_words *cluster, int64_
 
     for (size_t i = 1; i < cluster->holds.groups_count; i++)
         most = cluster->holds.groups[i].files > most->files ? &cluster->holds.groups[i] : most;
-    const double charge = (double)charge_of(most->block_bytes, cluster->scale);
+    const double charge = (double)charge_of(part_bytes(most, cluster->scale), cluster->scale);
 
-    return (int64_t)((floor((double)capacity_bytes * usable / charge) * charge + (double)most->block_bytes / 2) /
+    return (int64_t)((floor((double)capacity_bytes * usable / charge) * charge +
+                      (double)part_bytes(most, cluster->scale) / 2) /
                      usable);
 }
 
@@ -95,8 +102,10 @@ static void count_levels(const struct sim_scenario *scenario, struct sim_sample 
         const struct sim_holds_plan plan = sim_holds_plan(scenario, i);
         const uint64_t bytes = plan.files * plan.file_bytes * (uint64_t)scenario->cluster.scale;
 
-        sample->levels[plan.replication].data_bytes += (double)bytes;
-        sample->levels[plan.replication].real_blocks += plan.files * plan.blocks;
+        struct sim_sample_level *level = &sample->levels[plan.is_coded ? SIM_LEVEL_CODED : plan.replication];
+
+        level->data_bytes += (double)bytes;
+        level->real_blocks += plan.files * plan.blocks;
         sample->data_bytes += bytes;
         sample->real_blocks += plan.files * plan.blocks;
     }
@@ -108,7 +117,7 @@ static uint64_t divide_blocks(struct sim_sample *sample, uint64_t wanted, uint64
     uint64_t replicas = 0;
 
     sample->stretch = fmax(1, (double)sample->real_blocks / (double)wanted);
-    for (uint32_t i = 1; i <= DFS_REPLICAS_MAX; i++) {
+    for (uint32_t i = 0; i <= DFS_REPLICAS_MAX; i++) {
         struct sim_sample_level *level = &sample->levels[i];
         const double by_bytes = LEVEL_SHARE_BY_BYTES * (double)wanted * level->data_bytes / (double)sample->data_bytes;
         const uint64_t least = dfs_min(dfs_max(dfs_min(LEVEL_BLOCKS_PER_SERVER * servers, wanted), (uint64_t)by_bytes),
@@ -116,7 +125,7 @@ static uint64_t divide_blocks(struct sim_sample *sample, uint64_t wanted, uint64
 
         level->blocks = dfs_max((uint64_t)llround((double)level->real_blocks / sample->stretch), least);
         sample->blocks += level->blocks;
-        replicas += level->blocks * i;
+        replicas += level->blocks * sim_level_servers(i);
     }
     return replicas;
 }
@@ -135,22 +144,31 @@ static double hold_blocks(const struct sim_sample *sample, struct sim_holds_word
     double real_bytes = 0;
     double charged_bytes = 0;
 
-    for (uint32_t i = 1; i <= DFS_REPLICAS_MAX; i++)
+    for (uint32_t i = 0; i <= DFS_REPLICAS_MAX; i++)
         largest = dfs_max(largest, (uint64_t)block_bytes_of(sample, &sample->levels[i]));
-    const int64_t scale = (int64_t)dfs_min(largest / SIMULATED_BLOCK_BYTES, SIM_SCALE_MAX);
+    /* Shards are to be as long as replicas otherwise are, or their trailers would distort the times. */
+    const uint64_t simulated_bytes =
+        (uint64_t)SIMULATED_BLOCK_BYTES * (sample->levels[SIM_LEVEL_CODED].blocks > 0 ? DFS_SHARDS_NEEDED : 1);
+    const int64_t scale = (int64_t)dfs_max(1, dfs_min(largest / simulated_bytes, SIM_SCALE_MAX));
 
     *ret_scale = scale;
     *ret_holds = (struct sim_holds_words){.groups_count = 0};
-    for (uint32_t i = 1; i <= DFS_REPLICAS_MAX; i++) {
+    for (uint32_t i = 0; i <= DFS_REPLICAS_MAX; i++) {
         const struct sim_sample_level *level = &sample->levels[i];
         const int64_t bytes = block_bytes_of(sample, level);
 
         if (level->blocks == 0)
             continue;
-        ret_holds->groups[ret_holds->groups_count++] = (struct sim_holds_group){
-            .files = (int64_t)level->blocks, .file_bytes = bytes, .block_bytes = bytes, .replication = i};
-        real_bytes += level->data_bytes * i;
-        charged_bytes += (double)level->blocks * (double)charge_of(bytes, scale) * i;
+        ret_holds->groups[ret_holds->groups_count++] =
+            (struct sim_holds_group){.files = (int64_t)level->blocks,
+                                     .file_bytes = bytes,
+                                     .block_bytes = bytes,
+                                     .replication = i == SIM_LEVEL_CODED ? DFS_SHARDS_PARITY + 1 : i,
+                                     .coded = i == SIM_LEVEL_CODED};
+        real_bytes += level->data_bytes * sim_level_servers(i) * sim_level_share(i);
+        charged_bytes += (double)level->blocks *
+                         (double)charge_of(part_bytes(&ret_holds->groups[ret_holds->groups_count - 1], scale), scale) *
+                         sim_level_servers(i);
     }
     return real_bytes / charged_bytes;
 }

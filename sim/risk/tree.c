@@ -208,7 +208,10 @@ static int branch_order(const void *a, const void *b)
 
 static uint32_t replication_of(const struct node *node)
 {
-    return (uint32_t)node->episode->run->cluster->options.settings.replication;
+    const uint32_t replication = (uint32_t)node->episode->run->cluster->options.settings.replication;
+    const bool has_shards = node->episode->sample.levels[SIM_LEVEL_CODED].blocks > 0;
+
+    return has_shards && replication <= DFS_SHARDS_PARITY ? DFS_SHARDS_PARITY + 1 : replication;
 }
 
 /* Spreads the branches of each kind evenly over the timeline. Returns their number. */

@@ -12,6 +12,8 @@
 #include "sim/model/content.h"
 #include "sim/world/journal_image.h"
 #include "sim/world/listen.h"
+#include "sim/replicas/shards.h"
+#include "core/base/minmax.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -110,7 +112,8 @@ static void shares_fill(struct build *build)
     for (size_t i = 0; i < sim_holds_plans(scenario); i++) {
         const struct sim_holds_plan plan = sim_holds_plan(scenario, i);
 
-        rest += (double)plan.files * (double)plan.file_bytes * plan.replication * (double)scenario->cluster.scale;
+        rest +=
+            (double)plan.files * (double)plan.file_bytes * sim_holds_factor(&plan) * (double)scenario->cluster.scale;
     }
     for (uint32_t i = 0; i < count; i++) {
         const struct sim_has has = sim_scenario_has(scenario, 2 + i);
@@ -168,6 +171,53 @@ static void follow_shares(struct build *build, uint64_t hash, struct sim_held_bl
     }
 }
 
+/* As the leader does: the zone, and then the host, with the fewest shards. Lower is better. */
+static uint64_t shard_cost(struct build *build, const struct sim_held_block *block, uint16_t index)
+{
+    const struct dfs_domain own = dfs_keyring_domain(&build->ring, index);
+    uint64_t in_zone = 0;
+    uint64_t on_host = 0;
+
+    if (!has_room(build, index))
+        return UINT64_MAX;
+    for (uint32_t i = 0; i < block->holders_count; i++) {
+        if (block->holders[i] == index)
+            return UINT64_MAX;
+        in_zone += dfs_keyring_domain(&build->ring, block->holders[i]).zone == own.zone;
+        on_host += dfs_keyring_domain(&build->ring, block->holders[i]).host == own.host;
+    }
+    const bool is_beyond_share = build->shares != NULL && !is_within_share(build, index);
+    const uint64_t draw = dfs_placement_hash(&block->id.file, block->id.index, index) & UINT32_MAX;
+
+    return (uint64_t)(on_host >= DFS_SHARDS_PARITY) << 48 | in_zone << 44 | on_host << 40 |
+           (uint64_t)is_beyond_share << 32 | draw;
+}
+
+/* false: too few data servers have room. */
+static bool place_shards(struct build *build, struct sim_held_block *block)
+{
+    while (block->holders_count < DFS_SHARDS) {
+        uint64_t least = UINT64_MAX;
+
+        for (uint16_t index = 0; index < build->run->cluster->options.data; index++) {
+            const uint64_t cost = shard_cost(build, block, index);
+
+            if (cost < least)
+                block->holders[block->holders_count] = index;
+            least = dfs_min(least, cost);
+        }
+        if (least == UINT64_MAX)
+            return false;
+        const uint16_t chosen = block->holders[block->holders_count++];
+
+        build->free_bytes[chosen] -= build->needed_bytes;
+        build->all_placed_bytes += (double)build->needed_bytes;
+        if (build->shares != NULL)
+            build->placed_bytes[chosen] += (double)build->needed_bytes;
+    }
+    return true;
+}
+
 /* false: too few data servers have room. */
 static bool place(struct build *build, struct sim_held_block *block)
 {
@@ -206,6 +256,41 @@ static void block_put(const struct build *build, const struct sim_held_block *bl
         else
             sim_disk_put_copy(data[block->holders[i]].disk, data[block->holders[0]].disk, name);
     }
+}
+
+static void shards_put(const struct build *build, const struct sim_held_block *block)
+{
+    const uint32_t length_bytes = dfs_shard_bytes(block->length_bytes);
+    uint8_t *bytes = dfs_alloc((size_t)length_bytes + DATA_FOOTER_BYTES_MAX);
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    for (uint32_t i = 0; i < DFS_SHARDS; i++) {
+        const struct dfs_block_id id = dfs_shard_id(&block->id, i);
+
+        (void)sim_block_image_end(&id, bytes, sim_shard_make(&id, build->bytes, block->length_bytes, bytes));
+        dfs_block_name(&id, name);
+        sim_disk_put(build->run->cluster->data[block->holders[i]].disk, name, bytes,
+                     (size_t)length_bytes + data_footer_bytes(length_bytes));
+    }
+    dfs_free(bytes);
+}
+
+/* `count` is the size of the block's file. false: there is no room. */
+static bool block_store(struct build *build, struct sim_held_block *block, size_t count)
+{
+    const uint32_t shard_bytes = dfs_shard_bytes(block->length_bytes);
+
+    block->replication = build->plan.replication;
+    block->is_coded = build->plan.is_coded;
+    build->needed_bytes = sim_disk_charge(build->run->cluster->data[0].disk,
+                                          block->is_coded ? shard_bytes + data_footer_bytes(shard_bytes) : count);
+    if (!(block->is_coded ? place_shards(build, block) : place(build, block)))
+        return false;
+    if (block->is_coded)
+        shards_put(build, block);
+    else
+        block_put(build, block, count);
+    return true;
 }
 
 static void file_record(struct build *build, uint64_t number, const struct dfs_id *file, uint32_t digest)
@@ -266,12 +351,8 @@ static bool file_build(struct build *build, uint64_t number)
         *block = (struct sim_held_block){
             .id = {.file = file, .index = i, .generation = 1},
             .length_bytes = (uint32_t)(dfs_block_offset(build->plan.file_bytes, build->plan.blocks, i + 1) - offset)};
-        const size_t count = block_make(build, block, content, offset);
-
-        build->needed_bytes = sim_disk_charge(build->run->cluster->data[0].disk, count);
-        if (!place(build, block))
+        if (!block_store(build, block, block_make(build, block, content, offset)))
             return false;
-        block_put(build, block, count);
         digest = dfs_crc32c_combine(digest, block->crc32c, block->length_bytes);
     }
     blocks_record(build, &file);

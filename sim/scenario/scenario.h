@@ -22,6 +22,7 @@
 #include "sim/scenario/fault.h"
 #include "sim/scenario/hosts.h"
 #include "sim/scenario/operation.h"
+#include "core/base/shard.h"
 
 #include <jansson.h>
 
@@ -183,6 +184,7 @@ struct sim_holds_group {
     int64_t file_bytes;
     int64_t block_bytes; /* 0: as the cluster cuts files */
     int64_t replication; /* 0: the cluster's */
+    bool coded;
 };
 
 /* Files that are there at time 0 (run/holds.h). */
@@ -537,7 +539,15 @@ struct sim_holds_plan {
     uint64_t file_bytes;
     uint32_t blocks; /* of each file */
     uint32_t replication;
+    bool is_coded; /* its blocks have shards instead */
 };
+
+/* The bytes of disk for each byte of its files. */
+static inline double sim_holds_factor(const struct sim_holds_plan *plan)
+{
+    return plan->is_coded ? (double)DFS_SHARDS / DFS_SHARDS_NEEDED : plan->replication;
+}
+
 /* The number of plans: 0 without "holds", and 1 without "groups". */
 size_t sim_holds_plans(const struct sim_scenario *scenario);
 struct sim_holds_plan sim_holds_plan(const struct sim_scenario *scenario, size_t index);

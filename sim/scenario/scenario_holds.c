@@ -22,6 +22,7 @@ static const struct dfs_conf_key group_rows[] = {
     GROUP_ROW("block", DFS_KEY_SIZE, 0, block_bytes, 0, 0, "Block size of these files (default: as in `config`)."),
     GROUP_ROW("replication", DFS_KEY_COUNT, 0, replication, 1, DFS_REPLICAS_MAX,
               "Number of replicas of these files (default: the cluster's)."),
+    GROUP_ROW("coded", DFS_KEY_FLAG, 0, coded, 0, 0, "These files are erasure-coded, and have no replicas."),
 };
 const struct dfs_keytable sim_holds_group_table = {
     .name = "group", SIM_ROWS(group_rows), .help = "Preloaded files of one size and replication."};
@@ -155,6 +156,7 @@ struct sim_holds_plan sim_holds_plan(const struct sim_scenario *scenario, size_t
                                                 (uint32_t)at_scale(cluster, settings->block_max_bytes),
                                                 (uint32_t)settings->blocks_spread, 0),
         .replication = (uint32_t)(group.replication > 0 ? group.replication : cluster->replication),
+        .is_coded = group.coded,
     };
 }
 
@@ -249,8 +251,12 @@ enum dfs_status sim_holds_check(struct dfs_key_reader *reader, const struct dfs_
         if (plan.files == 0)
             return dfs_key_refuse(reader, node,
                                   "the total size to preload is less than the size of one file (\"file\")");
-        copies += (sim_u128)plan.files * plan.blocks * plan.replication;
-        bytes += (sim_u128)plan.files * plan.file_bytes * plan.replication * (uint64_t)cluster->scale;
+        if (plan.is_coded && (cluster->data < DFS_SHARDS || plan.replication < 2 || plan.replication > 3))
+            return dfs_key_refuse(reader, node, "coded files need six data servers, and a replication of 2 or 3");
+        const sim_u128 data_bytes = (sim_u128)plan.files * plan.file_bytes * (uint64_t)cluster->scale;
+
+        copies += (sim_u128)plan.files * plan.blocks * (plan.is_coded ? DFS_SHARDS : plan.replication);
+        bytes += plan.is_coded ? data_bytes * DFS_SHARDS / DFS_SHARDS_NEEDED : data_bytes * plan.replication;
     }
     if (copies > HOLDS_COPIES_MAX && !((const struct sim_reading *)reader->draw_context)->is_sampled)
         return refuse_copies(reader, node, scenario, copies, bytes);

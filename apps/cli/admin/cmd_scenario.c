@@ -248,6 +248,21 @@ static json_t *group_json(const struct dfs_w_file_class *class)
                      (int)class->replicas);
 }
 
+static void add_groups(json_t *groups, struct dfs_w_file_class all, const struct dfs_w_file_class *coded)
+{
+    all.files -= coded->files;
+    all.blocks -= coded->blocks;
+    all.bytes -= coded->bytes;
+    if (all.blocks > 0)
+        (void)json_array_append_new(groups, group_json(&all));
+    if (coded->blocks == 0)
+        return;
+    json_t *group = group_json(coded);
+
+    (void)json_object_set_new(group, "coded", json_true());
+    (void)json_array_append_new(groups, group);
+}
+
 /* Without a census, each block counts as a file with the cluster's replication. */
 static void estimate_files(struct export *export)
 {
@@ -278,10 +293,8 @@ static void add_files(struct export *export, json_t *cluster)
 
     if (!export->survey.has_census)
         estimate_files(export);
-    for (size_t i = 0; i < DFS_CENSUS_CLASSES; i++) {
-        if (export->survey.classes[i].blocks > 0)
-            (void)json_array_append_new(groups, group_json(&export->survey.classes[i]));
-    }
+    for (size_t i = 0; i < DFS_CENSUS_CLASSES; i++)
+        add_groups(groups, export->survey.classes[i], &export->survey.coded[i]);
     if (json_array_size(groups) > 0)
         (void)json_object_set_new(cluster, "holds", json_pack("{s:O}", "groups", groups));
     else

@@ -143,6 +143,18 @@ static void take_features(void *ctx, const struct dfs_client_result *result)
         ((struct reading *)ctx)->survey->features = done->features;
 }
 
+static void add_classes(struct dfs_w_file_class *sums, const struct dfs_w_file_class *classes, uint32_t count)
+{
+    for (const struct dfs_w_file_class *more = classes; more < classes + count; more++) {
+        struct dfs_w_file_class *sum = &sums[(more->replicas - 1) * DFS_CENSUS_SIZES + more->size];
+
+        sum->replicas = more->replicas;
+        sum->files += more->files;
+        sum->blocks += more->blocks;
+        sum->bytes += more->bytes;
+    }
+}
+
 static void take_census(void *ctx, const struct dfs_client_result *result)
 {
     const struct dfs_m_census_page *page = result->message;
@@ -150,15 +162,8 @@ static void take_census(void *ctx, const struct dfs_client_result *result)
 
     if (result->status != DFS_OK || result->number != DFS_MSG_CENSUS_PAGE)
         return;
-    for (uint32_t i = 0; i < page->classes_count; i++) {
-        const struct dfs_w_file_class *more = &page->classes[i];
-        struct dfs_w_file_class *sum = &reading->survey->classes[(more->replicas - 1) * DFS_CENSUS_SIZES + more->size];
-
-        sum->replicas = more->replicas;
-        sum->files += more->files;
-        sum->blocks += more->blocks;
-        sum->bytes += more->bytes;
-    }
+    add_classes(reading->survey->classes, page->classes, page->classes_count);
+    add_classes(reading->survey->coded, page->coded, page->coded_count);
     add_settings(reading->survey, page->settings, page->settings_count);
     reading->survey->has_census = true;
     reading->next = page->next;

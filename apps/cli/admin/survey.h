@@ -15,6 +15,7 @@ struct cli_survey {
     json_t *metadata; /* objects with "name" and "address", the leader first; empty: the only one has neither */
     json_t *etcd;     /* the same for the members of etcd; those of an external one have no address */
     struct dfs_w_file_class classes[DFS_CENSUS_CLASSES];
+    struct dfs_w_file_class coded[DFS_CENSUS_CLASSES]; /* the part of each class that depends on shards */
     uint32_t auth_servers;
     uint32_t metadata_down; /* servers that do not respond are only counted, and appear in nothing above */
     uint32_t etcd_down;

@@ -155,7 +155,8 @@ static void on_fetched(struct data_fetch *fetch, enum dfs_status status)
     }
 }
 
-static void ask(struct holder *holder)
+/* UNAVAILABLE: this server has too many connections. */
+static enum dfs_status ask(struct holder *holder)
 {
     struct data_decoder *decoder = holder->decoder;
     const uint32_t length_bytes = decoder->grant.length_max_bytes;
@@ -169,8 +170,7 @@ static void ask(struct holder *holder)
 
     holder->buf = dfs_buf_new_forced(&decoder->decoders->pool, message.length_bytes);
     holder->state = HOLDER_ASKED;
-    if (data_fetch_begin(&holder->fetch, decoder->decoders->peers, &message, holder->buf->bytes, on_fetched) != DFS_OK)
-        holder_reset(holder, HOLDER_FAILED);
+    return data_fetch_begin(&holder->fetch, decoder->decoders->peers, &message, holder->buf->bytes, on_fetched);
 }
 
 /* A proof asks other shards only to find the wrong one. */
@@ -225,9 +225,16 @@ static bool ask_enough(struct data_decoder *decoder)
         }
     }
     while (expected < decoder->needed && (holder = next_holder(decoder)) != NULL) {
-        ask(holder);
-        expected += holder->state == HOLDER_ASKED;
-        is_waiting |= holder->state == HOLDER_ASKED;
+        const enum dfs_status status = ask(holder);
+
+        if (status == DFS_UNAVAILABLE && is_waiting) { /* a request that ends leaves its connection idle */
+            holder_reset(holder, HOLDER_IDLE);
+            break;
+        }
+        if (status != DFS_OK)
+            holder_reset(holder, HOLDER_FAILED);
+        expected += status == DFS_OK;
+        is_waiting |= status == DFS_OK;
     }
     return is_waiting;
 }

@@ -39,6 +39,14 @@ static void count_block(const struct meta_blockmap *map, const struct meta_block
     class->bytes += block->length_bytes;
 }
 
+static bool is_coded(const struct dfs_meta *meta, meta_block_no number)
+{
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, number);
+    const uint32_t replicas = meta_blockmap_block(meta->map, number)->file->copies_wanted;
+
+    return stripe != NULL && !stripe->wants_replicas && replicas > 1;
+}
+
 static struct dfs_w_setting setting(const char *name, uint64_t value)
 {
     return (struct dfs_w_setting){.name = dfs_text_of(name), .value = value, .file_value = value};
@@ -57,20 +65,28 @@ struct meta_result meta_on_census(struct dfs_meta *meta, struct meta_request *re
         setting("block_max", config->block_max_bytes),
     };
     struct dfs_w_file_class classes[DFS_CENSUS_CLASSES] = {{0}};
-    struct dfs_m_census_page page = {
-        .classes = classes, .settings = settings, .settings_count = sizeof settings / sizeof settings[0]};
+    struct dfs_w_file_class coded[DFS_CENSUS_CLASSES] = {{0}};
+    struct dfs_m_census_page page = {.classes = classes,
+                                     .coded = coded,
+                                     .settings = settings,
+                                     .settings_count = sizeof settings / sizeof settings[0]};
     meta_block_no number = body->next == 0 ? 1 : body->next;
 
     for (uint32_t seen = 0; number <= meta->map->blocks.used && seen < config->bounds.fsck_blocks; number++, seen++) {
         const struct meta_block *block = meta_blockmap_block(meta->map, number);
 
-        if (block->file != NULL && !meta_block_is_shard(meta->map, number))
-            count_block(meta->map, block, classes);
+        if (block->file == NULL || meta_block_is_shard(meta->map, number))
+            continue;
+        count_block(meta->map, block, classes);
+        if (is_coded(meta, number))
+            count_block(meta->map, block, coded);
     }
     page.next = number <= meta->map->blocks.used ? number : 0;
     for (uint32_t i = 0; i < DFS_CENSUS_CLASSES; i++) {
         if (classes[i].blocks > 0)
             classes[page.classes_count++] = classes[i];
+        if (coded[i].blocks > 0)
+            coded[page.coded_count++] = coded[i];
     }
     return meta_answer(meta, request, &page);
 }

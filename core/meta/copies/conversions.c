@@ -1,5 +1,3 @@
-#include <stdio.h>  //DBG
-#include <stdlib.h> //DBG
 #include "core/meta/copies/conversions.h"
 
 #include "core/base/mem.h"
@@ -281,9 +279,6 @@ static void visit(struct dfs_meta *meta, meta_block_no number)
     if (fate != META_FATE_TO_SHARDS && fate != META_FATE_TO_REPLICAS)
         return;
     conversions->has_work = true;
-    if (getenv("DBG"))
-        fprintf(stderr, "  b%d fate %d stripe %d del %d move %d q %d\n", number, fate, stripe ? stripe->goal : -1,
-                is_being_deleted(meta, number), meta_repair_move_of(meta->repair, number) != NULL, block->queue); //DBG
     if ((stripe != NULL && stripe->goal != META_GOAL_NONE) || is_being_deleted(meta, number) ||
         meta_repair_move_of(meta->repair, number) != NULL)
         return;
@@ -316,9 +311,6 @@ static void pass_end(struct dfs_meta *meta)
     struct meta_conversions *conversions = meta->conversions;
     const bool is_stuck = !conversions->has_begun && conversions->obstacle != NULL;
 
-    if (getenv("DBG"))
-        fprintf(stderr, "%.2f pass work %d begun %d count %d obst %s\n", meta->fair / 1e9, conversions->has_work,
-                conversions->has_begun, conversions->count, conversions->obstacle ? conversions->obstacle : "-"); //DBG
     conversions->next = 0;
     conversions->pass_at =
         meta->fair + (is_stuck ? STUCK_INTERVALS : 1) *

@@ -188,7 +188,7 @@ static enum meta_fate fate_of(const struct dfs_meta *meta, const struct survey *
 
     if ((stripe != NULL || obstacle == META_FATE_TO_SHARDS) && meta_block_is_disputed(meta, number))
         return META_FATE_DAMAGED;
-    if (stripe == NULL)
+    if (stripe == NULL || (stripe->goal == META_GOAL_NONE && meta_stripe_is_empty(meta->map, stripe)))
         return obstacle == META_FATE_TO_SHARDS && block->queue == META_QUEUE_LOST ? META_FATE_DAMAGED : obstacle;
     /* Without a reason for either form, the block keeps the one that is complete. */
     if ((note.used & (USED_REPLICATED | USED_CHOSEN)) != 0 || block->file->copies_wanted > META_STRIPE_REPLICAS ||

@@ -118,10 +118,10 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
 #define DFS_FIELDS_M_CENSUS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U32(NUM, S, next)
 
 /* classes: of the blocks of this page, including the trash. settings: those that shape failure handling and placement,
- * but cannot be stored in the cluster. */
+ * but cannot be stored in the cluster. coded: the part of `classes` that depends on shards. */
 #define DFS_FIELDS_M_CENSUS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, next) LIST(S, classes, file_class, DFS_CENSUS_CLASSES) \
-    LIST(S, settings, setting, DFS_SETTINGS_PAGE_MAX)
+    LIST(S, settings, setting, DFS_SETTINGS_PAGE_MAX) LIST(S, coded, file_class, DFS_CENSUS_CLASSES)
 #define DFS_FIELDS_M_DOMAINS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U32(NUM, S, next)
 #define DFS_FIELDS_M_DOMAINS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, next) LIST(S, servers, domain, DFS_SERVERS_PAGE_MAX)
