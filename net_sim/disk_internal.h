@@ -131,6 +131,7 @@ struct sim_disk {
     uint32_t slow_factor;
     uint32_t sync_factor;
     bool full;
+    uint64_t foreign_bytes; /* that another program has taken */
     bool lacks_inodes;
     bool gone;
     bool was_listed_gone;

@@ -235,6 +235,19 @@ void sim_disk_full(struct sim_disk *disk, bool full)
     disk->full = full;
 }
 
+static uint64_t free_bytes_of(const struct sim_disk *disk)
+{
+    const uint64_t capacity = disk->options.capacity_bytes - disk->foreign_bytes;
+
+    return disk->full || disk->used_bytes > capacity ? 0 : capacity - disk->used_bytes;
+}
+
+void sim_disk_leave_free(struct sim_disk *disk, uint64_t bytes)
+{
+    disk->foreign_bytes = 0;
+    disk->foreign_bytes = free_bytes_of(disk) > bytes ? free_bytes_of(disk) - bytes : 0;
+}
+
 void sim_disk_vanish(struct sim_disk *disk, bool gone)
 {
     DFS_ASSERT(disk->world->stepping == NULL);
@@ -616,8 +629,7 @@ const struct dfs_disk_ops sim_disk_ops = {.submit = disk_submit};
 
 static bool has_room(const struct sim_disk *disk, uint64_t more)
 {
-    return more == 0 || (!disk->full && more <= disk->options.capacity_bytes &&
-                         disk->used_bytes <= disk->options.capacity_bytes - more);
+    return more <= free_bytes_of(disk);
 }
 
 static enum dfs_status do_create(struct sim_disk *disk, const struct sim_disk_pending *pending)
@@ -952,8 +964,7 @@ static void answer(struct sim_disk_pending *pending)
 
         event.disk.capacity_bytes = capacity;
         event.disk.inodes = disk->lacks_inodes ? disk->file_count + 1 : 0; /* otherwise their number is not limited */
-        event.disk.free_bytes =
-            disk->full || disk->gone || disk->used_bytes > capacity ? 0 : capacity - disk->used_bytes;
+        event.disk.free_bytes = disk->gone ? 0 : free_bytes_of(disk);
     }
     if ((host->hears_disk_done >> pending->verb & 1) != 0) {
         const struct sim_disk_event seen = event_of(pending, NULL, &event.disk);

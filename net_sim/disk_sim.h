@@ -85,8 +85,9 @@ enum sim_unsynced {
 
 void sim_disk_slow(struct sim_disk *disk, uint32_t factor);      /* multiplies latencies and transfers; 1 is normal */
 void sim_disk_sync_slow(struct sim_disk *disk, uint32_t factor); /* multiplies SYNC and SYNC_DIR once more */
-void sim_disk_full(struct sim_disk *disk, bool full);         /* CREATE and each WRITE that needs room get NO_SPACE */
-void sim_disk_lack_inodes(struct sim_disk *disk, bool lacks); /* CREATE gets NO_SPACE, although bytes are free */
+void sim_disk_full(struct sim_disk *disk, bool full); /* CREATE and each WRITE that needs room get NO_SPACE */
+void sim_disk_leave_free(struct sim_disk *disk, uint64_t bytes); /* another program takes the rest; UINT64_MAX: none */
+void sim_disk_lack_inodes(struct sim_disk *disk, bool lacks);    /* CREATE gets NO_SPACE, although bytes are free */
 void sim_disk_vanish(struct sim_disk *disk,
                      bool gone); /* the directory is empty, CREATE fails, and open files fail for ever */
 /* Cuts the power of the host while its process is down, so that what an earlier process left unsynced is lost. Returns

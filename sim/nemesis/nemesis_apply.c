@@ -629,6 +629,8 @@ static void disk_fault(struct sim_injection *injection, uint32_t number, struct 
     sim_injection_touch(injection, number);
     if (fault->kind == SIM_FAULT_DISK_FULL && fault->inodes)
         sim_disk_lack_inodes(disk, true);
+    else if (fault->kind == SIM_FAULT_DISK_FULL && fault->free_bytes > 0)
+        sim_disk_leave_free(disk, (uint64_t)(fault->free_bytes / run_of(injection)->scenario->cluster.scale));
     else if (fault->kind == SIM_FAULT_DISK_FULL)
         sim_disk_full(disk, true);
     else if (fault->kind == SIM_FAULT_DISK_SLOW)
@@ -647,13 +649,15 @@ static void disk_fault(struct sim_injection *injection, uint32_t number, struct 
 
 static void disk_full_end(const struct sim_injection *injection, const struct sim_affected *affected)
 {
-    bool lacks[2] = {false, false}; /* bytes, inodes */
+    bool lacks[3] = {false, false, false}; /* all bytes, inodes, most bytes */
 
     for (const struct sim_injection *other = NULL;
          (other = sim_injection_next_in_force(injection, affected->host, other)) != NULL;)
-        lacks[other->fault->inodes] = true;
+        lacks[other->fault->inodes ? 1 : other->fault->free_bytes > 0 ? 2 : 0] = true;
     sim_disk_full(affected->disk, lacks[0]);
     sim_disk_lack_inodes(affected->disk, lacks[1]);
+    if (!lacks[2])
+        sim_disk_leave_free(affected->disk, UINT64_MAX);
 }
 
 static void disk_end(struct sim_injection *injection, struct sim_affected *affected, struct sim_host *host)

@@ -11,7 +11,7 @@
 #include "sim/history/history.h"
 #include "sim/replicas/risk.h"
 #include "sim/world/state.h"
-#include "core/base/shard.h"
+#include "core/wire/shard.h"
 
 /* A block has room for this many holders in its own struct. That is usually more than `replication`. */
 #define SIM_HOLDERS_OWN 4

@@ -270,6 +270,7 @@ struct sim_fault {
     bool now;                          /* ROTATE_KEYS: the old keys end at once */
     bool rejected;                     /* REPLACE_MOUNT */
     bool inodes;                       /* DISK_FULL */
+    int64_t free_bytes;                /* DISK_FULL */
     int label;                         /* STORAGE: enum dfs_label */
     int64_t replicas;                  /* REPLICATION */
     int64_t blocks;                    /* BIT_ROT */

@@ -22,7 +22,7 @@
 #include "sim/scenario/fault.h"
 #include "sim/scenario/hosts.h"
 #include "sim/scenario/operation.h"
-#include "core/base/shard.h"
+#include "core/wire/shard.h"
 
 #include <jansson.h>
 

@@ -300,6 +300,11 @@ static const struct dfs_conf_key disk_full_rows[] = {
      .offset = AT(inodes),
      SIM_NOT_DRAWN("swarm_partial.c adds this key"),
      .help = "The disk has free bytes, but no free inodes, so only creating a file fails."},
+    {.name = "free",
+     .type = DFS_KEY_SIZE,
+     .offset = AT(free_bytes),
+     SIM_NOT_DRAWN("swarm_erasure.c adds this key"),
+     .help = "Another program fills the disk, but leaves this much free at first. Deletions free more."},
 };
 static const struct dfs_keytable disk_full_table = {.name = "disk_full", SIM_ROWS(disk_full_rows)};
 

@@ -380,7 +380,7 @@ static void broad(struct swarm *swarm)
     }
     if (swarm->beyond)
         sim_swarm_faults_beyond(swarm);
-    else if ((has_shards || !sim_swarm_forged(swarm)) && !sim_swarm_partial(swarm) && !sim_swarm_obstructed(swarm))
+    else if (!sim_swarm_forged(swarm) && !sim_swarm_partial(swarm) && !sim_swarm_obstructed(swarm))
         sim_swarm_faults(swarm);
     keep_quorums_alive(swarm);
     keep_mounts_moving(swarm);
@@ -394,6 +394,7 @@ static void broad(struct swarm *swarm)
     sim_swarm_trees(swarm);
     sim_swarm_pages(swarm);
     sim_swarm_metadata(swarm);
+    sim_swarm_fast_disks(swarm);
 }
 
 /* A server that keeps less room than a mount can queue would refuse acknowledged changes. */

@@ -1,13 +1,39 @@
 #include "sim/swarm/swarm_erasure.h"
 
-#include "core/base/shard.h"
+#include "core/wire/shard.h"
+#include "core/base/mem.h"
 
 #define ERASURE_PERCENT 14
 #define LARGE_BLOCKS_PERCENT 12
 #define CHANGE_PERCENT 45
+#define FULL_DISKS_PERCENT 20
+#define FAST_DISKS_PERCENT 20
+
+/* A rebuild needs one connection to its target, and others for the shards. */
+#define CONNECTIONS_LEAST 4
 
 /* Numbers within DRAW_ERASURE. */
-enum { WANTED, SHAPE, AFTER, LABEL_AT, LARGE, BLOCK, SMALL, CHANGE, CHANGE_AT, CHANGE_TO, AGAIN, AGAIN_AT };
+enum {
+    WANTED,
+    SHAPE,
+    AFTER,
+    LABEL_AT,
+    LARGE,
+    BLOCK,
+    SMALL,
+    CHANGE,
+    CHANGE_AT,
+    CHANGE_TO,
+    AGAIN,
+    AGAIN_AT,
+    FULL,
+    FULL_AT,
+    HALVES,
+    FREE,
+    FAST,
+    FAST_COUNT,
+    FAST_AT
+};
 
 /* The first is the cluster that most people run. */
 static const struct {
@@ -49,6 +75,35 @@ static void enlarge_blocks(struct swarm *swarm)
     mix->rate_millionths = 500000;
 }
 
+/* Writes stop at the reserve, most shards at half of it, and those beside a replica at its end. */
+static void fill_disks(struct swarm *swarm)
+{
+    struct sim_cluster_words *cluster = &swarm->scenario->cluster;
+    const int64_t reserve_bytes = cluster->capacity_bytes / 1000 * (cluster->settings.reserve_ppb / 1000000);
+    struct sim_fault *fault =
+        sim_swarm_fault(swarm, SIM_FAULT_DISK_FULL, MS(between(swarm, DRAW_ERASURE, FULL_AT, 500, 6000)), S(12));
+
+    fault->free_bytes =
+        reserve_bytes * between(swarm, DRAW_ERASURE, HALVES, 0, 2) / 2 + between(swarm, DRAW_ERASURE, FREE, 1, 100000);
+    sim_host_refs_add(&fault->hosts, SIM_HOST_ALL_DATA, 0);
+}
+
+void sim_swarm_fast_disks(struct swarm *swarm)
+{
+    struct sim_cluster_words *cluster = &swarm->scenario->cluster;
+    const int64_t count = between(swarm, DRAW_ERASURE, FAST_COUNT, 1, 3);
+
+    if (!cluster->erasure || cluster->data < DFS_SHARDS || !chance(swarm, DRAW_ERASURE, FAST, FAST_DISKS_PERCENT))
+        return;
+    cluster->owns = dfs_realloc_array(cluster->owns, cluster->owns_count + 1, sizeof *cluster->owns);
+    struct sim_own *own = &cluster->owns[cluster->owns_count++];
+
+    *own = (struct sim_own){.fast = true};
+    for (uint32_t i = 0; i < count; i++)
+        sim_host_refs_add(&own->hosts, SIM_HOST_DATA, i * (uint32_t)cluster->servers_per_host);
+    label(swarm, MS(between(swarm, DRAW_ERASURE, FAST_AT, 1000, 15000)), DFS_LABEL_FAST);
+}
+
 bool sim_swarm_erasure(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
@@ -64,6 +119,10 @@ bool sim_swarm_erasure(struct swarm *swarm)
     scenario->admin.commands = scenario->admin.quotas = scenario->admin.lifecycle = scenario->admin.lifecycle_acls = 0;
     if (chance(swarm, DRAW_ERASURE, LARGE, LARGE_BLOCKS_PERCENT))
         enlarge_blocks(swarm);
+    else if (chance(swarm, DRAW_ERASURE, FULL, FULL_DISKS_PERCENT))
+        fill_disks(swarm);
+    if (cluster->bounds.data_peers_out != 0)
+        raise_to(&cluster->bounds.data_peers_out, CONNECTIONS_LEAST);
     label(swarm, MS(between(swarm, DRAW_ERASURE, LABEL_AT, 500, 4000)), DFS_LABEL_CODED);
     if (!chance(swarm, DRAW_ERASURE, CHANGE, CHANGE_PERCENT))
         return true;

@@ -7,4 +7,7 @@
 /* Call it after the workload is drawn, and before the faults: it enlarges the cluster. false: this seed has no shards. */
 bool sim_swarm_erasure(struct swarm *swarm);
 
+/* Gives some of those seeds fast disks, and moves their data there. Call it after the hosts' own keys are drawn. */
+void sim_swarm_fast_disks(struct swarm *swarm);
+
 #endif

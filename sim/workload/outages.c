@@ -67,8 +67,9 @@ static void note_full(void *arg, const struct sim_begun_fault *begun)
     const struct sim_fault *fault = begun->fault;
     struct fullness *full = arg;
 
-    if (fault->kind == SIM_FAULT_DISK_FULL && !fault->inodes && !fault->in_turn_seen && fault->hosts.count > 0 &&
-        fault->hosts.refs[0].kind == SIM_HOST_ALL_DATA && full->now < begun->at + (dfs_time_ns)fault->for_ns)
+    if (fault->kind == SIM_FAULT_DISK_FULL && !fault->inodes && fault->free_bytes == 0 && !fault->in_turn_seen &&
+        fault->hosts.count > 0 && fault->hosts.refs[0].kind == SIM_HOST_ALL_DATA &&
+        full->now < begun->at + (dfs_time_ns)fault->for_ns)
         full->since = dfs_time_min(full->since, begun->at);
 }
 

@@ -4,7 +4,7 @@
 #include "core/base/mem.h"
 #include "core/data/net/forward.h"
 #include "core/data/shards/encoder.h"
-#include "core/base/shard.h"
+#include "core/wire/shard.h"
 
 /* One order under way. */
 struct copy {

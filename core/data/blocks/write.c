@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
-#include "core/base/shard.h"
+#include "core/wire/shard.h"
 
 #include <string.h>
 

@@ -12,7 +12,7 @@
 #ifndef DFS_CORE_DATA_SHARDS_CODE_H
 #define DFS_CORE_DATA_SHARDS_CODE_H
 
-#include "core/base/shard.h"
+#include "core/wire/shard.h"
 
 #define DATA_CELL_BYTES (DFS_CHUNK_BYTES / DFS_SHARDS_NEEDED)
 #define DATA_CRC_FIX_BYTES 4

@@ -173,17 +173,9 @@ static enum dfs_status ask(struct holder *holder)
     return data_fetch_begin(&holder->fetch, decoder->decoders->peers, &message, holder->buf->bytes, on_fetched);
 }
 
-/* A proof asks other shards only to find the wrong one. */
-static uint32_t shards_allowed(const struct data_decoder *decoder)
-{
-    const bool is_exact = decoder->decoding.proved != 0 && decoder->needed <= DFS_SHARDS_NEEDED;
-
-    return is_exact ? decoder->decoding.proved : DFS_SHARDS_ALL;
-}
-
 static struct holder *next_holder(struct data_decoder *decoder)
 {
-    const uint32_t wanted = shards_allowed(decoder) & ~shards_held(decoder);
+    const uint32_t wanted = DFS_SHARDS_ALL & ~shards_held(decoder);
     struct holder *slow = NULL;
 
     for (uint32_t i = 0; i < decoder->grant.replicas_count; i++) {
@@ -216,13 +208,7 @@ static bool ask_enough(struct data_decoder *decoder)
             expected++;
         else
             note_slow(holder);
-        if (silent_ns < server->config.hop_timeout_ns) {
-            is_waiting = true;
-        } else {
-            data_fetch_time_out(&holder->fetch);
-            holder_reset(holder, HOLDER_FAILED);
-            expected -= silent_ns < SILENCE_NS;
-        }
+        is_waiting = true;
     }
     while (expected < decoder->needed && (holder = next_holder(decoder)) != NULL) {
         const enum dfs_status status = ask(holder);
@@ -257,7 +243,7 @@ static void span_begin(struct data_decoder *decoder)
 {
     decoder->decoders->spans_left--;
     decoder->phase = PHASE_FETCHING;
-    decoder->needed = DFS_SHARDS_NEEDED;
+    decoder->needed = decoder->decoding.proved != 0 ? DFS_SHARDS : DFS_SHARDS_NEEDED;
     wake(decoder, 0);
 }
 
@@ -303,35 +289,67 @@ static void solve(struct data_decoder *decoder, uint32_t known, uint32_t wanted)
     data_cells_solve(decoder->cells, known, wanted, count);
 }
 
-/* The shards of `known` are right, so every other one must follow from them. */
-static void accuse_others(struct data_decoder *decoder, uint32_t known)
+/* Whether these four shards yield the span, as far as its CRCs show. They do not show deliberate changes. */
+static bool yields(struct data_decoder *decoder, uint32_t known)
 {
+    solve(decoder, known, DATA_SHARDS_SET & ~known);
+    return data_cells_verify(decoder->cells, decoder->count, decoder->crcs + decoder->offset / DFS_CHUNK_BYTES);
+}
+
+/* The other shards at hand that do not follow from these four. */
+static uint32_t disagreeing(struct data_decoder *decoder, uint32_t known)
+{
+    uint32_t set = 0;
+
     solve(decoder, known, DFS_SHARDS_ALL & ~known);
     for (uint32_t i = 0; i < decoder->grant.replicas_count; i++) {
-        struct holder *holder = &decoder->holders[i];
+        const struct holder *holder = &decoder->holders[i];
 
         if (holder->state == HOLDER_HAS && (holder->numbers & known) == 0 &&
             memcmp(holder->buf->bytes, decoder->cells[holder->fetch.number], dfs_shard_cell_bytes(decoder->count)) != 0)
-            accuse(holder);
+            set |= holder->numbers;
+    }
+    return set;
+}
+
+static void accuse_all(struct data_decoder *decoder, uint32_t set)
+{
+    for (uint32_t i = 0; i < decoder->grant.replicas_count; i++) {
+        if (decoder->holders[i].state == HOLDER_HAS && (decoder->holders[i].numbers & set) != 0)
+            accuse(&decoder->holders[i]);
     }
 }
 
-/* true: some four of the shards yield the span. */
+/* true: some four of the shards yield the span. Another is accused only if five agree, or no other four yield it. */
 static bool decode(struct data_decoder *decoder)
 {
     const uint32_t held = shards_held(decoder);
+    uint32_t candidate = 0;
+    uint32_t candidates = 0;
 
     for (uint32_t known = DATA_SHARDS_SET; known <= held; known++) {
-        if ((known & ~held) != 0 || dfs_shards_count(known) != DFS_SHARDS_NEEDED)
+        if ((known & ~held) != 0 || dfs_shards_count(known) != DFS_SHARDS_NEEDED || !yields(decoder, known))
             continue;
-        solve(decoder, known, DATA_SHARDS_SET & ~known);
-        if (!data_cells_verify(decoder->cells, decoder->count, decoder->crcs + decoder->offset / DFS_CHUNK_BYTES))
-            continue;
-        if (known != held)
-            accuse_others(decoder, known);
-        return true;
+        const uint32_t wrong = known == held ? 0 : disagreeing(decoder, known);
+
+        if (wrong == 0 || dfs_shards_count(held & ~wrong) > DFS_SHARDS_NEEDED) {
+            accuse_all(decoder, wrong);
+            return true;
+        }
+        candidate = known;
+        candidates++;
     }
-    return false;
+    if (candidates == 0)
+        return false;
+    const uint32_t wrong = disagreeing(decoder, candidate);
+
+    accuse_all(decoder, candidates == 1 ? wrong : 0);
+    return true;
+}
+
+static bool is_proved(struct data_decoder *decoder)
+{
+    return yields(decoder, decoder->decoding.proved) && disagreeing(decoder, decoder->decoding.proved) == 0;
 }
 
 static void fail(struct data_decoder *decoder, enum dfs_status status)
@@ -348,10 +366,8 @@ static void fail(struct data_decoder *decoder, enum dfs_status status)
 
 static void fetch_more(struct data_decoder *decoder)
 {
-    const bool is_refuted = decoder->decoding.proved != 0 && decoder->needed > DFS_SHARDS_NEEDED;
-
     if (!ask_enough(decoder))
-        fail(decoder, is_refuted ? DFS_BLOCK_CORRUPT : DFS_UNAVAILABLE);
+        fail(decoder, DFS_UNAVAILABLE);
     else if (!dfs_heap_has(&decoder->timer.item))
         wake(decoder, SILENCE_NS);
 }
@@ -362,11 +378,12 @@ static void advance_span(struct data_decoder *decoder)
 
     if (held < decoder->needed) {
         fetch_more(decoder);
-    } else if (!decode(decoder)) {
+    } else if (decoder->decoding.proved != 0 && !is_proved(decoder)) {
+        (void)decode(decoder); /* to find the wrong shard */
+        fail(decoder, DFS_BLOCK_CORRUPT);
+    } else if (decoder->decoding.proved == 0 && !decode(decoder)) {
         decoder->needed = held + 1;
         fetch_more(decoder);
-    } else if (decoder->decoding.proved != 0 && decoder->needed > DFS_SHARDS_NEEDED) {
-        fail(decoder, DFS_BLOCK_CORRUPT);
     } else {
         server_of(decoder)->counters.decoded_bytes += decoder->count;
         decoder->phase = PHASE_READY;
@@ -455,10 +472,34 @@ static void advance_footer(struct data_decoder *decoder)
     }
 }
 
+/* true: a request has timed out. Closing its connection may have ended the decoder's owner, and so the decoder. */
+static bool time_out_one(struct data_decoder *decoder)
+{
+    const struct data_server *server = server_of(decoder);
+
+    for (uint32_t i = 0; i < decoder->grant.replicas_count; i++) {
+        struct holder *holder = &decoder->holders[i];
+
+        if (holder->state != HOLDER_ASKED || server->now_fair - holder->fetch.progress < server->config.hop_timeout_ns)
+            continue;
+        struct data_peer *silent = data_fetch_silent_peer(&holder->fetch);
+
+        note_slow(holder);
+        holder_reset(holder, HOLDER_FAILED);
+        wake(decoder, 0);
+        if (silent != NULL)
+            data_peer_close(silent, DFS_TIMEOUT);
+        return true;
+    }
+    return false;
+}
+
 static void on_timer(struct data_timer *timer)
 {
     struct data_decoder *decoder = dfs_container_of(timer, struct data_decoder, timer);
 
+    if (time_out_one(decoder))
+        return;
     if (decoder->phase == PHASE_FOOTER)
         advance_footer(decoder);
     else if (decoder->phase == PHASE_FETCHING)
@@ -484,7 +525,7 @@ struct data_decoder *data_decoder_new(struct data_decoders *decoders, const stru
     decoder->grant = *decoding->grant;
     decoder->grant.replicas = decoder->replicas;
     decoder->decoding.grant = &decoder->grant;
-    decoder->needed = decoding->proved != 0 ? DFS_SHARDS_NEEDED : 1;
+    decoder->needed = decoding->proved != 0 ? DFS_SHARDS : 1;
     for (uint32_t i = count; i-- > 0;) {
         decoder->replicas[i] = decoding->grant->replicas[i];
         decoder->holders[i].decoder = decoder;

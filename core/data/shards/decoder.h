@@ -41,7 +41,7 @@ void data_decoders_close(struct data_decoders *decoders); /* all decoders were f
 
 struct data_decoding {
     const struct dfs_w_grant *grant; /* it is copied */
-    /* For a proof: exactly these four shards are to yield the block, and the grant lists all six in order. 0: any. */
+    /* For a proof: these four shards must yield the block and the other two. The grant lists all in order. 0: none. */
     uint32_t proved;
     struct data_stream *stream; /* initialized; the owner keeps it as long as the decoder */
     /* Called once, in a later step. After OK the stream has the block's length, checksums and source, and `crc` is that

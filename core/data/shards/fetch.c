@@ -14,13 +14,11 @@ void data_fetch_close(struct data_fetch *fetch)
     fetch->peers = NULL;
 }
 
-void data_fetch_time_out(struct data_fetch *fetch)
+struct data_peer *data_fetch_silent_peer(const struct data_fetch *fetch)
 {
     struct data_peer *peer = fetch->request.peer;
 
-    data_fetch_close(fetch);
-    if (peer != NULL && peer->frames == fetch->peer_frames)
-        data_peer_close(peer, DFS_TIMEOUT);
+    return peer != NULL && peer->frames == fetch->peer_frames ? peer : NULL;
 }
 
 static void take(struct data_fetch *fetch, const uint8_t *bytes, uint32_t count)

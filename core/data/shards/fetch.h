@@ -35,8 +35,8 @@ enum dfs_status data_fetch_begin(struct data_fetch *fetch, struct data_peers *pe
                                  const struct dfs_m_shard_read *message, uint8_t *bytes,
                                  void (*done)(struct data_fetch *fetch, enum dfs_status status)) DFS_MUST_CHECK;
 void data_fetch_close(struct data_fetch *fetch);
-/* Closes it after a timeout, and its connection too if that has delivered nothing meanwhile. */
-void data_fetch_time_out(struct data_fetch *fetch);
+/* Its connection, if that has delivered nothing since the request; otherwise NULL. */
+struct data_peer *data_fetch_silent_peer(const struct data_fetch *fetch);
 
 /* BLOCK_DATA and BLOCK_END on a connection that this server has opened. */
 void data_on_fetched(struct data_peers *peers, struct data_peer *peer, const struct dfs_incoming *in);

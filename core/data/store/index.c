@@ -6,7 +6,7 @@
 #include "core/data/store/rejected.h"
 #include "core/wire/grant.h"
 #include "core/base/minmax.h"
-#include "core/base/shard.h"
+#include "core/wire/shard.h"
 
 #define NAME_BYTES 96 /* what a block's name takes in a directory of ext4 */
 

@@ -9,6 +9,7 @@
 #include "core/meta/copies/doubts.h"
 #include "core/meta/state/layouts.h"
 #include "core/meta/tree/view.h"
+#include "core/meta/copies/compare.h"
 
 /* Errors that a bad copy can cause. A server that is slow or away is judged by its heartbeats instead. */
 static bool blames_copy(uint8_t status)
@@ -20,6 +21,26 @@ struct meta_intent meta_intent_block_bad(struct dfs_m_block_bad *body)
 {
     (void)body;
     return (struct meta_intent){0}; /* the scope depends on the block */
+}
+
+static void on_proved(struct dfs_meta *meta, const struct meta_comparison *comparison, meta_block_no block)
+{
+    struct meta_stripe *stripe = block != 0 ? meta_stripe_of(meta->map, block) : NULL;
+
+    (void)comparison;
+    if (stripe != NULL)
+        stripe->is_doubted = false;
+}
+
+/* The reader cannot know which shard is wrong, but a proof finds it. */
+static void doubt_shards(struct dfs_meta *meta, meta_block_no block)
+{
+    struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
+
+    if (stripe == NULL || stripe->is_doubted)
+        return;
+    stripe->is_doubted = true;
+    meta_compare(meta, block, &(struct meta_replica_list){.proves = true}, META_COMPARE_DISPUTE, on_proved, 0);
 }
 
 struct meta_result meta_on_block_bad(struct dfs_meta *meta, struct meta_request *request,
@@ -40,6 +61,8 @@ struct meta_result meta_on_block_bad(struct dfs_meta *meta, struct meta_request 
         !meta_claims_may_read(meta, request->peer, version))
         return meta_denied(meta);
     copy = meta_blockmap_find(meta->map, number, node);
+    if (copy == 0 && body->stays_closed != 0)
+        doubt_shards(meta, number);
     if (copy != 0 && blames_copy(body->status)) {
         if (body->stays_closed != 0 && (version->file.flags & META_FILE_SEALED) != 0)
             meta_rejected_report(meta, copy);

@@ -69,6 +69,9 @@ static void compare_digests(struct dfs_meta *meta, const struct meta_comparison 
         meta_block_changed(meta, block);
 }
 
+/* If replacing wrong shards has not helped after so many proofs, most of them may disagree with the replicas. */
+#define REFUTATIONS_MAX 4
+
 static bool has_known_damage(const struct dfs_meta *meta, meta_block_no block)
 {
     for (meta_copy_no no = 0; (no = meta_blockmap_stored_next(meta->map, block, no)) != 0;) {
@@ -88,7 +91,9 @@ static void judge_proof(struct dfs_meta *meta, struct meta_comparison *compariso
     const struct meta_reading *first = decoded[0].has_digest ? &decoded[0] : &decoded[1];
     bool differs = decoded[0].status == DFS_BLOCK_CORRUPT || decoded[1].status == DFS_BLOCK_CORRUPT;
 
-    if (stripe == NULL || meta_dispute_of(meta, block) != NULL || has_known_damage(meta, block))
+    if (stripe == NULL || meta_dispute_of(meta, block) != NULL)
+        return;
+    if (has_known_damage(meta, block) && (!differs || stripe->refutations++ < REFUTATIONS_MAX))
         return;
     for (uint32_t i = 0; i < comparison->count && first->has_digest; i++) {
         const struct meta_reading *reading = &comparison->readings[i];
@@ -102,6 +107,7 @@ static void judge_proof(struct dfs_meta *meta, struct meta_comparison *compariso
                        "the shards of a block disagree, so nothing of it is deleted; run dfs fsck");
     if (differs || comparison->is_proved)
         meta_stripe_dispute(meta->map, stripe, differs);
+    stripe->refutations = comparison->is_proved ? 0 : (uint8_t)dfs_min(stripe->refutations, REFUTATIONS_MAX);
 }
 
 static void finish(struct dfs_meta *meta, struct meta_comparison *comparison)

@@ -4,8 +4,8 @@
  * A comparison acts on what it learns: corrupt and missing replicas are replaced, and a difference begins a dispute
  * (disputes.h). Servers that are too old to report a digest abstain.
  *
- * A *proof* also has two servers decode the block, from shards 0 to 3 and from 2 to 5. A wrong byte in any shard changes
- * one of the results. If these agree with each other and with the replicas, any four shards yield the block.
+ * A *proof* also has two servers decode the block, from shards 0 to 3 and from 2 to 5. Each checks that the other two
+ * shards follow from its four. If the results agree with each other and with the replicas, any four yield the block.
  */
 #ifndef DFS_CORE_META_COPIES_COMPARE_H
 #define DFS_CORE_META_COPIES_COMPARE_H

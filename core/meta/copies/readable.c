@@ -38,15 +38,25 @@ static meta_copy_no best_copy(const struct dfs_meta *meta, meta_block_no shard, 
     return best;
 }
 
+/* It may pass all checksums, so a rebuild that read it could reproduce it. */
+static bool is_rejected(const struct dfs_meta *meta, meta_copy_no no)
+{
+    return meta_blockmap_copy(meta->map, no)->stays_closed;
+}
+
 uint32_t meta_stripe_readable(const struct dfs_meta *meta, const struct meta_stripe *stripe,
                               uint16_t ret_nodes[DFS_REPLICAS_MAX])
 {
     meta_copy_no best[DFS_SHARDS];
+    uint32_t trusted = 0;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < DFS_SHARDS; i++) {
         best[i] = best_copy(meta, stripe->shards[i], 0);
-        if (best[i] != 0)
+        trusted += best[i] != 0 && !is_rejected(meta, best[i]);
+    }
+    for (uint32_t i = 0; i < DFS_SHARDS; i++) {
+        if (best[i] != 0 && (trusted < DFS_SHARDS_NEEDED || !is_rejected(meta, best[i])))
             ret_nodes[count++] = meta_blockmap_copy(meta->map, best[i])->node;
     }
     if (count < DFS_SHARDS_NEEDED)
@@ -54,7 +64,7 @@ uint32_t meta_stripe_readable(const struct dfs_meta *meta, const struct meta_str
     for (uint32_t i = 0; i < DFS_SHARDS && count < DFS_REPLICAS_MAX; i++) {
         const meta_copy_no duplicate = best_copy(meta, stripe->shards[i], best[i]);
 
-        if (duplicate != 0)
+        if (duplicate != 0 && !is_rejected(meta, duplicate))
             ret_nodes[count++] = meta_blockmap_copy(meta->map, duplicate)->node;
     }
     return count;

@@ -8,6 +8,7 @@
 /* What speaks against a target. The members are compared in this order. */
 struct rank {
     bool is_unfit;
+    uint32_t exposure; /* of a duplicate that is to stay */
     bool has_failed_often;
     uint32_t cost;
     bool has_failed;
@@ -19,10 +20,10 @@ struct rank {
 
 static bool ranks_before(const struct rank *a, const struct rank *b)
 {
-    const uint32_t of_a[] = {a->is_unfit,     a->has_failed_often, a->cost,   a->has_failed,
-                             a->has_bad_copy, a->is_slow,          a->is_busy};
-    const uint32_t of_b[] = {b->is_unfit,     b->has_failed_often, b->cost,   b->has_failed,
-                             b->has_bad_copy, b->is_slow,          b->is_busy};
+    const uint32_t of_a[] = {a->is_unfit,   a->exposure,     a->has_failed_often, a->cost,
+                             a->has_failed, a->has_bad_copy, a->is_slow,          a->is_busy};
+    const uint32_t of_b[] = {b->is_unfit,   b->exposure,     b->has_failed_often, b->cost,
+                             b->has_failed, b->has_bad_copy, b->is_slow,          b->is_busy};
 
     for (size_t i = 0; i < sizeof of_a / sizeof of_a[0]; i++) {
         if (of_a[i] != of_b[i])
@@ -156,6 +157,7 @@ void meta_repair_choose_duplicate(const struct meta_repair *repair, meta_block_n
     for (uint32_t i = 0; i < count; i++) {
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, copies[i]);
         const struct rank rank = {.is_unfit = copy->stays_closed,
+                                  .exposure = meta_shard_exposure(repair, shard, copy->node),
                                   .cost = meta_spread_cost(repair, &siblings, copy->node),
                                   .has_failed = move != NULL && move->from == copy->node,
                                   .free_bytes = repair->rooms->at[copy->node].free_bytes};

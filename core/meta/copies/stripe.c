@@ -2,6 +2,7 @@
 
 #include "core/meta/copies/repair_inside.h"
 #include "core/base/minmax.h"
+#include "core/meta/copies/garbage.h"
 
 /* A conversion has the lowest priority. */
 #define LIVE_SAFE 8
@@ -170,25 +171,70 @@ bool meta_shard_fits(const struct meta_repair *repair, meta_block_no shard, uint
     const bool has_replica = meta_blockmap_find(repair->map, meta_block_whole(repair->map, shard), node) != 0;
 
     return meta_room_for_shards(&repair->rooms->at[node], has_replica) >=
-           coming_bytes + meta_repair_block(repair, shard)->length_bytes;
+           coming_bytes + meta_block_file_bytes(meta_repair_block(repair, shard)->length_bytes);
+}
+
+/* The copies of a block's shards that stay. */
+struct holdings {
+    uint32_t count;
+    struct dfs_domain domains[META_COPIES_EXAMINED_MAX];
+    uint32_t shards[META_COPIES_EXAMINED_MAX]; /* each a set of one */
+};
+
+static struct holdings holdings_of(const struct meta_repair *repair, meta_block_no shard, uint16_t only)
+{
+    const struct meta_blockmap *map = repair->map;
+    const struct meta_stripe *stripe = meta_stripe_of(map, shard);
+    struct holdings all = {.count = 0};
+
+    for (uint32_t i = 0; i < DFS_SHARDS; i++) {
+        for (meta_copy_no no = meta_blockmap_first(map, stripe->shards[i]); no != 0; no = meta_blockmap_next(map, no)) {
+            const struct meta_copy *copy = meta_blockmap_copy(map, no);
+            const bool is_left_out = stripe->shards[i] == shard && only != META_NODE_NONE && copy->node != only;
+
+            if (is_left_out || !counts(repair, copy, META_RIGHT_STAYS) || all.count == META_COPIES_EXAMINED_MAX)
+                continue;
+            all.domains[all.count] = dfs_keyring_domain(repair->ring, copy->node);
+            all.shards[all.count++] = 1u << i;
+        }
+    }
+    return all;
+}
+
+uint32_t meta_shard_exposure(const struct meta_repair *repair, meta_block_no shard, uint16_t only)
+{
+    const struct holdings all = holdings_of(repair, shard, only);
+    uint32_t exposure = 0;
+
+    for (uint32_t i = 0; i < all.count; i++) {
+        uint32_t beyond_host = 0;
+        uint32_t beyond_zone = 0;
+        bool is_first_of_host = true;
+        bool is_first_of_zone = true;
+
+        for (uint32_t k = 0; k < all.count; k++) {
+            beyond_host |= all.domains[k].host != all.domains[i].host ? all.shards[k] : 0;
+            beyond_zone |= all.domains[k].zone != all.domains[i].zone ? all.shards[k] : 0;
+            is_first_of_host &= k >= i || all.domains[k].host != all.domains[i].host;
+            is_first_of_zone &= k >= i || all.domains[k].zone != all.domains[i].zone;
+        }
+        exposure += is_first_of_host && dfs_shards_count(beyond_host) < DFS_SHARDS_NEEDED;
+        exposure += is_first_of_zone && dfs_shards_count(beyond_zone) < DFS_SHARDS_NEEDED;
+    }
+    return exposure;
 }
 
 bool meta_shard_needs_duplicate(const struct meta_repair *repair, meta_block_no shard)
 {
-    const struct meta_spread siblings = meta_shard_siblings(repair, shard);
-    struct meta_spread own = {.count = 0};
+    const uint32_t present = meta_shard_exposure(repair, shard, META_NODE_NONE);
 
     for (meta_copy_no no = meta_blockmap_first(repair->map, shard); no != 0; no = meta_blockmap_next(repair->map, no)) {
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
 
-        if (!counts(repair, copy, META_RIGHT_STAYS))
-            continue;
-        if (neighbors_of(repair, &siblings, copy->node).host < DFS_SHARDS_PARITY)
+        if (counts(repair, copy, META_RIGHT_STAYS) && meta_shard_exposure(repair, shard, copy->node) <= present)
             return false;
-        meta_spread_add(&own, copy->node);
     }
-    return meta_stripe_of(repair->map, shard)->has_shards &&
-           dfs_placement_domains(repair->ring, own.nodes, own.count).hosts > 1;
+    return true;
 }
 
 bool meta_stripe_holders(const struct meta_repair *repair, const struct meta_stripe *stripe,

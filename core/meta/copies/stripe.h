@@ -55,7 +55,10 @@ bool meta_block_is_absent_from(const struct meta_repair *repair, meta_block_no n
 /* Whether the server may receive the shard, whatever the limit. `coming_bytes` of its room are promised to others. */
 bool meta_shard_fits(const struct meta_repair *repair, meta_block_no shard, uint16_t node, uint64_t coming_bytes);
 
-/* The shard has copies on several hosts, and the block would depend on any host that alone had it. */
+/* The hosts and zones on which the block depends if the shard keeps only its copy on this server; META_NODE_NONE: all. */
+uint32_t meta_shard_exposure(const struct meta_repair *repair, meta_block_no shard, uint16_t only);
+
+/* Whichever one of its copies stayed, the block would depend on more hosts or zones. */
 bool meta_shard_needs_duplicate(const struct meta_repair *repair, meta_block_no shard);
 
 /* One good copy of each shard, on a fit server that stays and takes orders. false: a shard has none. */

@@ -82,6 +82,11 @@ static struct dfs_domains domains_kept(const struct dfs_meta *meta, const struct
 static bool keeps_more_domains(const struct dfs_meta *meta, const struct meta_trim_plan *a,
                                const struct meta_trim_plan *b)
 {
+    const meta_block_no block = meta_copy_block(meta->map, a->keep[0]);
+
+    if (meta_block_is_shard(meta->map, block))
+        return meta_shard_exposure(meta->repair, block, meta_blockmap_copy(meta->map, a->keep[0])->node) <
+               meta_shard_exposure(meta->repair, block, meta_blockmap_copy(meta->map, b->keep[0])->node);
     const struct dfs_domains of_a = domains_kept(meta, a);
     const struct dfs_domains of_b = domains_kept(meta, b);
 

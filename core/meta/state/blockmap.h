@@ -21,7 +21,7 @@
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/pool.h"
 #include "core/base/map.h"
-#include "core/base/shard.h"
+#include "core/wire/shard.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -120,6 +120,8 @@ struct meta_stripe {
     /* Of copies/conversions.h. */
     uint16_t targets[DFS_SHARDS]; /* by shard, or of the new replicas; META_NODE_NONE: repair chooses */
     uint8_t goal;                 /* enum meta_goal */
+    uint8_t refutations;          /* proofs in a row that have found a wrong shard */
+    bool is_doubted;              /* a reader has rejected the block, and its proof is running */
     bool is_disputed;             /* a proof has failed, and no shard is known to be the cause */
 
     /* Of copies/stripe.h, as of the block's last evaluation. */

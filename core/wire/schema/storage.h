@@ -3,7 +3,7 @@
 #define DFS_CORE_WIRE_SCHEMA_STORAGE_H
 
 #include "core/wire/schema/parts.h"
-#include "core/base/shard.h"
+#include "core/wire/shard.h"
 
 /* clang-format off */
 

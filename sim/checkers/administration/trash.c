@@ -176,8 +176,9 @@ static void weigh(const struct view *view, const bool *stays, struct item *item)
         if (stays[slice.block] || (is_of_account(kind) && meta_version_account(meta->ns, origin) != view->account))
             continue;
         item->weight += slice.length;
-        for (uint16_t node = 0; kind >= META_LIMIT_DISKS_SOON && node < meta->nodes->count; node++)
-            item->servers |= (uint64_t)(meta_blockmap_find(meta->map, slice.block, node) != 0) << node;
+        for (meta_copy_no no = 0;
+             kind >= META_LIMIT_DISKS_SOON && (no = meta_blockmap_stored_next(meta->map, slice.block, no)) != 0;)
+            item->servers |= UINT64_C(1) << meta_blockmap_copy(meta->map, no)->node % 64;
     }
 }
 

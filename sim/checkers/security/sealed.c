@@ -11,7 +11,7 @@
 #include "core/wire/grant.h"
 #include "sim/checkers/checkers.h"
 #include "sim/model/keys.h"
-#include "core/base/shard.h"
+#include "core/wire/shard.h"
 
 #include <string.h>
 

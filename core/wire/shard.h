@@ -4,11 +4,12 @@
  * A shard is stored, copied and verified like a block. It has the file, the index and the CRC of its block. Its
  * generation is that of the block, plus the top bit and its number. Pure.
  */
-#ifndef DFS_CORE_BASE_SHARD_H
-#define DFS_CORE_BASE_SHARD_H
+#ifndef DFS_CORE_WIRE_SHARD_H
+#define DFS_CORE_WIRE_SHARD_H
 
 #include "core/base/id.h"
 #include "core/base/limits.h"
+#include "core/env/env.h"
 
 #include <stdbool.h>
 #include <stdint.h>
