@@ -32,7 +32,7 @@ struct data_check {
  */
 void data_check_begin(struct data_check *check, struct data_sending *sending, const struct data_block *block,
                       void (*done)(struct data_check *check, enum dfs_status status));
-/* The same for the block that the four shards of the set `numbers` yield. It fails as a proof does (decoder.h). */
+/* The same for the block that the four shards of the set `numbers` yield. It is a proof (decoder.h), unless that is 0. */
 void data_check_decode(struct data_check *check, struct data_decoders *decoders, const struct dfs_w_grant *grant,
                        uint32_t numbers, void (*done)(struct data_check *check, enum dfs_status status));
 void data_check_close(struct data_check *check); /* harmless when none is under way */

@@ -146,8 +146,10 @@ static void on_decoded(struct data_check *check, enum dfs_status status)
 void data_on_verify_shards(struct data_verifies *verifies, struct data_peer *peer, const struct dfs_incoming *in)
 {
     const struct dfs_m_verify_shards *message = in->body;
-    const bool is_valid = message->grant.replicas_count == DFS_SHARDS && message->grant.length_max_bytes > 0 &&
-                          dfs_shards_count(message->numbers) == DFS_SHARDS_NEEDED;
+    const bool takes_any = message->numbers == DFS_SHARDS_ALL;
+    const bool is_proof =
+        message->grant.replicas_count == DFS_SHARDS && dfs_shards_count(message->numbers) == DFS_SHARDS_NEEDED;
+    const bool is_valid = (takes_any || is_proof) && message->grant.length_max_bytes > 0;
 
     (void)peer;
     if (!is_valid || verifies->count >= verifies->server->config.bounds.verifies) {
@@ -159,7 +161,8 @@ void data_on_verify_shards(struct data_verifies *verifies, struct data_peer *pee
     }
     struct verify *verify = verify_new(verifies, in->request, &message->operation, message->crc32c);
 
-    data_check_decode(&verify->check, verifies->decoders, &message->grant, message->numbers, on_decoded);
+    data_check_decode(&verify->check, verifies->decoders, &message->grant, takes_any ? 0 : message->numbers,
+                      on_decoded);
     digest_begin(verify);
 }
 

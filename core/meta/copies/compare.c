@@ -87,13 +87,16 @@ static bool has_known_damage(const struct dfs_meta *meta, meta_block_no block)
 static void judge_proof(struct dfs_meta *meta, struct meta_comparison *comparison, meta_block_no block)
 {
     struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
-    const struct meta_reading *decoded = &comparison->readings[comparison->count - 2];
-    const struct meta_reading *first = decoded[0].has_digest ? &decoded[0] : &decoded[1];
-    bool differs = decoded[0].status == DFS_BLOCK_CORRUPT || decoded[1].status == DFS_BLOCK_CORRUPT;
+    const bool is_complete = comparison->shards.form == META_GOAL_CODED;
+    const struct meta_reading *last = &comparison->readings[comparison->count - 1];
+    const struct meta_reading *other = is_complete ? last - 1 : last;
+    const struct meta_reading *first = other->has_digest ? other : last;
+    const bool is_refuted = other->status == DFS_BLOCK_CORRUPT || last->status == DFS_BLOCK_CORRUPT;
+    bool differs = is_refuted;
 
     if (stripe == NULL || meta_dispute_of(meta, block) != NULL)
         return;
-    if (has_known_damage(meta, block) && (!differs || stripe->refutations++ < REFUTATIONS_MAX))
+    if (is_refuted && has_known_damage(meta, block) && stripe->refutations++ < REFUTATIONS_MAX)
         return;
     for (uint32_t i = 0; i < comparison->count && first->has_digest; i++) {
         const struct meta_reading *reading = &comparison->readings[i];
@@ -101,11 +104,11 @@ static void judge_proof(struct dfs_meta *meta, struct meta_comparison *compariso
         differs |= reading->has_digest && reading->generation == comparison->block.generation &&
                    memcmp(reading->claim.digest, first->claim.digest, sizeof first->claim.digest) != 0;
     }
-    comparison->is_proved = !differs && decoded[0].has_digest && decoded[1].has_digest;
+    comparison->is_proved = !differs && other->has_digest && last->has_digest;
     if (differs && !stripe->is_disputed)
         dfs_trace_note(&meta->env, DFS_BLOCK_CORRUPT,
                        "the shards of a block disagree, so nothing of it is deleted; run dfs fsck");
-    if (differs || comparison->is_proved)
+    if (differs || (comparison->is_proved && is_complete))
         meta_stripe_dispute(meta->map, stripe, differs);
     stripe->refutations = comparison->is_proved ? 0 : (uint8_t)dfs_min(stripe->refutations, REFUTATIONS_MAX);
 }
@@ -190,14 +193,14 @@ static bool has_spare_time(const struct dfs_meta *meta, const struct meta_node *
 static void ask_to_decode(struct dfs_meta *meta, struct meta_comparison *comparison, struct meta_reading *reading,
                           meta_block_no block)
 {
-    struct dfs_w_replica replicas[DFS_SHARDS];
+    struct dfs_w_replica replicas[DFS_REPLICAS_MAX];
     struct dfs_w_grant grant;
 
     reading->is_waiting = false;
     if (reading->status == DFS_OK && block == 0)
         reading->status = DFS_ABORTED;
     if (reading->status == DFS_OK &&
-        !meta_shard_grant(meta, block, comparison->shards.nodes, DFS_SHARDS, replicas, &grant))
+        !meta_shard_grant(meta, block, comparison->shards.nodes, comparison->shards.count, replicas, &grant))
         reading->status = DFS_UNREACHABLE;
     if (reading->status != DFS_OK)
         comparison->pending--;
@@ -242,26 +245,33 @@ static void ask_all(struct dfs_meta *meta, struct meta_comparison *comparison)
     }
 }
 
+static void add_decoding(struct meta_comparison *comparison, uint16_t node, uint8_t numbers)
+{
+    comparison->readings[comparison->count++] = (struct meta_reading){
+        .claim.node = node, .generation = comparison->block.generation, .numbers = numbers, .is_waiting = true};
+    comparison->pending++;
+}
+
 static void add_proof(const struct dfs_meta *meta, struct meta_comparison *comparison, meta_block_no block)
 {
     const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
     const uint8_t lowest = (1u << DFS_SHARDS_NEEDED) - 1;
-    const uint8_t sets[2] = {lowest, lowest << DFS_SHARDS_PARITY};
     struct meta_kept *shards = &comparison->shards;
 
-    if (stripe == NULL || !meta_stripe_holders(meta->repair, stripe, shards->nodes))
+    if (stripe == NULL)
         return;
+    if (!meta_stripe_holders(meta->repair, stripe, shards->nodes)) {
+        shards->count = meta_stripe_readable(meta, stripe, shards->nodes);
+        if (shards->count > 0)
+            add_decoding(comparison, shards->nodes[0], DFS_SHARDS_ALL);
+        return;
+    }
     shards->form = META_GOAL_CODED;
     shards->count = DFS_SHARDS;
     for (uint32_t i = 0; i < DFS_SHARDS; i++)
         shards->incarnations[i] = meta_node_at(meta, shards->nodes[i])->member.incarnation;
-    for (uint32_t i = 0; i < 2; i++)
-        comparison->readings[comparison->count++] =
-            (struct meta_reading){.claim.node = shards->nodes[i == 0 ? 0 : DFS_SHARDS - 1],
-                                  .generation = comparison->block.generation,
-                                  .numbers = sets[i],
-                                  .is_waiting = true};
-    comparison->pending = comparison->count;
+    add_decoding(comparison, shards->nodes[0], lowest);
+    add_decoding(comparison, shards->nodes[DFS_SHARDS - 1], lowest << DFS_SHARDS_PARITY);
 }
 
 void meta_compare(struct dfs_meta *meta, meta_block_no block, const struct meta_replica_list *list,

@@ -6,6 +6,7 @@
  *
  * A *proof* also has two servers decode the block, from shards 0 to 3 and from 2 to 5. Each checks that the other two
  * shards follow from its four. If the results agree with each other and with the replicas, any four yield the block.
+ * If a shard cannot be read, one server decodes the block from the others. That only vouches for the replicas.
  */
 #ifndef DFS_CORE_META_COPIES_COMPARE_H
 #define DFS_CORE_META_COPIES_COMPARE_H
@@ -27,7 +28,7 @@ struct meta_reading {
     uint64_t incarnation;   /* of the server when it was asked */
     enum dfs_status status; /* as for meta_verify_fn. ABORTED: the replica was deleted on purpose meanwhile */
     uint32_t generation;    /* of the replica or shard that is read */
-    uint8_t numbers;        /* the shards from which the block is decoded instead; 0: none */
+    uint8_t numbers;        /* the shards from which the block is decoded instead; all: any four; 0: none */
     bool has_digest;
     bool is_waiting; /* to be asked */
     uint8_t tries;
@@ -45,7 +46,7 @@ struct meta_comparison {
     enum meta_compare_purpose purpose;
     meta_compared_fn *done;
     uint32_t note;           /* the caller's own */
-    struct meta_kept shards; /* of a proof: their servers when it began. Otherwise its count is 0 */
+    struct meta_kept shards; /* of a proof: their servers when it began; its form is CODED if it has all six */
     bool is_proved;
     uint32_t pending;
     uint32_t count;
@@ -61,7 +62,7 @@ static inline bool meta_reading_is_of_block(const struct meta_comparison *compar
 struct meta_replica_list {
     uint32_t count;
     meta_copy_no at[DFS_HOLDERS_MAX]; /* of the block, or of its shards */
-    bool proves;                      /* it is a proof too, if all shards can be read */
+    bool proves;                      /* it is a proof too, if enough shards can be read */
 };
 
 void meta_comparisons_init(struct dfs_meta *meta);

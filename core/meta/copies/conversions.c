@@ -134,6 +134,20 @@ static void delete_other_form(struct dfs_meta *meta, meta_block_no block, const 
     }
 }
 
+/* Shards that still yield the block might have the only right content, so replicas must be compared with them too. */
+static bool is_proved(const struct dfs_meta *meta, const struct meta_comparison *comparison, meta_block_no block,
+                      enum meta_goal goal)
+{
+    const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
+    uint32_t shards = 0;
+
+    if (goal == META_GOAL_CODED)
+        return comparison->is_proved && comparison->shards.form == META_GOAL_CODED;
+    for (uint32_t i = 0; stripe != NULL && i < DFS_SHARDS; i++)
+        shards += meta_block_good(meta_blockmap_block(meta->map, stripe->shards[i])) > 0;
+    return comparison->is_proved || shards < DFS_SHARDS_NEEDED;
+}
+
 static void on_compared(struct dfs_meta *meta, const struct meta_comparison *comparison, meta_block_no block)
 {
     struct dfs_list *at = meta->conversions->all.next;
@@ -141,11 +155,8 @@ static void on_compared(struct dfs_meta *meta, const struct meta_comparison *com
     while (dfs_container_of(at, struct conversion, link)->serial != comparison->note)
         at = at->next;
     struct conversion *conversion = dfs_container_of(at, struct conversion, link);
-    const bool is_proved =
-        comparison->is_proved || (conversion->goal == META_GOAL_REPLICATED && comparison->shards.count == 0);
-
-    if (block != 0 && is_proved && were_replicas_read(meta, comparison, block) &&
-        !meta_block_is_disputed(meta, block)) {
+    if (block != 0 && is_proved(meta, comparison, block, conversion->goal) &&
+        were_replicas_read(meta, comparison, block) && !meta_block_is_disputed(meta, block)) {
         const struct meta_kept kept =
             conversion->goal == META_GOAL_CODED ? comparison->shards : replicas_kept(meta, block);
 

@@ -20,7 +20,7 @@
     DFS_FIELDS_M_COPY(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) PART(S, grant, grant)
 
 /* As VERIFY_2, of the block that the four shards of the set `numbers` yield. The grant names the servers of all six in
- * order. Answered by VERIFY_DONE_2. */
+ * order. If the set has all six, any four of any servers will do. Answered by VERIFY_DONE_2. */
 #define DFS_FIELDS_M_VERIFY_SHARDS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) PART(S, grant, grant) DFS_U32(NUM, S, crc32c) NUM(S, numbers, uint8_t, 1, 0, DFS_SHARDS_ALL)
 

@@ -107,7 +107,7 @@ static void on_proof(struct sim_run *run, void *arg, const struct sim_seen *seen
                                                            order->grant.block.generation});
 
     for (uint32_t i = 0; block != NULL && block->stripe != NULL && i < DFS_SHARDS; i++) {
-        if ((order->numbers >> i & 1) != 0)
+        if ((order->numbers >> i & 1) != 0 && order->numbers != DFS_SHARDS_ALL)
             block->stripe->shards[i]->risk.over_since = sim_world_now(run->world);
     }
 }
