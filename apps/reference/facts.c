@@ -7,7 +7,9 @@
 #include "core/meta/admin/checks.h"
 #include "core/meta/journal/record.h"
 #include "core/meta/meta.h"
+#include "core/meta/copies/repair.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/state/blockmap.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/sessions/session.h"
@@ -111,7 +113,10 @@ static const char *control_remedy(enum meta_check_name check)
     static struct meta_servers servers = {.count = 1};
     static struct meta_following following;
     static struct meta_hosts hosts = {.record = {.hosts = hosts.at, .hosts_count = 1}};
-    static struct dfs_meta meta = {.nodes = &nodes, .servers = &servers, .following = &following, .hosts = &hosts};
+    static struct meta_blockmap map;
+    static struct meta_repair repair;
+    static struct dfs_meta meta = {
+        .map = &map, .repair = &repair, .nodes = &nodes, .servers = &servers, .following = &following, .hosts = &hosts};
 
     dfs_list_init(&following.refusals);
     meta.config.node = (struct dfs_id){{1}};

@@ -70,7 +70,7 @@ REAL_ELSEWHERE = ("hosts", "hosts_backup", "hosts_control", "hosts_daily", "host
                   "hosts_three", "hosts_upgrade", "discovery_control", "library_sanitized", "mount_soak",
                   "old_kernel", "s3_suite",
                   "sim_exec_soak", "hosts_reboots", "hosts_mount", "mount_replace_soak", "packs_soak", "stream_soak",
-                  "stream_upgrade", "containers", "kubernetes")
+                  "stream_upgrade", "erasure_soak", "containers", "kubernetes")
 
 # A change to one of these adds the tests in fresh Debian systems, which download them.
 PACKAGING = ("CMakeLists.txt", "apps/*CMakeLists.txt", "sim/CMakeLists.txt", "apps/packages/*", "ci/github/*",

@@ -54,7 +54,7 @@ uint32_t sim_shards_on(struct sim_run *run, const struct sim_block *block, const
     return count;
 }
 
-/* The code ---------------------------------------------------------------------------------------------------------- */
+/* The code --------------------------------------------------------------------------------------------------------- */
 
 static uint8_t multiply(uint8_t a, uint8_t b)
 {
@@ -205,7 +205,7 @@ bool sim_block_read(struct sim_run *run, const struct sim_block *block, uint8_t 
     return block->stripe != NULL && decode(run, block, ret_bytes);
 }
 
-/* Failure domains --------------------------------------------------------------------------------------------------- */
+/* Failure domains -------------------------------------------------------------------------------------------------- */
 
 /* An impersonator has a host to itself. */
 uint32_t sim_server_host(const struct sim_run *run, uint32_t data)

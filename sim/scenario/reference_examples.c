@@ -142,6 +142,7 @@ const struct sim_example sim_examples[] = {
     {"faults", "{\"at\": \"30s\", \"add_secret\": \"metadata\"}"},
     {"faults", "{\"at\": \"5s\", \"replace_mount\": \"c1\"}"},
     {"faults", "{\"at\": \"5s\", \"clone_mount\": \"c1\"}"},
+    {"faults", "{\"at\": \"5s\", \"storage\": \"coded\"}"},
     {"faults", "{\"at\": \"5s\", \"journal\": \"without majority\", \"for\": \"3s\"}"},
     {"faults",
      "{\"at\": \"5s\", \"journal\": {\"is\": \"lost answers\", \"host\": \"meta\", \"operation\": \"append\", \"count\": 1}}"},

@@ -279,6 +279,7 @@ struct sim_cluster_words {
     X(authority) \
     X(limits) \
     X(zones) \
+    X(shards) \
     X(tree) \
     X(references) \
     X(snapshots) \

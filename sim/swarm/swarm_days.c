@@ -10,6 +10,7 @@
 
 #include "core/base/assert.h"
 #include "core/wire/message.h"
+#include "sim/swarm/swarm_erasure.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -81,7 +82,10 @@ static void others_die(const struct day *day, int64_t after_ns)
     words->bounds.data_copies = 16;
     if (words->sites > 1) /* or for few transfers at a time, if each takes several long round trips */
         words->settings.repair_per_source = words->settings.repair_per_target = words->settings.repair_total = 8;
-    for (uint32_t i = 1; i < day->swarm->replication; i++) {
+    /* A server that is already gone still counts if its blocks could not be repaired. */
+    const uint32_t unrepaired = sim_swarm_can_rebuild(day->swarm) ? 0 : day->swarm->gone;
+
+    for (uint32_t i = 1; i + unrepaired < day->swarm->replication; i++) {
         struct sim_fault *crash =
             fault_of_host(day, SIM_FAULT_CRASH, after_ns + ms(day, 50 + i, 0, 100), 0, other_host(day, i));
 
@@ -289,7 +293,7 @@ static void drained_and_off(struct day *day)
         chance(day->swarm, DRAW_DAY, 101, 70) ? ms(day, 1, 0, drain_ns / MS(1)) : ms(day, 1, 500, 3000);
 
     /* With one server more than there are copies, most blocks have a copy on the drained one. */
-    words->data = words->replication + 1;
+    words->data = words->erasure ? words->data : words->replication + 1;
     day->swarm->data = (uint32_t)words->data;
     day->host %= day->swarm->data;
     words->settings.maintenance_ns = S(1) * number(day, 2, 20, 60);

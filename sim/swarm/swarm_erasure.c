@@ -8,6 +8,7 @@
 #define CHANGE_PERCENT 45
 #define FULL_DISKS_PERCENT 20
 #define FAST_DISKS_PERCENT 20
+#define DRAIN_PERCENT 20
 
 /* A rebuild needs one connection to its target, and others for the shards. */
 #define CONNECTIONS_LEAST 4
@@ -32,7 +33,11 @@ enum {
     FREE,
     FAST,
     FAST_COUNT,
-    FAST_AT
+    FAST_AT,
+    DRAIN,
+    DRAIN_AT,
+    DRAIN_FOR,
+    DRAINED
 };
 
 /* The first is the cluster that most people run. */
@@ -88,6 +93,26 @@ static void fill_disks(struct swarm *swarm)
     sim_host_refs_add(&fault->hosts, SIM_HOST_ALL_DATA, 0);
 }
 
+/* It is cancelled, because some of these clusters have no other place for the shards. */
+static void drain(struct swarm *swarm)
+{
+    struct sim_fault *fault =
+        sim_swarm_fault(swarm, SIM_FAULT_DRAIN, MS(between(swarm, DRAW_ERASURE, DRAIN_AT, 1000, 9000)),
+                        MS(between(swarm, DRAW_ERASURE, DRAIN_FOR, 500, 9000)));
+
+    swarm->needs_auth = true;
+    sim_host_refs_add(&fault->hosts, SIM_HOST_DATA,
+                      (uint32_t)between(swarm, DRAW_ERASURE, DRAINED, 0, swarm->data - 1));
+}
+
+bool sim_swarm_can_rebuild(const struct swarm *swarm)
+{
+    const bool is_full = !chance(swarm, DRAW_ERASURE, LARGE, LARGE_BLOCKS_PERCENT) &&
+                         chance(swarm, DRAW_ERASURE, FULL, FULL_DISKS_PERCENT);
+
+    return !swarm->scenario->cluster.erasure || (swarm->data - swarm->gone >= DFS_SHARDS && !is_full);
+}
+
 void sim_swarm_fast_disks(struct swarm *swarm)
 {
     struct sim_cluster_words *cluster = &swarm->scenario->cluster;
@@ -121,6 +146,8 @@ bool sim_swarm_erasure(struct swarm *swarm)
         enlarge_blocks(swarm);
     else if (chance(swarm, DRAW_ERASURE, FULL, FULL_DISKS_PERCENT))
         fill_disks(swarm);
+    else if (chance(swarm, DRAW_ERASURE, DRAIN, DRAIN_PERCENT))
+        drain(swarm);
     if (cluster->bounds.data_peers_out != 0)
         raise_to(&cluster->bounds.data_peers_out, CONNECTIONS_LEAST);
     label(swarm, MS(between(swarm, DRAW_ERASURE, LABEL_AT, 500, 4000)), DFS_LABEL_CODED);

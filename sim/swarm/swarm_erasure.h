@@ -4,10 +4,13 @@
 
 #include "sim/swarm/swarm_internal.h"
 
-/* Call it after the workload is drawn, and before the faults: it enlarges the cluster. false: this seed has no shards. */
+/* Call it after the workload is drawn, and before the faults: it enlarges the cluster. false: this seed has no
+ * shards. */
 bool sim_swarm_erasure(struct swarm *swarm);
 
 /* Gives some of those seeds fast disks, and moves their data there. Call it after the hosts' own keys are drawn. */
 void sim_swarm_fast_disks(struct swarm *swarm);
+/* false: erasure coding has left too few servers or too little space to repair the blocks of a lost server. */
+bool sim_swarm_can_rebuild(const struct swarm *swarm);
 
 #endif

@@ -1,4 +1,4 @@
-/* dfs storage: labels the directories whose data is erasure-coded or kept on SSDs, and shows the progress of the conversion. */
+/* dfs storage: labels directories whose data is erasure-coded or kept on SSDs, and shows the conversion's progress. */
 #include "apps/cli/admin/servers.h"
 #include "core/conf/words.h"
 #include "core/conf/units.h"

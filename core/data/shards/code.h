@@ -1,9 +1,9 @@
 /*
  * code.h - the contents of shards: a Reed-Solomon code with four data and two parity shards. This is a disk format.
  *
- * Each chunk of a block, as it is stored, is cut into four equal cells. The last chunk is padded with zeros to a multiple
- * of four bytes. Two parity cells follow from the Cauchy rows 47 a7 7a ba and a7 47 ba 7a in GF(2^8) with the polynomial
- * 0x11d. A shard contains:
+ * Each chunk of a block, as it is stored, is cut into four equal cells. The last chunk is padded with zeros to a
+ * multiple of four bytes. Two parity cells follow from the Cauchy rows 47 a7 7a ba and a7 47 ba 7a in GF(2^8) with the
+ * polynomial 0x11d. A shard contains:
  *
  *     its cell of every chunk | the footer of the block (store/block_file.h) | four bytes
  *
@@ -17,7 +17,8 @@
 #define DATA_CELL_BYTES (DFS_CHUNK_BYTES / DFS_SHARDS_NEEDED)
 #define DATA_CRC_FIX_BYTES 4
 
-/* Writes one shard's cells of `count` bytes of a block, which begin at a chunk. Only the block's last chunk is short. */
+/* Writes one shard's cells of `count` bytes of a block, which begin at a chunk. Only the block's last chunk is
+ * short. */
 void data_cells_encode(uint32_t number, const uint8_t *bytes, uint32_t count, uint8_t *ret_cells);
 
 /* Computes `count` bytes of each shard of the set `wanted`, of at most two, from the four shards of the set `known`.

@@ -50,8 +50,8 @@ struct data_decoding {
     void *owner;
 };
 
-/* `opened` or the stream fails with UNAVAILABLE if too few right shards respond. A proof fails with BLOCK_CORRUPT if one
- * of its shards is wrong. */
+/* `opened` or the stream fails with UNAVAILABLE if too few right shards respond. A proof fails with BLOCK_CORRUPT if
+ * one of its shards is wrong. */
 struct data_decoder *data_decoder_new(struct data_decoders *decoders, const struct data_decoding *decoding);
 void data_decoder_free(struct data_decoder *decoder); /* NULL is fine */
 

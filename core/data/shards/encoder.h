@@ -18,8 +18,8 @@ struct data_encoder {
     struct data_timer output_timer;
 };
 
-/* Gives `output` the shard's length, checksums and source; the owner starts it in this step. If it starts over later, it
- * fails with UNAVAILABLE. */
+/* Gives `output` the shard's length, checksums and source; the owner starts it in this step. If it starts over later,
+ * it fails with UNAVAILABLE. */
 void data_encoder_begin(struct data_encoder *encoder, const struct dfs_block_id *shard, uint32_t crc,
                         struct data_stream *output);
 void data_encoder_close(struct data_encoder *encoder); /* harmless on a zeroed one */

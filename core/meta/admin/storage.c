@@ -78,12 +78,13 @@ static struct meta_result check_cluster(struct dfs_meta *meta, bool is_confirmed
             DFS_PRECONDITION_FAILED,
             has.hosts == 1
                 ? "all data servers are on one host, so coded data survives the loss of two disks, but not of that host"
-                : "with fewer than six hosts, coded data survives the loss of two disks or of one host, but not of two hosts");
+                : "with fewer than six hosts, coded data survives the loss of two disks or of one host, "
+                  "but not of two hosts");
     if (domains == 2)
-        (void)snprintf(
-            words, DFS_WORDS_BYTES_MAX,
-            "erasure coding puts at most two of its six shards in a %s, but the cluster has only two; add a third %s with two disks",
-            by_zone ? "zone" : "host", by_zone ? "zone" : "host");
+        (void)snprintf(words, DFS_WORDS_BYTES_MAX,
+                       "erasure coding puts at most two of its six shards in a %s, but the cluster has only two; "
+                       "add a third %s with two disks",
+                       by_zone ? "zone" : "host", by_zone ? "zone" : "host");
     else
         (void)snprintf(words, DFS_WORDS_BYTES_MAX,
                        "erasure coding needs six disks%s, but only %u count here; add %u more",
@@ -196,7 +197,7 @@ static void list_labels(struct dfs_meta *meta, uint32_t place, struct dfs_m_stor
 
 struct meta_intent meta_intent_storage(struct dfs_m_storage *body)
 {
-    if (body->action == DFS_STORAGE_LIST)
+    if (body->action == DFS_STORAGE_LIST && body->path.count == 0)
         return (struct meta_intent){.is_admin = true};
     return (struct meta_intent){
         .is_admin = true,
@@ -246,10 +247,10 @@ bool meta_note_conversions(const struct dfs_meta *meta, char ret_words[DFS_WORDS
         (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
                        "%llu %s cannot be converted to the form of their storage label: %s", amount, unit, obstacle);
     else
-        (void)snprintf(
-            ret_words, DFS_WORDS_BYTES_MAX,
-            "%llu %s are being converted to the form of their storage label, which takes about %llu %s; see dfs storage list",
-            amount, unit, (unsigned long long)(in_hours ? minutes / 60 : minutes), in_hours ? "h" : "min");
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                       "%llu %s are being converted to the form of their storage label, which takes about %llu %s; "
+                       "see dfs storage list",
+                       amount, unit, (unsigned long long)(in_hours ? minutes / 60 : minutes), in_hours ? "h" : "min");
     return waiting > 0;
 }
 
@@ -257,7 +258,8 @@ bool meta_note_no_spare_disk(const struct dfs_meta *meta, char ret_words[DFS_WOR
 {
     (void)snprintf(
         ret_words, DFS_WORDS_BYTES_MAX,
-        "coded data uses all six disks, so the shards of a failed disk are rebuilt only after it is replaced; a seventh disk avoids that");
+        "coded data uses all six disks, so the shards of a failed disk are rebuilt only after it is replaced; "
+        "a seventh disk avoids that");
     return meta->map->stripes.count > 0 && capacity_of(meta).servers == DFS_SHARDS;
 }
 

@@ -8,7 +8,8 @@
 #define NEEDS_REPAIR "the blocks must be repaired first; see dfs status"
 #define NEEDS_SERVERS "a data server is down; start it, or remove it with dfs host remove or dfs node forget"
 #define NEEDS_PLACES \
-    "too few data servers can take a shard; six must be fit and have free space, with at most two counted per host and zone"
+    "too few data servers can take a shard; six must be fit and have free space, " \
+    "with at most two counted per host and zone"
 #define NEEDS_SPACE "replicas would fill the disks beyond seven eighths; free some space, or add disks"
 
 void meta_plan_add_coming(const struct dfs_meta *meta, const struct meta_stripe *stripe, uint64_t *coming)

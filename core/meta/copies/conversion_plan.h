@@ -9,8 +9,9 @@
 #include "core/meta/state/blockmap.h"
 
 /*
- * Sets the stripe's goal and targets. If it sets no goal, the result says why, with the remedy. `coming` has, by data server, the bytes
- * that other conversions are yet to send. Shards that cannot be completed beside complete replicas get the opposite goal.
+ * Sets the stripe's goal and targets. If it sets no goal, the result says why, with the remedy. `coming` has, by data
+ * server, the bytes that other conversions are yet to send. Shards that cannot be completed beside complete replicas
+ * get the opposite goal.
  */
 const char *meta_plan_conversion(struct dfs_meta *meta, struct meta_stripe *stripe, bool to_shards,
                                  const uint64_t *coming);

@@ -382,9 +382,9 @@ dfs_time_ns meta_conversions_deadline(const struct dfs_meta *meta)
 
 const char *meta_conversions_obstacle(const struct dfs_meta *meta)
 {
-    if (meta_labels_waiting(meta) == 0)
-        return NULL;
-    return meta_deletions_are_held(meta) ? "the cluster is in safe mode; see dfs status" : meta->conversions->obstacle;
+    const bool is_held = meta_labels_waiting(meta) > 0 && meta_deletions_are_held(meta);
+
+    return is_held ? "the cluster is in safe mode; see dfs status" : meta->conversions->obstacle;
 }
 
 bool meta_conversions_are_busy(const struct dfs_meta *meta)

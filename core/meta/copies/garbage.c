@@ -10,19 +10,11 @@
 #include "core/meta/journal/epochs.h"
 #include "core/meta/persist/append.h"
 
-#define OVERHEAD_BYTES 8192
-#define OVERHEAD_SHARE 64
-
 uint64_t meta_node_reserve(const struct dfs_meta *meta, const struct meta_node *node)
 {
     const uint64_t ppb = meta->config.reserve_ppb;
 
     return node->capacity_bytes / 1000000000 * ppb + node->capacity_bytes % 1000000000 * ppb / 1000000000;
-}
-
-uint64_t meta_block_file_bytes(uint32_t length_bytes)
-{
-    return (uint64_t)length_bytes + length_bytes / OVERHEAD_SHARE + OVERHEAD_BYTES;
 }
 
 /* What rewrites will free beyond `floor_bytes` of free space. */

@@ -28,9 +28,6 @@ uint64_t *meta_garbage_survey(const struct dfs_meta *meta, enum meta_garbage_ter
 /* The part of the server's garbage that is orphans. */
 uint64_t meta_garbage_orphans(const struct dfs_meta *meta, const struct meta_node *node, enum meta_garbage_term term);
 
-/* More than a new block takes on a disk, with the header, checksums and rounding of its file. */
-uint64_t meta_block_file_bytes(uint32_t length_bytes);
-
 /* Whether fewer than `servers` have room for such a block, but enough will once their garbage is freed. */
 bool meta_garbage_makes_room(const struct dfs_meta *meta, uint32_t length_bytes, uint32_t servers);
 

@@ -1,10 +1,10 @@
 /*
  * labels.h - the form in which each block is to be stored, by the labels of the directories above its files.
  *
- * Nothing records which versions share a block. So a *survey* visits all versions, and notes their nearest labels at the
- * origins of their blocks. It then adds up the bytes of each label. Surveys are repeated while the cluster has labels,
- * shards or fast disks. Their results are not journaled and may be out of date, which costs only time: a conversion never makes a block
- * less safe.
+ * Nothing records which versions share a block. So a *survey* visits all versions, and notes their nearest labels at
+ * the origins of their blocks. It then adds up the bytes of each label. Surveys are repeated while the cluster has
+ * labels, shards or fast disks. Their results are not journaled and may be out of date, which costs only time: a
+ * conversion never makes a block less safe.
  */
 #ifndef DFS_CORE_META_COPIES_LABELS_H
 #define DFS_CORE_META_COPIES_LABELS_H

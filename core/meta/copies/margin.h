@@ -37,16 +37,17 @@ struct meta_margin {
     bool is_damaged;  /* a replica is corrupt, in doubt, or was rejected by a reader */
     bool is_rejected; /* readers have rejected all replicas */
 
-    /* If its replicas are incomplete and it has four shards that stay, their number; otherwise 0. The figures above then
-     * treat four shards as one replica, and each further one as another. `missing` and `unavailable` count shards. */
+    /* If its replicas are incomplete and it has four shards that stay, their number; otherwise 0. The figures above
+     * then treat four shards as one replica, and each further one as another. `missing` and `unavailable` count
+     * shards. */
     uint32_t shards;
 };
 
 /* Of a block, not a shard. `stopped` marks the data servers to disregard, by index; it may be NULL. O(replicas). */
 struct meta_margin meta_margin_of(const struct meta_repair *repair, meta_block_no number, const bool *stopped);
 
-/* `vital` names one server, but a block with shards can depend on several hosts. This names a server on each of them, as
- * the holder of a shard or, in the last place, of a replica. Other places are META_NODE_NONE. */
+/* `vital` names one server, but a block with shards can depend on several hosts. This names a server on each of them,
+ * as the holder of a shard or, in the last place, of a replica. Other places are META_NODE_NONE. */
 void meta_margin_vitals(const struct meta_repair *repair, const struct meta_stripe *stripe, enum meta_access access,
                         uint16_t ret_nodes[DFS_SHARDS + 1]);
 

@@ -91,7 +91,8 @@ struct group {
     bool is_capped;
 };
 
-/* Sets share_bytes within one storage class. A domain whose part would exceed its replicas of everything leaves the excess to the others. */
+/* Sets share_bytes within one storage class. A domain whose part would exceed its replicas of everything leaves the
+ * excess to the others. */
 static void divide(const struct dfs_meta *meta, bool is_fast)
 {
     struct meta_share *shares = meta->rebalance->shares;

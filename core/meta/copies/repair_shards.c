@@ -1,6 +1,6 @@
 /*
- * repair_shards.c - chooses the target of a shard, the server that computes a shard or a replica, and the duplicate of a
- * shard that stays.
+ * repair_shards.c - chooses the target of a shard, the server that computes a shard or a replica, and the duplicate of
+ * a shard that stays.
  */
 #include "core/meta/copies/repair_inside.h"
 #include "core/meta/copies/stripe.h"

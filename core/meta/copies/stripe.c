@@ -2,7 +2,6 @@
 
 #include "core/meta/copies/repair_inside.h"
 #include "core/base/minmax.h"
-#include "core/meta/copies/garbage.h"
 
 /* A conversion has the lowest priority. */
 #define LIVE_SAFE 8

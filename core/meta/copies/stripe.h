@@ -4,9 +4,10 @@
  * Nothing records the form. Repair keeps replicas that are complete, and otherwise the shards while four are left. If
  * both forms are incomplete, it works on both. A conversion adds its goal to that; only conversions.h removes a form.
  *
- * A shard goes to the zone, and then the host, with the fewest others of its block, and then avoids fast disks. The *limit* is one on a server and
- * two in a host or zone, unless the cluster has only one. Conversions and drains obey it. Repair may exceed it for hosts
- * and zones, because that still restores the tolerance of two disks; spreading corrects it later.
+ * A shard goes to the zone, and then the host, with the fewest others of its block, and then avoids fast disks. The
+ * *limit* is one on a server and two in a host or zone, unless the cluster has only one. Conversions and drains obey
+ * it. Repair may exceed it for hosts and zones, because that still restores the tolerance of two disks; spreading
+ * corrects it later.
  */
 #ifndef DFS_CORE_META_COPIES_STRIPE_H
 #define DFS_CORE_META_COPIES_STRIPE_H
@@ -55,7 +56,8 @@ bool meta_block_is_absent_from(const struct meta_repair *repair, meta_block_no n
 /* Whether the server may receive the shard, whatever the limit. `coming_bytes` of its room are promised to others. */
 bool meta_shard_fits(const struct meta_repair *repair, meta_block_no shard, uint16_t node, uint64_t coming_bytes);
 
-/* The hosts and zones on which the block depends if the shard keeps only its copy on this server; META_NODE_NONE: all. */
+/* The hosts and zones on which the block depends if the shard keeps only its copy on this server; META_NODE_NONE:
+ * all. */
 uint32_t meta_shard_exposure(const struct meta_repair *repair, meta_block_no shard, uint16_t only);
 
 /* Whichever one of its copies stayed, the block would depend on more hosts or zones. */

@@ -7,6 +7,13 @@
 #include "core/meta/nodes/keyring.h"
 
 #define ROOMS_FIRST 16
+#define OVERHEAD_BYTES 8192
+#define OVERHEAD_SHARE 64
+
+uint64_t meta_block_file_bytes(uint32_t length_bytes)
+{
+    return (uint64_t)length_bytes + length_bytes / OVERHEAD_SHARE + OVERHEAD_BYTES;
+}
 
 void meta_rooms_close(struct meta_rooms *rooms)
 {

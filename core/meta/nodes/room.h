@@ -27,7 +27,7 @@ enum meta_reads { META_READS_NONE, META_READS_UNCERTAIN, META_READS_FULL };
 struct meta_room {
     uint64_t free_bytes;
     uint64_t reserved_bytes; /* of these, for copies under way to it */
-    uint64_t coming_bytes; /* what rewrites of its packs will add to free_bytes */
+    uint64_t coming_bytes;   /* what rewrites of its packs will add to free_bytes */
     uint64_t reserve_bytes;  /* the size of the reserve, and how much of it is free */
     uint64_t reserve_free_bytes;
     uint64_t filesystem; /* equal for servers that report the same free space; 0: its space is its own */
@@ -86,6 +86,9 @@ static inline bool meta_room_fits(const struct meta_rooms *rooms, uint16_t index
 {
     return index < rooms->count && rooms->at[index].free_bytes >= rooms->at[index].reserved_bytes + length_bytes;
 }
+
+/* More than a new block takes on a disk, with the header, checksums and rounding of its file. */
+uint64_t meta_block_file_bytes(uint32_t length_bytes);
 
 /* The bytes that are left for shards. These may use half of the reserve, and all of it beside a replica of their block. */
 static inline uint64_t meta_room_for_shards(const struct meta_room *room, bool has_replica)

@@ -16,12 +16,12 @@
 
 #include "core/base/id.h"
 #include "core/base/limits.h"
+#include "core/base/shards.h"
 #include "core/base/seal.h"
 #include "core/base/time.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/pool.h"
 #include "core/base/map.h"
-#include "core/wire/shard.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -67,13 +67,23 @@ static bool is_listed(const uint16_t *nodes, uint32_t count, uint16_t node)
     return false;
 }
 
+static bool has_unrejected_replica(const struct dfs_meta *meta, meta_block_no block)
+{
+    for (meta_copy_no no = meta_blockmap_first(meta->map, block); no != 0; no = meta_blockmap_next(meta->map, no)) {
+        const struct meta_copy *copy = meta_blockmap_copy(meta->map, no);
+
+        if ((copy->flags & META_COPY_BAD) == 0 && !copy->stays_closed)
+            return true;
+    }
+    return false;
+}
+
 uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, uint16_t ret_nodes[DFS_REPLICAS_MAX])
 {
     const bool is_sealed = (meta_blockmap_block(meta->map, block)->file->flags & META_FILE_SEALED) != 0;
     const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
     /* A block with both forms lists both, because either may be deleted before the plan is used. */
-    const bool lists_shards =
-        stripe != NULL && !(stripe->is_disputed && meta_block_good(meta_blockmap_block(meta->map, block)) > 0);
+    const bool lists_shards = stripe != NULL && !(stripe->is_disputed && has_unrejected_replica(meta, block));
     uint32_t count = lists_shards ? meta_stripe_readable(meta, stripe, ret_nodes) : 0;
 
     for (uint32_t rank = 0; rank < 3; rank++) {

@@ -615,7 +615,9 @@ enum dfs_standby_role { DFS_STANDBY_OF_ETCD, DFS_STANDBY_IN_SYNC, DFS_STANDBY_SP
 #define DFS_HOLDERS_MAX 32
 
 /* The form in which the blocks below a directory are to be stored. This is a disk format. */
-enum dfs_label { DFS_LABEL_NONE, DFS_LABEL_CODED, DFS_LABEL_REPLICATED, DFS_LABEL_FAST, DFS_LABEL_LAST = DFS_LABEL_FAST };
+enum dfs_label {
+    DFS_LABEL_NONE, DFS_LABEL_CODED, DFS_LABEL_REPLICATED, DFS_LABEL_FAST, DFS_LABEL_LAST = DFS_LABEL_FAST
+};
 
 /* For the journal. folder: the directory's number. */
 #define DFS_FIELDS_FOLDER_LABEL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

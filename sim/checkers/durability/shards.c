@@ -1,7 +1,7 @@
 /*
- * shards: every stored shard is what the format derives from its block. Replicas give way to shards only if all six were
- * read for a proof and are intact, and no host or zone has more than two. Shards give way only to enough replicas. In a
- * calm cluster, no block is left with both forms. The leader knows every host on which a coded block depends.
+ * shards: every stored shard is what the format derives from its block. Replicas give way to shards only if all six
+ * were read for a proof and are intact, and no host or zone has more than two. Shards give way only to enough replicas.
+ * In a calm cluster, no block is left with both forms. The leader knows every host on which a coded block depends.
  */
 #include "sim/checkers/durability/shards.h"
 

@@ -191,7 +191,8 @@ static const char every_fault[] =
     "{\"at\":\"1s\",\"replication\":2},\n"
     "{\"at\":\"1s\",\"quota\":{\"account\":\"c1\",\"files\":0}},\n"
     "{\"at\":\"1s\",\"replace_mount\":{\"host\":\"c1\",\"rejected\":true}},\n"
-    "{\"at\":\"1s\",\"clone_mount\":\"c1\"}\n"
+    "{\"at\":\"1s\",\"clone_mount\":\"c1\"},\n"
+    "{\"at\":\"1s\",\"storage\":\"coded\"}\n"
     "]}";
 
 static void faults(void **state)

@@ -122,6 +122,7 @@ static const struct {
     {"snapshots_directory", "sim/scenarios/scripts/snapshots/index-only-at-the-top.json: the name is free below"},
     {"write_behind", "sim/scenarios/scripts/mount/mount-behind-bursts.json: running mounts follow it"},
     {"acknowledged_checks", "sim/scenarios/scripts/status/status-of-control-hosts.json: a check becomes a note"},
+    {"erasure_after", "sim/scenarios/scripts/erasure/erasure-waits-until-data-is-cold.json: young blocks wait"},
     {"metrics_access", "tests/real/prometheus.py: the daemons open and close their ports"},
     {"lost_keep",
      "unit/meta/copies/deletion: blocks of an earlier epoch go when it has passed; metadata looks once a minute"},

@@ -301,7 +301,7 @@ static void internal_limits_go_down_to_their_minimum(void **state)
         if (row->max > 1000 && seen[i].most < row->max / 4)
             fail_msg("%s is never drawn above %lld", row->name, (long long)seen[i].most);
     }
-    assert_in_range(turned, SEEDS * 3, SEEDS * 10); /* a few in each seed */
+    assert_in_range(turned, SEEDS * 3, SEEDS * 11); /* a few in each seed */
 }
 
 static bool is_retired(const struct sim_scenario *scenario, struct sim_host_ref host)

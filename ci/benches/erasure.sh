@@ -1,0 +1,6 @@
+#!/usr/bin/env bash
+# Reads of coded data beside replicas and MinIO, and replicas beside release 0.5. Fails if a goal is missed.
+# A private network keeps MinIO's fixed ports, and its update check, off this host's.
+set -euo pipefail
+export PYTHONPATH=tests/real
+exec unshare --map-root-user --net sh -c 'ip link set lo up && exec python3 ci/benches/erasure.py "$@"' sh "$@"
