@@ -236,7 +236,11 @@ static void check_redundancy(struct sim_console *console, const struct census *c
     /* Without any block, nothing is under-replicated even if too few servers are left. */
     const bool lacks_servers = census->blocks == NULL && count_of(census->up) < census->replication;
 
-    SIM_EQUAL(console, sim_text_is(health->health, "well"), under == 0 && !has_lost && !lacks_servers);
+    /* Repair puts three shards on one host if it has no other place. */
+    const bool needs_host = census->run->scenario->cluster.erasure && sim_findings(health, "ONE_HOST", NULL) > 0;
+
+    SIM_TRUE(console, !needs_host || losses_survived(census, false) == 0);
+    SIM_EQUAL(console, sim_text_is(health->health, "well"), under == 0 && !has_lost && !lacks_servers && !needs_host);
     if (has_lost || single > 0 || census->blocks == NULL)
         return;
     SIM_EQUAL(console, health->host_losses, losses_survived(census, false));

@@ -34,6 +34,7 @@ struct meta_conversions {
     struct dfs_list all;
     uint32_t count;
     uint32_t serial;
+    uint32_t checks; /* proofs that precede a reversal */
 
     /* Passes over all blocks. */
     meta_block_no next;  /* 0: none is under way */
@@ -276,6 +277,52 @@ static void drop_if_empty(struct dfs_meta *meta, meta_block_no block)
     meta_block_changed(meta, block);
 }
 
+static void plan(struct dfs_meta *meta, struct meta_stripe *stripe, enum meta_fate fate)
+{
+    uint64_t *coming = coming_bytes(meta);
+    const char *obstacle = meta_plan_conversion(meta, stripe, fate == META_FATE_TO_SHARDS, coming);
+
+    dfs_free(coming);
+    if (stripe->goal != META_GOAL_NONE) {
+        conversion_begin(meta, stripe, fate);
+    } else {
+        drop_if_empty(meta, stripe->block);
+        meta->conversions->obstacle = meta->conversions->count == 0 ? obstacle : NULL;
+    }
+}
+
+static void on_checked(struct dfs_meta *meta, const struct meta_comparison *comparison, meta_block_no block)
+{
+    struct meta_stripe *stripe = block != 0 ? meta_stripe_of(meta->map, block) : NULL;
+
+    meta->conversions->checks--;
+    meta->nodes_stirred = true;
+    if (stripe == NULL)
+        return;
+    stripe->is_doubted = false;
+    if (comparison->is_proved && stripe->goal == META_GOAL_NONE && meta_labels_are_surveyed(meta) &&
+        meta_block_fate(meta, block) == META_FATE_TO_REPLICAS)
+        plan(meta, stripe, META_FATE_TO_REPLICAS);
+}
+
+/* Replicas that were decoded from a wrong shard would dispute the right ones, so a proof comes first. */
+static void check_before_reversal(struct dfs_meta *meta, struct meta_stripe *stripe)
+{
+    uint64_t *coming = coming_bytes(meta);
+    const char *obstacle = meta_plan_conversion(meta, stripe, false, coming);
+    const bool has_places = stripe->goal != META_GOAL_NONE;
+
+    dfs_free(coming);
+    stripe->goal = META_GOAL_NONE;
+    meta->conversions->obstacle = has_places || meta->conversions->count > 0 ? NULL : obstacle;
+    if (!has_places)
+        return;
+    stripe->is_doubted = meta->conversions->has_begun = true;
+    meta->conversions->checks++;
+    meta_compare(meta, stripe->block, &(struct meta_replica_list){.proves = true}, META_COMPARE_CONVERSION, on_checked,
+                 0);
+}
+
 static void visit(struct dfs_meta *meta, meta_block_no number)
 {
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
@@ -290,21 +337,17 @@ static void visit(struct dfs_meta *meta, meta_block_no number)
     if (fate != META_FATE_TO_SHARDS && fate != META_FATE_TO_REPLICAS)
         return;
     conversions->has_work = true;
-    if ((stripe != NULL && stripe->goal != META_GOAL_NONE) || is_being_deleted(meta, number) ||
+    if ((stripe != NULL && (stripe->goal != META_GOAL_NONE || stripe->is_doubted)) || is_being_deleted(meta, number) ||
         meta_repair_move_of(meta->repair, number) != NULL)
         return;
     if (stripe == NULL && (stripe = meta_stripe_add(meta->map, number)) == NULL)
         return;
-    uint64_t *coming = coming_bytes(meta);
-    const char *obstacle = meta_plan_conversion(meta, stripe, fate == META_FATE_TO_SHARDS, coming);
+    uint16_t nodes[DFS_SHARDS];
 
-    dfs_free(coming);
-    if (stripe->goal != META_GOAL_NONE) {
-        conversion_begin(meta, stripe, fate);
-    } else {
-        drop_if_empty(meta, number);
-        conversions->obstacle = conversions->count == 0 ? obstacle : NULL;
-    }
+    if (fate == META_FATE_TO_REPLICAS && block->copies_count == 0 && meta_stripe_holders(meta->repair, stripe, nodes))
+        check_before_reversal(meta, stripe);
+    else
+        plan(meta, stripe, fate);
 }
 
 static void pass_begin(struct dfs_meta *meta)
@@ -344,7 +387,7 @@ static dfs_time_ns visit_at(const struct dfs_meta *meta)
     const struct meta_conversions *conversions = meta->conversions;
 
     if (!meta_labels_are_surveyed(meta) || !wants_pass(meta) || meta_deletions_are_held(meta) ||
-        conversions->count >= meta->config.bounds.conversions)
+        conversions->count + conversions->checks >= meta->config.bounds.conversions)
         return DFS_NEVER;
     return dfs_time_max(conversions->pass_at, meta->rebalance->free_at);
 }
@@ -389,5 +432,6 @@ const char *meta_conversions_obstacle(const struct dfs_meta *meta)
 
 bool meta_conversions_are_busy(const struct dfs_meta *meta)
 {
-    return meta->conversions->count > 0 || (visit_at(meta) != DFS_NEVER && meta->conversions->obstacle == NULL);
+    return meta->conversions->count + meta->conversions->checks > 0 ||
+           (visit_at(meta) != DFS_NEVER && meta->conversions->obstacle == NULL);
 }

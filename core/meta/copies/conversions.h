@@ -3,7 +3,7 @@
  *
  * A conversion gives the block's stripe a goal, and repair makes the new form. A comparison then proves it (compare.h),
  * and only after that is the old form deleted. Each of these orders is checked again when it is sent (deletion.h).
- * Nothing is journaled: a new leader finds both forms, and proves again.
+ * A reversal also begins with a proof. Nothing is journaled: a new leader finds both forms, and proves again.
  *
  * Conversions share rebalance_bandwidth with moves. Those to shards wait while a data server is absent, because the
  * limit of shards per host must hold for the whole cluster.

@@ -121,7 +121,7 @@ struct meta_stripe {
     uint16_t targets[DFS_SHARDS]; /* by shard, or of the new replicas; META_NODE_NONE: repair chooses */
     uint8_t goal;                 /* enum meta_goal */
     uint8_t refutations;          /* proofs in a row that have found a wrong shard */
-    bool is_doubted;              /* a reader has rejected the block, and its proof is running */
+    bool is_doubted;              /* a proof is running for a reader, or before a reversal */
     bool is_disputed;             /* a proof has failed, and no shard is known to be the cause */
 
     /* Of copies/stripe.h, as of the block's last evaluation. */

@@ -4,6 +4,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/tree/scope.h"
 #include "core/wire/grant.h"
+#include "core/meta/copies/disputes.h"
 #include "core/meta/copies/readable.h"
 
 #include <string.h>
@@ -82,8 +83,10 @@ uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, u
 {
     const bool is_sealed = (meta_blockmap_block(meta->map, block)->file->flags & META_FILE_SEALED) != 0;
     const struct meta_stripe *stripe = meta_stripe_of(meta->map, block);
-    /* A block with both forms lists both, because either may be deleted before the plan is used. */
-    const bool lists_shards = stripe != NULL && !(stripe->is_disputed && has_unrejected_replica(meta, block));
+    /* A block with both forms lists both, because either may be deleted before the plan is used. In a dispute, the
+     * shards may all stem from a wrong replica. */
+    const bool lists_shards =
+        stripe != NULL && !(meta_block_is_disputed(meta, block) && has_unrejected_replica(meta, block));
     uint32_t count = lists_shards ? meta_stripe_readable(meta, stripe, ret_nodes) : 0;
 
     for (uint32_t rank = 0; rank < 3; rank++) {

@@ -208,7 +208,10 @@ static void survey_block(void *arg, const struct sim_version *version, const str
         return;
     if (copies->anywhere == 0 && are_all_fit(survey->meta) && survey->meta->nodes->states[DFS_NODE_JOINING] == 0)
         check_vital_hosts(survey, version, block);
-    if (survey->is_calm && copies->good > 0 && meta_block_find(survey->meta, &block->id) != 0)
+    /* A deleted replica stays in its pack if the disk was too full to log that. */
+    const meta_block_no known = meta_block_find(survey->meta, &block->id);
+
+    if (survey->is_calm && copies->good > 0 && known != 0 && meta_blockmap_first(survey->meta->map, known) != 0)
         sim_run_violation(run, "shards", sim_cluster_meta_host(run->cluster),
                           "at the end of the run, block %u of \"%s\" still has both %u replicas and %u shards",
                           block->id.index, version->path, copies->good, copies->shards);
