@@ -53,6 +53,9 @@ def test_conversion_and_reversal() -> None:
         expect((listed["path"], listed["label"]) == ("/cold", "coded"), listed)
         expect(sum(SIZES) <= listed["done_bytes"] < 1.01 * sum(SIZES) and listed["small_bytes"] >= 1000, listed)
         expect_tree(cluster, "cold", files)
+        expect(cluster.json("stat", "cold/0")["coded_blocks"] == len(cluster.json("explain", "cold/0")["blocks"]),
+               "dfs stat counts the coded blocks")
+        expect(b"6 of 6 shards" in cluster.good("explain", "cold/0"), "dfs explain counts the shards")
         cluster.good("fsck", "--deep")
         wait_well(cluster)
         cluster.good("node", "safe-to-stop", *HOSTS["left"])
@@ -61,8 +64,11 @@ def test_conversion_and_reversal() -> None:
         scenario = cluster.good("cluster", "scenario")
         groups = json.loads(scenario)["cluster"]["holds"]["groups"]
         expect(sum(group["files"] for group in groups if group.get("coded")) == len(SIZES), groups)
-        pathlib.Path(cluster.file("scenario.json")).write_bytes(scenario)
-        expect(run(program("dfs-sim"), "check", cluster.file("scenario.json"))[0] == 0, "the scenario is valid")
+        cluster.good("node", "drain", "d1")
+        for text in (scenario, cluster.good("cluster", "scenario")):
+            pathlib.Path(cluster.file("scenario.json")).write_bytes(text)
+            expect(run(program("dfs-sim"), "check", cluster.file("scenario.json"))[0] == 0, "the scenario is valid")
+        cluster.good("node", "undrain", "d1")
 
         cluster.good("storage", "set", "cold", "replicated")
         wait_until(lambda: stored_bytes(cluster, True) == 0, 120, "the shards are deleted")

@@ -293,8 +293,16 @@ static void add_files(struct export *export, json_t *cluster)
 
     if (!export->survey.has_census)
         estimate_files(export);
-    for (size_t i = 0; i < DFS_CENSUS_CLASSES; i++)
-        add_groups(groups, export->survey.classes[i], &export->survey.coded[i]);
+    const bool holds_shards = json_array_size(export->servers) >= DFS_SHARDS;
+    uint64_t coded = 0;
+
+    for (size_t i = 0; i < DFS_CENSUS_CLASSES; i++) {
+        add_groups(groups, export->survey.classes[i],
+                   holds_shards ? &export->survey.coded[i] : &(struct dfs_w_file_class){.files = 0});
+        coded += export->survey.coded[i].blocks;
+    }
+    if (coded > 0 && !holds_shards)
+        note(export, "erasure-coded files appear as replicated, because fewer than six data servers are left");
     if (json_array_size(groups) > 0)
         (void)json_object_set_new(cluster, "holds", json_pack("{s:O}", "groups", groups));
     else

@@ -129,7 +129,7 @@ static void print_progress(const struct listing *listing)
 
 static const char *name_of(json_t *label, char ret_text[CLI_SHOWN_BYTES])
 {
-    return json_is_null(json_object_get(label, "path")) ? "(coded data without a label)"
+    return json_is_null(json_object_get(label, "path")) ? "(data without a label)"
                                                         : cli_shown(cli_text_of(label, "path"), ret_text);
 }
 

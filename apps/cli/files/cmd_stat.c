@@ -73,6 +73,7 @@ static void take_properties(void *ctx, const struct dfs_client_result *result)
         return;
     (void)json_object_set_new(stat, "sealed", json_boolean(done->secrets_count > 0 && done->unsealed_blocks == 0));
     (void)json_object_set_new(stat, "unsealed_blocks", cli_json_number(done->unsealed_blocks));
+    (void)json_object_set_new(stat, "coded_blocks", cli_json_number(done->coded_blocks));
     (void)json_object_set_new(stat, "data_secrets", numbers_json(done->secrets, done->secrets_count));
     (void)json_object_set_new(stat, "lost_data_secrets", numbers_json(done->lost_secrets, done->lost_secrets_count));
 }
@@ -192,6 +193,10 @@ static void print_stat(json_t *stat, const struct dfs_entry *entry, json_t *serv
                  (unsigned long long)cli_number_of(stat, "version"), cli_time(cli_number_of(stat, "created_ms"), when),
                  (unsigned long long)cli_number_of(stat, "size"), cli_size(cli_number_of(stat, "size"), size),
                  (unsigned long long)cli_number_of(stat, "copies_wanted"), cli_text_of(stat, "ack"));
+    if (cli_number_of(stat, "coded_blocks") > 0)
+        (void)printf("  coded    %llu of %zu blocks have six shards instead\n",
+                     (unsigned long long)cli_number_of(stat, "coded_blocks"),
+                     json_array_size(json_object_get(stat, "blocks")));
     print_sealing(stat);
     print_attributes(entry);
     print_properties(stat);

@@ -61,12 +61,13 @@ void meta_check_blocks(const struct meta_saying *saying)
                  "%llu replicas were corrupted or tampered with: clients could not decrypt them, or fsck kept others",
                  (unsigned long long)saying->meta->map->closed_count);
     if (repair->one_copy > 0)
-        meta_say(saying, META_CHECK_ONE_COPY, NULL, "%llu blocks have only one replica left",
-                 (unsigned long long)repair->one_copy);
+        meta_say(saying, META_CHECK_ONE_COPY, NULL, "%llu blocks have only one replica%s left",
+                 (unsigned long long)repair->one_copy, repair->map->stripes.count > 0 ? ", or four shards," : "");
     /* Only that setting promises two hosts. */
     if (meta_ack_setting(saying->meta) == DFS_ACK_AVAILABLE && meta_repair_on_one_host(repair) > 0)
-        meta_say(saying, META_CHECK_ONE_HOST, NULL, "%llu blocks have all their replicas on one host",
-                 (unsigned long long)meta_repair_on_one_host(repair));
+        meta_say(saying, META_CHECK_ONE_HOST, NULL, "%llu blocks have all their replicas%s on one host",
+                 (unsigned long long)meta_repair_on_one_host(repair),
+                 repair->map->stripes.count > 0 ? ", or too many of their shards," : "");
     if (unplaced > 0)
         meta_say(saying, META_CHECK_FEW_COPIES, NULL,
                  "%u blocks are under-replicated, and no other data server can accept a replica%s", unplaced,

@@ -10,6 +10,8 @@
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/view.h"
 
+#include <stdio.h>
+
 #define BLOCKS_MAX 64 /* of a page: the message's own limit */
 
 struct meta_intent meta_intent_explain(struct dfs_m_explain *body)
@@ -23,6 +25,20 @@ static void suggest_starting(const struct dfs_meta *meta, meta_block_no block, s
         meta->nodes->count - meta->nodes->forgotten > meta_nodes_present(meta->nodes))
         explain->why = explain->queue =
             dfs_text_of("no data server can accept a replica: start those that are down, add one, or free some space");
+}
+
+/* Four shards count as one replica, and each further one as another. */
+static void mention_shards(struct dfs_meta *meta, uint32_t shards, struct dfs_w_explain_block *explain)
+{
+    char *words = shards > 0 ? dfs_arena_take(&meta->scratch, DFS_WORDS_BYTES_MAX, 1) : NULL;
+    const bool is_same = explain->queue.at == explain->why.at;
+
+    if (words == NULL)
+        return;
+    (void)snprintf(words, DFS_WORDS_BYTES_MAX, "(erasure-coded, with %u of 6 shards) %.*s", shards,
+                   (int)explain->why.count, explain->why.at);
+    explain->why = dfs_text_of(words);
+    explain->queue = is_same ? explain->why : explain->queue;
 }
 
 struct meta_result meta_on_explain(struct dfs_meta *meta, struct meta_request *request,
@@ -40,12 +56,14 @@ struct meta_result meta_on_explain(struct dfs_meta *meta, struct meta_request *r
     DFS_ASSERT(page.blocks != NULL);
     for (; i < meta_version_blocks(meta, version) && page.blocks_count < BLOCKS_MAX; i++) {
         struct dfs_w_explain_block *explain = &page.blocks[page.blocks_count++];
+        const struct meta_margin margin = meta_margin_of(meta->repair, meta_version_block(meta, version, i), NULL);
 
         explain->index = i;
-        explain->copies = meta_margin_of(meta->repair, meta_version_block(meta, version, i), NULL).available;
+        explain->copies = margin.available;
         explain->wanted = version->file.copies_wanted;
         meta_block_explain(meta, meta_version_block(meta, version, i), explain);
         suggest_starting(meta, meta_version_block(meta, version, i), explain);
+        mention_shards(meta, margin.shards, explain);
     }
     page.more = i < meta_version_blocks(meta, version);
     return meta_answer(meta, request, &page);

@@ -21,7 +21,7 @@
 
 /* What a label adds to its path on the wire. */
 #define LABEL_BYTES 64
-#define CLASS_IS_FULL "the disks of the right class are over seven eighths full, or down; free some space, or add disks"
+#define CLASS_IS_FULL "the disks of the right class would be over seven eighths full, or are down; add space there"
 #define MEGABYTE UINT64_C(1000000)
 #define GIGABYTE (1000 * MEGABYTE)
 
@@ -217,7 +217,7 @@ struct meta_result meta_on_storage(struct dfs_meta *meta, struct meta_request *r
 
     if (result.status != DFS_OK)
         return result;
-    const char *obstacle = meta_conversions_obstacle(meta);
+    const char *obstacle = meta_labels_are_surveyed(meta) ? meta_conversions_obstacle(meta) : NULL;
 
     if (obstacle == NULL && meta->repair->census.misclassed > 0 && meta->rebalance->is_stuck)
         obstacle = CLASS_IS_FULL;

@@ -43,6 +43,7 @@ struct meta_conversions {
     bool has_work;       /* it has seen a block that is to be converted */
     bool has_begun;      /* and has begun one */
     const char *obstacle;
+    bool lacks_server; /* while there is an obstacle */
 };
 
 void meta_conversions_init(struct dfs_meta *meta)
@@ -392,10 +393,25 @@ static dfs_time_ns visit_at(const struct dfs_meta *meta)
     return dfs_time_max(conversions->pass_at, meta->rebalance->free_at);
 }
 
+/* A new label, or the return of the last absent server, may have removed it. */
+static void reconsider_obstacle(struct dfs_meta *meta)
+{
+    struct meta_conversions *conversions = meta->conversions;
+    const bool lacked_server = conversions->lacks_server;
+
+    conversions->lacks_server = conversions->obstacle != NULL && !meta_nodes_are_all_here(meta);
+    if (conversions->obstacle != NULL &&
+        (!meta_labels_are_surveyed(meta) || (lacked_server && !conversions->lacks_server))) {
+        conversions->obstacle = NULL;
+        conversions->pass_at = meta->fair;
+    }
+}
+
 bool meta_conversions_step(struct dfs_meta *meta)
 {
     struct meta_conversions *conversions = meta->conversions;
 
+    reconsider_obstacle(meta);
     dfs_list_each(at, &conversions->all)
     {
         struct conversion *conversion = dfs_container_of(at, struct conversion, link);

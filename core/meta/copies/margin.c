@@ -1,5 +1,6 @@
 #include "core/meta/copies/margin.h"
 
+#include "core/base/assert.h"
 #include "core/base/minmax.h"
 #include "core/meta/copies/stripe.h"
 

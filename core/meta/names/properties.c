@@ -24,6 +24,8 @@ static void add_sealing(const struct dfs_meta *meta, const struct meta_version *
         blocks_under[version->secret] = blocks;
     done->has_sealing = 1;
     done->unsealed_blocks = blocks_under[0];
+    for (uint32_t i = 0; meta->map->stripes.count > 0 && i < blocks; i++)
+        done->coded_blocks += meta_stripe_of(meta->map, meta_version_block(meta, version, i)) != NULL;
     for (uint32_t number = 1; number <= DFS_DATA_SECRET_MAX; number++) {
         if (blocks_under[number] == 0 && (blocks > 0 || number != version->secret))
             continue;

@@ -155,7 +155,7 @@
  * blocks of the version are sealed, ascending. lost_secrets: those among them that were declared lost. */
 #define DFS_FIELDS_M_PROPERTIES_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, properties, property, DFS_PROPERTIES_MAX) DFS_BOOL(NUM, S, has_sealing) DFS_U32(NUM, S, unsealed_blocks) \
-    LIST(S, secrets, number, 255) LIST(S, lost_secrets, number, 255)
+    LIST(S, secrets, number, 255) LIST(S, lost_secrets, number, 255) DFS_U32(NUM, S, coded_blocks)
 
 /* Notes these of the current version, beside what is noted already. An empty value removes the name. Answered by
  * MADE. */
