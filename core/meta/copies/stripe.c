@@ -223,10 +223,24 @@ uint32_t meta_shard_exposure(const struct meta_repair *repair, meta_block_no sha
     return exposure;
 }
 
+/* Whether a shard is missing, and every server already has another one. */
+static bool lacks_server(const struct meta_repair *repair, meta_block_no shard)
+{
+    if (count_shards(repair, meta_stripe_of(repair->map, shard), META_RIGHT_COUNTS) == DFS_SHARDS)
+        return false;
+    for (uint16_t node = 0; node < repair->rooms->count; node++) {
+        if (is_target(repair, node) && is_free_of_shards(repair, shard, node))
+            return false;
+    }
+    return true;
+}
+
 bool meta_shard_needs_duplicate(const struct meta_repair *repair, meta_block_no shard)
 {
     const uint32_t present = meta_shard_exposure(repair, shard, META_NODE_NONE);
 
+    if (lacks_server(repair, shard))
+        return false;
     for (meta_copy_no no = meta_blockmap_first(repair->map, shard); no != 0; no = meta_blockmap_next(repair->map, no)) {
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
 

@@ -60,7 +60,8 @@ bool meta_shard_fits(const struct meta_repair *repair, meta_block_no shard, uint
  * all. */
 uint32_t meta_shard_exposure(const struct meta_repair *repair, meta_block_no shard, uint16_t only);
 
-/* Whichever one of its copies stayed, the block would depend on more hosts or zones. */
+/* Whichever one of its copies stayed, the block would depend on more hosts or zones. A duplicate still yields
+ * its server to a missing shard that has no other place. */
 bool meta_shard_needs_duplicate(const struct meta_repair *repair, meta_block_no shard);
 
 /* One good copy of each shard, on a fit server that stays and takes orders. false: a shard has none. */
