@@ -28,6 +28,7 @@ from releases import FIFTH, old_programs  # type: ignore[import]
 MB = 1_000_000
 SETTINGS = (*CONFIG[:2], "heartbeat_interval=2s", "repair_grace=1h")
 GOALS = {"all hosts up": 0.6, "one host down": 0.5}
+MINIO_HOST = "192.0.2.1"  # on the private loopback device; in a container, MinIO refuses 127.0.0.1
 MINIO_PORTS = (7480, 7481, 7482)
 NOISE = 1.1
 
@@ -75,10 +76,10 @@ def minio_speeds(large: pathlib.Path, runs: int) -> list[float]:
     s3.ENVIRONMENT.update(MINIO_STORAGE_CLASS_STANDARD="EC:2", MINIO_CI_CD="on")  # the latter permits the root disk
     with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
         top = pathlib.Path(directory)
-        disks = [f"http://127.0.0.1:{port}{top}/{port}-{disk}" for port in MINIO_PORTS for disk in (1, 2)]
+        disks = [f"http://{MINIO_HOST}:{port}{top}/{port}-{disk}" for port in MINIO_PORTS for disk in (1, 2)]
         servers = [stack.enter_context(contextlib.ExitStack()) for _ in MINIO_PORTS]
         for server, port in zip(servers, MINIO_PORTS):
-            s3.spawn(top, server, "minio", "server", "--quiet", "--address", f"127.0.0.1:{port}", *disks)
+            s3.spawn(top, server, "minio", "server", "--quiet", "--address", f":{port}", *disks)
         s3.retry(lambda: s3.request("PUT", "/bench"))
         wait_until(lambda: len(list(top.glob("*/bench"))) == len(disks), 60, "all disks of MinIO are online")
         copy(large, "s3://bench/large")
