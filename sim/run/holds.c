@@ -199,7 +199,7 @@ static bool place_shards(struct build *build, struct sim_held_block *block)
     while (block->holders_count < DFS_SHARDS) {
         uint64_t least = UINT64_MAX;
 
-        for (uint16_t index = 0; index < build->run->cluster->options.data; index++) {
+        for (uint16_t index = 0; index < (uint16_t)build->run->cluster->options.data; index++) {
             const uint64_t cost = shard_cost(build, block, index);
 
             if (cost < least)

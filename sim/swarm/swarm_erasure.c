@@ -1,7 +1,7 @@
 #include "sim/swarm/swarm_erasure.h"
 
-#include "core/wire/shard.h"
 #include "core/base/mem.h"
+#include "core/wire/message.h"
 
 #define ERASURE_PERCENT 14
 #define LARGE_BLOCKS_PERCENT 12

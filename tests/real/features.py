@@ -70,7 +70,7 @@ def enable(cluster: Cluster) -> None:
     expect(0 < report["since_ms"] <= report["old_clients"][0]["seen_ms"], f"{report}")
     features = cluster.json("features", "enable", "--yes")["features"]
     expect(features == {"extents": True, "acls": False, "snapshots": False, "format7": False, "packs": False,
-                        "format8": False, "stream": False},
+                        "format8": False, "stream": False, "erasure": False},
            f"--yes: {features}")
     expect(b"extents: enabled" in cluster.good("features", "enable"), "a second enable")
 

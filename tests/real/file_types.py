@@ -194,7 +194,7 @@ def test_trees() -> None:
         expect_download(cluster, source, Path(cluster.file("restored")))
         expect(cluster.json("features")["features"]
                == {"extents": True, "acls": True, "snapshots": True, "format7": True, "packs": True, "format8": True,
-                   "stream": True},
+                   "stream": True, "erasure": False},
                "the features after a restore")
 
         dots = "\U0010ff2e\U0010ff2e"

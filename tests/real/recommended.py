@@ -65,7 +65,8 @@ def expect_rows(rows: list[dict[str, Any]], mount_mode: str, acls: str,
 def expect_state(cluster: Cluster, mount_mode: str, has_acls: bool) -> None:
     found = cluster.json("config", "get", "mount_mode")["value"], cluster.json("features")["features"]
     expect(found == (mount_mode, {"extents": True, "snapshots": True, "acls": has_acls, "format7": True,
-                                  "packs": has_acls, "format8": has_acls, "stream": has_acls}), f"{found}")
+                                  "packs": has_acls, "format8": has_acls, "stream": has_acls, "erasure": False}),
+           f"{found}")
 
 
 def test_new_local_cluster() -> None:

@@ -107,7 +107,7 @@ def test_a_cluster_without_features() -> None:
         for words, is_on in ((("features",), False), (("features", "enable"), True)):
             features = json.loads(site.dfs(*words, "--json"))["features"]
             expect(features == {"extents": is_on, "acls": False, "snapshots": False, "format7": False,
-                                "packs": False, "format8": False, "stream": False}, f"dfs {words}")
+                                "packs": False, "format8": False, "stream": False, "erasure": False}, f"dfs {words}")
 
 
 def test_a_cluster_by_six_commands() -> None:

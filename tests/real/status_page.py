@@ -153,7 +153,7 @@ def test_in_a_browser() -> None:
         expect(metrics["dfs_meta_committed_bytes_total"] == 950 <= metrics["dfs_meta_granted_bytes_total"], "bytes")
         cluster.kill("d2")
         wait_for_text(page, "health", "<script>: ")
-        wait_for_text(page, "health", "dfs node forget")
+        wait_for_text(page, "health", "restart the data server")
         wait_for_text(page, "charts", "Throughput")
         expect(page.ask("document.querySelectorAll('main script, main img').length") == 0, "a name became markup")
         expect(page.ask("document.documentElement.scrollWidth") <= 360, "the page is wider than a phone")

@@ -48,7 +48,7 @@ static uint16_t shard_target(const struct dfs_meta *meta, meta_block_no shard, c
     uint32_t best_cost = UINT32_MAX;
     int64_t best_bytes = 0;
 
-    for (uint16_t node = 0; node < repair->rooms->count; node++) {
+    for (uint16_t node = 0; node < (uint16_t)repair->rooms->count; node++) {
         if (!meta_shard_fits(repair, shard, node, coming[node]) ||
             meta_room_fitness(repair->rooms, node) == META_UNFIT || !meta_spread_allows(repair, spread, node))
             continue;

@@ -186,7 +186,7 @@ bool meta_repair_wants_fast(const struct meta_repair *repair, meta_block_no numb
 
 bool meta_repair_is_misclassed(const struct meta_repair *repair, meta_block_no number)
 {
-    return counted_at(&repair->census, number).is_misclassed != 0;
+    return counted_at(&repair->census, number).is_misclassed != 0u;
 }
 
 /* Replicas share a host only in a cluster that has just one. */
@@ -195,7 +195,7 @@ static uint32_t class_room(const struct meta_repair *repair, bool is_fast)
     bool has_host[DFS_NODES_MAX] = {false};
     uint32_t count = 0;
 
-    for (uint16_t i = 0; i < repair->rooms->count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)repair->rooms->count; i++) {
         const uint16_t host = dfs_keyring_domain(repair->ring, i).host;
 
         if ((repair->rooms->at[i].rights & META_RIGHT_STAYS) == 0 || repair->rooms->at[i].is_fast != is_fast)

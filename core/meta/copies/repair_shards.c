@@ -77,7 +77,7 @@ static uint16_t best_target(const struct meta_repair *repair, meta_block_no shar
     if (planned != META_NODE_NONE && trouble == NULL && meta_shard_fits(repair, shard, planned, 0) &&
         meta_spread_allows(repair, &siblings, planned))
         return planned;
-    for (uint16_t node = 0; node < repair->rooms->count; node++) {
+    for (uint16_t node = 0; node < (uint16_t)repair->rooms->count; node++) {
         if (!meta_shard_fits(repair, shard, node, 0) || (!may_exceed && !meta_spread_allows(repair, &siblings, node)))
             continue;
         const struct rank rank = rank_of(repair, shard, &siblings, trouble, node, now);

@@ -228,7 +228,7 @@ static bool lacks_server(const struct meta_repair *repair, meta_block_no shard)
 {
     if (count_shards(repair, meta_stripe_of(repair->map, shard), META_RIGHT_COUNTS) == DFS_SHARDS)
         return false;
-    for (uint16_t node = 0; node < repair->rooms->count; node++) {
+    for (uint16_t node = 0; node < (uint16_t)repair->rooms->count; node++) {
         if (is_target(repair, node) && is_free_of_shards(repair, shard, node))
             return false;
     }
@@ -293,7 +293,7 @@ bool meta_block_lacks_room(const struct meta_repair *repair, meta_block_no numbe
     const struct meta_spread siblings = meta_shard_siblings(repair, number);
     const bool is_drained = count_copies(repair, number, META_RIGHT_COUNTS) > 0;
 
-    for (uint16_t node = 0; node < repair->rooms->count; node++) {
+    for (uint16_t node = 0; node < (uint16_t)repair->rooms->count; node++) {
         if (is_target(repair, node) && is_free_of_shards(repair, number, node) &&
             !meta_shard_fits(repair, number, node, 0) && (!is_drained || meta_spread_allows(repair, &siblings, node)))
             return true;
