@@ -181,14 +181,17 @@ void meta_block_awaited(struct dfs_meta *meta, meta_block_no block)
 
 static void forget_one(struct dfs_meta *meta, meta_block_no block)
 {
-    meta_copy_no no = meta_blockmap_first(meta->map, block);
-
-    while (no != 0 && !dfs_list_empty(&meta->copymap->cursors)) {
-        cursors_step_over(meta, no);
-        no = meta_blockmap_next(meta->map, no);
-    }
     meta_dispute_forget(meta, block);
     meta_repair_forget(meta->repair, block, meta->fair);
+}
+
+/* They go at once, or a cursor could later step onto one of them from a copy of another block of the file. */
+static void drop_copies(struct dfs_meta *meta, meta_block_no block)
+{
+    for (meta_copy_no no; (no = meta_blockmap_stored_next(meta->map, block, 0)) != 0;) {
+        cursors_step_over(meta, no);
+        meta_blockmap_remove(meta->map, no);
+    }
 }
 
 void meta_stripe_forget(struct dfs_meta *meta, const struct meta_stripe *stripe)
@@ -204,4 +207,5 @@ void meta_block_forget(struct dfs_meta *meta, meta_block_no block)
     if (stripe != NULL)
         meta_stripe_forget(meta, stripe);
     forget_one(meta, block);
+    drop_copies(meta, block);
 }

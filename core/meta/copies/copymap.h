@@ -49,7 +49,7 @@ void meta_block_changed(struct dfs_meta *meta, meta_block_no block);
 void meta_block_awaited(struct dfs_meta *meta, meta_block_no block);
 /* The block leaves the map right after, with its shards: it leaves the queues, and copies under way of it end. */
 void meta_block_forget(struct dfs_meta *meta, meta_block_no block);
-/* The same for the shards alone. */
+/* The same for the shards alone, which have no copies. */
 void meta_stripe_forget(struct dfs_meta *meta, const struct meta_stripe *stripe);
 
 /* A replica of this block that is reported from now on does not make its server count as slow. */
