@@ -214,6 +214,7 @@ struct sim_injection *sim_planned_fire(struct sim_planned *plan, const struct si
     injection->at = sim_run_time(nemesis->run);
     dfs_list_init(&injection->rule);
     dfs_list_push(&nemesis->injections, &injection->link);
+    nemesis->run->has_restored |= injection->fault->restored;
     injection->key = key_of(injection);
     plan->fired = true;
     sim_planned_note_start(plan);

@@ -63,10 +63,6 @@ bool sim_nemesis_destroyed(const struct sim_nemesis *nemesis, uint32_t host);
  * then be out of date. */
 bool sim_nemesis_was_outdated(const struct sim_nemesis *nemesis, dfs_time_ns since);
 
-/* Whether a fault has marked a metadata server's disk as restored. That server ends all sessions when it first leads,
- * even if etcd has kept the journal, so that nothing is outdated. */
-bool sim_nemesis_may_end_sessions(const struct sim_nemesis *nemesis);
-
 /* The world's time to which fault `index`, a START_ON with an older disk, takes the host back. A backup has the state
  * of a moment after `taken`. */
 dfs_time_ns sim_nemesis_taken_at(const struct sim_nemesis *nemesis, size_t index);

@@ -144,19 +144,6 @@ bool sim_nemesis_was_outdated(const struct sim_nemesis *nemesis, dfs_time_ns sin
     return nemesis->outdated_until != 0 && nemesis->outdated_until >= since;
 }
 
-static void note_marked(void *arg, const struct sim_begun_fault *begun)
-{
-    *(bool *)arg |= begun->fault->restored;
-}
-
-bool sim_nemesis_may_end_sessions(const struct sim_nemesis *nemesis)
-{
-    bool is_marked = false;
-
-    sim_nemesis_each(nemesis, note_marked, &is_marked);
-    return is_marked;
-}
-
 static void note_restore(struct sim_restores *restores, dfs_time_ns taken_at, dfs_time_ns now)
 {
     if (restores->first_at == 0)

@@ -4,7 +4,6 @@
 #include "sim/replicas/copies_internal.h"
 
 #include "core/data/store/probe.h"
-#include "sim/nemesis/nemesis.h"
 #include "sim/world/settings.h"
 #include "sim/replicas/packed.h"
 #include "sim/replicas/shards.h"
@@ -106,7 +105,7 @@ static dfs_time_ns lost_since(struct sim_run *run, uint32_t data, const struct s
 {
     const struct sim_member *member = &run->copies->members[data];
     /* A restored backup may be older than the drain. */
-    const bool may_forget_drain = member->drained_since != DFS_NEVER && sim_nemesis_may_end_sessions(run->nemesis);
+    const bool may_forget_drain = member->drained_since != DFS_NEVER && run->has_restored;
     dfs_time_ns since = dfs_time_min(member->away_since, may_forget_drain ? DFS_NEVER : member->drained_since);
 
     since = dfs_time_min(since, vanished_since(disk, block));

@@ -157,7 +157,7 @@ static bool may_follow_from_fault(const struct process *process, enum dfs_status
     /* An open file stays readable while its data servers work and its session lasts. */
     if (process->request.kind != SIM_POSIX_READ || (status != DFS_NOT_FOUND && status != DFS_DATA_LOST) ||
         now - first > DFS_SESSION_TIMEOUT_NS - DFS_LEASE_NS || sim_nemesis_was_outdated(run->nemesis, 0) ||
-        sim_nemesis_may_end_sessions(run->nemesis) || sim_nemesis_destroyed_metadata(run->nemesis))
+        run->has_restored || sim_nemesis_destroyed_metadata(run->nemesis))
         return true;
     for (uint32_t i = 0; i < run->cluster->options.data; i++) {
         if (sim_nemesis_touches(run->nemesis, 2 + i, now))

@@ -136,6 +136,9 @@ struct sim_run {
     dfs_time_ns fault_last;
 
     struct sim_host_set destroyed; /* hosts whose data a fault may have destroyed permanently */
+    /* A fault has marked a metadata server's disk as restored. That server ends all sessions when it first leads, even
+     * if etcd has kept the journal, so that nothing is outdated. */
+    bool has_restored;
 
     /* The line of the scenario to which a violation most probably belongs. It is that of the last fault or step that
      * began or ended, or before these that of a mix. 0: none, or it is in no file. */
