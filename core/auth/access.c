@@ -2,6 +2,7 @@
 #include "core/auth/access.h"
 
 #include "core/auth/token.h"
+#include "core/wire/object_version.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -70,11 +71,19 @@ static bool cut_scope(const char *scope, const char *root, char ret_scope[DFS_SC
     return fits;
 }
 
+/* A key that worked without the mark must not fail because it is too long. */
+static bool mark_as_administrator(char scope[DFS_SCOPE_BYTES_MAX + 1])
+{
+    return strlen(scope) + sizeof DFS_SCOPE_GOVERNANCE > DFS_SCOPE_BYTES_MAX ||
+           append(scope, DFS_SCOPE_GOVERNANCE, "", 0);
+}
+
 bool dfs_access_scope(const struct dfs_account *account, const char *root, char ret_scope[DFS_SCOPE_BYTES_MAX + 1])
 {
     /* With "user-" in front, every account name is a valid path component, including "." and "..". */
     return cut_scope(account->scope, root, ret_scope) &&
-           append(ret_scope, "rw:" DFS_GATEWAY_DIRECTORY "/user-", account->user, strlen(account->user));
+           append(ret_scope, "rw:" DFS_GATEWAY_DIRECTORY "/user-", account->user, strlen(account->user)) &&
+           (!dfs_scope_allows(account->scope, 'a', "", 0) || mark_as_administrator(ret_scope));
 }
 
 bool dfs_access_author_scope(const struct dfs_account *account, const char *root, const char *bucket, const char *modes,

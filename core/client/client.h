@@ -150,6 +150,7 @@ struct dfs_client_put {
     bool discards;
     const char *required;
     const char *consumed;
+    bool knows_versions;                     /* as in PUT_OPEN_2 */
     const struct dfs_w_property *properties; /* of the new version; copied */
     uint32_t properties_count;
     /* As in PUT_COMMIT_2 and PUT_OPEN_2; copied. With any of these three, metadata older than version 8: REFUSED. */

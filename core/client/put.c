@@ -624,6 +624,7 @@ static struct dfs_m_put_open open_message(struct client_put *put, const struct d
                                    .fills_reservation = put->fills_reservation,
                                    .is_object = put->is_object,
                                    .discards = put->discards,
+                                   .knows_versions = put->knows_versions,
                                    .is_exact = put->is_exact,
                                    .revives = &put->revives,
                                    .revives_count = put->revives.tick != 0,
@@ -1054,6 +1055,7 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     put->fills_reservation = wanted->fills_reservation;
     put->is_object = wanted->is_object;
     put->discards = wanted->discards;
+    put->knows_versions = wanted->knows_versions;
     put->is_exact = wanted->is_exact;
     put->replaces = wanted->replaces;
     put->revives = wanted->revives;

@@ -48,6 +48,7 @@ struct client_put {
     bool fills_reservation;
     bool is_object;
     bool discards;
+    bool knows_versions;
     bool is_exact;
     uint8_t replaces;
     struct dfs_w_past revives;

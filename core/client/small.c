@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/wire/object_version.h"
 #include "core/wire/value.h"
 
 struct request_kind {
@@ -181,6 +182,17 @@ static bool has_tree_fields(uint32_t number, const void *message)
     return number == DFS_MSG_SET_ATTRIBUTES && ((const struct dfs_m_set_attributes *)message)->exact_count > 0;
 }
 
+/* An older server would act on the current version instead. */
+static bool names_object_version(uint32_t number, const void *message)
+{
+    if (number == DFS_MSG_LOOK)
+        return dfs_object_has_id(((const struct dfs_m_look *)message)->object_version);
+    if (number == DFS_MSG_UNLINK)
+        return dfs_object_has_id(((const struct dfs_m_unlink *)message)->object_version);
+    return number == DFS_MSG_SET_PROPERTIES &&
+           dfs_object_has_id(((const struct dfs_m_set_properties *)message)->object_version);
+}
+
 void dfs_client_small_start(struct dfs_client *client, uint64_t id, uint32_t number, const void *message)
 {
     struct small *small = dfs_alloc_zero(sizeof *small);
@@ -195,6 +207,8 @@ void dfs_client_small_start(struct dfs_client *client, uint64_t id, uint32_t num
     small->request.least = has_object_fields(number, small->message) ? DFS_SINCE_OBJECTS : small->kind->least;
     if (has_tree_fields(number, small->message))
         small->request.least = DFS_SINCE_EXACT_COPIES;
+    if (names_object_version(number, small->message))
+        small->request.least = DFS_SINCE_VERSIONING;
     if (small->kind->is_once)
         draw_operation(small);
     if (dfs_message_is_valid(number, small->message, reason))

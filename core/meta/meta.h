@@ -61,7 +61,8 @@ struct dfs_data_secret {
     X(snapshots_directory, indexes_only_top, 0) \
     X(write_behind, writes_behind, 0) \
     X(acknowledged_checks, acknowledged_checks, 0) \
-    X(erasure_after, erasure_after_ns, 0)
+    X(erasure_after, erasure_after_ns, 0) \
+    X(retention_max, retention_max_ns, 0)
 
 enum dfs_meta_setting {
     DFS_META_SETTING_data_transport,
@@ -119,6 +120,7 @@ struct dfs_meta_config {
     uint64_t repair_bandwidth_bytes_per_s; /* 0: no limit */
     uint64_t rebalance_bandwidth_bytes_per_s;
     dfs_duration_ns erasure_after_ns;
+    dfs_duration_ns retention_max_ns;
     uint32_t brake_share_ppb; /* parts per billion */
     uint32_t brake_nodes;
     uint32_t brake_release_intervals;

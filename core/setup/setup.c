@@ -76,6 +76,7 @@ void dfs_setup_meta(const struct dfs_settings *settings, struct dfs_meta_config 
     config->repair_bandwidth_bytes_per_s = (uint64_t)settings->repair_bandwidth_bytes_per_s;
     config->rebalance_bandwidth_bytes_per_s = (uint64_t)settings->rebalance_bandwidth_bytes_per_s;
     config->erasure_after_ns = (dfs_duration_ns)settings->erasure_after_ns;
+    config->retention_max_ns = (dfs_duration_ns)settings->retention_max_ns;
     config->brake_share_ppb = (uint32_t)settings->brake_share_ppb;
     config->brake_nodes = (uint32_t)settings->brake_nodes;
     config->brake_release_intervals = (uint32_t)settings->brake_release_intervals;

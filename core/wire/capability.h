@@ -57,6 +57,7 @@ enum dfs_capability {
     DFS_SINCE_STREAM = DFS_PROTOCOL_9,       /* the feature of that name */
     DFS_SINCE_PACK_DAMAGE = DFS_PROTOCOL_9,  /* PACK_DAMAGE and DISCARD_PACKS */
     DFS_SINCE_SHARDS = DFS_PROTOCOL_9,       /* the feature erasure */
+    DFS_SINCE_VERSIONING = DFS_PROTOCOL_9,   /* of S3 buckets */
     DFS_SINCE_MANY_COPIES = DFS_PROTOCOL_9,  /* DFS_SNAPSHOT_COPIES_MAX */
 };
 

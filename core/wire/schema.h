@@ -408,7 +408,10 @@
     MESSAGE(277, SHARD_BAD, shard_bad, V9, "A data server reports a shard that does not match its block.") \
     REQUEST(278, STORAGE, storage, V9, "An operator lists or changes the storage labels of directories.", \
             STORAGE_PAGE, INTENT, 0, "storage of") \
-    REPLY(279, STORAGE_PAGE, storage_page, V9, "The storage labels, and the progress of their conversion.")
+    REPLY(279, STORAGE_PAGE, storage_page, V9, "The storage labels, and the progress of their conversion.") \
+    /* Version 9: versioned buckets */ \
+    REQUEST(280, VERSIONING, versioning, V9, "A gateway changes the versioning or the object lock of a bucket.", \
+            CHANGED, INTENT, DFS_ONCE | DFS_QUIET, "set the versioning of")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

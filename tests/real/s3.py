@@ -275,7 +275,7 @@ def check_refusals(client: Client) -> None:
     for key in ("a//b", "a/../k", "./k", "%FF", "d/"):
         client.request("PUT", f"/bucket/{key}", b"x").expect(400, "InvalidArgument")
     client.request("GET", "/bucket/kept?response-content-type=a%0D%0Ab").expect(400)
-    client.request("PUT", "/bucket/k?retention", b"x").expect(501, "NotImplemented")
+    client.request("PUT", "/bucket/k?restore", b"x").expect(501, "NotImplemented")
     client.request("POST", "/bucket?delete", b"<Delete>").expect(400)
     client.request("GET", "/bucket/kept", extra=f"Padding: {'x' * 15000}\r\n").expect(200)
     client.request("PUT", "/bucket/k", b"x", extra=f"Padding: {'x' * 17000}\r\n").expect(400)

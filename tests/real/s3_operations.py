@@ -120,7 +120,7 @@ def test_delete_objects() -> None:
         put_all(client, "a", "b", "c", "d", "e")
         response = delete(if_match("a", b"a"), if_match("b", b"other"), if_match("absent", b""),
                           "<Key>c</Key><VersionId>7</VersionId>", quiet="<Quiet>true</Quiet>").expect(200)
-        expect_texts(response, Key=["b", "c"], Code=["PreconditionFailed", "NotImplemented"], Deleted=[])
+        expect_texts(response, Key=["b", "c"], Code=["PreconditionFailed", "NoSuchVersion"], Deleted=[])
         expect_texts(delete("<Key>d</Key><VersionId>null</VersionId>").expect(200),
                      Deleted=["<Key>d</Key><VersionId>null</VersionId>"])
         delete("<Key>e</Key>", "<Key></Key>").expect(400, "MalformedXML")
@@ -169,7 +169,7 @@ def test_unsupported_headers_change_nothing() -> None:
         defaults = {"x-amz-acl": "private", "x-amz-storage-class": "STANDARD"}
         client.request("PUT", "/bucket/a", b"a", defaults).expect(200)
         for name, value in (("x-amz-grant-read", "id=ann"), ("x-amz-server-side-encryption", "AES256"),
-                            ("x-amz-object-lock-mode", "COMPLIANCE"), ("content-range", "bytes 0-0/2")):
+                            ("x-amz-write-offset-bytes", "1"), ("content-range", "bytes 0-0/2")):
             client.request("PUT", "/bucket/a", b"b", {name: value}).expect(501, "NotImplemented")
         for name in ("if-match", "if-none-match"):
             client.request("POST", "/bucket/a?uploads", fields={name: "*"}).expect(501, "NotImplemented")

@@ -49,6 +49,7 @@ def test_s3_tests():
             defined = set(re.findall(r"^def (test_\w+)", file.read(), re.MULTILINE))
         chosen += [f"{path}::{test}" for test in tests if test in defined]
     with S3Cluster(buckets=()) as cluster:
+        cluster.good("config", "set", "retention_max", "3650d")
         _, out, err = run(os.environ.get("DFS_S3_PYTHON", sys.executable), "-m", "pytest", "-q", "-rpfE", "--tb=short",
                           "-p", "no:cacheprovider", "-W", "ignore", *chosen, timeout=6 * harness.COMMAND_S,
                           env={**cluster.environment(), "S3TEST_CONF": write_configuration(cluster, checkout),

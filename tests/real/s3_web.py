@@ -68,7 +68,7 @@ def test_request_styles():
         client = cluster.client
         request, anonymous = client.request, client.anonymous()
         request("PUT", "/bucket//d/a%20b", b"old").expect(200)
-        request("DELETE", "/bucket//").expect(400)
+        request("DELETE", "/bucket//").expect(204)
         request("PUT", "/bucket/t", fields={"x-amz-meta-snowball-auto-extract": "true"}).expect(501)
         request("PUT", "/bucket/t").expect(200)
         for key, status in (("d", 501), ("d/", 501), ("t", 204)):

@@ -230,7 +230,8 @@ static void open_go(struct files_request *request, enum dfs_status status, const
     } else if (changes && request->node->state.is_read_only != 0) { /* shells ignore an error at close */
         request->node->cache = 0;                                   /* the scope may change */
         dfs_files_end_status(request, DFS_DENIED,
-                             "cannot open the file for writing: the account has no write permission for this path");
+                             "cannot open the file for writing: the account has no write permission for this path, "
+                             "or it is in a versioned S3 bucket");
     } else if (open->has_lookup || dfs_files_current_for_open(request)) {
         open_when_valid(open);
     }

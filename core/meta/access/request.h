@@ -68,6 +68,18 @@ enum meta_appends {
     META_APPENDS_IF_ABLE  /* the request is served even then, and its handler skips what can wait */
 };
 
+/* What the request may do in a versioned bucket (tree/bucket.h). Admission makes a plan for the last three. */
+enum meta_versions {
+    META_VERSIONS_UNAWARE, /* nothing */
+    META_VERSIONS_UNLINK,  /* nothing to an object, but it may remove other files, or the empty bucket */
+    META_VERSIONS_EXEMPT,  /* it changes no version */
+    META_VERSIONS_WRITE,
+    META_VERSIONS_DELETE,
+    META_VERSIONS_TOUCH
+};
+
+struct meta_history_plan;
+
 struct meta_intent {
     const struct dfs_id *operation; /* the request is applied once for each; NULL: it may be repeated */
     bool answers_retry;             /* the handler is called for retries too, with `earlier` */
@@ -79,6 +91,8 @@ struct meta_intent {
     struct dfs_text required; /* as in PUT_OPEN_2; it needs 'r', unless it is a directory above the target */
     bool relinks;             /* it gives names to existing files, or removes some (sessions/writers.h) */
     struct dfs_text limited;  /* the account whose quota changes; its write leases are recalled first */
+    enum meta_versions versions;
+    uint64_t object_version; /* that it names; 0: none */
     enum meta_appends appends;
     uint32_t format; /* of the journal, which all standbys must be able to read; 0: any */
 };
@@ -94,6 +108,7 @@ struct meta_request {
     struct meta_session *session;
     struct meta_version *version;       /* that target.file names */
     const struct meta_outcome *earlier; /* of the same operation */
+    struct meta_history_plan *history;  /* the target is a key of a versioned bucket */
     /* The target is in a snapshot, at `in_view` below `view`. Its path is then the one that scopes know, without
      * ".snapshots/NAME", and `typed` is the one that the client sent. */
     struct meta_view view;

@@ -2,6 +2,7 @@
 
 #include "core/meta/access/hello.h"
 #include "core/meta/admit/resolve.h"
+#include "core/meta/admit/versioned.h"
 #include "core/meta/failover/writable.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/server/parked.h"
@@ -13,6 +14,7 @@
 #include "core/meta/sessions/writers.h"
 #include "core/meta/snapshots/take.h"
 #include "core/meta/state/outcomes.h"
+#include "core/meta/tree/history_change.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/save.h"
 #include "core/meta/tree/scope.h"
@@ -86,11 +88,10 @@ static enum dfs_status find_targets(struct dfs_meta *meta, struct meta_request *
     return status != DFS_OK ? status : meta_resolve(meta, request->peer, &intent->to);
 }
 
-static bool refuse_read_only(struct dfs_meta *meta, const struct meta_request *request)
+static bool refuse_read_only(struct dfs_meta *meta, const struct meta_request *request, const char *words)
 {
-    return finish(
-        meta, request,
-        meta_status(request->peer->version >= DFS_SINCE_SNAPSHOTS ? DFS_READ_ONLY : DFS_DENIED, DFS_READ_ONLY_WORDS));
+    return finish(meta, request,
+                  meta_status(request->peer->version >= DFS_SINCE_SNAPSHOTS ? DFS_READ_ONLY : DFS_DENIED, words));
 }
 
 /* Finds the session and the targets. A change that was made before they went is still answered as it was then. */
@@ -105,7 +106,7 @@ static bool resolve(struct dfs_meta *meta, struct meta_request *request)
     if (request->earlier != NULL)
         return finish(meta, request, meta_status(request->earlier->status, NULL));
     if (status == DFS_READ_ONLY)
-        return refuse_read_only(meta, request);
+        return refuse_read_only(meta, request, DFS_READ_ONLY_WORDS);
     if (request->intent.operation != NULL)
         meta_outcome_refused(meta, request->intent.operation, status, 0);
     if (status == DFS_DENIED)
@@ -255,9 +256,9 @@ static bool check_new_name(struct dfs_meta *meta, const struct meta_request *req
 
 static bool check_writable(struct dfs_meta *meta, const struct meta_request *request)
 {
-    return (!meta_target_is_read_only(meta, &request->intent.target) &&
-            !meta_target_is_read_only(meta, &request->intent.to)) ||
-           refuse_read_only(meta, request);
+    if (meta_target_is_read_only(meta, &request->intent.target) || meta_target_is_read_only(meta, &request->intent.to))
+        return refuse_read_only(meta, request, DFS_READ_ONLY_WORDS);
+    return !meta_bypasses_versioning(meta, &request->intent) || refuse_read_only(meta, request, META_VERSIONED_WORDS);
 }
 
 static bool save(struct dfs_meta *meta, const struct meta_target *target, uint32_t *budget)
@@ -272,6 +273,28 @@ static bool save_rows(struct dfs_meta *meta, const struct meta_request *request)
 
     return (save(meta, &request->intent.target, &budget) && save(meta, &request->intent.to, &budget)) ||
            wait_until(meta, request, meta->now, "saving the file's other names for a snapshot; try again");
+}
+
+/* The paths in a bucket's history need no scope of their own, but mounts and snapshots may have them too. */
+static bool plan_history(struct dfs_meta *meta, struct meta_request *request)
+{
+    struct meta_history_plan *plan = request->history = meta_history_plan(meta, &request->intent);
+
+    if (plan == NULL)
+        return true;
+    if (plan->status != DFS_OK)
+        return finish(meta, request, meta_status(plan->status, plan->words));
+    struct dfs_text *const paths[] = {&plan->kept.path, &plan->named.path, &plan->revived.path, &plan->added.path};
+
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        struct meta_request derived = *request;
+
+        derived.intent = (struct meta_intent){.appends = META_APPENDS_ALWAYS,
+                                              .target = {.path = paths[i], .modes = "w", .changes = true}};
+        if (paths[i]->count > 0 && !(recall_leases(meta, &derived) && save_rows(meta, &derived)))
+            return false;
+    }
+    return true;
 }
 
 static bool note_reader(const struct dfs_meta *meta, const struct meta_request *request)
@@ -300,8 +323,8 @@ bool meta_admit(struct dfs_meta *meta, struct meta_request *request)
            check_new_name(meta, request, &intent->target,
                           "invalid path: it must be UTF-8 without control characters, and no name in it may be "
                           "empty, \".\" or \"..\"") &&
-           check_new_name(meta, request, &intent->to, "invalid destination path") && save_rows(meta, request) &&
-           note_reader(meta, request);
+           check_new_name(meta, request, &intent->to, "invalid destination path") && plan_history(meta, request) &&
+           save_rows(meta, request) && note_reader(meta, request);
 }
 
 bool meta_admit_again(struct dfs_meta *meta, struct meta_request *request, const struct meta_intent *intent)
@@ -309,5 +332,6 @@ bool meta_admit_again(struct dfs_meta *meta, struct meta_request *request, const
     DFS_ASSERT(intent->target.file == NULL && !intent->target.adds_name);
     request->intent = *intent;
     return check_scope(meta, request) && check_writable(meta, request) && check_journal(meta, request) &&
-           recall_leases(meta, request) && save_rows(meta, request) && note_reader(meta, request);
+           recall_leases(meta, request) && plan_history(meta, request) && save_rows(meta, request) &&
+           note_reader(meta, request);
 }

@@ -7,6 +7,7 @@
 #include "core/meta/state/outcomes.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/scope.h"
+#include "core/wire/object_version.h"
 
 struct meta_result meta_denied(struct dfs_meta *meta)
 {
@@ -43,7 +44,8 @@ static void send_made(struct dfs_meta *meta, const struct meta_request *request,
                               .lease = result->lease,
                               .unlinked = result->unlinked,
                               .names_left = left != NULL ? (uint16_t)meta_inode_names(meta->ns, left) : 0,
-                              .touched_ns = result->has_touched ? meta->wall : 0};
+                              .touched_ns = result->has_touched ? meta->wall : 0,
+                              .object_version = (result->version & DFS_OBJECT_VERSIONED) != 0 ? result->version : 0};
 
     meta_session_note_version(meta, request->session, left); /* the mount may have it open */
     if (meta_found_is_any(&result->found)) {

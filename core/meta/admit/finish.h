@@ -14,7 +14,7 @@ struct meta_result {
     bool is_applied;   /* the handler has appended a change, whose last group is still open */
     const char *audit; /* what to log about the target's path; NULL: nothing */
 
-    /* For CHANGED, and for the outcome. */
+    /* For CHANGED, and for the outcome. MADE has it if it is the code of an object's version. */
     uint64_t version;
 
     /* For MADE. */

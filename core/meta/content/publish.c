@@ -11,10 +11,12 @@
 #include "core/meta/persist/slices.h"
 #include "core/meta/sessions/readers.h"
 #include "core/meta/sessions/session.h"
+#include "core/meta/tree/history_change.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/object.h"
+#include "core/meta/tree/retention.h"
 
 #include <string.h>
 
@@ -266,9 +268,16 @@ static void append_current(struct dfs_meta *meta, const struct meta_upload *uplo
     if (follows_regular(commit))
         meta_replication_inherit(meta, commit->previous, file);
     meta_append_group(meta);
-    const struct dfs_id clone = meta_inode_prepare_create(meta, path);
+    struct meta_history_plan *history = commit->request->history;
+    /* In a versioned bucket, the plan removes a regular file from the key. */
+    const struct dfs_id clone =
+        history == NULL || !follows_regular(commit) ? meta_inode_prepare_create(meta, path) : (struct dfs_id){{0}};
 
+    if (history != NULL)
+        meta_history_prepare(meta, history);
     stage_content(meta, upload, commit);
+    if (history != NULL)
+        meta_history_begin(meta, history);
     meta_inode_finish_create(meta, commit->request, path, file, &clone, upload->is_object);
 }
 
@@ -300,6 +309,7 @@ static bool may_have_weaker_blocks(const struct dfs_meta *meta, const struct met
 uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit)
 {
     const struct dfs_m_put_commit *body = commit->body;
+    const struct meta_history_plan *history = commit->request->history;
     struct meta_r_file_2 file = record_of(meta, upload, commit);
     const bool is_hidden = file.is_spilled != 0 || (commit->previous != NULL && commit->previous->trash != 0);
     const bool compacts = body->edit.kind == DFS_EDIT_COMPACT;
@@ -330,7 +340,12 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
         (void)meta_note(meta, version, body->properties, body->properties_count);
     if (body->exact_count > 0 && version != NULL)
         meta_note_origin(meta, version, &body->exact->origin);
+    if (history != NULL && version != NULL) {
+        meta_history_name(meta, version, history->added.version.code);
+        meta_retention_grant(meta, &history->key, version, true);
+    }
     meta_append(meta, META_RECORD_OUTCOME, &outcome);
+    meta_history_end(meta);
     if (version != NULL && may_have_weaker_blocks(meta, upload, body, version))
         (void)meta_replication_choose(meta, version, version->file.choice);
     meta_shortage_note_commit(meta,

@@ -19,6 +19,7 @@
 #include "core/meta/content/truncation.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/nodes/placement.h"
+#include "core/meta/persist/apply.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/numbers.h"
 #include "core/meta/persist/sharing.h"
@@ -27,10 +28,12 @@
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/outcomes.h"
+#include "core/meta/tree/history_change.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/object.h"
+#include "core/meta/tree/retention.h"
 #include "core/meta/tree/scope.h"
 
 #include <string.h>
@@ -82,6 +85,9 @@ static void done_send(struct dfs_meta *meta, const struct asker *asker, struct d
         may_be_lost(meta, version, done) ? meta_reply_written : meta_reply;
 
     done->is_extended = asker->is_extended;
+    if (done->status == DFS_OK && meta->records->buckets.count > 0)
+        done->object_version =
+            dfs_object_id_parse(meta_property_value(meta, version, dfs_text_of(DFS_PROPERTY_VERSION)));
     /* A repeated commit may name the id of any file or link. */
     if (version != NULL && version->path != 0 && (version->trash == 0 || asker->is_edit) &&
         meta_version_is_regular(version) && meta_claims_cover(meta, asker->peer, 'w', version)) {
@@ -305,6 +311,7 @@ static bool admit_target(struct dfs_meta *meta, const struct asker *asker, struc
                                             .may_hide_index = (upload->replaces & DFS_REPLACES_BESIDE) != 0,
                                             .changes = changes},
                                  .to = {.path = paths[1].count > 0 ? &paths[1] : NULL, .modes = "r"},
+                                 .versions = upload->knows_versions ? META_VERSIONS_WRITE : META_VERSIONS_UNAWARE,
                                  .required = upload->required};
 
     if (upload->consumed.count > 0) /* it is not composed, so it reuses nothing of paths[1] */
@@ -368,6 +375,7 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
                             struct meta_commit *wanted)
 {
     const struct dfs_m_put_commit *body = wanted->body;
+    const struct meta_history_plan *history = asker->request->history;
     struct meta_composition composition = {.runs = NULL};
     struct dfs_m_put_done done = {.file = upload->file};
     const char *words = NULL;
@@ -381,6 +389,9 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         status = precondition_test(upload, wanted->previous);
     if (status == DFS_OK)
         status = meta_note_check(body->properties, body->properties_count);
+    if (status == DFS_OK && upload->knows_versions)
+        status = meta_retention_check_new(meta, history != NULL ? &history->key : &(struct meta_key){.top = NULL},
+                                          body->properties, body->properties_count, &words);
     if (status == DFS_OK)
         status = meta_commit_draft(meta, upload, wanted, &draft, &words);
     if (status == DFS_OK && upload->revives.tick != 0)

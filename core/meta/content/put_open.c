@@ -117,6 +117,11 @@ static void open_again(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     plan_send(meta, peer, request, upload, false);
 }
 
+static bool knows_versions(const struct dfs_m_put_open *body)
+{
+    return body->knows_versions != 0 && body->is_object != 0 && body->discards == 0 && body->revives_count == 0;
+}
+
 /* Tested here to fail early; what counts is the test at the commit. */
 static enum dfs_status precondition_now(const struct dfs_meta *meta, const struct dfs_m_put_open *body,
                                         const char **ret_words)
@@ -231,6 +236,7 @@ static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const 
     upload->required = copy_to(upload->path + upload->path_bytes, body->required);
     upload->consumed = copy_to(upload->path + upload->path_bytes + body->required.count, body->consumed);
     upload->is_object = body->is_object != 0;
+    upload->knows_versions = knows_versions(body);
     upload->discards = body->discards != 0;
     upload->is_exact = body->is_exact != 0;
     upload->requires_sealed = body->requires_sealed != 0;
@@ -430,6 +436,7 @@ struct meta_intent meta_intent_put_open(struct dfs_m_put_open *body)
                                            .may_hide_index = (body->replaces & DFS_REPLACES_BESIDE) != 0,
                                            .may_be_file = true},
                                 .to = {.path = body->consumed.count > 0 ? &body->consumed : NULL, .modes = "w"},
+                                .versions = knows_versions(body) ? META_VERSIONS_EXEMPT : META_VERSIONS_UNAWARE,
                                 .required = body->required};
 }
 

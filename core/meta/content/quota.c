@@ -8,6 +8,7 @@
 #include "core/meta/persist/slices.h"
 #include "core/meta/sessions/queue_room.h"
 #include "core/meta/state/tally.h"
+#include "core/meta/tree/history.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/usage.h"
 
@@ -125,6 +126,18 @@ static void add_object_of_part(struct change *change, const struct meta_upload *
     add(change, META_ROOT, object, -1); /* it counts the parts themselves */
 }
 
+/* The file that an object replaces stays in a versioned bucket, unless it is a null version that is replaced too. */
+static void add_kept_version(struct change *change, struct dfs_text path)
+{
+    const struct meta_key key = meta_key_of(change->meta, path);
+    const struct meta_version *previous =
+        key.top != NULL ? meta_namespace_current(change->meta->ns, path.at, path.count) : NULL;
+
+    if (previous != NULL && (key.bucket.versioning.state == DFS_VERSIONING_ENABLED ||
+                             dfs_object_has_id(meta_history_find(change->meta, &key, 0).code)))
+        add(change, key.top->no, meta_usage_of_name(previous), 1);
+}
+
 static void add_upload(struct change *change, const struct meta_upload *upload, uint64_t size_bytes)
 {
     const struct meta_version *edited = meta_namespace_entry(change->meta->ns, upload->entry);
@@ -138,6 +151,8 @@ static void add_upload(struct change *change, const struct meta_upload *upload, 
     add(change, META_ROOT, meta_multipart_credit(change->meta, upload), -1);
     if (consumed != NULL)
         add(change, folder_above(change->meta->ns, upload->consumed), meta_usage_of_name(consumed), -1);
+    if (upload->knows_versions)
+        add_kept_version(change, (struct dfs_text){upload->path, upload->path_bytes});
     if (upload->entry == 0)
         add_at_path(change, (struct dfs_text){upload->path, upload->path_bytes}, usage, !upload->separates_links);
     else if (edited != NULL)

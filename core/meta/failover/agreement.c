@@ -48,7 +48,8 @@
     X(snapshots_directory, config->indexes_only_top) \
     X(write_behind, config->writes_behind) \
     X(acknowledged_checks, config->acknowledged_checks) \
-    X(erasure_after, config->erasure_after_ns)
+    X(erasure_after, config->erasure_after_ns) \
+    X(retention_max, config->retention_max_ns)
 
 static const char *const names[] = {
 #define X(name, value) #name,

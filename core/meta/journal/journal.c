@@ -152,11 +152,25 @@ static void open_seal(struct meta_journal *journal)
     journal->open_records = 0;
 }
 
+static void make_room(struct meta_journal *journal, size_t bytes)
+{
+    if (journal->open_records >= journal->records_max || journal->open_count + bytes > META_BATCH_BYTES_MAX)
+        open_seal(journal);
+}
+
 void meta_journal_group(struct meta_journal *journal)
 {
-    if (journal->open_records >= journal->records_max ||
-        journal->open_count + META_GROUP_BYTES_MAX > META_BATCH_BYTES_MAX)
-        open_seal(journal);
+    if (!journal->joins_groups)
+        make_room(journal, META_GROUP_BYTES_MAX);
+}
+
+void meta_journal_join_groups(struct meta_journal *journal, bool joins)
+{
+    _Static_assert(META_BATCH_HEADER_BYTES + META_JOINED_GROUPS * META_GROUP_BYTES_MAX <= META_BATCH_BYTES_MAX,
+                   "they fit in one batch");
+    if (joins)
+        make_room(journal, (size_t)META_JOINED_GROUPS * META_GROUP_BYTES_MAX);
+    journal->joins_groups = joins;
 }
 
 void meta_journal_append(struct meta_journal *journal, enum meta_record_number number, const void *record)

@@ -103,6 +103,7 @@ struct meta_journal {
     size_t open_count; /* bytes, header room included */
     uint32_t open_records;
     uint32_t records_max; /* of a batch: journal_batch */
+    bool joins_groups;
 
     struct dfs_list sealed; /* dfs_buf.link: waits for the flight to land */
     struct dfs_list flight;
@@ -156,6 +157,9 @@ void meta_journal_open(struct meta_journal *journal, uint64_t epoch, uint64_t fi
 /* The records of an older batch again, as the next batch. */
 void meta_journal_carry(struct meta_journal *journal, const uint8_t *records, size_t bytes, uint32_t count);
 
+/* Until this is called with false, in the same step, the groups that follow are atomic together. */
+#define META_JOINED_GROUPS 3
+void meta_journal_join_groups(struct meta_journal *journal, bool joins);
 /* The records that follow are one atomic group (META_GROUP_BYTES_MAX). */
 void meta_journal_group(struct meta_journal *journal);
 void meta_journal_append(struct meta_journal *journal, enum meta_record_number number, const void *record);

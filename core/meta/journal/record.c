@@ -6,6 +6,7 @@
 enum { fixed_of_slice = 0 DFS_EXPAND(DFS_FIELDS_SLICE, 0, DFS_B_ALL) };
 enum { fixed_of_origin = 0 DFS_EXPAND(DFS_FIELDS_ORIGIN, 0, DFS_B_ALL) };
 enum { fixed_of_trash_limit = 0 DFS_EXPAND(DFS_FIELDS_TRASH_LIMIT, 0, DFS_B_ALL) };
+enum { fixed_of_versioning = 0 DFS_EXPAND(DFS_FIELDS_VERSIONING, 0, DFS_B_ALL) };
 enum { fixed_of_disk = 0 DFS_EXPAND(DFS_FIELDS_DISK, 0, DFS_B_ALL) };
 
 #define X(NAME, name_) \

@@ -53,9 +53,9 @@
     X(30, TERM, term) X(31, BEAT, beat) X(32, TOLD, told) X(33, SESSION, session) X(34, HOLD, hold) \
     X(35, FEATURES, features) X(36, PAGE, page) X(37, ROOT, root) X(38, SETTINGS, settings) X(39, HOSTS, hosts) \
     X(40, QUOTA, quota) X(41, REPLICATION, replication) X(42, SNAPSHOT, snapshot) X(43, SCHEDULE, schedule) \
-    X(44, ROW, row) X(45, DISPUTED, disputed) X(46, LABELS, labels)
+    X(44, ROW, row) X(45, DISPUTED, disputed) X(46, LABELS, labels) X(47, BUCKET, bucket)
 
-#define META_RECORD_NUMBER_MAX 46
+#define META_RECORD_NUMBER_MAX 47
 #define META_RECORD_OPEN_FIRST 11
 
 /*
@@ -69,8 +69,8 @@
  *      snapshots
  *   7  holds, undo and temporary snapshots, postponed expiry, directories in the trash, limits on the trash,
  *      trash_when_full and DISPUTED; only DFS_FEATURE_FORMAT_7 converts a journal to it
- *   8  the settings risky_copies, snapshots_directory, write_behind, acknowledged_checks and erasure_after, the stream
- *      and LABELS; only DFS_FEATURE_FORMAT_8 converts a journal to it
+ *   8  the settings risky_copies, snapshots_directory, write_behind, acknowledged_checks, erasure_after and
+ *      retention_max, the stream, LABELS and BUCKET; only DFS_FEATURE_FORMAT_8 converts a journal to it
  */
 #define META_FORMAT 8
 #define META_FORMAT_8 8
@@ -176,6 +176,10 @@
 #define META_LABELS_MAX 1000
 #define META_FIELDS_R_LABELS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, labels, folder_label, META_LABELS_MAX)
+
+/* The versioning of the directory with this number (state/buckets.h). The state OFF removes it. */
+#define META_FIELDS_R_BUCKET(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, folder) PART(S, versioning, versioning) DFS_U64(NUM, S, horizon_s)
 
 /* What NODE has no room for, behind the NODE record of that number. name: what people call the data server.
  * forgotten: it is gone for good, and in no list until it joins again. revoked: it may not join again. gone: why it was evicted, as far as was known, at wall

@@ -16,6 +16,7 @@
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/state/order.h"
+#include "core/meta/tree/history.h"
 #include "core/meta/tree/object.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
@@ -54,11 +55,37 @@ struct meta_intent meta_intent_look(struct dfs_m_look *body)
                                            .may_pass = true}};
 }
 
+/* Its code is 0 outside of versioned buckets. */
+static struct meta_object_version find(const struct dfs_meta *meta, const struct dfs_m_look *body)
+{
+    const struct meta_key key = body->is_object != 0 ? meta_key_of(meta, body->path) : (struct meta_key){.top = NULL};
+    const struct meta_object_version none = {.code = 0};
+
+    if (meta_key_is_in_history(&key))
+        return none;
+    if (key.top != NULL && body->kind == DFS_KIND_FILE) {
+        const struct meta_object_version version = meta_history_find(meta, &key, body->object_version);
+
+        return (version.code & DFS_OBJECT_MARKER) == 0 || body->knows_versions != 0 ? version : none;
+    }
+    if (dfs_object_has_id(body->object_version))
+        return none;
+    return (struct meta_object_version){
+        meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind), 0};
+}
+
+/* A mount then refuses to open it for writing, because shells ignore an error at close. */
+static bool is_read_only(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version)
+{
+    return !meta_claims_cover(meta, peer, 'w', version) || meta_inode_is_versioned(meta, version);
+}
+
 struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_look *body)
 {
     if (request->view.tick != 0)
         return meta_look_past(meta, request, body);
-    const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
+    const struct meta_object_version object = find(meta, body);
+    const struct meta_found found = object.found;
     struct dfs_w_property properties[DFS_PROPERTIES_MAX];
     struct dfs_w_details details;
     struct dfs_m_looked looked = {.properties = properties, .details = &details, .details_count = body->wants_details};
@@ -75,10 +102,17 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
     }
     meta_item_of(meta, request->peer, &found, &looked.item);
     if (body->is_object != 0)
-        looked.item.changed_ns = meta_object_date_ns(meta, &found);
+        looked.item.changed_ns =
+            object.code != 0 ? meta_history_date_ns(meta, &object) : meta_object_date_ns(meta, &found);
+    looked.object_version = object.code;
+    const struct meta_r_bucket *bucket =
+        found.folder != NULL ? meta_buckets_find(&meta->records->buckets, found.folder->number) : NULL;
+
+    if (bucket != NULL)
+        looked.versioning = bucket->versioning;
     looked.state = meta_state_of_found(meta, &found);
     if (found.version != NULL) {
-        looked.state.is_read_only = !meta_claims_cover(meta, request->peer, 'w', found.version);
+        looked.state.is_read_only = is_read_only(meta, request->peer, found.version);
         looked.is_async = looked.state.is_async;
         looked.writer = body->is_object != 0 ? meta_version_account_name(meta, found.version) : dfs_text_of("");
         looked.was_truncated = meta_truncation_is_committed(meta, body->session, found.version->entry);
@@ -146,7 +180,7 @@ static void page_fill(struct dfs_meta *meta, const struct meta_peer *peer, const
         meta_item_of(meta, peer, &found, item);
         page->states[page->items_count] = meta_state_of_found(meta, &found);
         if (found.version != NULL)
-            page->states[page->items_count].is_read_only = !meta_claims_cover(meta, peer, 'w', found.version);
+            page->states[page->items_count].is_read_only = is_read_only(meta, peer, found.version);
         const bool is_implied = page->implied != NULL && found.folder != NULL && meta_folder_is_implied(found.folder);
 
         bytes += META_ITEM_BYTES + item->name.count + item->target.count + is_implied * sizeof *page->implied;

@@ -145,6 +145,7 @@ struct meta_intent meta_intent_make(struct dfs_m_make *body)
                                            .adds_name = true,
                                            .may_hide_index = (body->replaces & DFS_REPLACES_BESIDE) != 0,
                                            .is_in_reply = true},
+                                .versions = body->is_object != 0 ? META_VERSIONS_EXEMPT : META_VERSIONS_UNAWARE,
                                 .required = body->required};
 }
 

@@ -7,7 +7,9 @@
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/snapshots.h"
+#include "core/meta/tree/history_change.h"
 #include "core/meta/tree/note.h"
+#include "core/meta/tree/retention.h"
 #include "core/meta/tree/view.h"
 
 /* A composed version can have blocks under several secrets, and unsealed ones. The lists have room for all numbers. */
@@ -67,22 +69,38 @@ struct meta_intent meta_intent_set_properties(struct dfs_m_set_properties *body)
     return (struct meta_intent){
         .operation = &body->operation,
         .appends = META_APPENDS_ALWAYS,
+        .versions = body->knows_versions != 0 ? META_VERSIONS_TOUCH : META_VERSIONS_UNAWARE,
+        .object_version = body->object_version,
         .target = {.path = &body->path, .modes = "w", .kind = DFS_KIND_FILE, .touches = true, .is_in_reply = true}};
 }
 
 struct meta_result meta_on_set_properties(struct dfs_meta *meta, struct meta_request *request,
                                           const struct dfs_m_set_properties *body)
 {
-    const struct meta_found found = meta_find_for(meta, 0, 0, body->path, DFS_KIND_FILE);
+    const struct meta_history_plan *plan = request->history;
+    const struct meta_found found =
+        plan != NULL ? plan->named.version.found : meta_find_for(meta, 0, 0, body->path, DFS_KIND_FILE);
+    const struct meta_lock_claim claim = {request->peer, body->bypasses != 0, body->now_s};
+    const char *words = NULL;
 
-    (void)request;
-    if (found.version == NULL)
+    if (found.version == NULL ||
+        (plan != NULL ? (plan->named.version.code & DFS_OBJECT_MARKER) != 0 : dfs_object_has_id(body->object_version)))
         return meta_status(DFS_NOT_FOUND, NULL);
-    meta_append_group(meta);
-    const enum dfs_status status = meta_note(meta, found.version, body->properties, body->properties_count);
+    enum dfs_status status = plan != NULL
+                                 ? meta_retention_check_change(meta, &plan->key, found.version, &claim,
+                                                               body->properties, body->properties_count, &words)
+                                 : DFS_OK;
 
+    if (status != DFS_OK)
+        return meta_status(status, words);
+    meta_append_group(meta);
+    status = meta_note(meta, found.version, body->properties, body->properties_count);
     if (status != DFS_OK)
         return meta_status(
             status, status == DFS_TOO_LARGE ? "a file can have at most 32 properties, totalling 4096 bytes" : NULL);
-    return (struct meta_result){.is_applied = true, .version = meta->ns->sequence, .found = found};
+    if (plan == NULL)
+        return (struct meta_result){.is_applied = true, .version = meta->ns->sequence, .found = found};
+    meta_retention_grant(meta, &plan->key, found.version, false);
+    return (struct meta_result){
+        .is_applied = true, .audit = "tags or lock of a version changed", .version = plan->named.version.code};
 }

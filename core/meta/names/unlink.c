@@ -12,6 +12,10 @@
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/object.h"
 #include "core/meta/copies/labels.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/tree/file_id.h"
+#include "core/meta/tree/history_change.h"
+#include "core/meta/tree/retention.h"
 
 /* Whether the directory must outlast its key and its contents. */
 static bool is_anchored(const struct dfs_meta *meta, const struct meta_folder *folder)
@@ -31,6 +35,19 @@ static void release_above(struct dfs_meta *meta, struct dfs_text path)
     }
 }
 
+static bool is_bucket(const struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    return folder != NULL && meta_buckets_find(&meta->records->buckets, folder->number) != NULL;
+}
+
+static bool conditions_hold(const struct dfs_meta *meta, const struct dfs_m_unlink *body,
+                            const struct meta_version *version)
+{
+    return (body->if_version == 0 || body->if_version == version->version) &&
+           (body->if_property_count == 0 ||
+            dfs_text_equal(meta_property_value(meta, version, body->if_property->name), body->if_property->value));
+}
+
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_peer *peer,
                                const struct dfs_m_unlink *body, const struct meta_found *found, const char **ret_words)
 {
@@ -39,6 +56,8 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
         *ret_words = "the bucket must be a directory above the object";
         return DFS_BAD_REQUEST;
     }
+    if (dfs_object_has_id(body->object_version))
+        return DFS_NOT_FOUND;
     if (body->is_object != 0 &&
         (found->folder != NULL ? meta_folder_is_implied(found->folder) : found->version == NULL))
         return DFS_NOT_FOUND;
@@ -49,19 +68,63 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
             return DFS_IS_A_FOLDER;
         return other.version != NULL ? DFS_NOT_A_FOLDER : DFS_NOT_FOUND;
     }
-    if (found->folder != NULL && ((found->folder->first != 0 && body->is_object == 0) || body->path.count == 0))
+    if (found->folder != NULL &&
+        ((found->folder->first != 0 && (body->is_object == 0 || is_bucket(meta, found->folder))) ||
+         body->path.count == 0))
         return DFS_NOT_EMPTY;
     if (found->folder != NULL && body->is_object != 0)
         return DFS_OK; /* an anchored one only loses its key */
     *ret_words = found->folder != NULL ? meta_snapshots_keep_folder(meta, found->folder) : NULL;
     if (*ret_words != NULL)
         return DFS_NOT_EMPTY;
-    if (found->version != NULL && body->if_version != 0 && body->if_version != found->version->version)
-        return DFS_PRECONDITION_FAILED;
-    if (found->version != NULL && body->if_property_count > 0 &&
-        !dfs_text_equal(meta_property_value(meta, found->version, body->if_property->name), body->if_property->value))
+    if (found->version != NULL && !conditions_hold(meta, body, found->version))
         return DFS_PRECONDITION_FAILED;
     return meta_quota_remove(peer, body->path, found->folder, ret_words);
+}
+
+/* In a versioned bucket, this adds a delete marker, or deletes the version that the request names. */
+static struct meta_result unlink_version(struct dfs_meta *meta, struct meta_request *request,
+                                         const struct dfs_m_unlink *body)
+{
+    struct meta_history_plan *plan = request->history;
+    const bool adds_marker = body->object_version == 0;
+    const struct meta_version *version =
+        adds_marker ? meta_object_find(meta, body->path, DFS_KIND_FILE).version : plan->named.version.found.version;
+    const struct meta_lock_claim claim = {request->peer, body->bypasses != 0, body->now_s};
+    const char *words = NULL;
+    struct dfs_id file;
+
+    if (version == NULL && (!adds_marker || body->if_version != 0 || body->if_property_count > 0))
+        return meta_status(DFS_NOT_FOUND, NULL);
+    if (version != NULL && !conditions_hold(meta, body, version))
+        return meta_status(DFS_PRECONDITION_FAILED, NULL);
+    const enum dfs_status status = !adds_marker
+                                       ? meta_retention_check_removal(meta, &plan->key, version, &claim, &words)
+                                   : meta_file_id_draw(meta, &file) ? DFS_OK
+                                                                    : DFS_INTERNAL;
+
+    if (status != DFS_OK)
+        return meta_status(status, words);
+    meta_history_prepare(meta, plan);
+    meta_append_group(meta);
+    release_above(meta, body->path);
+    meta_history_begin(meta, plan);
+    if (adds_marker)
+        meta_history_add_marker(meta, request, &file);
+    meta_history_end(meta);
+    static const char *const deeds[2][2] = {{"version removed", "version expired by a lifecycle rule"},
+                                            {"delete marker added", "delete marker added by a lifecycle rule"}};
+
+    return (struct meta_result){.is_applied = true,
+                                .audit = deeds[adds_marker][body->is_expiry != 0],
+                                .version = (adds_marker ? &plan->added : &plan->named)->version.code};
+}
+
+static enum meta_versions versions_of(const struct dfs_m_unlink *body)
+{
+    if (body->is_object != 0 && body->kind == DFS_KIND_FOLDER)
+        return META_VERSIONS_EXEMPT;
+    return body->is_object != 0 && body->knows_versions != 0 ? META_VERSIONS_DELETE : META_VERSIONS_UNLINK;
 }
 
 struct meta_intent meta_intent_unlink(struct dfs_m_unlink *body)
@@ -70,11 +133,15 @@ struct meta_intent meta_intent_unlink(struct dfs_m_unlink *body)
                                 .appends = META_APPENDS_ALWAYS,
                                 .relinks = true,
                                 .session = &body->session,
+                                .versions = versions_of(body),
+                                .object_version = body->object_version,
                                 .target = {.path = &body->path, .at = &body->at, .modes = "w", .changes = true}};
 }
 
 struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_unlink *body)
 {
+    if (request->history != NULL)
+        return unlink_version(meta, request, body);
     const struct meta_found found = body->is_object != 0
                                         ? meta_object_find(meta, body->path, (enum dfs_kind)body->kind)
                                         : meta_find_for(meta, body->session, 0, body->path, (enum dfs_kind)body->kind);
@@ -97,6 +164,8 @@ struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *re
         meta_folder_keep(meta, meta_namespace_folder(meta->ns, body->path.at, body->bucket_bytes));
     if (body->is_object != 0)
         release_above(meta, body->path);
+    if (is_bucket(meta, found.folder))
+        meta_append(meta, META_RECORD_BUCKET, &(struct meta_r_bucket){.folder = found.folder->number});
     if (found.folder != NULL && body->is_object != 0 && is_anchored(meta, found.folder))
         meta_folder_keep_keyless(meta, found.folder);
     else if (found.folder != NULL)
@@ -106,7 +175,9 @@ struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *re
     if (body->discards != 0 && found.version != NULL)
         meta_name_skip_trash(meta, body->path, number);
     return (struct meta_result){.is_applied = true,
-                                .audit = found.folder != NULL ? "folder removed" : "file removed",
+                                .audit = found.folder != NULL   ? "folder removed"
+                                         : body->is_expiry != 0 ? "file expired by a lifecycle rule"
+                                                                : "file removed",
                                 .version = meta->ns->sequence,
                                 .has_touched = true,
                                 .unlinked = found.version != NULL ? found.version->entry : 0};

@@ -121,18 +121,21 @@ static enum dfs_status decide(const struct dfs_meta *meta, const struct dfs_m_se
 
 struct meta_intent meta_intent_set_xattr(struct dfs_m_set_xattr *body)
 {
-    return (struct meta_intent){.operation = &body->operation,
-                                .appends = META_APPENDS_ALWAYS,
-                                .session = &body->session,
-                                .format = body->action != DFS_XATTR_REMOVE ? meta_xattrs_format(body->xattr)
-                                                                           : META_FORMAT_SESSIONS,
-                                .target = {.path = &body->path,
-                                           .at = &body->at,
-                                           .modes = "w",
-                                           .changes = true,
-                                           .kind = (enum dfs_kind)body->kind,
-                                           .may_be_file = true,
-                                           .is_in_reply = true}};
+    return (struct meta_intent){
+        .operation = &body->operation,
+        .appends = META_APPENDS_ALWAYS,
+        .session = &body->session,
+        .format = body->action != DFS_XATTR_REMOVE ? meta_xattrs_format(body->xattr) : META_FORMAT_SESSIONS,
+        /* A gateway stores the headers of a key that ends in '/' so. */
+        .versions = body->kind == DFS_KIND_FOLDER && body->at == 0 && body->session == 0 ? META_VERSIONS_EXEMPT
+                                                                                         : META_VERSIONS_UNAWARE,
+        .target = {.path = &body->path,
+                   .at = &body->at,
+                   .modes = "w",
+                   .changes = true,
+                   .kind = (enum dfs_kind)body->kind,
+                   .may_be_file = true,
+                   .is_in_reply = true}};
 }
 
 struct meta_result meta_on_set_xattr(struct dfs_meta *meta, struct meta_request *request,

@@ -69,6 +69,7 @@ static void state_end(struct dfs_meta *meta)
     meta_epochs_close(meta->epochs);
     meta_sessions_close(meta->sessions);
     meta_services_free(meta->services);
+    meta_buckets_close(&meta->records->buckets);
     dfs_free(meta->records->staged.extents);
     dfs_free(meta->records->staged_runs.runs);
     *meta->records = (struct meta_records){.format = meta->records->format};
@@ -732,6 +733,9 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
         meta->records->disputed_count = record->disputed.blocks_count;
         for (uint32_t i = 0; i < record->disputed.blocks_count; i++)
             meta->records->disputed[i] = record->disputed.blocks[i];
+        return DFS_OK;
+    case META_RECORD_BUCKET:
+        meta_buckets_set(&meta->records->buckets, &record->bucket);
         return DFS_OK;
     case META_RECORD_LABELS:
         meta->records->labels_count = record->labels.labels_count;

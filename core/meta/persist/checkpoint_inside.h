@@ -31,6 +31,7 @@ enum checkpoint_stage {
     STAGE_EPOCHS,
     STAGE_NODES,
     STAGE_KEY,
+    STAGE_BUCKETS,
     STAGE_QUOTAS,
     STAGE_SERVICES,
     STAGE_FOLDERS,
@@ -77,6 +78,7 @@ struct meta_checkpoint {
     uint64_t service;                   /* the key of the last one that was written */
     size_t epoch_cursor;
     uint32_t node_cursor;
+    uint64_t bucket;              /* the folder of the last one */
     meta_folder_no folder;        /* the last one that was written */
     uint64_t page;                /* the same */
     uint64_t page_last;           /* the newest when the checkpoint began */

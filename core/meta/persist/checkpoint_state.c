@@ -199,7 +199,19 @@ static void write_key(struct dfs_meta *meta)
 {
     piece_put(meta, META_RECORD_KEY, &(struct meta_r_key){.key_id = meta->keys->newest});
     meta->checkpoint->account = meta_accounts_from(&meta->ns->accounts, 0);
-    meta->checkpoint->stage = STAGE_QUOTAS;
+    meta->checkpoint->stage = STAGE_BUCKETS;
+}
+
+static void write_bucket(struct dfs_meta *meta)
+{
+    const struct meta_r_bucket *bucket = meta_buckets_after(&meta->records->buckets, meta->checkpoint->bucket);
+
+    if (bucket == NULL) {
+        meta->checkpoint->stage = STAGE_QUOTAS;
+        return;
+    }
+    piece_put(meta, META_RECORD_BUCKET, bucket);
+    meta->checkpoint->bucket = bucket->folder;
 }
 
 static void write_quota(struct dfs_meta *meta)
@@ -531,6 +543,9 @@ void meta_checkpoint_write_piece(struct dfs_meta *meta)
         case STAGE_KEY:
             write_key(meta);
             break;
+        case STAGE_BUCKETS:
+            write_bucket(meta);
+            break;
         case STAGE_QUOTAS:
             write_quota(meta);
             break;
@@ -583,6 +598,7 @@ void meta_checkpoint_state_begin(struct dfs_meta *meta)
     checkpoint->mark = meta_shared_mark_for(meta->journal, checkpoint->batch, meta->mark);
     checkpoint->epoch_cursor = 0;
     checkpoint->node_cursor = 0;
+    checkpoint->bucket = 0;
     checkpoint->service = 0;
     checkpoint->folder = 0;
     checkpoint->page = 0;

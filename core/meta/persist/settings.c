@@ -55,7 +55,7 @@ uint32_t meta_setting_format(enum dfs_meta_setting setting)
 {
     if (setting == DFS_META_SETTING_risky_copies || setting == DFS_META_SETTING_snapshots_directory ||
         setting == DFS_META_SETTING_write_behind || setting == DFS_META_SETTING_acknowledged_checks ||
-        setting == DFS_META_SETTING_erasure_after)
+        setting == DFS_META_SETTING_erasure_after || setting == DFS_META_SETTING_retention_max)
         return META_FORMAT_8;
     if (setting == DFS_META_SETTING_trash_when_full)
         return META_FORMAT_7;

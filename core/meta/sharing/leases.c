@@ -12,6 +12,7 @@
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/write_lease.h"
 #include "core/meta/sessions/writers.h"
+#include "core/meta/tree/bucket.h"
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/save.h"
@@ -84,7 +85,7 @@ static bool may_grant(struct dfs_meta *meta, const struct meta_peer *peer, const
                       const struct meta_folder *folder)
 {
     if (folder == NULL || folder->path == 0 || !meta_folder_is_shown(folder) || session->has_lapsed ||
-        session->reservations >= META_SESSION_RESERVATIONS_MAX)
+        session->reservations >= META_SESSION_RESERVATIONS_MAX || meta_folder_is_versioned(meta, folder))
         return false;
     const struct dfs_text path = meta_path_text(meta, meta_path_at(&meta->ns->paths, folder->path));
 

@@ -89,6 +89,7 @@ struct meta_upload {
     bool is_new_inode;    /* DFS_SEPARATES_ALL, or an object */
     bool separates_links; /* as in PUT_OPEN_2, or its client knows no hard links */
     bool fills_reservation;
+    bool knows_versions;
     bool is_object; /* as in PUT_OPEN_2, like the next three */
     bool discards;
     struct dfs_text required; /* both point into the memory of `path` */

@@ -1,6 +1,7 @@
 #include "core/meta/tree/scope.h"
 
 #include "core/meta/state/sessions.h"
+#include "core/meta/tree/bucket.h"
 
 #include <string.h>
 
@@ -11,13 +12,25 @@ bool meta_scope_allows(const struct meta_peer *peer, const char *modes, struct d
     return *modes == '\0';
 }
 
+/* An old version of an object is as readable as its key. */
+static bool may_read_key(const struct dfs_meta *meta, const struct meta_peer *peer, char *path, uint32_t count)
+{
+    const struct meta_key key = meta_key_of(meta, (struct dfs_text){path, count});
+    uint64_t code;
+
+    return meta_key_is_in_history(&key) && meta_history_parse(path, &count, key.bucket_bytes, false, &code) &&
+           meta_scope_allows(peer, "r", (struct dfs_text){path, count});
+}
+
 static bool covers(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
                    const struct meta_version *named)
 {
     char path[DFS_PATH_BYTES_MAX];
     const size_t bytes = meta_path_write(meta->ns, meta_version_path(meta->ns, named), path);
+    const struct dfs_text text = {path, (uint32_t)bytes};
 
-    return meta_scope_allows(peer, modes, (struct dfs_text){path, (uint32_t)bytes});
+    return meta_scope_allows(peer, modes, text) ||
+           (strcmp(modes, "r") == 0 && may_read_key(meta, peer, path, text.count));
 }
 
 static const struct meta_path *present_name(const struct dfs_meta *meta, const struct meta_peer *peer,

@@ -63,7 +63,12 @@ void s3_date_print_compact(uint64_t time_s, char ret_text[S3_DATE_BYTES])
 
 void s3_date_print_xml(dfs_wall_ns time_ns, char ret_text[S3_DATE_BYTES])
 {
-    const struct date date = date_of(time_ns / DFS_SECONDS);
+    s3_date_print_until(time_ns / DFS_SECONDS, ret_text);
+}
+
+void s3_date_print_until(uint64_t time_s, char ret_text[S3_DATE_BYTES])
+{
+    const struct date date = date_of(time_s);
 
     (void)snprintf(ret_text, S3_DATE_BYTES, "%04u-%02u-%02uT%02u:%02u:%02u.000Z", date.year % 10000, date.month % 100,
                    date.day % 100, date.hour % 100, date.minute % 100, date.second % 100);

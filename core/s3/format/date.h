@@ -11,6 +11,7 @@ void s3_date_print_http(uint64_t time_s, char ret_text[S3_DATE_BYTES]);    /* Su
 void s3_date_print_compact(uint64_t time_s, char ret_text[S3_DATE_BYTES]); /* 19941106T084937Z */
 /* 1994-11-06T08:49:37.000Z. It has whole seconds, so that a listing agrees with Last-Modified. */
 void s3_date_print_xml(dfs_wall_ns time_ns, char ret_text[S3_DATE_BYTES]);
+void s3_date_print_until(uint64_t time_s, char ret_text[S3_DATE_BYTES]); /* the same, also beyond 2554 */
 
 /* Accepts the first two forms, and "+0000" or "UTC" for "GMT". Earlier times than 1970 become 0. */
 bool s3_date_parse(const char *text, uint64_t *ret_time_s) DFS_MUST_CHECK;

@@ -25,6 +25,7 @@
     X(INVALID_PART, "InvalidPart", 400, "A part does not exist, or has another ETag or checksum.") \
     X(INVALID_PART_ORDER, "InvalidPartOrder", 400, "List the parts in ascending order, each once.") \
     X(INVALID_REQUEST, "InvalidRequest", 400, "The request is invalid.") \
+    X(INVALID_RETENTION, "InvalidRetentionPeriod", 400, "A default retention lasts from 1 day to 100 years.") \
     X(INVALID_TAG, "InvalidTag", 400, \
       "Objects have up to 10 tags and buckets 50, with distinct keys of 1 to 128 characters and values up to 256.") \
     X(INVALID_TOKEN, "InvalidToken", 400, "This gateway has no session tokens; unset AWS_SESSION_TOKEN.") \
@@ -46,6 +47,8 @@
     X(NO_BUCKET, "NoSuchBucket", 404, "The bucket does not exist.") \
     X(NO_KEY, "NoSuchKey", 404, "The key does not exist.") \
     X(NO_UPLOAD, "NoSuchUpload", 404, "The upload does not exist; it may have been completed or aborted.") \
+    X(NO_VERSION, "NoSuchVersion", 404, "The version does not exist.") \
+    X(NO_RETENTION, "NoSuchObjectLockConfiguration", 404, "The version has no such lock.") \
     X(NO_ACCESS_BLOCK, "NoSuchPublicAccessBlockConfiguration", 404, "The bucket has no public access block.") \
     X(NO_CORS, "NoSuchCORSConfiguration", 404, "The bucket has no CORS rules.") \
     X(NO_ENCRYPTION, "ServerSideEncryptionConfigurationNotFoundError", 404, "The bucket has no encryption rules.") \
@@ -57,7 +60,8 @@
     X(NO_TAGS, "NoSuchTagSet", 404, "The bucket has no tags.") \
     X(NO_WEBSITE, "NoSuchWebsiteConfiguration", 404, "The bucket has no website configuration.") \
     X(BAD_METHOD, "MethodNotAllowed", 405, "This method is not allowed here.") \
-    X(BUCKET_NOT_EMPTY, "BucketNotEmpty", 409, "The bucket still has objects, symbolic links or snapshots.") \
+    X(BUCKET_NOT_EMPTY, "BucketNotEmpty", 409, "The bucket still has objects, versions, symbolic links or snapshots.") \
+    X(INVALID_BUCKET_STATE, "InvalidBucketState", 409, "A bucket with an object lock must have versioning enabled.") \
     X(CONFLICT, "ConditionalRequestConflict", 409, "Another request has changed the object meanwhile; try again.") \
     X(NO_LENGTH, "MissingContentLength", 411, "The request needs a Content-Length header.") \
     X(PRECONDITION_FAILED, "PreconditionFailed", 412, "A condition of the request does not hold.") \

@@ -2,6 +2,7 @@
 
 #include "core/base/escape.h"
 #include "core/s3/format/controls.h"
+#include "core/wire/object_version.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -44,7 +45,8 @@ static bool is_component(const char *at, size_t count)
 {
     const bool is_dots = count <= 2 && strspn(at, ".") >= count;
 
-    return !is_dots && (count != strlen(".snapshots") || !s3_starts_with(at, ".snapshots"));
+    return !is_dots && (count != strlen(".snapshots") || !s3_starts_with(at, ".snapshots")) &&
+           (count != strlen(DFS_HISTORY_NAME) || !s3_starts_with(at, DFS_HISTORY_NAME));
 }
 
 bool s3_prefix_is_possible(const char *prefix)
@@ -72,7 +74,8 @@ struct s3_error s3_key_check(const char *key)
         return s3_error(S3_INVALID_ARGUMENT, "A key must be UTF-8.");
     if (!s3_prefix_is_possible(key) || ((slash == NULL || *last != '\0') && !is_component(last, strlen(last))))
         return s3_error(S3_INVALID_ARGUMENT,
-                        "A key is a path, so none of its components may be empty, '.', '..' or '.snapshots'.");
+                        "A key is a path, so none of its components may be empty, '.', '..', '.snapshots' "
+                        "or '" DFS_HISTORY_NAME "'.");
     return S3_FINE;
 }
 

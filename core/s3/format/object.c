@@ -1,18 +1,21 @@
 #include "core/s3/format/object.h"
 
 #include "core/base/escape.h"
+#include "core/s3/format/types.h"
 
 #include <stdio.h>
 
 #define USER_PREFIX "x-amz-meta-"
 #define USER_BYTES_MAX 2048
 #define PARTS_BYTES_MAX 1024 /* leaves room for later tags */
+#define EXTENSION_BYTES_MAX 16
 #define TAG_KEY_MAX 128
 #define TAG_VALUE_MAX 256
 #define MD5_DIGITS (2 * (size_t)S3_MD5_BYTES)
 #define EMPTY_ETAG "\"d41d8cd98f00b204e9800998ecf8427e\""
 
-static const char *const names[] = {"s3.etag", "s3.checksum", "s3.headers", "s3.tags", "s3.parts", "s3.key"};
+static const char *const names[] = {"s3.etag",  "s3.checksum", "s3.headers",           DFS_PROPERTY_TAGS,
+                                    "s3.parts", "s3.key",      DFS_PROPERTY_RETENTION, DFS_PROPERTY_HOLD};
 
 const char *s3_property_name(enum s3_property property)
 {
@@ -220,6 +223,29 @@ bool s3_header_is_stored(const char *name)
     return s3_starts_with(name, USER_PREFIX) ||
            s3_list_has("cache-control content-disposition content-encoding content-language content-type expires", ' ',
                        name);
+}
+
+/* The header holds only an extension, so that nobody can pass off another type as a guess. */
+const char *s3_object_guess_type(const struct s3_object *object, const char *key)
+{
+    struct s3_pairs pairs;
+
+    for (s3_pairs_init(&pairs, s3_object_get(object, S3_HEADERS)); s3_pairs_next(&pairs);) {
+        if (strcmp(pairs.name, S3_GUESSED_TYPE) == 0)
+            return s3_type_of_name(pairs.value);
+    }
+    return s3_type_of_name(object->values[S3_ETAG].count > 0 ? "" : key);
+}
+
+void s3_object_keep_type(struct s3_object *object, const char *key)
+{
+    const char *dot = strrchr(key, '.');
+    char name[EXTENSION_BYTES_MAX + 2];
+
+    if (object->values[S3_ETAG].count > 0 || object->values[S3_HEADERS].count > 0)
+        return;
+    (void)snprintf(name, sizeof name, "x%s", dot != NULL && strlen(dot) <= EXTENSION_BYTES_MAX ? dot : "");
+    add_pair(&object->values[S3_HEADERS], S3_GUESSED_TYPE, s3_type_of_name(key) == s3_type_of_name(name) ? name : "x");
 }
 
 /* aws-chunked describes the request, and not the object. */

@@ -8,6 +8,8 @@
  *     s3.parts     UPLOAD_ID, and ",SIZE*COUNT" for each run of equal parts if those fit
  *     s3.key       of the file that stands for a multipart upload; its s3.checksum is ALGORITHM:TYPE
  *
+ * core/wire/object_version.h has those of object lock.
+ *
  * A directory has no versions, so its extended attribute S3_XATTR holds s3.headers, a line feed and s3.tags.
  *
  * Anyone with write access can set properties, so each is validated when it is read.
@@ -18,14 +20,26 @@
 #include "core/s3/format/checksum.h"
 #include "core/s3/format/conditions.h"
 #include "core/wire/message.h"
+#include "core/wire/object_version.h"
 #include "core/wire/xattrs.h"
 
 #define S3_ETAG_BYTES 48 /* with its quotes */
 #define S3_PARTS_MAX 10000
 #define S3_TAGS_MAX 10
+#define S3_GUESSED_TYPE "x-dfs-guessed-type" /* in s3.headers of a copy of a file that was not stored through S3 */
 #define S3_XATTR "user.dfs.s3"
 
-enum s3_property { S3_ETAG, S3_CHECKSUM, S3_HEADERS, S3_TAGS, S3_PARTS, S3_KEY, S3_PROPERTY_COUNT };
+enum s3_property {
+    S3_ETAG,
+    S3_CHECKSUM,
+    S3_HEADERS,
+    S3_TAGS,
+    S3_PARTS,
+    S3_KEY,
+    S3_RETENTION,
+    S3_HOLD,
+    S3_PROPERTY_COUNT
+};
 
 const char *s3_property_name(enum s3_property property);
 
@@ -62,6 +76,10 @@ struct s3_error s3_object_take_tags(struct s3_object *object, const struct s3_he
 struct s3_error s3_object_add_tag(struct s3_object *object, const char *key, const char *value);
 /* The same for any list with the encoding of s3.tags. */
 struct s3_error s3_tags_add(struct s3_text *tags, size_t count_max, const char *key, const char *value);
+/* The type that a file without a stored one is served with. */
+const char *s3_object_guess_type(const struct s3_object *object, const char *key);
+/* Makes a copy of the object with this key keep that type under any other. */
+void s3_object_keep_type(struct s3_object *object, const char *key);
 /* Whether a header of this lowercase name is stored with an object. */
 bool s3_header_is_stored(const char *name);
 

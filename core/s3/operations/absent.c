@@ -14,12 +14,10 @@ static const struct setting {
     {"location", S3_OK, "LocationConstraint", ""},
     {"logging", S3_OK, "BucketLoggingStatus", ""},
     {"notification", S3_OK, "NotificationConfiguration", ""},
-    {"object-lock", .code = S3_NO_OBJECT_LOCK},
     {"ownershipControls", .code = S3_NO_OWNERSHIP},
     {"publicAccessBlock", .code = S3_NO_ACCESS_BLOCK},
     {"replication", .code = S3_NO_REPLICATION},
     {"requestPayment", S3_OK, "RequestPaymentConfiguration", "<Payer>BucketOwner</Payer>"},
-    {"versioning", S3_OK, "VersioningConfiguration", ""},
     {"website", .code = S3_NO_WEBSITE},
 };
 

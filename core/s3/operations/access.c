@@ -3,6 +3,7 @@
 #include "core/auth/token.h"
 #include "core/s3/operations/sweeper.h"
 #include "core/s3/operations/walk.h"
+#include "core/s3/operations/rights.h"
 
 #include <stdio.h>
 
@@ -25,23 +26,6 @@ bool s3_is_listed_as_public(const struct s3_exchange *exchange)
             return true;
     }
     return false;
-}
-
-static bool allows(const struct s3_exchange *exchange, const struct s3_setting *setting, enum s3_action action,
-                   const char *key)
-{
-    return (s3_public_actions(&exchange->s3->config) >> action & 1) != 0 &&
-           s3_policy_allows(&setting->policy, action, key);
-}
-
-struct s3_error s3_check_policy(const struct s3_exchange *exchange, enum s3_action action, const char *bucket,
-                                const char *key)
-{
-    const struct s3_setting *policy = exchange->policy;
-
-    if (policy == NULL || (strcmp(bucket, policy->name.bucket) == 0 && allows(exchange, policy, action, key)))
-        return S3_FINE;
-    return s3_error(S3_ACCESS_DENIED, "The policy of the request's bucket does not allow this.");
 }
 
 /* NULL: the keys are in the body. */
@@ -131,7 +115,7 @@ static void on_policy(struct s3_reader *reader, const struct s3_reading *reading
         s3_sweeper_note(exchange->s3->sweeper, true);
         do_without_policy(exchange, s3_error(S3_ACCESS_DENIED, S3_AUTHOR_IS_GONE));
     } else if (reading->standing != S3_SETTING_IN_FORCE ||
-               !allows(exchange, reading->setting, exchange->action, key_of(exchange))) {
+               !s3_policy_permits(exchange, reading->setting, exchange->action, key_of(exchange))) {
         do_without_policy(exchange, denial(exchange));
     } else {
         s3_setting_assign(&exchange->policy, reading->setting);

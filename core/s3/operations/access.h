@@ -14,8 +14,4 @@ bool s3_is_listed_as_public(const struct s3_exchange *exchange);
  * public must use the empty key. */
 void s3_authorize(struct s3_exchange *exchange, s3_then then);
 
-/* For each key that a request touches besides its own. It holds for a request that needs no policy. */
-struct s3_error s3_check_policy(const struct s3_exchange *exchange, enum s3_action action, const char *bucket,
-                                const char *key);
-
 #endif

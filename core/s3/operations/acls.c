@@ -35,7 +35,7 @@ static void on_object(struct s3_exchange *exchange)
 static void look(struct s3_exchange *exchange, bool may_look_at_object)
 {
     if (exchange->head.key[0] != '\0' && may_look_at_object)
-        s3_look(exchange, exchange->place.path, exchange->place.is_directory, on_object);
+        s3_look_object(exchange, on_object);
     else
         s3_look_bucket(exchange, &exchange->place, respond);
 }

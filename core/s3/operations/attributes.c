@@ -63,6 +63,7 @@ static void respond(struct s3_exchange *exchange)
 
     s3_date_print_http(found->item.changed_ns / DFS_SECONDS, date);
     s3_add_field(exchange, "Last-Modified", date);
+    s3_add_version_fields(exchange, "x-amz-version-id", exchange->found.version);
     if (s3_list_has(request->wanted, ',', "ETag"))
         s3_text_format(xml, "<ETag>%.*s</ETag>", (int)strlen(found->etag) - 2, found->etag + 1);
     if (s3_list_has(request->wanted, ',', "Checksum"))
@@ -91,5 +92,5 @@ void s3_get_object_attributes(struct s3_exchange *exchange)
         s3_fail(exchange,
                 s3_error(S3_INVALID_ARGUMENT, "x-amz-max-parts and x-amz-part-number-marker must be numbers."));
     else
-        s3_look(exchange, exchange->place.path, exchange->place.is_directory, respond);
+        s3_look_object(exchange, respond);
 }

@@ -10,17 +10,79 @@
 
 #define BUCKETS_PAGE_MAX 10000
 
-static void on_created(struct s3_exchange *exchange, const struct dfs_client_result *result)
+struct creation {
+    struct s3_work work;
+    bool is_new;
+    enum s3_code code; /* with which it fails once the new bucket is removed again */
+    char message[DFS_WORDS_BYTES_MAX + 1];
+};
+
+static void respond_created(struct s3_exchange *exchange)
 {
     char location[S3_PATH_BYTES];
 
-    if (result->status != DFS_OK && result->status != DFS_EXISTS) {
-        s3_fail(exchange, s3_error_of_change(exchange, result));
-        return;
-    }
     (void)snprintf(location, sizeof location, "/%s", exchange->head.bucket);
     s3_add_field(exchange, "Location", location);
     s3_respond(exchange, 200);
+}
+
+static void on_undone(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    const struct creation *creation = (const struct creation *)exchange->work;
+
+    (void)result;
+    s3_fail(exchange, s3_error(creation->code, creation->message));
+}
+
+/* A refusal must change nothing. */
+static void fail_creation(struct s3_exchange *exchange, struct s3_error error)
+{
+    struct creation *creation = (struct creation *)exchange->work;
+    const struct dfs_m_unlink unlink = {
+        .path = dfs_text_of(exchange->place.path), .kind = DFS_KIND_FOLDER, .discards = 1};
+
+    if (!creation->is_new) {
+        s3_fail(exchange, error);
+        return;
+    }
+    creation->code = error.code;
+    (void)snprintf(creation->message, sizeof creation->message, "%s", s3_error_message(error));
+    s3_ask(exchange, DFS_CLIENT_UNLINK, &unlink, on_undone);
+}
+
+static void on_locked(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    if (result->status == DFS_OK)
+        respond_created(exchange);
+    else
+        fail_creation(exchange, s3_versioning_error(exchange, result));
+}
+
+/* A repeated request must not remove the default retention. */
+static void lock_bucket(struct s3_exchange *exchange)
+{
+    const struct dfs_m_versioning lock = {.path = dfs_text_of(exchange->place.path),
+                                          .wanted = {.state = DFS_VERSIONING_ENABLED, .has_lock = 1}};
+
+    if (exchange->versioning.has_lock != 0)
+        respond_created(exchange);
+    else
+        s3_ask(exchange, DFS_CLIENT_VERSIONING, &lock, on_locked);
+}
+
+static void on_created(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    const char *lock = s3_field(exchange, "x-amz-bucket-object-lock-enabled");
+
+    ((struct creation *)exchange->work)->is_new = result->status == DFS_OK;
+    if (result->status != DFS_OK && result->status != DFS_EXISTS)
+        s3_fail(exchange, s3_error_of_change(exchange, result));
+    else if (lock == NULL || !s3_equal_ignoring_case(lock, "true"))
+        respond_created(exchange);
+    else if (result->status == DFS_OK)
+        lock_bucket(exchange);
+    else
+        s3_look_bucket(exchange, &exchange->place, lock_bucket);
 }
 
 static struct s3_error visit_configuration(void *ctx, const char *path, const char *text)
@@ -35,6 +97,7 @@ void s3_create_bucket(struct s3_exchange *exchange)
 {
     const struct dfs_m_make make = {.path = dfs_text_of(exchange->place.path), .kind = DFS_KIND_FOLDER, .is_object = 1};
 
+    (void)s3_work_new(exchange, sizeof(struct creation), (struct s3_work){0});
     if (!s3_bucket_name_is_valid(exchange->head.bucket))
         s3_fail_code(exchange, S3_INVALID_BUCKET_NAME);
     else if (exchange->body.payload.length == 0 ||

@@ -77,6 +77,7 @@ static void on_cloned(struct s3_exchange *exchange, const struct dfs_client_resu
     purge(exchange);
     if (result->status == DFS_OK) {
         s3_target_etag(exchange, result, etag);
+        s3_target_add_version(exchange, result);
         respond(exchange, &exchange->target.object, etag);
     } else if (is_refused && !result->may_be_committed && ++exchange->tries < S3_TRIES_MAX) {
         begin(exchange); /* finds out what has changed; an earlier try of this request may have completed it */
@@ -233,6 +234,7 @@ static bool visit_stored(struct s3_exchange *exchange, const char *path)
 static void respond_again(struct s3_exchange *exchange)
 {
     DFS_MARK(&exchange->s3->env, S3_COMPLETION_REPEATED);
+    s3_add_version_fields(exchange, "x-amz-version-id", exchange->found.version);
     respond(exchange, &exchange->found.object, exchange->found.etag);
 }
 
@@ -264,7 +266,9 @@ static void on_upload(struct s3_exchange *exchange)
     }
     for (enum s3_property i = 0; i < S3_PROPERTY_COUNT; i++)
         s3_object_set(&exchange->target.object, i,
-                      i == S3_HEADERS || i == S3_TAGS ? s3_object_get(&exchange->found.object, i) : "");
+                      i == S3_HEADERS || i == S3_TAGS || i == S3_RETENTION || i == S3_HOLD
+                          ? s3_object_get(&exchange->found.object, i)
+                          : "");
     completion->matched = 0;
     strcpy(walk->prefix, completion->upload.parts);
     walk->after[0] = '\0';

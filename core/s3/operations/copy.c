@@ -1,16 +1,20 @@
 /* CopyObject and UploadPartCopy. Both are clones, which share the source's blocks. */
 #include "core/base/minmax.h"
-#include "core/s3/operations/access.h"
 #include "core/s3/operations/directory.h"
+#include "core/s3/operations/lock_fields.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/operations/upload.h"
 #include "core/s3/operations/walk.h"
+#include "core/s3/operations/rights.h"
+
+#define SAME_OBJECT s3_error(S3_INVALID_REQUEST, "A copy onto itself must replace the metadata or the tags.")
 
 struct copy {
     struct s3_work work;
     struct s3_place source;
-    uint32_t part; /* 0: the target is an object */
+    uint64_t version; /* of the source; 0: the latest */
+    uint32_t part;    /* 0: the target is an object */
     struct s3_upload upload;
     bool replaces_headers;
     bool replaces_tags;
@@ -43,6 +47,8 @@ static void on_cloned(struct s3_exchange *exchange, const struct dfs_client_resu
 
     if (result->status == DFS_OK) {
         s3_target_etag(exchange, result, etag);
+        s3_target_add_version(exchange, result);
+        s3_add_version_fields(exchange, "x-amz-copy-source-version-id", exchange->found.version);
         const bool has_item = result->item != NULL && result->item->changed_ns != 0;
 
         respond(exchange, etag, has_item ? result->item->changed_ns : exchange->s3->clock.wall);
@@ -70,8 +76,12 @@ static struct s3_error describe_object(struct s3_exchange *exchange, const struc
 
     for (enum s3_property i = 0; i < S3_PROPERTY_COUNT; i++)
         s3_object_set(target, i, i == S3_KEY ? "" : s3_object_get(source, i));
+    if (!copy->replaces_headers && !copy->source.is_directory)
+        s3_object_keep_type(target, s3_place_key(&copy->source));
     struct s3_error error = copy->replaces_headers ? s3_object_take_headers(target, &exchange->head) : S3_FINE;
 
+    if (error.code == S3_OK)
+        error = s3_take_locks(exchange, target);
     if (error.code == S3_OK && copy->replaces_tags)
         error = s3_object_take_tags(target, &exchange->head);
     return error.code != S3_OK || s3_object_fits(target, 0) ? error : s3_error(S3_METADATA_TOO_LARGE, NULL);
@@ -111,7 +121,8 @@ static void clone_range(struct s3_exchange *exchange, struct copy *copy, struct 
         .sources_count = range.count > 0};
 
     clone.put.from = copy->source.path;
-    if (copy->part == 0 && !copy->source.is_directory && strcmp(copy->source.path, exchange->place.path) == 0)
+    if (copy->part == 0 && exchange->versioning.state == DFS_VERSIONING_OFF && !copy->source.is_directory &&
+        strcmp(copy->source.path, exchange->place.path) == 0)
         keep_inode(copy, found->item.version, &clone.put);
     s3_ask(exchange, DFS_CLIENT_CLONE, &clone, on_cloned);
 }
@@ -175,7 +186,7 @@ static void hash_source(struct s3_exchange *exchange, struct copy *copy)
     hash_next(exchange, copy);
 }
 
-/* [/]BUCKET/KEY[?versionId=null], percent-encoded. */
+/* [/]BUCKET/KEY[?versionId=ID], percent-encoded. */
 static struct s3_error read_source(const struct s3_exchange *exchange, struct copy *copy)
 {
     const char *field = s3_field(exchange, "x-amz-copy-source");
@@ -184,8 +195,9 @@ static struct s3_error read_source(const struct s3_exchange *exchange, struct co
     strcpy(text, field + (field[0] == '/'));
     char *version = strstr(text, "?versionId=");
 
-    if (version != NULL && strcmp(version, "?versionId=null") != 0)
-        return s3_error(S3_NOT_IMPLEMENTED, "Versioning is not supported; the only version is null.");
+    copy->version = version != NULL ? dfs_object_id_parse(dfs_text_of(version + strlen("?versionId="))) : 0;
+    if (version != NULL && copy->version == 0)
+        return s3_error(S3_INVALID_ARGUMENT, "The version ID of the source is invalid.");
     if (version != NULL)
         *version = '\0';
     char *bucket = s3_percent_decode(text, copy->reads_plus_as_space) ? text + (text[0] == '/') : NULL;
@@ -213,6 +225,13 @@ static void on_source_absent(struct s3_exchange *exchange, struct copy *copy)
         begin(exchange);
 }
 
+static bool changes_nothing(const struct s3_exchange *exchange, const struct copy *copy)
+{
+    return copy->part == 0 && strcmp(copy->source.path, exchange->place.path) == 0 &&
+           copy->source.is_directory == exchange->place.is_directory && copy->algorithm == S3_NO_ALGORITHM &&
+           !copy->replaces_headers && !copy->replaces_tags;
+}
+
 static void on_source(struct s3_exchange *exchange)
 {
     struct copy *copy = (struct copy *)exchange->work;
@@ -224,11 +243,17 @@ static void on_source(struct s3_exchange *exchange)
         on_source_absent(exchange, copy);
         return;
     }
+    if (found->version == 0 && changes_nothing(exchange, copy)) { /* otherwise it restores a version */
+        s3_fail(exchange, SAME_OBJECT);
+        return;
+    }
     if (s3_conditions_check(&conditions, found->etag, found->item.changed_ns / DFS_SECONDS) != S3_OK) {
         s3_fail_code(exchange, S3_PRECONDITION_FAILED);
         return;
     }
     if (s3_failed(exchange, copy->part > 0 ? choose_range(exchange, &range) : describe_object(exchange, copy)))
+        return;
+    if (!s3_bucket_accepts_locks(exchange))
         return;
     if (exchange->place.is_directory && range.count > 0) {
         s3_fail(exchange, s3_error(S3_INVALID_ARGUMENT, "A key that ends in '/' is a directory, and has no content."));
@@ -248,7 +273,7 @@ static void look_at_source(struct s3_exchange *exchange)
 {
     const struct copy *copy = (const struct copy *)exchange->work;
 
-    s3_look(exchange, copy->source.path, copy->source.is_directory, on_source);
+    s3_look_version(exchange, &copy->source, copy->version, on_source);
 }
 
 static void on_upload(struct s3_exchange *exchange)
@@ -305,9 +330,8 @@ void s3_copy_object(struct s3_exchange *exchange)
     else if (algorithm != NULL && copy->algorithm == S3_NO_ALGORITHM)
         s3_fail(exchange,
                 s3_error(S3_NOT_IMPLEMENTED, "The checksum algorithms are CRC32, CRC32C, CRC64NVME, SHA1 and SHA256."));
-    else if (strcmp(copy->source.path, exchange->place.path) == 0 && algorithm == NULL && !copy->replaces_headers &&
-             !copy->replaces_tags && copy->source.is_directory == exchange->place.is_directory)
-        s3_fail(exchange, s3_error(S3_INVALID_REQUEST, "A copy onto itself must replace the metadata or the tags."));
+    else if (copy->version == 0 && changes_nothing(exchange, copy))
+        s3_fail(exchange, SAME_OBJECT);
     else
         begin(exchange);
 }

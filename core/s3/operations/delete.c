@@ -1,10 +1,11 @@
 /* DeleteObject and DeleteObjects. A key that does not exist counts as deleted. */
 #include "core/base/mem.h"
 #include "core/env/marks.h"
-#include "core/s3/operations/access.h"
+#include "core/s3/operations/lock_fields.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/server/body.h"
+#include "core/s3/operations/rights.h"
 
 #define KEYS_MAX 1000
 #define AT_A_TIME 32 /* they share the syncs of the journal */
@@ -13,8 +14,10 @@ struct entry {
     struct s3_call call;
     struct s3_exchange *exchange;
     char *key;
-    char *etag; /* the condition; NULL: none */
-    bool names_version;
+    char *etag;       /* the condition; NULL: none */
+    uint64_t version; /* that the request names; 0: none */
+    uint64_t deleted; /* the version that was deleted, or the new marker */
+    bool is_absent;   /* no object can have this key */
     uint32_t tries;
     enum s3_code code;
     char *message; /* NULL: that of the code */
@@ -89,19 +92,32 @@ static struct s3_error send(struct entry *entry, bool looks, uint64_t if_version
     struct s3_place place;
     struct s3_error error = s3_place_of(s3_root(exchange), exchange->head.bucket, s3_key_trim(entry->key), &place);
 
+    const bool is_impossible = error.code == S3_INVALID_ARGUMENT;
+
+    if (is_impossible)
+        error = s3_place_of(s3_root(exchange), exchange->head.bucket, "", &place);
     if (error.code == S3_OK)
         error = s3_check_policy(exchange, S3_MAY_DELETE, exchange->head.bucket, s3_key_trim(entry->key));
     if (error.code != S3_OK)
         return error;
-    if (!s3_account_may(exchange->account, 'w', place.path))
+    if (!s3_account_may(exchange->account, 'w', place.path) ||
+        (dfs_object_has_id(entry->version) && !s3_is_owner(exchange)))
         return s3_error(S3_ACCESS_DENIED, NULL);
-    const struct dfs_m_look look = s3_look_request(place.path, place.is_directory);
+    entry->is_absent = is_impossible;
+    if (is_impossible)
+        return S3_FINE;
+    struct dfs_m_look look = s3_look_request(place.path, place.is_directory);
     const struct dfs_m_unlink unlink = {.path = look.path,
                                         .kind = look.kind,
                                         .if_version = if_version,
                                         .is_object = 1,
-                                        .bucket_bytes = (uint16_t)place.bucket_bytes};
+                                        .bucket_bytes = (uint16_t)place.bucket_bytes,
+                                        .knows_versions = entry->version == 0 || s3_is_owner(exchange),
+                                        .object_version = entry->version,
+                                        .bypasses = s3_bypasses_governance(exchange),
+                                        .now_s = exchange->s3->clock.wall / DFS_SECONDS};
 
+    look.object_version = entry->version;
     if (looks)
         s3_call_start(client, &entry->call, DFS_CLIENT_LOOK, &look, on_looked);
     else
@@ -137,6 +153,8 @@ static void on_unlinked(struct s3_call *call, const struct dfs_client_result *re
     struct entry *entry = dfs_container_of(call, struct entry, call);
 
     ((struct deletion *)entry->exchange->work)->has_deleted |= result->status == DFS_OK;
+    if (result->status == DFS_OK)
+        entry->deleted = ((const struct dfs_m_made *)result->message)->object_version;
     if (result->status == DFS_PRECONDITION_FAILED)
         DFS_MARK(&entry->exchange->s3->env, S3_DELETION_OVERTAKEN);
     if (result->status == DFS_OK || s3_is_absent(result->status))
@@ -159,7 +177,7 @@ static void proceed(struct s3_exchange *exchange)
         entry->exchange = exchange;
         if (entry->code == S3_OK)
             set_error(entry, send(entry, entry->etag != NULL, 0));
-        deletion->ended += entry->code != S3_OK;
+        deletion->ended += entry->code != S3_OK || entry->is_absent;
     }
     if (deletion->ended < deletion->count)
         return;
@@ -204,9 +222,12 @@ static void respond_one(struct s3_exchange *exchange)
     const struct deletion *deletion = (const struct deletion *)exchange->work;
     const struct entry *entry = deletion->entries;
 
-    if (!s3_failed(exchange, s3_error(entry->code, entry->message)) &&
-        !s3_failed(exchange, check_force(exchange, deletion->has_deleted)))
-        s3_respond(exchange, 204);
+    if (s3_failed(exchange, s3_error(entry->code, entry->message)) ||
+        s3_failed(exchange, check_force(exchange, deletion->has_deleted)))
+        return;
+    s3_add_version_fields(exchange, "x-amz-version-id",
+                          entry->deleted != 0 || !dfs_object_has_id(entry->version) ? entry->deleted : entry->version);
+    s3_respond(exchange, 204);
 }
 
 void s3_delete_object(struct s3_exchange *exchange)
@@ -219,6 +240,7 @@ void s3_delete_object(struct s3_exchange *exchange)
     }
     if (s3_failed(exchange, check_force(exchange, !exchange->place.is_directory)))
         return;
+    deletion->parsed.version = exchange->version;
     replace_text(&deletion->parsed.key, exchange->head.key);
     replace_text(&deletion->parsed.etag, s3_conditions_of(&exchange->head).match);
     add_parsed(deletion);
@@ -231,14 +253,19 @@ static void respond_all(struct s3_exchange *exchange)
 {
     const struct deletion *deletion = (const struct deletion *)exchange->work;
     struct s3_text *xml = s3_begin_xml(exchange, "DeleteResult");
+    char id[DFS_OBJECT_ID_BYTES];
 
     for (const struct entry *entry = deletion->entries; entry < deletion->entries + deletion->count; entry++) {
         if (entry->code == S3_OK && deletion->is_quiet)
             continue;
         s3_text_add(xml, entry->code == S3_OK ? "<Deleted>" : "<Error>");
         s3_text_element(xml, "Key", entry->key);
-        if (entry->names_version)
-            s3_text_element(xml, "VersionId", "null");
+        if (entry->version != 0)
+            s3_text_element(xml, "VersionId", dfs_object_id_print(entry->version, id));
+        if ((entry->deleted & DFS_OBJECT_MARKER) != 0) {
+            s3_text_element(xml, "DeleteMarker", "true");
+            s3_text_element(xml, "DeleteMarkerVersionId", dfs_object_id_print(entry->deleted, id));
+        }
         if (entry->code != S3_OK) {
             s3_text_element(xml, "Code", s3_code_name(entry->code));
             s3_text_element(xml, "Message", s3_error_message(s3_error(entry->code, entry->message)));
@@ -261,10 +288,12 @@ static struct s3_error visit(void *ctx, const char *path, const char *text)
         replace_text(&entry->key, text);
     } else if (strcmp(path, "Object/ETag") == 0) {
         replace_text(&entry->etag, text);
-    } else if (strcmp(path, "Object/VersionId") == 0 && (text[0] == '\0' || strcmp(text, "null") == 0)) {
-        entry->names_version = text[0] != '\0';
+    } else if (strcmp(path, "Object/VersionId") == 0) {
+        entry->version = dfs_object_id_parse(dfs_text_of(text));
+        if (entry->version == 0 && text[0] != '\0')
+            set_error(entry, s3_error(S3_NO_VERSION, "The version ID is invalid."));
     } else if (s3_starts_with(path, "Object/")) {
-        set_error(entry, s3_error(S3_NOT_IMPLEMENTED, "Versions, and conditions other than ETag, are not supported."));
+        set_error(entry, s3_error(S3_NOT_IMPLEMENTED, "Conditions other than ETag are not supported."));
     } else if (strcmp(path, "Object") != 0 || entry->key == NULL || entry->key[0] == '\0') {
         return s3_error(S3_MALFORMED_XML, NULL);
     } else if (deletion->count == KEYS_MAX) {

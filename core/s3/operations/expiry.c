@@ -3,8 +3,11 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/env/marks.h"
+#include "core/env/trace.h"
 #include "core/s3/operations/janitor.h"
 #include "core/wire/value.h"
+
+#include <stdio.h>
 
 #define PAGE_ENTRIES 1000
 #define AT_A_TIME 32
@@ -36,6 +39,11 @@ struct s3_expiry {
     dfs_wall_ns now;
     struct removal removals[AT_A_TIME];
     uint32_t running;
+    uint64_t removed; /* objects, versions and markers */
+
+    /* Of the key's versions that precede page->objects[next]. */
+    dfs_wall_ns successor_at;
+    uint64_t newer;
 };
 
 static void stop(struct s3_expiry *expiry)
@@ -100,7 +108,7 @@ static void on_page(struct s3_call *call, const struct dfs_client_result *result
     proceed(expiry);
 }
 
-static void list(struct s3_expiry *expiry, const char *after)
+static void list(struct s3_expiry *expiry, const char *after, uint64_t after_version)
 {
     s3_call_start(client_of(expiry), &expiry->call, DFS_CLIENT_LIST_OBJECTS,
                   &(struct dfs_m_list_objects){.prefix = dfs_text_of(expiry->prefix),
@@ -108,7 +116,9 @@ static void list(struct s3_expiry *expiry, const char *after)
                                                .recursive = 1,
                                                .limit = PAGE_ENTRIES,
                                                .names = &(struct dfs_w_note){property_name(expiry)},
-                                               .names_count = 1},
+                                               .names_count = 1,
+                                               .wants_versions = 1,
+                                               .after_version = after_version},
                   on_page);
 }
 
@@ -129,23 +139,50 @@ static void list_next_prefix(struct s3_expiry *expiry, const char *prefix)
         end(expiry, NULL);
         return;
     }
-    list(expiry, "");
+    list(expiry, "", 0);
 }
 
 /* Removing --------------------------------------------------------------------------------------------------------- */
 
+/* The code of the entry that is next; 0: its bucket has no versioning. */
+static uint64_t next_version(const struct s3_expiry *expiry)
+{
+    return expiry->next < expiry->page->versions_count ? expiry->page->versions[expiry->next].value : 0;
+}
+
+static enum s3_candidate_kind next_kind(const struct s3_expiry *expiry)
+{
+    const uint64_t version = next_version(expiry);
+
+    if (version == 0)
+        return expiry->is_at_uploads ? S3_UPLOAD : S3_CURRENT_VERSION;
+    if ((version & DFS_OBJECT_LATEST) == 0)
+        return S3_OLD_VERSION;
+    return (version & DFS_OBJECT_MARKER) != 0 ? S3_LONE_MARKER : S3_CURRENT_VERSION;
+}
+
+static void advance(struct s3_expiry *expiry)
+{
+    const bool is_old = next_kind(expiry) == S3_OLD_VERSION;
+
+    expiry->newer = is_old ? expiry->newer + ((next_version(expiry) & DFS_OBJECT_MARKER) == 0) : 0;
+    expiry->successor_at = expiry->page->objects[expiry->next++].item.changed_ns;
+}
+
 static bool is_due(const struct s3_expiry *expiry, const struct dfs_w_object *object)
 {
     const struct dfs_w_item *item = &object->item;
+    const enum s3_candidate_kind kind = next_kind(expiry);
     const bool is_upload = expiry->is_at_uploads;
-    const struct s3_candidate candidate = {.key =
-                                               is_upload ? property_value(object).at : item->name.at + expiry->key_at,
-                                           .tags = is_upload ? "" : property_value(object).at,
-                                           .size_bytes = item->size_bytes,
-                                           .arrived_at = item->changed_ns,
-                                           .is_upload = is_upload};
+    const struct s3_candidate candidate = {
+        .key = is_upload ? property_value(object).at : item->name.at + expiry->key_at,
+        .tags = is_upload ? "" : property_value(object).at,
+        .size_bytes = item->size_bytes,
+        .arrived_at = kind == S3_OLD_VERSION ? expiry->successor_at : item->changed_ns,
+        .kind = kind,
+        .newer = expiry->newer};
 
-    return item->kind == DFS_KIND_FILE &&
+    return item->kind == DFS_KIND_FILE && (kind != S3_LONE_MARKER || (next_version(expiry) & DFS_OBJECT_OLDEST) != 0) &&
            (!is_upload || s3_upload_file_bucket(item->name.at) == expiry->rules->inode) &&
            s3_lifecycle_is_due(&expiry->rules->lifecycle, &candidate, expiry->now, expiry->s3->config.limits.day_ns);
 }
@@ -154,15 +191,18 @@ static void on_removed(struct s3_call *call, const struct dfs_client_result *res
 {
     struct s3_expiry *expiry = dfs_container_of(call, struct removal, call)->expiry;
     const enum dfs_status status = result->status;
+    const bool is_locked = status == DFS_READ_ONLY; /* a later sweep finds the version again */
 
     expiry->running--;
     s3_key_note_status(expiry->author.user.key, expiry->author.account, status);
-    if (status == DFS_OK && expiry->is_at_uploads)
+    if (status == DFS_OK && expiry->is_at_uploads) {
         s3_janitor_start(expiry->s3->janitor);
-    else if (status == DFS_OK)
+    } else if (status == DFS_OK) {
         expiry->s3->counters.expired++;
-    else if (status != DFS_PRECONDITION_FAILED && !s3_is_absent(status))
+        expiry->removed++;
+    } else if (status != DFS_PRECONDITION_FAILED && !is_locked && !s3_is_absent(status)) {
         expiry->failure = dfs_status_words(status);
+    }
     if (status == DFS_PRECONDITION_FAILED)
         DFS_MARK(&expiry->s3->env, EXPIRY_OBJECT_CHANGED);
     if (dfs_client_is_outage(status))
@@ -174,6 +214,7 @@ static void on_removed(struct s3_call *call, const struct dfs_client_result *res
 static void start_removal(struct s3_expiry *expiry, const struct dfs_w_object *object)
 {
     struct dfs_w_property property = {property_name(expiry), property_value(object)};
+    const bool names_version = next_kind(expiry) == S3_OLD_VERSION || next_kind(expiry) == S3_LONE_MARKER;
     struct removal *removal = expiry->removals;
 
     while (removal->call.id != 0)
@@ -189,6 +230,10 @@ static void start_removal(struct s3_expiry *expiry, const struct dfs_w_object *o
                                          .if_property_count = 1,
                                          .is_object = 1,
                                          .discards = expiry->is_at_uploads,
+                                         .knows_versions = 1,
+                                         .object_version = names_version ? next_version(expiry) : 0,
+                                         .now_s = expiry->now / DFS_SECONDS,
+                                         .is_expiry = 1,
                                          .bucket_bytes = expiry->is_at_uploads ? 0 : (uint16_t)(expiry->key_at - 1)},
                   on_removed);
 }
@@ -213,7 +258,7 @@ static void proceed(struct s3_expiry *expiry)
     const struct dfs_m_objects_page *page = expiry->page;
     struct dfs_s3 *s3 = expiry->s3;
 
-    for (; expiry->next < page->objects_count; expiry->next++) {
+    for (; expiry->next < page->objects_count; advance(expiry)) {
         if (expiry->running == AT_A_TIME || expiry->reader.cached != NULL)
             return;
         if (!is_due(expiry, &page->objects[expiry->next]))
@@ -228,7 +273,7 @@ static void proceed(struct s3_expiry *expiry)
     if (expiry->running > 0)
         return;
     if (page->more != 0)
-        list(expiry, page->next.at);
+        list(expiry, page->next.at, page->next_version);
     else if (!expiry->is_at_uploads)
         list_next_prefix(expiry, expiry->prefix + expiry->key_at);
     else
@@ -256,7 +301,12 @@ static void on_author(struct s3_author *author, struct s3_error error)
 static void on_ended(struct client_timer *timer)
 {
     const struct s3_expiry *expiry = dfs_container_of(timer, struct s3_expiry, timer);
+    char note[S3_PATH_BYTES];
 
+    (void)snprintf(note, sizeof note, "the lifecycle rules of bucket %.255s have expired %llu objects or versions",
+                   expiry->rules->name.bucket, (unsigned long long)expiry->removed);
+    if (expiry->removed > 0)
+        dfs_trace_note(&expiry->s3->env, DFS_OK, note);
     expiry->done(expiry->ctx, expiry->failure);
 }
 

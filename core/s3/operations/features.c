@@ -6,19 +6,22 @@
 
 #define AMZ "x-amz-"
 
-/* Without their prefix. */
-static const char known[] =
-    "date content-sha256 decoded-content-length trailer sdk-checksum-algorithm checksum-algorithm checksum-mode "
-    "checksum-type tagging tagging-directive metadata-directive mp-object-size copy-source copy-source-range "
-    "copy-source-if-match copy-source-if-none-match copy-source-if-modified-since copy-source-if-unmodified-since "
-    "security-token user-agent api-version te request-payer bypass-governance-retention optional-object-attributes "
-    "acl object-attributes max-parts part-number-marker expected-bucket-owner source-expected-bucket-owner "
-    "confirm-remove-self-bucket-access transition-default-minimum-object-size";
+/* The beginnings of the headers that ask for something missing, without their prefix. Others are ignored: proxies add
+ * their own, and some clients repeat those of a response. */
+static const char *const missing[] = {"checksum-",
+                                      "copy-source-server-side-encryption",
+                                      "grant-",
+                                      "if-match-",
+                                      "mfa",
+                                      "object-lock-event-",
+                                      "rename-",
+                                      "server-side-encryption",
+                                      "website-redirect-location",
+                                      "write-offset-bytes"};
 
 /* Clients send these values by default, and ignoring them loses nothing. */
 static const struct dfs_s3_field defaults[] = {
     {"storage-class", "STANDARD REDUCED_REDUNDANCY"},
-    {"bucket-object-lock-enabled", "false False"},
     {"object-ownership", "BucketOwnerEnforced BucketOwnerPreferred ObjectWriter"},
     {"server-side-encryption-bucket-key-enabled", "false False"},
 };
@@ -31,14 +34,18 @@ bool s3_field_is_supported(const struct dfs_s3_field *field, bool seals)
 
     if (strcmp(name, "meta-snowball-auto-extract") == 0) /* MinIO's clients expect the archive to be unpacked */
         return strcmp(field->value, "true") != 0;
-    if (s3_starts_with(name, "meta-") || s3_list_has(known, ' ', name) ||
+    if (s3_list_has("checksum-algorithm checksum-mode checksum-type", ' ', name) ||
         s3_algorithm_find(field->name) != S3_NO_ALGORITHM)
         return true;
     for (size_t i = 0; i < sizeof defaults / sizeof defaults[0]; i++) {
         if (strcmp(name, defaults[i].name) == 0)
             return field->value[0] == '\0' || s3_list_has(defaults[i].value, ' ', field->value);
     }
-    return seals && strcmp(name, "server-side-encryption") == 0 && strcmp(field->value, "AES256") == 0;
+    for (size_t i = 0; i < sizeof missing / sizeof missing[0]; i++) {
+        if (s3_starts_with(name, missing[i]))
+            return seals && strcmp(name, "server-side-encryption") == 0 && strcmp(field->value, "AES256") == 0;
+    }
+    return true;
 }
 
 struct s3_error s3_check_access_fields(const struct s3_head *head, const char *account)

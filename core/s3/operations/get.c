@@ -4,6 +4,7 @@
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/format/types.h"
+#include "core/s3/operations/lock_fields.h"
 
 #include <stdio.h>
 
@@ -52,8 +53,7 @@ static bool is_for_caches(const char *name)
 /* A guessed type must not let a file from a mount run scripts with the gateway's origin. */
 static void add_default_type(struct s3_exchange *exchange)
 {
-    const bool is_from_s3 = s3_object_get(&exchange->found.object, S3_ETAG)[0] != '\0';
-    const char *type = s3_type_of_name(is_from_s3 ? "" : exchange->head.key);
+    const char *type = s3_object_guess_type(&exchange->found.object, exchange->head.key);
 
     s3_add_field(exchange, "Content-Type", exchange->place.is_directory ? "application/x-directory" : type);
     if (s3_type_is_active(type) && !exchange->s3->config.runs_guessed_types)
@@ -92,6 +92,22 @@ static void add_validators(struct s3_exchange *exchange)
     s3_date_print_http(exchange->found.item.changed_ns / DFS_SECONDS, date);
     s3_add_field(exchange, "ETag", exchange->found.etag);
     s3_add_field(exchange, "Last-Modified", date);
+    s3_add_version_fields(exchange, "x-amz-version-id", exchange->found.version);
+}
+
+/* rclone compares this with the time of its own file. Whoever stores an object through S3 can send it. */
+static void add_file_time(struct s3_exchange *exchange)
+{
+    const struct s3_found *found = &exchange->found;
+    const uint64_t time_ns = found->item.attributes.modified_ns;
+    char text[32];
+
+    if (exchange->place.is_directory ||
+        found->object.values[S3_ETAG].count + found->object.values[S3_HEADERS].count > 0)
+        return;
+    (void)snprintf(text, sizeof text, "%llu.%09llu", (unsigned long long)(time_ns / DFS_SECONDS),
+                   (unsigned long long)(time_ns % DFS_SECONDS));
+    s3_add_field(exchange, "x-amz-meta-mtime", text);
 }
 
 static uint32_t count_tags(const struct s3_object *object)
@@ -116,6 +132,8 @@ static void respond(struct s3_exchange *exchange)
 
     add_validators(exchange);
     add_stored_headers(exchange, false);
+    add_file_time(exchange);
+    s3_add_lock_fields(exchange);
     s3_add_field(exchange, "Accept-Ranges", "bytes");
     s3_add_field(exchange, "X-Content-Type-Options", "nosniff");
     if (tags > 0)
@@ -189,7 +207,7 @@ static void on_read_failed(struct s3_exchange *exchange, const struct dfs_client
     } else { /* it was replaced or moved since the lookup */
         DFS_MARK(&exchange->s3->env, S3_READ_OVERTAKEN);
         stop(exchange);
-        s3_look(exchange, exchange->place.path, false, on_found);
+        s3_look_object(exchange, on_found);
     }
 }
 
@@ -310,5 +328,5 @@ void s3_get_object(struct s3_exchange *exchange)
 {
     (void)s3_work_new(exchange, sizeof(struct download), (struct s3_work){.stop = stop, .sent = read_ahead});
     if (!s3_failed(exchange, check_overrides(exchange)))
-        s3_look(exchange, exchange->place.path, exchange->place.is_directory, on_found);
+        s3_look_object(exchange, on_found);
 }

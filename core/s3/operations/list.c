@@ -13,8 +13,9 @@ enum dialect { LIST_V1, LIST_V2, LIST_VERSIONS };
 /* A key or a common prefix. */
 struct entry {
     bool is_prefix;
-    const char *xml; /* follows the name */
-    size_t bytes;    /* of the XML */
+    uint64_t version; /* its code */
+    const char *xml;  /* follows the name */
+    size_t bytes;     /* of the XML */
     char name[];
 };
 
@@ -24,7 +25,9 @@ struct listing {
     struct s3_selection selection;
     enum dialect dialect;
     bool shows_owner;
-    const char *marker; /* only what comes after it is listed */
+    const char *marker;      /* only what comes after it is listed */
+    uint64_t marker_version; /* and the versions of that key that are older than this; 0: none */
+    bool is_at_marker;       /* the metadata server was asked for those */
     uint32_t max_keys;
     size_t room;
     size_t bytes;
@@ -53,20 +56,28 @@ static const char *last_name(const struct listing *listing)
 static void add_object(const struct s3_exchange *exchange, struct s3_text *xml, const char *key)
 {
     const struct listing *listing = (const struct listing *)exchange->work;
-    const bool is_version = listing->dialect == LIST_VERSIONS;
+    const uint64_t version = exchange->found.version;
+    const bool is_marker = (version & DFS_OBJECT_MARKER) != 0;
+    const char *element = listing->dialect != LIST_VERSIONS ? "Contents" : is_marker ? "DeleteMarker" : "Version";
+    char id[DFS_OBJECT_ID_BYTES];
 
-    s3_text_add(xml, is_version ? "<Version>" : "<Contents>");
+    s3_text_format(xml, "<%s>", element);
     s3_key_element(exchange, xml, "Key", key);
-    s3_text_add(xml, is_version ? "<VersionId>null</VersionId><IsLatest>true</IsLatest>" : "");
+    if (listing->dialect == LIST_VERSIONS) {
+        s3_text_element(xml, "VersionId", dfs_object_id_print(version, id));
+        s3_text_element(xml, "IsLatest", version == 0 || (version & DFS_OBJECT_LATEST) != 0 ? "true" : "false");
+    }
     s3_time_element(xml, "LastModified", exchange->found.item.changed_ns);
-    s3_text_element(xml, "ETag", exchange->found.etag);
-    s3_text_number_element(xml, "Size", exchange->found.item.size_bytes);
-    s3_text_add(xml, "<StorageClass>STANDARD</StorageClass>");
+    if (!is_marker) {
+        s3_text_element(xml, "ETag", exchange->found.etag);
+        s3_text_number_element(xml, "Size", exchange->found.item.size_bytes);
+        s3_text_add(xml, "<StorageClass>STANDARD</StorageClass>");
+    }
     if (listing->shows_owner)
         s3_owner_element(exchange, xml, "Owner");
     if (exchange->found.object.values[S3_TAGS].count > 0)
         s3_text_element(xml, "UserTags", s3_object_get(&exchange->found.object, S3_TAGS));
-    s3_text_add(xml, is_version ? "</Version>" : "</Contents>");
+    s3_text_format(xml, "</%s>", element);
 }
 
 static struct entry *entry_new(const struct s3_exchange *exchange, const char *name, bool is_prefix)
@@ -83,7 +94,8 @@ static struct entry *entry_new(const struct s3_exchange *exchange, const char *n
     }
     struct entry *entry = dfs_alloc(sizeof *entry + text.count + 1);
 
-    *entry = (struct entry){is_prefix, entry->name + strlen(name) + 1, text.count - strlen(name) - 1};
+    *entry = (struct entry){is_prefix, is_prefix ? 0 : exchange->found.version, entry->name + strlen(name) + 1,
+                            text.count - strlen(name) - 1};
     memcpy(entry->name, text.at, text.count + 1);
     s3_text_close(&text);
     return entry;
@@ -97,7 +109,11 @@ static void insert(const struct s3_exchange *exchange, const char *name, bool is
 
     while (index > 0 && strcmp(entries[index - 1]->name, name) > 0)
         index--;
-    if ((index > 0 && strcmp(entries[index - 1]->name, name) == 0) ||
+    /* The versions of a key arrive newest first. */
+    const bool is_older = !is_prefix && index > 0 && exchange->found.version != 0 &&
+                          dfs_object_order(exchange->found.version) < dfs_object_order(entries[index - 1]->version);
+
+    if ((index > 0 && strcmp(entries[index - 1]->name, name) == 0 && !is_older) ||
         (index == listing->count && listing->is_truncated))
         return;
     for (uint32_t i = listing->count++; i > index; i--)
@@ -109,6 +125,12 @@ static void insert(const struct s3_exchange *exchange, const char *name, bool is
         dfs_free(entries[listing->count]);
         listing->is_truncated = true;
     }
+}
+
+static bool follows_marker(const struct listing *listing, uint64_t version)
+{
+    return version != 0 && listing->marker_version != 0 &&
+           (listing->is_at_marker || dfs_object_order(version) < dfs_object_order(listing->marker_version));
 }
 
 static bool visit(struct s3_exchange *exchange, const char *path)
@@ -127,7 +149,9 @@ static bool visit(struct s3_exchange *exchange, const char *path)
         name[common_bytes] = '\0';
         listing->walk.skipped_bytes = bucket_bytes + common_bytes;
     }
-    if (strcmp(s3_key_unescape(name, listing->selection.controls), listing->selection.marker.at) > 0)
+    const int place = strcmp(s3_key_unescape(name, listing->selection.controls), listing->selection.marker.at);
+
+    if (place > 0 || (place == 0 && common_bytes == 0 && follows_marker(listing, exchange->found.version)))
         insert(exchange, name, common_bytes > 0);
     return true;
 }
@@ -139,8 +163,19 @@ static bool seek(struct s3_exchange *exchange, bool *skips_below)
     const struct s3_key_range range = {listing->selection.controls, listing->selection.marker.at,
                                        listing->is_truncated ? last_name(listing) : NULL};
     struct s3_key_cursor cursor = {listing->walk.after + bucket_bytes, S3_PATH_BYTES - 1 - bucket_bytes, *skips_below};
+    char before[S3_PATH_BYTES];
+
+    strcpy(before, cursor.after);
     const enum s3_key_outlook outlook = s3_key_seek(&range, &cursor);
 
+    if (strcmp(before, cursor.after) != 0) {
+        const bool is_marker = strcmp(s3_key_unescape(strcpy(before, cursor.after), range.controls), range.after) == 0;
+
+        listing->walk.after_version = is_marker ? listing->marker_version : 0;
+        listing->is_at_marker |= is_marker;
+    } else if (outlook != S3_KEYS_LIKELY) { /* the rest of this key's versions cannot be on the page */
+        listing->walk.after_version = 0;
+    }
     *skips_below = cursor.skips_below;
     /* One more shows whether the listing is truncated, and another may be the marker's common prefix. */
     listing->walk.limit = outlook == S3_KEYS_LIKELY ? listing->max_keys + 2 : PROBE_ENTRIES;
@@ -159,6 +194,7 @@ static void add_position(const struct s3_exchange *exchange, const struct listin
 {
     const char *token = s3_parameter(exchange, "continuation-token");
     const char *start = s3_parameter(exchange, "start-after");
+    char id[DFS_OBJECT_ID_BYTES];
 
     switch (listing->dialect) {
     case LIST_V1:
@@ -180,7 +216,9 @@ static void add_position(const struct s3_exchange *exchange, const struct listin
         s3_text_element(xml, "VersionIdMarker", s3_parameter_or_empty(exchange, "version-id-marker"));
         if (listing->is_truncated) {
             s3_key_element(exchange, xml, "NextKeyMarker", last_name(listing));
-            s3_text_element(xml, "NextVersionIdMarker", "null");
+            /* The place of a null version stays valid if that version is deleted. */
+            s3_text_element(xml, "NextVersionIdMarker",
+                            dfs_object_id_print(listing->entries[listing->count - 1]->version & ~DFS_OBJECT_NULL, id));
         }
         return;
     }
@@ -220,6 +258,20 @@ static void on_end(struct s3_exchange *exchange)
         s3_look_bucket(exchange, &exchange->place, respond);
 }
 
+/* false: the exchange has failed. */
+static bool read_version_marker(struct s3_exchange *exchange, struct listing *listing)
+{
+    const char *id = s3_parameter_or_empty(exchange, "version-id-marker");
+    const bool is_misplaced = s3_parameter_or_empty(exchange, "key-marker")[0] == '\0' && strcmp(id, "null") != 0;
+
+    listing->marker_version = dfs_object_id_parse(dfs_text_of(id));
+    /* The setting `public` must not show what was deleted. */
+    listing->walk.wants_versions = exchange->signature.kind != S3_UNSIGNED || exchange->policy != NULL;
+    return id[0] == '\0' || (listing->marker_version != 0 && !is_misplaced) ||
+           !s3_failed(exchange,
+                      s3_error(S3_INVALID_ARGUMENT, "version-id-marker must be a version ID, and needs a key-marker."));
+}
+
 static void start(struct s3_exchange *exchange, enum dialect dialect, const char *marker)
 {
     struct listing *listing = s3_work_new(exchange, sizeof *listing, (struct s3_work){.release = release});
@@ -229,6 +281,8 @@ static void start(struct s3_exchange *exchange, enum dialect dialect, const char
 
     if (!s3_check_listing(exchange) || !s3_read_limit(exchange, "max-keys", S3_PAGE_MAX, &listing->max_keys) ||
         !s3_read_token(exchange, token, listing->token_key))
+        return;
+    if (dialect == LIST_VERSIONS && !read_version_marker(exchange, listing))
         return;
     listing->dialect = dialect;
     listing->shows_owner =

@@ -13,10 +13,17 @@ bool s3_found_read(struct s3_found *found, const struct dfs_client_result *resul
 
 /* Sets exchange->found. The caller keeps `path`. */
 void s3_look(struct s3_exchange *exchange, const char *path, bool is_directory, s3_then then);
-/* Sets exchange->bucket_entry, or fails with NoSuchBucket. */
+/* The same for the version with this code; 0: the latest. */
+void s3_look_version(struct s3_exchange *exchange, const struct s3_place *place, uint64_t code, s3_then then);
+/* The same for what the request names. */
+void s3_look_object(struct s3_exchange *exchange, s3_then then);
+/* Sets exchange->bucket_entry and exchange->versioning, or fails with NoSuchBucket. */
 void s3_look_bucket(struct s3_exchange *exchange, const struct s3_place *place, s3_then then);
-/* Fails with NoSuchBucket or NoSuchKey. */
+/* Fails with NoSuchBucket, or as the last lookup requires: NoSuchKey, NoSuchVersion, or 405 for a delete marker. */
 void s3_fail_absent(struct s3_exchange *exchange, const struct s3_place *place);
+
+/* Gives the version that the request names this property of the target, and responds. */
+void s3_set_property(struct s3_exchange *exchange, enum s3_property property);
 
 /* Sets the target's precondition, so that the commit succeeds only while the request's conditions hold. */
 void s3_check_conditions(struct s3_exchange *exchange, s3_then then);
@@ -25,7 +32,9 @@ struct dfs_client_put s3_target_put(const struct s3_exchange *exchange, char buc
                                     struct dfs_w_property properties[S3_PROPERTY_COUNT]);
 /* That commit has failed. */
 void s3_fail_commit(struct s3_exchange *exchange, const struct dfs_client_result *result);
-/* Takes the target's headers and tags from the request. false: the exchange has failed. */
+/* Adds the header with the ID of the version that was committed. */
+void s3_target_add_version(struct s3_exchange *exchange, const struct dfs_client_result *result);
+/* Takes the target's headers, tags and locks from the request. false: the exchange has failed. */
 bool s3_target_describe(struct s3_exchange *exchange) DFS_MUST_CHECK;
 /* The ETag of the target after its commit. */
 void s3_target_etag(const struct s3_exchange *exchange, const struct dfs_client_result *result,

@@ -1,5 +1,6 @@
 /* CreateMultipartUpload and AbortMultipartUpload. */
 #include "core/s3/operations/janitor.h"
+#include "core/s3/operations/lock_fields.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 
@@ -63,7 +64,7 @@ static void create(struct s3_exchange *exchange)
     s3->env.rng->random(s3->env.ctx, DFS_RNG_ID, bytes + TIME_BYTES, sizeof bytes - TIME_BYTES);
     s3_hex_print(bytes, sizeof bytes, id);
     s3_upload_init(upload, exchange, id);
-    if (s3_failed(exchange, read_checksum(exchange, upload)))
+    if (s3_failed(exchange, read_checksum(exchange, upload)) || !s3_bucket_accepts_locks(exchange))
         return;
     s3_upload_describe_checksum(upload, object);
     s3_object_set(object, S3_KEY, s3_place_key(&exchange->place));

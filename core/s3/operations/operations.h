@@ -20,9 +20,20 @@ void s3_delete_bucket_setting(struct s3_exchange *exchange);
 
 /* absent.c, with the parameters that select a setting */
 #define S3_DELETABLE_SETTINGS "encryption ownershipControls publicAccessBlock replication website"
-#define S3_ABSENT_SETTINGS S3_DELETABLE_SETTINGS " accelerate logging notification object-lock requestPayment"
+#define S3_ABSENT_SETTINGS S3_DELETABLE_SETTINGS " accelerate logging notification requestPayment"
 void s3_get_absent_setting(struct s3_exchange *exchange);
 void s3_delete_absent_setting(struct s3_exchange *exchange);
+
+/* versioning.c. The last is the error for a VERSIONING that has failed. */
+void s3_get_bucket_versioning(struct s3_exchange *exchange);
+void s3_put_bucket_versioning(struct s3_exchange *exchange);
+void s3_get_lock_configuration(struct s3_exchange *exchange);
+void s3_put_lock_configuration(struct s3_exchange *exchange);
+struct s3_error s3_versioning_error(struct s3_exchange *exchange, const struct dfs_client_result *result);
+
+/* locks.c, for the retention and the legal hold */
+void s3_get_object_lock(struct s3_exchange *exchange);
+void s3_put_object_lock(struct s3_exchange *exchange);
 
 /* acls.c, for buckets and objects */
 void s3_get_acl(struct s3_exchange *exchange);

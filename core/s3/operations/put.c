@@ -8,6 +8,7 @@
 #include "core/s3/server/body.h"
 #include "core/base/minmax.h"
 #include "core/s3/operations/directory.h"
+#include "core/s3/operations/lock_fields.h"
 #include "core/s3/operations/put.h"
 
 #define FRUGAL_BLOCKS_PER_SMALL 8
@@ -42,6 +43,7 @@ static void on_committed(struct s3_exchange *exchange, const struct dfs_client_r
         s3_spool_close(&exchange->spool);
         s3_target_etag(exchange, result, etag);
         s3_add_field(exchange, "ETag", etag);
+        s3_target_add_version(exchange, result);
         s3_add_checksum_fields(exchange, &exchange->body.payload.checksum);
         if (write->rules.respond != NULL)
             write->rules.respond(exchange, etag);
@@ -194,12 +196,21 @@ static bool on_directory_progress(struct s3_exchange *exchange)
     return false;
 }
 
+static void on_bucket(struct s3_exchange *exchange)
+{
+    if (s3_bucket_accepts_locks(exchange))
+        receive(exchange);
+}
+
 static void on_conditions_hold(struct s3_exchange *exchange)
 {
+    const bool is_large = exchange->body.payload.length > exchange->s3->config.limits.piece_bytes;
+    const bool is_worth_a_lookup = is_large || s3_has_locks(&exchange->target.object);
+
     if (exchange->place.is_directory)
         s3_body_receive(exchange, make_directory, on_directory_progress);
-    else if (exchange->body.payload.length > exchange->s3->config.limits.piece_bytes) /* spare the sender the upload */
-        s3_look_bucket(exchange, &exchange->place, receive);
+    else if (is_worth_a_lookup)
+        s3_look_bucket(exchange, &exchange->place, on_bucket);
     else
         receive(exchange);
 }

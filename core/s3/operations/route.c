@@ -48,7 +48,12 @@ static const struct route routes[] = {
     {"ListMultipartUploads", "GET", BUCKET, 0, "uploads", LISTING "max-uploads key-marker upload-id-marker",
      s3_list_multipart_uploads, S3_MAY_LIST_UPLOADS},
     {"GetBucketLocation", "GET", BUCKET, 0, "location", NULL, s3_get_absent_setting, S3_MAY_LOCATE},
-    {"GetBucketVersioning", "GET", BUCKET, 0, "versioning", NULL, s3_get_absent_setting, S3_NO_ACTION},
+    {"GetBucketVersioning", "GET", BUCKET, 0, "versioning", NULL, s3_get_bucket_versioning, S3_NO_ACTION},
+    {"PutBucketVersioning", "PUT", BUCKET, WRITES | XML_BODY, "versioning", NULL, s3_put_bucket_versioning,
+     S3_NO_ACTION},
+    {"GetObjectLockConfiguration", "GET", BUCKET, 0, "object-lock", NULL, s3_get_lock_configuration, S3_NO_ACTION},
+    {"PutObjectLockConfiguration", "PUT", BUCKET, WRITES | XML_BODY, "object-lock", NULL, s3_put_lock_configuration,
+     S3_NO_ACTION},
     {"GetBucketCors", "GET", BUCKET, 0, "cors", NULL, s3_get_bucket_setting, S3_NO_ACTION},
     {"PutBucketCors", "PUT", BUCKET, WRITES | XML_BODY, "cors", NULL, s3_put_bucket_setting, S3_NO_ACTION},
     {"DeleteBucketCors", "DELETE", BUCKET, WRITES, "cors", NULL, s3_delete_bucket_setting, S3_NO_ACTION},
@@ -77,6 +82,12 @@ static const struct route routes[] = {
     {"PostObject", "POST", BUCKET, WRITES | OWN_BODY | FORM, NULL, NULL, s3_post_object, S3_MAY_PUT},
     {"GetObjectAcl", "GET", OBJECT, 0, "acl", "versionId", s3_get_acl, S3_MAY_GET_ACL},
     {"PutObjectAcl", "PUT", OBJECT, WRITES | XML_BODY, "acl", "versionId", s3_put_acl, S3_MAY_PUT_ACL},
+    {"GetObjectRetention", "GET", OBJECT, 0, "retention", "versionId", s3_get_object_lock, S3_NO_ACTION},
+    {"PutObjectRetention", "PUT", OBJECT, WRITES | XML_BODY, "retention", "versionId", s3_put_object_lock,
+     S3_NO_ACTION},
+    {"GetObjectLegalHold", "GET", OBJECT, 0, "legal-hold", "versionId", s3_get_object_lock, S3_NO_ACTION},
+    {"PutObjectLegalHold", "PUT", OBJECT, WRITES | XML_BODY, "legal-hold", "versionId", s3_put_object_lock,
+     S3_NO_ACTION},
     {"GetObjectAttributes", "GET", OBJECT, 0, "attributes", "versionId", s3_get_object_attributes,
      S3_MAY_GET_ATTRIBUTES},
     {"ListParts", "GET", OBJECT, WRITES, "uploadId", "max-parts part-number-marker encoding-type", s3_list_parts,
@@ -137,8 +148,6 @@ static uint32_t find_route(const struct s3_head *head)
 
 static bool accepts_parameter(const struct route *route, const struct dfs_s3_field *parameter)
 {
-    if (strcmp(parameter->name, "versionId") == 0 && strcmp(parameter->value, "null") != 0)
-        return false;
     if (s3_list_has(route->selector, ' ', parameter->name) || s3_list_has(route->parameters, ' ', parameter->name) ||
         s3_parameter_is_general(parameter->name))
         return true;
@@ -191,8 +200,14 @@ static struct s3_error find_place(struct s3_exchange *exchange, const struct rou
                         NULL);
     if (route->level == SERVICE)
         return S3_FINE;
-    const struct s3_error error = s3_place_of(s3_root(exchange), head->bucket, head->key, &exchange->place);
+    const char *version = s3_parameter(exchange, "versionId");
+    struct s3_error error = s3_place_of(s3_root(exchange), head->bucket, head->key, &exchange->place);
 
+    if (error.code == S3_INVALID_ARGUMENT && route->start == s3_delete_object) /* such a key counts as deleted */
+        error = s3_place_of(s3_root(exchange), head->bucket, "", &exchange->place);
+    exchange->version = version != NULL ? dfs_object_id_parse(dfs_text_of(version)) : 0;
+    if (version != NULL && exchange->version == 0)
+        return s3_error(S3_INVALID_ARGUMENT, "The version ID is invalid.");
     if (error.code == S3_OK && (route->flags & WRITES) != 0 &&
         !s3_account_may(exchange->account, 'w', exchange->place.path))
         return s3_error(S3_ACCESS_DENIED, NULL);

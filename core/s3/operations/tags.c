@@ -1,4 +1,4 @@
-/* The tags of an object, which are a property of its current version. */
+/* The tags of an object, which are a property of its version. */
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/server/body.h"
@@ -37,6 +37,7 @@ static void respond_tags(struct s3_exchange *exchange)
         s3_fail_absent(exchange, &exchange->place);
         return;
     }
+    s3_add_version_fields(exchange, "x-amz-version-id", exchange->found.version);
     struct s3_text *xml = s3_begin_xml(exchange, "Tagging");
 
     s3_text_add(xml, "<TagSet>");
@@ -49,26 +50,11 @@ static void respond_tags(struct s3_exchange *exchange)
 
 void s3_get_object_tagging(struct s3_exchange *exchange)
 {
-    s3_look(exchange, exchange->place.path, exchange->place.is_directory, respond_tags);
-}
-
-static void on_set(struct s3_exchange *exchange, const struct dfs_client_result *result)
-{
-    if (result->status == DFS_OK)
-        s3_respond(exchange, strcmp(exchange->head.method, "DELETE") == 0 ? 204 : 200);
-    else if (s3_is_absent(result->status))
-        s3_fail_absent(exchange, &exchange->place);
-    else if (result->status == DFS_TOO_LARGE)
-        s3_fail_code(exchange, S3_METADATA_TOO_LARGE);
-    else
-        s3_fail(exchange, s3_error_of_change(exchange, result));
+    s3_look_object(exchange, respond_tags);
 }
 
 static void on_found(struct s3_exchange *exchange)
 {
-    struct dfs_w_property tags = {dfs_text_of(s3_property_name(S3_TAGS)),
-                                  dfs_text_of(s3_object_get(&exchange->target.object, S3_TAGS))};
-
     if (!exchange->found.exists)
         s3_fail_absent(exchange, &exchange->place);
     else if (exchange->place.is_directory)
@@ -77,10 +63,7 @@ static void on_found(struct s3_exchange *exchange)
     else if (!s3_object_fits(&exchange->target.object, 0))
         s3_fail_code(exchange, S3_METADATA_TOO_LARGE);
     else
-        s3_ask(exchange, DFS_CLIENT_SET_PROPERTIES,
-               &(struct dfs_m_set_properties){
-                   .path = dfs_text_of(exchange->place.path), .properties = &tags, .properties_count = 1},
-               on_set);
+        s3_set_property(exchange, S3_TAGS);
 }
 
 void s3_put_object_tagging(struct s3_exchange *exchange)
@@ -88,11 +71,11 @@ void s3_put_object_tagging(struct s3_exchange *exchange)
     struct s3_tagging tagging = {.tags = &exchange->target.object.values[S3_TAGS], .count_max = S3_TAGS_MAX};
 
     if (s3_body_parse(exchange, "Tagging", s3_tagging_visit, &tagging))
-        s3_look(exchange, exchange->place.path, exchange->place.is_directory, on_found);
+        s3_look_object(exchange, on_found);
     s3_tagging_close(&tagging);
 }
 
 void s3_delete_object_tagging(struct s3_exchange *exchange)
 {
-    s3_look(exchange, exchange->place.path, exchange->place.is_directory, on_found);
+    s3_look_object(exchange, on_found);
 }

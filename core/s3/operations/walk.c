@@ -22,6 +22,8 @@ static void ask(struct s3_exchange *exchange, bool skips_below)
                                       .skips_below = skips_below,
                                       .recursive = walk->is_recursive,
                                       .wants_created = walk->wants_created,
+                                      .wants_versions = walk->wants_versions,
+                                      .after_version = walk->after_version,
                                       .limit = (uint32_t)dfs_min(walk->limit, DFS_LIST_PAGE_MAX),
                                       .names = names};
 
@@ -48,12 +50,14 @@ static void on_page(struct s3_exchange *exchange, const struct dfs_client_result
         const struct dfs_w_object *object = &page->objects[i];
 
         found->item = object->item;
+        found->version = i < page->versions_count ? page->versions[i].value : 0;
         s3_object_read(&found->object, object->properties, object->properties_count);
         s3_object_etag(&found->object, &found->item, found->etag);
         walk->skipped_bytes = 0;
         wants_more = walk->visit(exchange, object->item.name.at);
     }
     found->item.name = found->item.target = dfs_text_of("");
+    found->version = 0;
     if (exchange->response.is_complete)
         return;
     if (!wants_more || page->more == 0) {
@@ -65,6 +69,7 @@ static void on_page(struct s3_exchange *exchange, const struct dfs_client_result
         strncmp(page->next.at, page->objects[page->objects_count - 1].item.name.at, walk->skipped_bytes) == 0;
 
     strcpy(walk->after, page->next.at);
+    walk->after_version = page->next_version;
     if (skips)
         walk->after[walk->skipped_bytes] = '\0';
     ask(exchange, skips);

@@ -12,10 +12,12 @@ struct s3_walk {
     char prefix[S3_PATH_BYTES];
     char after[S3_PATH_BYTES];
     bool is_recursive;
-    uint32_t limit;       /* of a page */
-    bool wants_created;   /* as in LIST_OBJECTS */
-    uint32_t properties;  /* bits of enum s3_property */
-    size_t skipped_bytes; /* `visit` may set it: no more paths that begin with so many bytes of this one are wanted */
+    uint32_t limit;     /* of a page */
+    bool wants_created; /* as in LIST_OBJECTS */
+    bool wants_versions;
+    uint64_t after_version; /* `seek` must reset it if it changes `after` */
+    uint32_t properties;    /* bits of enum s3_property */
+    size_t skipped_bytes;   /* `visit` may set it: no more paths that begin with so many bytes of this one are wanted */
     /* Gets each path, with the rest in exchange->found. false: the walk ends, or the exchange has failed. */
     bool (*visit)(struct s3_exchange *exchange, const char *path);
     /* May be NULL. Before each page, it may advance `after` and change `limit`. false: the walk ends. */

@@ -1,10 +1,12 @@
 /* A mistake must never widen a rule, so every element has to be known, and may appear only once. */
 #include "core/s3/rules/lifecycle.h"
 
+#include "core/base/assert.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/s3/format/controls.h"
 #include "core/s3/format/date.h"
+#include "core/s3/format/names.h"
 #include "core/s3/format/object.h"
 
 #include <string.h>
@@ -35,6 +37,7 @@ enum element {
     DAYS,
     DATE,
     MARKERS,
+    ALL_VERSIONS,
     UPLOAD_DAYS,
     OLD_DAYS,
     OLD_COUNT,
@@ -59,7 +62,8 @@ static const char *const paths[UNKNOWN] = {
     [SMALLER] = "Rule/Filter/ObjectSizeLessThan Rule/Filter/And/ObjectSizeLessThan",
     [DAYS] = "Rule/Expiration/Days",
     [DATE] = "Rule/Expiration/Date",
-    [MARKERS] = "Rule/Expiration/ExpiredObjectDeleteMarker Rule/Expiration/ExpiredObjectAllVersions",
+    [MARKERS] = "Rule/Expiration/ExpiredObjectDeleteMarker",
+    [ALL_VERSIONS] = "Rule/Expiration/ExpiredObjectAllVersions",
     [UPLOAD_DAYS] = "Rule/AbortIncompleteMultipartUpload/DaysAfterInitiation",
     [OLD_DAYS] = "Rule/NoncurrentVersionExpiration/NoncurrentDays",
     [OLD_COUNT] = "Rule/NoncurrentVersionExpiration/NewerNoncurrentVersions",
@@ -69,7 +73,7 @@ static const char *const paths[UNKNOWN] = {
 
 struct s3_lifecycle_rule {
     uint32_t elements;         /* that it has */
-    uint64_t numbers[UNKNOWN]; /* their values; DATE in seconds, and STATUS 1 if it is enabled */
+    uint64_t numbers[UNKNOWN]; /* their values; DATE in seconds, and 1 for Enabled or true */
     struct s3_text prefix;
     struct s3_text tags;
 };
@@ -191,7 +195,7 @@ static struct s3_error read_element(struct parser *parser, enum element element,
         *number = strcmp(text, "Enabled") == 0;
         return require(*number != 0 || strcmp(text, "Disabled") == 0, S3_MALFORMED_XML, "must be Enabled or Disabled");
     case PREFIX:
-        (void)s3_key_escape(&parser->rule.prefix, text);
+        (void)s3_key_escape(&parser->rule.prefix, s3_key_trim(text)); /* as in keys and listings */
         return require(strlen(text) <= DFS_PATH_BYTES_MAX, S3_INVALID_ARGUMENT, "is longer than any key");
     case TAG_KEY:
     case TAG_VALUE:
@@ -208,6 +212,8 @@ static struct s3_error read_element(struct parser *parser, enum element element,
     case DATE:
         return read_date(text, number);
     case MARKERS:
+    case ALL_VERSIONS:
+        *number = strcmp(text, "true") == 0;
         return require(s3_list_has("true false", ' ', text), S3_MALFORMED_XML, "must be true or false");
     default:
         return S3_FINE;
@@ -300,7 +306,8 @@ const char *s3_lifecycle_next_prefix(const struct s3_lifecycle *lifecycle, const
     for (size_t i = 0; i < lifecycle->count; i++) {
         const char *prefix = s3_text_string(&lifecycle->rules[i].prefix);
 
-        if (has(&lifecycle->rules[i], BIT(DAYS) | BIT(DATE)) &&
+        if ((has(&lifecycle->rules[i], BIT(DAYS) | BIT(DATE) | BIT(OLD_DAYS)) ||
+             lifecycle->rules[i].numbers[MARKERS] != 0) &&
             (previous == NULL || strncmp(prefix, previous, strlen(previous)) > 0) &&
             (next == NULL || strcmp(prefix, next) < 0))
             next = prefix;
@@ -334,17 +341,36 @@ static bool selects(const struct s3_lifecycle_rule *rule, const struct s3_candid
     return true;
 }
 
+static bool has_passed(const struct s3_lifecycle_rule *rule, enum element days, const struct s3_candidate *candidate,
+                       dfs_wall_ns now, dfs_duration_ns day_ns)
+{
+    return has(rule, BIT(days)) && now / day_ns > candidate->arrived_at / day_ns + rule->numbers[days];
+}
+
+static bool is_due(const struct s3_lifecycle_rule *rule, const struct s3_candidate *candidate, dfs_wall_ns now,
+                   dfs_duration_ns day_ns)
+{
+    const bool has_expired = has_passed(rule, DAYS, candidate, now, day_ns) ||
+                             (has(rule, BIT(DATE)) && now / DFS_SECONDS >= rule->numbers[DATE]);
+
+    switch (candidate->kind) {
+    case S3_CURRENT_VERSION:
+        return has_expired;
+    case S3_OLD_VERSION:
+        return has_passed(rule, OLD_DAYS, candidate, now, day_ns) && candidate->newer >= rule->numbers[OLD_COUNT];
+    case S3_LONE_MARKER:
+        return has_expired || rule->numbers[MARKERS] != 0;
+    case S3_UPLOAD:
+        return has_passed(rule, UPLOAD_DAYS, candidate, now, day_ns);
+    }
+    dfs_unreachable("unknown kind of candidate");
+}
+
 bool s3_lifecycle_is_due(const struct s3_lifecycle *lifecycle, const struct s3_candidate *candidate, dfs_wall_ns now,
                          dfs_duration_ns day_ns)
 {
-    const enum element days = candidate->is_upload ? UPLOAD_DAYS : DAYS;
-
     for (size_t i = 0; i < lifecycle->count; i++) {
-        const struct s3_lifecycle_rule *rule = &lifecycle->rules[i];
-        const bool is_old = has(rule, BIT(days)) && now / day_ns > candidate->arrived_at / day_ns + rule->numbers[days];
-        const bool is_past = !candidate->is_upload && has(rule, BIT(DATE)) && now / DFS_SECONDS >= rule->numbers[DATE];
-
-        if ((is_old || is_past) && selects(rule, candidate))
+        if (is_due(&lifecycle->rules[i], candidate, now, day_ns) && selects(&lifecycle->rules[i], candidate))
             return true;
     }
     return false;

@@ -22,12 +22,15 @@ void s3_lifecycle_close(struct s3_lifecycle *lifecycle);
  * is no other. */
 const char *s3_lifecycle_next_prefix(const struct s3_lifecycle *lifecycle, const char *previous);
 
+enum s3_candidate_kind { S3_CURRENT_VERSION, S3_OLD_VERSION, S3_LONE_MARKER, S3_UPLOAD };
+
 struct s3_candidate {
     const char *key;  /* as it is stored, like those prefixes */
     const char *tags; /* as in the property s3.tags */
     uint64_t size_bytes;
-    dfs_wall_ns arrived_at;
-    bool is_upload;
+    dfs_wall_ns arrived_at; /* for an old version: that of its successor */
+    enum s3_candidate_kind kind;
+    uint64_t newer; /* old versions of its key, without delete markers */
 };
 
 /* A rule's days count from the first midnight after the arrival, as in Amazon S3. */

@@ -15,7 +15,7 @@
     X(GET_ACL, "GetObjectAcl") \
     X(GET_ATTRIBUTES, "GetObjectAttributes") \
     X(GET_TAGS, "GetObjectTagging") \
-    X(GET_VERSION, "GetObjectVersion") /* no operation needs it */ \
+    X(GET_VERSION, "GetObjectVersion") \
     X(LIST_PARTS, "ListMultipartUploadParts") \
     X(PUT, "PutObject") \
     X(PUT_ACL, "PutObjectAcl") \

@@ -195,6 +195,16 @@ void s3_add_number_field(struct s3_exchange *exchange, const char *name, uint64_
     s3_add_field(exchange, name, digits);
 }
 
+void s3_add_version_fields(struct s3_exchange *exchange, const char *name, uint64_t code)
+{
+    char id[DFS_OBJECT_ID_BYTES];
+
+    if (code != 0)
+        s3_add_field(exchange, name, dfs_object_id_print(code, id));
+    if ((code & DFS_OBJECT_MARKER) != 0)
+        s3_add_field(exchange, "x-amz-delete-marker", "true");
+}
+
 void s3_add_checksum_fields(struct s3_exchange *exchange, const struct s3_checksum *checksum)
 {
     char text[S3_CHECKSUM_BYTES];
@@ -347,7 +357,7 @@ void s3_fail(struct s3_exchange *exchange, struct s3_error error)
     s3_text_element(xml, "Resource", exchange->head.path);
     s3_text_element(xml, "RequestId", exchange->request_id);
     s3_text_add(xml, "</Error>");
-    if (error.code == S3_NO_KEY)
+    if (error.code == S3_NO_KEY && (exchange->found.version & DFS_OBJECT_MARKER) == 0)
         s3_add_field(exchange, "x-amz-delete-marker", "false");
     finish(exchange, s3_code_status(error.code));
 }
@@ -371,6 +381,7 @@ static enum s3_code code_of(enum dfs_status status)
         [DFS_EXISTS] = S3_PRECONDITION_FAILED,
         [DFS_PRECONDITION_FAILED] = S3_PRECONDITION_FAILED,
         [DFS_NOT_A_FOLDER] = S3_INVALID_ARGUMENT,
+        [DFS_BAD_REQUEST] = S3_INVALID_REQUEST,
         [DFS_DENIED] = S3_ACCESS_DENIED,
         [DFS_READ_ONLY] = S3_ACCESS_DENIED,
         [DFS_QUOTA_EXCEEDED] = S3_QUOTA_EXCEEDED,

@@ -32,6 +32,8 @@ struct s3_work {
 /* The result of a lookup. */
 struct s3_found {
     const char *path; /* during s3_look */
+    uint64_t asked;   /* the version that it has asked for; 0: the latest */
+    uint64_t version; /* its code (core/wire/object_version.h); a delete marker has one, but does not exist */
     bool exists;
     struct dfs_w_item item;
     struct s3_object object;
@@ -92,6 +94,7 @@ struct s3_exchange {
     struct s3_key_user key;
     struct s3_account *account; /* NULL: not authenticated yet */
     struct s3_place place;
+    uint64_t version; /* the code of the parameter versionId; 0: none */
 
     enum s3_action action;
     struct s3_reader reader;
@@ -104,7 +107,8 @@ struct s3_exchange {
     s3_then then; /* of the helper that has made the call */
     struct s3_found found;
     uint64_t bucket_entry;
-    bool reports_writers; /* the server that has looked at the bucket */
+    struct dfs_w_versioning versioning; /* of the bucket */
+    bool reports_writers;               /* the server that has looked at the bucket */
     struct s3_target target;
     struct s3_upload *upload; /* that s3_upload_find fills in */
     uint32_t tries;
@@ -140,6 +144,8 @@ void s3_wake(struct s3_exchange *exchange, bool waits_for_peer);
 
 void s3_add_field(struct s3_exchange *exchange, const char *name, const char *value);
 void s3_add_number_field(struct s3_exchange *exchange, const char *name, uint64_t value);
+/* Adds the header with a version's ID, unless the code is 0, and x-amz-delete-marker for a marker. */
+void s3_add_version_fields(struct s3_exchange *exchange, const char *name, uint64_t code);
 void s3_add_checksum_fields(struct s3_exchange *exchange, const struct s3_checksum *checksum);
 
 /* Begins the XML body, and returns it. s3_respond_xml ends it. */

@@ -5,7 +5,7 @@
 #include "core/base/times.h"
 #include "core/s3/server/settings.h"
 
-#define S3_OPERATIONS_MAX 48
+#define S3_OPERATIONS_MAX 64
 
 struct s3_counters {
     uint64_t errors[S3_CODE_COUNT];

@@ -40,7 +40,8 @@
     NUM(S, separates_links, uint8_t, 1, 0, DFS_SEPARATES_ALL) DFS_BOOL(NUM, S, fills_reservation) \
     DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards) TEXT(S, required, DFS_PATH_BYTES_MAX + 1) \
     TEXT(S, consumed, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_exact) LIST(S, revives, past, 1) \
-    NUM(S, replaces, uint8_t, 1, 0, DFS_REPLACES_ALL) DFS_BOOL(NUM, S, requires_sealed)
+    NUM(S, replaces, uint8_t, 1, 0, DFS_REPLACES_ALL) DFS_BOOL(NUM, S, requires_sealed) \
+    DFS_BOOL(NUM, S, knows_versions)
 
 /* `file` and `epoch` name the upload from now on. `grants` are for the first blocks; the client asks for more with
  * PUT_PLACE. If the size is unknown, `blocks` is 0, and the client asks for places as it goes. ack and durability are
@@ -122,7 +123,8 @@
     DFS_U64(NUM, S, version) DFS_U32(NUM, S, blocks) DFS_U8(NUM, S, replicas_durable) LIST(S, lost, number, 1024) \
     PART(S, item, item) PART(S, state, state) ID(S, previous) \
     DFS_BOOL(NUM, S, may_compact) \
-    TEXT(S, words, DFS_WORDS_BYTES_MAX) DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, quota_size)
+    TEXT(S, words, DFS_WORDS_BYTES_MAX) DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, quota_size) \
+    DFS_U64(NUM, S, object_version)
 #define DFS_FIELDS_M_PUT_ABORT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, epoch)
 

@@ -51,7 +51,8 @@
     TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     LIST(S, within, past, 1) DFS_BOOL(NUM, S, is_object) \
-    DFS_BOOL(NUM, S, wants_details) TEXT(S, upload, 32)
+    DFS_BOOL(NUM, S, wants_details) TEXT(S, upload, 32) \
+    DFS_BOOL(NUM, S, knows_versions) DFS_U64(NUM, S, object_version)
 
 /* is_async: the file has blocks, and was stored with durability "async". lease: on the directory that has the name.
  * is_explicit: the directory stays when it is empty. was_truncated: the truncation that this session has announced for
@@ -62,7 +63,8 @@
     LIST(S, pasts, past, 1) LIST(S, properties, property, DFS_PROPERTIES_MAX) DFS_BOOL(NUM, S, is_explicit) \
     DFS_BOOL(NUM, S, was_truncated) \
     LIST(S, details, details, 1) \
-    TEXT(S, writer, DFS_USER_BYTES_MAX) DFS_BOOL(NUM, S, reports_writers)
+    TEXT(S, writer, DFS_USER_BYTES_MAX) DFS_BOOL(NUM, S, reports_writers) \
+    DFS_U64(NUM, S, object_version) PART(S, versioning, versioning)
 
 /* What lies in a folder, behind the name `after`; that of a folder ends in '/'. */
 #define DFS_FIELDS_M_READ_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -120,7 +122,9 @@
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FILE, DFS_KIND_FOLDER) \
     DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, if_version) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards) DFS_U16(NUM, S, bucket_bytes) \
-    LIST(S, if_property, property, 1)
+    LIST(S, if_property, property, 1) \
+    DFS_BOOL(NUM, S, knows_versions) DFS_U64(NUM, S, object_version) DFS_BOOL(NUM, S, bypasses) \
+    DFS_U64(NUM, S, now_s) DFS_BOOL(NUM, S, is_expiry)
 
 /* Gives the file at `path` the additional name `to_path`. Needs 'r' and 'w' on the first, and 'w' on the second.
  * is_unnamed: the file `at` was created without a name, and may get its first. */
@@ -144,7 +148,7 @@
     DFS_STATUS_FIELD(NUM, S, status) TEXT(S, words, DFS_WORDS_BYTES_MAX) PART(S, item, item) \
     PART(S, state, state) DFS_BOOL(NUM, S, is_new) PART(S, lease, lease) \
     DFS_U64(NUM, S, unlinked) DFS_U16(NUM, S, names_left) \
-    DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, quota_size)
+    DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, quota_size) DFS_U64(NUM, S, object_version)
 
 /* What was noted of a version of a file; version 0: the current one. */
 #define DFS_FIELDS_M_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -160,7 +164,8 @@
 /* Notes these of the current version, beside what is noted already. An empty value removes the name. Answered by
  * MADE. */
 #define DFS_FIELDS_M_SET_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) LIST(S, properties, property, DFS_PROPERTIES_MAX)
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) LIST(S, properties, property, DFS_PROPERTIES_MAX) \
+    DFS_BOOL(NUM, S, knows_versions) DFS_U64(NUM, S, object_version) DFS_BOOL(NUM, S, bypasses) DFS_U64(NUM, S, now_s)
 
 /* `xattrs` and `xattr` are encoded as core/wire/xattrs.h says; the latter holds exactly one attribute. Clients
  * before version 7 get only "user." attributes. may_pass: a directory above the scope is not refused, but shows only
@@ -188,22 +193,42 @@
  * required: this path must exist when the change is applied, or it fails with NOT_FOUND. It names a directory if it
  * ends in '/', and otherwise a regular file. consumed: the same for a file that the commit also removes, without the
  * trash. discards: the version that is replaced or removed does not go to the trash.
+ *
+ * Version 9 adds versioned buckets (core/wire/object_version.h). Any change of a file in one is refused with READ_ONLY,
+ * unless it has knows_versions. A commit then keeps the previous version, and an UNLINK adds a delete marker. LOOK also
+ * finds the marker that hides a key.
+ *
+ * object_version in a request: it is about this version. Without versioning, only the null version exists. In a reply:
+ * the version that was found, committed or deleted, or the new marker. versioning: of the directory that was found.
+ *
+ * READ_ONLY also means that the version is locked. bypasses: governance retention does not count, if the account may
+ * bypass it. now_s: the sender's clock; retention ends only once both clocks have passed its date. is_expiry: a
+ * lifecycle rule asks for this, which the audit log then says.
  */
+
+/* Changes a bucket's versioning. `wanted` sets the state unless that is OFF, and the default retention if it has_lock.
+ * PRECONDITION_FAILED: the lock needs the state ENABLED, and can never be removed. */
+#define DFS_FIELDS_M_VERSIONING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) PART(S, wanted, versioning)
 
 /* Lists, in byte order, the paths that begin with `prefix` and come after `after`: regular files and explicit
  * directories, whose paths end in '/'. Unless it is recursive, any directory beyond the prefix stands for all that is
- * below it. skips_below: also leaves out the paths that begin with `after`. names: the properties to return. */
+ * below it. skips_below: also leaves out the paths that begin with `after`. names: the properties to return.
+ * wants_versions: in a versioned bucket, each key is followed by its older versions and delete markers. after_version:
+ * the page begins with those of the key `after` that are older than this one. */
 #define DFS_FIELDS_M_LIST_OBJECTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, prefix, DFS_PATH_BYTES_MAX + 1) TEXT(S, after, DFS_PATH_BYTES_MAX + 1) DFS_BOOL(NUM, S, skips_below) \
     DFS_BOOL(NUM, S, recursive) NUM(S, limit, uint32_t, 4, 1, DFS_LIST_PAGE_MAX) \
     LIST(S, names, note, DFS_OBJECT_PROPERTIES_MAX) \
-    DFS_BOOL(NUM, S, wants_created) /* changed_ns of a directory is then the time of its creation */
+    DFS_BOOL(NUM, S, wants_created) /* changed_ns of a directory is then the time of its creation */ \
+    DFS_BOOL(NUM, S, wants_versions) DFS_U64(NUM, S, after_version)
 
 /* With `more`, the next page has `next` as its `after`, and skips_below 0. A page may be empty.
- * now_ms: the server's wall time; 0 before version 8. */
+ * now_ms: the server's wall time; 0 before version 8. versions: none, or the code of each object, which is 0 for a
+ * directory. next_version: the next page's after_version. */
 #define DFS_FIELDS_M_OBJECTS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) TEXT(S, next, DFS_PATH_BYTES_MAX + 1) LIST(S, objects, object, DFS_LIST_PAGE_MAX) \
-    DFS_U64(NUM, S, now_ms)
+    DFS_U64(NUM, S, now_ms) LIST(S, versions, bytes_8, DFS_LIST_PAGE_MAX) DFS_U64(NUM, S, next_version)
 
 /* clang-format on */
 

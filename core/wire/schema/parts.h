@@ -259,7 +259,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(STATE, state) X(LEASE, lease) X(EDIT, edit) X(PIN, pin) X(RANGE, range) X(SESSION, session) X(HOLD, hold) \
     X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client) \
     X(DISK, disk) X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
-    X(LABEL, label) X(FOLDER_LABEL, folder_label) \
+    X(LABEL, label) X(FOLDER_LABEL, folder_label) X(VERSIONING, versioning) \
     X(RELEASE_COUNT, release_count) X(LINKS, links) X(FILE_CLASS, file_class) X(DOMAIN, domain) X(INODE, inode) \
     X(SERVICE_REPORT, service_report) X(SERVICE_ENTRY, service_entry) X(TRASH_LIMIT, trash_limit) \
     X(TRASH_STATE, trash_state) X(GROWTH, growth) \
@@ -614,6 +614,16 @@ enum dfs_standby_role { DFS_STANDBY_OF_ETCD, DFS_STANDBY_IN_SYNC, DFS_STANDBY_SP
 /* A replica in a FINDING. status: the outcome of reading it. Replicas with the same content have the same group, which
  * counts from 1; 0: the content is not known. */
 #define DFS_HOLDERS_MAX 32
+
+enum dfs_versioning { DFS_VERSIONING_OFF, DFS_VERSIONING_ENABLED, DFS_VERSIONING_SUSPENDED };
+enum dfs_retention_mode { DFS_RETENTION_NONE, DFS_RETENTION_GOVERNANCE, DFS_RETENTION_COMPLIANCE };
+
+/* Of a bucket. mode, and either days or years: the retention that new versions get by default. */
+#define DFS_RETENTION_DAYS_MAX 36500
+#define DFS_FIELDS_VERSIONING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, state, uint8_t, 1, 0, DFS_VERSIONING_SUSPENDED) DFS_BOOL(NUM, S, has_lock) \
+    NUM(S, mode, uint8_t, 1, 0, DFS_RETENTION_COMPLIANCE) NUM(S, days, uint16_t, 2, 0, DFS_RETENTION_DAYS_MAX) \
+    NUM(S, years, uint8_t, 1, 0, DFS_RETENTION_DAYS_MAX / 365)
 
 /* The form in which the blocks below a directory are to be stored. This is a disk format. */
 enum dfs_label {

@@ -123,6 +123,7 @@ static const struct {
     {"write_behind", "sim/scenarios/scripts/mount/mount-behind-bursts.json: running mounts follow it"},
     {"acknowledged_checks", "sim/scenarios/scripts/status/status-of-control-hosts.json: a check becomes a note"},
     {"erasure_after", "sim/scenarios/scripts/erasure/erasure-waits-until-data-is-cold.json: young blocks wait"},
+    {"retention_max", "tests/real/s3_versions.py: a longer compliance retention is refused"},
     {"metrics_access", "tests/real/prometheus.py: the daemons open and close their ports"},
     {"lost_keep",
      "unit/meta/copies/deletion: blocks of an earlier epoch go when it has passed; metadata looks once a minute"},

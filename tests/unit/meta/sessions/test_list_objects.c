@@ -163,7 +163,10 @@ static void pages_with_long_paths_and_properties_fit_a_frame(void **state)
         (void)snprintf(path, sizeof path, "l%01023u", i);
         assert_ok(crig_put(&r, ann, path, 0));
         (void)crig_ask(&r, ann, DFS_MSG_SET_PROPERTIES,
-                       &(struct dfs_m_set_properties){crig_operation(&r), dfs_text_of(path), properties, 2});
+                       &(struct dfs_m_set_properties){.operation = crig_operation(&r),
+                                                      .path = dfs_text_of(path),
+                                                      .properties = properties,
+                                                      .properties_count = 2});
         assert_ok(r.status);
     }
     const struct dfs_m_objects_page *page = &crig_ask(&r, ann, DFS_MSG_LIST_OBJECTS, &list).body->objects_page;

@@ -218,6 +218,12 @@ static void complete(uint32_t number, union dfs_any_message *body)
         body->set_schedule.path = body->set_schedule.name = dfs_text_of("other");
         body->set_schedule.every_ms = body->set_schedule.keep_ms = DFS_KEEP_MS_MAX;
         break;
+    case DFS_MSG_VERSIONING:
+        (void)crig_ask(&r, two.conn, DFS_MSG_FEATURES,
+                       &(struct dfs_m_features){.enable = DFS_FEATURE_FORMAT_7 | DFS_FEATURE_FORMAT_8});
+        body->versioning.path = dfs_text_of("other");
+        body->versioning.wanted.state = DFS_VERSIONING_ENABLED;
+        break;
     case DFS_MSG_SET_SETTING:
         body->set_setting.name = dfs_text_of("trash_keep");
         body->set_setting.is_set = 1;

@@ -1,0 +1,37 @@
+#include "core/meta/admit/versioned.h"
+
+#include "core/meta/persist/apply.h"
+#include "core/meta/tree/history.h"
+
+static bool is_bucket(const struct dfs_meta *meta, struct dfs_text path)
+{
+    const struct meta_folder *folder = meta_namespace_folder(meta->ns, path.at, path.count);
+
+    return folder != NULL && meta_buckets_find(&meta->records->buckets, folder->number) != NULL;
+}
+
+static bool is_protected(const struct dfs_meta *meta, const struct meta_intent *intent,
+                         const struct meta_target *target, enum meta_versions versions)
+{
+    if (target->path == NULL || !(target->changes || target->touches || target->adds_name))
+        return false;
+    const struct dfs_text path = *target->path;
+    const struct meta_key key = meta_key_of(meta, path);
+    const struct meta_version *file = meta_namespace_current(meta->ns, path.at, path.count);
+
+    /* S3 cannot see these, and they would keep the bucket from being deleted. */
+    if (key.top != NULL && versions == META_VERSIONS_UNLINK)
+        return file == NULL || meta_version_is_regular(file);
+    if (key.top != NULL)
+        return versions == META_VERSIONS_UNAWARE || meta_key_is_in_history(&key);
+    if (intent->relinks) /* a hard link outside may come and go */
+        return versions == META_VERSIONS_UNAWARE && is_bucket(meta, path);
+    return file != NULL && versions != META_VERSIONS_WRITE && versions != META_VERSIONS_EXEMPT &&
+           meta_inode_is_versioned(meta, file);
+}
+
+bool meta_bypasses_versioning(const struct dfs_meta *meta, const struct meta_intent *intent)
+{
+    return meta->records->buckets.count > 0 && (is_protected(meta, intent, &intent->target, intent->versions) ||
+                                                is_protected(meta, intent, &intent->to, META_VERSIONS_UNAWARE));
+}
