@@ -69,6 +69,7 @@ extern const struct sim_checker sim_checker_s3_object;
 extern const struct sim_checker sim_checker_s3_list;
 extern const struct sim_checker sim_checker_s3_uploads;
 extern const struct sim_checker sim_checker_s3_expiry;
+extern const struct sim_checker sim_checker_s3_versions;
 extern const struct sim_checker sim_checker_sync_result;
 extern const struct sim_checker sim_checker_sync_steps;
 extern const struct sim_checker sim_checker_sync_bytes;

@@ -56,6 +56,7 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_s3_list,
     &sim_checker_s3_uploads,
     &sim_checker_s3_expiry,
+    &sim_checker_s3_versions,
     &sim_checker_sync_result,
     &sim_checker_sync_steps,
     &sim_checker_sync_bytes,

@@ -34,6 +34,8 @@ static bool add_target(struct sim_history *history, struct sim_tree_request *com
     whole.has_exact = commit->has_exact;
     whole.expected = commit->expected;
     whole.size_bytes = commit->size_bytes;
+    whole.versions = commit->versions;
+    whole.versions.is_aware = upload->opened->versions.is_aware;
     whole.is_composed |= commit->is_composed;
     *commit = whole;
     return true;
@@ -245,7 +247,9 @@ static struct sim_change *decide_change(struct sim_history *history, const struc
             sim_history_violation(history, &now->request, "was applied twice");
         else if (answer->status != DFS_OK)
             sim_history_violation(history, &now->request, "was refused, although an earlier attempt had succeeded");
-        else if (answer->version != 0 && answer->version != decided->change->version)
+        else if ((answer->version != 0 && answer->version != decided->change->version) ||
+                 (dfs_object_has_id(answer->object_version) &&
+                  answer->object_version != decided->change->request.versions.added))
             sim_history_violation(history, &now->request, "got another version than its earlier attempt");
         if (!now->has_outcome)
             return decided->change;
@@ -258,10 +262,11 @@ static struct sim_change *decide_change(struct sim_history *history, const struc
             sim_history_judge(history, &now->request, answer);
         return NULL;
     }
-    const struct sim_change change = {.request = now->request,
-                                      .batch = now->has_outcome ? now->batch : meta_journal_newest(meta->journal),
-                                      .has_outcome = now->has_outcome};
+    struct sim_change change = {.request = now->request,
+                                .batch = now->has_outcome ? now->batch : meta_journal_newest(meta->journal),
+                                .has_outcome = now->has_outcome};
 
+    change.request.versions.added = answer->object_version;
     return sim_history_add(history, meta, &change, answer);
 }
 

@@ -17,6 +17,7 @@
 #include "core/base/status.h"
 #include "core/conf/text.h"
 #include "core/wire/message.h"
+#include "core/wire/object_version.h"
 
 /* Keeps one terminated copy of each text until it is closed, so equal texts are the same pointer. */
 struct sim_tree_names {
@@ -58,6 +59,7 @@ struct sim_tree_inode {
     struct dfs_w_origin origin;
     struct dfs_id origin_of; /* the version whose origin is known */
     struct sim_tree_holder *holders;
+    struct dfs_w_versioning versioning; /* of a directory */
     bool is_reserved;
 };
 
@@ -88,11 +90,13 @@ struct sim_tree {
     struct sim_tree_owner owner;
     struct sim_tree_names names;
     struct sim_tree_node *root;
-    struct dfs_map by_entry;  /* inodes, including removed ones */
-    struct dfs_map by_number; /* the inodes of directories */
-    struct dfs_map ended;     /* sessions */
-    uint64_t newest;          /* new version numbers must be higher */
-    uint64_t latest_ns;       /* of all dates so far */
+    struct dfs_map by_entry;           /* inodes, including removed ones */
+    struct dfs_map by_number;          /* the inodes of directories */
+    struct dfs_map ended;              /* sessions */
+    uint64_t newest;                   /* new version numbers must be higher */
+    uint64_t latest_ns;                /* of all dates so far */
+    struct sim_tree_version *versions; /* of all keys in versioned buckets, newest first */
+    bool has_buckets;                  /* that are versioned */
     bool has_links;
     bool has_acls; /* or other attributes with side effects; the model of inodes.h then judges modes and xattrs */
 };
@@ -115,9 +119,11 @@ enum sim_tree_verb {
     SIM_TREE_EDIT,     /* an upload, or a truncation, becomes the newest version of `at` */
     SIM_TREE_SNAPSHOT, /* a directory gets a snapshot or a schedule with the name `to_path` */
     SIM_TREE_REVIVE,   /* a directory comes back from the trash */
-    SIM_TREE_OTHER,    /* it changes nothing that the model has */
-    SIM_TREE_HOLD,     /* likewise: holder `expected` of account `to_path` keeps snapshot `number` for `keep_ms` */
-    SIM_TREE_EXTEND,   /* likewise: the snapshot in the reply stays for `keep_ms`; `discards`: its holds end */
+    SIM_TREE_VERSIONING,
+    SIM_TREE_LOCK,   /* a version gets a retention or a legal hold */
+    SIM_TREE_OTHER,  /* it changes nothing that the model has */
+    SIM_TREE_HOLD,   /* likewise: holder `expected` of account `to_path` keeps snapshot `number` for `keep_ms` */
+    SIM_TREE_EXTEND, /* likewise: the snapshot in the reply stays for `keep_ms`; `discards`: its holds end */
     /* changes whose time the server chooses */
     SIM_TREE_LEAVE, /* `session` gives up its reservation of `at`, or ends if that is 0 */
     SIM_TREE_DROP,  /* the reservation `at` goes, unless it has holders */
@@ -139,6 +145,20 @@ static inline bool sim_tree_changes(enum sim_tree_verb verb)
 {
     return verb < SIM_TREE_OPEN;
 }
+
+/* What a request says about the versions of S3 objects, with the codes of core/wire/object_version.h. */
+struct sim_tree_versions {
+    uint64_t named; /* of listings: after_version */
+    uint64_t added; /* the server's choice for a new version or marker */
+    struct dfs_w_versioning wanted;
+    struct dfs_retention retention;
+    bool sets_retention;
+    bool sets_hold;
+    bool has_hold;
+    bool is_aware; /* knows_versions, or wants_versions */
+    bool bypasses; /* and its account may do so */
+    bool is_expiry;
+};
 
 /* Fields without a comment are those of the messages in core/wire/schema.h. */
 struct sim_tree_request {
@@ -162,6 +182,7 @@ struct sim_tree_request {
     uint64_t keep_ms;
     struct dfs_id expected; /* EDIT: the version that it changes; zeros: it is unconditional */
     struct dfs_w_exact exact;
+    struct sim_tree_versions versions;
     uint16_t bucket_bytes;
     uint8_t replaces;
     bool has_exact;
@@ -195,6 +216,8 @@ struct sim_tree_answer {
     const struct dfs_w_details *details; /* of the item, or of each of the items */
     const struct dfs_w_entry *entries;
     const struct dfs_w_object *objects;
+    uint64_t object_version; /* of a page: next_version */
+    const struct dfs_w_bytes_8 *versions;
     uint32_t count; /* of items, entries or objects */
     bool more;
     bool is_explicit;

@@ -8,9 +8,10 @@
 
 /* Each function returns what is wrong, or NULL. */
 
-static const char *times_misfit(const struct sim_tree_request *request, const struct sim_tree_node *node,
+static const char *times_misfit(const struct sim_tree_step *step, const struct sim_tree_node *node,
                                 const struct dfs_w_item *item)
 {
+    const struct sim_tree_request *request = &step->request;
     const struct sim_tree_inode *inode = node->inode;
     const uint64_t modified_ns = item->attributes.modified_ns;
 
@@ -20,9 +21,13 @@ static const char *times_misfit(const struct sim_tree_request *request, const st
         return "modification time";
     if (request->wants_created && inode->is.kind == DFS_KIND_FOLDER)
         return NULL;
-    if (request->verb == SIM_TREE_LIST_OBJECTS || (request->verb == SIM_TREE_LOOK && request->is_object))
+    if (request->verb != SIM_TREE_LIST_OBJECTS && !(request->verb == SIM_TREE_LOOK && request->is_object))
+        return item->changed_ns < inode->changed_least_ns ? "change time" : NULL;
+    const struct sim_tree_version *version = sim_tree_version_of(step->tree, inode);
+
+    if (version == NULL || version->is_adopted)
         return sim_tree_date_misfit(node, item->changed_ns);
-    return item->changed_ns < inode->changed_least_ns ? "change time" : NULL;
+    return item->changed_ns != modified_ns ? "object date (it must not change when the version moves)" : NULL;
 }
 
 static const char *attributes_misfit(const struct sim_tree_step *step, const struct sim_tree_node *node,
@@ -31,7 +36,7 @@ static const char *attributes_misfit(const struct sim_tree_step *step, const str
     struct sim_tree_inode *inode = node->inode;
     const struct dfs_w_attributes *told = &item->attributes;
     const bool has_times = !step->request.is_old || told->modified_ns != 0; /* it cannot show those before 1970 */
-    const char *misfit = has_times ? times_misfit(&step->request, node, item) : NULL;
+    const char *misfit = has_times ? times_misfit(step, node, item) : NULL;
 
     if ((inode->known & DFS_SETS_MODE) != 0 && inode->attributes.mode != told->mode &&
         (!step->tree->has_acls || inode->exact_xattrs != NULL))
@@ -145,28 +150,17 @@ struct listing {
     bool has_hidden; /* it has passed other sessions' reservations since then */
 };
 
-static int compare(struct dfs_text a, struct dfs_text b)
-{
-    const size_t common = dfs_min(a.count, b.count);
-    const int order = common == 0 ? 0 : memcmp(a.at, b.at, common);
-
-    return order != 0 ? order : (a.count > b.count) - (a.count < b.count);
-}
-
-static bool begins_with(struct dfs_text text, struct dfs_text prefix)
-{
-    return text.count >= prefix.count && compare((struct dfs_text){text.at, prefix.count}, prefix) == 0;
-}
-
 static bool is_listed(const struct listing *listing, struct sim_tree_node *node)
 {
     const struct sim_tree_request *request = &listing->step->request;
     const uint32_t below = listing->path.count - listing->prefix.count;
 
-    if (compare(listing->path, listing->after) <= 0 ||
-        (request->skips_below && listing->after.count > 0 && begins_with(listing->path, listing->after)))
+    if (sim_tree_compare(listing->path, listing->after) <= 0 ||
+        (request->skips_below && listing->after.count > 0 && sim_tree_begins_with(listing->path, listing->after)))
         return false;
     if (!request->recursive && below > 0 && memchr(listing->path.at + listing->prefix.count, '/', below - 1) != NULL)
+        return false;
+    if (request->verb == SIM_TREE_LIST_OBJECTS && sim_tree_is_history(listing->step->tree, listing->path))
         return false;
     if (node->is_folder)
         return (request->verb == SIM_TREE_LIST_OBJECTS && node->is_key) || (!request->recursive && below > 0);
@@ -181,7 +175,7 @@ static const struct sim_tree_node *listing_next(struct listing *listing)
     listing->has_hidden = false;
     for (struct sim_tree_node *node; (node = listing->next) != NULL;) {
         listing->path = sim_tree_path(node, listing->text);
-        if (!begins_with(listing->path, listing->prefix))
+        if (!sim_tree_begins_with(listing->path, listing->prefix))
             break;
         const bool descends = listing->step->request.recursive || listing->path.count == listing->prefix.count;
 
@@ -232,17 +226,19 @@ static bool page_fits(const struct sim_tree_step *step, const struct sim_tree_an
     const bool has_cursor = step->request.verb == SIM_TREE_LIST_OBJECTS;
     char after[SIM_TREE_PATH_BYTES];
 
+    if (sim_tree_has_versions(step))
+        return sim_tree_versions_page_fits(step, page, ret_why);
     if (step->request.verb == SIM_TREE_READ_FOLDER) {
         listing.after = join(step->about, step->request.to_path, after);
         listing.prefix = (struct dfs_text){after, listing.after.count - step->request.to_path.count};
     }
     listing.next =
-        sim_tree_seek(step->tree, compare(listing.after, listing.prefix) > 0 ? listing.after : listing.prefix);
+        sim_tree_seek(step->tree, sim_tree_compare(listing.after, listing.prefix) > 0 ? listing.after : listing.prefix);
     for (uint32_t i = 0; i < page->count; i++) {
         if (!listed_fits(&listing, page, i, ret_why))
             return false;
     }
-    if (page->more && has_cursor && page->count > 0 && compare(listing.path, page->next) > 0) {
+    if (page->more && has_cursor && page->count > 0 && sim_tree_compare(listing.path, page->next) > 0) {
         dfs_why_set(ret_why, "the next page would repeat \"%s\"", listing.text);
         return false;
     }
@@ -251,7 +247,7 @@ static bool page_fits(const struct sim_tree_step *step, const struct sim_tree_an
         return !page->more || has_cursor || listing.has_hidden;
     }
     dfs_why_set(ret_why, "the listing omits \"%s\"", listing.text);
-    return page->more && (!has_cursor || compare(listing.path, page->next) > 0);
+    return page->more && (!has_cursor || sim_tree_compare(listing.path, page->next) > 0);
 }
 
 /* Requests --------------------------------------------------------------------------------------------------------- */
@@ -291,12 +287,30 @@ static bool resolve(struct sim_tree_step *step, char texts[2][SIM_TREE_PATH_BYTE
     return request->at == 0 || step->is_unlinked || make_whole(base, &request->path, texts[0]);
 }
 
-static enum dfs_status question_status(struct sim_tree_step *step)
+static enum dfs_status version_status(struct sim_tree_step *step, const struct sim_tree_answer *answer)
+{
+    const struct sim_tree_request *request = &step->request;
+    const struct sim_tree_version *version = sim_tree_version(step->tree, request->path, request->versions.named);
+
+    if (version == NULL || (version->is_marker && !request->versions.is_aware))
+        return DFS_NOT_FOUND;
+    step->about = sim_tree_version_node(step->tree, version);
+    if (answer->object_version != (sim_tree_version_code(step->tree, version) & ~DFS_OBJECT_OLDEST))
+        step->wrong_choice = "it has the wrong version ID";
+    return DFS_OK;
+}
+
+static enum dfs_status question_status(struct sim_tree_step *step, const struct sim_tree_answer *answer)
 {
     const struct sim_tree_request *request = &step->request;
 
     if (step->is_unlinked || request->verb >= SIM_TREE_LIST)
         return step->told;
+    if (request->is_object && request->kind == DFS_KIND_FILE && sim_tree_bucket(step->tree, request->path) != NULL)
+        return version_status(step, answer);
+    if (request->is_object &&
+        (dfs_object_has_id(request->versions.named) || sim_tree_is_history(step->tree, request->path)))
+        return DFS_NOT_FOUND;
     step->about = sim_tree_find(step->tree, request->path, request->kind);
     if (request->verb == SIM_TREE_READ_FOLDER && step->about != NULL && !step->about->is_folder)
         return DFS_NOT_A_FOLDER;
@@ -313,7 +327,7 @@ bool sim_tree_judge(struct sim_tree *tree, const struct sim_tree_request *reques
     enum dfs_status status = DFS_NOT_FOUND;
 
     if (resolve(&step, texts))
-        status = request->verb <= SIM_TREE_OPEN ? sim_tree_change(&step) : question_status(&step);
+        status = request->verb <= SIM_TREE_OPEN ? sim_tree_change(&step) : question_status(&step, answer);
     else if (answer->status == DFS_NOT_A_FOLDER) /* the base is a file, possibly one without names */
         status = DFS_NOT_A_FOLDER;
     if (status != answer->status)

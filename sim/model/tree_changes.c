@@ -369,6 +369,10 @@ static enum dfs_status unlink_status(struct sim_tree_step *step)
     const struct sim_tree_node *node = source_of(step, request->kind);
     const struct sim_tree_node *other = request->verb == SIM_TREE_REMOVE ? NULL : source_of(step, DFS_KIND_ANY);
 
+    if (sim_tree_has_versions(step))
+        return sim_tree_delete_status(step);
+    if (dfs_object_has_id(request->versions.named))
+        return DFS_NOT_FOUND;
     if (request->is_object && !sim_tree_is_regular(node) &&
         (node == NULL || !node->made || (!node->is_key && node->children.count > 0)))
         return DFS_NOT_FOUND;
@@ -393,6 +397,10 @@ static void unlink_node(struct sim_tree_step *step)
     struct sim_tree_node *bucket =
         sim_tree_find(step->tree, (struct dfs_text){request->path.at, request->bucket_bytes}, DFS_KIND_FOLDER);
 
+    if (sim_tree_has_versions(step)) {
+        sim_tree_delete(step);
+        return;
+    }
     make_explicit(bucket);
     if (request->in_folder)
         make_explicit(node->parent);
@@ -496,6 +504,8 @@ static void commit(struct sim_tree_step *step)
     struct sim_tree_inode *old =
         step->about != NULL && step->about->inode->is.kind == DFS_KIND_FILE ? step->about->inode : NULL;
 
+    if (sim_tree_has_versions(step))
+        sim_tree_keep_version(step);
     if (old == NULL || request->is_object || request->separates_links == DFS_SEPARATES_ALL ||
         (request->separates_links != 0 && old->names_count > 1))
         commit_new_inode(step, old);
@@ -509,6 +519,8 @@ static void commit(struct sim_tree_step *step)
     sim_tree_set_exact(step, step->about->inode);
     if (request->verb == SIM_TREE_EDIT) /* a mount sends its own ctime */
         step->about->inode->changed_least_ns = 0;
+    if (sim_tree_has_versions(step))
+        sim_tree_push_version(step, false);
     if (request->consumed.count > 0)
         remove_name(step, sim_tree_find(step->tree, request->consumed, DFS_KIND_FILE));
 }
@@ -624,6 +636,8 @@ static const struct {
     [SIM_TREE_EDIT] = {edit_status, commit},
     [SIM_TREE_SNAPSHOT] = {directory_status, keep},
     [SIM_TREE_REVIVE] = {NULL, revive},
+    [SIM_TREE_VERSIONING] = {sim_tree_versioning_status, sim_tree_versioning},
+    [SIM_TREE_LOCK] = {sim_tree_lock_status, sim_tree_lock},
     [SIM_TREE_LEAVE] = {NULL, leave},
     [SIM_TREE_DROP] = {NULL, drop},
     [SIM_TREE_KEEP] = {directory_status, keep},
@@ -643,7 +657,10 @@ enum dfs_status sim_tree_change(struct sim_tree_step *step)
         return step->told;
     const enum dfs_status status = verbs[verb].status != NULL ? verbs[verb].status(step) : step->told;
 
-    if (status == DFS_OK && step->told == DFS_OK && verbs[verb].apply != NULL)
-        verbs[verb].apply(step);
+    if (status != DFS_OK || step->told != DFS_OK || verbs[verb].apply == NULL)
+        return status;
+    verbs[verb].apply(step);
+    if (step->wrong_choice == NULL)
+        step->wrong_choice = sim_tree_buckets_misfit(step);
     return status;
 }

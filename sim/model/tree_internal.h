@@ -1,12 +1,29 @@
-/* tree_internal.h - shared by tree.c (lookups), tree_nodes.c and tree_changes.c (changes) and tree_answers.c. */
+/* tree_internal.h - shared by the files of the tree only. */
 #ifndef DFS_SIM_MODEL_TREE_INTERNAL_H
 #define DFS_SIM_MODEL_TREE_INTERNAL_H
 
+#include "core/base/minmax.h"
 #include "sim/model/tree.h"
+
+#include <string.h>
 
 struct sim_tree_holder {
     uint64_t session; /* 0: it has left */
     struct sim_tree_holder *next;
+};
+
+/* A version of a key in a versioned bucket. */
+struct sim_tree_version {
+    struct dfs_text key; /* its whole path */
+    struct sim_tree_inode *inode;
+    struct dfs_id file;
+    uint64_t order; /* a null version has one only in the history */
+    struct dfs_retention retention;
+    bool has_hold;
+    bool is_null;
+    bool is_marker;
+    bool is_adopted; /* it was there before the bucket was versioned */
+    struct sim_tree_version *next;
 };
 
 /* One request while it is judged. */
@@ -27,6 +44,19 @@ struct sim_tree_step {
 static inline void *sim_tree_alloc(struct sim_tree *tree, size_t bytes)
 {
     return dfs_arena_take(&tree->names.arena, 1, bytes);
+}
+
+static inline int sim_tree_compare(struct dfs_text a, struct dfs_text b)
+{
+    const size_t common = dfs_min(a.count, b.count);
+    const int order = common == 0 ? 0 : memcmp(a.at, b.at, common);
+
+    return order != 0 ? order : (a.count > b.count) - (a.count < b.count);
+}
+
+static inline bool sim_tree_begins_with(struct dfs_text text, struct dfs_text prefix)
+{
+    return text.count >= prefix.count && sim_tree_compare((struct dfs_text){text.at, prefix.count}, prefix) == 0;
 }
 
 static inline struct sim_tree_node *sim_tree_first_name(const struct sim_tree_inode *inode)
@@ -74,6 +104,33 @@ const char *sim_tree_date_misfit(const struct sim_tree_node *node, uint64_t date
 void sim_tree_set_exact(const struct sim_tree_step *step, struct sim_tree_inode *inode);
 const char *sim_tree_details_misfit(struct sim_tree *tree, const struct sim_tree_inode *inode,
                                     const struct dfs_w_details *details);
+
+/* tree_versions.c. The first returns the versioned bucket above a path, or NULL. */
+const struct sim_tree_node *sim_tree_bucket(const struct sim_tree *tree, struct dfs_text path);
+bool sim_tree_is_history(const struct sim_tree *tree, struct dfs_text path); /* or lies in it */
+/* With the code 0, the latest. NULL: there is none. */
+struct sim_tree_version *sim_tree_version(const struct sim_tree *tree, struct dfs_text key, uint64_t code);
+const struct sim_tree_version *sim_tree_version_of(const struct sim_tree *tree, const struct sim_tree_inode *inode);
+uint64_t sim_tree_version_code(const struct sim_tree *tree, const struct sim_tree_version *version);
+struct sim_tree_node *sim_tree_version_node(const struct sim_tree *tree, const struct sim_tree_version *version);
+/* Whether the request is about the versions of a key. The functions below then apply. */
+bool sim_tree_has_versions(const struct sim_tree_step *step);
+/* Before a commit, this makes room at the key. After it, the second adds the version. */
+void sim_tree_keep_version(struct sim_tree_step *step);
+void sim_tree_push_version(struct sim_tree_step *step, bool is_marker);
+enum dfs_status sim_tree_delete_status(struct sim_tree_step *step);
+void sim_tree_delete(struct sim_tree_step *step);
+/* These handle their verbs. */
+enum dfs_status sim_tree_lock_status(struct sim_tree_step *step);
+void sim_tree_lock(struct sim_tree_step *step);
+enum dfs_status sim_tree_versioning_status(struct sim_tree_step *step);
+void sim_tree_versioning(struct sim_tree_step *step);
+/* After any change: what is wrong with the files of the versioned buckets, or NULL. */
+const char *sim_tree_buckets_misfit(const struct sim_tree_step *step);
+
+/* tree_version_pages.c */
+bool sim_tree_versions_page_fits(const struct sim_tree_step *step, const struct sim_tree_answer *page,
+                                 struct dfs_why *ret_why);
 
 /* tree_changes.c. Returns the right status, and changes the tree only if that and `told` are OK. */
 enum dfs_status sim_tree_change(struct sim_tree_step *step);

@@ -177,6 +177,7 @@ struct sim_s3 {
     struct dfs_arena arena;
     struct sim_s3_history history;
     struct sim_site *site;            /* NULL: none */
+    struct sim_vault *vault;          /* the same */
     struct sim_s3_request **requests; /* those that were sent, by number - 1 */
     size_t requests_count;
     struct sim_s3_effect *effects;

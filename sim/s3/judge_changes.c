@@ -6,6 +6,7 @@
 #include "core/meta/state/namespace.h"
 #include "sim/replicas/copies.h"
 #include "sim/s3/site.h"
+#include "sim/s3/vault.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -99,7 +100,7 @@ static void on_created(void *arg, const struct sim_s3_name *name)
     struct sim_s3 *s3 = arg;
     struct sim_s3_request *request = request_of(s3, name->tag);
 
-    if (sim_site_judge_creation(s3->site, name))
+    if (is_below(name->path, VAULT_PATH) || sim_site_judge_creation(s3->site, name))
         return;
     if (is_below(name->path, SIM_GATEWAY_UPLOADS)) {
         sim_s3_judge_new_part(s3, name);
@@ -138,7 +139,7 @@ static void on_removed(void *arg, const struct sim_s3_name *name)
 {
     struct sim_s3 *s3 = arg;
 
-    if (sim_site_judge_removal(s3->site, name))
+    if (is_below(name->path, VAULT_PATH) || sim_site_judge_removal(s3->site, name))
         return;
     if (is_below(name->path, SIM_GATEWAY_UPLOADS)) {
         sim_s3_judge_upload_end(s3, name);

@@ -7,6 +7,7 @@
 #include "sim/nemesis/nemesis.h"
 #include "sim/s3/site.h"
 #include "sim/world/exemptions.h"
+#include "sim/s3/vault.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -190,6 +191,8 @@ void sim_s3_finish(struct sim_s3 *s3)
         SIM_UNCHECKED(run, "s3", "no S3 request stored an object with content");
     if (s3->words->remove_key_ns > 0 && run->cluster->key_removed_at == 0)
         SIM_UNCHECKED(run, "s3", "no access key was removed before the end of the workload; see \"remove_key\"");
+    if (s3->vault != NULL && s3->vault->versions_count == 0)
+        SIM_UNCHECKED(run, "s3", "no version was stored in the bucket vault, which needs journal format 8");
     if (s3->words->within_ns > 0 && !s3->has_timed)
         SIM_UNCHECKED(run, "s3", "no request was held to \"within\", because of faults, packet loss or lowered limits");
 }
@@ -252,6 +255,7 @@ struct sim_s3 *sim_s3_new(struct sim_run *run)
     run->ledger.object_arg = &s3->history;
     sim_run_listen(run, "s3", &hooks, s3);
     s3->site = sim_site_new(s3);
+    s3->vault = sim_vault_new(s3);
     return s3;
 }
 
@@ -264,6 +268,7 @@ void sim_s3_free(struct sim_s3 *s3)
         dfs_free(s3->requests[i]->exchange.bytes);
     }
     sim_site_free(s3->site);
+    sim_vault_free(s3->vault);
     sim_s3_history_close(&s3->history);
     for (size_t i = 0; i < SIM_OP_S3_END - SIM_OP_S3; i++)
         sim_answers_close(&s3->answers[i]);

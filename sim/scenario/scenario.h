@@ -318,6 +318,7 @@ struct sim_cluster_words {
     X(s3_list) \
     X(s3_uploads) \
     X(s3_expiry) \
+    X(s3_versions) \
     X(sync_result) \
     X(sync_steps) \
     X(sync_bytes)
@@ -352,6 +353,7 @@ struct sim_s3_words {
     int64_t gateways; /* 0: none, and the rest has no meaning */
     int64_t requests;
     int64_t site_requests;
+    int64_t vault_requests;
     int64_t programs;
     struct dfs_spread size;
     int64_t flaws_ppb;

@@ -57,6 +57,9 @@ static const struct dfs_conf_key rows[] = {
         SIM_DRAWN(50, 100 * SIM_MS, 2000 * SIM_MS), .help = "How long a gateway caches a setting of a bucket."),
     ROW("day", DFS_KEY_DURATION, day_ns, 100 * SIM_MS, 86400000 * SIM_MS, "1s",
         SIM_DRAWN(50, 300 * SIM_MS, 2000 * SIM_MS), .help = "The length of a day in lifecycle rules."),
+    ROW("vault_requests", DFS_KEY_COUNT, vault_requests, 0, 10000, "0", SIM_DRAWN(70, 60, 160),
+        .help = "Number of operations on the bucket `vault`, which has versioning and object lock. They need journal "
+                "format 8, as in a recommended cluster."),
 };
 
 static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)

@@ -446,6 +446,8 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
     sim_swarm_handovers(&swarm);
     sim_swarm_packs(&swarm);
     sim_swarm_stream(&swarm);
+    if ((sim_scenario_features(scenario) & DFS_FEATURE_FORMAT_8) == 0)
+        scenario->s3.vault_requests = 0;
     allow_for_queues(scenario);
     allow_for_operator(scenario);
     if (chance(&swarm, DRAW_TOPIC, 2, REBOOTS_PERCENT))

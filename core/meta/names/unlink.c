@@ -82,29 +82,50 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
     return meta_quota_remove(peer, body->path, found->folder, ret_words);
 }
 
-/* In a versioned bucket, this adds a delete marker, or deletes the version that the request names. */
-static struct meta_result unlink_version(struct dfs_meta *meta, struct meta_request *request,
-                                         const struct dfs_m_unlink *body)
+/* A marker that was old when a lifecycle rule listed it may be the latest now, and hide a deleted object. */
+static bool uncovers_another(const struct dfs_meta *meta, const struct meta_history_plan *plan)
 {
-    struct meta_history_plan *plan = request->history;
+    const uint64_t code = plan->named.version.code;
+
+    return plan->added.version.code == 0 && (code & DFS_OBJECT_LATEST) != 0 &&
+           meta_history_before(meta, &plan->key, dfs_object_order(code)).code != 0;
+}
+
+static enum dfs_status version_refusal(struct dfs_meta *meta, const struct meta_request *request,
+                                       const struct dfs_m_unlink *body, const char **ret_words)
+{
+    const struct meta_history_plan *plan = request->history;
     const bool adds_marker = body->object_version == 0;
     const struct meta_version *version =
         adds_marker ? meta_object_find(meta, body->path, DFS_KIND_FILE).version : plan->named.version.found.version;
     const struct meta_lock_claim claim = {request->peer, body->bypasses != 0, body->now_s};
-    const char *words = NULL;
-    struct dfs_id file;
 
     if (version == NULL && (!adds_marker || body->if_version != 0 || body->if_property_count > 0))
-        return meta_status(DFS_NOT_FOUND, NULL);
-    if (version != NULL && !conditions_hold(meta, body, version))
-        return meta_status(DFS_PRECONDITION_FAILED, NULL);
-    const enum dfs_status status = !adds_marker
-                                       ? meta_retention_check_removal(meta, &plan->key, version, &claim, &words)
-                                   : meta_file_id_draw(meta, &file) ? DFS_OK
-                                                                    : DFS_INTERNAL;
+        return DFS_NOT_FOUND;
+    /* An object can always be deleted, but markers that hide nothing must not grow without a limit. */
+    if (version == NULL)
+        return meta_quota_new_file(meta, request->peer, plan->added.path, ret_words);
+    if (!conditions_hold(meta, body, version) || (body->is_expiry != 0 && uncovers_another(meta, plan)))
+        return DFS_PRECONDITION_FAILED;
+    return adds_marker ? DFS_OK : meta_retention_check_removal(meta, &plan->key, version, &claim, ret_words);
+}
+
+/* In a versioned bucket, this adds a delete marker, or deletes the version that the request names. */
+static struct meta_result unlink_version(struct dfs_meta *meta, struct meta_request *request,
+                                         const struct dfs_m_unlink *body)
+{
+    static const char *const deeds[2][2] = {{"version removed", "version expired by a lifecycle rule"},
+                                            {"delete marker added", "delete marker added by a lifecycle rule"}};
+    struct meta_history_plan *plan = request->history;
+    const bool adds_marker = body->object_version == 0;
+    const char *words = NULL;
+    const enum dfs_status status = version_refusal(meta, request, body, &words);
+    struct dfs_id file;
 
     if (status != DFS_OK)
         return meta_status(status, words);
+    if (adds_marker && !meta_file_id_draw(meta, &file))
+        return meta_status(DFS_INTERNAL, NULL);
     meta_history_prepare(meta, plan);
     meta_append_group(meta);
     release_above(meta, body->path);
@@ -112,9 +133,6 @@ static struct meta_result unlink_version(struct dfs_meta *meta, struct meta_requ
     if (adds_marker)
         meta_history_add_marker(meta, request, &file);
     meta_history_end(meta);
-    static const char *const deeds[2][2] = {{"version removed", "version expired by a lifecycle rule"},
-                                            {"delete marker added", "delete marker added by a lifecycle rule"}};
-
     return (struct meta_result){.is_applied = true,
                                 .audit = deeds[adds_marker][body->is_expiry != 0],
                                 .version = (adds_marker ? &plan->added : &plan->named)->version.code};

@@ -215,11 +215,24 @@ static void on_leader(struct sim_run *run, void *arg, struct sim_host *host, enu
     forget_samples(run, arg);
 }
 
-/* A revived file may exceed the quota of its account, but not that of a directory. */
+static bool hides_object(const struct sim_change *change)
+{
+    const struct sim_tree_request *request = &change->request;
+    bool has_left_key = false;
+
+    for (const struct sim_effect *effect = change->effects; effect != NULL; effect = effect->next)
+        has_left_key |= !effect->has_name && dfs_text_equal(dfs_text_of(effect->path), request->path);
+    return has_left_key && request->verb == SIM_TREE_UNLINK && request->versions.named == 0 &&
+           request->versions.added != 0;
+}
+
+/* The delete marker of an existing object may exceed any quota, and a revived file that of its account. */
 static void on_changed(struct sim_run *run, void *arg, const struct sim_change *change)
 {
     struct state *state = arg;
 
+    for (size_t i = 0; i < state->before.count && hides_object(change); i++)
+        state->before.at[i].usage.files++;
     if (!change->request.revives)
         return;
     const struct dfs_meta *meta = sim_host_machine(sim_cluster_meta_host(run->cluster));

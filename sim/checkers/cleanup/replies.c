@@ -228,8 +228,11 @@ static void on_status(struct sim_run *run, void *arg, const struct sim_seen *see
     if (body == NULL || body->status == DFS_OK)
         return;
     check_text(run, seen->message->from, body->words, body->status);
-    /* The operator sends bad requests on purpose. */
-    if (((body->status == DFS_BAD_REQUEST && must_be_valid) || body->status == DFS_INTERNAL) &&
+    /* The operator sends bad requests on purpose, and no gateway knows the limit of a retention. */
+    const bool is_too_long = body->words.count > 0 && memmem(body->words.at, body->words.count, "retention_max",
+                                                             strlen("retention_max")) != NULL;
+
+    if (((body->status == DFS_BAD_REQUEST && must_be_valid && !is_too_long) || body->status == DFS_INTERNAL) &&
         sim_checker_role(run, seen->message->to) != DFS_ROLE_NONE)
         sim_run_violation(run, "replies", seen->message->from, "%s is told %s: %.*s", sim_host_name(seen->message->to),
                           dfs_status_name(body->status), (int)body->words.count, body->words.at);

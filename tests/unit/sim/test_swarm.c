@@ -163,7 +163,6 @@ static const struct {
     {" login_rate login_lifetime follow_limit ", "unit/auth tests them"},
     {" write_behind ", "the swarm draws the mounts' option of that name"},
     {" acknowledged_checks ", "the script status-of-control-hosts tests it"},
-    {" retention_max ", "tests/real/s3_suite.py needs it"},
     {" snapshots_directory ", "the script index-only-at-the-top tests it"},
 };
 
