@@ -182,6 +182,8 @@ void sim_history_on_appended(void *arg, const struct dfs_meta *meta, uint32_t ty
     struct sim_change change = {.batch = meta_journal_newest(meta->journal)};
     char path[DFS_PATH_BYTES_MAX];
 
+    if (type == META_RECORD_PLACE_2 && !history->deciding.has_outcome)
+        history->deciding.moved_in = change.batch;
     if (type == META_RECORD_OUTCOME) {
         history->deciding.has_outcome = true;
         history->deciding.batch = change.batch;
@@ -267,6 +269,9 @@ static struct sim_change *decide_change(struct sim_history *history, const struc
                                 .has_outcome = now->has_outcome};
 
     change.request.versions.added = answer->object_version;
+    if (answer->object_version != 0 && now->moved_in != 0 && now->moved_in != change.batch)
+        sim_history_violation(history, &now->request,
+                              "has moved a version in an earlier batch, so a crash could split it");
     return sim_history_add(history, meta, &change, answer);
 }
 

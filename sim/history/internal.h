@@ -34,7 +34,8 @@ struct sim_deciding {
     struct sim_tree_request request;
     bool is_modeled;
     bool has_outcome;
-    uint64_t batch; /* of the outcome */
+    uint64_t batch;    /* of the outcome */
+    uint64_t moved_in; /* the batch of the last record before it that has placed a file; 0: none */
 };
 
 struct sim_history {

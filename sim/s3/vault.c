@@ -278,15 +278,19 @@ static void on_operation(void *arg, struct sim_world *world)
     (void)world;
     for (uint64_t rest = sim_s3_roll(&vault->dice, 100); i < COUNT(choices) && rest >= choices[i].percent; i++)
         rest -= choices[i].percent;
-    if (bucket == NULL)
+    if (bucket == NULL) {
         send(visit_new(vault, VAULT_CREATE));
-    else if (bucket->inode->versioning.state == DFS_VERSIONING_OFF && sim_s3_chance(&vault->dice, 10))
-        send(visit_new(vault, VAULT_VERSIONING));
-    else if (i == COUNT(choices))
+    } else if (bucket->inode->versioning.state == DFS_VERSIONING_OFF && sim_s3_chance(&vault->dice, 50)) {
+        if (sim_s3_chance(&vault->dice, 75))
+            sim_vault_link(vault);
+        else
+            send(visit_new(vault, VAULT_VERSIONING));
+    } else if (i == COUNT(choices)) {
         sim_vault_intrude(vault);
-    for (unsigned count = sim_s3_chance(&vault->dice, 15) ? 3 : 1; bucket != NULL && i < COUNT(choices) && count > 0;
-         count--)
-        send(visit_new(vault, choices[i].verb));
+    } else {
+        for (unsigned count = sim_s3_chance(&vault->dice, 15) ? 3 : 1; count > 0; count--)
+            send(visit_new(vault, choices[i].verb));
+    }
 }
 
 static void on_begun(struct sim_run *run, void *arg)

@@ -72,6 +72,7 @@ void sim_vault_free(struct sim_vault *vault);
 const char *sim_vault_draw_key(struct sim_s3_dice *dice);
 
 /* vault_files.c */
+void sim_vault_link(struct sim_vault *vault); /* gives one of its files a hard link outside */
 void sim_vault_intrude(struct sim_vault *vault);
 
 /* judge_vault.c: it also notes new versions, and the position of a listing. */

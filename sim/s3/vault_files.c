@@ -1,4 +1,4 @@
-/* Mounts and older gateways try to change the bucket `vault`. They succeed only until it is versioned. */
+/* Mounts, clients and older gateways try to change the bucket `vault`. They succeed only until it is versioned. */
 #include "sim/s3/vault.h"
 
 #include "sim/history/history.h"
@@ -103,19 +103,35 @@ static const char *draw_path(struct sim_vault *vault)
                           : sim_s3_path(vault->s3, "vault", sim_vault_draw_key(&vault->dice));
 }
 
-/* The requests of a gateway of 0.5 lack knows_versions. */
-static void act_as_old_gateway(struct sim_vault *vault, const char *path)
+static const char *draw_link(struct sim_vault *vault)
+{
+    return sim_s3_print(&vault->s3->arena, OUTSIDE "/%u", (unsigned)sim_s3_roll(&vault->dice, 2));
+}
+
+void sim_vault_link(struct sim_vault *vault)
+{
+    struct dfs_m_link link = {.path = dfs_text_of(draw_path(vault))};
+
+    link.to_path = dfs_text_of(draw_link(vault));
+    (void)sim_client_command(vault->s3->run->cluster, 0, DFS_CLIENT_LINK, &link, sizeof link);
+}
+
+/* The requests of a gateway of 0.5 lack knows_versions. A plain client replaces the content of all hard links. */
+static void send_command(struct sim_vault *vault, const char *path)
 {
     struct sim_cluster *cluster = vault->s3->run->cluster;
+    const char *link = draw_link(vault);
+    const uint64_t choice = sim_s3_roll(&vault->dice, 3);
     const struct dfs_m_unlink unlink = {
         .path = dfs_text_of(path), .kind = DFS_KIND_FILE, .is_object = 1, .bucket_bytes = sizeof VAULT_PATH - 1};
-    const struct dfs_client_clone empty = {
-        .put = {.path = path, .from = path, .is_object = true, .required = VAULT_PATH "/"}};
+    const struct dfs_client_clone empty[] = {
+        {.put = {.path = path, .from = path, .is_object = true, .required = VAULT_PATH "/"}},
+        {.put = {.path = link, .from = link}}};
 
-    if (sim_s3_chance(&vault->dice, 50))
+    if (choice == 2)
         (void)sim_client_command(cluster, 0, DFS_CLIENT_UNLINK, &unlink, sizeof unlink);
     else
-        (void)sim_client_command(cluster, 0, DFS_CLIENT_CLONE, &empty, sizeof empty);
+        (void)sim_client_command(cluster, 0, DFS_CLIENT_CLONE, &empty[choice], sizeof *empty);
 }
 
 void sim_vault_intrude(struct sim_vault *vault)
@@ -124,8 +140,8 @@ void sim_vault_intrude(struct sim_vault *vault)
     const struct sim_cluster *cluster = s3->run->cluster;
     const char *path = draw_path(vault);
 
-    if (cluster->options.mounts == 0 || sim_s3_chance(&vault->dice, 20)) {
-        act_as_old_gateway(vault, path);
+    if (cluster->options.mounts == 0 || sim_s3_chance(&vault->dice, 30)) {
+        send_command(vault, path);
         return;
     }
     struct program *program = dfs_arena_take(&s3->arena, 1, sizeof *program);
@@ -134,7 +150,7 @@ void sim_vault_intrude(struct sim_vault *vault)
     program->dice = sim_s3_dice_from(&vault->dice);
     program->mount = (uint32_t)sim_s3_roll(&program->dice, cluster->options.mounts);
     program->rest = scripts[sim_s3_roll(&program->dice, sizeof scripts / sizeof scripts[0])];
-    program->link = sim_s3_print(&s3->arena, OUTSIDE "/%u", (unsigned)sim_s3_roll(&program->dice, 3));
+    program->link = draw_link(vault);
     if (!sim_host_is_up(cluster->clients[program->mount].host))
         return;
     s3->running[program->mount]++;

@@ -31,6 +31,7 @@ struct state {
     struct dfs_map by_key;
     struct dfs_list ends;
     dfs_time_ns *idle_at; /* by host: its last step that left no work */
+    bool has_refused_retention;
 };
 
 static void init(struct sim_run *run, void *arg)
@@ -217,6 +218,18 @@ static bool is_always_valid(uint32_t number)
            number == DFS_MSG_INVENTORY || number == DFS_MSG_INVENTORY_END;
 }
 
+/* No gateway knows retention_max. The reply to a retry lacks the words. */
+static bool is_about_retention(struct state *state, const struct dfs_m_status *body)
+{
+    static const char name[] = "retention_max";
+
+    if (body->words.count == 0 || memmem(body->words.at, body->words.count, name, strlen(name)) == NULL)
+        return state->has_refused_retention &&
+               dfs_text_equal(body->words, dfs_text_of(dfs_status_words(DFS_BAD_REQUEST)));
+    state->has_refused_retention = true;
+    return true;
+}
+
 static void on_status(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     const struct dfs_m_status *body = seen->body;
@@ -228,11 +241,9 @@ static void on_status(struct sim_run *run, void *arg, const struct sim_seen *see
     if (body == NULL || body->status == DFS_OK)
         return;
     check_text(run, seen->message->from, body->words, body->status);
-    /* The operator sends bad requests on purpose, and no gateway knows the limit of a retention. */
-    const bool is_too_long = body->words.count > 0 && memmem(body->words.at, body->words.count, "retention_max",
-                                                             strlen("retention_max")) != NULL;
-
-    if (((body->status == DFS_BAD_REQUEST && must_be_valid && !is_too_long) || body->status == DFS_INTERNAL) &&
+    /* The operator sends bad requests on purpose. */
+    if (((body->status == DFS_BAD_REQUEST && must_be_valid && !is_about_retention(arg, body)) ||
+         body->status == DFS_INTERNAL) &&
         sim_checker_role(run, seen->message->to) != DFS_ROLE_NONE)
         sim_run_violation(run, "replies", seen->message->from, "%s is told %s: %.*s", sim_host_name(seen->message->to),
                           dfs_status_name(body->status), (int)body->words.count, body->words.at);
