@@ -45,12 +45,13 @@ def test_gateway() -> None:
         expect(created and creation_dates(cluster) == created, "an upload has changed the bucket's CreationDate")
         cluster.stop("s3")
         wait_for(cluster, "stopped")
-        expect("SERVICE_FAILED" not in cluster.checks(), "a clean stop is no failure")
+        expect("SERVICE_FAILED" in cluster.checks(), "the status is well without any gateway")
 
         address = cluster.setting("s3", "http")
         cluster.set("s3", "http", address.replace("127.0.0.1", "0.0.0.0"))
         cluster.up_without_waiting("s3")
         name = wait_for(cluster, "ok")["name"]
+        expect("SERVICE_FAILED" not in cluster.checks(), "the gateway runs again")
         cluster.kill("s3")
         cluster.kill("meta")
         cluster.up_without_waiting("meta")

@@ -57,6 +57,7 @@ static void check_services_of(const struct meta_saying *saying, enum dfs_service
         return;
     const struct dfs_text why = check == META_CHECK_SERVICE_FAILED ? first->error : first->restart_error;
     const char *verb = check != META_CHECK_SERVICE_FAILED    ? "could not restart"
+                       : first->state == DFS_SERVICE_STOPPED ? "is stopped, and no other gateway of its account runs"
                        : first->state != DFS_SERVICE_OVERDUE ? "has failed"
                        : kind == DFS_SERVICE_GATEWAY         ? "is not responding"
                                                              : "is overdue";

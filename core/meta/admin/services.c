@@ -37,10 +37,27 @@ static void forget(struct dfs_meta *meta, const struct dfs_w_service_entry *entr
     append(meta, *entry, (struct dfs_id){{0}}, true);
 }
 
+/* A stopped gateway is no problem if another of its account has taken over. Of several, only the last one counts. */
+static bool is_last_gateway(const struct dfs_meta *meta, const struct dfs_w_service_entry *entry)
+{
+    const struct meta_service *service;
+
+    for (uint64_t key = 0; (service = meta_services_after(meta->services, key)) != NULL; key = service->key) {
+        const struct dfs_w_service_entry *other = &service->entry;
+
+        if (other->report.kind == DFS_SERVICE_GATEWAY && dfs_text_equal(other->account, entry->account) &&
+            (other->report.state != DFS_SERVICE_STOPPED || other->reported_ms > entry->reported_ms))
+            return false;
+    }
+    return true;
+}
+
 bool meta_service_fails(const struct dfs_meta *meta, const struct dfs_w_service_entry *entry)
 {
     const struct dfs_w_service_report *report = &entry->report;
 
+    if (report->state == DFS_SERVICE_STOPPED)
+        return report->kind == DFS_SERVICE_GATEWAY && is_last_gateway(meta, entry);
     if (report->state != DFS_SERVICE_FAILED)
         return report->state == DFS_SERVICE_OVERDUE;
     /* A backup from any host makes up for one that has no schedule. */
