@@ -52,6 +52,7 @@ void connection_resume(struct connection *connection)
         return;
     connection->is_suspended = false;
     connection->server->has_work = true;
+    connection->server->quiet_rounds = 0;
     MHD_resume_connection(connection->http);
 }
 

@@ -62,6 +62,7 @@ struct server {
     bool is_draining;
     bool has_work; /* for libmicrohttpd, although its descriptor may not be readable */
     bool is_scheduled;
+    unsigned quiet_rounds; /* of libmicrohttpd, since its last event or callback */
     uint64_t exchanges;
     uint64_t accepted;
     uint64_t evicted;

@@ -60,6 +60,7 @@ static ssize_t read_body(void *ctx, uint64_t position, char *block, size_t room)
 
     (void)position;
     connection->request.sent_at = dfs_real_mono();
+    connection->server->quiet_rounds = 0;
     if (connection->phase == PHASE_DROPPED)
         return MHD_CONTENT_READER_END_WITH_ERROR;
     for (; filled < room && view.count > 0 && !view.is_broken; view = view_of(connection)) {
@@ -243,7 +244,7 @@ static void pass_head(struct connection *connection, const char *method, const c
 /* libmicrohttpd sends 100 Continue when this returns without a response and without suspending. A response from here
  * closes the connection, so it is only for a client that has not sent its body.
  *
- * The chunks of a refused request are never read, because an endless chunk header makes libmicrohttpd 0.9.75 spin. */
+ * The chunks of a refused request are never read, because libmicrohttpd 0.9.75 cannot get past an endless header. */
 static enum MHD_Result admit(struct connection *connection)
 {
     const struct request *request = &connection->request;

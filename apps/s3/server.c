@@ -18,6 +18,12 @@
 /* One round of libmicrohttpd reads or writes once on each connection. After this many, the cluster gets a turn. */
 #define ROUNDS_MAX 8
 
+/*
+ * libmicrohttpd 0.9.75 claims to have work for as long as a chunk header fills a connection's buffer. After this many
+ * rounds without a callback, it therefore runs only at the next event or timer. A response's block takes 16 with TLS.
+ */
+#define QUIET_ROUNDS_MAX 64
+
 /* A client has this long to send its request before its connection may be closed for another one. */
 #define EVICTION_AGE_NS DFS_SECONDS
 
@@ -103,9 +109,9 @@ static void *on_target(void *ctx, const char *target, struct MHD_Connection *htt
 static enum MHD_Result on_request(void *ctx, struct MHD_Connection *http, const char *url, const char *method,
                                   const char *version, const char *bytes, size_t *count, void **state)
 {
-    (void)ctx;
     (void)http;
     (void)url;
+    ((struct server *)ctx)->quiet_rounds = 0;
     return exchange_handle(*state, method, version, bytes, count);
 }
 
@@ -149,7 +155,8 @@ static void run(struct server *server)
 
         server->has_work = false;
         (void)MHD_run(server->daemon);
-        if (MHD_get_timeout(server->daemon, &wait_ms) == MHD_YES && wait_ms == 0)
+        if (MHD_get_timeout(server->daemon, &wait_ms) == MHD_YES && wait_ms == 0 &&
+            ++server->quiet_rounds < QUIET_ROUNDS_MAX)
             server->has_work = true;
         review(server);
     }
@@ -160,6 +167,7 @@ static void on_readable(void *ctx)
     struct server *server = ctx;
 
     server->has_work = true;
+    server->quiet_rounds = 0;
     run(server);
 }
 
@@ -213,6 +221,7 @@ static void on_timer(void *ctx)
         }
     }
     make_room(server);
+    server->quiet_rounds = 0;
     server->has_work = true; /* it may have stopped listening for lack of descriptors */
 }
 

@@ -15,6 +15,7 @@ import re
 import resource
 import shlex
 import shutil
+import select
 import signal
 import socket
 import ssl
@@ -384,6 +385,21 @@ def test_time_limits() -> None:
             expect(cluster.metrics()["dfs_s3_buffered_bytes"] < 10 * MIB, "the gateway buffers the whole object")
             expect(len(unread.read().expect(200).body) == 40 * MIB, "a slow reader was cut off")
         expect(keys(client) == ["large"], f"the bucket has {keys(client)}")
+
+
+def test_endless_chunk_header() -> None:
+    """The gateway's loop must go to sleep although libmicrohttpd cannot get past the header."""
+    def is_asleep() -> bool:
+        with open(f"/proc/{cluster.pid('s3')}/stat", encoding="utf-8") as file:
+            return file.read().rpartition(")")[2].split()[0] == "S"
+
+    with S3Cluster() as cluster, cluster.client.connect() as endless:
+        endless.send(cluster.client.head("PUT", "/bucket/a", fields={"transfer-encoding": "chunked"}, extra=EXPECT))
+        endless.read().expect(100)
+        endless.send(b"1;" + b"a" * 70_000)
+        cluster.client.request("PUT", "/bucket/b", b"b").expect(200)
+        wait_until(is_asleep, harness.PATIENCE_S, "the gateway sleeps")
+        expect(not select.select([endless.socket], [], [], 0)[0], "the gateway was busy until the request timed out")
 
 
 def test_slow_copy() -> None:
