@@ -6,6 +6,7 @@
 Goals, against the best of the others: 1.5 times for 4 KiB requests, 1.0 for uploads and 0.7 for downloads. The
 gateway's memory must stay within its setting `buffers` for a 5 GiB object, and with 1,000 stalled connections.
 200 slow uploads must all finish, and small ones beside them may take three times as long as on an idle gateway.
+An upload may cost the servers 1.2 times the CPU time that it costs MinIO.
 """
 
 from __future__ import annotations
@@ -250,10 +251,42 @@ def visitors(scratch: pathlib.Path) -> bool:
     return finished == 200 and peak <= BUFFERS and busy <= 3 * idle
 
 
-def compare(names: list[str], scratch: pathlib.Path, options: argparse.Namespace) -> bool:
+def cpu_s(top: pathlib.Path) -> float:
+    """The CPU time of the servers that have `top` in their command line."""
+    ticks = 0
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if bytes(top) in (process / "cmdline").read_bytes():
+                ticks += sum(map(int, (process / "stat").read_text().rpartition(")")[2].split()[11:13]))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+def upload_cpu_s(name: str, large: pathlib.Path) -> float:
+    """For each GiB. The first upload is not counted, because it makes the server allocate its memory."""
+    with serving(name, large.parent) as top:
+        transfer(str(large), "s3://bench/warm", 0)
+        before = cpu_s(top)
+        transfer(str(large), "s3://bench/large", 0)
+        return (cpu_s(top) - before) * (1 << 30) / large.stat().st_size
+
+
+def cpu(scratch: pathlib.Path, options: argparse.Namespace) -> bool:
+    large = write_large(scratch, options.mib)
+    runs = [[upload_cpu_s(name, large) for name in ("dfs", "MinIO")] for _ in range(options.runs)]
+    own, other = (statistics.median(one[i] for one in runs) for i in range(2))
+    print(f"an upload costs {own:.2f} CPU seconds per GiB, {own / other:.2f} times MinIO's {other:.2f} (goal: 1.2)")
+    return own <= 1.2 * other
+
+
+def write_large(scratch: pathlib.Path, mib: int) -> pathlib.Path:
     with open(scratch / "large", "wb") as file:
-        for _ in range(options.mib):
+        for _ in range(mib):
             file.write(os.urandom(MIB))
+    return scratch / "large"
+
+
+def compare(names: list[str], scratch: pathlib.Path, options: argparse.Namespace) -> bool:
+    write_large(scratch, options.mib)
     runs = [{name: measure(name, scratch, options.seconds) for name in names} for _ in range(options.runs)]
     medians = {name: [statistics.median(one[name][i] for one in runs) for i in range(len(GOALS))] for name in names}
     print(f"{'':10} {'syncs':5}", *(f"{measure:>14}" for measure in GOALS))
@@ -273,17 +306,21 @@ def main() -> int:
     parser.add_argument("--seconds", type=int, default=5, help="of each load of small requests")
     parser.add_argument("--mib", type=int, default=1024, help="of the large file")
     parser.add_argument("--runs", type=int, default=3)
-    parts = [*SERVERS, "memory", "visitors"]
+    parts = [*SERVERS, "cpu", "memory", "visitors"]
     parser.add_argument("--only", nargs="+", choices=parts, default=parts)
     options = parser.parse_args()
-    needed = {name: (SERVERS[name][1], "wrk", "s5cmd") for name in options.only if name in SERVERS}
+    needed: dict[str, tuple[str, ...]] = {
+        name: (SERVERS[name][1], "wrk", "s5cmd") for name in options.only if name in SERVERS}
+    if "cpu" in options.only:
+        needed["cpu"] = ("minio", "s5cmd")
     missing = {name: [tool for tool in tools if shutil.which(tool) is None] for name, tools in needed.items()}
     for name in filter(missing.__getitem__, missing):
         print(f"{name}: skipped, since {' and '.join(missing[name])} cannot be found")
-    names = [name for name in needed if not missing[name]]
+    names = [name for name in needed if name in SERVERS and not missing[name]]
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with tempfile.TemporaryDirectory(prefix="dfs-s3-") as scratch:
         met = [not names or compare(names, pathlib.Path(scratch), options),
+               "cpu" not in options.only or bool(missing["cpu"]) or cpu(pathlib.Path(scratch), options),
                "memory" not in options.only or memory(pathlib.Path(scratch), 5),
                "visitors" not in options.only or visitors(pathlib.Path(scratch))]
     return 0 if all(met) else 1
