@@ -63,7 +63,7 @@ static bool has_succeeded(const struct site_visit *visit)
     return visit->exchange.status / 100 == 2;
 }
 
-size_t sim_site_oldest_state(const struct site_visit *visit)
+static size_t oldest_state(const struct site_visit *visit, const char *kind)
 {
     const struct sim_site *site = visit->site;
     const dfs_duration_ns cache_ns = (dfs_duration_ns)site->s3->words->setting_ns;
@@ -76,15 +76,23 @@ size_t sim_site_oldest_state(const struct site_visit *visit)
     for (size_t i = 0; i < site->visits_count; i++) {
         const struct site_visit *change = site->visits[i];
 
-        if (change->gateway == visit->gateway && change->applied > oldest &&
-            strcmp(change->document->kind, kind_for(visit)) == 0)
+        if (change->gateway == visit->gateway && change->applied > oldest && strcmp(change->document->kind, kind) == 0)
             oldest = change->applied;
     }
     return oldest;
 }
 
+void sim_site_note_sent(struct site_visit *visit)
+{
+    visit->from = now_of(visit->site);
+    visit->oldest = oldest_state(visit, kind_for(visit));
+    visit->oldest_block = oldest_state(visit, SITE_BLOCK);
+}
+
 static bool allows(const struct site_document *document, const struct site_visit *visit, const char *key)
 {
+    if (visit->has_tags && document->refuses_tags)
+        return false;
     if (visit->verb == SITE_COPY)
         return begins(key, document->allows[SITE_PUT]) && begins(visit->source, document->allows[SITE_GET]);
     return begins(key, document->allows[visit->verb == SITE_DELETE_BATCH ? SITE_DELETE : visit->verb]);
@@ -102,8 +110,24 @@ static bool is_for_predecessor(const struct site_visit *visit, size_t state)
     return visit->verb != SITE_PREFLIGHT;
 }
 
+/* The block is cached apart from the policy, so the two may be of different states. */
+static bool may_find_block(const struct site_visit *visit, bool restricts)
+{
+    if (visit->verb == SITE_PREFLIGHT)
+        return !restricts;
+    for (size_t state = visit->oldest_block; state <= now_of(visit->site); state++) {
+        const struct site_document *document = in_force(visit->site, state, SITE_BLOCK);
+
+        if (document == &unknown || document->restricts == restricts)
+            return true;
+    }
+    return false;
+}
+
 static bool may_get(const struct site_visit *visit, const char *key, bool is_allowed)
 {
+    if (is_allowed ? !may_find_block(visit, false) : may_find_block(visit, true))
+        return !is_allowed;
     for (size_t state = visit->oldest; state <= now_of(visit->site); state++) {
         const struct site_document *document =
             is_for_predecessor(visit, state) ? &none : in_force(visit->site, state, kind_for(visit));

@@ -27,6 +27,8 @@
 #define CORS(origin) \
     "cors", "<CORSConfiguration><CORSRule><AllowedOrigin>" origin \
             "</AllowedOrigin><AllowedMethod>PUT</AllowedMethod></CORSRule></CORSConfiguration>"
+#define BLOCK(flag) \
+    SITE_BLOCK, "<PublicAccessBlockConfiguration><" flag ">true</" flag "></PublicAccessBlockConfiguration>"
 
 static const struct site_document documents[] = {
     {LIFECYCLE("Enabled", "", DAYS(1) ABORT), .expires = "", .days = 1},
@@ -38,13 +40,16 @@ static const struct site_document documents[] = {
     {POLICY(ALLOW("GetObject", "/*", "")), .allows = {""}},
     {POLICY(ALLOW("*", "*", "")), .allows = {"", "", "", ""}},
     {POLICY(ALLOW("*", "/pub/*", "")), .allows = {"pub/", NULL, "pub/", "pub/"}},
-    {POLICY(ALLOW("PutObject", "/in*", "")), .allows = {NULL, NULL, "in"}},
+    {POLICY(ALLOW("PutObject", "/in*", "")), .allows = {NULL, NULL, "in"}, .refuses_tags = true},
+    {POLICY(ALLOW("GetObject", "/p?*/*", "")), .allows = {"pub/"}},
     {POLICY(ALLOW("Get*", "/pub/*", "") "," ALLOW("ListBucket", "",
                                                   ",\"Condition\":{\"StringLike\":{\"s3:prefix\":\"pub/*\"}}")),
      .allows = {"pub/", "pub/"}},
     {CORS("https://a.example"), .allows[SITE_PREFLIGHT] = "https://a.example"},
     {CORS("https://b.*"), .allows[SITE_PREFLIGHT] = "https://b."},
     {"tagging", "<Tagging><TagSet><Tag><Key>k</Key><Value>v</Value></Tag></TagSet></Tagging>", .expires = NULL},
+    {BLOCK("RestrictPublicBuckets"), .restricts = true},
+    {BLOCK("BlockPublicAcls"), .restricts = false},
     {.kind = NULL},
 };
 
@@ -87,7 +92,9 @@ static const char *describe(struct site_visit *visit, struct sim_s3_draft *draft
         sim_s3_pair(&draft->query, "prefix", visit->key);
         break;
     case SITE_PUT:
-        sim_s3_pair(&draft->fields, "x-amz-tagging", sim_s3_chance(&visit->dice, 70) ? "write=1" : "write=2");
+        visit->has_tags = visit->is_signed || sim_s3_chance(&visit->dice, 50);
+        if (visit->has_tags)
+            sim_s3_pair(&draft->fields, "x-amz-tagging", sim_s3_chance(&visit->dice, 70) ? "write=1" : "write=2");
         return draw_content(visit);
     case SITE_COPY:
         sim_s3_pair(&draft->fields, "x-amz-copy-source", TEXT("/site/%s", visit->source));
@@ -171,8 +178,7 @@ static void send_now(void *arg, struct sim_world *world)
     draft.body_bytes = strlen((const char *)draft.body);
     sim_s3_sign(&draft, &visit->exchange);
     visit->exchange.ended = on_response;
-    visit->from = sim_s3_now(&site->s3->history);
-    visit->oldest = sim_site_oldest_state(visit);
+    sim_site_note_sent(visit);
     site->visits = dfs_grow_array(site->visits, site->visits_count, sizeof(struct site_visit *));
     site->visits[site->visits_count++] = visit;
     site->pending++;

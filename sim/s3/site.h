@@ -10,6 +10,7 @@
 #define SITE_PATH SIM_GATEWAY_ROOT "/site/"
 #define SITE_SETTINGS SIM_GATEWAY_UPLOADS "buckets/user-" SIM_GATEWAY_USER "/site/"
 #define SITE_IMPORTED "pub-file" /* begins the keys that mounts write */
+#define SITE_BLOCK "publicAccessBlock"
 #define SITE_LARGE_BYTES 300
 
 enum site_verb {
@@ -40,6 +41,8 @@ struct site_document {
     uint64_t days;       /* 0: it has a date in the past */
     bool needs_tag;
     bool needs_size;
+    bool refuses_tags; /* a policy without s3:PutObjectTagging */
+    bool restricts;    /* a public access block that disables the policy */
 };
 
 struct site_visit {
@@ -48,16 +51,18 @@ struct site_visit {
     struct sim_s3_dice dice;
     enum site_verb verb;
     bool is_signed;
+    bool has_tags;                          /* of a PUT */
     const char *key;                        /* or the prefix of a listing, or the origin of a preflight */
     const char *source;                     /* of a copy */
     const struct site_document *document;   /* for the verbs of settings */
     void (*next)(struct site_visit *visit); /* may be NULL */
 
     struct sim_node *gateway;
-    size_t from;     /* the state of the history when it was sent */
-    size_t oldest;   /* the first state whose settings may apply to it */
-    bool is_decided; /* it can have no further effect */
-    size_t applied;  /* of a request for a setting: the first state that fits its success; 0: none */
+    size_t from;         /* the state of the history when it was sent */
+    size_t oldest;       /* the first state whose settings may apply to it */
+    size_t oldest_block; /* the same for the public access block */
+    bool is_decided;     /* it can have no further effect */
+    size_t applied;      /* of a request for a setting: the first state that fits its success; 0: none */
 };
 
 /* An UNLINK of a lifecycle rule, with the states of the history between its listing and its sending. */
@@ -86,7 +91,7 @@ struct sim_site *sim_site_new(struct sim_s3 *s3);
 void sim_site_free(struct sim_site *site);
 
 /* judge_site.c */
-size_t sim_site_oldest_state(const struct site_visit *visit); /* when it is sent */
+void sim_site_note_sent(struct site_visit *visit); /* sets `from` and the oldest states */
 void sim_site_judge_response(struct site_visit *visit);
 /* These two return whether the object is the site's. */
 bool sim_site_judge_creation(const struct sim_site *site, const struct sim_s3_name *name);

@@ -44,6 +44,12 @@ def put_cors(client, *rules):
     return client.request("PUT", "/bucket?cors", f"<CORSConfiguration>{body}</CORSConfiguration>".encode())
 
 
+def put_block(client, *flags, value="true"):
+    body = "".join(f"<{flag}>{value}</{flag}>" for flag in flags)
+    return client.request("PUT", "/bucket?publicAccessBlock",
+                          f"<PublicAccessBlockConfiguration>{body}</PublicAccessBlockConfiguration>".encode())
+
+
 def keys(cluster):
     return cluster.client.request("GET", "/bucket").expect(200).texts("Key")
 
@@ -90,6 +96,149 @@ def test_policy():
             expect(b"anonymous=write" in put_policy(client, allow("PutObject")).expect(403).body, "the advice")
         client.request("DELETE", "/bucket?policy").expect(204)
         expect(client.request("GET", "/bucket?policyStatus").texts("IsPublic") == ["false"], "the status")
+
+
+def test_wildcards_and_further_actions():
+    with S3Cluster() as cluster:
+        client, public = cluster.client, cluster.client.anonymous()
+        put_policy(client, allow("GetObject", "bucket/*/public/*"), allow("GetObject", "b?cket/?.jpg"),
+                   allow("PutObject", "bucket/in/*"), allow("DeleteObject", "bucket/in/*"),
+                   allow("*", "bucket/all/*")).expect(204)
+        for key, status in (("7/public/a", 200), ("7/8/public/a", 200), ("public/a", 403), ("7/private/a", 403),
+                            ("%C3%A4.jpg", 200), ("ab.jpg", 403), ("a.jpg.txt", 403), ("in/a", 403), ("all/a", 200)):
+            client.request("PUT", f"/bucket/{key}", b"a", {"x-amz-tagging": "k=v"}).expect(200)
+            fields = public.request("GET", f"/bucket/{key}").expect(status).fields
+            expect(("x-amz-tagging-count" in fields) == (key == "all/a"), f"{key}: {fields}")
+        for prefix, is_allowed in (("in", False), ("all", True)):
+            path, tags = f"/bucket/{prefix}/a", {"x-amz-tagging": "k=w"}
+            for method, query, fields, status in (
+                    ("PUT", "", tags, 200), ("POST", "?uploads", tags, 200), ("PUT", "", {"if-match": "guess"}, 412),
+                    ("PUT", "", {"if-none-match": "guess"}, 200), ("DELETE", "", {"if-match": "guess"}, 412)):
+                public.request(method, path + query, fields=fields).expect(status if is_allowed else 403)
+            document = "<Tagging><TagSet><Tag><Key>k</Key><Value>w</Value></Tag></TagSet></Tagging>"
+            post(public, {"key": f"{prefix}/a", "tagging": document}).expect(204 if is_allowed else 403)
+            batch = f"<Delete><Object><Key>{prefix}/a</Key><ETag>guess</ETag></Object></Delete>"
+            codes = public.request("POST", "/bucket?delete", batch.encode()).texts("Code")
+            expect(codes == ["PreconditionFailed" if is_allowed else "AccessDenied"], f"{codes}")
+        public.request("PUT", "/bucket/in/b", b"b", {"if-none-match": "*"}).expect(200)
+
+
+def test_public_access_block():
+    def expect_public(status):
+        for visitor, key in ((client.anonymous(), "pub"), (client.anonymous(), "listed"), (stranger, "pub")):
+            visitor.request("GET", f"/bucket/{key}").expect(status)
+        client.request("GET", "/bucket/pub").expect(200)
+
+    with S3Cluster() as cluster:
+        cluster.reconfigure(public=["bucket/listed"])
+        client, policy = cluster.client, allow("GetObject", "bucket/pub")
+        ann = client_with_scope(cluster, "ann", "rw:/s3/bucket")
+        stranger = client_with_scope(cluster, "bob", "r:/s3/other")
+        for key in ("pub", "listed"):
+            client.request("PUT", f"/bucket/{key}", b"a").expect(200)
+        put_policy(client, policy).expect(204)
+        put_block(client, "BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy").expect(200)
+        expect_public(200)
+        put_policy(client, allow("GetObject")).expect(403, "AccessDenied")
+        for target in ("/bucket/pub", "/bucket/pub?acl", "/bucket?acl"):
+            client.request("PUT", target, fields={"x-amz-acl": "public-read"}).expect(403, "AccessDenied")
+        client.request("PUT", "/bucket/pub", b"a", {"x-amz-acl": "private"}).expect(200)
+        put_block(client, "RestrictPublicBuckets", "BlockPublicPolicy", value="false").expect(200)
+        put_policy(client, policy).expect(204)
+
+        put_block(ann, "RestrictPublicBuckets").expect(200)
+        put_block(client, "RestrictPublicBuckets", value="no").expect(400, "MalformedXML")
+        put_block(client, "BlockPublicAcls", "BlockPublicAcls").expect(400, "MalformedXML")
+        put_block(client, "RestrictPublicBucket").expect(400, "MalformedXML")
+        put_block(stranger).expect(403)
+        expect(client.request("GET", "/bucket?publicAccessBlock").texts("RestrictPublicBuckets") == ["true"], "GET")
+        expect_public(403)
+        expect(accounts.auth(cluster, "user", "remove", "ann")[0] == 0, "the author is removed")
+        cluster.reconfigure()
+        expect_public(403)
+        cluster.good("put", cluster.random_file("junk", 10), "/.s3/buckets/user-s3/bucket/publicAccessBlock")
+        cluster.reconfigure()
+        expect_public(403)
+        client.request("DELETE", "/bucket?publicAccessBlock").expect(204)
+        expect_public(200)
+
+
+def test_creation_and_deletion():
+    def create(creator, bucket, *names, fields=None):
+        tags = "".join(f"<Tag><Key>{name}</Key><Value>&lt;</Value></Tag>" for name in names)
+        body = f"<CreateBucketConfiguration><Tags>{tags}</Tags></CreateBucketConfiguration>"
+        return creator.request("PUT", f"/{bucket}", body.encode(), fields)
+
+    with S3Cluster() as cluster:
+        client, writer = cluster.client, client_with_scope(cluster, "ann", "w:/s3")
+        lock = {"x-amz-bucket-object-lock-enabled": "true"}
+        for bucket, fields in (("plain", None), ("locked", lock), ("locked", lock)):
+            create(client, bucket, "a", "b", fields=fields).expect(200)
+            tags = client.request("GET", f"/{bucket}?tagging").expect(200)
+            expect(tags.texts("Key") + tags.texts("Value") == ["a", "b", "&lt;", "&lt;"], f"{tags.body}")
+            client.request("GET", f"/{bucket}?object-lock").expect(200 if fields else 404)
+        for bucket in ("refused", "plain"):
+            create(client, bucket, "a", "a", fields=lock).expect(400, "InvalidTag")
+            create(writer, bucket, "a", fields=lock).expect(403)
+        client.request("GET", "/plain?object-lock").expect(404)
+        cluster.good("quota", "set", "/.s3", "--size", "1B")
+        create(client, "refused", "a", fields=lock).expect(403, "QuotaExceeded")
+        client.request("HEAD", "/refused").expect(404)
+        writer.request("DELETE", "/plain").expect(403)
+        client.request("DELETE", "/plain").expect(204)
+
+
+def test_mirror_and_restore():
+    def stored(client):
+        return [client.request("GET", f"/bucket?{kind}").expect(200).body for kind in kinds]
+
+    def expect_restorable(client):
+        client.anonymous().request("GET", "/bucket/a").expect(403)
+        client.request("GET", "/bucket?lifecycle").expect(404)
+        restored = client.request("POST", "/bucket?restore-settings").expect(200)
+        expect(restored.texts("Restored") == kinds and stored(client) == before, f"{restored.body}")
+        client.anonymous().request("GET", "/bucket/a").expect(200)
+
+    kinds = ["cors", "lifecycle", "policy", "tagging", "publicAccessBlock"]
+    with S3Cluster() as cluster, S3Cluster(buckets=()) as second:
+        client = cluster.client
+        client.request("PUT", "/bucket/a", b"a").expect(200)
+        put_policy(client, allow("GetObject", "*")).expect(204)
+        put_rules(client, f"<Prefix>logs/</Prefix>{PAST}").expect(200)
+        put_cors(client, {"AllowedOrigin": "*", "AllowedMethod": "GET"}).expect(200)
+        client.request("PUT", "/bucket?tagging", b"<Tagging><TagSet/></Tagging>").expect(200)
+        put_block(client, "BlockPublicPolicy").expect(200)
+        before = stored(client)
+        cluster.good("snapshot", "create", "s3", "first")
+        cluster.good("mirror", "s3", cluster.file("mirror"), "--local", "--verify", "--strict")
+        cluster.good("mirror", "s3", "mirror", "--to-profile", second.path("profile.json"))
+        for copy in (("put", "-r", "--archive", cluster.file("mirror/first/bucket"), "s3/bucket"),
+                     ("cp", "-r", "--exact", "--force", "--share-all", "mirror/tree/.snapshots/first/.", "s3")):
+            second.good(*copy)
+            second.reconfigure()  # empties the caches
+            expect_restorable(second.client)
+            second.good("rm", "-r", "--yes", "s3/bucket")
+        for restore in (("restore", "-r", "s3/bucket"), ("snapshot", "restore", "s3", "first")):
+            cluster.good("rm", "-r", "--yes", "s3/bucket")
+            cluster.good(*restore)
+            cluster.reconfigure()
+            expect_restorable(client)
+
+        cluster.good("cp", "-r", "--exact", "s3/bucket", "s3/copy")
+        for visitor in (client.anonymous(), client_with_scope(cluster, "ann", "w:/s3")):
+            visitor.request("POST", "/copy?restore-settings").expect(403)
+        cluster.reconfigure(anonymous="none")
+        client.request("POST", "/copy?restore-settings").expect(403)
+        client.request("GET", "/copy?cors").expect(404)
+        cluster.reconfigure(anonymous="read")
+        client.anonymous().request("GET", "/copy/a").expect(403)
+
+        client.request("DELETE", "/bucket?policy").expect(204)
+        put_rules(client, *(f"<Prefix>{number}/</Prefix>{PAST}" for number in range(100))).expect(200)
+        expect("will not have its present lifecycle" in cluster.log("s3"), "the log does not warn")
+        cluster.good("mv", "s3/bucket", "s3/renamed")
+        restored = client.request("POST", "/renamed?restore-settings").expect(200)
+        expect(restored.texts("Missing") == ["lifecycle"] and b"policy" not in restored.body, f"{restored.body}")
 
 
 def test_author_and_bucket():
@@ -191,7 +340,7 @@ def test_bad_input():
         before = stored()
         for name, value in (("Effect", "Deny"), ("Principal", {"AWS": ["*", "ann"]}), ("Principal", []),
                             ("NotResource", "*"), ("Action", "s3:PutBucketPolicy"), ("Action", None),
-                            ("Resource", "arn:aws:s3:::other/*"), ("Resource", "arn:aws:s3:::bucket/*.jpg"),
+                            ("Resource", "arn:aws:s3:::other/*"), ("Resource", "arn:aws:s3:::bucket/${a}/*"),
                             ("Condition", {"IpAddress": {"aws:SourceIp": "192.0.2.0/24"}}), ("Condition", []),
                             ("Condition", {"StringLike": {"aws:Referer": "*"}})):
             response = put_policy(client, allow("GetObject", **{name: value})).expect(400, "MalformedPolicy")

@@ -12,7 +12,7 @@ import sys
 
 import harness
 from harness import expect
-from s3_harness import UNSIGNED, Client, S3Cluster
+from s3_harness import UNSIGNED, Client, S3Cluster, quote
 from s3_settings import allow, put_policy
 
 COVERS = ["core/s3/*", "apps/s3/*", "apps/cli/local/local_s3*"]
@@ -76,6 +76,10 @@ def test_request_styles():
         for prefix, keys in (("%2Fd%2F", ["d/a b"]), ("%2F", [])):
             expect(request("GET", f"/bucket?prefix={prefix}").texts("Key") == keys, f"the prefix {prefix}")
         request("PUT", "/bucket/c", fields={"x-amz-copy-source": "/bucket//d/a+b"}).expect(200)
+        request("GET", "/bucket/c?v=2&v=1&v=%C3%A4&v=z").expect(200)
+        for method, query in (("GET", "versionId=null&versionId=null"), ("GET", "partNumber=1&partNumber=2"),
+                              ("DELETE", "v=1&v=2")):
+            request(method, f"/bucket/c?{query}").expect(400, "InvalidArgument")
         request("GET", "/c", fields={"host": "bucket.LOCALHOST"}).expect(200)
         for host, status in ((client.address, 200), ("example.org", 400)):
             send(client, client.head("GET", "/bucket/c").replace(b" /", f" http://{host}/".encode(), 1)).expect(status)
@@ -91,6 +95,42 @@ def test_request_styles():
         anonymous.request("DELETE", "/bucket/c", fields=fields).expect(403, "SignatureDoesNotMatch")
         for name, status in (("live", 200), ("ready", 200), ("cluster", 200), ("other", 403)):
             anonymous.request("GET", f"/minio/health/{name}").expect(status)
+
+
+def test_version_2_selectors():
+    def url(method, signed, sent=None):
+        mac = hmac.digest(client.secret.encode(), f"{method}\n\n\n4000000000\n{signed}".encode(), "sha1")
+        query = f"AWSAccessKeyId={client.key}&Expires=4000000000&Signature={quote(base64.b64encode(mac).decode())}"
+        target = sent or signed
+        return client.anonymous().request(method, f"{target}{'&' if '?' in target else '?'}{query}")
+
+    def header(method, signed, sent):
+        date = email.utils.formatdate(usegmt=True)
+        mac = hmac.digest(client.secret.encode(), f"{method}\n\n\n{date}\n{signed}".encode(), "sha1")
+        return client.anonymous().request(method, sent, fields={
+            "date": date, "authorization": f"AWS {client.key}:{base64.b64encode(mac).decode()}"})
+
+    with S3Cluster() as cluster:
+        client = cluster.client
+        for query in ("", "?encryption", "?publicAccessBlock", "?ownershipControls"):
+            url("DELETE", "/bucket", f"/bucket{query}").expect(400, "InvalidRequest")
+        for query in ("?retention", "?legal-hold"):
+            for send_as in (url, header):
+                send_as("PUT", "/bucket/a", f"/bucket/a{query}").expect(400, "InvalidRequest")
+        url("POST", "/bucket", "/bucket?restore-settings").expect(400, "InvalidRequest")
+        for path, query in (("/bucket", "?versioning"), ("/bucket", "?object-lock"), ("/bucket/a", "?versionId=null")):
+            url("GET", path, path + query).expect(403, "SignatureDoesNotMatch")
+            url("GET", path + query, path).expect(403, "SignatureDoesNotMatch")
+        url("PUT", "/bucket/a").expect(200)
+        signed = "/bucket/a?response-content-type=a&versionId=null"
+        url("GET", signed).expect(200)
+        url("GET", signed, signed.replace("&versionId=", "%26versionId%3D")).expect(403, "SignatureDoesNotMatch")
+        url("GET", "/bucket/a?response-content-type=a&b", "/bucket/a?response-content-type=a%26b").expect(200)
+        url("GET", "/bucket", "/bucket?list-type=2").expect(200)
+        url("DELETE", "/bucket?cors").expect(204)
+        url("DELETE", "/bucket/a").expect(204)
+        header("GET", "/bucket", "/bucket?policyStatus").expect(200)
+        header("DELETE", "/bucket", "/bucket").expect(204)
 
 
 def test_metadata():

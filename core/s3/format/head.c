@@ -128,6 +128,16 @@ static struct s3_error read_length(struct s3_head *head)
 
 /* The target ------------------------------------------------------------------------------------------------------- */
 
+/* Links to objects collect parameters, such as v=1&v=2, that mean nothing to the gateway. */
+static bool may_repeat(const struct s3_head *head, const char *name)
+{
+    return s3_list_has("GET HEAD", ' ', head->method) && head->key[0] != '\0' && !s3_parameter_is_field(name) &&
+           !s3_starts_ignoring_case(name, "x-amz-") && !s3_starts_with(name, "response-") &&
+           !s3_list_has("AWSAccessKeyId Expires Signature encoding-type max-parts part-number-marker partNumber "
+                        "uploadId versionId",
+                        ' ', name);
+}
+
 static struct s3_error read_query(const char *query, struct store *store, struct s3_head *head)
 {
     const char *item;
@@ -141,7 +151,7 @@ static struct s3_error read_query(const char *query, struct store *store, struct
             *value++ = '\0';
         if (!s3_percent_decode(value, true) || !s3_percent_decode(name, true))
             return s3_error(S3_INVALID_URI, NULL);
-        if (s3_head_parameter(head, name) != NULL)
+        if (s3_head_parameter(head, name) != NULL && !may_repeat(head, name))
             return s3_error(S3_INVALID_ARGUMENT, "A parameter of the URL is repeated.");
         head->parameters[head->parameters_count++] = (struct dfs_s3_field){name, value};
     }

@@ -31,7 +31,7 @@ struct s3_head {
     /* Names are in lowercase and distinct; the values of a repeated field are joined with commas. */
     struct dfs_s3_field *fields;
     size_t fields_count;
-    struct dfs_s3_field *parameters; /* decoded, in the order of the query; names are distinct */
+    struct dfs_s3_field *parameters; /* decoded, in the order of the query; only unused names repeat */
     size_t parameters_count;
     uint64_t length; /* of the body; UINT64_MAX: it comes in HTTP chunks */
     void *memory;

@@ -5,6 +5,7 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -339,33 +340,42 @@ static bool signs(const struct s3_signing_key *key, const char *algorithm, const
 
 static int by_name(const void *a, const void *b)
 {
-    return strcmp(((const struct dfs_s3_field *)a)->name, ((const struct dfs_s3_field *)b)->name);
+    const struct dfs_s3_field *first = a;
+    const struct dfs_s3_field *second = b;
+    const int order = strcmp(first->name, second->name);
+
+    return order != 0 ? order : strcmp(first->value, second->value);
 }
 
 static void add_canonical_query(struct s3_text *text, const struct s3_head *head)
 {
     struct dfs_s3_field sorted[S3_FIELDS_MAX];
-    struct s3_text names = {0};
+    struct s3_text encoded = {0};
     size_t count = 0;
 
     for (size_t i = 0; i < head->parameters_count; i++) {
-        s3_text_add_percent(&names, head->parameters[i].name, false);
-        s3_text_add_bytes(&names, "", 1);
+        s3_text_add_percent(&encoded, head->parameters[i].name, false);
+        s3_text_add_bytes(&encoded, "", 1);
+        s3_text_add_percent(&encoded, head->parameters[i].value, false);
+        s3_text_add_bytes(&encoded, "", 1);
     }
-    const char *name = names.at;
+    const char *name = encoded.at;
 
-    for (size_t i = 0; i < head->parameters_count; i++, name += strlen(name) + 1) {
+    for (size_t i = 0; i < head->parameters_count; i++) {
+        const char *value = name + strlen(name) + 1;
+
         if (strcmp(name, "X-Amz-Signature") != 0)
-            sorted[count++] = (struct dfs_s3_field){name, head->parameters[i].value};
+            sorted[count++] = (struct dfs_s3_field){name, value};
+        name = value + strlen(value) + 1;
     }
     qsort(sorted, count, sizeof sorted[0], by_name);
     for (size_t i = 0; i < count; i++) {
         s3_text_add(text, i > 0 ? "&" : "");
         s3_text_add(text, sorted[i].name);
         s3_text_add(text, "=");
-        s3_text_add_percent(text, sorted[i].value, false);
+        s3_text_add(text, sorted[i].value);
     }
-    s3_text_close(&names);
+    s3_text_close(&encoded);
 }
 
 static void add_canonical_headers(struct s3_text *text, const struct s3_signature *signature,
@@ -443,12 +453,17 @@ bool s3_chain_accepts(struct s3_chain *chain, bool is_trailer, const uint8_t dig
 
 /* Version 2 -------------------------------------------------------------------------------------------------------- */
 
-/* The parameters that it covers. Any other can only turn a request into one that reads or changes less. */
+/* The parameters that clients sign. */
 static const char subresources[] =
     "accelerate acl analytics cors defaultObjectAcl delete inventory lifecycle location logging metrics notification "
     "object-lock partNumber policy replication requestPayment response-cache-control response-content-disposition "
     "response-content-encoding response-content-language response-content-type response-expires restore select "
     "select-type storageClass tagging torrent uploadId uploads versionId versioning versions website";
+
+bool s3_version_2_covers(const char *parameter)
+{
+    return s3_list_has(subresources, ' ', parameter);
+}
 
 static const char *field_or_parameter(const struct s3_head *head, const char *name)
 {
@@ -483,19 +498,37 @@ static bool add_amz_headers(struct s3_text *text, const struct s3_head *head)
     return true;
 }
 
-static void add_subresources(struct s3_text *text, const struct s3_head *head)
+/* Values are signed without their escapes, so "a=1%26b" has the signature of "a=1&b". */
+static bool hides_subresource(const char *value)
+{
+    char name[sizeof "response-content-disposition" + 1]; /* longer than all of them */
+
+    for (const char *at = strchr(value, '&'); at != NULL; at = strchr(at + 1, '&')) {
+        (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at + 1, "=&"), at + 1);
+        if (s3_version_2_covers(name))
+            return true;
+    }
+    return false;
+}
+
+/* false: the signature could be that of other parameters. */
+static bool add_subresources(struct s3_text *text, const struct s3_head *head)
 {
     struct dfs_s3_field sorted[S3_FIELDS_MAX];
     size_t count = 0;
 
     for (size_t i = 0; i < head->parameters_count; i++) {
-        if (s3_list_has(subresources, ' ', head->parameters[i].name))
-            sorted[count++] = head->parameters[i];
+        if (!s3_version_2_covers(head->parameters[i].name))
+            continue;
+        if (hides_subresource(head->parameters[i].value))
+            return false;
+        sorted[count++] = head->parameters[i];
     }
     qsort(sorted, count, sizeof sorted[0], by_name);
     for (size_t i = 0; i < count; i++)
         s3_text_format(text, "%s%s%s%s", i == 0 ? "?" : "&", sorted[i].name, sorted[i].value[0] != '\0' ? "=" : "",
                        sorted[i].value);
+    return true;
 }
 
 static bool signs_text_v2(const char *secret, const char *text, const char *claimed)
@@ -527,8 +560,8 @@ static bool is_valid_v2(const struct s3_signature *signature, const struct s3_he
     if (head->has_bucket_in_host)
         s3_text_format(&text, "/%s", head->bucket);
     s3_text_format(&text, "%s%s", head->raw_path, after_path);
-    add_subresources(&text, head);
-    const bool is_valid = is_covered && signs_text_v2(secret, text.at, signature->value);
+    const bool is_valid =
+        is_covered && add_subresources(&text, head) && signs_text_v2(secret, text.at, signature->value);
 
     s3_text_close(&text);
     return is_valid;

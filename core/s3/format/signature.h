@@ -56,4 +56,7 @@ void s3_chain_init(struct s3_chain *chain, const struct s3_signature *signature,
 bool s3_chain_accepts(struct s3_chain *chain, bool is_trailer, const uint8_t digest[S3_SHA256_BYTES],
                       const char *claimed) DFS_MUST_CHECK;
 
+/* Whether a signature of version 2 covers the parameter. Whoever has the request can add or drop any other. */
+bool s3_version_2_covers(const char *parameter);
+
 #endif

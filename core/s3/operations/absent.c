@@ -15,7 +15,6 @@ static const struct setting {
     {"logging", S3_OK, "BucketLoggingStatus", ""},
     {"notification", S3_OK, "NotificationConfiguration", ""},
     {"ownershipControls", .code = S3_NO_OWNERSHIP},
-    {"publicAccessBlock", .code = S3_NO_ACCESS_BLOCK},
     {"replication", .code = S3_NO_REPLICATION},
     {"requestPayment", S3_OK, "RequestPaymentConfiguration", "<Payer>BucketOwner</Payer>"},
     {"website", .code = S3_NO_WEBSITE},

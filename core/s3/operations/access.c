@@ -105,6 +105,43 @@ static void on_author(struct s3_author *author, struct s3_error error)
     s3_ask(exchange, DFS_CLIENT_LOOK, &look, on_bucket);
 }
 
+static void on_block_of_policy(struct s3_reader *reader, const struct s3_reading *reading)
+{
+    struct s3_exchange *exchange = dfs_container_of(reader, struct s3_exchange, reader);
+    const struct s3_error error = s3_check_block(reading, S3_RESTRICTS);
+
+    if (error.code == S3_OK) {
+        s3_author_use(exchange->s3, exchange->policy, &exchange->author, on_author);
+    } else {
+        s3_setting_assign(&exchange->policy, NULL);
+        do_without_policy(exchange, error);
+    }
+}
+
+static void on_block_of_listed(struct s3_reader *reader, const struct s3_reading *reading)
+{
+    struct s3_exchange *exchange = dfs_container_of(reader, struct s3_exchange, reader);
+
+    if (!s3_failed(exchange, s3_check_block(reading, S3_RESTRICTS)))
+        use_key(exchange);
+}
+
+/* Tags choose the rules by which an object expires, and a condition tests a guess about the present object. */
+static bool is_permitted(const struct s3_exchange *exchange, const struct s3_setting *policy)
+{
+    const struct s3_conditions conditions = s3_conditions_of(&exchange->head);
+    const char *tags = s3_field(exchange, "x-amz-tagging");
+    const char *key = key_of(exchange);
+    const bool sets_tags = exchange->action == S3_MAY_PUT && tags != NULL && tags[0] != '\0';
+    const bool compares =
+        exchange->action >= S3_MAY_PUT && (conditions.match != NULL || conditions.unmodified_since != NULL ||
+                                           (conditions.none_match != NULL && strcmp(conditions.none_match, "*") != 0));
+
+    return s3_policy_permits(exchange, policy, exchange->action, key) &&
+           (!sets_tags || s3_policy_permits(exchange, policy, S3_MAY_PUT_TAGS, key)) &&
+           (!compares || s3_policy_permits(exchange, policy, S3_MAY_GET, key));
+}
+
 static void on_policy(struct s3_reader *reader, const struct s3_reading *reading)
 {
     struct s3_exchange *exchange = dfs_container_of(reader, struct s3_exchange, reader);
@@ -114,12 +151,11 @@ static void on_policy(struct s3_reader *reader, const struct s3_reading *reading
     } else if (reading->standing == S3_SETTING_DISABLED) {
         s3_sweeper_note(exchange->s3->sweeper, true);
         do_without_policy(exchange, s3_error(S3_ACCESS_DENIED, S3_AUTHOR_IS_GONE));
-    } else if (reading->standing != S3_SETTING_IN_FORCE ||
-               !s3_policy_permits(exchange, reading->setting, exchange->action, key_of(exchange))) {
+    } else if (reading->standing != S3_SETTING_IN_FORCE || !is_permitted(exchange, reading->setting)) {
         do_without_policy(exchange, denial(exchange));
     } else {
         s3_setting_assign(&exchange->policy, reading->setting);
-        s3_author_use(exchange->s3, exchange->policy, &exchange->author, on_author);
+        s3_read_block(exchange, on_block_of_policy);
     }
 }
 
@@ -130,7 +166,7 @@ void s3_authorize(struct s3_exchange *exchange, s3_then then)
 
     exchange->then = then;
     if (!is_signed && s3_is_listed_as_public(exchange))
-        use_key(exchange);
+        s3_read_block(exchange, on_block_of_listed);
     else if ((s3_public_actions(&exchange->s3->config) >> exchange->action & 1) == 0 ||
              !s3_setting_name_init(&name, exchange->head.bucket, S3_POLICY) || (is_signed && is_in_scope(exchange)))
         do_without_policy(exchange, denial(exchange));

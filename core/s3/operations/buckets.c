@@ -2,6 +2,8 @@
 #include "core/s3/operations/janitor.h"
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
+#include "core/s3/operations/rights.h"
+#include "core/s3/operations/setting_change.h"
 #include "core/s3/operations/sweeper.h"
 #include "core/s3/operations/walk.h"
 #include "core/s3/server/body.h"
@@ -11,8 +13,9 @@
 #define BUCKETS_PAGE_MAX 10000
 
 struct creation {
-    struct s3_work work;
+    struct s3_change tags; /* without a setting if there are none */
     bool is_new;
+    bool has_locked;
     enum s3_code code; /* with which it fails once the new bucket is removed again */
     char message[DFS_WORDS_BYTES_MAX + 1];
 };
@@ -30,8 +33,8 @@ static void on_undone(struct s3_exchange *exchange, const struct dfs_client_resu
 {
     const struct creation *creation = (const struct creation *)exchange->work;
 
-    (void)result;
-    s3_fail(exchange, s3_error(creation->code, creation->message));
+    s3_fail(exchange, s3_error(result->status == DFS_OK || s3_is_absent(result->status) ? creation->code : S3_INTERNAL,
+                               creation->message));
 }
 
 /* A refusal must change nothing. */
@@ -42,7 +45,7 @@ static void fail_creation(struct s3_exchange *exchange, struct s3_error error)
         .path = dfs_text_of(exchange->place.path), .kind = DFS_KIND_FOLDER, .discards = 1};
 
     if (!creation->is_new) {
-        s3_fail(exchange, error);
+        s3_fail(exchange, creation->has_locked ? s3_error(S3_INTERNAL, s3_error_message(error)) : error);
         return;
     }
     creation->code = error.code;
@@ -50,10 +53,28 @@ static void fail_creation(struct s3_exchange *exchange, struct s3_error error)
     s3_ask(exchange, DFS_CLIENT_UNLINK, &unlink, on_undone);
 }
 
+static void on_tagged(struct s3_exchange *exchange, struct s3_error error)
+{
+    if (error.code == S3_OK)
+        respond_created(exchange);
+    else
+        fail_creation(exchange, error);
+}
+
+/* An existing bucket gets the tags too, because the request may be the repetition of one that has failed. */
+static void tag_bucket(struct s3_exchange *exchange)
+{
+    if (((const struct creation *)exchange->work)->tags.setting != NULL)
+        s3_change_apply(exchange, on_tagged);
+    else
+        respond_created(exchange);
+}
+
 static void on_locked(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
+    ((struct creation *)exchange->work)->has_locked = result->status == DFS_OK;
     if (result->status == DFS_OK)
-        respond_created(exchange);
+        tag_bucket(exchange);
     else
         fail_creation(exchange, s3_versioning_error(exchange, result));
 }
@@ -65,7 +86,7 @@ static void lock_bucket(struct s3_exchange *exchange)
                                           .wanted = {.state = DFS_VERSIONING_ENABLED, .has_lock = 1}};
 
     if (exchange->versioning.has_lock != 0)
-        respond_created(exchange);
+        tag_bucket(exchange);
     else
         s3_ask(exchange, DFS_CLIENT_VERSIONING, &lock, on_locked);
 }
@@ -78,7 +99,7 @@ static void on_created(struct s3_exchange *exchange, const struct dfs_client_res
     if (result->status != DFS_OK && result->status != DFS_EXISTS)
         s3_fail(exchange, s3_error_of_change(exchange, result));
     else if (lock == NULL || !s3_equal_ignoring_case(lock, "true"))
-        respond_created(exchange);
+        tag_bucket(exchange);
     else if (result->status == DFS_OK)
         lock_bucket(exchange);
     else
@@ -87,21 +108,36 @@ static void on_created(struct s3_exchange *exchange, const struct dfs_client_res
 
 static struct s3_error visit_configuration(void *ctx, const char *path, const char *text)
 {
-    (void)ctx, (void)text;
-    if (strcmp(path, "LocationConstraint") == 0 || strcmp(path, "Tags") == 0) /* any region, and no tag */
-        return S3_FINE;
-    return s3_error(S3_NOT_IMPLEMENTED, "CreateBucket accepts no configuration; set tags with PutBucketTagging.");
+    if (s3_starts_with(path, "Tags/"))
+        s3_xml_copy_add(ctx, path + strlen("Tags/"), text);
+    else if (strcmp(path, "LocationConstraint") != 0 && strcmp(path, "Tags") != 0) /* any region */
+        return s3_error(S3_NOT_IMPLEMENTED, "CreateBucket accepts only a LocationConstraint and Tags.");
+    return S3_FINE;
+}
+
+/* false: the exchange has failed. */
+static bool read_configuration(struct s3_exchange *exchange, struct s3_change *change)
+{
+    struct s3_xml_copy tags = {0};
+    bool is_valid = s3_body_parse(exchange, "CreateBucketConfiguration", visit_configuration, &tags);
+
+    if (is_valid && tags.text.count > 0) {
+        s3_text_format(s3_change_begin(change, S3_BUCKET_TAGS),
+                       "<Tagging " S3_XML_NAMESPACE "><TagSet>%s</TagSet></Tagging>", tags.text.at);
+        is_valid = !s3_failed(exchange, s3_change_check(change));
+    }
+    s3_text_close(&tags.text);
+    return is_valid;
 }
 
 void s3_create_bucket(struct s3_exchange *exchange)
 {
     const struct dfs_m_make make = {.path = dfs_text_of(exchange->place.path), .kind = DFS_KIND_FOLDER, .is_object = 1};
+    struct creation *creation = s3_change_new(exchange, sizeof *creation, S3_BUCKET_TAGS);
 
-    (void)s3_work_new(exchange, sizeof(struct creation), (struct s3_work){0});
     if (!s3_bucket_name_is_valid(exchange->head.bucket))
         s3_fail_code(exchange, S3_INVALID_BUCKET_NAME);
-    else if (exchange->body.payload.length == 0 ||
-             s3_body_parse(exchange, "CreateBucketConfiguration", visit_configuration, NULL))
+    else if (exchange->body.payload.length == 0 || read_configuration(exchange, &creation->tags))
         s3_ask(exchange, DFS_CLIENT_MAKE, &make, on_created);
 }
 
@@ -125,7 +161,8 @@ static void unlink_bucket(struct s3_exchange *exchange)
 
 void s3_delete_bucket(struct s3_exchange *exchange)
 {
-    s3_look_bucket(exchange, &exchange->place, unlink_bucket);
+    if (!s3_failed(exchange, s3_check_whole_bucket(exchange)))
+        s3_look_bucket(exchange, &exchange->place, unlink_bucket);
 }
 
 static void respond_head(struct s3_exchange *exchange)

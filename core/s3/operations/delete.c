@@ -98,6 +98,8 @@ static struct s3_error send(struct entry *entry, bool looks, uint64_t if_version
         error = s3_place_of(s3_root(exchange), exchange->head.bucket, "", &place);
     if (error.code == S3_OK)
         error = s3_check_policy(exchange, S3_MAY_DELETE, exchange->head.bucket, s3_key_trim(entry->key));
+    if (error.code == S3_OK && entry->etag != NULL)
+        error = s3_check_policy(exchange, S3_MAY_GET, exchange->head.bucket, s3_key_trim(entry->key));
     if (error.code != S3_OK)
         return error;
     if (!s3_account_may(exchange->account, 'w', place.path) ||

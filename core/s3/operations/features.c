@@ -65,6 +65,13 @@ struct s3_error s3_check_access_fields(const struct s3_head *head, const char *a
     return S3_FINE;
 }
 
+bool s3_has_public_acl(const struct s3_head *head)
+{
+    const char *acl = s3_head_field(head, AMZ "acl");
+
+    return acl != NULL && s3_list_has("public-read public-read-write authenticated-read", ' ', acl);
+}
+
 /* Amazon S3 ignores other names that begin with "x-". SDKs add x-id, and applications tag their requests that way. */
 bool s3_parameter_is_general(const char *name)
 {

@@ -5,6 +5,7 @@
 #include "core/s3/operations/operations.h"
 #include "core/s3/format/types.h"
 #include "core/s3/operations/lock_fields.h"
+#include "core/s3/operations/rights.h"
 
 #include <stdio.h>
 
@@ -136,7 +137,7 @@ static void respond(struct s3_exchange *exchange)
     s3_add_lock_fields(exchange);
     s3_add_field(exchange, "Accept-Ranges", "bytes");
     s3_add_field(exchange, "X-Content-Type-Options", "nosniff");
-    if (tags > 0)
+    if (tags > 0 && s3_check_policy(exchange, S3_MAY_GET_TAGS, exchange->head.bucket, exchange->head.key).code == S3_OK)
         s3_add_number_field(exchange, "x-amz-tagging-count", tags);
     if (download->parts > 0)
         s3_add_number_field(exchange, "x-amz-mp-parts-count", download->parts);

@@ -102,7 +102,6 @@ static void on_bucket(struct s3_exchange *exchange, const struct dfs_client_resu
 
     exchange->bucket_entry = looked->item.entry;
     exchange->versioning = looked->versioning;
-    exchange->reports_writers = looked->reports_writers != 0;
     exchange->then(exchange);
 }
 

@@ -18,8 +18,11 @@ void s3_get_bucket_setting(struct s3_exchange *exchange);
 void s3_put_bucket_setting(struct s3_exchange *exchange);
 void s3_delete_bucket_setting(struct s3_exchange *exchange);
 
+/* setting_restore.c */
+void s3_restore_bucket_settings(struct s3_exchange *exchange);
+
 /* absent.c, with the parameters that select a setting */
-#define S3_DELETABLE_SETTINGS "encryption ownershipControls publicAccessBlock replication website"
+#define S3_DELETABLE_SETTINGS "encryption ownershipControls replication website"
 #define S3_ABSENT_SETTINGS S3_DELETABLE_SETTINGS " accelerate logging notification requestPayment"
 void s3_get_absent_setting(struct s3_exchange *exchange);
 void s3_delete_absent_setting(struct s3_exchange *exchange);

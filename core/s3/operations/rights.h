@@ -15,4 +15,13 @@ bool s3_policy_permits(const struct s3_exchange *exchange, const struct s3_setti
 struct s3_error s3_check_policy(const struct s3_exchange *exchange, enum s3_action action, const char *bucket,
                                 const char *key);
 
+/* For those who change settings, or delete them with their bucket. The route has checked write access. */
+struct s3_error s3_check_whole_bucket(const struct s3_exchange *exchange);
+
+/* Reads the public access block of the request's bucket with exchange->reader, as s3_settings_read does. */
+void s3_read_block(struct s3_exchange *exchange,
+                   void (*notify)(struct s3_reader *reader, const struct s3_reading *reading));
+/* An error if that block has the flag, or cannot be read. */
+struct s3_error s3_check_block(const struct s3_reading *reading, enum s3_block_flag flag);
+
 #endif

@@ -4,6 +4,7 @@
 #include "core/s3/operations/features.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/operations/probe.h"
+#include "core/s3/operations/rights.h"
 #include "core/s3/rules/cross_origin.h"
 #include "core/s3/server/body.h"
 
@@ -68,6 +69,13 @@ static const struct route routes[] = {
     {"GetBucketTagging", "GET", BUCKET, 0, "tagging", NULL, s3_get_bucket_setting, S3_NO_ACTION},
     {"PutBucketTagging", "PUT", BUCKET, WRITES | XML_BODY, "tagging", NULL, s3_put_bucket_setting, S3_NO_ACTION},
     {"DeleteBucketTagging", "DELETE", BUCKET, WRITES, "tagging", NULL, s3_delete_bucket_setting, S3_NO_ACTION},
+    {"GetPublicAccessBlock", "GET", BUCKET, 0, "publicAccessBlock", NULL, s3_get_bucket_setting, S3_NO_ACTION},
+    {"PutPublicAccessBlock", "PUT", BUCKET, WRITES | XML_BODY, "publicAccessBlock", NULL, s3_put_bucket_setting,
+     S3_NO_ACTION},
+    {"DeletePublicAccessBlock", "DELETE", BUCKET, WRITES, "publicAccessBlock", NULL, s3_delete_bucket_setting,
+     S3_NO_ACTION},
+    {"RestoreBucketSettings", "POST", BUCKET, WRITES, "restore-settings", NULL, s3_restore_bucket_settings,
+     S3_NO_ACTION},
     {"GetBucketPolicyStatus", "GET", BUCKET, 0, "policyStatus", NULL, s3_get_bucket_setting, S3_NO_ACTION},
     {"GetBucketSetting", "GET", BUCKET, 0, S3_ABSENT_SETTINGS, NULL, s3_get_absent_setting, S3_NO_ACTION},
     {"DeleteBucketSetting", "DELETE", BUCKET, WRITES, S3_DELETABLE_SETTINGS, NULL, s3_delete_absent_setting,
@@ -214,22 +222,62 @@ static struct s3_error find_place(struct s3_exchange *exchange, const struct rou
     return error;
 }
 
-static void dispatch(struct s3_exchange *exchange)
+/*
+ * Version 2 does not sign the newer selectors, so it cannot tell their operations from each other, or from the one
+ * without a selector. A URL for DeleteBucketEncryption, for example, is also one for DeleteBucket.
+ */
+static struct s3_error check_version_2(const struct s3_exchange *exchange, const struct route *route)
+{
+    const struct s3_head *head = &exchange->head;
+    const bool is_url = exchange->signature.kind == S3_QUERY_V2;
+    bool is_ambiguous = is_url && route->start == s3_delete_bucket;
+
+    /* A header is not handed to others, and both listings show the same. */
+    if ((!is_url && (exchange->signature.kind != S3_HEADER_V2 || (route->flags & WRITES) == 0)) ||
+        route->action == S3_MAY_LIST)
+        return S3_FINE;
+    for (const struct dfs_s3_field *at = head->parameters; at < head->parameters + head->parameters_count; at++)
+        is_ambiguous |= s3_list_has(route->selector, ' ', at->name) && !s3_version_2_covers(at->name);
+    if (!is_ambiguous)
+        return S3_FINE;
+    return s3_error(S3_INVALID_REQUEST, "Signature version 2 does not cover this operation; use AWS4-HMAC-SHA256.");
+}
+
+static void start(struct s3_exchange *exchange)
 {
     const struct route *route = &routes[exchange->operation_index];
     const struct s3_payload_rules rules = {.bytes_max =
                                                (route->flags & XML_BODY) != 0 ? s3_body_xml_max(exchange->s3) : 0,
                                            .ignores_checksum = (route->flags & (XML_BODY | OWN_SUM)) != XML_BODY};
 
-    if (route->start != NULL && !is_supported(exchange, route))
-        return;
-    if (s3_failed(exchange, s3_check_access_fields(&exchange->head, exchange->account->name)) ||
-        s3_failed(exchange, find_place(exchange, route)))
-        return;
     if ((route->flags & OWN_BODY) != 0)
         route->start(exchange);
     else if (s3_body_prepare(exchange, &rules))
         s3_body_receive(exchange, route->start, NULL);
+}
+
+static void on_block(struct s3_reader *reader, const struct s3_reading *reading)
+{
+    struct s3_exchange *exchange = dfs_container_of(reader, struct s3_exchange, reader);
+
+    if (!s3_failed(exchange, s3_check_block(reading, S3_BLOCKS_ACLS)))
+        start(exchange);
+}
+
+static void dispatch(struct s3_exchange *exchange)
+{
+    const struct route *route = &routes[exchange->operation_index];
+
+    if (route->start != NULL && !is_supported(exchange, route))
+        return;
+    if (s3_failed(exchange, check_version_2(exchange, route)) ||
+        s3_failed(exchange, s3_check_access_fields(&exchange->head, exchange->account->name)) ||
+        s3_failed(exchange, find_place(exchange, route)))
+        return;
+    if ((route->flags & WRITES) != 0 && s3_has_public_acl(&exchange->head))
+        s3_read_block(exchange, on_block);
+    else
+        start(exchange);
 }
 
 /* Authentication --------------------------------------------------------------------------------------------------- */

@@ -118,14 +118,15 @@ static void on_removed(struct s3_call *call, const struct dfs_client_result *res
 
 static void report_standing(struct s3_sweeper *sweeper, const struct s3_reading *reading)
 {
+    const enum s3_setting_kind kind = sweeper->name.kind;
     char reason[DFS_WORDS_BYTES_MAX];
 
     if (reading->standing == S3_SETTING_UNAVAILABLE) {
         report(sweeper, "it cannot be read; see dfs status");
-        sweeper->day = sweeper->name.kind == S3_LIFECYCLE && sweeper->applies_rules ? 0 : sweeper->day;
+        sweeper->day = kind == S3_LIFECYCLE && sweeper->applies_rules ? 0 : sweeper->day;
     } else if (reading->standing == S3_SETTING_INVALID) {
         report(sweeper, "this gateway's account did not write it; store it again, or use dfs rm");
-    } else if (reading->standing == S3_SETTING_DISABLED && sweeper->name.kind != S3_BUCKET_TAGS) {
+    } else if (reading->standing == S3_SETTING_DISABLED && kind != S3_BUCKET_TAGS && kind != S3_ACCESS_BLOCK) {
         (void)snprintf(reason, sizeof reason,
                        "its author %s is gone, has no key, or lacks rw on the bucket; store it again, or use dfs rm",
                        reading->setting->author);

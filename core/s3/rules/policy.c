@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/conf/json_doc.h"
+#include "core/s3/rules/wildcard.h"
 
 #include <string.h>
 
@@ -11,7 +12,7 @@
 struct s3_permission {
     uint32_t actions;
     struct s3_text key;
-    bool is_prefix;
+    bool is_exact; /* otherwise `key` is a pattern */
 };
 
 struct parser {
@@ -78,33 +79,22 @@ static bool has_only(struct parser *parser, const struct dfs_json_node *node, co
 
 /* Patterns --------------------------------------------------------------------------------------------------------- */
 
-struct pattern {
-    const char *at;
-    size_t count;
-    bool is_prefix;
-};
-
-static struct pattern pattern_of(const char *text, size_t count)
+static bool matches(const char *pattern, size_t count, const char *text)
 {
-    struct pattern pattern = {text, count, false};
+    struct s3_matcher *matcher = s3_matcher_new(text);
+    const bool is_match = s3_matcher_accepts(matcher, pattern, count);
 
-    for (; pattern.count > 0 && text[pattern.count - 1] == '*'; pattern.count--)
-        pattern.is_prefix = true;
-    return pattern;
+    s3_matcher_free(matcher);
+    return is_match;
 }
 
-static bool matches(struct pattern pattern, const char *text)
+static void permit(struct s3_policy *policy, uint32_t actions, const char *key, bool is_exact)
 {
-    return strncmp(text, pattern.at, pattern.count) == 0 && (pattern.is_prefix || text[pattern.count] == '\0');
-}
-
-static void permit(struct s3_policy *policy, uint32_t actions, struct pattern pattern)
-{
-    struct s3_permission permission = {.actions = actions, .is_prefix = pattern.is_prefix};
+    struct s3_permission permission = {.actions = actions, .is_exact = is_exact};
 
     if (actions == 0)
         return;
-    s3_text_add_bytes(&permission.key, pattern.at, pattern.count);
+    s3_text_add(&permission.key, key);
     policy->permissions = dfs_grow_array(policy->permissions, policy->count, sizeof permission);
     policy->permissions[policy->count++] = permission;
     policy->actions |= actions;
@@ -112,11 +102,9 @@ static void permit(struct s3_policy *policy, uint32_t actions, struct pattern pa
 
 static bool permit_like(struct parser *parser, const struct dfs_json_node *node, uint32_t actions, const char *text)
 {
-    const struct pattern pattern = pattern_of(text, strlen(text));
-
-    if (strcspn(text, "*?") < pattern.count || strstr(text, "${") != NULL)
-        return refuse(parser, node, "the only supported wildcard is a * at the end, and there are no variables");
-    permit(parser->policy, actions, pattern);
+    if (strstr(text, "${") != NULL)
+        return refuse(parser, node, "variables are not supported");
+    permit(parser->policy, actions, text, false);
     return true;
 }
 
@@ -142,16 +130,20 @@ static bool read_action(struct parser *parser, const struct dfs_json_node *node)
                                         S3_ACTION_MAP(X)
 #undef X
     };
-    const struct pattern pattern = pattern_of(text_of(node), strlen(text_of(node)));
+    struct s3_text pattern = {0};
     struct s3_text name = {0};
     uint32_t actions = 0;
 
-    s3_text_add_bytes(&name, pattern.at, pattern.count);
+    s3_text_add(&pattern, text_of(node));
+    s3_lowercase(pattern.at);
     for (unsigned i = S3_MAY_LOCATE; i < S3_ACTION_COUNT; i++) {
-        if ((pattern.is_prefix ? s3_starts_ignoring_case : s3_equal_ignoring_case)(names[i], s3_text_string(&name)))
+        s3_text_set(&name, names[i]);
+        s3_lowercase(name.at);
+        if (matches(pattern.at, pattern.count, name.at))
             actions |= 1u << i;
     }
     s3_text_close(&name);
+    s3_text_close(&pattern);
     parser->actions |= actions;
     return actions != 0 ||
            refuse(parser, node, "a policy grants only listings and actions on objects, such as s3:GetObject");
@@ -162,14 +154,16 @@ static bool read_resource(struct parser *parser, const struct dfs_json_node *nod
     const char *text = strcmp(text_of(node), "*") == 0 ? ARN "*" : text_of(node);
     const char *name = strncmp(text, ARN, strlen(ARN)) == 0 ? text + strlen(ARN) : "";
     const char *slash = strchr(name, '/');
-    const struct pattern bucket = pattern_of(name, strcspn(name, "/"));
+    const size_t bucket_bytes = strcspn(name, "/");
     /* Requests for objects have no prefix, so they meet no condition. */
     const uint32_t actions = parser->has_condition ? 0 : parser->actions & ~BUCKET_ACTIONS;
 
-    if (!matches(bucket, parser->bucket))
+    if (!matches(name, bucket_bytes, parser->bucket))
         return refuse(parser, node, "must name this bucket, as " ARN "BUCKET or " ARN "BUCKET/PREFIX*");
     parser->names_bucket |= slash == NULL;
-    return (slash == NULL && !bucket.is_prefix) || permit_like(parser, node, actions, slash != NULL ? slash + 1 : "*");
+    if (slash != NULL)
+        return permit_like(parser, node, actions, slash + 1);
+    return name[bucket_bytes - 1] != '*' || permit_like(parser, node, actions, "*");
 }
 
 static bool read_prefix(struct parser *parser, const struct dfs_json_node *node)
@@ -179,7 +173,7 @@ static bool read_prefix(struct parser *parser, const struct dfs_json_node *node)
     if (!json_is_string(node->value))
         return refuse(parser, node, "must be a string");
     if (parser->is_exact)
-        permit(parser->policy, actions, (struct pattern){text_of(node), strlen(text_of(node)), false});
+        permit(parser->policy, actions, text_of(node), true);
     return parser->is_exact || permit_like(parser, node, actions, text_of(node));
 }
 
@@ -209,7 +203,7 @@ static bool read_statement(struct parser *parser, const struct dfs_json_node *no
         (parser->has_condition && !read_condition(parser, condition)))
         return false;
     if (parser->names_bucket && !parser->has_condition)
-        permit(parser->policy, parser->actions & BUCKET_ACTIONS, pattern_of("*", 1));
+        permit(parser->policy, parser->actions & BUCKET_ACTIONS, "*", false);
     return parser->policy->count > before ||
            refuse(parser, node,
                   "grants nothing; listings need the resource BUCKET, and objects BUCKET/* and no condition");
@@ -256,12 +250,18 @@ void s3_policy_close(struct s3_policy *policy)
 
 bool s3_policy_allows(const struct s3_policy *policy, enum s3_action action, const char *key)
 {
-    for (size_t i = 0; i < policy->count; i++) {
-        const struct s3_permission *at = &policy->permissions[i];
-        const struct pattern pattern = {s3_text_string(&at->key), at->key.count, at->is_prefix};
+    if (key == NULL)
+        return (policy->actions >> action & 1) != 0;
+    struct s3_matcher *matcher = s3_matcher_new(key);
+    bool allows = false;
 
-        if ((at->actions >> action & 1) != 0 && (key == NULL || matches(pattern, key)))
-            return true;
+    for (size_t i = 0; i < policy->count && !allows; i++) {
+        const struct s3_permission *at = &policy->permissions[i];
+        const char *wanted = s3_text_string(&at->key);
+
+        if ((at->actions >> action & 1) != 0)
+            allows = at->is_exact ? strcmp(wanted, key) == 0 : s3_matcher_accepts(matcher, wanted, at->key.count);
     }
-    return false;
+    s3_matcher_free(matcher);
+    return allows;
 }

@@ -11,7 +11,8 @@
 static const struct {
     const char *word;
     unsigned kib_max;
-} kinds[S3_SETTING_KINDS] = {{"cors", 64}, {"lifecycle", 1024}, {"policy", 20}, {"tagging", 128}};
+} kinds[S3_SETTING_KINDS] = {
+    {"cors", 64}, {"lifecycle", 1024}, {"policy", 20}, {"tagging", 128}, {"publicAccessBlock", 4}};
 
 bool s3_setting_name_init(struct s3_setting_name *name, const char *bucket, enum s3_setting_kind kind)
 {
@@ -89,6 +90,8 @@ struct s3_error s3_setting_parse(struct s3_setting *setting, uint64_t salt)
         return s3_cors_parse(document, salt, &setting->cors);
     if (setting->name.kind == S3_BUCKET_TAGS)
         return check_tags(document, salt);
+    if (setting->name.kind == S3_ACCESS_BLOCK)
+        return s3_access_block_parse(document, salt, &setting->block);
     error = s3_lifecycle_parse(document, salt, &setting->lifecycle, &setting->message);
     return error.code != S3_OK ? error : check_size(setting); /* it may have grown */
 }

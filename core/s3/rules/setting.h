@@ -8,12 +8,13 @@
 #ifndef DFS_CORE_S3_RULES_SETTING_H
 #define DFS_CORE_S3_RULES_SETTING_H
 
+#include "core/s3/rules/access_block.h"
 #include "core/s3/rules/cors.h"
 #include "core/s3/rules/lifecycle.h"
 #include "core/s3/rules/policy.h"
 #include "core/wire/message.h"
 
-enum s3_setting_kind { S3_CORS, S3_LIFECYCLE, S3_POLICY, S3_BUCKET_TAGS, S3_SETTING_KINDS };
+enum s3_setting_kind { S3_CORS, S3_LIFECYCLE, S3_POLICY, S3_BUCKET_TAGS, S3_ACCESS_BLOCK, S3_SETTING_KINDS };
 
 #define S3_SETTING_FILE_BYTES_MAX ((1u << 20) + 256)
 
@@ -41,6 +42,7 @@ struct s3_setting {
     struct s3_cors cors;
     struct s3_lifecycle lifecycle;
     struct s3_policy policy;
+    unsigned block; /* enum s3_block_flag */
 };
 
 struct s3_setting *s3_setting_new(const struct s3_setting_name *name); /* with one holder */

@@ -108,7 +108,6 @@ struct s3_exchange {
     struct s3_found found;
     uint64_t bucket_entry;
     struct dfs_w_versioning versioning; /* of the bucket */
-    bool reports_writers;               /* the server that has looked at the bucket */
     struct s3_target target;
     struct s3_upload *upload; /* that s3_upload_find fills in */
     uint32_t tries;
