@@ -39,12 +39,12 @@ def test_buckets() -> None:
     with S3Cluster() as cluster:
         client = cluster.client
         create("regional", "<LocationConstraint>eu-west-1</LocationConstraint>").expect(200)
-        create("tagged", "<Tags><Tag><Key>a</Key><Value>b</Value></Tag></Tags>").expect(501, "NotImplemented")
+        create("zonal", "<Bucket><Type>Directory</Type></Bucket>").expect(501, "NotImplemented")
         expect_texts(client.request("GET", "/").expect(200), Name=["bucket", "regional"])
         for parameter, element in (("location", b"<LocationConstraint"), ("versioning", b"<VersioningConfiguration")):
             body = client.request("GET", f"/regional?{parameter}").expect(200).body
             expect(element in body and b"Status" not in body, f"{parameter}: {body!r}")
-            client.request("GET", f"/tagged?{parameter}").expect(404, "NoSuchBucket")
+            client.request("GET", f"/zonal?{parameter}").expect(404, "NoSuchBucket")
 
 
 def test_list_versions() -> None:
