@@ -7,6 +7,10 @@
 #define LOCK "ObjectLockConfiguration"
 #define DEFAULT "Rule/DefaultRetention"
 
+/* Terraform destroys a locked bucket only if it gets these words of Amazon S3. */
+#define CANNOT_SUSPEND \
+    "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed."
+
 static void respond_versioning(struct s3_exchange *exchange)
 {
     struct s3_text *xml = s3_begin_xml(exchange, VERSIONING);
@@ -54,7 +58,7 @@ struct s3_error s3_versioning_error(struct s3_exchange *exchange, const struct d
     if (s3_is_absent(result->status))
         return s3_error(S3_NO_BUCKET, NULL);
     if (result->status == DFS_PRECONDITION_FAILED)
-        return s3_error(S3_INVALID_BUCKET_STATE, NULL);
+        return s3_error(S3_INVALID_BUCKET_STATE, s3_parameter(exchange, "versioning") != NULL ? CANNOT_SUSPEND : NULL);
     if (result->status == DFS_REFUSED)
         return s3_error(S3_NOT_IMPLEMENTED, "Versioning needs metadata servers of release 0.6 or later.");
     return s3_error_of_change(exchange, result);
