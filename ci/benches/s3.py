@@ -265,6 +265,8 @@ def upload_cpu_s(name: str, large: pathlib.Path) -> float:
     """For each GiB. The first upload is not counted, because it makes the server allocate its memory."""
     with serving(name, large.parent) as top:
         transfer(str(large), "s3://bench/warm", 0)
+        # A virtual machine must first get its free pages from the host, which only the page cache would pay for.
+        len(b"x" * 2 * large.stat().st_size)
         before = cpu_s(top)
         transfer(str(large), "s3://bench/large", 0)
         return (cpu_s(top) - before) * (1 << 30) / large.stat().st_size

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import os
 import sys
 import zlib
 
@@ -174,6 +175,32 @@ def test_unsupported_headers_change_nothing() -> None:
         for name in ("if-match", "if-none-match"):
             client.request("POST", "/bucket/a?uploads", fields={name: "*"}).expect(501, "NotImplemented")
         expect_object(client, "/bucket/a", b"a")
+
+
+def test_harmless_requests() -> None:
+    """Proxies add headers, and rclone deletes keys that cannot exist."""
+    with S3Cluster() as cluster:
+        client = cluster.client
+        client.request("PUT", "/bucket/d/a", b"a", {"x-amz-request-id": "1", "x-amz-cf-id": "2"}).expect(200)
+        for key in ("d//", "d/./a", "d/../d/a"):
+            client.request("DELETE", f"/bucket/{key}").expect(204)
+            response = send_xml(client, "POST", "/bucket?delete", f"<Delete><Object><Key>{key}</Key></Object></Delete>")
+            expect_texts(response.expect(200), Key=[key], Code=[])
+        client.request("DELETE", "/absent/d//").expect(404, "NoSuchBucket")
+        expect_object(client, "/bucket/d/a", b"a")
+
+
+def test_files_have_a_type_and_a_time() -> None:
+    with S3Cluster() as cluster:
+        client = cluster.client
+        os.mkdir(cluster.file("site"))
+        os.utime(cluster.random_file("site/page.html", 10), ns=(0, 1_000_000_000_123_456_789))
+        cluster.good("put", "-r", cluster.file("site") + "/.", "s3/bucket")
+        client.request("PUT", "/bucket/blob", fields={"x-amz-copy-source": "/bucket/page.html"}).expect(200)
+        page, copy = (client.request("HEAD", f"/bucket/{key}").expect(200).fields for key in ("page.html", "blob"))
+        expect(page["x-amz-meta-mtime"] == "1000000000.123456789", f"the file has {page}")
+        for name in ("content-type", "content-security-policy"):
+            expect(copy[name] == page[name], f"the copy has {copy}")
 
 
 def test_presigned_uploads_of_the_javascript_sdk() -> None:

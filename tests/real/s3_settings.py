@@ -373,12 +373,14 @@ def test_expiry():
         cluster.good("put", "-r", logs, "s3/bucket/logs")
         for key, size, tags in (("logs/", 0, ""), ("logs2", 1, ""), ("a", 2, "k=v"), ("b", 2, "k=w"), ("c", 1, "k=v")):
             client.request("PUT", f"/bucket/{key}", b"x" * size, {"x-amz-tagging": tags}).expect(200)
-        put_rules(client, f"<Prefix>logs/</Prefix>{PAST}", f"<Prefix>/</Prefix>{PAST}", PAST.replace("2001", "2999"),
+        put_rules(client, f"<Prefix>/logs/</Prefix>{PAST}", f"<Prefix>/</Prefix>{PAST}", PAST.replace("2001", "2999"),
                   "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration>",
                   "<Filter><And><Tag><Key>k</Key><Value>v</Value></Tag>"
                   f"<ObjectSizeGreaterThan>1</ObjectSizeGreaterThan></And></Filter>{PAST}").expect(200)
         wait_until(lambda: cluster.metrics()["dfs_s3_expired_objects_total"] == 1101, WAIT_S, "the objects expire")
         expect(keys(cluster) == ["b", "c", "logs/", "logs2"], f"{keys(cluster)}")
+        wait_until(lambda: "bucket bucket have expired 1101 " in cluster.log("s3"), WAIT_S, "the gateway logs it")
+        wait_until(lambda: "file expired by a lifecycle rule" in cluster.log("meta"), WAIT_S, "the audit log says why")
         client.request("DELETE", "/bucket?lifecycle").expect(204)
         cluster.good("restore", "s3/bucket/a")
         expect(client.request("GET", "/bucket/a").body == b"xx", "the object from the trash")
