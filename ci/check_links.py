@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the relative links, images and anchors in all Markdown files. Links to other sites are not followed."""
+"""Checks the relative links, images, anchors and source paths in all Markdown files. Other sites are not visited."""
 
 from __future__ import annotations
 
@@ -18,6 +18,8 @@ FENCE = re.compile(r"\s*(`{3,}(?=[^`]*$)|~{3,})(.*)")
 HEADING = re.compile(r"^ {0,3}#{1,6} +(.*?)(?: +#+)? *$", re.MULTILINE)
 HTML_ANCHOR = re.compile(r'<\w[^<>]*\s(?:id|name)="([^"]+)"')
 EXTERNAL = re.compile(r"[a-z][a-z0-9+.-]*:|//", re.IGNORECASE)
+
+SOURCE_PATH = re.compile(r"`(?:\.\./)*((?:[\w-]+/)+[\w.-]+\.(?:c|h|def|py|sh))`")
 
 # Code spans can wrap, but end with their paragraph.
 CODE_OR_COMMENT = re.compile(r"(?<!`)(`+)(?!`)(?:(?!\n\n).)+?(?<!`)\1(?!`)|<!--.*?-->", re.DOTALL)
@@ -78,6 +80,14 @@ def problem(page: pathlib.Path, target: str, known: set[pathlib.Path]) -> str | 
     return None
 
 
+def missing_sources(page: pathlib.Path, endings: set[str]) -> Iterator[tuple[int, str]]:
+    """The paths in backticks that are not the end of any file's path, with their line numbers."""
+    text = prose(page)
+    for found in SOURCE_PATH.finditer(text):
+        if found[1] not in endings:
+            yield text.count("\n", 0, found.start()) + 1, found[1]
+
+
 def project_files() -> set[pathlib.Path]:
     """The files below the current directory that git does not ignore. Outside a checkout, all but build output."""
     listed = change.paths("ls-files", "--cached", "--others", "--exclude-standard", root=".")
@@ -92,12 +102,16 @@ def main() -> int:
     os.chdir(parser.parse_args().root)
     files = project_files()
     known = files | {parent for path in files for parent in path.parents}
+    endings = {"/".join(path.parts[first:]) for path in files for first in range(len(path.parts))}
     broken = 0
     for page in sorted(path for path in files if path.suffix == ".md"):
         for line, target in sorted(links(page)):
             if reason := problem(page, target, known):
                 print(f"{page}:{line}: broken link to {target}: {reason}")
                 broken += 1
+        for line, source in missing_sources(page, endings):
+            print(f"{page}:{line}: no such source file: {source}")
+            broken += 1
     return 1 if broken else 0
 
 

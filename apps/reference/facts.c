@@ -126,16 +126,19 @@ static const char *control_remedy(enum meta_check_name check)
 
 static json_t *checks(void)
 {
-    static const char *const remedies[] = {
-#define X(name, remedy) (remedy),
+    static const struct {
+        const char *meaning;
+        const char *remedy;
+    } texts[] = {
+#define X(name, meaning, remedy) {(meaning), (remedy)},
         META_CHECK_MAP(X)
 #undef X
     };
     json_t *array = json_array();
 
     for (enum meta_check_name check = 0; check < META_CHECK_COUNT; check++) {
-        json_t *row = json_pack("{s:s, s:s, s:s}", "name", meta_check_name(check), "remedy", remedies[check],
-                                "control_remedy", control_remedy(check));
+        json_t *row = json_pack("{s:s, s:s, s:s, s:s}", "name", meta_check_name(check), "meaning", texts[check].meaning,
+                                "remedy", texts[check].remedy, "control_remedy", control_remedy(check));
 
         (void)json_array_append_new(array, row);
     }

@@ -438,7 +438,7 @@ struct sim_scenario {
 void sim_scenario_init(struct sim_scenario *scenario);
 void sim_scenario_close(struct sim_scenario *scenario);
 
-/* Does the workload ask for folders? Then the checker `tree` judges names (checkers/consistency/tree.c). */
+/* Does the workload ask for folders? Then the checker `tree` judges names (sim/history/history.h). */
 bool sim_scenario_has_folders(const struct sim_scenario *scenario);
 
 /* Whether files may be sealed at some time. */

@@ -68,6 +68,11 @@ class Links(Checkout):
             code, output = self.check(text)
             self.assertEqual((code, output.count("\n"), output.split()[:1]), (1, 1, ["docs/a.md:5:"]), text)
 
+    def test_source_paths(self) -> None:
+        self.write("core/meta/a.c", "")
+        self.assertEqual(self.check("`core/meta/a.c`, `meta/a.c` and `b.c`"), (0, ""))
+        self.assertEqual(self.check("`core/data/a.c`"), (1, "docs/a.md:5: no such source file: core/data/a.c\n"))
+
     def test_a_removed_target_is_reported(self) -> None:
         self.commit()
         (self.top / "docs/b.md").unlink()

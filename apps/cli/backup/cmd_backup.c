@@ -303,7 +303,8 @@ static void print_result(const struct backup *backup, bool as_json)
         cli_print_json(json_pack("{s:o, s:s, s:o}", "file", cli_json_name(backup->path.bytes), "cluster",
                                  backup->cluster, "taken_ms", cli_json_number(backup->taken.taken_ms)));
     else if (dfs_output_is_open())
-        (void)printf("%s: the cluster as of %s, without file contents. Copy it to another machine.\n",
+        (void)printf("%s: the cluster as of %s, without file contents, which dfs mirror copies. Copy it to another "
+                     "machine.\n",
                      backup->path.bytes, cli_time(backup->taken.taken_ms, taken));
 }
 

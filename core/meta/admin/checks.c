@@ -13,7 +13,7 @@ static const struct {
     const char *name;
     const char *remedy;
 } checks[META_CHECK_COUNT] = {
-#define X(name_, remedy_) {.name = #name_, .remedy = (remedy_)},
+#define X(name_, meaning_, remedy_) {.name = #name_, .remedy = (remedy_)},
     META_CHECK_MAP(X)
 #undef X
 };
