@@ -1,5 +1,6 @@
 /* A setting is in force while its file is by the gateways' account, and names the bucket's present inode. */
 #include "sim/s3/site.h"
+#include "sim/history/history.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -110,6 +111,18 @@ static bool is_for_predecessor(const struct site_visit *visit, size_t state)
     return visit->verb != SITE_PREFLIGHT;
 }
 
+/* A restored backup replaces the bucket without a state in which it is absent. */
+static bool has_lost_its_bucket(const struct site_visit *visit)
+{
+    const struct sim_s3_history *history = &visit->site->s3->history;
+
+    for (size_t state = visit->from + 1; state < history->count; state++) {
+        if (sim_s3_at(history, state, SITE_PATH)->entry != sim_s3_at(history, visit->from, SITE_PATH)->entry)
+            return true;
+    }
+    return false;
+}
+
 /* The block is cached apart from the policy, so the two may be of different states. */
 static bool may_find_block(const struct site_visit *visit, bool restricts)
 {
@@ -192,7 +205,8 @@ void sim_site_judge_response(struct site_visit *visit)
         return;
     if (is_served && !may_get(visit, visit->key, true))
         violation(site, "authority", subject, "although it is unsigned and no recent setting allows it");
-    if (strstr(body_of(visit), "AccessDenied") != NULL && !may_get(visit, visit->key, false))
+    if (strstr(body_of(visit), "AccessDenied") != NULL && !may_get(visit, visit->key, false) &&
+        !has_lost_its_bucket(visit))
         violation(site, "authority", subject, "although the bucket's settings allow it");
 }
 
@@ -285,9 +299,11 @@ bool sim_site_judge_removal(const struct sim_site *site, const struct sim_s3_nam
         judge_removed_setting(site, name);
     if (site == NULL || !begins(name->path, SITE_PATH))
         return false;
-    /* A mount may rename a symbolic link onto its key, and a link is no object. */
-    if (sim_s3_at(&site->s3->history, now_of(site), name->path)->kind == SIM_S3_SPECIAL &&
-        begins(name->path, SITE_PATH SITE_IMPORTED))
+    size_t count;
+    struct sim_change *const *changes = sim_history_changes(site->s3->run->history, &count);
+
+    /* A mount may rename a link onto its own key, or still work in a directory that another has moved there. */
+    if (!changes[count - 1]->request.is_object && begins(name->path, SITE_PATH SITE_IMPORTED))
         return true;
     if (!is_requested(site, name->path, SITE_DELETE, SITE_DELETE_BATCH) && !has_expired(site, name))
         violation(site, "s3_expiry", name->path, "has vanished, although it was not due and no deletion was allowed");
