@@ -147,6 +147,9 @@ def trees(cluster):
     os.mkdir(cluster.file("hollow"))
     cluster.good("put", "-r", cluster.file("hollow"), "hollow")
     expect(cluster.json("stat", "hollow")["kind"] == "folder", "an empty folder")
+    cluster.good("put", cluster.random_file("at-the-top", 1), ".")
+    cluster.good("rm", "at-the-top")
+    cluster.bad(2, "invalid path", "put", "-r", tree, ".")
     code, _, err = run_with(cluster, ["put", "-r", ".", "here/"], cwd=os.path.join(tree, "sub"))
     expect(code == 0 and cluster.good("get", "here/a", "-") == b"a", f"put -r . : {code}: {err}")
 

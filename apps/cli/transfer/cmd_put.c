@@ -184,7 +184,10 @@ static bool is_excluded(const struct put *put, const char *local)
 static int collect(struct put *put, const struct cli_options *cli)
 {
     const int locals = cli->options.arguments_count - 1;
-    const char *path = cli_path(cli->options.arguments[locals]);
+    const char *typed = cli->options.arguments[locals];
+    /* With -r, "." is more likely the operand of a get, and --delete would then empty the cluster. */
+    const bool is_top = !put->recursive && (strcmp(typed, ".") == 0 || strcmp(typed, "./") == 0);
+    const char *path = is_top ? "" : cli_path(typed);
     const size_t bytes = strlen(path);
     const bool is_folder = bytes == 0 || path[bytes - 1] == '/';
     const bool is_below = locals > 1 || is_folder;
