@@ -3,11 +3,21 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/tree/history.h"
 
-static bool is_bucket(const struct dfs_meta *meta, struct dfs_text path)
+/* Moving a directory above a locked bucket would let other objects take the place of its own. */
+static bool must_stay(const struct dfs_meta *meta, struct dfs_text path)
 {
+    const struct meta_buckets *buckets = &meta->records->buckets;
     const struct meta_folder *folder = meta_namespace_folder(meta->ns, path.at, path.count);
 
-    return folder != NULL && meta_buckets_find(&meta->records->buckets, folder->number) != NULL;
+    for (uint32_t i = 0; folder != NULL && i < buckets->count; i++) {
+        const struct meta_folder *at = meta_folders_find(&meta->ns->folders, buckets->at[i].folder);
+
+        while (at != NULL && at != folder && buckets->at[i].versioning.has_lock != 0)
+            at = meta_folder_parent(meta->ns, at);
+        if (at == folder)
+            return true;
+    }
+    return false;
 }
 
 static bool is_protected(const struct dfs_meta *meta, const struct meta_intent *intent,
@@ -25,7 +35,7 @@ static bool is_protected(const struct dfs_meta *meta, const struct meta_intent *
     if (key.top != NULL)
         return versions == META_VERSIONS_UNAWARE || meta_key_is_in_history(&key);
     if (intent->relinks) /* a hard link outside may come and go */
-        return versions == META_VERSIONS_UNAWARE && is_bucket(meta, path);
+        return versions == META_VERSIONS_UNAWARE && must_stay(meta, path);
     return file != NULL && versions != META_VERSIONS_WRITE && versions != META_VERSIONS_EXEMPT &&
            meta_inode_is_versioned(meta, file);
 }

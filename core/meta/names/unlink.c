@@ -207,6 +207,7 @@ struct meta_intent meta_intent_remove(struct dfs_m_remove *body)
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
                                 .relinks = true,
+                                .versions = META_VERSIONS_UNLINK,
                                 .target = {.path = &body->path, .modes = "w", .changes = true}};
 }
 

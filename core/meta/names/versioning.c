@@ -5,6 +5,7 @@
 #include "core/meta/persist/folders.h"
 #include "core/meta/tree/retention.h"
 #include "core/meta/tree/save.h"
+#include "core/base/minmax.h"
 
 struct meta_intent meta_intent_versioning(struct dfs_m_versioning *body)
 {
@@ -28,7 +29,7 @@ static struct meta_result check(const struct dfs_meta *meta, const struct meta_f
     if (result->state == DFS_VERSIONING_OFF || (result->has_lock != 0 && result->state != DFS_VERSIONING_ENABLED))
         return meta_status(DFS_PRECONDITION_FAILED, "a bucket with an object lock must have versioning enabled");
     if (is_new && meta->records->buckets.count == META_BUCKETS_MAX)
-        return meta_status(DFS_BAD_REQUEST, "the cluster has 100,000 versioned buckets, which is the limit");
+        return meta_status(DFS_BAD_REQUEST, "the cluster has 10,000 versioned buckets, which is the limit");
     return meta_status(DFS_OK, NULL);
 }
 
@@ -45,10 +46,10 @@ struct meta_result meta_on_versioning(struct dfs_meta *meta, struct meta_request
     const uint8_t state = body->wanted.state != DFS_VERSIONING_OFF ? body->wanted.state : bucket.versioning.state;
     const bool sets_lock = body->wanted.has_lock != 0;
 
-    if (sets_lock && bucket.versioning.has_lock == 0)
-        bucket.horizon_s = (meta->wall + meta->config.retention_max_ns) / DFS_SECONDS;
-    if (sets_lock)
+    if (sets_lock) {
+        bucket.horizon_s = dfs_max(bucket.horizon_s, (meta->wall + meta->config.retention_max_ns) / DFS_SECONDS);
         bucket.versioning = body->wanted;
+    }
     bucket.versioning.state = state;
     struct meta_result result = check(meta, folder, &bucket.versioning, present == NULL);
 

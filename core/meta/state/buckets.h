@@ -4,11 +4,11 @@
 
 #include "core/meta/journal/record.h"
 
-#define META_BUCKETS_MAX 100000
+#define META_BUCKETS_MAX 10000 /* the rename of a directory looks at each */
 
 /*
  * No compliance retention that the server has granted in a bucket ends after its horizon_s. Files can arrive with any
- * properties before the bucket is versioned, and this keeps them within retention_max.
+ * properties before the bucket is versioned, so a later one counts as governance. That keeps them within retention_max.
  */
 struct meta_buckets {
     struct meta_r_bucket *at; /* by ascending folder */

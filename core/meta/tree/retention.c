@@ -25,17 +25,25 @@ static struct dfs_retention retention_of(const struct dfs_meta *meta, const stru
     return dfs_retention_parse(meta_property_value(meta, version, dfs_text_of(DFS_PROPERTY_RETENTION)));
 }
 
+/* A file may have brought along a retention that the bucket has never granted. */
+static struct dfs_retention enforced(const struct meta_key *key, struct dfs_retention retention)
+{
+    if (key->bucket.versioning.has_lock == 0)
+        retention.mode = DFS_RETENTION_NONE;
+    else if (retention.mode == DFS_RETENTION_COMPLIANCE && retention.until_s > key->bucket.horizon_s)
+        retention.mode = DFS_RETENTION_GOVERNANCE;
+    return retention;
+}
+
 /* Its mode is DFS_RETENTION_NONE if it has ended. */
 static struct dfs_retention retention_in_force(const struct dfs_meta *meta, const struct meta_key *key,
                                                const struct meta_version *version, const struct meta_lock_claim *claim)
 {
     const uint64_t at_s = claim->now_s != 0 ? dfs_min(claim->now_s, now_s(meta)) : now_s(meta);
-    struct dfs_retention retention = retention_of(meta, version);
+    struct dfs_retention retention = enforced(key, retention_of(meta, version));
 
-    if (retention.until_s <= at_s || key->bucket.versioning.has_lock == 0)
+    if (retention.until_s <= at_s)
         retention.mode = DFS_RETENTION_NONE;
-    else if (key->bucket.horizon_s <= at_s) /* the file has brought it along, and retention_max has passed since */
-        retention.mode = DFS_RETENTION_GOVERNANCE;
     return retention;
 }
 
@@ -93,6 +101,33 @@ static bool is_named(const struct dfs_w_property *property, const char *name)
 static bool is_lock(const struct dfs_w_property *property)
 {
     return is_named(property, DFS_PROPERTY_RETENTION) || is_named(property, DFS_PROPERTY_HOLD);
+}
+
+void meta_retention_show(const struct meta_key *key, struct dfs_w_property *properties, uint32_t count,
+                         char buffer[DFS_RETENTION_BYTES])
+{
+    for (struct dfs_w_property *at = properties; at < properties + count; at++) {
+        if (is_named(at, DFS_PROPERTY_RETENTION))
+            at->value = dfs_text_of(dfs_retention_print(enforced(key, dfs_retention_parse(at->value)), buffer));
+        else if (is_lock(at) && key->bucket.versioning.has_lock == 0)
+            at->value = dfs_text_of("");
+    }
+}
+
+bool meta_retention_is_kept(const struct dfs_meta *meta, const struct meta_version *version,
+                            const struct dfs_w_property *properties, uint32_t count)
+{
+    static const char *const names[] = {DFS_PROPERTY_VERSION, DFS_PROPERTY_RETENTION, DFS_PROPERTY_HOLD};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        struct dfs_text value = dfs_text_of("");
+
+        for (uint32_t k = 0; k < count; k++)
+            value = is_named(&properties[k], names[i]) ? properties[k].value : value;
+        if (!dfs_text_equal(value, meta_property_value(meta, version, dfs_text_of(names[i]))))
+            return false;
+    }
+    return true;
 }
 
 static enum dfs_status check_replacement(const struct dfs_meta *meta, struct dfs_retention present,

@@ -34,6 +34,14 @@ enum dfs_status meta_retention_check_new(const struct dfs_meta *meta, const stru
 enum dfs_status meta_retention_check_default(const struct dfs_meta *meta, const struct dfs_w_versioning *versioning,
                                              const char **ret_words) DFS_MUST_CHECK;
 
+/* Makes a version's properties say what the bucket enforces. They may then point into `buffer`. */
+void meta_retention_show(const struct meta_key *key, struct dfs_w_property *properties, uint32_t count,
+                         char buffer[DFS_RETENTION_BYTES]);
+
+/* Whether these properties have the ID and the locks of the version. */
+bool meta_retention_is_kept(const struct dfs_meta *meta, const struct meta_version *version,
+                            const struct dfs_w_property *properties, uint32_t count);
+
 /* Call this after the version has got checked properties, in the same group. A new one without a retention gets the
  * bucket's default. */
 void meta_retention_grant(struct dfs_meta *meta, const struct meta_key *key, const struct meta_version *version,

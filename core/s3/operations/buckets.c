@@ -70,25 +70,23 @@ static void tag_bucket(struct s3_exchange *exchange)
         respond_created(exchange);
 }
 
-static void on_locked(struct s3_exchange *exchange, const struct dfs_client_result *result)
+static void on_locked(struct s3_exchange *exchange, struct s3_error error)
 {
-    ((struct creation *)exchange->work)->has_locked = result->status == DFS_OK;
-    if (result->status == DFS_OK)
+    ((struct creation *)exchange->work)->has_locked = error.code == S3_OK;
+    if (error.code == S3_OK)
         tag_bucket(exchange);
     else
-        fail_creation(exchange, s3_versioning_error(exchange, result));
+        fail_creation(exchange, error);
 }
 
 /* A repeated request must not remove the default retention. */
 static void lock_bucket(struct s3_exchange *exchange)
 {
-    const struct dfs_m_versioning lock = {.path = dfs_text_of(exchange->place.path),
-                                          .wanted = {.state = DFS_VERSIONING_ENABLED, .has_lock = 1}};
-
     if (exchange->versioning.has_lock != 0)
         tag_bucket(exchange);
     else
-        s3_ask(exchange, DFS_CLIENT_VERSIONING, &lock, on_locked);
+        s3_set_versioning(exchange, (struct dfs_w_versioning){.state = DFS_VERSIONING_ENABLED, .has_lock = 1},
+                          on_locked);
 }
 
 static void on_created(struct s3_exchange *exchange, const struct dfs_client_result *result)

@@ -27,12 +27,14 @@ void s3_restore_bucket_settings(struct s3_exchange *exchange);
 void s3_get_absent_setting(struct s3_exchange *exchange);
 void s3_delete_absent_setting(struct s3_exchange *exchange);
 
-/* versioning.c. The last is the error for a VERSIONING that has failed. */
+/* versioning.c. */
 void s3_get_bucket_versioning(struct s3_exchange *exchange);
 void s3_put_bucket_versioning(struct s3_exchange *exchange);
 void s3_get_lock_configuration(struct s3_exchange *exchange);
 void s3_put_lock_configuration(struct s3_exchange *exchange);
-struct s3_error s3_versioning_error(struct s3_exchange *exchange, const struct dfs_client_result *result);
+/* Changes the bucket as VERSIONING does, and then its copy. After any error but S3_INTERNAL, nothing has changed. */
+void s3_set_versioning(struct s3_exchange *exchange, struct dfs_w_versioning wanted,
+                       void (*done)(struct s3_exchange *exchange, struct s3_error error));
 
 /* locks.c, for the retention and the legal hold */
 void s3_get_object_lock(struct s3_exchange *exchange);

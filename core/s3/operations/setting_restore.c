@@ -18,6 +18,8 @@ struct restore {
     struct s3_change change;
     struct dfs_xattrs_text xattrs;
     enum copy copies[S3_SETTING_KINDS];
+    struct dfs_w_versioning versioning;
+    bool is_versioned;
     size_t next; /* in `order` */
     bool has_changed;
 };
@@ -40,6 +42,8 @@ static void respond(struct s3_exchange *exchange, const struct restore *restore)
 {
     struct s3_text *xml = s3_begin_xml(exchange, ROOT);
 
+    if (restore->is_versioned)
+        s3_text_element(xml, "Restored", restore->versioning.has_lock != 0 ? "object-lock" : "versioning");
     for (enum s3_setting_kind kind = 0; kind < S3_SETTING_KINDS; kind++) {
         if (restore->copies[kind] != COPY_ABSENT)
             s3_text_element(xml, restore->copies[kind] == COPY_VALID ? "Restored" : "Missing", s3_setting_word(kind));
@@ -73,12 +77,24 @@ static void on_stored(struct s3_exchange *exchange, struct s3_error error)
     store_next(exchange);
 }
 
+/* Without their versioning, lifecycle rules would delete objects instead of hiding them. */
+static void store_all(struct s3_exchange *exchange)
+{
+    struct restore *restore = (struct restore *)exchange->work;
+
+    restore->is_versioned = s3_versioning_copy_find(dfs_xattrs_view(&restore->xattrs), &restore->versioning);
+    if (restore->is_versioned)
+        s3_set_versioning(exchange, restore->versioning, on_stored);
+    else
+        store_next(exchange);
+}
+
 static void on_block(struct s3_reader *reader, const struct s3_reading *reading)
 {
     struct s3_exchange *exchange = dfs_container_of(reader, struct s3_exchange, reader);
 
     if (!s3_failed(exchange, s3_check_block(reading, S3_BLOCKS_POLICIES)))
-        store_next(exchange);
+        store_all(exchange);
 }
 
 /* All copies are checked before the first is stored. */
@@ -104,7 +120,7 @@ static void on_xattrs(struct s3_exchange *exchange, const struct dfs_client_resu
     if (is_public && restore->copies[S3_ACCESS_BLOCK] != COPY_VALID)
         s3_read_block(exchange, on_block);
     else
-        store_next(exchange);
+        store_all(exchange);
 }
 
 void s3_restore_bucket_settings(struct s3_exchange *exchange)

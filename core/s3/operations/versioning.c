@@ -2,6 +2,7 @@
 #include "core/s3/operations/lookup.h"
 #include "core/s3/operations/operations.h"
 #include "core/s3/server/body.h"
+#include "core/s3/rules/setting_copy.h"
 
 #define VERSIONING "VersioningConfiguration"
 #define LOCK "ObjectLockConfiguration"
@@ -53,29 +54,67 @@ void s3_get_lock_configuration(struct s3_exchange *exchange)
 
 /* Changes ---------------------------------------------------------------------------------------------------------- */
 
-struct s3_error s3_versioning_error(struct s3_exchange *exchange, const struct dfs_client_result *result)
+static struct s3_error error_of(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
     if (s3_is_absent(result->status))
         return s3_error(S3_NO_BUCKET, NULL);
     if (result->status == DFS_PRECONDITION_FAILED)
-        return s3_error(S3_INVALID_BUCKET_STATE, s3_parameter(exchange, "versioning") != NULL ? CANNOT_SUSPEND : NULL);
+        return s3_error(S3_INVALID_BUCKET_STATE,
+                        exchange->versioning.state == DFS_VERSIONING_SUSPENDED ? CANNOT_SUSPEND : NULL);
     if (result->status == DFS_REFUSED)
         return s3_error(S3_NOT_IMPLEMENTED, "Versioning needs metadata servers of release 0.6 or later.");
     return s3_error_of_change(exchange, result);
 }
 
-static void on_set(struct s3_exchange *exchange, const struct dfs_client_result *result)
+/* The versioning has changed, so the request fails only if repeating it may help. */
+static void on_copied(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
-    if (result->status == DFS_OK)
-        s3_respond(exchange, 200);
-    else
-        s3_fail(exchange, s3_versioning_error(exchange, result));
+    const struct s3_error error = result->status == DFS_OK ? S3_FINE : s3_error_of_change(exchange, result);
+
+    exchange->versioned(exchange, error.code == S3_INTERNAL ? error : S3_FINE);
 }
 
-static void set(struct s3_exchange *exchange, struct dfs_w_versioning wanted)
+static void on_bucket(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
+    const struct dfs_m_looked *looked = result->message;
+    struct dfs_xattrs_text xattr;
+
+    if (result->status != DFS_OK || looked->versioning.state == DFS_VERSIONING_OFF) {
+        on_copied(exchange, result);
+        return;
+    }
+    s3_versioning_copy_encode(&looked->versioning, &xattr);
+    s3_ask(exchange, DFS_CLIENT_SET_XATTR,
+           &(struct dfs_m_set_xattr){.path = dfs_text_of(exchange->place.path),
+                                     .kind = DFS_KIND_FOLDER,
+                                     .action = DFS_XATTR_SET,
+                                     .xattr = dfs_xattrs_view(&xattr)},
+           on_copied);
+}
+
+static void on_set(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    const struct dfs_m_look look = s3_look_request(exchange->place.path, true);
+
+    if (result->status == DFS_OK)
+        s3_ask(exchange, DFS_CLIENT_LOOK, &look, on_bucket);
+    else
+        exchange->versioned(exchange, error_of(exchange, result));
+}
+
+void s3_set_versioning(struct s3_exchange *exchange, struct dfs_w_versioning wanted,
+                       void (*done)(struct s3_exchange *exchange, struct s3_error error))
+{
+    exchange->versioning = wanted;
+    exchange->versioned = done;
     s3_ask(exchange, DFS_CLIENT_VERSIONING,
            &(struct dfs_m_versioning){.path = dfs_text_of(exchange->place.path), .wanted = wanted}, on_set);
+}
+
+static void respond_set(struct s3_exchange *exchange, struct s3_error error)
+{
+    if (!s3_failed(exchange, error))
+        s3_respond(exchange, 200);
 }
 
 static struct s3_error visit_versioning(void *ctx, const char *path, const char *text)
@@ -102,7 +141,7 @@ void s3_put_bucket_versioning(struct s3_exchange *exchange)
     if (wanted.state == DFS_VERSIONING_OFF)
         s3_fail(exchange, s3_error(S3_MALFORMED_XML, "The Status must be Enabled or Suspended."));
     else
-        set(exchange, wanted);
+        s3_set_versioning(exchange, wanted, respond_set);
 }
 
 static struct s3_error read_period(const char *text, uint64_t most, uint64_t *ret_number)
@@ -146,5 +185,5 @@ void s3_put_lock_configuration(struct s3_exchange *exchange)
     if (wanted.has_lock == 0)
         s3_fail(exchange, s3_error(S3_MALFORMED_XML, "ObjectLockEnabled must be Enabled; a lock cannot be removed."));
     else
-        set(exchange, wanted);
+        s3_set_versioning(exchange, wanted, respond_set);
 }

@@ -17,4 +17,8 @@ bool s3_setting_copy_find(struct dfs_text all, enum s3_setting_kind kind, struct
 bool s3_setting_copy_encode(struct dfs_text all, enum s3_setting_kind kind, const struct s3_text *document,
                             struct dfs_xattrs_text *ret_xattr);
 
+/* The same for user.dfs.s3.versioning. The first returns false if there is no valid copy. */
+bool s3_versioning_copy_find(struct dfs_text all, struct dfs_w_versioning *ret_versioning);
+void s3_versioning_copy_encode(const struct dfs_w_versioning *versioning, struct dfs_xattrs_text *ret_xattr);
+
 #endif

@@ -107,7 +107,8 @@ struct s3_exchange {
     s3_then then; /* of the helper that has made the call */
     struct s3_found found;
     uint64_t bucket_entry;
-    struct dfs_w_versioning versioning; /* of the bucket */
+    struct dfs_w_versioning versioning;                                     /* of the bucket */
+    void (*versioned)(struct s3_exchange *exchange, struct s3_error error); /* for s3_set_versioning */
     struct s3_target target;
     struct s3_upload *upload; /* that s3_upload_find fills in */
     uint32_t tries;
