@@ -95,7 +95,7 @@ static struct dfs_files_config config_of(struct mount *mount)
                                      .adopts_write_behind = !options->declines_write_behind,
                                      .follows_loss = mount->stage.is_marked,
                                      .cached_names = options->cached_names,
-                                     .processes = {mount, mount_process_examine}};
+                                     .processes = {mount, mount_process_examine, mount_process_has_open}};
 }
 
 enum dfs_status mount_machine_prepare(struct mount *mount, const struct lib_account *account, const char *directory,

@@ -71,8 +71,9 @@ static bool read_family(uint32_t pid, struct dfs_files_process *process)
     return !has_exited && (fields[FLAGS] & FLAG_KERNEL_THREAD) == 0;
 }
 
-static bool has_open(const struct mount *mount, uint32_t pid, uint64_t entry)
+bool mount_process_has_open(void *ctx, uint32_t pid, uint64_t entry)
 {
+    const struct mount *mount = ctx;
     const uint64_t inode = mount_inode_number(mount, entry);
     char text[64];
     bool is_found = false;
@@ -105,7 +106,7 @@ bool mount_process_examine(void *ctx, uint32_t pid, uint64_t entry, struct dfs_f
 
     if (finding->pid != pid || finding->entry != entry || now - finding->at > REMEMBER_NS) {
         /* The descriptors are read first, so that those of a process that exits meanwhile do not count as closed. */
-        struct dfs_files_process process = {.has_open = entry != 0 && has_open(mount, pid, entry)};
+        struct dfs_files_process process = {.has_open = entry != 0 && mount_process_has_open(mount, pid, entry)};
 
         if (mount->device[0] == '\0' || !read_id(pid, &process.id) || !read_family(pid, &process))
             return false;

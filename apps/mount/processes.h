@@ -12,4 +12,7 @@
  * process whose descriptors are hidden from this user has nothing open. Kernel threads cannot be seen. */
 bool mount_process_examine(void *ctx, uint32_t pid, uint64_t entry, struct dfs_files_process *ret_process);
 
+/* Its `has_open`. */
+bool mount_process_has_open(void *ctx, uint32_t pid, uint64_t entry);
+
 #endif

@@ -133,6 +133,7 @@ struct dfs_client_put {
     uint64_t entry;
     uint64_t session;
     struct dfs_w_edit edit;
+    bool is_unfinished;     /* as in FINISH */
     struct dfs_id rewrites; /* as in PUT_OPEN_2, like the next two */
     uint8_t separates_links;
     bool fills_reservation;
@@ -181,6 +182,7 @@ struct dfs_client_put_grew {
     uint32_t sets;
     struct dfs_w_attributes attributes;
     struct dfs_w_edit edit;
+    bool is_unfinished;
     const struct dfs_w_property *properties; /* with is_whole; copied */
     uint32_t properties_count;
 };

@@ -997,6 +997,7 @@ bool dfs_client_put_grew(struct dfs_client *client, const struct dfs_client_put_
         put->sets = wanted->sets;
         put->attributes = wanted->attributes;
         put->edit = wanted->edit;
+        put->is_unfinished = wanted->is_unfinished;
         dfs_client_extras_set_properties(&put->extras, wanted->properties, wanted->properties_count);
     }
     dfs_client_command_progress(command);
@@ -1073,6 +1074,7 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     put->entry = wanted->entry;
     put->session = wanted->session;
     put->edit = wanted->edit;
+    put->is_unfinished = wanted->is_unfinished;
     put->is_patch = wanted->is_patch;
     put->patches_count = wanted->patches_count;
     if (wanted->patches_count > 0)

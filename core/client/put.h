@@ -66,6 +66,7 @@ struct client_put {
     uint64_t entry;
     uint64_t session;
     struct dfs_w_edit edit;
+    bool is_unfinished;
     struct client_parts *parts; /* of a composed file; NULL: the blocks are the file */
     bool is_patch;
     struct dfs_w_patch *patches;

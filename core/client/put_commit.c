@@ -89,6 +89,7 @@ static void commit_send(struct client_request *request)
                                  .attributes = put->attributes,
                                  .once = is_once,
                                  .edit = put->edit,
+                                 .is_unfinished = put->is_unfinished,
                                  .exact = put->extras.exact,
                                  .exact_count = put->extras.exact != NULL && is_last_page(put),
                                  .first_patch = first_patch,

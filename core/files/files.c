@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/files/cache/ahead.h"
+#include "core/files/commit/finish.h"
 #include "core/files/commit/writers.h"
 #include "core/files/dirty/backpressure.h"
 #include "core/files/commit/compact.h"
@@ -37,6 +38,7 @@
 #include "core/files/commit/writeback.h"
 #include "core/files/calls/xattrs.h"
 #include "core/files/cache/listed.h"
+#include "core/files/state/unfinished.h"
 
 #include <stdio.h>
 
@@ -114,6 +116,8 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     dfs_files_queue_init(files);
     dfs_files_write_leases_init(files);
     dfs_files_writers_init(files);
+    dfs_map_init(&files->unfinished, offsetof(struct files_unfinished, entry), sizeof(uint64_t), files->seed);
+    dfs_list_init(&files->finishing);
     dfs_list_init(&files->prefetch.waiting);
     if (dfs_files_has_kernel(files))
         files->nodes.wanted = (uint32_t)dfs_min(
@@ -148,6 +152,7 @@ void dfs_files_free(struct dfs_files *files)
     dfs_files_released_free(files);
     DFS_ASSERT(dfs_list_empty(&files->released));
     dfs_files_writers_free(files);
+    dfs_files_finish_close(files);
     dfs_files_lost_names_clear(&files->lost_names);
     (void)dfs_files_losses_settle(&files->queue.losses, "");
     dfs_files_fences_clear(&files->fences);
@@ -441,6 +446,7 @@ static void settle(struct dfs_files *files, const struct dfs_event *event)
         if (files->write_leases.has_recalled && !files->session.is_lost)
             dfs_files_write_leases_advance(files);
         dfs_files_writers_advance(files);
+        dfs_files_finish_advance(files);
         dfs_files_locks_advance(files);
         dfs_files_released_free(files);
         if (!has_work(files))

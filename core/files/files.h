@@ -56,11 +56,13 @@ struct dfs_files_process {
     bool has_open;   /* the file that was asked for */
 };
 
-/* The processes of a mount's host. They are examined only after locks were lost (fence.h). */
+/* The processes of a mount's host. They are examined after locks were lost (fence.h), and at some closes. */
 struct dfs_files_processes {
     void *ctx;
     /* false: it has exited, or cannot be seen. May be NULL. It must not use the mount. */
     bool (*examine)(void *ctx, uint32_t pid, uint64_t entry, struct dfs_files_process *ret_process);
+    /* Unlike `examine`, it never repeats an earlier finding. May be NULL, and must be if that is. */
+    bool (*has_open)(void *ctx, uint32_t pid, uint64_t entry);
 };
 
 struct dfs_files_config {

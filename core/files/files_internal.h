@@ -190,6 +190,8 @@ struct dfs_files {
     struct files_queue queue;
     struct files_write_leases write_leases;
     struct files_writers *writers; /* commit/writers.h */
+    struct dfs_map unfinished;     /* by entry (state/unfinished.h) */
+    struct dfs_list finishing;     /* those of them without writers */
     struct files_prefetch prefetch;
     struct files_exclusions exclusions;
     struct dfs_list requests;

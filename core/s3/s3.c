@@ -68,6 +68,7 @@ void dfs_s3_free(struct dfs_s3 *s3)
     s3_buffers_close(&s3->buffers);
     dfs_map_close(&s3->exchanges_by_id);
     dfs_client_clock_close(&s3->clock);
+    dfs_free(s3->digests);
     s3_hashes_free(s3->hashes);
     dfs_free(s3);
 }

@@ -88,6 +88,8 @@ static bool has_same_properties(const struct dfs_w_details *a, const struct dfs_
 
 bool sync_copies_properties(const struct sync_job *job)
 {
+    if (job->policy->is_exact)
+        return true;
     if (sync_is_local(job, DFS_TARGET))
         return job->policy->staging != NULL;
     return !sync_is_local(job, DFS_SOURCE) || job->at[DFS_SOURCE]->details.properties_count > 0;

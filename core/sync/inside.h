@@ -227,7 +227,7 @@ bool sync_has_xattrs(struct dfs_text all, struct dfs_text these, unsigned classe
 unsigned sync_classes(const struct sync_job *job); /* in which the target must have nothing but the source's */
 unsigned sync_compare_attributes(const struct sync_job *job, const struct dfs_tree_entry *wanted,
                                  const struct dfs_tree_entry *entry);
-bool sync_copies_properties(const struct sync_job *job); /* of local trees, only mirrors have them */
+bool sync_copies_properties(const struct sync_job *job); /* of local trees, only mirrors and exact copies have them */
 bool sync_is_conflict(const struct sync_job *job);
 struct dfs_w_origin sync_origin(const struct sync_job *job); /* that the target's file should record */
 

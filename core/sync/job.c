@@ -198,6 +198,7 @@ void sync_call_local(struct sync_job *job, struct dfs_tree_op op)
     job->op = op;
     job->op.root = op.root != NULL ? op.root : job->policy->trees[DFS_TARGET].path;
     job->op.path = op.path != NULL ? op.path : job->path;
+    job->op.keeps_properties = job->policy->is_exact || job->policy->staging != NULL;
     if (begin_call(job, op.verb == DFS_TREE_DROP))
         job->sync->host.local(job->sync->host.ctx, job->id, &job->op);
 }

@@ -77,6 +77,7 @@ struct dfs_sync_policy {
     bool drops_owners;     /* neither are owners, nor the set-ID bits of files */
     bool inherits;         /* an entry without an ACL may inherit or keep one of the target's own */
     bool tolerates;        /* what the target cannot store, or the account cannot see, is only a warning */
+    bool is_exact;         /* a local tree has properties, as that of a mirror does, and their absence counts */
     bool removes;          /* what the source lacks */
     bool overwrites;       /* writes every file, and needs no right to read the target */
     bool by_time;          /* files with equal sizes and times are equal, except those that the target's base has */

@@ -14,14 +14,15 @@
 /* An entry of a local tree that no cluster can store. */
 #define DFS_KIND_DEVICE (DFS_KIND_LAST + 1)
 
-/* In this extended attribute, a local mirror keeps `properties` and `is_implied`. It is never compared as such. */
+/* In this extended attribute, a local mirror or exact copy keeps `properties` and `is_implied`. It is never compared as
+ * such. */
 #define DFS_XATTR_PROPERTIES "user.dfs.properties"
 
 struct dfs_tree_entry {
     /* kind ANY: there is nothing. name: ends in '/' for a directory. entry: the inode number, for a snapshot that in
      * the live tree. file: entries of one site with equal IDs are the same inode with the same content. */
     struct dfs_w_item item;
-    struct dfs_w_details details; /* a local entry has only `xattrs`, and from a mirror `origin` and `properties` */
+    struct dfs_w_details details; /* a local entry has only `xattrs`, `properties`, and from a mirror `origin` */
     struct dfs_w_past past;       /* tick 0: it is not in a snapshot */
     uint32_t other_names;         /* its hard links, less one */
     uint32_t foreign_xattrs;      /* local ones of no class, which `details` lacks */
@@ -73,7 +74,8 @@ struct dfs_tree_op {
     const char *from_root;
     const char *from;
     const struct dfs_tree_entry *entry;
-    unsigned classes; /* as in the part EXACT */
+    unsigned classes;      /* as in the part EXACT */
+    bool keeps_properties; /* in DFS_XATTR_PROPERTIES */
     struct dfs_spans_list spans;
     uint64_t stage;
     uint64_t offset;

@@ -411,7 +411,10 @@
     REPLY(279, STORAGE_PAGE, storage_page, V9, "The storage labels, and the progress of their conversion.") \
     /* Version 9: versioned buckets */ \
     REQUEST(280, VERSIONING, versioning, V9, "A gateway changes the versioning or the object lock of a bucket.", \
-            CHANGED, INTENT, DFS_ONCE | DFS_QUIET, "set the versioning of")
+            CHANGED, INTENT, DFS_ONCE | DFS_QUIET, "set the versioning of") \
+    /* Version 9: unfinished files */ \
+    REQUEST(281, FINISH, finish, V9, "A mount reports that the writer of a new content has closed or synced the file.", \
+            STATUS, INTENT, DFS_QUIET, "finish")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

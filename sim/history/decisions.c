@@ -1,6 +1,7 @@
 /* Turns what the observer reports into changes, and checks what the replies promise. */
 #include "core/base/minmax.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/persist/apply.h"
 #include "core/meta/server/conn.h"
 #include "core/wire/snapshot.h"
 #include "sim/history/internal.h"
@@ -133,6 +134,10 @@ static bool change_of(const struct sim_history *history, uint32_t type, const vo
                                          .is_unnamed = cause->is_unnamed,
                                          .keep_ms = cause->keep_ms};
         return true;
+    }
+    if (type == META_RECORD_UNFINISHED) { /* listeners must learn when a file becomes an object */
+        *ret = (struct sim_tree_request){.verb = SIM_TREE_OTHER};
+        return ((const struct meta_r_unfinished *)any)->session == 0;
     }
     if (type != META_RECORD_FILE_2)
         return false;
@@ -297,6 +302,14 @@ static struct sim_reply *await_reply(struct sim_history *history, const struct d
     return awaited;
 }
 
+static const struct dfs_id *replaced_by(const void *server, const struct dfs_id *file)
+{
+    const struct dfs_meta *meta = server;
+    const struct meta_r_unfinished *mark = meta_incomplete_find(&meta->records->incomplete, file);
+
+    return mark != NULL ? &mark->shown : NULL;
+}
+
 void sim_history_on_replied(void *arg, const struct dfs_meta *meta, const struct meta_observed *reply)
 {
     struct sim_history *history = arg;
@@ -317,6 +330,8 @@ void sim_history_on_replied(void *arg, const struct dfs_meta *meta, const struct
 
     if (!awaited->is_of_leader)
         return;
+    answer.replaced = replaced_by;
+    answer.server = meta;
     if (sim_tree_changes(request->verb))
         awaited->reports = decide_change(history, meta, &answer);
     else if (is_in_view(now))

@@ -200,6 +200,10 @@ struct sim_tree_answer {
     bool is_explicit;
     struct dfs_text next;
     struct dfs_text xattrs;
+    /* Of the server when it replied. If the version is unfinished, it returns the object that this has replaced, or
+     * zeros; otherwise NULL. The checker `s3_object` judges which versions must be unfinished. */
+    const struct dfs_id *(*replaced)(const void *server, const struct dfs_id *file);
+    const void *server;
 };
 
 /* Only the root. The tree must not be moved afterwards. */

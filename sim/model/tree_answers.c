@@ -132,11 +132,29 @@ bool sim_tree_node_fits(struct sim_tree *tree, const struct sim_tree_node *node,
     return fits(node, answer_misfit(&step, node, found), ret_why);
 }
 
+/* What S3 may show in place of an unfinished file. NULL: the request is not about objects, or the file is finished. */
+static const struct dfs_id *replaced_by(const struct sim_tree_request *request, const struct sim_tree_node *node,
+                                        const struct sim_tree_answer *answer)
+{
+    const bool wants_object =
+        request->verb == SIM_TREE_LIST_OBJECTS || (request->verb == SIM_TREE_LOOK && request->is_object);
+
+    return wants_object && answer->replaced != NULL && sim_tree_is_regular(node)
+               ? answer->replaced(answer->server, &node->inode->is.file)
+               : NULL;
+}
+
+static const char *replaced_misfit(const struct dfs_id *replaced, const struct dfs_w_item *item)
+{
+    return dfs_id_equal(replaced, &item->file) ? NULL : "version in place of its unfinished one";
+}
+
 /* Listings --------------------------------------------------------------------------------------------------------- */
 
 /* Walks over the paths that begin with `prefix` and come after `after`. */
 struct listing {
     const struct sim_tree_step *step;
+    const struct sim_tree_answer *page;
     struct dfs_text prefix;
     struct dfs_text after;
     struct sim_tree_node *next;
@@ -158,6 +176,15 @@ static bool begins_with(struct dfs_text text, struct dfs_text prefix)
     return text.count >= prefix.count && compare((struct dfs_text){text.at, prefix.count}, prefix) == 0;
 }
 
+static bool has_object(const struct sim_tree_answer *page, struct dfs_text path)
+{
+    for (uint32_t i = 0; i < page->count; i++) {
+        if (dfs_text_equal(page->objects[i].item.name, path))
+            return true;
+    }
+    return false;
+}
+
 static bool is_listed(const struct listing *listing, struct sim_tree_node *node)
 {
     const struct sim_tree_request *request = &listing->step->request;
@@ -170,6 +197,8 @@ static bool is_listed(const struct listing *listing, struct sim_tree_node *node)
         return false;
     if (node->is_folder)
         return (request->verb == SIM_TREE_LIST_OBJECTS && node->is_key) || (!request->recursive && below > 0);
+    if (replaced_by(request, node, listing->page) != NULL) /* the trash may have lost the previous object */
+        return has_object(listing->page, listing->path);
     return request->verb == SIM_TREE_LIST_OBJECTS ? sim_tree_is_regular(node)
                                                   : sim_tree_visible(listing->step, node) != NULL;
 }
@@ -208,6 +237,10 @@ static bool listed_fits(struct listing *listing, const struct sim_tree_answer *p
                     node == NULL ? "its end" : listing->text);
         return false;
     }
+    const struct dfs_id *replaced = replaced_by(&listing->step->request, node, page);
+
+    if (replaced != NULL && item != NULL)
+        return fits(node, replaced_misfit(replaced, item), ret_why);
     if (page->details != NULL &&
         !fits(node, sim_tree_details_misfit(listing->step->tree, node->inode, &page->details[i]), ret_why))
         return false;
@@ -228,7 +261,7 @@ static struct dfs_text join(const struct sim_tree_node *directory, struct dfs_te
 
 static bool page_fits(const struct sim_tree_step *step, const struct sim_tree_answer *page, struct dfs_why *ret_why)
 {
-    struct listing listing = {.step = step, .prefix = step->request.path, .after = step->request.to_path};
+    struct listing listing = {.step = step, .page = page, .prefix = step->request.path, .after = step->request.to_path};
     const bool has_cursor = step->request.verb == SIM_TREE_LIST_OBJECTS;
     char after[SIM_TREE_PATH_BYTES];
 
@@ -316,6 +349,10 @@ bool sim_tree_judge(struct sim_tree *tree, const struct sim_tree_request *reques
         status = request->verb <= SIM_TREE_OPEN ? sim_tree_change(&step) : question_status(&step);
     else if (answer->status == DFS_NOT_A_FOLDER) /* the base is a file, possibly one without names */
         status = DFS_NOT_A_FOLDER;
+    const struct dfs_id *replaced = status == DFS_OK ? replaced_by(request, step.about, answer) : NULL;
+
+    if (replaced != NULL && (answer->status == DFS_OK || answer->status == DFS_NOT_FOUND))
+        return answer->status == DFS_NOT_FOUND || fits(step.about, replaced_misfit(replaced, answer->item), ret_why);
     if (status != answer->status)
         dfs_why_set(ret_why, "the correct response is %s", dfs_status_name(status));
     else if (step.wrong_choice != NULL)

@@ -97,7 +97,9 @@ static unsigned by_date(const struct sim_s3 *s3, const struct sim_s3_name *name,
 {
     if (date_s == FAR_FUTURE_S)
         return otherwise;
-    const bool is_newer = date_s == LONG_AGO_S || (name->arrived_s > date_s && !sim_s3_has_fault(s3, SIM_FAULT_CLOCK));
+    /* The arrival is that of the unfinished file, and not of the object that stands in for it. */
+    const bool is_newer = date_s == LONG_AGO_S ||
+                          (name->arrived_s > date_s && !name->is_unfinished && !sim_s3_has_fault(s3, SIM_FAULT_CLOCK));
 
     return is_newer ? if_newer : if_newer | otherwise;
 }

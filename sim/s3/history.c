@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/server/server.h"
+#include "core/s3/server/digests.h"
 #include "sim/history/history.h"
 #include "sim/s3/sign.h"
 #include "sim/replicas/stored.h"
@@ -37,8 +38,23 @@ static uint64_t write_number(const struct dfs_meta *meta, const struct meta_vers
     return pair == NULL ? 0 : strtoull(pair + strlen("write="), NULL, 10);
 }
 
+static void derive_etag(const struct sim_s3_history *history, struct sim_s3_file *file, bool is_part)
+{
+    const uint64_t size_max = S3_DIGEST_PIECES_MAX * (uint64_t)history->run->scenario->s3.piece_bytes;
+    uint8_t md5[SIM_MD5_BYTES];
+
+    sim_s3_hex(file->id.bytes, DFS_ID_BYTES, file->plain_etag);
+    memcpy(file->plain_etag + strlen(file->plain_etag), "-1", sizeof "-1");
+    if (is_part || file->bytes == NULL || file->size > size_max) {
+        memcpy(file->etag, file->plain_etag, sizeof file->etag);
+        return;
+    }
+    sim_s3_md5(file->bytes, file->size, md5);
+    sim_s3_hex(md5, sizeof md5, file->etag);
+}
+
 static struct sim_s3_file *file_new(struct sim_s3_history *history, const struct dfs_meta *meta,
-                                    const struct meta_version *version)
+                                    const struct meta_version *version, bool is_part)
 {
     struct sim_s3_file *file = dfs_arena_take(&history->arena, 1, sizeof *file);
     const struct meta_account *account = meta_version_account(meta->ns, version);
@@ -49,10 +65,9 @@ static struct sim_s3_file *file_new(struct sim_s3_history *history, const struct
     if (!SIM_EXEMPT(history->run, S3_BYTES_UNKNOWN, !sim_read_from_disks(history->run, meta, version, bytes)))
         file->bytes = bytes;
     file->has_etag = read_property(meta, version, "s3.etag", file->etag, sizeof file->etag);
-    if (!file->has_etag) {
-        sim_s3_hex(file->id.bytes, DFS_ID_BYTES, file->etag);
-        memcpy(file->etag + strlen(file->etag), "-1", sizeof "-1");
-    }
+    if (!file->has_etag)
+        derive_etag(history, file, is_part);
+    file->seen_at = sim_world_now(history->run->world);
     file->header = write_number(meta, version, "s3.headers");
     file->tag = UINT64_MAX; /* marks it as new */
     (void)snprintf(file->account, sizeof file->account, "%s", account != NULL ? account->name : "");
@@ -67,8 +82,28 @@ bool sim_s3_file_equals(const struct sim_s3_file *file, const uint8_t *bytes, ui
 
 /* States ----------------------------------------------------------------------------------------------------------- */
 
+/* Only a version that was an object at this path can stand in for an unfinished one. */
+static struct sim_s3_name unfinished_name(const struct sim_s3_history *history, const struct dfs_meta *leader,
+                                          const struct sim_tree_node *node, const struct dfs_id *replaced)
+{
+    const struct meta_version *version = meta_namespace_file(leader->ns, replaced);
+    const struct sim_s3_file *file = dfs_map_find(&history->files, replaced);
+    struct sim_s3_name name = {.kind = SIM_S3_RESERVED, .entry = node->inode->is.entry, .is_unfinished = true};
+    char text[SIM_TREE_PATH_BYTES];
+    const struct dfs_text path = sim_tree_path(node, text);
+
+    if (file == NULL || version == NULL || version->trash == 0 ||
+        meta_version_path(leader->ns, version) != meta_namespace_path(leader->ns, path.at, path.count))
+        return name;
+    name.kind = SIM_S3_OBJECT;
+    name.file = file;
+    name.version = version->version;
+    name.tag = write_number(leader, version, "s3.tags");
+    return name;
+}
+
 /* The properties and the stored bytes are what the judges compare with the requests. */
-static struct sim_s3_name name_of(struct sim_s3_history *history, const struct sim_tree_node *node)
+static struct sim_s3_name name_of(struct sim_s3_history *history, const struct sim_tree_node *node, bool is_part)
 {
     const struct dfs_meta *leader = sim_host_machine(sim_cluster_meta_host(history->run->cluster));
     const struct sim_tree_choice *is = &node->inode->is;
@@ -79,8 +114,12 @@ static struct sim_s3_name name_of(struct sim_s3_history *history, const struct s
         return (struct sim_s3_name){.kind = node->is_key ? SIM_S3_EXPLICIT : SIM_S3_IMPLIED, .entry = is->entry};
     if (version == NULL)
         return (struct sim_s3_name){.kind = node->inode->is_reserved ? SIM_S3_RESERVED : SIM_S3_SPECIAL};
+    const struct meta_r_unfinished *mark = meta_incomplete_find(&leader->records->incomplete, &is->file);
+
+    if (mark != NULL)
+        return unfinished_name(history, leader, node, &mark->shown);
     return (struct sim_s3_name){.kind = SIM_S3_OBJECT,
-                                .file = file != NULL ? file : file_new(history, leader, version),
+                                .file = file != NULL ? file : file_new(history, leader, version, is_part),
                                 .entry = is->entry,
                                 .version = is->version,
                                 .tag = write_number(leader, version, "s3.tags")};
@@ -95,7 +134,7 @@ static void add_below(struct sim_s3_history *history, struct sim_s3_state *state
         const struct dfs_text path = sim_tree_path(node, text);
 
         state->names = dfs_grow_array(state->names, state->count, sizeof *state->names);
-        state->names[state->count] = name_of(history, node);
+        state->names[state->count] = name_of(history, node, strcmp(above, SIM_GATEWAY_UPLOADS) == 0);
         state->names[state->count++].path = sim_tree_names_keep(&history->paths, path.at, path.count);
     }
 }
@@ -112,7 +151,7 @@ static bool is_same(const struct sim_s3_state *a, const struct sim_s3_state *b)
         const struct sim_s3_name *y = &b->names[i];
 
         if (x->path != y->path || x->kind != y->kind || x->file != y->file || x->version != y->version ||
-            x->tag != y->tag)
+            x->tag != y->tag || x->is_unfinished != y->is_unfinished)
             return false;
     }
     return a->count == b->count;
@@ -159,8 +198,9 @@ static void set_arrivals(const struct sim_s3_history *history, struct sim_s3_sta
         const struct sim_s3_name *before = sim_s3_at(history, sim_s3_now(history), name->path);
 
         if (!state->is_rolled_back)
-            name->arrived_s =
-                before->file != NULL && before->entry == name->entry ? before->arrived_s : state->wall / DFS_SECONDS;
+            name->arrived_s = (before->file != NULL || before->is_unfinished) && before->entry == name->entry
+                                  ? before->arrived_s
+                                  : state->wall / DFS_SECONDS;
     }
 }
 

@@ -16,11 +16,13 @@
 struct sim_s3_file {
     struct dfs_id id;
     uint64_t size;
-    const uint8_t *bytes;      /* as on the disks; NULL: no intact replica was found */
-    char etag[SIM_ETAG_BYTES]; /* that S3 must show, without quotes */
-    bool has_etag;             /* as a property */
-    uint64_t header;           /* the number in x-amz-meta-write; 0: none */
-    uint64_t tag;              /* the number in the tag `write`, as last seen; 0: none */
+    const uint8_t *bytes;            /* as on the disks; NULL: no intact replica was found */
+    char etag[SIM_ETAG_BYTES];       /* that S3 must show, without quotes */
+    char plain_etag[SIM_ETAG_BYTES]; /* what it shows instead if it cannot read the file for its MD5 */
+    dfs_time_ns seen_at;             /* first, as an object */
+    bool has_etag;                   /* as a property */
+    uint64_t header;                 /* the number in x-amz-meta-write; 0: none */
+    uint64_t tag;                    /* the number in the tag `write`, as last seen; 0: none */
     char account[DFS_USER_BYTES_MAX + 1];
 };
 
@@ -30,6 +32,7 @@ struct sim_s3_name {
     const char *path; /* that of a directory ends in '/' */
     enum sim_s3_kind kind;
     uint64_t entry;
+    bool is_unfinished; /* it is RESERVED, or the previous OBJECT, which may vanish with the trash */
     /* Of an object. */
     const struct sim_s3_file *file;
     uint64_t version;

@@ -185,6 +185,7 @@ struct sim_s3 {
     size_t removals_count;
     uint64_t operations;               /* that have begun */
     uint64_t programs;                 /* the same */
+    struct sim_s3_writer *writers;     /* the newest first */
     uint32_t running[SIM_CLIENTS_MAX]; /* programs, by mount */
     bool was_idle[SIM_GATEWAYS_MAX];   /* after the workload */
     bool has_timed;                    /* some request was held to `within` */
@@ -192,6 +193,21 @@ struct sim_s3 {
     bool is_finished;
     struct sim_answers answers[SIM_OP_S3_END - SIM_OP_S3];
 };
+
+/* A program that has opened a file for writing, or has tried to. */
+struct sim_s3_writer {
+    struct sim_s3_writer *older;
+    uint64_t entry; /* 0: its open has not succeeded */
+    dfs_time_ns began_at;
+    dfs_time_ns ended_at; /* of the program; DFS_NEVER: it is running */
+    const uint8_t *bytes; /* of its first write; NULL: none */
+    size_t count;
+    bool may_create;    /* or truncate */
+    bool is_unfinished; /* it has certainly done so, and has not begun to close or sync */
+};
+
+/* judge_finished.c: the request has shown or copied this object. */
+void sim_s3_judge_finished(const struct sim_s3_request *request, const struct sim_s3_name *name);
 
 /* request.c */
 struct sim_s3_request *sim_s3_request_new(struct sim_s3 *s3, struct sim_s3_dice *dice, enum sim_s3_verb verb,
@@ -248,6 +264,9 @@ void sim_s3_violation(const struct sim_s3_request *request, const char *checker,
     __attribute__((format(printf, 3, 4)));
 /* Whether the path had this kind, or another one, in some state during the request. */
 bool sim_s3_was(const struct sim_s3_request *request, const char *path, enum sim_s3_kind kind);
+/* A gateway shows no MD5 for a file that it cannot read. */
+bool sim_s3_etag_fits(const struct sim_s3_request *request, const char *path, const struct sim_s3_file *file,
+                      const char *etag);
 bool sim_s3_was_not(const struct sim_s3_request *request, const char *path, enum sim_s3_kind kind);
 bool sim_s3_has_fault(const struct sim_s3 *s3, enum sim_fault_kind kind); /* SIM_FAULT_COUNT: any that has begun */
 /* Without faults, overload or lowered limits, so sound requests must succeed. */

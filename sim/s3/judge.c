@@ -33,7 +33,11 @@ void sim_s3_violation(const struct sim_s3_request *request, const char *checker,
 static bool was(const struct sim_s3_request *request, const char *path, enum sim_s3_kind kind, bool is_equal)
 {
     for (size_t state = request->from; state <= request->to; state++) {
-        if ((sim_s3_at(&request->s3->history, state, path)->kind == kind) == is_equal)
+        const struct sim_s3_name *name = sim_s3_at(&request->s3->history, state, path);
+
+        if ((name->kind == kind) == is_equal)
+            return true;
+        if (name->is_unfinished && kind == (is_equal ? SIM_S3_RESERVED : SIM_S3_OBJECT))
             return true;
     }
     return false;
@@ -126,9 +130,22 @@ static size_t count_changes(const struct sim_s3_request *request, const char *pa
         const struct sim_s3_name *before = sim_s3_at(&request->s3->history, state - 1, path);
         const struct sim_s3_name *name = sim_s3_at(&request->s3->history, state, path);
 
-        changes += name->file != before->file || name->version != before->version || name->kind != before->kind;
+        changes += name->file != before->file || name->version != before->version || name->kind != before->kind ||
+                   name->is_unfinished != before->is_unfinished;
     }
     return changes;
+}
+
+bool sim_s3_etag_fits(const struct sim_s3_request *request, const char *path, const struct sim_s3_file *file,
+                      const char *etag)
+{
+    if (strcmp(etag, file->etag) == 0)
+        return true;
+    const bool may_be_gone = request->verb == SIM_S3_LIST &&
+                             (count_changes(request, path) > 0 || sim_s3_was(request, path, SIM_S3_RESERVED));
+
+    return !file->has_etag && strcmp(etag, file->plain_etag) == 0 &&
+           (may_be_gone || sim_s3_has_fault(request->s3, SIM_FAULT_COUNT));
 }
 
 /* A name that is no object is invisible to conditions, but a write cannot create an object in its place. */
@@ -352,7 +369,8 @@ static void judge_write(const struct sim_s3_request *request)
             sim_s3_violation(request, "s3_object", "was acknowledged, but the directory was never explicit");
     } else if (request->stored == NULL) {
         sim_s3_violation(request, "acked_data", "was acknowledged before its commit");
-    } else if (request->verb != SIM_S3_SET_TAGS && strcmp(sim_s3_etag(request), request->stored->etag) != 0) {
+    } else if (request->verb != SIM_S3_SET_TAGS &&
+               !sim_s3_etag_fits(request, request->path, request->stored, sim_s3_etag(request))) {
         sim_s3_violation(request, "s3_object", "returned the ETag %s, but its object has %s", sim_s3_etag(request),
                          request->stored->etag);
     }

@@ -88,8 +88,10 @@ static bool has_its_content(const struct sim_s3_request *request, const struct s
         const struct sim_s3_name *source = sim_s3_at(history, state, request->source);
 
         if (is_copy_of(request, file, source->file) &&
-            (sim_s3_results_at(request->s3, &request->source_conditions, source) & SIM_S3_HOLD) != 0)
+            (sim_s3_results_at(request->s3, &request->source_conditions, source) & SIM_S3_HOLD) != 0) {
+            sim_s3_judge_finished(request, source);
             return true;
+        }
     }
     return false;
 }

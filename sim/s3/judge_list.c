@@ -42,10 +42,13 @@ static bool had_object(const struct sim_s3_request *request, const char *path, c
     if (path[strlen(path) - 1] == '/')
         return sim_s3_was(request, path, SIM_S3_EXPLICIT);
     for (size_t state = request->from; state <= request->to && etag != NULL && size != NULL; state++) {
-        const struct sim_s3_file *file = sim_s3_at(&request->s3->history, state, path)->file;
+        const struct sim_s3_name *name = sim_s3_at(&request->s3->history, state, path);
+        const struct sim_s3_file *file = name->file;
 
-        if (file != NULL && strcmp(file->etag, etag) == 0 && file->size == strtoull(size, NULL, 10))
+        if (file != NULL && sim_s3_etag_fits(request, path, file, etag) && file->size == strtoull(size, NULL, 10)) {
+            sim_s3_judge_finished(request, name);
             return true;
+        }
     }
     return false;
 }

@@ -55,8 +55,10 @@ static void judge_object(const struct sim_s3_request *request)
     for (size_t state = request->from; state <= request->to && mismatch != NULL; state++) {
         const struct sim_s3_name *name = sim_s3_at(&request->s3->history, state, request->path);
 
-        if (name->file != NULL && strcmp(name->file->etag, etag) == 0)
+        if (name->file != NULL && sim_s3_etag_fits(request, request->path, name->file, etag))
             mismatch = find_mismatch(request, name);
+        if (mismatch == NULL)
+            sim_s3_judge_finished(request, name);
     }
     if (mismatch != NULL)
         sim_s3_violation(request, "s3_object",

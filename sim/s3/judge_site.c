@@ -261,9 +261,10 @@ bool sim_site_judge_removal(const struct sim_site *site, const struct sim_s3_nam
         judge_removed_setting(site, name);
     if (site == NULL || !begins(name->path, SITE_PATH))
         return false;
-    /* A mount may rename a symbolic link onto its key, and a link is no object. */
-    if (sim_s3_at(&site->s3->history, now_of(site), name->path)->kind == SIM_S3_SPECIAL &&
-        begins(name->path, SITE_PATH SITE_IMPORTED))
+    const struct sim_s3_name *after = sim_s3_at(&site->s3->history, now_of(site), name->path);
+
+    /* A mount may put a symbolic link or an unfinished file at its key, and neither is an object. */
+    if ((after->kind == SIM_S3_SPECIAL || after->is_unfinished) && begins(name->path, SITE_PATH SITE_IMPORTED))
         return true;
     if (!is_requested(site, name->path, SITE_DELETE, SITE_DELETE_BATCH) && !has_expired(site, name))
         violation(site, "s3_expiry", name->path, "has vanished, although it was not due and no deletion was allowed");

@@ -2,6 +2,7 @@
  * Programs on mounts that use the files of the bucket `shared`. The checker `tree` judges their changes, and the
  * history has their bytes. Any call may fail, because others rename and delete the same paths.
  */
+#include "core/meta/persist/apply.h"
 #include "sim/s3/internal.h"
 
 #include "sim/model/content.h"
@@ -19,22 +20,24 @@
 
 /*
  * The letters are calls. Open: t truncating, a appending, x exclusively, e to edit, o to read. Then w write, r read,
- * p pause, P long pause, c close. By name: l link, m move, u unlink, y backdate. d makes a new directory for the next
+ * p pause, P long pause, s sync, c close.
+ * By name: l link, m move, u unlink, y backdate. d makes a new directory for the next
  * files, and S lists it by S3. L and M link and move a file into the bucket `site`, where it must not expire early, and
  * D moves the directory there.
  */
-static const char *const scripts[] = {"twc",  "twpwc", "awc", "awpwc", "xwpc", "ewc",      "epwc",     "orc",
-                                      "oprc", "l",     "l",   "m",     "u",    "dxwcxwcS", "dxwcxwcS", "y",
-                                      "ym",   "yl",    "L",   "M",     "yM",   "dxwcyPD"};
+static const char *const scripts[] = {"twc", "twpwc", "awc", "awpwc",   "xwpc",     "ewc",      "epwc", "orc",  "oprc",
+                                      "l",   "l",     "m",   "u",       "dxwcxwcS", "dxwcxwcS", "y",    "ym",   "yl",
+                                      "L",   "M",     "yM",  "dxwcyPD", "twPwPc",   "twsPwc",   "xwPc", "dxPcS"};
 
 struct program {
     struct sim_call call;
     struct sim_s3 *s3;
     struct sim_s3_dice dice;
     uint32_t mount;
-    const char *rest;      /* of its script */
-    const char *directory; /* the key of the one that it has made; NULL: none */
-    const char *path;      /* of its last file */
+    const char *rest;             /* of its script */
+    const char *directory;        /* the key of the one that it has made; NULL: none */
+    const char *path;             /* of its last file */
+    struct sim_s3_writer *writer; /* of that file; NULL: it is not open for writing */
     uint64_t offset;
     bool is_open;
 };
@@ -43,8 +46,43 @@ static void next(struct program *program);
 
 static void call(struct program *program, enum sim_call_kind kind)
 {
+    if (program->writer != NULL && (kind == SIM_CALL_CLOSE || kind == SIM_CALL_SYNC))
+        program->writer->is_unfinished = false;
     program->call.kind = kind;
     sim_kernel_call(sim_workload_kernels(program->s3->run->workload)[program->mount], &program->call);
+}
+
+static void begin_writer(struct program *program, unsigned how)
+{
+    struct sim_s3 *s3 = program->s3;
+
+    program->writer = dfs_arena_take(&s3->arena, 1, sizeof *program->writer);
+    *program->writer = (struct sim_s3_writer){.older = s3->writers,
+                                              .began_at = sim_world_now(s3->run->world),
+                                              .ended_at = DFS_NEVER,
+                                              .may_create = (how & SIM_OPEN_CREATES) != 0};
+    s3->writers = program->writer;
+}
+
+/* Older journals have no marks for unfinished files. */
+static bool has_marks(const struct sim_s3 *s3)
+{
+    const struct dfs_meta *leader = sim_cluster_meta(s3->run->cluster);
+
+    return leader != NULL && (leader->records->features & DFS_FEATURE_FORMAT_8) != 0;
+}
+
+static void follow_writer(struct program *program, const struct sim_call *done)
+{
+    struct sim_s3_writer *writer = program->writer;
+
+    if (!program->is_open) {
+        writer->ended_at = sim_world_now(program->s3->run->world);
+        program->writer = NULL;
+    } else if (done->kind == SIM_CALL_OPEN) {
+        writer->entry = done->file.entry;
+        writer->is_unfinished = (done->how & (SIM_OPEN_TRUNCATES | SIM_OPEN_EXCLUSIVE)) != 0 && has_marks(program->s3);
+    }
 }
 
 static void on_done(struct sim_call *done, enum dfs_status status)
@@ -53,6 +91,8 @@ static void on_done(struct sim_call *done, enum dfs_status status)
 
     if (done->kind == SIM_CALL_OPEN || done->kind == SIM_CALL_CLOSE)
         program->is_open = done->kind == SIM_CALL_OPEN && status == DFS_OK;
+    if (program->writer != NULL)
+        follow_writer(program, done);
     if (status != DFS_OK)
         program->rest = program->is_open ? "c" : "";
     next(program);
@@ -79,6 +119,8 @@ static void call_by_name(struct program *program, enum sim_call_kind kind, unsig
         (how & SIM_OPEN_EXCLUSIVE) != 0 && program->directory == NULL ? draw_target(program) : draw_path(program);
     program->offset = 0;
     program->call.how = how;
+    if ((how & SIM_OPEN_WRITES) != 0)
+        begin_writer(program, how);
     (void)snprintf(program->call.path, sizeof program->call.path, "%s", program->path);
     call(program, kind);
 }
@@ -104,6 +146,10 @@ static void write_some(struct program *program)
     program->call.offset = program->offset;
     program->call.bytes = bytes;
     program->call.count = count;
+    if (program->offset == 0) {
+        program->writer->bytes = bytes;
+        program->writer->count = count;
+    }
     program->offset += count;
     call(program, SIM_CALL_WRITE);
 }
@@ -178,6 +224,9 @@ static void next(struct program *program)
         program->call.offset = 0;
         program->call.count = SIZE_MAX;
         call(program, SIM_CALL_READ);
+        break;
+    case 's':
+        call(program, SIM_CALL_SYNC);
         break;
     case 'c':
         call(program, SIM_CALL_CLOSE);

@@ -219,8 +219,8 @@ static const char *deviation_at(const struct trees_attempt *attempt, const char 
         wanted.content = found->content;
     if (trees_is_local(attempt, DFS_TARGET))
         localize(policy, &wanted, old, found);
-    if ((trees_is_local(attempt, DFS_TARGET) && policy->staging == NULL) ||
-        (trees_is_local(attempt, DFS_SOURCE) && source->properties == 0))
+    if ((trees_is_local(attempt, DFS_TARGET) && policy->staging == NULL && !policy->is_exact) ||
+        (trees_is_local(attempt, DFS_SOURCE) && source->properties == 0 && !policy->is_exact))
         wanted.properties = found->properties;
     if (policy->inherits && may_inherit(attempt, path))
         inherit(attempt->store, &wanted, found);

@@ -388,11 +388,12 @@ static struct dfs_text keep(struct trees_disk *disk, struct dfs_text text)
     return dfs_text_of(sim_tree_names_keep(&disk->store->texts, text.at, text.count));
 }
 
-static void set_properties(struct trees_disk *disk, struct trees_file *file, const struct dfs_w_details *given)
+static void set_properties(struct trees_disk *disk, struct trees_file *file, const struct dfs_tree_op *op)
 {
+    const struct dfs_w_details *given = &op->entry->details;
     struct sim_facts facts = {.properties = 0};
 
-    file->properties_count = disk->is_mirror ? given->properties_count : 0;
+    file->properties_count = op->keeps_properties ? given->properties_count : 0;
     file->properties = dfs_arena_take(&disk->store->arena, file->properties_count + 1, sizeof *file->properties);
     for (uint32_t i = 0; i < file->properties_count; i++)
         file->properties[i] =
@@ -415,7 +416,7 @@ static void set_attributes(struct trees_disk *disk, struct trees_file *file, con
     }
     file->is.xattrs = sim_tree_names_keep(&disk->store->texts, all.at, all.count);
     set_owner(disk, file, op->entry);
-    set_properties(disk, file, &op->entry->details);
+    set_properties(disk, file, op);
 }
 
 static enum dfs_status set(struct trees_disk *disk, struct trees_file *file, const struct dfs_tree_op *op)

@@ -10,7 +10,7 @@ struct trees_file {
     struct trees_inode is;
     uint32_t links;
     struct dfs_w_origin origin;
-    struct dfs_w_property *properties; /* in a mirror */
+    struct dfs_w_property *properties; /* in a mirror or an exact copy */
     uint32_t properties_count;
     bool is_unsynced; /* its content and origin */
 };

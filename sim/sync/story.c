@@ -176,6 +176,7 @@ static void transfer(struct sim_trees *self)
                                            .umask = 022,
                                            .inherits = !archives,
                                            .tolerates = !archives,
+                                           .is_exact = archives,
                                            .removes = deletes,
                                            .overwrites = !updates,
                                            .by_time = updates,

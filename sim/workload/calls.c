@@ -453,7 +453,7 @@ static void give_identity(struct process *process)
 {
     const uint32_t pid = (uint32_t)process->operation->number + 1;
 
-    process->calls->run->cluster->processes = (struct dfs_files_processes){process->calls, examine};
+    process->calls->run->cluster->processes = (struct dfs_files_processes){.ctx = process->calls, .examine = examine};
     process->call.caller = (struct dfs_files_caller){PROCESS_USER, pid};
     dfs_list_each(at, &process->calls->processes)
     {

@@ -523,7 +523,7 @@ static void configure(struct sim_cluster *cluster)
         if (i < cluster->options.mounts && i < cluster->options.mount.posix)
             node->config.files.is_posix = true;
         if (node->is_mount)
-            node->config.files.processes = (struct dfs_files_processes){cluster, examine_process};
+            node->config.files.processes = (struct dfs_files_processes){cluster, examine_process, NULL};
     }
 }
 

@@ -165,7 +165,7 @@ enum dfs_status attributes_write(struct local *local, int fd, const struct dfs_t
 
     (void)snprintf(change.path, sizeof change.path, "/proc/self/fd/%d", fd);
     if (fstat(fd, &change.is) != 0 || !set_owner(&change, wanted->uid, wanted->gid) ||
-        !set_xattrs(&change, op->entry->details.xattrs) || (local->mirror >= 0 && !set_properties(&change)) ||
+        !set_xattrs(&change, op->entry->details.xattrs) || (op->keeps_properties && !set_properties(&change)) ||
         !set_mode(&change, change.mode))
         return fault_errno("cannot set its attributes");
     if (dfs_local_time_ns(&change.is.st_mtim) != wanted->modified_ns && futimens(fd, times) != 0 &&

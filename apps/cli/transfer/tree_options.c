@@ -128,6 +128,7 @@ int tree_options_run(struct tree_run *run, const struct tree_options *options, c
     policy->excludes_ctx = &exclusion;
     policy->removes = HAS(DELETE);
     policy->repairs = HAS(REPAIR);
+    policy->is_exact = HAS(ARCHIVE);
     policy->inherits = policy->tolerates = !HAS(ARCHIVE) && !HAS(REPAIR);
     policy->drops_xattrs = policy->tolerates ? DFS_XATTRS_TRUSTED | DFS_XATTRS_CAPABILITY : 0;
     policy->freezes = source->site != DFS_SITE_LOCAL;

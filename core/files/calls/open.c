@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/env/marks.h"
+#include "core/files/commit/finish.h"
 #include "core/files/dirty/room.h"
 #include "core/files/behind/behind.h"
 #include "core/files/cache/dircache.h"
@@ -25,6 +26,7 @@
 #include "core/files/locks/locks.h"
 #include "core/files/state/barrier.h"
 #include "core/files/state/mode.h"
+#include "core/files/state/unfinished.h"
 #include "core/wire/acl.h"
 
 /* The scope of an unnamed file is checked against this name in its directory. */
@@ -40,6 +42,7 @@ struct open {
     struct files_name name;    /* CREATE only, as are the rest */
     struct dfs_files_make make;
     bool has_created;
+    bool is_marked; /* the server has published the new file as unfinished */
 };
 
 /* Handles -------------------------------------------------------------------------------------------------------------------- */
@@ -134,6 +137,8 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
     handle->has_overwritten = is_new || open->has_created; /* all earlier versions are its own */
     dfs_files_handle_count(handle, true);
     dfs_files_writers_open(files, handle);
+    if (is_new || access.truncates || open->is_marked)
+        dfs_files_unfinished_begin(files, handle, open->is_marked);
     node->may_be_mapped = node->may_be_mapped || (access.reads && access.writes);
     if (access.writes || access.truncates || is_new)
         dfs_files_handle_target(files, handle, node);
@@ -385,6 +390,7 @@ static void on_reserved(struct files_call *call, const struct dfs_client_result 
     open->base.node = node;
     open->base.has_asked_acl = false;
     open->base.go = created_current;
+    open->is_marked = made->is_new != 0 && made->state.is_reserved == 0 && open->access.writes;
     if (made->is_new != 0)
         dfs_files_lost_names_remove(&files->lost_names, &open->name);
     if (made->is_new != 0 && node->size_bytes == 0)
@@ -454,6 +460,7 @@ static void reserve(struct files_request *request, enum dfs_status status, const
                                         .umasked = dfs_files_umasked(&open->make),
                                         .is_unnamed = open->make.is_unnamed,
                                         .publishes = dfs_files_mode_publishes(files) && !open->make.is_unnamed,
+                                        .is_unfinished = open->access.writes,
                                         .durability = (uint8_t)files->config.durability,
                                         .attributes = dfs_files_attributes_new(open->name.parent, &open->make, false)};
 
@@ -574,6 +581,8 @@ static void flushed(struct files_request *request, enum dfs_status status, const
     if (status == DFS_OK && request->code == DFS_FILES_FLUSH && request->handle->access.writes &&
         !dfs_files_compaction_admits_close(request, request->handle->node))
         return;
+    if (status == DFS_OK && request->handle->access.writes && !dfs_files_finish_admits(request))
+        return;
     const enum dfs_status error = dfs_files_handle_take_error(request->handle);
 
     request->handle->has_committed |= status == DFS_OK && request->handle->change != 0;
@@ -635,6 +644,31 @@ static void flush_go(struct files_request *request, enum dfs_status status, cons
         dfs_files_commit(dirty, request, is_sync ? dirty->change : handle->change, is_sync);
 }
 
+static bool is_same_process(const struct dfs_files_processes *processes, uint32_t pid, uint32_t other)
+{
+    struct dfs_files_process one;
+    struct dfs_files_process two;
+
+    return pid == other || (processes->examine(processes->ctx, pid, 0, &one) &&
+                            processes->examine(processes->ctx, other, 0, &two) && one.id == two.id);
+}
+
+/* The kernel reports the close of every copy of a descriptor. A shell closes one before its command writes, and a child
+ * closes those that it has inherited. Looking at the opener is too slow for each ordinary close. */
+static bool closes_only_a_copy(const struct files_request *request)
+{
+    const struct dfs_files_processes *processes = &request->files->config.processes;
+    const struct files_handle *handle = request->handle;
+
+    if (!handle->is_unfinished || processes->has_open == NULL)
+        return false;
+    if (handle->pid == 0 && request->pid != 0) /* a handover has lost the opener, so only the release can tell */
+        return true;
+    if (dfs_files_visible_size(handle->node) > 0 && is_same_process(processes, handle->pid, request->pid))
+        return false;
+    return processes->has_open(processes->ctx, handle->pid, handle->node->entry);
+}
+
 void dfs_files_on_flush(struct dfs_files *files, uint64_t id, uint32_t code, const struct dfs_files_handle *wanted)
 {
     struct files_handle *handle = dfs_files_handle_of(files, id, wanted->handle);
@@ -645,6 +679,8 @@ void dfs_files_on_flush(struct dfs_files *files, uint64_t id, uint32_t code, con
 
     dfs_files_request_handle(request, handle);
     dfs_files_write_is_complete(handle);
+    if (code == DFS_FILES_SYNC || !closes_only_a_copy(request))
+        dfs_files_unfinished_end(files, handle);
     request->go = flush_go;
     if (code == DFS_FILES_FLUSH) {
         dfs_files_unlock_owner(request, wanted->owner);
@@ -720,6 +756,7 @@ void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle
     }
     drop_refused_pages(files, handle);
     dfs_files_writers_close(files, handle);
+    dfs_files_unfinished_end(files, handle);
     handle->node->handles--;
     if (handle->node->kind == DFS_KIND_FILE)
         dfs_files_handle_count(handle, false);

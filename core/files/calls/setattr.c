@@ -15,6 +15,7 @@
 #include "core/files/dirty/pages.h"
 #include "core/files/state/barrier.h"
 #include "core/files/state/mode.h"
+#include "core/files/state/unfinished.h"
 #include "core/wire/acl.h"
 
 struct set {
@@ -163,6 +164,8 @@ static struct files_node *node_to_truncate(struct set *set, const struct files_h
 static void apply_truncation(const struct set *set, struct files_handle *handle, struct files_dirty *dirty)
 {
     dfs_files_dirty_note_authors(dirty, dfs_files_request_user(&set->base));
+    if (handle != NULL && set->wanted.size_bytes == 0 && !set->wanted.only_extends)
+        dfs_files_unfinished_begin(dirty->files, handle, false);
     if (change_content(set, dirty) && (handle == NULL || !handle->has_overwritten))
         dirty->edits.keeps_previous = true;
     if (set->base.uid != 0)

@@ -9,6 +9,7 @@
 #include "core/files/commit/private/truncation.h"
 #include "core/files/dirty/by_path.h"
 #include "core/files/dirty/origin.h"
+#include "core/files/state/unfinished.h"
 
 static void answer_flushes_if(struct files_dirty *dirty, bool is_durable)
 {
@@ -77,6 +78,8 @@ void dfs_files_take_commit(struct files_upload *upload, const struct dfs_m_put_d
 
     if (is_all_own)
         DFS_MARK(&files->adapter.env, MOUNT_SPILL_ONTO_EMPTY_FILE);
+    if (!upload->is_unfinished)
+        dfs_files_unfinished_unmark(files, node->entry);
     dirty->committed = upload->change;
     dirty->spill.state = FILES_SPILL_NONE;
     dfs_files_truncation_end(dirty, true);

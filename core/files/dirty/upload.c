@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/files/dirty/by_path.h"
+#include "core/files/state/unfinished.h"
 
 /* Bytes on their way to the client. */
 struct pulling {
@@ -105,6 +106,7 @@ static void snapshot(struct files_upload *upload, const struct files_plan *plan,
     dfs_files_dirty_snapshot(dirty, &upload->edits);
     upload->has_edits = true;
     upload->kind = kind;
+    upload->is_unfinished = kind != DFS_EDIT_SPILL && dfs_files_unfinished_mark(dirty->files, dirty->node->entry);
     upload->reuses_blocks |= kind == DFS_EDIT_APPEND;
     upload->size_bytes = dirty->size_bytes;
     upload->change = dirty->change;
@@ -146,7 +148,8 @@ static void tell(struct files_upload *upload)
                                              .is_whole = is_kept(upload),
                                              .sets = sets_of(upload),
                                              .attributes = dirty->node->attributes,
-                                             .edit = edit_of(upload, NULL)};
+                                             .edit = edit_of(upload, NULL),
+                                             .is_unfinished = upload->is_unfinished};
 
     dfs_files_tell(&dirty->files->adapter, DFS_CLIENT_PUT_GREW, &grew);
 }
@@ -229,6 +232,7 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
                                  .parts = plan != NULL ? plan->parts : NULL,
                                  .parts_count = plan != NULL ? plan->parts_count : 0,
                                  .edit = edit_of(upload, plan),
+                                 .is_unfinished = upload->is_unfinished,
                                  .rewrites = upload->rewrites,
                                  .is_patch = upload->is_patch,
                                  .patches = plan != NULL ? plan->patches : NULL,

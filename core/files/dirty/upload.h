@@ -20,7 +20,8 @@ struct files_upload {
     bool by_entry;
     uint64_t session;
     dfs_time_ns began_at;
-    bool is_sync; /* as requested; the cluster's setting may make it so too */
+    bool is_unfinished; /* as in FINISH */
+    bool is_sync;       /* as requested; the cluster's setting may make it so too */
     bool reuses_blocks;
     bool merges; /* the server may apply it to another host's edits */
     bool is_patch;

@@ -4,6 +4,7 @@
 #include "core/files/calls/open.h"
 #include "core/files/commit/writers.h"
 #include "core/files/handover/sections.h"
+#include "core/files/state/unfinished.h"
 
 /* Omitted from dfs_files_access:
  *   only libdfs: merges */
@@ -38,13 +39,15 @@ static void carry_listing(struct files_codec *codec, struct files_listing *listi
  *   rebuilt: link uses
  *   caches: reader spans
  *   no handover takes place with this: is_released
- *   it counts as unknown: pid */
+ *   it counts as unknown: pid
+ *   it travels as access.truncates, which nothing else needs after the open: is_unfinished */
 static void carry_handle(struct files_codec *codec, struct files_handle *handle)
 {
     struct files_node *target = dfs_files_carry_node(codec, handle->target);
 
     if (codec->loads && dfs_files_codec_expect(codec, target == NULL || target->kind == DFS_KIND_FILE, "written file"))
         dfs_files_handle_target(codec->files, handle, target);
+    handle->access.truncates = handle->is_unfinished;
     carry_access(codec, &handle->access);
     CARRY(codec, handle->uid);
     CARRY(codec, handle->has_overwritten);
@@ -84,6 +87,8 @@ static void load_handle(struct files_codec *codec)
         return;
     dfs_files_handle_count(handle, true);
     dfs_files_writers_open(files, handle);
+    if (handle->access.truncates)
+        dfs_files_unfinished_begin(files, handle, true);
 }
 
 void dfs_files_carry_handles(struct files_codec *codec)

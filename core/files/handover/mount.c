@@ -142,6 +142,7 @@ static void carry_experience(struct files_codec *codec, struct dfs_client_experi
 
 /* Omitted from dfs_files:
  *   other sections: nodes handles handles_all dirty_files locks locks_all lock_waits requests writers cargoes
+ *   rebuilt from the handles: unfinished finishing
  *   of one process: env clock stages seed suspension is_dormant invalidations caller_pid
  *   idle: lost_names discards awaiting_discards blocked blocked_bytes due due_locks due_nodes released is_over
  *     drain is_stopping closing closing_timer stop

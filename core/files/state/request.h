@@ -25,6 +25,7 @@ struct files_handle {
     uint32_t pid;
     bool has_overwritten;
     bool has_committed;       /* a close or fsync of it has, so its writes need not appear all at once */
+    bool is_unfinished;       /* it has created or truncated the file, and was not closed or synced since */
     bool has_failed_close;    /* and no later close or fsync has succeeded */
     uint64_t change;          /* of the target's dirty file: the last that this handle has made */
     uint64_t content;         /* of the node, when the kernel dropped its pages for this handle; 0: it kept them */

@@ -11,6 +11,7 @@
 #include "core/meta/persist/slices.h"
 #include "core/meta/sessions/readers.h"
 #include "core/meta/sessions/session.h"
+#include "core/meta/tree/completion.h"
 #include "core/meta/tree/history_change.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/item.h"
@@ -306,6 +307,19 @@ static bool may_have_weaker_blocks(const struct dfs_meta *meta, const struct met
     return upload->sources_count > 0 || (base != NULL && base->file.choice != version->file.choice);
 }
 
+/* An edit does not finish what another host is still writing. */
+static uint64_t unfinished_by(const struct dfs_meta *meta, const struct meta_upload *upload,
+                              const struct meta_commit *commit)
+{
+    if (upload->entry == 0)
+        return 0;
+    const uint64_t writer = meta_completion_writer(meta, commit->previous);
+
+    if (commit->body->is_unfinished != 0)
+        return upload->session;
+    return writer != upload->session && commit->body->edit.kind != DFS_EDIT_REPLACE ? writer : 0;
+}
+
 uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit)
 {
     const struct dfs_m_put_commit *body = commit->body;
@@ -314,6 +328,8 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
     const bool is_hidden = file.is_spilled != 0 || (commit->previous != NULL && commit->previous->trash != 0);
     const bool compacts = body->edit.kind == DFS_EDIT_COMPACT;
     const uint64_t replaced = commit->previous != NULL ? commit->previous->version : 0;
+    const struct meta_r_unfinished mark = meta_completion_mark_after(
+        meta, commit->previous, compacts || is_hidden ? 0 : unfinished_by(meta, upload, commit));
     struct meta_r_outcome outcome = {.operation = upload->file,
                                      .status = DFS_OK,
                                      .blocks = commit->composition->blocks,
@@ -330,6 +346,7 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
         meta_inode_add_hidden(meta, commit->previous, &file);
     else
         append_current(meta, upload, commit, &file);
+    meta_completion_mark(meta, &upload->file, mark);
     append_removals(meta, upload, commit, replaced);
     struct meta_version *version = meta_namespace_file(meta->ns, &upload->file);
 

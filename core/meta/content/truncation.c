@@ -5,6 +5,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/tree/file_id.h"
+#include "core/meta/tree/completion.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/scope.h"
 #include "core/wire/acl.h"
@@ -128,11 +129,15 @@ void meta_truncation_commit(struct dfs_meta *meta, const struct meta_request *re
     dfs_xattrs_select((struct dfs_text){kept.xattrs, kept.xattrs_bytes}, DFS_XATTRS_ALL & ~DFS_XATTRS_CAPABILITY,
                       kept.mode, &xattrs);
     content.xattrs = dfs_xattrs_view(&xattrs);
+    const struct meta_r_unfinished mark =
+        meta_completion_mark_after(meta, inode, truncation->is_unfinished ? truncation->session : 0);
+
     mark_committed(meta, inode);
     meta_inode_keep_readable(meta, path);
     meta_append_group(meta);
     meta_inode_set_content(meta, request, path, &content,
                            inode->size_bytes > 0 ? META_ENDS_REPLACED : META_ENDS_EDITED);
+    meta_completion_mark(meta, &file, mark);
 }
 
 struct meta_intent meta_intent_truncating(struct dfs_m_truncating *body)
@@ -159,5 +164,6 @@ struct meta_result meta_on_truncating(struct dfs_meta *meta, struct meta_request
     truncation->path_hash = path_hash(meta, inode);
     truncation->generation = body->generation;
     truncation->was_empty = body->was_empty != 0;
+    truncation->is_unfinished = body->is_unfinished != 0;
     return meta_status(DFS_OK, NULL);
 }

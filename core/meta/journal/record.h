@@ -53,9 +53,10 @@
     X(30, TERM, term) X(31, BEAT, beat) X(32, TOLD, told) X(33, SESSION, session) X(34, HOLD, hold) \
     X(35, FEATURES, features) X(36, PAGE, page) X(37, ROOT, root) X(38, SETTINGS, settings) X(39, HOSTS, hosts) \
     X(40, QUOTA, quota) X(41, REPLICATION, replication) X(42, SNAPSHOT, snapshot) X(43, SCHEDULE, schedule) \
-    X(44, ROW, row) X(45, DISPUTED, disputed) X(46, LABELS, labels) X(47, BUCKET, bucket)
+    X(44, ROW, row) X(45, DISPUTED, disputed) X(46, LABELS, labels) X(47, BUCKET, bucket) \
+    X(48, UNFINISHED, unfinished)
 
-#define META_RECORD_NUMBER_MAX 47
+#define META_RECORD_NUMBER_MAX 48
 #define META_RECORD_OPEN_FIRST 11
 
 /*
@@ -70,7 +71,7 @@
  *   7  holds, undo and temporary snapshots, postponed expiry, directories in the trash, limits on the trash,
  *      trash_when_full and DISPUTED; only DFS_FEATURE_FORMAT_7 converts a journal to it
  *   8  the settings risky_copies, snapshots_directory, write_behind, acknowledged_checks, erasure_after and
- *      retention_max, the stream, LABELS and BUCKET; only DFS_FEATURE_FORMAT_8 converts a journal to it
+ *      retention_max, the stream, LABELS, BUCKET and UNFINISHED; only DFS_FEATURE_FORMAT_8 converts a journal to it
  */
 #define META_FORMAT 8
 #define META_FORMAT_8 8
@@ -180,6 +181,11 @@
 /* The versioning of the directory with this number (state/buckets.h). The state OFF removes it. */
 #define META_FIELDS_R_BUCKET(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, folder) PART(S, versioning, versioning) DFS_U64(NUM, S, horizon_s)
+
+/* A known version is unfinished (tree/completion.h). session: of its writer; 0: it is finished. shown: the object that it
+ * has replaced; zeros: none. */
+#define META_FIELDS_R_UNFINISHED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, file) DFS_U64(NUM, S, session) ID(S, shown)
 
 /* What NODE has no room for, behind the NODE record of that number. name: what people call the data server.
  * forgotten: it is gone for good, and in no list until it joins again. revoked: it may not join again. gone: why it was evicted, as far as was known, at wall

@@ -15,6 +15,7 @@
 #include "core/meta/sessions/write_lease.h"
 #include "core/meta/state/outcomes.h"
 #include "core/meta/tree/file_id.h"
+#include "core/meta/tree/completion.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/scope.h"
 
@@ -59,6 +60,8 @@ static void create(struct dfs_meta *meta, const struct meta_request *request, co
         meta_inode_create(meta, request, body->path, &content);
     if (body->is_unnamed == 0 && body->publishes != 0) /* as for a reservation, so that all modes give the same keys */
         meta_folder_keep(meta, meta_path_shown_above(meta->ns, body->path));
+    if (body->is_unnamed == 0 && body->publishes != 0 && body->is_unfinished != 0)
+        meta_completion_mark(meta, file, meta_completion_mark_after(meta, NULL, body->session));
 }
 
 static void hold_reservation(struct dfs_meta *meta, uint64_t session, uint64_t entry)

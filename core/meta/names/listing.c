@@ -3,6 +3,7 @@
 #include "core/base/minmax.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/state/order.h"
+#include "core/meta/tree/completion.h"
 #include "core/meta/tree/object.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
@@ -125,7 +126,9 @@ bool meta_listing_visit(struct meta_listing *listing, const struct meta_path *na
                                                   : text.count <= DFS_PATH_BYTES_MAX;
     } else {
         found.version = meta_path_current(ns, name);
-        is_listed = meta_version_is_regular(found.version) && !meta_version_is_reserved(found.version);
+        if (listing->key.top == NULL)
+            found = meta_completion_shown(listing->meta, found);
+        is_listed = meta_version_is_public(found.version) && meta_version_is_regular(found.version);
     }
     /* This page has no codes, but the dates must be those of versions. */
     const uint64_t code =

@@ -16,6 +16,7 @@
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/state/order.h"
+#include "core/meta/tree/completion.h"
 #include "core/meta/tree/history.h"
 #include "core/meta/tree/object.h"
 #include "core/meta/tree/read.h"
@@ -70,8 +71,9 @@ static struct meta_object_version find(const struct dfs_meta *meta, const struct
     }
     if (dfs_object_has_id(body->object_version))
         return none;
-    return (struct meta_object_version){
-        meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind), 0};
+    const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
+
+    return (struct meta_object_version){body->is_object != 0 ? meta_completion_shown(meta, found) : found, 0};
 }
 
 /* A mount then refuses to open it for writing, because shells ignore an error at close. */

@@ -7,6 +7,7 @@
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/snapshots.h"
+#include "core/meta/tree/completion.h"
 #include "core/meta/tree/history_change.h"
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/retention.h"
@@ -74,12 +75,19 @@ struct meta_intent meta_intent_set_properties(struct dfs_m_set_properties *body)
         .target = {.path = &body->path, .modes = "w", .kind = DFS_KIND_FILE, .touches = true, .is_in_reply = true}};
 }
 
+/* Only gateways know versions, and their tags belong to the object that they show. */
+static struct meta_found find_unversioned(const struct dfs_meta *meta, const struct dfs_m_set_properties *body)
+{
+    const struct meta_found found = meta_find_for(meta, 0, 0, body->path, DFS_KIND_FILE);
+
+    return body->knows_versions != 0 ? meta_completion_shown(meta, found) : found;
+}
+
 struct meta_result meta_on_set_properties(struct dfs_meta *meta, struct meta_request *request,
                                           const struct dfs_m_set_properties *body)
 {
     const struct meta_history_plan *plan = request->history;
-    const struct meta_found found =
-        plan != NULL ? plan->named.version.found : meta_find_for(meta, 0, 0, body->path, DFS_KIND_FILE);
+    const struct meta_found found = plan != NULL ? plan->named.version.found : find_unversioned(meta, body);
     const struct meta_lock_claim claim = {request->peer, body->bypasses != 0, body->now_s};
     const char *words = NULL;
 

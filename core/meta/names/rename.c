@@ -9,6 +9,7 @@
 #include "core/meta/sessions/recall.h"
 #include "core/meta/snapshots/take.h"
 #include "core/meta/tree/directory.h"
+#include "core/meta/tree/completion.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/trace.h"
 #include "core/meta/sessions/queue_room.h"
@@ -129,6 +130,7 @@ struct meta_result meta_on_rename(struct dfs_meta *meta, struct meta_request *re
         meta_trace_moved(meta, &(struct dfs_id){{0}}, body->path, body->to_path, 0, source.folder->entry);
         meta_queue_room_on_move(meta);
     } else {
+        meta_completion_on_move(meta, source.version, target.version);
         meta_name_move(meta, request, body->path, body->to_path);
         source.name = meta_version_path(meta->ns, source.version);
     }

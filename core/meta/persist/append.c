@@ -19,7 +19,7 @@ static bool changes_files(enum meta_record_number number)
     return number == META_RECORD_FOLDER || number == META_RECORD_FILE_2 || number == META_RECORD_PLACE_2 ||
            number == META_RECORD_ATTRIBUTES || number == META_RECORD_PROPERTIES || number == META_RECORD_EXPIRE ||
            number == META_RECORD_FILE || number == META_RECORD_PLACE || number == META_RECORD_REPLICATION ||
-           number == META_RECORD_SNAPSHOT || number == META_RECORD_BUCKET;
+           number == META_RECORD_SNAPSHOT || number == META_RECORD_BUCKET || number == META_RECORD_UNFINISHED;
 }
 
 /* The records of a commit that replaces nothing. */
@@ -27,7 +27,7 @@ static bool only_adds(enum meta_record_number number)
 {
     return number == META_RECORD_BLOCKS || number == META_RECORD_RUNS || number == META_RECORD_PAGE ||
            number == META_RECORD_FILE_2 || number == META_RECORD_OUTCOME || number == META_RECORD_HOLD ||
-           number == META_RECORD_SESSION;
+           number == META_RECORD_SESSION || number == META_RECORD_UNFINISHED;
 }
 
 void meta_append(struct dfs_meta *meta, enum meta_record_number number, const void *record)

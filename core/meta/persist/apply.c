@@ -47,6 +47,7 @@ static void state_begin(struct dfs_meta *meta)
     meta_layouts_init(meta->layouts);
     meta_trees_init(meta->trees, meta->ns, meta->map, meta->layouts);
     meta_properties_init(meta->properties);
+    meta_incomplete_init(&meta->records->incomplete);
     meta_outcomes_init(meta->outcomes);
     meta_epochs_init(meta->epochs);
     meta_sessions_init(meta->sessions, meta->ns->paths.seed);
@@ -69,6 +70,7 @@ static void state_end(struct dfs_meta *meta)
     meta_epochs_close(meta->epochs);
     meta_sessions_close(meta->sessions);
     meta_services_free(meta->services);
+    meta_incomplete_close(&meta->records->incomplete);
     meta_buckets_close(&meta->records->buckets);
     dfs_free(meta->records->staged.extents);
     dfs_free(meta->records->staged_runs.runs);
@@ -733,6 +735,10 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
         meta->records->disputed_count = record->disputed.blocks_count;
         for (uint32_t i = 0; i < record->disputed.blocks_count; i++)
             meta->records->disputed[i] = record->disputed.blocks[i];
+        return DFS_OK;
+    case META_RECORD_UNFINISHED:
+        if (meta_namespace_file(meta->ns, &record->unfinished.file) != NULL)
+            meta_incomplete_set(&meta->records->incomplete, &record->unfinished);
         return DFS_OK;
     case META_RECORD_BUCKET:
         meta_buckets_set(&meta->records->buckets, &record->bucket);

@@ -10,6 +10,7 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/blockmap.h"
 #include "core/meta/state/buckets.h"
+#include "core/meta/state/incomplete.h"
 #include "core/meta/state/layouts.h"
 #include "core/meta/state/namespace.h"
 
@@ -40,6 +41,7 @@ struct meta_records {
     struct dfs_w_folder_label labels[META_LABELS_MAX];
     uint32_t labels_count;
     struct meta_buckets buckets;
+    struct meta_incomplete incomplete;
     struct meta_r_backup backup; /* the newest that a client has finished */
     uint32_t format;             /* the newest that the journal names */
     bool seals;                  /* it has, or had, sealed files */

@@ -358,6 +358,14 @@ static void put_properties(struct dfs_meta *meta, const struct meta_version *ver
         piece_put(meta, META_RECORD_PROPERTIES, &record);
 }
 
+static void put_unfinished(struct dfs_meta *meta, const struct meta_version *version)
+{
+    const struct meta_r_unfinished *mark = meta_incomplete_find(&meta->records->incomplete, &version->file.id);
+
+    if (mark != NULL)
+        piece_put(meta, META_RECORD_UNFINISHED, mark);
+}
+
 static void version_begin(struct meta_checkpoint *checkpoint)
 {
     checkpoint->block = 0;
@@ -420,6 +428,7 @@ static void write_version(struct dfs_meta *meta)
         record.runs = layout == NULL ? 0 : layout->runs_count;
         piece_put(meta, META_RECORD_FILE_2, &record);
         put_properties(meta, version);
+        put_unfinished(meta, version);
         if (version->trash != 0)
             put_trashed(meta, version);
     }

@@ -112,6 +112,7 @@ uint32_t meta_version_release(struct dfs_meta *meta, struct meta_version *versio
     }
     dfs_free(held.at);
     meta_properties_set(meta->properties, version->number, NULL, 0, NULL);
+    meta_incomplete_set(&meta->records->incomplete, &(struct meta_r_unfinished){.file = version->file.id});
     version->size_bytes = 0;
     for (uint32_t i = 0; i < version->file.blocks_count; i++) {
         const meta_block_no number = meta_file_at(&version->file, i);

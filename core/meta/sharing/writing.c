@@ -1,9 +1,11 @@
 /*
- * writing.c - WRITING. sessions/writers.h uses what it records.
+ * writing.c - WRITING, whose announcements sessions/writers.h uses, and FINISH.
  */
 #include "core/meta/admit/admit.h"
+#include "core/meta/persist/append.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/sessions/session.h"
+#include "core/meta/tree/completion.h"
 #include "core/meta/tree/scope.h"
 
 struct meta_intent meta_intent_writing(struct dfs_m_writing *body)
@@ -36,5 +38,26 @@ struct meta_result meta_on_writing(struct dfs_meta *meta, struct meta_request *r
         meta_writers_remove(meta->sessions, writer);
     else if (body->serial == writer->recalled_at)
         writer->committed_at = writer->recalled_at;
+    return meta_status(DFS_OK, NULL);
+}
+
+struct meta_intent meta_intent_finish(struct dfs_m_finish *body)
+{
+    return (struct meta_intent){
+        .session = &body->session, .session_rule = META_SESSION_REQUIRED, .appends = META_APPENDS_ALWAYS};
+}
+
+struct meta_result meta_on_finish(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_finish *body)
+{
+    const struct meta_version *inode = meta_namespace_entry(meta->ns, body->entry);
+
+    if (inode == NULL || !meta_claims_cover(meta, request->peer, 'w', inode))
+        return meta_status(DFS_NOT_FOUND, NULL);
+    const uint64_t writer = meta_completion_writer(meta, inode);
+
+    if (writer == 0 || writer == body->session) {
+        meta_append_group(meta);
+        meta_completion_finish(meta, inode);
+    }
     return meta_status(DFS_OK, NULL);
 }

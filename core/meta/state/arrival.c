@@ -29,12 +29,24 @@ static uint64_t file_arrival_ns(const struct meta_namespace *ns, const struct me
     return dfs_max(stored_ms, meta_version_named_ms(meta_version_at(ns, name->current))) * DFS_MILLISECONDS;
 }
 
-uint64_t meta_arrival_ns(const struct meta_namespace *ns, const struct meta_path *name)
+static uint64_t or_moved_ns(const struct meta_namespace *ns, const struct meta_folder *folder, uint64_t latest_ns)
 {
-    const struct meta_folder *folder = meta_folder_at(&ns->folders, name->is_folder ? name->current : name->folder);
-    uint64_t latest_ns = name->is_folder ? folder->keyed_s * DFS_SECONDS : file_arrival_ns(ns, name);
-
     for (; folder->path != 0; folder = meta_folder_parent(ns, folder))
         latest_ns = dfs_max(latest_ns, folder->moved_ns);
     return latest_ns;
+}
+
+uint64_t meta_arrival_ns(const struct meta_namespace *ns, const struct meta_path *name)
+{
+    const struct meta_folder *folder = meta_folder_at(&ns->folders, name->is_folder ? name->current : name->folder);
+
+    return or_moved_ns(ns, folder, name->is_folder ? folder->keyed_s * DFS_SECONDS : file_arrival_ns(ns, name));
+}
+
+uint64_t meta_replaced_arrival_ns(const struct meta_namespace *ns, const struct meta_version *version)
+{
+    const uint64_t own_ms = dfs_max(meta_version_stored_ms(version), meta_version_named_ms(version));
+
+    return or_moved_ns(ns, meta_folder_at(&ns->folders, meta_version_path(ns, version)->folder),
+                       own_ms * DFS_MILLISECONDS);
 }

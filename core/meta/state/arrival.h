@@ -21,5 +21,7 @@ void meta_version_arrival_set(struct meta_version *version, uint64_t stored_ms, 
 
 /* The date of a name that is shown: the latest of its own times and the renames of the directories above. O(depth). */
 uint64_t meta_arrival_ns(const struct meta_namespace *ns, const struct meta_path *name);
+/* The same for a version in the trash of such a name. */
+uint64_t meta_replaced_arrival_ns(const struct meta_namespace *ns, const struct meta_version *version);
 
 #endif

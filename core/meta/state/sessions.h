@@ -113,6 +113,7 @@ struct meta_truncation {
     uint64_t path_hash; /* of the file, when the session was found to have access */
     uint32_t generation;
     bool was_empty;
+    bool is_unfinished;
     bool is_committed; /* by the server; the mount may not know */
 };
 

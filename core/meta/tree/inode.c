@@ -7,6 +7,7 @@
 #include "core/meta/state/arrival.h"
 #include "core/meta/tree/clone.h"
 #include "core/meta/tree/directory.h"
+#include "core/meta/tree/completion.h"
 #include "core/meta/tree/links.h"
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/trace.h"
@@ -215,6 +216,7 @@ uint64_t meta_inode_revive(struct dfs_meta *meta, const struct meta_request *req
     const uint64_t entry = reverts || is_newest ? version->entry : meta_entry_of(meta->ns->sequence + 1);
     const uint64_t number = meta_version_show(meta, version, &spot, entry, generation);
 
+    meta_completion_finish(meta, version); /* its writer will not do that any more */
     meta_trace_committed(meta, &version->file.id, path, version->size_bytes, number);
     return number;
 }

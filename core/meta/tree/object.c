@@ -25,6 +25,9 @@ uint64_t meta_object_date_ns(const struct dfs_meta *meta, const struct meta_foun
     if (folder != NULL)
         return folder->path != 0 ? meta_arrival_ns(ns, meta_path_at(&ns->paths, folder->path))
                                  : folder->keyed_s * DFS_SECONDS;
+    if (found->version->trash != 0 && found->name != NULL && found->name->current != 0 &&
+        found->name == meta_version_path(ns, found->version)) /* it stands in for an unfinished file */
+        return meta_replaced_arrival_ns(ns, found->version);
     /* A file that was found by its inode number may have lost its name. */
     if (found->name == NULL || meta_path_current(ns, found->name) != found->version)
         return meta_version_stored_ms(found->version) * DFS_MILLISECONDS;

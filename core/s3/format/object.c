@@ -12,7 +12,7 @@
 #define TAG_KEY_MAX 128
 #define TAG_VALUE_MAX 256
 #define MD5_DIGITS (2 * (size_t)S3_MD5_BYTES)
-#define EMPTY_ETAG "\"d41d8cd98f00b204e9800998ecf8427e\""
+#define EMPTY_MD5 "d41d8cd98f00b204e9800998ecf8427e"
 
 static const char *const names[] = {"s3.etag",  "s3.checksum", "s3.headers",           DFS_PROPERTY_TAGS,
                                     "s3.parts", "s3.key",      DFS_PROPERTY_RETENTION, DFS_PROPERTY_HOLD};
@@ -30,6 +30,7 @@ void s3_object_close(struct s3_object *object)
 
 void s3_object_read(struct s3_object *object, const struct dfs_w_property *properties, uint32_t count)
 {
+    object->md5[0] = '\0';
     for (size_t i = 0; i < S3_PROPERTY_COUNT; i++) {
         s3_text_cut(&object->values[i], 0);
         for (uint32_t k = 0; k < count && object->values[i].count == 0; k++) {
@@ -117,13 +118,26 @@ void s3_object_etag(const struct s3_object *object, const struct dfs_w_item *ite
     char digits[2 * DFS_ID_BYTES + 1];
 
     if (item->kind == DFS_KIND_FOLDER) {
-        strcpy(ret_etag, EMPTY_ETAG);
-    } else if (is_etag(stored)) {
-        (void)snprintf(ret_etag, S3_ETAG_BYTES, "\"%s\"", stored);
+        strcpy(ret_etag, "\"" EMPTY_MD5 "\"");
+    } else if (is_etag(stored) || object->md5[0] != '\0') {
+        (void)snprintf(ret_etag, S3_ETAG_BYTES, "\"%s\"", is_etag(stored) ? stored : object->md5);
     } else {
         s3_hex_print(item->file.bytes, DFS_ID_BYTES, digits);
         (void)snprintf(ret_etag, S3_ETAG_BYTES, "\"%s-1\"", digits);
     }
+}
+
+bool s3_object_has_etag(const struct s3_object *object)
+{
+    return is_etag(s3_object_get(object, S3_ETAG));
+}
+
+void s3_object_set_md5(struct s3_object *object, const uint8_t *md5)
+{
+    if (md5 != NULL)
+        s3_hex_print(md5, S3_MD5_BYTES, object->md5);
+    else
+        strcpy(object->md5, EMPTY_MD5);
 }
 
 void s3_object_set_etag(struct s3_object *object, const uint8_t md5[S3_MD5_BYTES], uint32_t parts)

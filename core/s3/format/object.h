@@ -46,6 +46,7 @@ const char *s3_property_name(enum s3_property property);
 /* All zeros has no properties. */
 struct s3_object {
     struct s3_text values[S3_PROPERTY_COUNT];
+    char md5[2 * S3_MD5_BYTES + 1]; /* in hex, if the gateway has calculated it; it is never stored */
 };
 
 void s3_object_close(struct s3_object *object);
@@ -63,8 +64,10 @@ bool s3_object_fits(const struct s3_object *object, size_t more);
 /* The most that the ETag, the checksum and an upload's ID add. */
 #define S3_OBJECT_SUMS_BYTES 176
 
-/* In quotes. Without a valid property it is "FILEID-1", which nobody takes for an MD5. */
+/* In quotes. Without a valid property or an MD5 it is "FILEID-1", which nobody takes for an MD5. */
 void s3_object_etag(const struct s3_object *object, const struct dfs_w_item *item, char ret_etag[S3_ETAG_BYTES]);
+bool s3_object_has_etag(const struct s3_object *object);              /* a valid property */
+void s3_object_set_md5(struct s3_object *object, const uint8_t *md5); /* NULL: that of no bytes */
 void s3_object_set_etag(struct s3_object *object, const uint8_t md5[S3_MD5_BYTES], uint32_t parts);
 /* Its algorithm is S3_NO_ALGORITHM if there is none. */
 struct s3_checksum s3_object_checksum(const struct s3_object *object);

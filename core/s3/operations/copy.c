@@ -76,6 +76,7 @@ static struct s3_error describe_object(struct s3_exchange *exchange, const struc
 
     for (enum s3_property i = 0; i < S3_PROPERTY_COUNT; i++)
         s3_object_set(target, i, i == S3_KEY ? "" : s3_object_get(source, i));
+    memcpy(target->md5, source->md5, sizeof target->md5);
     if (!copy->replaces_headers && !copy->source.is_directory)
         s3_object_keep_type(target, s3_place_key(&copy->source));
     struct s3_error error = copy->replaces_headers ? s3_object_take_headers(target, &exchange->head) : S3_FINE;

@@ -12,6 +12,7 @@
 
 struct entry {
     struct s3_call call;
+    struct s3_digest digest;
     struct s3_exchange *exchange;
     char *key;
     char *etag;       /* the condition; NULL: none */
@@ -39,8 +40,10 @@ static void stop(struct s3_exchange *exchange)
 {
     struct deletion *deletion = (struct deletion *)exchange->work;
 
-    for (uint32_t i = 0; i < deletion->started; i++)
+    for (uint32_t i = 0; i < deletion->started; i++) {
         s3_call_cancel(&deletion->entries[i].call);
+        s3_digest_cancel(&deletion->entries[i].digest);
+    }
 }
 
 static void entry_close(struct entry *entry)
@@ -133,6 +136,19 @@ static void send_or_end(struct entry *entry, bool looks, uint64_t if_version)
         end(entry, error);
 }
 
+/* The next lookup finds the MD5 in the cache, unless the file has changed. */
+static void on_digest(struct s3_digest *digest, const struct dfs_client_result *result)
+{
+    struct entry *entry = dfs_container_of(digest, struct entry, digest);
+
+    if (result->status != DFS_OK && !s3_digest_was_overtaken(result))
+        end(entry, s3_error_of(entry->exchange, result));
+    else if (++entry->tries <= S3_TRIES_MAX)
+        send_or_end(entry, true, 0);
+    else
+        end(entry, s3_error(S3_SLOW_DOWN, "The object keeps changing; try again."));
+}
+
 static void on_looked(struct s3_call *call, const struct dfs_client_result *result)
 {
     struct entry *entry = dfs_container_of(call, struct entry, call);
@@ -142,6 +158,8 @@ static void on_looked(struct s3_call *call, const struct dfs_client_result *resu
         end(entry, s3_error_of(entry->exchange, result));
     else if (!found->exists)
         end(entry, S3_FINE);
+    else if (s3_found_lacks_etag(entry->exchange))
+        s3_digest_start(&entry->digest, entry->exchange->s3, call->client, entry->key, &found->item, on_digest);
     else if (!s3_etag_matches(entry->etag, found->etag))
         end(entry, s3_error(S3_PRECONDITION_FAILED, NULL));
     else

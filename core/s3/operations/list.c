@@ -274,7 +274,8 @@ static bool read_version_marker(struct s3_exchange *exchange, struct listing *li
 
 static void start(struct s3_exchange *exchange, enum dialect dialect, const char *marker)
 {
-    struct listing *listing = s3_work_new(exchange, sizeof *listing, (struct s3_work){.release = release});
+    struct listing *listing =
+        s3_work_new(exchange, sizeof *listing, (struct s3_work){.stop = s3_walk_stop, .release = release});
     const char *token = dialect == LIST_V2 ? s3_parameter_or_empty(exchange, "continuation-token") : "";
     const char *delimiter = s3_parameter_or_empty(exchange, "delimiter");
     struct s3_walk *walk = &listing->walk;
@@ -307,6 +308,7 @@ static void start(struct s3_exchange *exchange, enum dialect dialect, const char
     walk->properties = 1u << S3_ETAG;
     if (exchange->policy == NULL && strcmp(s3_parameter_or_empty(exchange, "metadata"), "true") == 0)
         walk->properties |= 1u << S3_TAGS; /* for mc find */
+    walk->wants_md5 = true;
     walk->visit = visit;
     walk->seek = seek;
     walk->end = on_end;

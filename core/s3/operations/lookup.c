@@ -51,6 +51,48 @@ static bool may_read_version(const struct s3_exchange *exchange)
     return s3_check_policy(exchange, S3_MAY_GET_VERSION, exchange->head.bucket, key).code == S3_OK;
 }
 
+static void look(struct s3_exchange *exchange, const char *path, bool is_directory, uint64_t code, s3_then then);
+
+static bool compares_etags(const struct s3_exchange *exchange)
+{
+    const struct s3_conditions own = s3_conditions_of(&exchange->head);
+    const struct s3_conditions source = s3_conditions_of_source(&exchange->head);
+
+    return own.match != NULL || own.none_match != NULL || source.match != NULL || source.none_match != NULL;
+}
+
+/* A file whose bytes are lost can still be examined, with the ETag of a large one. */
+static void on_digest(struct s3_digest *digest, const struct dfs_client_result *result)
+{
+    struct s3_exchange *exchange = dfs_container_of(digest, struct s3_exchange, digest);
+    struct s3_found *found = &exchange->found;
+
+    if (result->status == DFS_OK) {
+        s3_object_set_md5(&found->object, digest->md5);
+        s3_object_etag(&found->object, &found->item, found->etag);
+        exchange->then(exchange);
+    } else if (s3_digest_was_overtaken(result)) {
+        if (++exchange->tries < S3_TRIES_MAX)
+            look(exchange, found->path, false, found->asked, exchange->then);
+        else
+            s3_fail(exchange, s3_error(S3_SLOW_DOWN, "The object keeps changing; try again."));
+    } else if (dfs_client_is_outage(result->status) || compares_etags(exchange)) {
+        s3_fail(exchange, s3_error_of(exchange, result));
+    } else {
+        exchange->then(exchange);
+    }
+}
+
+bool s3_found_lacks_etag(struct s3_exchange *exchange)
+{
+    struct s3_found *found = &exchange->found;
+
+    if (s3_digest_is_missing(exchange->s3, &found->object, &found->item))
+        return true;
+    s3_object_etag(&found->object, &found->item, found->etag);
+    return false;
+}
+
 static void on_looked(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
     const struct dfs_m_looked *looked = result->message;
@@ -62,6 +104,9 @@ static void on_looked(struct s3_exchange *exchange, const struct dfs_client_resu
     else if (exchange->found.exists && looked->item.kind == DFS_KIND_FOLDER && looked->state.has_xattrs != 0)
         s3_ask(exchange, DFS_CLIENT_XATTRS,
                &(struct dfs_m_xattrs){.path = dfs_text_of(exchange->found.path), .kind = DFS_KIND_FOLDER}, on_xattrs);
+    else if (exchange->found.exists && s3_found_lacks_etag(exchange))
+        s3_digest_start(&exchange->digest, exchange->s3, exchange->account->client, exchange->found.path,
+                        &exchange->found.item, on_digest);
     else
         exchange->then(exchange);
 }

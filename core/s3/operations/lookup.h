@@ -11,6 +11,9 @@
  * has failed. */
 bool s3_found_read(struct s3_found *found, const struct dfs_client_result *result) DFS_MUST_CHECK;
 
+/* Whether the ETag of exchange->found is an MD5 that is not cached (server/digests.h). Otherwise it is now final. */
+bool s3_found_lacks_etag(struct s3_exchange *exchange);
+
 /* Sets exchange->found. The caller keeps `path`. */
 void s3_look(struct s3_exchange *exchange, const char *path, bool is_directory, s3_then then);
 /* The same for the version with this code; 0: the latest. */

@@ -1,6 +1,7 @@
 #include "core/s3/operations/walk.h"
 
 #include "core/base/minmax.h"
+#include "core/s3/operations/page_etags.h"
 
 #include <stdio.h>
 
@@ -34,17 +35,14 @@ static void ask(struct s3_exchange *exchange, bool skips_below)
     s3_ask(exchange, DFS_CLIENT_LIST_OBJECTS, &list, on_page);
 }
 
-static void on_page(struct s3_exchange *exchange, const struct dfs_client_result *result)
+/* `etags` may be NULL. */
+static void visit_page(struct s3_exchange *exchange, const struct dfs_m_objects_page *page,
+                       const struct s3_page_etags *etags)
 {
     struct s3_walk *walk = (struct s3_walk *)exchange->work;
-    const struct dfs_m_objects_page *page = result->message;
     struct s3_found *found = &exchange->found;
     bool wants_more = true;
 
-    if (result->status != DFS_OK) {
-        s3_fail(exchange, s3_error_of(exchange, result));
-        return;
-    }
     walk->skipped_bytes = 0;
     for (uint32_t i = 0; i < page->objects_count && wants_more; i++) {
         const struct dfs_w_object *object = &page->objects[i];
@@ -52,6 +50,8 @@ static void on_page(struct s3_exchange *exchange, const struct dfs_client_result
         found->item = object->item;
         found->version = i < page->versions_count ? page->versions[i].value : 0;
         s3_object_read(&found->object, object->properties, object->properties_count);
+        if (etags != NULL)
+            s3_page_etags_apply(etags, i, &found->object);
         s3_object_etag(&found->object, &found->item, found->etag);
         walk->skipped_bytes = 0;
         wants_more = walk->visit(exchange, object->item.name.at);
@@ -73,6 +73,38 @@ static void on_page(struct s3_exchange *exchange, const struct dfs_client_result
     if (skips)
         walk->after[walk->skipped_bytes] = '\0';
     ask(exchange, skips);
+}
+
+static void on_etags(struct s3_exchange *exchange)
+{
+    struct s3_walk *walk = (struct s3_walk *)exchange->work;
+    struct s3_page_etags *etags = walk->etags;
+
+    walk->etags = NULL; /* the visit may stop the exchange */
+    visit_page(exchange, s3_page_etags_page(etags), etags);
+    s3_page_etags_free(etags);
+}
+
+static void on_page(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    struct s3_walk *walk = (struct s3_walk *)exchange->work;
+
+    if (result->status != DFS_OK) {
+        s3_fail(exchange, s3_error_of(exchange, result));
+    } else if (walk->wants_md5) {
+        walk->etags = s3_page_etags_new(exchange, result->message);
+        s3_page_etags_read(walk->etags, on_etags);
+    } else {
+        visit_page(exchange, result->message, NULL);
+    }
+}
+
+void s3_walk_stop(struct s3_exchange *exchange)
+{
+    struct s3_walk *walk = (struct s3_walk *)exchange->work;
+
+    s3_page_etags_free(walk->etags);
+    walk->etags = NULL;
 }
 
 void s3_walk_start(struct s3_exchange *exchange)

@@ -15,6 +15,7 @@ struct s3_walk {
     uint32_t limit;     /* of a page */
     bool wants_created; /* as in LIST_OBJECTS */
     bool wants_versions;
+    bool wants_md5;         /* as the ETag of small files; work.stop must then be s3_walk_stop */
     uint64_t after_version; /* `seek` must reset it if it changes `after` */
     uint32_t properties;    /* bits of enum s3_property */
     size_t skipped_bytes;   /* `visit` may set it: no more paths that begin with so many bytes of this one are wanted */
@@ -23,9 +24,11 @@ struct s3_walk {
     /* May be NULL. Before each page, it may advance `after` and change `limit`. false: the walk ends. */
     bool (*seek)(struct s3_exchange *exchange, bool *skips_below);
     s3_then end;
+    struct s3_page_etags *etags; /* of the page that waits for them, or NULL; the caller leaves it alone */
 };
 
 void s3_walk_start(struct s3_exchange *exchange);
+void s3_walk_stop(struct s3_exchange *exchange);
 /* Sets `after` to directory and name, cut to the longest path. The caller still has to skip what lies between. */
 void s3_walk_after(struct s3_walk *walk, const char *directory, const char *name);
 

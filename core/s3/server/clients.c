@@ -147,6 +147,8 @@ static void on_push(void *ctx, uint64_t sink, uint64_t offset, struct dfs_buf *b
 
     if (call != NULL && call->text != NULL)
         s3_text_add_bytes(call->text, buf->bytes + buf_offset, length);
+    else if (call != NULL && call->hash != NULL)
+        s3_hash_add(call->hash, buf->bytes + buf_offset, length);
     else if (call != NULL)
         s3_spool_write(call->spool, call->spool_offset + offset, buf->bytes + buf_offset, length);
     (void)owe(ctx, DFS_EV_SINK, token, call != NULL ? DFS_OK : DFS_ABORTED);

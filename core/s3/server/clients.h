@@ -8,6 +8,7 @@
 #define DFS_CORE_S3_SERVER_CLIENTS_H
 
 #include "core/base/map.h"
+#include "core/s3/format/checksum.h"
 #include "core/s3/server/spool.h"
 #include "core/s3/format/text.h"
 
@@ -45,6 +46,7 @@ struct s3_call {
     struct s3_spool *spool; /* the source of a PUT, or the sink of a GET */
     uint64_t spool_offset;  /* where the GET's first byte goes */
     struct s3_text *text;   /* replaces the spool, unless it is NULL. A GET must be ordered */
+    struct s3_hash *hash;   /* likewise, and only for a GET */
 };
 
 /* The caller keeps the arguments. */

@@ -13,6 +13,7 @@
 static void stop(struct s3_exchange *exchange)
 {
     s3_call_cancel(&exchange->call);
+    s3_digest_cancel(&exchange->digest);
     if (exchange->work != NULL && exchange->work->stop != NULL)
         exchange->work->stop(exchange);
     exchange->body.is_open = false;

@@ -11,6 +11,7 @@
 #include "core/s3/format/names.h"
 #include "core/s3/format/object.h"
 #include "core/s3/format/payload.h"
+#include "core/s3/server/digests.h"
 #include "core/s3/server/gateway.h"
 #include "core/s3/server/states.h"
 #include "core/s3/format/form.h"
@@ -106,6 +107,7 @@ struct s3_exchange {
     s3_answered answered;
     s3_then then; /* of the helper that has made the call */
     struct s3_found found;
+    struct s3_digest digest; /* of what was found */
     uint64_t bucket_entry;
     struct dfs_w_versioning versioning; /* of the bucket */
     bool reports_writers;               /* the server that has looked at the bucket */

@@ -24,6 +24,7 @@ struct dfs_s3 {
     uint64_t seed;             /* secret */
     uint64_t run;              /* random, for request IDs */
     struct s3_hashes *hashes;
+    struct s3_known_digest *digests; /* the cache of digests.h; NULL: it is empty */
     struct s3_buffers buffers;
     struct s3_clients clients;
     struct s3_accounts accounts;

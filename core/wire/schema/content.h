@@ -94,7 +94,8 @@
  * one before it are not kept. once: it is a stream, or cannot be sent again. The final page is answered by
  * PUT_DONE_2. edit: of an upload with `at` or `is_patch`. patches: a page of them, from number first_patch on;
  * size_bytes, blocks and digest are then those of the uploaded bytes. sources: one for each CLONE patch of the page,
- * with its length. REFUSED: one has a block that PLAN_CLONE would list even with shares_all. */
+ * with its length. REFUSED: one has a block that PLAN_CLONE would list even with shares_all. is_unfinished: of an
+ * edit, as in FINISH. */
 #define DFS_FIELDS_M_PUT_COMMIT_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, epoch) DFS_BOOL(NUM, S, last) DFS_U64(NUM, S, size_bytes) DFS_U32(NUM, S, blocks) \
     DFS_U32(NUM, S, digest) LIST(S, receipts, receipt, DFS_RECEIPT_PAGE_MAX) \
@@ -102,7 +103,7 @@
     TEXT(S, from, DFS_PATH_BYTES_MAX) LIST(S, runs, run, DFS_RUNS_PAGE_MAX) \
     LIST(S, properties, property, DFS_PROPERTIES_MAX) DFS_BOOL(NUM, S, once) PART(S, edit, edit) \
     DFS_U32(NUM, S, first_patch) LIST(S, patches, patch, DFS_PATCHES_PAGE_MAX) \
-    LIST(S, sources, source, DFS_SOURCES_PAGE_MAX) LIST(S, exact, exact, 1)
+    LIST(S, sources, source, DFS_SOURCES_PAGE_MAX) LIST(S, exact, exact, 1) DFS_BOOL(NUM, S, is_unfinished)
 
 /* With status BLOCK_LOST, `lost` names the blocks to place again. replicas_durable: the number of durable copies of the
  * block with the fewest. */

@@ -71,20 +71,27 @@
  * `exclusive`, it joins an existing reservation, or returns the file that is there. sequence: as in LOCK. With
  * durability async, a power failure of the metadata server may lose a new reservation. entry, umasked: as in MAKE.
  * is_unnamed: makes an empty file without a name instead, as if it had been removed from `path`. It lasts while a
- * session pins it. publishes: a new file is not reserved, but visible at once. */
+ * session pins it. publishes: a new file is not reserved, but visible at once. is_unfinished: as in FINISH. */
 #define DFS_FIELDS_M_CREATE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     DFS_U64(NUM, S, sequence) DFS_BOOL(NUM, S, exclusive) PART(S, attributes, attributes) \
     NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) DFS_U64(NUM, S, entry) \
-    NUM(S, umasked, uint16_t, 2, 0, 0777) DFS_BOOL(NUM, S, is_unnamed) DFS_BOOL(NUM, S, publishes)
+    NUM(S, umasked, uint16_t, 2, 0, 0777) DFS_BOOL(NUM, S, is_unnamed) DFS_BOOL(NUM, S, publishes) \
+    DFS_BOOL(NUM, S, is_unfinished)
 
 /* The mount has truncated the file to zero bytes, or has created it with O_TRUNC. Another session's append or exclusive
  * lock commits that truncation first, as an empty version with dfs_generation_truncated(generation). The announcement
  * is not journaled, and ends with the session's next commit to the file, or with `withdraws`. generation, was_empty: of
- * the version that was truncated. PRECONDITION_FAILED: the file is no longer like that. */
+ * the version that was truncated. PRECONDITION_FAILED: the file is no longer like that. is_unfinished: as in FINISH. */
 #define DFS_FIELDS_M_TRUNCATING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, entry) DFS_U32(NUM, S, generation) DFS_BOOL(NUM, S, was_empty) \
-    DFS_BOOL(NUM, S, withdraws)
+    DFS_BOOL(NUM, S, withdraws) DFS_BOOL(NUM, S, is_unfinished)
+
+/* A version is unfinished if its CREATE, TRUNCATING or commit has said so: the program that created or truncated the
+ * file has neither closed nor synced it. Such a version is no object. This request finishes the newest one, as a
+ * commit without the flag would. It does nothing while another session is writing that. */
+#define DFS_FIELDS_M_FINISH(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, entry)
 
 /* The mount has the file open for writing, until it `withdraws` that. Before another client renames, links or removes
  * the file, the mount gets a RECALL with this lease ID. It then commits what its timer would commit, and repeats this

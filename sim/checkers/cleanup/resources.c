@@ -13,6 +13,7 @@
 #include "core/files/files_internal.h"
 #include "core/files/locks/grants.h"
 #include "core/files/state/request.h"
+#include "core/files/state/unfinished.h"
 #include "core/meta/copies/doubts.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/unfinished.h"
@@ -427,6 +428,8 @@ static void check_node_uses(struct recount *recount, const struct dfs_files *fil
     }
     dfs_list_each(at, &files->compaction.deferred) references +=
         weight(dfs_container_of(at, struct files_node, compacts));
+    dfs_list_each(at, &files->finishing) references +=
+        weight(dfs_container_of(at, struct files_unfinished, link)->node);
     dfs_list_each(at, &files->locks_all)
     {
         const struct files_locks *locks = dfs_container_of(at, struct files_locks, link);

@@ -2,6 +2,7 @@
 
 #include "core/files/cache/session.h"
 #include "core/files/dirty/origin.h"
+#include "core/files/state/unfinished.h"
 
 /* Most new files are closed sooner, and then cost no message. */
 #define EMPTY_AFTER_NS (50 * DFS_MILLISECONDS)
@@ -79,7 +80,8 @@ void dfs_files_truncation_announce(struct files_dirty *dirty)
     const struct dfs_m_truncating message = {.session = truncation->session,
                                              .entry = dirty->node->entry,
                                              .generation = truncation->generation,
-                                             .was_empty = truncation->was_empty};
+                                             .was_empty = truncation->was_empty,
+                                             .is_unfinished = dfs_files_unfinished_mark(files, dirty->node->entry)};
 
     dfs_files_call_start(&files->adapter, &truncation->call, DFS_CLIENT_TRUNCATING, &message, on_announced);
 }
