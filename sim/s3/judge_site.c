@@ -1,4 +1,5 @@
 /* A setting is in force while its file is by the gateways' account, and names the bucket's present inode. */
+#include "sim/history/history.h"
 #include "sim/s3/site.h"
 
 #include <stdio.h>
@@ -265,6 +266,12 @@ bool sim_site_judge_removal(const struct sim_site *site, const struct sim_s3_nam
 
     /* A mount may put a symbolic link or an unfinished file at its key, and neither is an object. */
     if ((after->kind == SIM_S3_SPECIAL || after->is_unfinished) && begins(name->path, SITE_PATH SITE_IMPORTED))
+        return true;
+    size_t count;
+    struct sim_change *const *changes = sim_history_changes(site->s3->run->history, &count);
+
+    /* A mount names a directory by its inode, which another may have moved here meanwhile. */
+    if (count > 0 && changes[count - 1]->request.session != 0 && begins(name->path, SITE_PATH SITE_IMPORTED))
         return true;
     if (!is_requested(site, name->path, SITE_DELETE, SITE_DELETE_BATCH) && !has_expired(site, name))
         violation(site, "s3_expiry", name->path, "has vanished, although it was not due and no deletion was allowed");
