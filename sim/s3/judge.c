@@ -141,6 +141,8 @@ bool sim_s3_etag_fits(const struct sim_s3_request *request, const char *path, co
 {
     if (strcmp(etag, file->etag) == 0)
         return true;
+    if (!file->has_etag && file->bytes == NULL && strchr(etag, '-') == NULL) /* its MD5 is not known */
+        return true;
     const bool may_be_gone = request->verb == SIM_S3_LIST &&
                              (count_changes(request, path) > 0 || sim_s3_was(request, path, SIM_S3_RESERVED));
 

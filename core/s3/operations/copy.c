@@ -41,8 +41,12 @@ static void respond(struct s3_exchange *exchange, const char *etag, dfs_wall_ns 
 
 static void on_cloned(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
-    const bool has_raced = result->status == DFS_NOT_FOUND || (result->status == DFS_PRECONDITION_FAILED &&
-                                                               ((const struct copy *)exchange->work)->is_conditional);
+    /* The source may have left the scope since its lookup. */
+    const bool may_have_moved = result->status == DFS_DENIED && exchange->tries == 0 &&
+                                s3_account_may(exchange->account, 'w', exchange->place.path);
+    const bool has_raced =
+        may_have_moved || result->status == DFS_NOT_FOUND ||
+        (result->status == DFS_PRECONDITION_FAILED && ((const struct copy *)exchange->work)->is_conditional);
     char etag[S3_ETAG_BYTES];
 
     if (result->status == DFS_OK) {
