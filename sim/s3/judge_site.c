@@ -1,5 +1,6 @@
 /* A setting is in force while its file is by the gateways' account, and names the bucket's present inode. */
 #include "sim/s3/site.h"
+
 #include "sim/history/history.h"
 
 #include <stdio.h>
@@ -302,7 +303,7 @@ bool sim_site_judge_removal(const struct sim_site *site, const struct sim_s3_nam
     size_t count;
     struct sim_change *const *changes = sim_history_changes(site->s3->run->history, &count);
 
-    /* A mount may rename a link onto its own key, or still work in a directory that another has moved there. */
+    /* A mount may hide its own file, or still work in a directory that another has moved there. */
     if (!changes[count - 1]->request.is_object && begins(name->path, SITE_PATH SITE_IMPORTED))
         return true;
     if (!is_requested(site, name->path, SITE_DELETE, SITE_DELETE_BATCH) && !has_expired(site, name))

@@ -121,8 +121,8 @@ def try_to_destroy(cluster: S3Cluster, mount: mount_rig.Mount, target: str, path
     retain(client, target, "GOVERNANCE", 2, BYPASS).expect(403, "AccessDenied")
     client.request("DELETE", "/bucket").expect(409)
     for words in (("rm", path), ("rm", "-r", "-f", "s3/bucket"), ("put", source, path), ("mv", path, "moved"),
-                  ("mv", "s3/bucket", "s3/moved"), ("set", path, "s3.retention="), ("put", source, "hard"),
-                  ("cp", "other", path), ("mv", "other", path),
+                  ("mv", "s3/bucket", "s3/moved"), ("mv", "s3", "moved"), ("set", path, "s3.retention="),
+                  ("put", source, "hard"), ("cp", "other", path), ("mv", "other", path),
                   ("snapshot", "restore", "s3", "empty")):
         code, _, err = cluster.dfs(*words)
         expect(code != 0 and b"versioned S3 bucket" in err, f"{words}: {code}: {err.decode()}")
@@ -162,11 +162,13 @@ def test_compliance_survives_administrators_and_failover() -> None:
 
 
 def test_copies_of_a_bucket() -> None:
-    """A copy has the history and the locks, and hides them until it is versioned too."""
+    """A copy has the history and the locks, and hides them until its settings are restored."""
     with S3Cluster() as cluster:
         client = cluster.client
+        cluster.good("config", "set", "retention_max", "10d")
         set_versioning(client).expect(200)
-        set_lock(client).expect(200)
+        set_lock(client, "<Mode>GOVERNANCE</Mode><Days>3</Days>").expect(200)
+        long = put(client, "/bucket/long", b"", retention("COMPLIANCE", 5)).replace("/bucket/", "/copy/")
         old = put(client, f"/bucket/d/{quote('a b')}", b"one", {"x-amz-object-lock-legal-hold": "ON"})
         put(client, f"/bucket/d/{quote('a b')}", b"two")
         put(client, "/bucket/gone", b"three")
@@ -174,13 +176,41 @@ def test_copies_of_a_bucket() -> None:
         cluster.good("snapshot", "create", "s3/bucket", "monday")
         cluster.good("cp", "-r", "s3/bucket/.snapshots/monday", "s3/copy")
         keys = client.request("GET", "/copy").expect(200).texts("Key")
-        expect([key for key in keys if not key.endswith("/")] == ["d/a b"], f"the copy lists {keys}")
-        set_versioning(client, bucket="copy").expect(200)
-        set_lock(client, bucket="copy").expect(200)
+        expect([key for key in keys if not key.endswith("/")] == ["d/a b", "long"], f"the copy lists {keys}")
+        cluster.good("config", "set", "retention_max", "2d")
+        restored = client.request("POST", "/copy?restore-settings").expect(200).texts("Restored")
+        expect(restored == ["object-lock"] and client.request("GET", "/copy?object-lock").texts("Days") == ["3"],
+               f"restored: {restored}")
         got = [entry for entry in versions(client, "copy") if not entry[0].endswith("/")]
         expect(got == versions(client), f"the copy has {got} instead of {versions(client)}")
         expect_body(client, old.replace("/bucket/", "/copy/"), b"one")
         client.request("DELETE", old.replace("/bucket/", "/copy/"), fields=BYPASS).expect(403, "AccessDenied")
+        for limit, mode in (("2d", "GOVERNANCE"), ("10d", "COMPLIANCE"), ("0s", "COMPLIANCE")):
+            cluster.good("config", "set", "retention_max", limit)
+            client.request("POST", "/copy?restore-settings").expect(200)
+            expect(client.request("GET", f"{long}&retention").texts("Mode") == [mode], f"retention_max {limit}")
+        client.request("DELETE", long, fields=BYPASS).expect(403, "AccessDenied")
+
+
+def test_repair() -> None:
+    """A lost version keeps its ID and its lock."""
+    with S3Cluster(config=[harness.NEVER_EVICTS, "replication=1"]) as cluster:
+        client, content, mirror = cluster.client, os.urandom(300_000), cluster.file("mirror")
+        set_versioning(client).expect(200)
+        set_lock(client, "<Mode>GOVERNANCE</Mode><Days>1</Days>").expect(200)
+        targets = [put(client, "/bucket/a", content) for _ in range(2)]
+        cluster.good("snapshot", "create", "s3/bucket", "monday")
+        cluster.good("mirror", "s3/bucket", mirror, "--local")
+        cluster.stop("d1")
+        for replica in cluster.replicas():
+            replica.remove()
+        cluster.up()
+        wait_until(lambda: "LOST_BLOCKS" in cluster.checks(), 30, "the blocks are lost")
+        cluster.bad(3, "only a copy of the same version", "put", cluster.random_file("other", 300_000), "s3/bucket/a")
+        cluster.good("put", "-r", "--repair", f"{mirror}/monday", "s3/bucket")
+        for target in targets:
+            expect_body(cluster.client, target, content)
+            cluster.client.request("DELETE", target).expect(403, "AccessDenied")
 
 
 def test_quota() -> None:

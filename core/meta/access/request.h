@@ -72,6 +72,7 @@ enum meta_appends {
 enum meta_versions {
     META_VERSIONS_UNAWARE, /* nothing */
     META_VERSIONS_UNLINK,  /* nothing to an object, but it may remove other files, or the empty bucket */
+    META_VERSIONS_REPAIR,  /* an administrator may replace a file in place; the handler checks that it is lost */
     META_VERSIONS_EXEMPT,  /* it changes no version */
     META_VERSIONS_WRITE,
     META_VERSIONS_DELETE,

@@ -258,7 +258,7 @@ static bool check_writable(struct dfs_meta *meta, const struct meta_request *req
 {
     if (meta_target_is_read_only(meta, &request->intent.target) || meta_target_is_read_only(meta, &request->intent.to))
         return refuse_read_only(meta, request, DFS_READ_ONLY_WORDS);
-    return !meta_bypasses_versioning(meta, &request->intent) || refuse_read_only(meta, request, META_VERSIONED_WORDS);
+    return !meta_bypasses_versioning(meta, request) || refuse_read_only(meta, request, META_VERSIONED_WORDS);
 }
 
 static bool save(struct dfs_meta *meta, const struct meta_target *target, uint32_t *budget)

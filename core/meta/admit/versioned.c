@@ -2,6 +2,8 @@
 
 #include "core/meta/persist/apply.h"
 #include "core/meta/tree/history.h"
+#include "core/meta/tree/scope.h"
+#include "core/meta/server/conn.h"
 
 /* Moving a directory above a locked bucket would let other objects take the place of its own. */
 static bool must_stay(const struct dfs_meta *meta, struct dfs_text path)
@@ -29,19 +31,29 @@ static bool is_protected(const struct dfs_meta *meta, const struct meta_intent *
     const struct meta_key key = meta_key_of(meta, path);
     const struct meta_version *file = meta_namespace_current(meta->ns, path.at, path.count);
 
+    if (versions == META_VERSIONS_REPAIR && file != NULL)
+        return false;
     /* S3 cannot see these, and they would keep the bucket from being deleted. */
     if (key.top != NULL && versions == META_VERSIONS_UNLINK)
         return file == NULL || meta_version_is_regular(file);
     if (key.top != NULL)
-        return versions == META_VERSIONS_UNAWARE || meta_key_is_in_history(&key);
+        return versions == META_VERSIONS_UNAWARE || versions == META_VERSIONS_REPAIR || meta_key_is_in_history(&key);
     if (intent->relinks) /* a hard link outside may come and go */
         return versions == META_VERSIONS_UNAWARE && must_stay(meta, path);
     return file != NULL && versions != META_VERSIONS_WRITE && versions != META_VERSIONS_EXEMPT &&
            meta_inode_is_versioned(meta, file);
 }
 
-bool meta_bypasses_versioning(const struct dfs_meta *meta, const struct meta_intent *intent)
+bool meta_bypasses_versioning(const struct dfs_meta *meta, const struct meta_request *request)
 {
-    return meta->records->buckets.count > 0 && (is_protected(meta, intent, &intent->target, intent->versions) ||
-                                                is_protected(meta, intent, &intent->to, META_VERSIONS_UNAWARE));
+    const struct meta_intent *intent = &request->intent;
+
+    if (meta->records->buckets.count == 0)
+        return false;
+    const bool may_not_repair =
+        intent->versions == META_VERSIONS_REPAIR &&
+        (request->peer->version < DFS_SINCE_EXACT_COPIES || !meta_scope_allows(request->peer, "a", dfs_text_of("")));
+
+    return is_protected(meta, intent, &intent->target, may_not_repair ? META_VERSIONS_UNAWARE : intent->versions) ||
+           is_protected(meta, intent, &intent->to, META_VERSIONS_UNAWARE);
 }

@@ -35,6 +35,7 @@
 #include "core/meta/tree/object.h"
 #include "core/meta/tree/retention.h"
 #include "core/meta/tree/scope.h"
+#include "core/meta/content/lost.h"
 
 #include <string.h>
 
@@ -311,7 +312,9 @@ static bool admit_target(struct dfs_meta *meta, const struct asker *asker, struc
                                             .may_hide_index = (upload->replaces & DFS_REPLACES_BESIDE) != 0,
                                             .changes = changes},
                                  .to = {.path = paths[1].count > 0 ? &paths[1] : NULL, .modes = "r"},
-                                 .versions = upload->knows_versions ? META_VERSIONS_WRITE : META_VERSIONS_UNAWARE,
+                                 .versions = upload->knows_versions ? META_VERSIONS_WRITE
+                                             : upload->may_repair   ? META_VERSIONS_REPAIR
+                                                                    : META_VERSIONS_UNAWARE,
                                  .required = upload->required};
 
     if (upload->consumed.count > 0) /* it is not composed, so it reuses nothing of paths[1] */
@@ -408,6 +411,8 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         status = meta_edit_apply(meta, upload, &body->edit, wanted->previous, &composition, &words);
     wanted->composition = &composition;
     wanted->draft = &draft;
+    if (status == DFS_OK && fault == NULL && upload->may_repair)
+        status = meta_lost_check_repair(meta, wanted->previous, wanted, &words);
     if (status == DFS_OK && fault == NULL)
         status = meta_quota_commit(meta, upload, wanted, meta_commit_hides_previous(meta, upload, wanted), &words);
     if (status == DFS_UNAVAILABLE) {

@@ -26,6 +26,7 @@
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/object.h"
 #include "core/meta/copies/labels.h"
+#include "core/meta/content/lost.h"
 
 #include <string.h>
 
@@ -122,6 +123,16 @@ static bool knows_versions(const struct dfs_m_put_open *body)
     return body->knows_versions != 0 && body->is_object != 0 && body->discards == 0 && body->revives_count == 0;
 }
 
+static enum meta_versions versions_of(const struct dfs_m_put_open *body)
+{
+    if (knows_versions(body))
+        return META_VERSIONS_EXEMPT;
+    const bool is_in_place = body->at == 0 && body->is_object == 0 && body->separates_links == 0 &&
+                             body->discards == 0 && body->revives_count == 0;
+
+    return is_in_place ? META_VERSIONS_REPAIR : META_VERSIONS_UNAWARE;
+}
+
 /* Tested here to fail early; what counts is the test at the commit. */
 static enum dfs_status precondition_now(const struct dfs_meta *meta, const struct dfs_m_put_open *body,
                                         const char **ret_words)
@@ -136,6 +147,8 @@ static enum dfs_status precondition_now(const struct dfs_meta *meta, const struc
         status = meta_consumed_check(meta, body->consumed, ret_words);
     if (status == DFS_OK && body->is_object != 0)
         status = meta_object_check_place(meta, body->path, DFS_KIND_FILE, ret_words);
+    if (status == DFS_OK && versions_of(body) == META_VERSIONS_REPAIR)
+        status = meta_lost_check_repair(meta, current, NULL, ret_words);
     if (status != DFS_OK)
         return status;
     if (body->in_folder != 0 && meta_find_obstacle(meta, body->path, DFS_KIND_FILE, body->replaces).folder != NULL)
@@ -237,6 +250,7 @@ static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const 
     upload->consumed = copy_to(upload->path + upload->path_bytes + body->required.count, body->consumed);
     upload->is_object = body->is_object != 0;
     upload->knows_versions = knows_versions(body);
+    upload->may_repair = versions_of(body) == META_VERSIONS_REPAIR;
     upload->discards = body->discards != 0;
     upload->is_exact = body->is_exact != 0;
     upload->requires_sealed = body->requires_sealed != 0;
@@ -436,7 +450,7 @@ struct meta_intent meta_intent_put_open(struct dfs_m_put_open *body)
                                            .may_hide_index = (body->replaces & DFS_REPLACES_BESIDE) != 0,
                                            .may_be_file = true},
                                 .to = {.path = body->consumed.count > 0 ? &body->consumed : NULL, .modes = "w"},
-                                .versions = knows_versions(body) ? META_VERSIONS_EXEMPT : META_VERSIONS_UNAWARE,
+                                .versions = versions_of(body),
                                 .required = body->required};
 }
 

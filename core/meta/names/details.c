@@ -12,6 +12,7 @@
 #include "core/meta/persist/versions.h"
 #include "core/meta/tree/read.h"
 #include "core/wire/acl.h"
+#include "core/meta/content/lost.h"
 
 #include <string.h>
 
@@ -57,13 +58,6 @@ static bool continues(struct meta_slice slice, struct meta_slice next)
     return next.block == slice.block && next.offset == meta_slice_end(&slice) && next.skip == slice.skip + slice.length;
 }
 
-/* Every replica gives read errors. Readers keep trying, but a repair must not wait for the disk. */
-static bool is_unreadable(const struct dfs_meta *meta, meta_block_no block)
-{
-    return (meta_blockmap_block(meta->map, block)->copies_bad > 0 || meta_stripe_of(meta->map, block) != NULL) &&
-           meta_margin_of(meta->repair, block, NULL).access <= META_ACCESS_ERRORS && meta_nodes_have_reported(meta);
-}
-
 static void add_content(const struct dfs_meta *meta, const struct meta_version *version, struct dfs_w_details *details)
 {
     const uint32_t current_secret = meta_seal_shared(meta);
@@ -81,7 +75,7 @@ static void add_content(const struct dfs_meta *meta, const struct meta_version *
         while ((has_next = meta_slices_next(&slices, &next)) && continues(slice, next))
             slice.length += next.length;
         hash_slice(&hasher, block, slice);
-        details->is_lost |= meta_block_is_lost(meta, slice.block) || is_unreadable(meta, slice.block);
+        details->is_lost |= meta_block_needs_copy(meta, slice.block);
         details->has_old_secret |= secret != 0 && meta_seal_name(meta, secret) != current_secret;
     }
     end_round(&hasher);

@@ -16,11 +16,13 @@
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/state/order.h"
+#include "core/meta/tree/completion.h"
 #include "core/meta/tree/history.h"
 #include "core/meta/tree/object.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/usage.h"
+#include "core/meta/tree/retention.h"
 
 #include <string.h>
 
@@ -70,8 +72,9 @@ static struct meta_object_version find(const struct dfs_meta *meta, const struct
     }
     if (dfs_object_has_id(body->object_version))
         return none;
-    return (struct meta_object_version){
-        meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind), 0};
+    const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
+
+    return (struct meta_object_version){body->is_object != 0 ? meta_completion_shown(meta, found) : found, 0};
 }
 
 /* A mount then refuses to open it for writing, because shells ignore an error at close. */
@@ -87,6 +90,7 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
     const struct meta_object_version object = find(meta, body);
     const struct meta_found found = object.found;
     struct dfs_w_property properties[DFS_PROPERTIES_MAX];
+    char retention[DFS_RETENTION_BYTES];
     struct dfs_w_details details;
     struct dfs_m_looked looked = {.properties = properties, .details = &details, .details_count = body->wants_details};
 
@@ -120,6 +124,11 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
     }
     if (body->is_object != 0 && found.version != NULL)
         looked.properties_count = meta_version_properties(meta, found.version, properties);
+    if (object.code != 0) {
+        const struct meta_key key = meta_key_of(meta, body->path);
+
+        meta_retention_show(&key, properties, looked.properties_count, retention);
+    }
     if (body->wants_details != 0)
         details = meta_details_of(meta, &found, meta_scope_allows(request->peer, "r", body->path));
     looked.is_explicit = body->is_object != 0 && found.folder != NULL && meta_folder_is_key(found.folder);

@@ -90,7 +90,8 @@ struct meta_upload {
     bool separates_links; /* as in PUT_OPEN_2, or its client knows no hard links */
     bool fills_reservation;
     bool knows_versions;
-    bool is_object; /* as in PUT_OPEN_2, like the next three */
+    bool may_repair; /* a version of an object, as META_VERSIONS_REPAIR */
+    bool is_object;  /* as in PUT_OPEN_2, like the next three */
     bool discards;
     struct dfs_text required; /* both point into the memory of `path` */
     struct dfs_text consumed;
