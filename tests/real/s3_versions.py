@@ -203,7 +203,7 @@ def test_repair() -> None:
         cluster.good("mirror", "s3/bucket", mirror, "--local")
         cluster.stop("d1")
         for replica in cluster.replicas():
-            replica.remove()
+            replica.destroy()
         cluster.up()
         wait_until(lambda: "LOST_BLOCKS" in cluster.checks(), 30, "the blocks are lost")
         cluster.bad(3, "only a copy of the same version", "put", cluster.random_file("other", 300_000), "s3/bucket/a")
