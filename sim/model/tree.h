@@ -246,6 +246,9 @@ struct sim_tree_node *sim_tree_find(const struct sim_tree *tree, struct dfs_text
 struct sim_tree_node *sim_tree_around(const struct sim_tree *tree, struct dfs_text path);
 struct sim_tree_node *sim_tree_entry(const struct sim_tree *tree, uint64_t entry); /* any of its names */
 
+/* Whether the file is a version of an object in a versioned bucket. */
+bool sim_tree_is_version(const struct sim_tree *tree, const struct sim_tree_inode *inode);
+
 /* What precedes the last slash. */
 struct dfs_text sim_tree_above(struct dfs_text path);
 

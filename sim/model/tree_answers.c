@@ -146,7 +146,7 @@ static const struct dfs_id *replaced_by(const struct sim_tree_step *step, const 
         request->verb == SIM_TREE_LIST_OBJECTS || (request->verb == SIM_TREE_LOOK && request->is_object);
 
     return wants_object && answer->replaced != NULL && sim_tree_is_regular(node) &&
-                   sim_tree_version_of(step->tree, node->inode) == NULL
+                   !sim_tree_is_version(step->tree, node->inode)
                ? answer->replaced(answer->server, &node->inode->is.file)
                : NULL;
 }

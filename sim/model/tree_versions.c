@@ -93,6 +93,11 @@ const struct sim_tree_version *sim_tree_version_of(const struct sim_tree *tree, 
     return version;
 }
 
+bool sim_tree_is_version(const struct sim_tree *tree, const struct sim_tree_inode *inode)
+{
+    return sim_tree_version_of(tree, inode) != NULL;
+}
+
 uint64_t sim_tree_version_code(const struct sim_tree *tree, const struct sim_tree_version *version)
 {
     return dfs_object_code(order_of(tree, version),
@@ -336,7 +341,7 @@ const char *sim_tree_buckets_misfit(const struct sim_tree_step *step)
     const enum sim_tree_verb verb = step->request.verb;
     size_t files = 0;
 
-    if ((verb == SIM_TREE_SET || verb == SIM_TREE_SET_XATTR) && sim_tree_version_of(tree, step->about->inode) != NULL)
+    if ((verb == SIM_TREE_SET || verb == SIM_TREE_SET_XATTR) && sim_tree_is_version(tree, step->about->inode))
         return "it has changed the attributes of an object's version";
     for (const struct sim_tree_node *node = tree->has_buckets ? tree->root : NULL; node != NULL;
          node = sim_tree_next(tree->root, node)) {

@@ -14,6 +14,7 @@
 #include "sim/checkers/checkers.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/exemptions.h"
+#include "sim/history/history.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -182,6 +183,19 @@ static void on_reply(struct sim_run *run, void *arg, const struct sim_seen *seen
                                                             : body->block_written.status);
 }
 
+/* A mount may have stored a block in advance for a file whose bucket has become versioned. */
+static void on_open(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    const struct sim_tree *tree = sim_history_tree(run->history);
+    const union dfs_any_message *body = tree->has_buckets && is_watching(arg) ? sim_seen_body(run, seen) : NULL;
+    const struct sim_tree_node *node =
+        body != NULL && body->put_open.placed > 0 ? sim_tree_entry(tree, body->put_open.at) : NULL;
+
+    (void)when;
+    if (node != NULL && sim_tree_is_version(tree, node->inode))
+        cause_now(arg);
+}
+
 static void on_deletion(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     (void)run, (void)seen, (void)when;
@@ -312,9 +326,8 @@ static void end(struct sim_run *run, void *arg, bool settled)
 }
 
 static const struct sim_message_hook messages[] = {
-    {DFS_MSG_STATUS, SIM_SENT | SIM_BLIND, on_reply},
-    {DFS_MSG_REMOVE_BLOCK, SIM_SENT | SIM_BLIND, on_deletion},
-    {DFS_MSG_BLOCK_END, SIM_SENT | SIM_BLIND, on_reply},
+    {DFS_MSG_STATUS, SIM_SENT | SIM_BLIND, on_reply},          {DFS_MSG_PUT_OPEN, SIM_SENT | SIM_BLIND, on_open},
+    {DFS_MSG_REMOVE_BLOCK, SIM_SENT | SIM_BLIND, on_deletion}, {DFS_MSG_BLOCK_END, SIM_SENT | SIM_BLIND, on_reply},
     {DFS_MSG_BLOCK_WRITTEN, SIM_SENT | SIM_BLIND, on_reply},
 };
 
