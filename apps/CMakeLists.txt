@@ -48,7 +48,7 @@ endforeach()
 target_link_libraries(dfs-meta PRIVATE dfs_log_etcd)
 file(GLOB_RECURSE cli CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cli/*.c)
 # `dfs mount` starts mount.dfs, whose options it only lists.
-dfs_program(dfs SOURCES ${cli} mount/behind_flag.c mount/options.c mount/place.c $<TARGET_OBJECTS:dfs_lib>
+dfs_program(dfs SOURCES ${cli} mount/system/behind_flag.c mount/options.c mount/system/place.c $<TARGET_OBJECTS:dfs_lib>
   PACKAGE dfs-client ABOUT "command-line client for the dfs distributed file system")
 dfs_optimize_less(dfs)
 dfs_precompile(dfs apps/cli/cli.h)

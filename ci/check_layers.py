@@ -91,9 +91,9 @@ EXCEPTIONS = {
     "core/s3/s3.h": ("core/s3/server",),
     "core/meta/meta.h": ("core/meta/server",),
     # `dfs mount` lists the options of mount.dfs, and finds its mounts.
-    "apps/mount/behind_flag.h": ("apps/cli",),
+    "apps/mount/system/behind_flag.h": ("apps/cli",),
     "apps/mount/options.h": ("apps/cli",),
-    "apps/mount/place.h": ("apps/cli", "apps/csi"),
+    "apps/mount/system/place.h": ("apps/cli", "apps/csi"),
 }
 
 # Files of pure decisions: they may include only these headers and each other.

@@ -2,9 +2,9 @@
 #include "apps/cli/cli.h"
 #include "apps/common/os/output.h"
 #include "apps/common/os/program.h"
-#include "apps/mount/behind_flag.h"
+#include "apps/mount/system/behind_flag.h"
 #include "apps/mount/options.h"
-#include "apps/mount/place.h"
+#include "apps/mount/system/place.h"
 #include "core/base/mem.h"
 
 #include <errno.h>

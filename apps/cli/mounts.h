@@ -2,7 +2,7 @@
 #ifndef DFS_APPS_CLI_MOUNTS_H
 #define DFS_APPS_CLI_MOUNTS_H
 
-#include "apps/mount/place.h"
+#include "apps/mount/system/place.h"
 
 #include <sys/types.h>
 

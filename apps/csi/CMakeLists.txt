@@ -19,7 +19,7 @@ dfs_archive(dfs_grpc SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/grpc.c LINK dfs_core Pk
 # It is in no package, because it runs from the image.
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 list(FILTER sources EXCLUDE REGEX "/grpc[.]c$")
-add_executable(dfs-csi ${sources} ../mount/place.c $<TARGET_OBJECTS:dfs_lib>)
+add_executable(dfs-csi ${sources} ../mount/system/place.c $<TARGET_OBJECTS:dfs_lib>)
 target_link_libraries(dfs-csi PRIVATE dfs_grpc dfs_apps_common dfs_commit dfs_csi_messages)
 dfs_optimize_less(dfs-csi)
 # The initializers that protobuf-c generates cast a constant empty string.

@@ -2,7 +2,7 @@
 
 #include "apps/common/log.h"
 #include "apps/csi/probe.h"
-#include "apps/mount/place.h"
+#include "apps/mount/system/place.h"
 
 #include <errno.h>
 #include <fcntl.h>

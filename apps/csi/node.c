@@ -3,7 +3,7 @@
 #include "apps/csi/binds.h"
 #include "apps/csi/fields.h"
 #include "apps/csi/probe.h"
-#include "apps/mount/place.h"
+#include "apps/mount/system/place.h"
 #include "core/base/minmax.h"
 #include "core/base/limits.h"
 

@@ -7,13 +7,11 @@ if(NOT FUSE3_FOUND)
 endif()
 
 # The FUSE handlers, which dfs-sim-exec shares. Each program implements host.h for them.
-set(handlers attributes.c calls.c directories.c handles.c interrupts.c invalidation.c locks.c names.c requests.c
-  thread.c xattrs.c)
-list(TRANSFORM handlers PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+file(GLOB handlers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/handlers/*.c)
 dfs_archive(dfs_mount_handlers SOURCES ${handlers} LINK dfs_apps_common PkgConfig::FUSE3)
 dfs_precompile(dfs_mount_handlers apps/mount/mount.h)
 
-file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 list(REMOVE_ITEM sources ${handlers})
 dfs_program(mount.dfs SOURCES ${sources} $<TARGET_OBJECTS:dfs_lib> PACKAGE dfs-mount FOLDER ${CMAKE_INSTALL_SBINDIR}
   ABOUT "mount a dfs cluster with FUSE")

@@ -1,7 +1,7 @@
 /* The host of the FUSE handlers in mount.dfs. */
 #include "apps/mount/mount.h"
 
-#include "apps/mount/place.h"
+#include "apps/mount/system/place.h"
 #include "core/base/mem.h"
 
 #include <string.h>

@@ -7,7 +7,7 @@
 #ifndef DFS_APPS_MOUNT_HOST_H
 #define DFS_APPS_MOUNT_HOST_H
 
-#include "apps/mount/thread.h"
+#include "apps/mount/handlers/thread.h"
 #include "core/files/files.h"
 
 struct mount;

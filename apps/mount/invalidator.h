@@ -6,7 +6,7 @@
 #ifndef DFS_APPS_MOUNT_INVALIDATOR_H
 #define DFS_APPS_MOUNT_INVALIDATOR_H
 
-#include "apps/mount/submounts.h"
+#include "apps/mount/system/submounts.h"
 #include "core/base/list.h"
 
 #include <pthread.h>

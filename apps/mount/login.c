@@ -2,7 +2,7 @@
 
 #include "apps/common/os/file.h"
 #include "apps/common/log.h"
-#include "apps/mount/place.h"
+#include "apps/mount/system/place.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "core/client/text.h"

@@ -3,7 +3,7 @@
 #define DFS_APPS_MOUNT_LOGIN_H
 
 #include "apps/lib/account.h"
-#include "apps/mount/state.h"
+#include "apps/mount/replace/state.h"
 
 enum mount_pem { MOUNT_PEM_CA, MOUNT_PEM_CERTIFICATE, MOUNT_PEM_KEY, MOUNT_PEMS };
 

@@ -4,11 +4,11 @@
 #include "apps/common/log.h"
 #include "apps/common/os/waiting.h"
 #include "apps/mount/early.h"
-#include "apps/mount/kernel.h"
+#include "apps/mount/system/kernel.h"
 #include "apps/mount/machine.h"
 #include "apps/mount/shutdown.h"
 #include "core/base/mem.h"
-#include "apps/mount/behind_flag.h"
+#include "apps/mount/system/behind_flag.h"
 
 #include <signal.h>
 #include <stdio.h>

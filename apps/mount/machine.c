@@ -1,13 +1,13 @@
 #include "apps/mount/machine.h"
 
-#include "apps/mount/processes.h"
+#include "apps/mount/system/processes.h"
 #include "apps/common/log.h"
 #include "apps/mount/early.h"
-#include "apps/mount/kernel.h"
+#include "apps/mount/system/kernel.h"
 #include "apps/mount/shutdown.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
-#include "apps/mount/behind_flag.h"
+#include "apps/mount/system/behind_flag.h"
 
 #include <string.h>
 #include <unistd.h>

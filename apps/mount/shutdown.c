@@ -2,7 +2,7 @@
 
 #include "apps/common/daemon/notify.h"
 #include "apps/common/log.h"
-#include "apps/mount/kernel.h"
+#include "apps/mount/system/kernel.h"
 #include "apps/mount/mount.h"
 
 #include <signal.h>

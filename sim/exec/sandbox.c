@@ -1,7 +1,7 @@
 #include "sim/exec/sandbox.h"
 
 #include "apps/mount/mount.h"
-#include "apps/mount/place.h"
+#include "apps/mount/system/place.h"
 #include "sim/job/process.h"
 
 #include <errno.h>

@@ -10,7 +10,7 @@ import harness
 from harness import Cluster, expect, wait_until
 from mount_rig import Mount, expect_content, read, skip_without_fuse, write
 
-COVERS = ["apps/cli/transfer/cmd_cp.c", "apps/lib/copy.c", "apps/mount/handles.c", "core/client/clone*",
+COVERS = ["apps/cli/transfer/cmd_cp.c", "apps/lib/copy.c", "apps/mount/handlers/handles.c", "core/client/clone*",
           "core/files/calls/copy.*", "core/meta/content/*clon*"]
 TIER = "gate"
 

@@ -20,7 +20,7 @@ import harness
 from harness import Cluster, expect, wait_until
 from mount_rig import Mount, read, skip_without_fuse, write
 
-COVERS = ["net_real/*", "apps/mount/calls.c", "core/client/frame.c"]
+COVERS = ["net_real/*", "apps/mount/handlers/calls.c", "core/client/frame.c"]
 TIER = "soak"
 
 THREADS = 4

@@ -18,7 +18,7 @@ import harness
 from harness import Cluster, expect, run, wait_until
 from mount_rig import Mount, skip_without_fuse, write
 
-COVERS = ["core/files/state/stage.c", "apps/mount/submounts.c"]
+COVERS = ["core/files/state/stage.c", "apps/mount/system/submounts.c"]
 TIER = "gate"
 
 PIECE = random.Random(1).randbytes(1_000_003)

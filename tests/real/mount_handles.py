@@ -12,7 +12,7 @@ import harness
 from harness import Cluster, expect
 from mount_rig import Mount, skip_without_fuse
 
-COVERS = ["apps/mount/attributes.c"]
+COVERS = ["apps/mount/handlers/attributes.c"]
 TIER = "gate"
 
 AT_FDCWD = -100

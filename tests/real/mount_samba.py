@@ -19,7 +19,7 @@ from harness import COMMAND_S, Cluster, expect, run, wait_until
 from mount_rig import Mount, expect_content, skip_without_fuse, write
 from ports import free_ports
 
-COVERS = ["apps/mount/xattrs.c"]
+COVERS = ["apps/mount/handlers/xattrs.c"]
 TIER = "gate"
 
 MANUAL = pathlib.Path(__file__).parents[2] / "docs" / "nfs.md"

@@ -11,7 +11,7 @@ import harness
 from harness import Cluster, expect
 from mount_rig import Mount, skip_without_fuse, write
 
-COVERS = ["apps/mount/predecessor.*", "core/files/cache/predecessor.*", "core/meta/sharing/reclaim.c"]
+COVERS = ["apps/mount/system/predecessor.*", "core/files/cache/predecessor.*", "core/meta/sharing/reclaim.c"]
 TIER = "gate"
 
 

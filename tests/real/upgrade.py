@@ -34,7 +34,7 @@ from mount_rig import Mount, skip_without_fuse
 from releases import FIFTH, FIRST, FOURTH, NUMBERS, SECOND, THIRD, current_version, old_programs
 
 COVERS = ["core/wire/version.*", "core/meta/journal/record.*", "core/wire/release.*",
-          "core/meta/access/releases.*", "apps/common/status/versions.*", "apps/mount/handover.*",
+          "core/meta/access/releases.*", "apps/common/status/versions.*", "apps/mount/replace/*",
           "core/files/handover*"]
 TIER = "soak"
 

@@ -3,7 +3,7 @@
 #include "apps/cli/cli.h"
 #include "apps/cli/local/local.h"
 #include "apps/common/os/file.h"
-#include "apps/mount/place.h"
+#include "apps/mount/system/place.h"
 #include "core/base/mem.h"
 
 #include <stdlib.h>
