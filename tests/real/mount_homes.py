@@ -16,7 +16,8 @@ from mount_replace import installation, replace
 from mount_rig import Mount, Place, expect_content, run_cases, run_on_two_mounts, skip_without_fuse, write
 from trees_rig import make, need_root
 
-COVERS = ["apps/mount/system/processes.*", "apps/mount/handlers/attributes.c", "core/files/state/fences.*", "core/files/calls/quota.*",
+COVERS = ["apps/mount/system/processes.*", "apps/mount/handlers/attributes.c", "core/files/state/fences.*",
+          "core/files/calls/quota.*",
           "apps/cli/trash/backup_name.*"]
 TIER = "gate"
 

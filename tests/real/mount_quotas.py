@@ -13,7 +13,8 @@ import harness
 from harness import Cluster, expect
 from mount_rig import Mount, Place, expect_content, expect_error, run_cases, skip_without_fuse, write
 
-COVERS = ["core/meta/content/quota.c", "core/files/calls/space.c", "core/files/*/write*.c", "apps/mount/handlers/attributes.c"]
+COVERS = ["core/meta/content/quota.c", "core/files/calls/space.c", "core/files/*/write*.c",
+          "apps/mount/handlers/attributes.c"]
 TIER = "gate"
 
 RECORD = 40_960
