@@ -18,7 +18,7 @@ static const char *find_mismatch(const struct sim_s3_request *request, const str
     const struct sim_exchange *response = &request->exchange;
     const struct sim_s3_file *file = name->file;
     const bool has_range =
-        request->has_range && (request->if_range == NULL || strcmp(request->if_range, file->etag) == 0);
+        request->has_range && (request->if_range == NULL || strcmp(request->if_range, sim_s3_etag(request)) == 0);
     const uint64_t first = has_range ? request->first : 0;
     const uint64_t end = has_range ? dfs_min(request->last + 1, file->size) : file->size;
 

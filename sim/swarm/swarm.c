@@ -15,6 +15,7 @@
 #include "sim/swarm/swarm_packs.h"
 #include "sim/swarm/swarm_stream.h"
 #include "sim/swarm/swarm_erasure.h"
+#include "core/wire/message.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -21,7 +21,7 @@ static const uint32_t state_edges[DFS_NODE_STATE_COUNT] = {
 /* Messages of the server, what its heartbeats were, and an operator's DRAIN. A JOIN that is refused changes nothing. */
 static const struct dfs_path paths[] = {
     {DFS_NODE_EVICTED, "join", TO(JOINING) | TO(EVICTED)},
-    {DFS_NODE_EVICTED, "located probed condition rehearsed shard_bad", TO(EVICTED)},
+    {DFS_NODE_EVICTED, "located probed condition rehearsed pack_damage shard_bad", TO(EVICTED)},
     {DFS_NODE_EVICTED,
      "resume inventory inventory_end block_events copy_done remove_done verify_done leave status "
      "closed drain heartbeat_stale",
@@ -31,7 +31,7 @@ static const struct dfs_path paths[] = {
     {DFS_NODE_JOINING, "inventory_end heartbeat", TO(ACTIVE) | TO(DRAINING) | TO(JOINING)},
     {DFS_NODE_JOINING, "timeout", TO(EVICTED)},
     {DFS_NODE_JOINING, "leave", TO(MAINTENANCE) | TO(EVICTED)},
-    {DFS_NODE_JOINING, "located probed condition rehearsed shard_bad", TO(JOINING)},
+    {DFS_NODE_JOINING, "located probed condition rehearsed pack_damage shard_bad", TO(JOINING)},
     {DFS_NODE_JOINING,
      "resume inventory block_events copy_done remove_done verify_done status closed drain heartbeat_again "
      "heartbeat_late heartbeat_stale heartbeat_forged",
@@ -42,7 +42,7 @@ static const struct dfs_path paths[] = {
     {DFS_NODE_ACTIVE, "timeout", TO(SUSPECT) | TO(EVICTED)},
     {DFS_NODE_ACTIVE, "drain", TO(DRAINING) | TO(ACTIVE)},
     {DFS_NODE_ACTIVE, "leave", TO(MAINTENANCE) | TO(EVICTED) | TO(ACTIVE)}, /* a stale LEAVE is ignored */
-    {DFS_NODE_ACTIVE, "located probed condition rehearsed shard_bad", TO(ACTIVE)},
+    {DFS_NODE_ACTIVE, "located probed condition rehearsed pack_damage shard_bad", TO(ACTIVE)},
     {DFS_NODE_ACTIVE,
      "resume inventory inventory_end block_events copy_done remove_done verify_done status heartbeat heartbeat_again "
      "heartbeat_late heartbeat_stale heartbeat_forged",
@@ -53,7 +53,7 @@ static const struct dfs_path paths[] = {
     {DFS_NODE_SUSPECT, "timeout", TO(EVICTED)},
     {DFS_NODE_SUSPECT, "drain", TO(DRAINING) | TO(SUSPECT)},
     {DFS_NODE_SUSPECT, "leave", TO(MAINTENANCE) | TO(EVICTED)},
-    {DFS_NODE_SUSPECT, "located probed condition rehearsed shard_bad", TO(SUSPECT)},
+    {DFS_NODE_SUSPECT, "located probed condition rehearsed pack_damage shard_bad", TO(SUSPECT)},
     {DFS_NODE_SUSPECT,
      "closed inventory inventory_end block_events copy_done remove_done verify_done status heartbeat_again "
      "heartbeat_late heartbeat_stale heartbeat_forged",
@@ -63,14 +63,14 @@ static const struct dfs_path paths[] = {
     {DFS_NODE_DRAINING, "drain", TO(ACTIVE) | TO(SUSPECT) | TO(DRAINING)},
     {DFS_NODE_DRAINING, "timeout", TO(EVICTED)},
     {DFS_NODE_DRAINING, "leave", TO(MAINTENANCE) | TO(EVICTED)},
-    {DFS_NODE_DRAINING, "located probed condition rehearsed shard_bad", TO(DRAINING)},
+    {DFS_NODE_DRAINING, "located probed condition rehearsed pack_damage shard_bad", TO(DRAINING)},
     {DFS_NODE_DRAINING,
      "resume closed inventory inventory_end block_events copy_done remove_done verify_done status heartbeat "
      "heartbeat_again heartbeat_late heartbeat_stale heartbeat_forged",
      TO(DRAINING)},
     {DFS_NODE_MAINTENANCE, "join", TO(JOINING) | TO(MAINTENANCE)},
     {DFS_NODE_MAINTENANCE, "store_lost timeout forget", TO(EVICTED)},
-    {DFS_NODE_MAINTENANCE, "located probed condition rehearsed shard_bad", TO(MAINTENANCE)},
+    {DFS_NODE_MAINTENANCE, "located probed condition rehearsed pack_damage shard_bad", TO(MAINTENANCE)},
     {DFS_NODE_MAINTENANCE,
      "resume closed inventory inventory_end block_events copy_done remove_done verify_done leave status drain "
      "heartbeat heartbeat_again heartbeat_late heartbeat_stale heartbeat_forged",

@@ -33,7 +33,7 @@ static const struct dfs_path paths[] = {
     {META_PEER_KNOWN, "auth_report fetch", TO(KNOWN)},
     {META_PEER_KNOWN, "status", TO(CLOSED) | TO(KNOWN)},
     {META_PEER_KNOWN, CLIENT_MESSAGES, TO(KNOWN)},
-    {META_PEER_KNOWN, "probed condition rehearsed", TO(KNOWN)},
+    {META_PEER_KNOWN, "probed condition rehearsed pack_damage", TO(KNOWN)},
     {META_PEER_KNOWN, "join resume inventory inventory_end located copy_done remove_done verify_done shard_bad leave",
      TO(KNOWN)},
 };
