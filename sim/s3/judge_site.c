@@ -303,8 +303,11 @@ bool sim_site_judge_removal(const struct sim_site *site, const struct sim_s3_nam
     size_t count;
     struct sim_change *const *changes = sim_history_changes(site->s3->run->history, &count);
 
-    /* A mount may hide its own file, or still work in a directory that another has moved there. */
-    if (!changes[count - 1]->request.is_object && begins(name->path, SITE_PATH SITE_IMPORTED))
+    /* A mount may still work in a directory that another has moved there, or be rewriting its own file. */
+    const bool is_by_mount = !changes[count - 1]->request.is_object ||
+                             sim_s3_at(&site->s3->history, now_of(site), name->path)->is_unfinished;
+
+    if (is_by_mount && begins(name->path, SITE_PATH SITE_IMPORTED))
         return true;
     if (!is_requested(site, name->path, SITE_DELETE, SITE_DELETE_BATCH) && !has_expired(site, name))
         violation(site, "s3_expiry", name->path, "has vanished, although it was not due and no deletion was allowed");
