@@ -249,6 +249,12 @@ static bool blames_changes_wrongly(const struct sim_s3_request *request)
 
     if (message == NULL || strstr(message, " changing") == NULL)
         return false;
+    /* A copy onto itself must not replace what a mount is still writing. */
+    for (size_t state = request->from; request->verb == SIM_S3_COPY && state <= request->to; state++) {
+        if (strcmp(request->source, request->path) == 0 &&
+            sim_s3_at(&request->s3->history, state, request->path)->is_unfinished)
+            return false;
+    }
     return request->verb == SIM_S3_COMPLETE ||
            count_changes(request, request->path) + count_changes(request, request->source) < 2;
 }

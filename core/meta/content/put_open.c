@@ -27,6 +27,7 @@
 #include "core/meta/tree/object.h"
 #include "core/meta/copies/labels.h"
 #include "core/meta/content/lost.h"
+#include "core/meta/sessions/write_lease.h"
 
 #include <string.h>
 
@@ -325,12 +326,24 @@ static enum dfs_status place_first(struct dfs_meta *meta, struct meta_upload *up
     return DFS_OK;
 }
 
+/* The uploads that fill the table may all be waiting for a write lease, whose holder must first store its changes. */
+static bool has_room(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
+{
+    const uint32_t most = meta->config.bounds.uploads;
+    uint64_t after = 0;
+
+    if (body->spare == DFS_SPARE_ASK)
+        return !meta_uploads_is_full(meta->uploads, most / 2);
+    return !meta_uploads_is_full(meta->uploads, most) ||
+           (body->session != 0 && !meta_uploads_is_full(meta->uploads, most + most / 8 + 1) &&
+            meta_write_lease_next(meta, body->session, &after) != NULL);
+}
+
 /* Why this cannot be begun, or OK. */
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_peer *peer,
                                const struct dfs_m_put_open *body, const char **ret_words)
 {
     const uint8_t ack = ack_for(meta, peer, body);
-    const uint32_t uploads_max = meta->config.bounds.uploads / (body->spare == DFS_SPARE_ASK ? 2 : 1);
     const uint64_t size_max = (uint64_t)DFS_BLOCKS_PER_FILE_MAX * meta->config.block_max_bytes;
 
     *ret_words = NULL;
@@ -349,7 +362,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
     *ret_words = meta_no_changes_now(meta); /* its commit would have to wait */
     if (*ret_words != NULL)
         return DFS_UNAVAILABLE;
-    if (body->spare != DFS_SPARE_USE && meta_uploads_is_full(meta->uploads, uploads_max)) {
+    if (body->spare != DFS_SPARE_USE && !has_room(meta, body)) {
         *ret_words = "too many uploads are in progress; try again";
         return DFS_UNAVAILABLE;
     }
