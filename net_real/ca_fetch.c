@@ -77,6 +77,14 @@ static char *find(SSL *ssl, const uint8_t fingerprint[DFS_FINGERPRINT_BYTES])
     return NULL;
 }
 
+/* The socket blocks, so OpenSSL wants more input only after its timeout. */
+static const char *handshake_failure(const SSL *ssl)
+{
+    if (ssl != NULL && SSL_get_error(ssl, -1) == SSL_ERROR_WANT_READ)
+        return "the server accepts connections, but does not respond; check the port number, and that it is not hung";
+    return "the server does not use TLS; check the port number";
+}
+
 enum dfs_status dfs_ca_fetch(const struct dfs_addr *server, const uint8_t fingerprint[DFS_FINGERPRINT_BYTES],
                              struct dfs_ca_fetched *ret_ca, char ret_words[DFS_WORDS_BYTES_MAX])
 {
@@ -94,7 +102,7 @@ enum dfs_status dfs_ca_fetch(const struct dfs_addr *server, const uint8_t finger
     if (ssl != NULL)
         SSL_set_verify(ssl, SSL_VERIFY_NONE, NULL);
     if (ssl == NULL || SSL_set_fd(ssl, fd) != 1 || SSL_connect(ssl) != 1) {
-        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "the server does not use TLS; check the port number");
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s", handshake_failure(ssl));
     } else {
         ret_ca->certificate = find(ssl, fingerprint);
         status = ret_ca->certificate != NULL ? DFS_OK : DFS_WRONG_CLUSTER;

@@ -33,7 +33,9 @@ static const struct cli_command commands[] = {
     {"rm", "[-r] [-f] PATH...", "Move files, or directories with -r, to the trash.", .run = cli_rm, .absent = NO_FILE,
      .refuses_empty = true},
     {"restore", "PATH [--version ID]", "Restore a deleted or replaced version, or a directory with -r.",
-     .run = cli_restore, .absent = "the trash has no such file; see dfs trash ls", .refuses_empty = true},
+     .run = cli_restore, .absent = "the trash has no such file; see dfs trash ls", .refuses_empty = true,
+     .note = "This restores from the trash. dfs snapshot restore returns to a snapshot, and dfs cluster restore and\n"
+             "dfs meta restore rebuild lost servers from a backup."},
     {"trash", "ls|empty [PATH]", "List the versions in the trash, or delete them permanently.", .run = cli_trash,
      .absent = NO_FILE},
     {"trash ls", "[PATH]", "List the deleted and replaced versions at or below PATH.", .ignored = "yes"},
@@ -360,4 +362,6 @@ void cli_print_help(const struct cli_command *command, const struct dfs_option *
         if (!shares_list || i + common >= count || cli_has_option(command, list[i].name))
             own[own_count++] = list[i];
     dfs_options_help(own, own_count);
+    if (command->note != NULL)
+        (void)printf("\n%s\n", command->note);
 }

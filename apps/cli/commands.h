@@ -17,10 +17,10 @@ struct cli_command {
     const char *absent;                /* explains NOT_FOUND; NULL: the status's own text */
     bool refuses_empty;                /* an empty argument, as from an unset variable, would mean the whole cluster */
     bool needs_login;                  /* it talks to data or auth servers, so root on a control host needs one too */
+    const char *note;                  /* ends its help; may be NULL */
 
     /* Of a group. */
     const char *fallback; /* the subcommand if none is given; NULL: one is required; "": the group has a use itself */
-    const char *note;     /* ends its help; may be NULL */
 
     /* Of a subcommand without a function: long names with bars between them; NULL: none. */
     const char *options;

@@ -34,6 +34,7 @@ enum {
     NO_POSIX,
     HARD,
     SOFT,
+    KERNEL_BATCHING,
     WRITEBACK,
     TIMED_COMMIT,
     WRITE_BEHIND,
@@ -78,9 +79,10 @@ static const struct dfs_option list[] = {
     [NO_POSIX] = {"no-posix", 0, NULL, "do not use --posix, even if the cluster's setting mount_mode is posix"},
     [HARD] = {"hard", 0, NULL, "let calls wait through outages of any length; the default with --posix"},
     [SOFT] = {"soft", 0, NULL, "let calls fail after two minutes without progress; the default without --posix"},
-    [WRITEBACK] = {"writeback", 0, NULL,
-                   "let the kernel batch small writes; safe only if hosts never use the same file at once;\n"
-                   "ignored in the posix mode"},
+    [KERNEL_BATCHING] = {"kernel-batching", 0, NULL,
+                         "let the kernel batch small writes; safe only if hosts never use the same file at once;\n"
+                         "ignored in the posix mode"},
+    [WRITEBACK] = {"writeback", 0, NULL, "the same as --kernel-batching; unrelated to --write-behind"},
     [TIMED_COMMIT] = {"timed-commit", 0, "appends|all",
                       "which writes become visible to other hosts within 5 s\n"
                       "even if the file stays open; default: appends"},
@@ -240,6 +242,8 @@ static void add_word(struct dfs_conf_text *words, int at, const char *value)
 
 static int take_option(struct mount_options *options, int at, const char *value)
 {
+    if (at == KERNEL_BATCHING) /* a mount of 0.5 may replace this one, and knows only the older name */
+        at = WRITEBACK;
     if (at < KERNEL && at != PROFILE && at != FOLDER && at != UID && at != GID && at != CACHE && at != WRITEBACK)
         add_word(&options->given, at, value);
     switch (at) {

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/conf/words.h"
+#include "core/conf/text.h"
 
 #include <getopt.h>
 #include <stdio.h>
@@ -10,6 +11,21 @@
 /* getopt_long returns this number plus the place of the option. It is above all letters, which are short options. */
 #define FOUND_FIRST 256
 
+/* false: `start` does not begin the names of several options. */
+static bool refuse_ambiguous(const struct dfs_options *options, const char *start)
+{
+    struct dfs_conf_text names = {0};
+    size_t count = 0;
+
+    for (size_t i = 0; i < options->count; i++)
+        if (options->list[i].help != NULL && strncmp(options->list[i].name, start, strlen(start)) == 0)
+            dfs_conf_text_add(&names, "%s--%s", count++ > 0 ? " or " : "", options->list[i].name);
+    if (count > 1)
+        (void)fprintf(stderr, "%s: option --%s is ambiguous; write %s\n", options->program, start, names.bytes);
+    dfs_conf_text_close(&names);
+    return count > 1;
+}
+
 /* No option has the name that was typed: names the nearest one. */
 static void refuse_unknown(const struct dfs_options *options, const char *typed)
 {
@@ -17,6 +33,8 @@ static void refuse_unknown(const struct dfs_options *options, const char *typed)
     const struct dfs_quoted name = dfs_quote(typed, strcspn(typed, "="));
     const char *nearest;
 
+    if (refuse_ambiguous(options, name.text + strspn(name.text, "-")))
+        return;
     for (size_t i = 0; i < options->count; i++)
         names[i] = options->list[i].name;
     nearest = dfs_words_nearest(name.text + strspn(name.text, "-"), names, options->count);

@@ -310,11 +310,15 @@ static void relogin_failed(struct client_identity *identity, const struct dfs_au
 {
     struct client_relogin *relogin = &identity->relogin;
     const bool is_final = !answer->unanswered && answer->status != DFS_RATE_LIMITED;
+    char words[CLIENT_WORDS_BYTES] = "cannot renew the login: the auth server is unreachable or busy; retrying";
 
     identity->is_undecided = !is_final;
-    dfs_trace_note(identity->env, answer->status,
-                   is_final ? "the auth server rejected the saved login; log in again with: dfs login USER"
-                            : "cannot renew the login: the auth server is unreachable or busy; retrying");
+    if (is_final && !relogin->is_credential && relogin->source != NULL)
+        dfs_client_say(words, "the auth server rejected the password in %.300s; write the current one there",
+                       relogin->source);
+    else if (is_final)
+        dfs_client_say(words, "the auth server rejected the saved login; log in again with: dfs login USER");
+    dfs_trace_note(identity->env, answer->status, words);
     if (is_final || identity->token_count == 0)
         refused(identity, answer->status, answer->words, answer->words_count);
     if (!is_final) {

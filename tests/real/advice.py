@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import signal
 import stat
 import sys
 
@@ -72,6 +73,21 @@ def test_verdict_despite_a_device() -> None:
             code, out, _ = cluster.dfs("put", "-r", "--verify", source, "copy")
             expect(code == 3 and b"1 could not be compared" in out and verdict in out, f"exit {code}: {out!r}")
             make(source, {"new": b"new"})
+
+
+def test_hung_auth_server() -> None:
+    with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster:
+        os.kill(cluster.pid("auth"), signal.SIGSTOP)
+        try:
+            cluster.bad(3, "does not respond", "login", "admin", "--cluster", cluster.setting("auth", "listen"),
+                        "--fingerprint", "0" * 64, profile=cluster.file("new.json"), stdin=b"password")
+        finally:
+            os.kill(cluster.pid("auth"), signal.SIGCONT)
+
+
+def test_ambiguous_option() -> None:
+    code, _, err = run(program("dfs"), "get", "--ver", "1", "a", "b")
+    expect(code == 2 and b"ambiguous; write --version or --verify" in err, err)
 
 
 if __name__ == "__main__":

@@ -272,6 +272,24 @@ def test_own_metadata_server_is_down() -> None:
 
 
 @harness.tier("soak")
+def test_local_cluster() -> None:
+    """The profile selects it, and the restore happens in place."""
+    with harness.Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+        key, archive = pathlib.Path(cluster.file("key")), cluster.file("archive")
+        cluster.good("put", "-", "before", stdin=b"kept")
+        cluster.good("cluster", "backup", archive, "--recipient", key_pair(key))
+        cluster.good("cluster", "verify", archive, "--identity", key)
+        cluster.good("rm", "before")
+        cluster.good("put", "-", "after", stdin=b"later")
+        restore = ("cluster", "restore", archive, "--identity", key)
+        cluster.bad(3, "stop it with dfs local down", *restore, "--yes")
+        cluster.good("local", "down", "--dir", cluster.dir)
+        cluster.bad(3, "use --yes", *restore)
+        expect(b"dfs local up --dir" in cluster.good(*restore, "--yes"), "it says how to continue")
+        cluster.up()
+        expect(cluster.good("ls") == b"before\n" and cluster.good("get", "before", "-") == b"kept", "the old state")
+
+
 def test_old_metadata_server() -> None:
     programs = released()
     with Site() as site:

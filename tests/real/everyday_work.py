@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Ordinary work on a cluster with the recommended settings: import, export, mounts, S3, snapshots, mirrors, the trash,
-a failover and a repair. Each result is compared with the source.
+"""Ordinary work on a recommended cluster with the streamed journal: import, export, mounts, S3, the trash, erasure
+coding, snapshots, mirrors, a repair and a failover. Each result is compared with the source.
 
     everyday_work.py           at a small size that still fills the pages of listings
     everyday_work.py --full    at a tenth of the real size and at the real size, which needs 50 GB of disk space.
@@ -21,15 +21,16 @@ import threading
 import time
 from collections.abc import Callable
 
+import erasure_rig
 import everyday_input
 import harness
-from etcd_rig import Etcd, is_installed
+from etcd_rig import is_installed
 from everyday_input import PIECE_BYTES, Size, digest_of, expect_equal, part_of
 from everyday_meter import Cost, Meter
 from harness import Cluster, expect, program, wait_until
 from mount_rig import Mount, skip_without_fuse
 from s3_harness import S3Cluster, quote
-from second_metadata import add_second
+from stream import await_roles
 
 COVERS = ["net_real/net_read.c", "net_real/net_write.c", "core/meta/server/*", "core/client/session.*"]
 TIER = "gate"
@@ -42,6 +43,7 @@ GROWTH_MAX = 15
 CLIENTS = 32
 STEP_HANG_S = 3600
 WORK = "s3/bucket/work"
+HOSTS = {**erasure_rig.HOSTS, "fourth": ("d7",)}  # the shards of a lost disk need a spare one
 
 
 def at_once(count: int, work: Callable[[int], object]) -> None:
@@ -54,9 +56,11 @@ class Site:
 
     def __init__(self, size: Size, stack: contextlib.ExitStack) -> None:
         self.size = size
-        self.stack = stack
-        self.cluster = S3Cluster(data=4, config=[harness.EVICTS, "repair_grace=1s"])
+        self.cluster = S3Cluster(data=7, metadata=3, config=[
+            harness.EVICTS, "repair_grace=1s", "erasure_after=0s", "rebalance_bandwidth=500MB/s"])
         stack.enter_context(self.cluster)
+        erasure_rig.form_hosts(self.cluster, HOSTS)
+        await_roles(self.cluster)
         self.second = stack.enter_context(Cluster(data=1, config=[harness.NEVER_EVICTS]))
         self.a, self.b = (stack.enter_context(Mount(self.cluster, name=name)) for name in "ab")
         self.source = self.cluster.file("source")
@@ -220,6 +224,14 @@ def trash(site: Site) -> None:
     site.discard("copy", site.replicas())
 
 
+def erasure_coding(site: Site) -> None:
+    """The later steps work on coded blocks."""
+    erasure_rig.label(site.cluster, WORK)
+    site.wait_for(lambda: site.cluster.json("storage", "list")["labels"][0]["done_bytes"] >= site.size.big_bytes,
+                  "the large file is coded")
+    site.expect_stored(WORK)
+
+
 def damage(site: Site) -> None:
     """Deletes, renames and overwrites."""
     site.dfs("rm", "-r", "--yes", f"{WORK}/wide")
@@ -253,7 +265,7 @@ def cluster_mirror(site: Site) -> None:
 
 
 def repair(site: Site) -> None:
-    """A data server is lost. After the repair, any one of the others is enough to read everything."""
+    """A data server is lost. After the repair, everything can be read without two more."""
     site.cluster.kill("d1")
     site.cluster.wait_state("d1", "EVICTED", 10)
     site.wait_for(lambda: site.cluster.status()["under"] == 0, "all blocks are repaired")
@@ -266,20 +278,12 @@ def repair(site: Site) -> None:
 
 
 def failover(site: Site) -> None:
-    """The journal moves to etcd, and a standby joins. Then the leader dies in the middle of an import."""
-    def has_standby() -> bool:
-        status = site.cluster.status()
-        problems = {check["name"] for check in status["checks"]} - {"ETCD_CERTIFICATE"}  # the test's expires soon
-        return len(status["metadata"]) == 2 and not problems
-
-    etcd = site.stack.enter_context(Etcd())
-    site.meter.children += [process.pid for process in etcd.processes.values()]
-    site.meter.children.append(add_second(site.cluster, etcd)["second"].pid)
-    site.wait_for(has_standby, "the standby is ready")
+    """The leader dies in the middle of an import."""
+    leader = await_roles(site.cluster)["leader"]
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         importing = pool.submit(site.dfs, "put", "-r", f"{site.source}/wide", "imported")
         wait_until(lambda: importing.done() or site.cluster.dfs("stat", "imported/0")[0] == 0, 10, "the import begins")
-        site.cluster.kill("meta")
+        site.cluster.kill(leader)
         importing.result()
     site.expect_stored("imported", "wide")
     site.wait_for(lambda: site.cluster.status()["under"] == 0, "all data servers have joined the new leader")
@@ -287,7 +291,7 @@ def failover(site: Site) -> None:
 
 
 STEPS = (put_r, get_r, cp_r, mount_read, mount_write, many_clients, s3_small_objects, s3_large_object, trash,
-         snapshot_and_restore, local_mirror, cluster_mirror, repair, failover)
+         erasure_coding, snapshot_and_restore, local_mirror, cluster_mirror, repair, failover)
 
 
 def run_steps(size: Size) -> dict[str, Cost]:

@@ -2,7 +2,8 @@
 """The commands in docs/upgrade.md upgrade a cluster of the previous release's packages, under load.
 
 The cluster has the recommended settings. client1 stays at that release, and keeps a file open and locked throughout.
-client2 is upgraded after the servers, and its mount is replaced. Each has an S3 gateway and a local mirror.
+client2 is upgraded after the servers, and its mount is replaced. Each has an S3 gateway and a local mirror. The
+cluster then gets the streamed journal and erasure coding.
 """
 
 from __future__ import annotations
@@ -163,6 +164,23 @@ def check_status(client: Host) -> None:
         raise
 
 
+def check_stream(client: Host) -> None:
+    wait_until(lambda: "standby (in sync)" in client.run("dfs status || true"), 60, "the journal is streamed")
+
+
+def code_old_files(site: Site, client: Host) -> None:
+    """Two hosts get the second disks that the code needs."""
+    for name in DATA_HOSTS[:2]:
+        (line,) = re.findall(r"dfs join .*", site["meta1"].run("dfs host token"))
+        site[name].run("mkdir /srv/disk2 && " + re.sub(r"( --disk \S+)+", " --disk /srv/disk2", line))
+    client.run("dfs features enable erasure && dfs config set erasure_after 0s && dfs storage set old coded --yes")
+
+    def coded_bytes() -> int:
+        return int(json.loads(client.run("dfs storage list --json"))["labels"][0]["done_bytes"])
+
+    wait_until(lambda: coded_bytes() >= len(FILES["plain"]), 120, "the files of the previous release are coded")
+
+
 def check_snapshot(old: Host, new: Host, workload: Workload) -> None:
     """What the old client changes after a snapshot does not change the snapshot."""
     old.run("echo before >/mnt/edited && echo before | dfs put - replaced")
@@ -233,6 +251,9 @@ def test_upgrade_under_load() -> None:
                 new.run(line)
             expect(new.run("dfs config get ack") == "available\n", "the recommended settings apply")
             workload.check("apply the recommended settings")
+            check_stream(new)
+            code_old_files(site, new)
+            workload.check("enable erasure coding")
             mirror("recommended", old, new)
             check_snapshot(old, new, workload)
             move_leader(site, "meta3" if leader(site) == "meta2" else "meta2")

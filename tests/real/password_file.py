@@ -40,9 +40,11 @@ def test_rotation() -> None:
             time.sleep(1)
             os.mkdir(mount.file(str(next(numbers))))
             cluster.client.request("PUT", "/bucket/key", b"1").expect(200)
-        expect("rejected the saved login" not in cluster.log("s3"), "the gateway has lost its login")
+        expect("rejected" not in cluster.log("s3"), "the gateway has lost its login")
         change_accounts(b"third password")
         wait_until(lambda: run("mkdir", mount.file(str(next(numbers))))[0] != 0, LIFETIME_S, "the login is refused")
+        advice = f"rejected the password in {cluster.path('s3.password')}; write the current one there"
+        wait_until(lambda: advice in cluster.log("s3"), LIFETIME_S, "the gateway names its file")
         change_files(b"third password")
         os.mkdir(mount.file("at once"))
         wait_until(lambda: cluster.client.request("PUT", "/bucket/key", b"2").status == 200, 5, "the gateway logs in")

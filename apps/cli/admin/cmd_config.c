@@ -209,7 +209,7 @@ static void print_list(json_t *settings)
         if (strcmp(name, recipient_row.name) == 0 && strlen(value) > VALUE_COLUMNS)
             (void)printf("%-20s  %.*s...  ", name, VALUE_COLUMNS - 3, value);
         else
-            (void)printf("%-20s  %-*s  ", name, VALUE_COLUMNS, value);
+            (void)printf("%-20s  %-*s  ", name, VALUE_COLUMNS, cli_setting_shown(setting).text);
         print_source(setting);
         (void)printf("\n");
     }
@@ -220,7 +220,8 @@ static void print_change(json_t *setting)
     const char *name = cli_text_of(setting, "name");
     const char *value = cli_text_of(setting, "value");
 
-    (void)printf("%s is now %s (source: ", name, value);
+    (void)printf("%s is now %s (source: ", name,
+                 strcmp(name, "mount_mode") == 0 ? cli_setting_shown(setting).text : value);
     print_source(setting);
     (void)printf(")\n");
     if (strcmp(name, "replication") == 0)

@@ -32,6 +32,7 @@ struct fsck {
     json_t *low;       /* paths of files that have fewer replicas than the cluster's setting */
     bool more;
     bool has_closed;
+    bool has_under;
     char after[DFS_PATH_BYTES_MAX + 1];
 };
 
@@ -58,6 +59,7 @@ static void take_fsck(void *ctx, const struct dfs_client_result *result)
         const struct dfs_text *path = &page->paths[i].path;
 
         fsck->has_closed = fsck->has_closed || page->paths[i].status == DFS_BLOCK_LOST;
+        fsck->has_under = fsck->has_under || page->paths[i].status == DFS_BLOCK_MISSING;
         if (page->paths[i].status != DFS_OK)
             (void)json_array_append_new(fsck->paths, json_pack("{s:o, s:s}", "path", cli_json_text(path), "status",
                                                                verdict_name(page->paths[i].status)));
@@ -158,6 +160,8 @@ static void print_fsck(struct cli_session *session, const struct fsck *fsck)
                      "are\n"
                      "available. The replicas are moved in the background; dfs status shows the progress.\n",
                      json_array_size(fsck->misplaced), cli_plural(json_array_size(fsck->misplaced)));
+    if (fsck->has_under)
+        (void)printf("BLOCK_MISSING: no data is lost, but some replicas or shards are; see dfs explain PATH.\n");
     if (fsck->has_closed)
         (void)printf("BLOCK_LOST: readers could not decrypt any replica of a client-encrypted block. "
                      "Either all replicas were\n"

@@ -186,16 +186,6 @@ void cli_recommend_hint(void)
 
 /* dfs config recommend --------------------------------------------------------------------------------------------- */
 
-/* The manual's word for the value, such as private for default. */
-static struct dfs_quoted shown_value(json_t *row)
-{
-    const struct dfs_conf_key *key = dfs_keytable_find(&dfs_settings_table, cli_text_of(row, "name"));
-    const char *value = cli_text_of(row, "value");
-    const bool has_alias = key != NULL && key->first_alias != NULL && dfs_words_find(key->words, value) == 0;
-
-    return dfs_quote_text(has_alias ? key->first_alias : value);
-}
-
 static void print_clients(FILE *out, json_t *clients)
 {
     char account[CLI_SHOWN_BYTES];
@@ -223,7 +213,7 @@ static void print_row(FILE *out, json_t *row)
     else if (has_state(row, UNSUPPORTED))
         (void)fprintf(out, "%s: unknown to the metadata server; recommended: %s\n", name, recommended);
     else
-        (void)fprintf(out, "%s: %s; recommended: %s\n", name, shown_value(row).text, recommended);
+        (void)fprintf(out, "%s: %s; recommended: %s\n", name, cli_setting_shown(row).text, recommended);
     (void)fprintf(out, "  effect:    %s\n  requires:  %s\n", cli_text_of(row, "effect"), cli_text_of(row, "prepare"));
     if (json_is_string(json_object_get(row, "risk")))
         (void)fprintf(out, "  risk:      %s\n", cli_text_of(row, "risk"));

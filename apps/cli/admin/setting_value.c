@@ -2,6 +2,7 @@
 
 #include "core/conf/settings.h"
 #include "core/conf/words.h"
+#include "apps/cli/admin/servers.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -113,4 +114,13 @@ json_t *cli_setting_json(const struct dfs_conf_key *row, uint64_t value)
     if (!cli_setting_is_known(row, value))
         return json_string("unknown to this version");
     return json_string(dfs_key_value_text(row, (int64_t)value).text);
+}
+
+struct dfs_quoted cli_setting_shown(json_t *row)
+{
+    const struct dfs_conf_key *key = dfs_keytable_find(&dfs_settings_table, cli_text_of(row, "name"));
+    const char *value = cli_text_of(row, "value");
+    const bool has_alias = key != NULL && key->first_alias != NULL && dfs_words_find(key->words, value) == 0;
+
+    return dfs_quote_text(has_alias ? key->first_alias : value);
 }

@@ -17,6 +17,9 @@ enum dfs_status cli_setting_parse(const struct dfs_conf_key *row, const char *ty
 /* A value that the leader has reported, as a JSON string. */
 json_t *cli_setting_json(const struct dfs_conf_key *row, uint64_t value);
 
+/* The manual's word for the "value" of a setting with this "name", such as private for default. */
+struct dfs_quoted cli_setting_shown(json_t *row);
+
 /* false: it is a choice of a newer release. */
 bool cli_setting_is_known(const struct dfs_conf_key *row, uint64_t value);
 

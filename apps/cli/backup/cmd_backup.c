@@ -14,6 +14,7 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/content/backup.h"
+#include "apps/cli/local/local.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -29,7 +30,6 @@
 #define NAME_FORMAT "dfs-%.8s-%s.tar.age" /* the cluster and the time */
 /* A partial archive that was not written for this long belongs to a command that was killed. */
 #define ABANDONED_S (24 * 3600)
-#define LOCAL_ADVICE "to save a cluster of dfs local, run dfs local down and copy its directory, or use dfs meta backup"
 
 struct backup {
     const struct backup_options *options;
@@ -48,18 +48,15 @@ struct backup {
 
 static enum dfs_status check_host(struct backup *backup)
 {
-    const struct dfs_daemon_config *auth = &backup->local.auth;
-    const char *directory = backup->options->config_dir;
+    struct dfs_daemon_config *auth = &backup->local.auth;
+    const struct local_cluster *local = backup->options->local;
+    const char *directory = local != NULL ? local->directory : backup->options->config_dir;
 
-    if (control_has(directory, "cluster.json") && control_has(directory, "admin.password")) {
-        dfs_why_set(&backup->why, "%s has no control host; " LOCAL_ADVICE, directory);
-        return DFS_BAD_CONFIG;
-    }
     if (!control_has(directory, "auth.json") || !control_has(directory, "meta.json")) {
-        dfs_why_set(
-            &backup->why,
-            "cannot read auth.json and meta.json in %s; run this command as root on a control host; " LOCAL_ADVICE,
-            directory);
+        dfs_why_set(&backup->why,
+                    "cannot read auth.json and meta.json in %s; run this command as root on a control host, or use "
+                    "dfs meta backup",
+                    directory);
         return DFS_BAD_CONFIG;
     }
     const enum dfs_status status = control_local_read(directory, &backup->local, &backup->why);
@@ -67,6 +64,8 @@ static enum dfs_status check_host(struct backup *backup)
     if (status != DFS_OK)
         return status;
     dfs_id_print(&auth->cluster, backup->cluster);
+    if (auth->ca_key[0] == '\0' && local != NULL) /* before 0.6, its auth server did not use the key */
+        (void)snprintf(auth->ca_key, sizeof auth->ca_key, "%s/ca.key", directory);
     if (auth->ca_key[0] == '\0') {
         dfs_why_set(&backup->why,
                     "\"ca_key\" is not set in auth.json; use a host that has the CA's key, or dfs meta backup");

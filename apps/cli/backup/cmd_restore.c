@@ -11,6 +11,7 @@
 #include "core/auth/rank.h"
 #include "core/auth/store.h"
 #include "core/base/mem.h"
+#include "apps/cli/local/local.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -224,11 +225,22 @@ static enum dfs_status write_rank(struct restore *restore)
     return status;
 }
 
+static enum dfs_status write_stores(struct restore *restore, int from)
+{
+    struct dfs_restored restored;
+    enum dfs_status status =
+        dfs_restore_stream(from, restore->options->archive, restore->meta_dir.text, &restored, &restore->why);
+
+    for (int file = BUNDLE_ACCOUNTS; file < BUNDLE_FILES && status == DFS_OK; file++)
+        status = making_text(restore->auth_dir.text, bundle_names[file], "", restore->archive.bundle.files[file].bytes,
+                             &restore->why);
+    return status == DFS_OK ? write_rank(restore) : status;
+}
+
 static enum dfs_status write_files(struct restore *restore, int from)
 {
     const char *const directories[] = {restore->directory, restore->options->data_dir, restore->auth_dir.text,
                                        restore->meta_dir.text, NULL};
-    struct dfs_restored restored;
     enum dfs_status status = service_become(directories, &restore->why);
 
     if (status == DFS_OK)
@@ -236,13 +248,10 @@ static enum dfs_status write_files(struct restore *restore, int from)
     if (status == DFS_OK)
         status = visit_stores(restore, true);
     if (status == DFS_OK)
-        status = dfs_restore_stream(from, restore->options->archive, restore->meta_dir.text, &restored, &restore->why);
-    for (int file = 0; file < BUNDLE_FILES && status == DFS_OK; file++)
-        if (file != BUNDLE_AUTH_CONFIG && file != BUNDLE_META_CONFIG)
-            status = making_text(file < BUNDLE_ACCOUNTS ? restore->directory : restore->auth_dir.text,
-                                 bundle_names[file], "", restore->archive.bundle.files[file].bytes, &restore->why);
-    if (status == DFS_OK)
-        status = write_rank(restore);
+        status = write_stores(restore, from);
+    for (int file = 0; file <= BUNDLE_DATA_SECRETS && status == DFS_OK; file++)
+        status = making_text(restore->directory, bundle_names[file], "", restore->archive.bundle.files[file].bytes,
+                             &restore->why);
     if (status == DFS_OK)
         status = write_certificate(restore, DFS_ROLE_AUTH);
     return status == DFS_OK ? write_certificate(restore, DFS_ROLE_META) : status;
@@ -312,12 +321,55 @@ static enum dfs_status replace_former(struct restore *restore)
     return status;
 }
 
+/* It keeps its configuration and certificates, so only the two stores are replaced. */
+static enum dfs_status replace_local_stores(struct restore *restore)
+{
+    const struct local_cluster *local = restore->options->local;
+    int from;
+
+    restore->directory = local->directory;
+    restore->auth_dir = control_path(local->directory, "auth");
+    restore->meta_dir = control_path(local->directory, "meta");
+    if (local_count(local, DFS_ROLE_META) > 1) {
+        dfs_why_set(&restore->why,
+                    "the cluster in %s has several metadata servers, so it cannot be restored in place; "
+                    "use another --config-dir and --data-dir",
+                    local->directory);
+        return DFS_BAD_CONFIG;
+    }
+    if (local_is_running(local)) {
+        dfs_why_set(&restore->why, "the cluster in %s is running; stop it with dfs local down", local->directory);
+        return DFS_EXISTS;
+    }
+    enum dfs_status status = confirm(restore);
+
+    if (status == DFS_OK)
+        status = control_set_aside(restore->meta_dir.text, &restore->why);
+    if (status == DFS_OK)
+        status = control_set_aside(restore->auth_dir.text, &restore->why);
+    if (status == DFS_OK)
+        status = dfs_directory_make(restore->auth_dir.text, 0700, &restore->why);
+    if (status != DFS_OK)
+        return status;
+    status = archive_begin(&restore->archive, &from, &restore->why);
+    return archive_end(&restore->archive, status == DFS_OK ? write_stores(restore, from) : status, &restore->why);
+}
+
+static bool is_of_local_cluster(const struct restore *restore)
+{
+    const struct local_cluster *local = restore->options->local;
+
+    return local != NULL && dfs_id_equal(&local->cluster, &restore->archive.replay.cluster);
+}
+
 static enum dfs_status run(struct restore *restore)
 {
     enum dfs_status status = archive_open(&restore->archive, restore->options, &restore->why);
     int from;
 
     replay_close(&restore->archive.replay);
+    if (status == DFS_OK && is_of_local_cluster(restore))
+        return replace_local_stores(restore);
     if (status == DFS_OK)
         status = check_host(restore);
     if (status == DFS_OK)
@@ -340,6 +392,14 @@ static void print_result(const struct restore *restore, bool as_json)
     if (as_json) {
         cli_print_json(json_pack("{s:o, s:o, s:s}", "cluster", cli_json_id(&replay->cluster), "taken_ms",
                                  cli_json_number(replay->taken_ms), "address", restore->options->address));
+        return;
+    }
+    if (is_of_local_cluster(restore)) {
+        char word[CLI_SHOWN_BYTES];
+
+        (void)printf("Restored the cluster as of %s; its former auth and meta were renamed to NAME.old-TIME.\n"
+                     "To start it: dfs local up --dir %s\n",
+                     cli_time(replay->taken_ms, taken), cli_shell_word(restore->directory, word));
         return;
     }
     if (restore->is_former)

@@ -5,9 +5,12 @@
 #include "apps/cli/cli.h"
 
 /* NULL: not given. */
+struct local_cluster;
+
 struct backup_options {
     const char *archive;
     const char *config_dir;
+    const struct local_cluster *local; /* of dfs local, which the options or the profile name; may be NULL */
     const char *data_dir;
     const char *address; /* HOST:PORT of auth */
     const char *passphrase_file;

@@ -10,23 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Close the cluster in any case. */
-static bool load_owner(const char *profile, struct local_cluster *ret_cluster)
-{
-    struct dfs_why why;
-
-    *ret_cluster = (struct local_cluster){.claim = -1};
-    if (profile == NULL || profile[0] == '\0')
-        return false;
-    ret_cluster->directory = dfs_path_absolute(profile);
-    char *slash = strrchr(ret_cluster->directory, '/');
-
-    if (slash == NULL)
-        return false;
-    *slash = '\0';
-    return local_load(ret_cluster, &why) == DFS_OK;
-}
-
 void local_advise_directory(const struct local_cluster *used, const char *verb)
 {
     struct local_cluster loaded = {.directory = used->directory};
@@ -34,7 +17,7 @@ void local_advise_directory(const struct local_cluster *used, const char *verb)
     char words[2][CLI_SHOWN_BYTES];
     struct dfs_why why;
 
-    if (load_owner(getenv("DFS_PROFILE"), &named) &&
+    if (local_load_owner(getenv("DFS_PROFILE"), &named) &&
         (local_load(&loaded, &why) != DFS_OK || !dfs_id_equal(&loaded.cluster, &named.cluster)))
         (void)fprintf(stderr,
                       "dfs: local: warning: this applies to %s; for the cluster of DFS_PROFILE, run: "
@@ -48,7 +31,7 @@ void local_advise_start(const char *profile)
     struct local_cluster cluster;
     char word[CLI_SHOWN_BYTES];
 
-    if (load_owner(profile, &cluster) && !local_is_running(&cluster))
+    if (local_load_owner(profile, &cluster) && !local_is_running(&cluster))
         (void)fprintf(stderr, "dfs: this local cluster is stopped; to start it, run: dfs local up --dir %s\n",
                       cli_shell_word(cluster.directory, word));
     local_close(&cluster);

@@ -212,6 +212,22 @@ enum dfs_status local_load(struct local_cluster *cluster, struct dfs_why *ret_wh
     return good ? DFS_OK : DFS_BAD_CONFIG;
 }
 
+bool local_load_owner(const char *profile, struct local_cluster *ret_cluster)
+{
+    struct dfs_why why;
+
+    *ret_cluster = (struct local_cluster){.claim = -1};
+    if (profile == NULL || profile[0] == '\0')
+        return false;
+    ret_cluster->directory = dfs_path_absolute(profile);
+    char *slash = strrchr(ret_cluster->directory, '/');
+
+    if (slash == NULL)
+        return false;
+    *slash = '\0';
+    return local_load(ret_cluster, &why) == DFS_OK;
+}
+
 /* Making a cluster --------------------------------------------------------------------------------------------------- */
 
 /* Makes the first account, whose password is in the file admin.password. */
@@ -277,6 +293,8 @@ static enum dfs_status make_daemon(const struct local_cluster *cluster, const st
         dfs_why_set(ret_why, "cannot create a certificate for %s: %s", daemon->name, dfs_ca_reason());
         return status;
     }
+    if (daemon->role == DFS_ROLE_AUTH)
+        making_show_ca(ca, &cert);
     status = making_cert(cluster->directory, daemon->name, &cert, ret_why);
     dfs_cert_close(&cert);
     if (status != DFS_OK || is_etcd)
@@ -286,7 +304,7 @@ static enum dfs_status make_daemon(const struct local_cluster *cluster, const st
                        address_json(daemon->http), "ca", "ca.pem", "certificate", file_json(daemon->name, ".pem"),
                        "key", file_json(daemon->name, ".key"), "data_dir", daemon->name);
     if (daemon->role == DFS_ROLE_AUTH)
-        (void)json_object_set_new(config, "control", json_string("auth.control"));
+        (void)json_object_update_new(config, json_pack("{s:s, s:s}", "control", "auth.control", "ca_key", "ca.key"));
     if (daemon->role == DFS_ROLE_META) {
         (void)json_object_set_new(config, "auth", address_json(cluster->daemons[0].port));
         (void)json_object_set_new(config, "root_secret", json_string("root.secret"));

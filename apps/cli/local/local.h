@@ -67,6 +67,8 @@ char *local_path(const struct local_cluster *cluster, const char *name, const ch
 
 /* NOT_FOUND: there is no cluster. BAD_CONFIG: ret_why says what is wrong with it. */
 enum dfs_status local_load(struct local_cluster *cluster, struct dfs_why *ret_why) DFS_MUST_CHECK;
+/* Loads the cluster whose directory contains the file `profile`. false: there is none. Close it in any case. */
+bool local_load_owner(const char *profile, struct local_cluster *ret_cluster);
 
 enum dfs_status local_save(const struct local_cluster *cluster, struct dfs_why *ret_why) DFS_MUST_CHECK;
 

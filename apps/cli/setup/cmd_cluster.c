@@ -19,6 +19,7 @@
 #include "core/conf/units.h"
 #include "core/conf/words.h"
 #include "apps/common/backup/recipient.h"
+#include "apps/cli/local/local.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -153,17 +154,6 @@ static bool shows_ca(const struct plan *plan, enum dfs_role role)
     return role == DFS_ROLE_AUTH || strstr(plan->ca.certificate + 1, "-----BEGIN CERTIFICATE-----") != NULL;
 }
 
-/* Adds the CA to a certificate file. */
-static void show_ca(const struct plan *plan, struct dfs_cert *cert)
-{
-    struct dfs_conf_text text = {0};
-
-    dfs_conf_text_add(&text, "%s", cert->certificate);
-    dfs_conf_text_add(&text, "%s", plan->ca.certificate);
-    dfs_free(cert->certificate);
-    cert->certificate = dfs_conf_text_take(&text);
-}
-
 static enum dfs_status make_server(const struct plan *plan, enum dfs_role role, struct dfs_why *ret_why)
 {
     const char *name = dfs_role_name(role);
@@ -182,7 +172,7 @@ static enum dfs_status make_server(const struct plan *plan, enum dfs_role role, 
         dfs_why_set(ret_why, "cannot sign with the CA: %s; check that --ca-key is the private key of --ca",
                     dfs_ca_reason());
     else if (shows_ca(plan, role))
-        show_ca(plan, &cert);
+        making_show_ca(&plan->ca, &cert);
     if (status == DFS_OK)
         status = making_cert(plan->config_dir, name, &cert, ret_why);
     (void)snprintf(listen, sizeof listen, "%s:%u", making_wildcard(plan->address), port);
@@ -578,6 +568,18 @@ static int check_one_key(const struct plan *plan)
     return -1;
 }
 
+/* A control host's own cluster comes before that of the profile. Close the cluster in any case. */
+static bool load_local(const struct plan *plan, struct local_cluster *ret_local)
+{
+    const bool is_named = plan->given[CLUSTER_CONFIG_DIR] != NULL || plan->given[CLUSTER_DATA_DIR] != NULL ||
+                          control_has(plan->config_dir, "auth.json");
+    char *profile = is_named ? dfs_path_join(plan->config_dir, "profile.json") : dfs_profile_path(plan->cli->profile);
+    const bool is_found = local_load_owner(profile, ret_local);
+
+    dfs_free(profile);
+    return is_found;
+}
+
 static int run_archive_verb(struct plan *plan, const struct archive_verb *verb)
 {
     int rc = check_one_key(plan);
@@ -589,7 +591,9 @@ static int run_archive_verb(struct plan *plan, const struct archive_verb *verb)
     if (rc >= 0)
         return rc;
     char *data_dir = dfs_path_absolute(option_or(plan->given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR));
+    struct local_cluster local;
     const struct backup_options options = {.archive = plan->cli->options.arguments[1],
+                                           .local = load_local(plan, &local) ? &local : NULL,
                                            .config_dir = plan->config_dir,
                                            .data_dir = data_dir,
                                            .address = plan->address,
@@ -603,6 +607,7 @@ static int run_archive_verb(struct plan *plan, const struct archive_verb *verb)
                                            .lists = plan->given[CLUSTER_FILES] != NULL};
 
     rc = verb->run(plan->cli, &options);
+    local_close(&local);
     dfs_free(data_dir);
     return rc;
 }

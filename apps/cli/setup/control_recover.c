@@ -220,7 +220,7 @@ int control_recover(const struct cli_options *cli, const struct control_local *l
                      local->name, accepts_loss ? "" : ", once the data servers have confirmed its metadata");
     if (!cli->json && !accepts_loss)
         (void)printf(
-            "It names the data servers that are missing. If they are permanently lost, stop the three services,\n"
+            "dfs status names any missing data servers. If they are permanently lost, stop the three services,\n"
             "and repeat this command with --lost NAME for each of them.\n");
     return 0;
 }

@@ -127,7 +127,8 @@ static int empty(const struct cli_options *cli, const struct trash *trash, bool 
     if (rc == 0 && !cli->json && trash->count == 0)
         (void)printf("0 versions deleted; %s\n", nothing(cli));
     else if (rc == 0 && !cli->json)
-        (void)printf("%zu version%s deleted; the data servers are freeing the space\n", done, done == 1 ? "" : "s");
+        (void)printf("%zu version%s deleted; the data servers are freeing what no snapshot or copy shares\n", done,
+                     done == 1 ? "" : "s");
     return rc;
 }
 

@@ -173,3 +173,13 @@ int making_run(const char *name, const char *const arguments[], const char *inpu
         dfs_free(argv[argc]);
     return pid > 0 && WIFEXITED(code) ? WEXITSTATUS(code) : 127;
 }
+
+void making_show_ca(const struct dfs_cert *ca, struct dfs_cert *cert)
+{
+    struct dfs_conf_text text = {0};
+
+    dfs_conf_text_add(&text, "%s", cert->certificate);
+    dfs_conf_text_add(&text, "%s", ca->certificate);
+    dfs_free(cert->certificate);
+    cert->certificate = dfs_conf_text_take(&text);
+}

@@ -50,4 +50,7 @@ enum dfs_status making_secrets(const char *directory, struct dfs_why *ret_why) D
  * Returns the exit code; 127: it could not be started. */
 int making_run(const char *name, const char *const arguments[], const char *input);
 
+/* Appends the CA's certificate to `cert`, so that its server shows the CA to hosts that know only the fingerprint. */
+void making_show_ca(const struct dfs_cert *ca, struct dfs_cert *cert);
+
 #endif

@@ -48,7 +48,8 @@
       "start the data servers that are down, or add one") \
     X(CLUSTER_FULL, \
       "Too few data servers have free space, so files cannot be stored.", \
-      "add a data server or disk, or delete files and empty the trash") \
+      "add a data server or disk, or delete files and empty the trash; deleted files stay in snapshots (dfs " \
+      "snapshot du /), and orphaned blocks until dfs lost rm") \
     X(CLUSTER_NEARLY_FULL, \
       "90% of the usable space is in use. Deleting snapshots also frees space.", \
       "add a data server or disk, or delete files and empty the trash; dfs df shows its size") \

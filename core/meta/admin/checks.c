@@ -8,6 +8,7 @@
 #include "core/meta/persist/hosts.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/admin/storage.h"
+#include "core/meta/copies/safety.h"
 
 static const struct {
     const char *name;
@@ -75,11 +76,18 @@ static const char *failover_remedy(const struct dfs_meta *meta)
     return checks[META_CHECK_NO_FAILOVER].remedy;
 }
 
+/* After a restart of the whole cluster, data servers that were slow to start have not failed. */
+static bool may_servers_join(const struct dfs_meta *meta)
+{
+    return meta_nodes_present(meta->nodes) == 0 || meta->nodes->states[DFS_NODE_JOINING] > 0 ||
+           meta->safety->awaits_late || meta_following_refusals(meta) > 0;
+}
+
 const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name check)
 {
     if (check == META_CHECK_NO_FAILOVER && meta->lead != NULL)
         return failover_remedy(meta);
-    if (check == META_CHECK_LOST_BLOCKS && (meta_nodes_present(meta->nodes) == 0 || meta_following_refusals(meta) > 0))
+    if (check == META_CHECK_LOST_BLOCKS && may_servers_join(meta))
         return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
                "have not joined; get those servers to join first";
     if (check == META_CHECK_JOURNAL_MEMBERS && meta->lead != NULL && meta_lead_streams(meta->lead))
