@@ -18,6 +18,7 @@
 #include "core/meta/state/snapshots.h"
 #include "core/meta/tree/exposure.h"
 #include "core/wire/snapshot.h"
+#include "core/meta/copies/safety.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -115,8 +116,14 @@ static const char *control_remedy(enum meta_check_name check)
     static struct meta_hosts hosts = {.record = {.hosts = hosts.at, .hosts_count = 1}};
     static struct meta_blockmap map;
     static struct meta_repair repair;
-    static struct dfs_meta meta = {
-        .map = &map, .repair = &repair, .nodes = &nodes, .servers = &servers, .following = &following, .hosts = &hosts};
+    static struct meta_safety safety;
+    static struct dfs_meta meta = {.safety = &safety,
+                                   .map = &map,
+                                   .repair = &repair,
+                                   .nodes = &nodes,
+                                   .servers = &servers,
+                                   .following = &following,
+                                   .hosts = &hosts};
 
     dfs_list_init(&following.refusals);
     meta.config.node = (struct dfs_id){{1}};

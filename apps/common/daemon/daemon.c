@@ -919,7 +919,7 @@ static const struct dfs_option option_list[] = {
     [OPTION_CONFIG] = {"config", 'c', "FILE", "configuration file (JSON); required"},
     [OPTION_CHECK] = {"check-config", 0, NULL,
                       "check the configuration, certificates, host names, ports and data directory, then exit;\n"
-                      "stored data is not loaded or changed"},
+                      "nothing is changed"},
     [OPTION_LOG_FORMAT] = {"log-format", 0, "text|json", "log format (overrides the configuration file)"},
     [OPTION_LOG_LEVEL] = {"log-level", 0, "LEVEL", "error, warning, info or debug (overrides the configuration file)"},
     [OPTION_FAULT_SOCKET] = {"fault-socket", 0, "PATH",

@@ -121,8 +121,8 @@
       "restart that metadata server and check its log; if it is permanently lost, run dfs node forget") \
     X(STANDBY_UNREACHABLE, \
       "A standby is running, but one of its ports cannot be reached.", \
-      "open that server's port for TCP and UDP in every firewall, or correct \"advertise\" \
-      "                             "in its configuration; until then a failover to it interrupts the service") \
+      "open that server's port for TCP and UDP in every firewall, or correct \"advertise\" " \
+      "in its configuration; until then a failover to it interrupts the service") \
     X(DUPLICATE_SERVER, \
       "Two processes use the identity of one server.", \
       "stop one of the two processes; every server needs its own certificate") \
