@@ -404,6 +404,9 @@ enum dfs_auth_store_outcome dfs_auth_store_step(struct dfs_auth_store *store, co
 
 /* Scrub ------------------------------------------------------------------------------------------------------------ */
 
+/* So the largest file is read within 32 rounds, whatever the size of a piece. */
+#define SCRUB_ROUND_BYTES (DFS_AUTH_STORE_BYTES_MAX / 32)
+
 void dfs_auth_store_scrub(struct dfs_auth_store *store, uint64_t token)
 {
     struct dfs_auth_scrub *scrub = &store->scrub;
@@ -427,6 +430,7 @@ void dfs_auth_store_scrub(struct dfs_auth_store *store, uint64_t token)
 void dfs_auth_store_on_scrub(struct dfs_auth_store *store, const struct dfs_disk_done *done)
 {
     struct dfs_auth_scrub *scrub = &store->scrub;
+    const uint64_t round = scrub->bytes / SCRUB_ROUND_BYTES;
 
     DFS_ASSERT(scrub->buf != NULL);
     if (!scrub->is_outdated && done->status == DFS_IO)
@@ -441,6 +445,10 @@ void dfs_auth_store_on_scrub(struct dfs_auth_store *store, const struct dfs_disk
         }
     }
     drop_buffer(&scrub->buf);
+    const bool has_advanced = !scrub->is_outdated && done->status == DFS_OK && scrub->bytes > 0;
+
+    if (has_advanced && scrub->bytes / SCRUB_ROUND_BYTES == round)
+        dfs_auth_store_scrub(store, done->token);
 }
 
 bool dfs_auth_store_is_lost(const struct dfs_auth_store *store, const struct dfs_disk_done *listing)

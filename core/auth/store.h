@@ -91,8 +91,8 @@ void dfs_auth_store_save(struct dfs_auth_store *store, struct dfs_lines *take_li
 /* An answer of the disk with this store's token. */
 enum dfs_auth_store_outcome dfs_auth_store_step(struct dfs_auth_store *store, const struct dfs_disk_done *done);
 
-/* Begins to read the next piece of the current version, unless there is none or a piece is being read. It may overlap
- * with a load or save. The caller passes the answer with `token` to dfs_auth_store_on_scrub. */
+/* Begins to read the next MiB of the current version, unless there is none or a piece is being read. It may overlap
+ * with a load or save. The caller passes each answer with `token` to dfs_auth_store_on_scrub. */
 void dfs_auth_store_scrub(struct dfs_auth_store *store, uint64_t token);
 void dfs_auth_store_on_scrub(struct dfs_auth_store *store, const struct dfs_disk_done *done);
 

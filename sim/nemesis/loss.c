@@ -126,7 +126,9 @@ bool sim_loss_has_expired_since_restore(const struct sim_run *run, const struct 
     const dfs_duration_ns keep = sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, first_at).min;
 
     /* The clock of the metadata server may be a little fast. */
-    return sim_world_now(run->world) >= first_at + keep - keep / 100 &&
+    const bool may_have_expired = sim_world_now(run->world) >= first_at + keep - keep / 100;
+
+    return (may_have_expired || sim_copies_owner(run, block, is_purged) != NULL) &&
            sim_copies_owner(run, block, was_public) != NULL &&
            sim_copies_owner(run, block, is_kept_after_restore) == NULL;
 }

@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
 #include "sim/world/others.h"
+#include "sim/world/settings.h"
 
 #define BACKUP_POLL_NS (10 * DFS_MILLISECONDS)
 
@@ -160,9 +161,12 @@ static void outdated_update(struct sim_nemesis *nemesis, const struct sim_inject
     sim_host_refs_expand(&injection->fault->hosts, sim_scenario_hosts(nemesis->run->scenario), &hosts);
     if (injection->fault->disk != SIM_START_OLDER || !sim_host_set_has(&hosts, 1) || nemesis->run->cluster->log != NULL)
         return;
-    if (begins && injection->fault->restored)
-        note_restore(&nemesis->restores, sim_nemesis_taken_at(nemesis, injection->plan->index),
-                     sim_world_now(nemesis->run->world));
+    if (begins && injection->fault->restored) {
+        const dfs_time_ns taken_at = sim_nemesis_taken_at(nemesis, injection->plan->index);
+
+        note_restore(&nemesis->restores, taken_at, sim_world_now(nemesis->run->world));
+        sim_settings_restored(nemesis->run->cluster, taken_at);
+    }
     nemesis->outdated_until = begins ? DFS_NEVER : sim_world_now(nemesis->run->world);
     if (begins)
         nemesis->copy_changed = false;

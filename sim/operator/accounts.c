@@ -51,6 +51,7 @@ struct proof {
     uint32_t user;
     uint32_t revocations; /* of the account, when it was issued */
     bool is_settled;      /* none of them was undecided */
+    bool is_of_replaced;  /* a former primary has issued it, unknown to the server that dates revocations */
     uint64_t expires_s;
 };
 
@@ -276,12 +277,12 @@ static void on_request(struct sim_run *run, void *state, const struct sim_seen *
 }
 
 /* Revocations are dated in whole seconds, and each is dated after the one before. That holds up to token_leeway. */
-static bool has_inexact_dates(const struct sim_accounts *accounts, const struct account *account)
+static bool has_inexact_dates(const struct sim_accounts *accounts, const struct account *account, bool is_of_replaced)
 {
     const struct sim_run *run = accounts->console.run;
 
     return SIM_EXEMPT(run, ACCOUNTS_INEXACT_DATES,
-                      accounts->is_misdated || account->is_forgotten ||
+                      accounts->is_misdated || account->is_forgotten || is_of_replaced ||
                           accounts->revocations >=
                               (uint64_t)run->cluster->options.settings.token_leeway_ns / DFS_SECONDS);
 }
@@ -295,13 +296,16 @@ static void check_granted(struct sim_accounts *accounts, const struct request *r
     struct account *account = &accounts->of[user];
     struct sim_host *host = seen->message->from;
     const struct possible *possible = possible_at(accounts, host, user);
+    const struct sim_cluster *cluster = accounts->console.run->cluster;
 
     require(accounts, possible->exists & PRESENT, host, user, "a login succeeded, although the account does not exist");
     if (request->number == DFS_MSG_LOGIN)
         require(accounts, possible->passwords >> request->password & 1, host, user, "a wrong password was accepted");
     else
-        require(accounts, request->proof.revocations >= possible->revoked || has_inexact_dates(accounts, account), host,
-                user, "a revoked token or refresh credential was accepted");
+        require(accounts,
+                request->proof.revocations >= possible->revoked ||
+                    has_inexact_dates(accounts, account, request->proof.is_of_replaced),
+                host, user, "a revoked token or refresh credential was accepted");
     if (is_token)
         require(accounts, possible->scopes >> index_of(scopes, body->token.scope) & 1, host, user,
                 "a token has the wrong scope");
@@ -312,6 +316,7 @@ static void check_granted(struct sim_accounts *accounts, const struct request *r
                        .user = user,
                        .revocations = account->revocations,
                        .is_settled = account->anywhere.revoked == account->revocations,
+                       .is_of_replaced = host == cluster->auth.host && host != cluster->auth_primary->host,
                        .expires_s = is_token ? body->token.expires_s : body->kept.expires_s};
 }
 
@@ -335,7 +340,7 @@ static void check_refused(struct sim_accounts *accounts, const struct request *r
     else if (sim_host_wall(host) / DFS_SECONDS < proof->expires_s)
         require(accounts,
                 !proof->is_settled || proof->revocations != account->revocations ||
-                    has_inexact_dates(accounts, account),
+                    has_inexact_dates(accounts, account, false),
                 host, proof->user, "a valid token or refresh credential was rejected");
 }
 

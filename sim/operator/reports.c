@@ -45,7 +45,8 @@ struct census {
     } servers[SERVERS_MAX];
     uint64_t replicas;
     uint64_t bytes;
-    bool is_damaged; /* a replica is corrupt, which the metadata server may or may not know */
+    bool is_damaged;    /* a replica is corrupt, which the metadata server may or may not know */
+    bool had_full_disk; /* so the deletion of a surplus replica may not be logged either */
     struct sim_copies_count live;
 };
 
@@ -92,7 +93,7 @@ static bool was_deleted(const struct census *census, const struct sim_block *blo
     char name[DFS_FILE_NAME_BYTES_MAX];
 
     dfs_block_name(&block->id, name);
-    return block->live == 0 && sim_disk_find(node->disk, SIM_NOW, name) == NULL &&
+    return (block->live == 0 || census->had_full_disk) && sim_disk_find(node->disk, SIM_NOW, name) == NULL &&
            data_block_find(&data->store.index, &block->id) == NULL;
 }
 
@@ -136,10 +137,16 @@ static void note_vanished(void *arg, const struct sim_begun_fault *begun)
     ((struct census *)arg)->is_damaged |= begun->fault->kind == SIM_FAULT_DISK_VANISH;
 }
 
+static void note_full(void *arg, const struct sim_begun_fault *begun)
+{
+    ((struct census *)arg)->had_full_disk |= begun->fault->kind == SIM_FAULT_DISK_FULL;
+}
+
 static void census_take(struct census *census, struct sim_run *run)
 {
     *census = (struct census){.run = run, .replication = (uint32_t)run->cluster->options.settings.replication};
     dfs_map_init(&census->by_id, 0, sizeof(struct dfs_block_id), 0);
+    sim_nemesis_each(run->nemesis, note_full, census);
     for (; census->current < run->cluster->options.data; census->current++) {
         const struct sim_node *node = &run->cluster->data[census->current];
 

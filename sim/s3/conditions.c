@@ -86,9 +86,14 @@ bool sim_s3_has_conditions(const struct sim_s3_conditions *conditions)
            conditions->unmodified_since_s != 0;
 }
 
-static bool matches(const char *etag, const struct sim_s3_file *file)
+static unsigned by_etag(const char *etag, const struct sim_s3_file *file, unsigned if_equal, unsigned otherwise)
 {
-    return strcmp(etag, "*") == 0 || strcmp(etag, file->etag) == 0;
+    if (strcmp(etag, "*") == 0)
+        return if_equal;
+    if (strcmp(etag, file->etag) != 0)
+        return otherwise;
+    /* Without the bytes, the model lacks the MD5 that a gateway may show instead. */
+    return !file->has_etag && file->bytes == NULL ? if_equal | otherwise : if_equal;
 }
 
 /* An object's date is not before its arrival under its name, but a change of its attributes may have made it later. */
@@ -113,11 +118,11 @@ unsigned sim_s3_results_at(const struct sim_s3 *s3, const struct sim_s3_conditio
     if (name->file == NULL)
         return conditions->match != NULL ? SIM_S3_FAIL : SIM_S3_HOLD;
     if (conditions->match != NULL)
-        first = matches(conditions->match, name->file) ? SIM_S3_HOLD : SIM_S3_FAIL;
+        first = by_etag(conditions->match, name->file, SIM_S3_HOLD, SIM_S3_FAIL);
     else if (conditions->unmodified_since_s != 0)
         first = by_date(s3, name, conditions->unmodified_since_s, SIM_S3_FAIL, SIM_S3_HOLD);
     if (conditions->none_match != NULL)
-        second = matches(conditions->none_match, name->file) ? SIM_S3_NOT_MODIFIED : SIM_S3_HOLD;
+        second = by_etag(conditions->none_match, name->file, SIM_S3_NOT_MODIFIED, SIM_S3_HOLD);
     else if (conditions->modified_since_s != 0)
         second = by_date(s3, name, conditions->modified_since_s, SIM_S3_HOLD, SIM_S3_NOT_MODIFIED);
     return (first & SIM_S3_FAIL) | ((first & SIM_S3_HOLD) != 0 ? second : 0);

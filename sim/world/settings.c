@@ -33,6 +33,14 @@ void sim_setting_answered(struct sim_cluster *cluster, enum dfs_status status)
     dfs_key_put(&dfs_settings_table.rows[last->setting], &cluster->options.settings, last->value);
 }
 
+void sim_settings_restored(struct sim_cluster *cluster, dfs_time_ns taken_at)
+{
+    for (size_t i = 0; i < cluster->values_count; i++) {
+        if (cluster->values[i].until >= taken_at)
+            cluster->values[i].until = DFS_NEVER;
+    }
+}
+
 struct sim_range sim_setting_range(const struct sim_cluster *cluster, enum dfs_setting setting, dfs_time_ns since)
 {
     const uint64_t acknowledged = (uint64_t)dfs_key_get(&dfs_settings_table.rows[setting], &cluster->options.settings);

@@ -609,6 +609,8 @@ static void start(struct files_request *request, enum dfs_status status, const c
     struct files_node *node = request->handle->node;
     const uint64_t size_bytes = dfs_files_visible_size(node);
 
+    if (status == DFS_NOT_FOUND && dfs_files_merges_edits(request->files)) /* read() has no ENOENT */
+        status = DFS_IO;
     if (status != DFS_OK && (status != DFS_NO_SPACE || read->retries++ == NO_SPACE_RETRIES)) {
         dfs_files_end_status(request, status, words);
         return;

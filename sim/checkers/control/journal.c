@@ -16,6 +16,7 @@
 #include "sim/world/settings.h"
 #include "sim/world/exemptions.h"
 #include "sim/world/term.h"
+#include "core/data/data_internal.h"
 
 #include <string.h>
 
@@ -281,7 +282,7 @@ const struct sim_checker sim_checker_journal = {.name = "journal",
 struct order {
     struct dfs_block_id block;
     uint32_t data;
-    uint32_t reign;
+    uint32_t reign; /* UINT32_MAX: the block was not reported to a later one */
 };
 
 /* Each new term in the journal begins a reign. */
@@ -364,8 +365,20 @@ static void on_told(struct sim_run *run, void *arg, const struct sim_seen *seen,
     struct orders *orders = arg;
 
     (void)when;
-    if (orders->all != NULL && data != UINT32_MAX && seen->message->to != NULL)
-        orders->told[data] = reign_of(run, orders, seen->message->to);
+    if (orders->all == NULL || data == UINT32_MAX || seen->message->to == NULL)
+        return;
+    const struct dfs_data *server = sim_host_machine(node->host);
+
+    orders->told[data] = reign_of(run, orders, seen->message->to);
+    /* A block whose removal has begun is not reported, and a failed removal is retried. */
+    for (size_t i = 0; i < orders->next && i < ORDERS_MAX; i++) {
+        struct order *order = &orders->all[i];
+        const struct data_block *block =
+            order->data == data ? data_block_find(&server->store.index, &order->block) : NULL;
+
+        if (order->data == data && (block == NULL || block->removing))
+            order->reign = UINT32_MAX;
+    }
 }
 
 static void on_deleted(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
