@@ -269,7 +269,7 @@ static const struct {
     [HOST_DISK_UNFINISHED] = {"added", "added"},
     [HOST_DISK_CONFIGURED] = {"unchanged", "already set up"},
     [HOST_DISK_ADOPTED] = {"adopted", "adopted with its blocks"},
-    [HOST_DISK_EMPTY] = {"replaced", "new and empty; keep the old disk until dfs status succeeds"},
+    [HOST_DISK_EMPTY] = {"replaced", "new and empty; keep the old disk until dfs status says well"},
 };
 
 json_t *host_disks_json(const struct host_disks *disks)

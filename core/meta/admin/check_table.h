@@ -22,9 +22,10 @@
       "Blocks have only one replica left, or four shards.", \
       "keep all data servers running until these blocks are re-replicated") \
     X(ONE_HOST, \
-      "All replicas of a block are on one host. It applies to clusters of several hosts with ack available.", \
-      "keep that host running while the replicas are moved; if other hosts are full, add space there; dfs fsck " \
-      "--snapshots lists the files as MISPLACED") \
+      "The loss of one host would destroy a block, because it has all replicas, or shards that the others cannot " \
+      "replace. It applies to clusters of several hosts with ack available.", \
+      "keep all hosts running while the replicas are moved or the shards rebuilt; if other hosts are full, add " \
+      "space there; dfs fsck --snapshots lists the files") \
     X(FEW_COPIES, \
       "Blocks lack replicas, and no data server can accept one.", \
       "add a data server, or free some space on one; dfs explain PATH shows why a file is under-replicated") \
@@ -65,7 +66,8 @@
       "check that the disk is mounted and writable; see the kernel log and the data server's log; if the disk " \
       "works again, restart the server; to replace it, run dfs host token --replace NAME") \
     X(SERVER_GONE, \
-      "A data server has missed two heartbeats. A cleanly stopped one causes only a note.", \
+      "A data server has missed two heartbeats. A cleanly stopped one causes only a note, until its host " \
+      "restarts without it.", \
       "restart the data server; if it is running, check its log; if it is permanently lost, run dfs node forget, " \
       "or dfs host remove for its whole host") \
     X(UDP_BLOCKED, \

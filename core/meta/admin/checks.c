@@ -170,6 +170,7 @@ static void run_checks(const struct dfs_meta *meta, bool wants_acknowledged, met
     /* After those: an answer has room for a limited number of checks. */
     for (uint32_t i = 0; i < meta->nodes->count; i++)
         meta_check_server(&saying, meta->nodes->by_index[meta->nodes->by_id[i]]);
+    meta_check_left_behind(&saying);
     meta_check_restarts(&saying);
     meta_check_backup(&saying);
 }

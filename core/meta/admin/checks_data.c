@@ -7,6 +7,8 @@
 #include "core/meta/state/layouts.h"
 #include "core/meta/copies/ack.h"
 #include "core/base/minmax.h"
+#include "core/meta/admin/machines.h"
+#include "core/meta/failover/servers.h"
 
 #include <stdio.h>
 
@@ -224,6 +226,52 @@ void meta_check_server(const struct meta_saying *saying, const struct meta_node 
     check_fitness(saying, node);
     check_disk(saying, node);
     meta_check_certificate(saying, node, "", node->control.certificate_s);
+}
+
+/* The servers of a host start together, but one may take longer to read its disk. */
+#define START_SPREAD_NS (20 * DFS_SECONDS)
+
+/* When the last data or metadata server of this host came back; 0: none has. */
+static dfs_time_ns last_return(const struct dfs_meta *meta, const struct meta_machines *machines, uint16_t machine)
+{
+    dfs_time_ns last = 0;
+
+    for (uint16_t at = machines->at[machine].first; at != META_NODE_NONE; at = machines->next[at])
+        if (meta_node_at(meta, at)->member.present && !meta_node_at(meta, at)->member.leaving)
+            last = dfs_time_max(last, meta_node_at(meta, at)->absence.returned_at);
+    for (uint32_t i = 0; i < machines->duties_count && meta->servers != NULL; i++) {
+        const struct meta_duty *duty = &machines->duties[i];
+        const bool is_here = duty->kind == META_DUTY_METADATA && duty->machine == machine && duty->is_running;
+        const struct meta_server *server = is_here ? meta_servers_find(meta->servers, &duty->id) : NULL;
+
+        if (server != NULL)
+            last = dfs_time_max(last, server->restarted_at);
+    }
+    return last;
+}
+
+void meta_check_left_behind(const struct meta_saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    struct meta_machines machines;
+
+    if (meta_nodes_reported(meta, DFS_NODE_MAINTENANCE) == 0)
+        return;
+    meta_machines_init(&machines, meta);
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        if (node->forgotten || node->member.draining || meta_node_reported_state(node) != DFS_NODE_MAINTENANCE)
+            continue;
+        const dfs_time_ns returned_at = last_return(meta, &machines, machines.of_node[i]);
+        const bool is_after_shutdown = returned_at != 0 && dfs_time_add(returned_at, meta->config.maintenance_ns) >
+                                                               meta_node_maintenance_end(node);
+
+        if (is_after_shutdown && meta->fair - returned_at >= START_SPREAD_NS)
+            meta_say(saying, META_CHECK_SERVER_GONE, node,
+                     "its host has restarted without this server; check that its disk is mounted");
+    }
+    meta_machines_close(&machines);
 }
 
 /* The cluster ---------------------------------------------------------------------------------------------- */

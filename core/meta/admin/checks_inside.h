@@ -27,6 +27,8 @@ void meta_check_certificate(const struct meta_saying *saying, const struct meta_
 void meta_check_blocks(const struct meta_saying *saying);
 void meta_check_files(const struct meta_saying *saying);
 void meta_check_server(const struct meta_saying *saying, const struct meta_node *node);
+/* Data servers that were shut down cleanly, and have not come back with the other servers of their host. */
+void meta_check_left_behind(const struct meta_saying *saying);
 void meta_check_room(const struct meta_saying *saying);
 
 /* checks_control.c */

@@ -88,7 +88,9 @@ static const char *words_of(const struct dfs_meta *meta, uint64_t lost, const bo
     if (fails[META_CHECK_SERVER_UNREACHABLE] || fails[META_CHECK_SERVER_READ_ERRORS] || fails[META_CHECK_SERVER_DISK] ||
         fails[META_CHECK_SERVER_HUNG])
         return "a data server is not working properly";
-    return fails[META_CHECK_ONE_HOST] ? "some blocks are on only one host" : "well";
+    if (fails[META_CHECK_ONE_HOST])
+        return "some blocks are on only one host";
+    return meta_nodes_reported(meta, DFS_NODE_MAINTENANCE) > 0 ? "a data server is stopped" : "well";
 }
 
 /* An unfit server counts as a failure that has already happened, in each kind of domain, until it is written off. */
@@ -218,7 +220,7 @@ static bool note_stopped(const struct dfs_meta *meta, char ret_words[DFS_WORDS_B
             stopped = meta_node_at(meta, (uint16_t)i);
     if (stopped == NULL)
         return false;
-    const dfs_time_ns until = stopped->state == DFS_NODE_MAINTENANCE ? stopped->member.until : stopped->away_until;
+    const dfs_time_ns until = meta_node_maintenance_end(stopped);
     const dfs_duration_ns left = until > meta->fair ? until - meta->fair : 0;
 
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,

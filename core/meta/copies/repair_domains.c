@@ -251,8 +251,10 @@ uint64_t meta_repair_on_one_host(const struct meta_repair *repair)
 {
     const struct meta_census *census = &repair->census;
     uint64_t count = 0;
+    /* Replicas share a host only if they are misplaced, but shards depend on one as soon as another is missing. */
+    const uint32_t end = census->misplaced > 0 ? META_KINDS : KIND_ALL_SHARDS;
 
-    for (uint32_t kind = 1; kind < META_KINDS && census->misplaced > 0 && census->domains.hosts > 1; kind++)
+    for (uint32_t kind = 1; kind < end && census->domains.hosts > 1; kind++)
         count += what_is(kind).servers > 1 && what_is(kind).domains.hosts == 1 ? census->blocks[kind] : 0;
     return count;
 }

@@ -217,6 +217,9 @@ static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
 
         server->id = told->server;
         server->heard_at = known == NULL || known->told.count != server->told.count ? meta->now : known->heard_at;
+        server->restarted_at = known == NULL                           ? 0
+                               : known->told.boot != server->told.boot ? meta->fair
+                                                                       : known->restarted_at;
         server->checkpoint_before = checkpoint_before(known, server->told.checkpoint);
         note_clock(meta, server, known);
         (void)snprintf(server->name, sizeof server->name, "%.*s", (int)name.count, name.count > 0 ? name.at : "");

@@ -33,6 +33,7 @@ struct meta_server {
     char name[DFS_SERVER_NAME_BYTES_MAX + 1];
     struct dfs_obstacle obstacle;
     dfs_time_ns heard_at;       /* when `told` was new last; mono */
+    dfs_time_ns restarted_at;   /* fair: when a new process of it first reported; 0: this server has seen only one */
     uint64_t checkpoint_before; /* the one that it reported before told.checkpoint */
     int64_t skews_s[2];         /* of its clock against this server's, at its last two reports; 0: within the limit */
 };

@@ -273,6 +273,8 @@ void meta_member_begin(struct dfs_meta *meta, struct meta_node *node, struct met
     const enum dfs_node_state before = node->state;
 
     DFS_ASSERT(incarnation <= meta->nodes->incarnation && node->scan->kind != META_SCAN_DROP);
+    if (meta_node_reported_state(node) == DFS_NODE_MAINTENANCE)
+        node->absence.returned_at = meta->fair;
     clear_marks(meta, node);
     meta_scan_break_off(node);
     meta_inventory_free(node->inventory);

@@ -308,6 +308,12 @@ enum dfs_node_state meta_node_reported_state(const struct meta_node *node)
                : node->state;
 }
 
+dfs_time_ns meta_node_maintenance_end(const struct meta_node *node)
+{
+    DFS_ASSERT(meta_node_reported_state(node) == DFS_NODE_MAINTENANCE);
+    return node->state == DFS_NODE_MAINTENANCE ? node->member.until : node->away_until;
+}
+
 uint32_t meta_nodes_reported(const struct dfs_meta *meta, enum dfs_node_state state)
 {
     uint32_t count = 0;

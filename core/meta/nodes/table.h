@@ -23,9 +23,10 @@
 
 /* How reliable a server is. */
 struct meta_absence {
-    dfs_time_ns gone_at;  /* when it was evicted last; 0: not since this start */
-    uint32_t flaps;       /* evictions, halved now and then */
-    dfs_time_ns flaps_at; /* when they were counted */
+    dfs_time_ns gone_at;     /* when it was evicted last; 0: not since this start */
+    dfs_time_ns returned_at; /* when it last joined after a clean shutdown; 0: not since this start */
+    uint32_t flaps;          /* evictions, halved now and then */
+    dfs_time_ns flaps_at;    /* when they were counted */
 };
 
 /* What members/fitness.h judges it by. */
@@ -132,6 +133,8 @@ void meta_nodes_close(struct dfs_meta *meta);
 void meta_nodes_apply_node(struct dfs_meta *meta, const struct meta_r_node *record);
 /* The state for reports. A server that stopped under an earlier leader is no member, but is still in maintenance. */
 enum dfs_node_state meta_node_reported_state(const struct meta_node *node);
+/* Fair time. The reported state must be MAINTENANCE. */
+dfs_time_ns meta_node_maintenance_end(const struct meta_node *node);
 /* Counts the servers with this reported state, except forgotten ones. */
 uint32_t meta_nodes_reported(const struct dfs_meta *meta, enum dfs_node_state state);
 /* The record of a server as it is now. */

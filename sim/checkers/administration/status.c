@@ -74,7 +74,9 @@ static const char *contradiction(const struct sim_run *run, const struct dfs_m_h
                            has(health, "METADATA_DISK_FULL") || has(health, "METADATA_FILES_GONE") ||
                            has(health, "NO_SERVERS") || has(health, "FEW_SERVERS") || has(health, "CLUSTER_FULL") ||
                            has(health, "SERVER_DISK") || has(health, "SERVER_UNREACHABLE") ||
-                           has(health, "SERVER_READ_ERRORS") || has(health, "SERVER_HUNG") || has(health, "ONE_HOST");
+                           has(health, "SERVER_READ_ERRORS") || has(health, "SERVER_HUNG") || has(health, "ONE_HOST") ||
+                           nodes[DFS_NODE_MAINTENANCE].value > 0;
+    const bool lacks_shards = run->scenario->cluster.erasure && health->under > 0;
     const struct {
         bool holds;
         const char *otherwise;
@@ -87,14 +89,15 @@ static const char *contradiction(const struct sim_run *run, const struct dfs_m_h
          "the health check NO_SERVERS disagrees with the reported number of data servers"},
         {has(health, "ONE_COPY") == (health->one_copy > 0 && !has(health, "STARTING")),
          "the health check ONE_COPY disagrees with the reported number of blocks with one replica"},
-        {!has(health, "ONE_HOST") || (health->misplaced > 0 && health->hosts > 1 && health->host_losses == 0),
+        {!has(health, "ONE_HOST") ||
+             ((health->misplaced > 0 || lacks_shards) && health->hosts > 1 && health->host_losses == 0),
          "the health check ONE_HOST disagrees with the reported failure domains"},
         {health->one_copy + has(health, "LOST_BLOCKS") <= health->under,
          "the cluster status counts too few under-replicated blocks"},
         {sim_findings(health, "SERVER_SILENT", NULL) <= nodes[DFS_NODE_SUSPECT].value,
          "the health check SERVER_SILENT lists more servers than are in the state SUSPECT"},
-        {sim_findings(health, "SERVER_GONE", NULL) <= nodes[DFS_NODE_EVICTED].value,
-         "the health check SERVER_GONE lists more servers than are in the state EVICTED"},
+        {sim_findings(health, "SERVER_GONE", NULL) <= nodes[DFS_NODE_EVICTED].value + nodes[DFS_NODE_MAINTENANCE].value,
+         "the health check SERVER_GONE lists more servers than are in the states EVICTED and MAINTENANCE"},
         {!is_at_risk || health->losses_survivable + health->host_losses + health->zone_losses == 0,
          "the cluster status claims that a server failure would lose no data, although some blocks may have no "
          "spare replica"},

@@ -370,13 +370,13 @@ static void on_told(struct sim_run *run, void *arg, const struct sim_seen *seen,
     const struct dfs_data *server = sim_host_machine(node->host);
 
     orders->told[data] = reign_of(run, orders, seen->message->to);
-    /* A block whose removal has begun is not reported, and a failed removal is retried. */
+    /* A block whose removal has begun or failed is not reported, and the server still removes its file. */
     for (size_t i = 0; i < orders->next && i < ORDERS_MAX; i++) {
         struct order *order = &orders->all[i];
         const struct data_block *block =
             order->data == data ? data_block_find(&server->store.index, &order->block) : NULL;
 
-        if (order->data == data && (block == NULL || block->removing))
+        if (order->data == data && (block == NULL || !data_block_is_good(block) || block->removing))
             order->reign = UINT32_MAX;
     }
 }

@@ -17,7 +17,7 @@
 #include "sim/world/settings.h"
 #include "sim/replicas/packed.h"
 #include "sim/checkers/durability/shards.h"
-#include "sim/replicas/copies_internal.h"
+#include "core/data/data_internal.h"
 
 static void on_block_data(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
@@ -97,20 +97,20 @@ struct packed_look {
     bool has_failed_writes;
 };
 
-/* A failed sync can ruin a record that was never on stable storage, so the new pack lacks it. */
-static bool was_lost_by_disk(const struct packed_look *look, const struct dfs_block_id *id)
+/* A write whose sync has failed is rejected, so the next pack omits its record. */
+static bool was_rejected(const struct packed_look *look, const struct dfs_block_id *id)
 {
-    const struct sim_block *block = sim_copies_block(look->run->copies, id);
+    const struct dfs_data *server = sim_host_machine(look->event->host);
 
-    return look->has_failed_writes && look->event->done->verb == DFS_DISK_PUBLISH && block != NULL &&
-           sim_block_file(look->event->disk, SIM_DURABLE, block) == NULL;
+    return look->has_failed_writes && look->event->done->verb == DFS_DISK_PUBLISH &&
+           data_block_find(&server->store.index, id) == NULL;
 }
 
 static void on_packed_change(void *arg, const struct dfs_block_id *block, enum sim_packed_change change)
 {
     const struct packed_look *look = arg;
 
-    if (change == SIM_PACKED_GONE && was_lost_by_disk(look, block))
+    if (change == SIM_PACKED_GONE && was_rejected(look, block))
         return;
     if (change == SIM_PACKED_GONE)
         check_removal(look->run, look->event, *block);
