@@ -399,6 +399,10 @@ static void clock_and_trash(struct day *day)
     } steps[] = {{SIM_OP_PUT, 0}, {SIM_OP_REMOVE, S(5)}, {SIM_OP_RESTORE, S(17)}};
     struct sim_fault *clock;
 
+    for (size_t i = 0; i < scenario->faults_count; i++) {
+        if (scenario->faults[i].kind == SIM_FAULT_DISK_FULL) /* of erasure coding; the trash would expire early */
+            return;
+    }
     scenario->cluster.bounds.meta_uploads = 256; /* the PUT must end before the removal, even if it has to be retried */
     settings->trash_keep_ns = S(1) * keep_s;
     settings->token_leeway_ns = S(600);

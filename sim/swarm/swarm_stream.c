@@ -118,8 +118,10 @@ static bool takes_incident(const struct swarm *swarm, bool loses_disk)
     for (size_t i = 0; i < scenario->faults_count; i++) {
         const struct sim_fault *fault = &scenario->faults[i];
         const bool names_data = fault->hosts.count > 0 && fault->hosts.refs[0].kind == SIM_HOST_DATA;
+        const bool rots_half_a_pair = scenario->cluster.stream_pair && fault->kind == SIM_FAULT_BIT_ROT && !names_data;
 
         if (fault->kind == SIM_FAULT_JOURNAL || fault->kind == SIM_FAULT_START_ON || fault->undetectable ||
+            rots_half_a_pair ||
             (loses_disk && !names_data && (fault->triggered || fault->for_ns > 0 || fault->hosts.count > 0)))
             return false;
     }

@@ -299,8 +299,10 @@ static bool is_other_ahead(struct dfs_meta *meta)
 
     for (uint32_t i = 0; i < meta->servers->count; i++) {
         const struct meta_server *server = &meta->servers->at[i];
+        /* If etcd went back to before the stream, an acknowledged batch may be only in that server's tail. */
+        const uint64_t newest = dfs_max(server->told.applied, server->told.position & META_BATCH_MASK);
         const bool has_more = meta_lead_streams(meta->lead) ? server->told.position >> 40 > meta->lead->term.epoch
-                                                            : server->told.applied >= meta->standby->next;
+                                                            : newest >= meta->standby->next;
 
         if (server->told.ahead == 0 || !has_more || dfs_id_equal(&server->id, &meta->config.node))
             continue;

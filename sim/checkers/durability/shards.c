@@ -210,8 +210,10 @@ static void survey_block(void *arg, const struct sim_version *version, const str
         check_vital_hosts(survey, version, block);
     /* A deleted replica stays in its pack if the disk was too full to log that. */
     const meta_block_no known = meta_block_find(survey->meta, &block->id);
+    const bool awaits_trim = copies->good > sim_copies_wanted(run, &block->id); /* its conversion continues then */
 
-    if (survey->is_calm && copies->good > 0 && known != 0 && meta_blockmap_first(survey->meta->map, known) != 0)
+    if (survey->is_calm && copies->good > 0 && !awaits_trim && known != 0 &&
+        meta_blockmap_first(survey->meta->map, known) != 0)
         sim_run_violation(run, "shards", sim_cluster_meta_host(run->cluster),
                           "at the end of the run, block %u of \"%s\" still has both %u replicas and %u shards",
                           block->id.index, version->path, copies->good, copies->shards);
