@@ -20,7 +20,7 @@ static void trace_image(const struct trees_attempt *attempt, const char *name, c
         const struct trees_content *content = is->content != NULL ? is->content : &(struct trees_content){.size = 0};
 
         trees_client_note(
-            attempt->client, DFS_OK, "%s /%s inode %04x mode %o %d:%d time %u xattrs %x size %u crc %x key %x%s%s",
+            attempt->client, DFS_OK, "%s /%.100s inode %04x mode %o %d:%d time %u xattrs %x size %u crc %x key %x%s%s",
             name, entry->path, (uint16_t)is->number, is->attributes.mode, (int)is->attributes.uid,
             (int)is->attributes.gid, (unsigned)(is->attributes.modified_ns / DFS_SECONDS),
             digest(is->xattrs, strlen(is->xattrs)), (unsigned)content->size, digest(content->bytes, content->size),
