@@ -157,11 +157,11 @@ static bool lacks_space(const struct trees_attempt *attempt, enum dfs_status sta
            (status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED);
 }
 
+/* The slash at the end of a directory counts, because listings append it. */
 static bool is_too_long(const struct trees_attempt *attempt, const char *path)
 {
     return !trees_is_local(attempt, DFS_TARGET) &&
-           strlen(attempt->policy.trees[DFS_TARGET].path) + strlen(path) + !dfs_tree_is_directory(path) >
-               DFS_PATH_BYTES_MAX;
+           strlen(attempt->policy.trees[DFS_TARGET].path) + 1 + strlen(path) > DFS_PATH_BYTES_MAX;
 }
 
 /* A directory with excluded entries is never removed, so no file can take its name. */
