@@ -73,8 +73,12 @@ static void judge_written(struct trees_attempt *attempt, const struct trees_entr
     const char *what = deviation(attempt, entry);
 
     judge_replaced(attempt, entry);
-    if (what == NULL && source != NULL && entry->is.content != NULL && attempt->policy.staging != NULL)
+    if (what == NULL && source != NULL && entry->is.content != NULL && attempt->policy.staging != NULL) {
         entry->is.content->original = source->content;
+        /* A finished local file has used up its stage, so nothing is left to resume if a kill loses it. */
+        if (trees_is_local(attempt, DFS_TARGET))
+            source->content->read_bytes = 0;
+    }
     /* Protocol 7 needs several requests, and a repair reaches all names of a file. */
     if ((attempt->is_old && !trees_is_local(attempt, DFS_TARGET)) || attempt->policy.repairs)
         return;
