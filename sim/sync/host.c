@@ -435,6 +435,10 @@ static struct dfs_w_details *show_losses(struct trees_host *host, const struct d
     struct dfs_w_details *shown = dfs_alloc_zero_array(count + 1, sizeof *shown);
 
     for (uint32_t i = 0; i < count; i++) {
+        struct trees_content *content = dfs_map_find(&host->store.contents, &items[i].file);
+
+        if (content != NULL && details[i].is_lost != 0)
+            content->is_listed_lost = true;
         shown[i] = details[i];
         shown[i].is_lost |= host->attempt.shows_losses && is_lost(host, &items[i].file);
         host->attempt.has_trouble |= details[i].is_lost != 0;
@@ -598,6 +602,10 @@ static void name_trees(struct trees_host *host)
 /* A file that was copied back may get its own copy as its origin, which replaces the earlier one. */
 static void reset_contents(const struct trees_attempt *attempt)
 {
+    TREES_EACH (entry, &attempt->before) {
+        if (entry->is.content != NULL)
+            entry->is.content->is_listed_lost = false;
+    }
     TREES_EACH (entry, &attempt->source) {
         const struct trees_inode *old = trees_image_find(&attempt->before, entry->path);
         struct trees_content *content = entry->is.content;

@@ -22,6 +22,7 @@ struct trees_content {
     uint64_t key;                         /* a hash of the size and the places */
     uint64_t read_bytes;                  /* by the last run that had it as its source */
     bool is_lost;                         /* the host presents it as unreadable */
+    bool is_listed_lost;                  /* the server has told the last run that faults have made it unreadable */
     const struct trees_content *original; /* of which a mirror has made this copy; NULL: none */
 };
 

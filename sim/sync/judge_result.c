@@ -132,7 +132,11 @@ static void judge_unwanted(struct trees_attempt *attempt)
         const struct trees_inode *found = trees_image_find(&attempt->now, entry->path);
         const struct trees_inode *source = trees_image_find(&attempt->source, entry->path);
         const char *what = trees_difference(&entry->is, found);
+        const bool is_listed_lost = entry->is.content != NULL && entry->is.content->is_listed_lost;
 
+        /* Such a file need not be repaired, because its servers may return before the run reaches it. */
+        if (attempt->policy.repairs && is_listed_lost && is_repaired(attempt, found))
+            continue;
         if (found == NULL && (entry->is.is_implied || (source != NULL && source->is_implied)))
             continue; /* it went with its last entry */
         if (what != NULL && !trees_is_wanted(attempt, entry->path) && !trees_is_unsteady(attempt, entry->path))
