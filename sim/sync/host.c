@@ -130,6 +130,8 @@ static void on_snapshot_gone(struct trees_host *host, const struct sim_change *c
         host->has_listed && !host->is_closing && host->held_until <= now_of(host) && !host->was_slow &&
         !attempt->has_trouble && !attempt->is_old && !attempt->is_interrupted)
         trees_violation(attempt, "sync_steps", "", "lost its source, which expired during the run");
+    if (!attempt->view.is_planned && change->request.number == attempt->policy.trees[DFS_TARGET_BASE].past.tick)
+        attempt->has_lost_base = true;
     /* The run's own deletions are its last request. */
     for (const struct trees_snapshot *at = host->snapshots; at != NULL && !host->is_closing; at = at->older)
         attempt->has_trouble |= at->tree.past.tick == change->request.number;
@@ -591,6 +593,7 @@ static void name_trees(struct trees_host *host)
             continue;
         policy->trees[side] = attempt->snapshots[side]->tree;
         attempt->has_trouble |= !trees_host_has(host, attempt->snapshots[side]);
+        attempt->has_lost_base |= side == DFS_TARGET_BASE && !trees_host_has(host, attempt->snapshots[side]);
     }
     for (size_t i = 0; i < TREES_COPIES_MAX && attempt->copies[i] != NULL; i++) {
         host->copies[policy->copies_count++] = attempt->copies[i]->tree;

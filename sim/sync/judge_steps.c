@@ -116,6 +116,8 @@ static bool is_conflict(const struct trees_attempt *attempt, const char *path)
 
     if (old == NULL && source != NULL && source->is_implied)
         return false; /* it is nothing but its entries */
+    if (old == NULL && attempt->has_lost_base)
+        return false; /* only the base could show that the name was removed */
     if (attempt->policy.guard == DFS_GUARD_FILES &&
         (old == NULL || old->content == NULL || old->content->original != NULL))
         return false;
