@@ -33,6 +33,7 @@ enum sync_note_kind {
 
 struct sync_note {
     struct dfs_id key;
+    enum sync_note_kind kind;
     struct sync_note *next;
     char *path;
     void *more; /* its own: a sync_move or a sync_pin */
@@ -264,6 +265,7 @@ bool sync_filter(struct dfs_sync *sync, const void *key, size_t bytes, bool adds
 bool sync_has_namesake(const struct sync_job *job);
 void sync_note_name(struct sync_job *directory, struct dfs_text name);
 void sync_compare_links(struct sync_job *job);
+void sync_forget_links(struct dfs_sync *sync); /* between passes; the next one pairs the inodes again */
 
 /* read.c: the same reads at every site. `side` selects the site of `tree`. */
 void sync_look(struct sync_job *job, enum dfs_sync_side side, const struct dfs_sync_tree *tree, const char *path,

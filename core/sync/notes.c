@@ -22,7 +22,7 @@ struct sync_note *sync_note(struct dfs_sync *sync, enum sync_note_kind kind, con
     if (note != NULL || !adds)
         return note;
     note = dfs_alloc(sizeof *note);
-    *note = (struct sync_note){.key = id, .next = sync->last_note};
+    *note = (struct sync_note){.key = id, .kind = kind, .next = sync->last_note};
     dfs_map_insert(&sync->notes, note);
     return sync->last_note = note;
 }
@@ -88,7 +88,7 @@ static struct sync_note *count_name(struct sync_job *job, enum dfs_sync_side sid
     const struct dfs_tree_entry *entry = job->at[side];
     struct sync_note *note = entry->other_names > 0 ? note_inode(job, side, entry->item.entry, true) : NULL;
 
-    if (note == NULL || note->is_settled || job->sync->pass != SYNC_SURVEY)
+    if (note == NULL || note->is_settled || job->sync->pass > SYNC_CHECK)
         return note;
     job->sync->unsettled += note->names_seen++ == 0;
     note->is_settled = is_steady || note->names_seen > entry->other_names;
@@ -138,4 +138,16 @@ void sync_compare_links(struct sync_job *job)
             sync_set_text(&group->path, job->path, "");
         }
     }
+}
+
+void sync_forget_links(struct dfs_sync *sync)
+{
+    for (struct sync_note *note = sync->last_note; note != NULL; note = note->next) {
+        if (note->kind != SYNC_GROUP && note->kind != SYNC_CLAIM)
+            continue;
+        DFS_ASSERT(note->writer == NULL);
+        note->number = note->names_seen = 0;
+        note->is_settled = false;
+    }
+    sync->unsettled = 0;
 }

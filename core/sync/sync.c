@@ -257,6 +257,8 @@ static void next_pass(struct sync_job *job)
     if (sync->pass == SYNC_CHECK) {
         sync->refusals = sync->view.entries_planned = sync->view.bytes_planned = 0;
         sync->has_extras = sync->is_tight = false;
+        /* The survey has counted names in moved directories, which may be skipped from now on. */
+        sync_forget_links(sync);
     }
     if (sync->pass == SYNC_FREE && sync->is_tight)
         sync_mark(job, DFS_MARK_TREE_SPACE_FREED_FIRST);
