@@ -176,6 +176,7 @@ struct dfs_sync {
     uint8_t *filter; /* a Bloom filter */
     uint64_t temporary_tick;
     unsigned passes, holds_due; /* the latter has a bit for each side */
+    bool had_tree[DFS_SIDES];   /* when the trees were last opened */
     enum dfs_sync_side opened;
     size_t last_copy;
     struct dfs_m_snapshots listing;

@@ -117,6 +117,10 @@ static void on_opened(struct sync_job *job)
         sync_keep(job, &job->at[side], &(struct dfs_tree_entry){.item = flat});
     if (side == DFS_TARGET && job->policy->overwrites && !job->policy->removes && sync_caught(job, DFS_DENIED))
         job->is_blind = true;
+    /* Files that only a base proved equal now differ, so their inodes cannot stand for the source's any longer. */
+    if (side > DFS_TARGET && job->sync->had_tree[side] && !sync_exists(job->at[side]))
+        sync_forget_links(job->sync);
+    job->sync->had_tree[side] = sync_exists(job->at[side]);
     if (job->status != DFS_OK || side > DFS_TARGET)
         return;
     if (!sync_exists(job->at[side]) && (tree->past.tick != 0 || (side == DFS_SOURCE && tree->site != DFS_SITE_NONE)))
