@@ -49,6 +49,7 @@ struct sync_move {
     const struct sync_pin *quota[2];
     bool is_seen[2];
     bool is_done;
+    bool is_too_long;             /* the server has refused the rename, because some path would not fit */
     struct dfs_tree_entry *entry; /* in the target */
     struct sync_move *next;
 };
@@ -188,7 +189,8 @@ struct dfs_sync {
     uint64_t paths;       /* likewise for its other entries, as the XOR of the hashes of their paths */
     int64_t credit_bytes; /* for searching, which must cost less than sending */
     bool has_extras, has_moves, has_namesakes, has_skipped, is_tight;
-    bool has_gaps; /* the survey could not examine some entry that a later pass may copy */
+    bool has_failed_move; /* the plan has counted on it, and must be made again */
+    bool has_gaps;        /* the survey could not examine some entry that a later pass may copy */
     struct dfs_sync_risk risks[DFS_RISK_KINDS];
     uint64_t source_files, common_files, renamed_files, looks_beside;
     uint64_t reverted_files;     /* older ones that came into a local source after the target's were stored */

@@ -99,6 +99,8 @@ static struct dfs_text present_path(const struct sync_job *job, char ret_path[DF
 /* One within another is not followed, so the old paths stay valid. Neither is one that changes a quota's usage. */
 static bool is_followed(const struct sync_move *move)
 {
+    if (move->is_too_long)
+        return false;
     for (size_t side = 0; side < 2; side++)
         for (const struct sync_move *above = move->above[side]; above != NULL; above = above->above[side])
             if (above->is_seen[DFS_SOURCE] && above->is_seen[DFS_TARGET])

@@ -242,9 +242,12 @@ static void next_pass(struct sync_job *job)
 {
     struct dfs_sync *sync = job->sync;
 
+    if (sync->has_failed_move)
+        sync->passes = SYNC_CHECK;
+    sync->has_failed_move = false;
     if (sync->passes > SYNC_CHECK && sync->refusals > 0) {
         sync_mark(job, DFS_MARK_TREE_REFUSED);
-        sync_fail(job, DFS_REFUSED, "nothing was changed");
+        sync_fail(job, DFS_REFUSED, sync->view.has_changed ? "only directories were restored" : "nothing was changed");
     }
     if (sync->passes > SYNC_REMOVE || job->status != DFS_OK || sync->view.status != DFS_OK)
         return;

@@ -171,9 +171,16 @@ static void open_directory(struct sync_job *job)
     sync_write(job, sync_exists(job->at[DFS_TARGET]) && !may_be_gone ? SYNC_WRITE_ATTRIBUTES : SYNC_WRITE_NEW);
 }
 
+/* A long path in the directory, even one in the trash, may prevent the rename. It is then restored file by file. */
 static void on_moved(struct sync_job *job)
 {
-    ((struct sync_move *)job->move->more)->is_done = true;
+    struct sync_move *move = job->move->more;
+
+    if (job->status == DFS_TOO_LARGE && job->sync->pass == SYNC_DIRECTORIES)
+        move->is_too_long = job->sync->has_failed_move = true;
+    if (job->status != DFS_OK)
+        return;
+    move->is_done = true;
     sync_report(job, DFS_SYNC_MOVED, DFS_OK, job->place);
 }
 
@@ -183,7 +190,7 @@ static void move_back(struct sync_job *job)
 
     if (job->move == NULL || ((const struct sync_move *)job->move->more)->is_done)
         return;
-    SYNC_DO(job, on_moved);
+    sync_catch(job, on_moved);
     if (!changes_target(job))
         return;
     job->sync->view.has_changed = true;
