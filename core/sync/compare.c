@@ -125,6 +125,14 @@ unsigned sync_compare_attributes(const struct sync_job *job, const struct dfs_tr
     return (is_equal ? 0 : DFS_DIFFERS_ATTRIBUTES) | (has_properties ? 0 : DFS_DIFFERS_PROPERTIES);
 }
 
+/* Under a tight quota, a run first removes the files that it will replace by smaller ones, and may be interrupted. */
+static bool may_have_been_freed(const struct sync_job *job)
+{
+    const bool shrinks = job->at[DFS_SOURCE]->item.size_bytes < job->at[DFS_TARGET_BASE]->item.size_bytes;
+
+    return job->sync->has_earlier_undo && !job->is_directory && !sync_exists(job->at[DFS_TARGET]) && shrinks;
+}
+
 bool sync_is_conflict(const struct sync_job *job)
 {
     const struct dfs_tree_entry *target = job->at[DFS_TARGET];
@@ -135,6 +143,8 @@ bool sync_is_conflict(const struct sync_job *job)
         (job->path[0] == '\0' && !sync_exists(base)) || (is_copied && target->details.is_lost) ||
         (job->at[DFS_SOURCE]->is_implied && !sync_exists(target)) ||
         (job->policy->guard == DFS_GUARD_FILES && (target->item.kind != DFS_KIND_FILE || is_copied)))
+        return false;
+    if (may_have_been_freed(job))
         return false;
     /* An older server has no keys by which to recognize a clone. */
     if (!is_same_content(target, base) &&

@@ -189,8 +189,9 @@ struct dfs_sync {
     uint64_t paths;       /* likewise for its other entries, as the XOR of the hashes of their paths */
     int64_t credit_bytes; /* for searching, which must cost less than sending */
     bool has_extras, has_moves, has_namesakes, has_skipped, is_tight;
-    bool has_failed_move; /* the plan has counted on it, and must be made again */
-    bool has_gaps;        /* the survey could not examine some entry that a later pass may copy */
+    bool has_earlier_undo; /* another run of this command has changed the target since its base */
+    bool has_failed_move;  /* the plan has counted on it, and must be made again */
+    bool has_gaps;         /* the survey could not examine some entry that a later pass may copy */
     struct dfs_sync_risk risks[DFS_RISK_KINDS];
     uint64_t source_files, common_files, renamed_files, looks_beside;
     uint64_t reverted_files;     /* older ones that came into a local source after the target's were stored */

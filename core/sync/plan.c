@@ -1,5 +1,6 @@
 /* How a run affects quotas, what else a restore checks first, and the directories that it renames back. */
 #include "core/sync/inside.h"
+#include "core/wire/snapshot.h"
 
 /* Of each side. Further moved directories are restored file by file. */
 #define CANDIDATES_MAX 65536
@@ -46,6 +47,17 @@ static void read_quotas(struct sync_job *job)
     sync_call(job, DFS_TARGET, DFS_CLIENT_QUOTAS, &(struct dfs_m_quotas){job->sync->listing.after}, take_quotas);
 }
 
+static bool is_earlier_undo(const struct sync_job *job, const struct dfs_w_snapshot *snapshot)
+{
+    const struct dfs_sync_policy *policy = job->policy;
+    char room[DFS_SNAPSHOT_NAME_BYTES_MAX + 1];
+
+    if (snapshot->tick <= policy->trees[DFS_TARGET_BASE].past.tick || snapshot->tick == job->sync->view.undo_tick)
+        return false;
+    return dfs_text_equal(snapshot->path, dfs_text_of(policy->trees[DFS_TARGET].path)) &&
+           dfs_text_equal(snapshot->name, dfs_snapshot_name_with_tick(dfs_text_of(policy->undo), snapshot->tick, room));
+}
+
 static void take_snapshots(struct sync_job *job, const struct dfs_client_result *result)
 {
     const struct dfs_m_snapshots_page *page = result->message;
@@ -54,6 +66,8 @@ static void take_snapshots(struct sync_job *job, const struct dfs_client_result 
     for (uint32_t i = 0; i < page->snapshots_count; i++)
         if (i >= page->retentions_count || page->retentions[i].use == DFS_SNAPSHOT_ORDINARY)
             (void)pin_at(sync, page->snapshots[i].path, "snapshots of its own");
+    for (uint32_t i = 0; i < page->snapshots_count; i++)
+        sync->has_earlier_undo |= is_earlier_undo(job, &page->snapshots[i]);
     for (uint32_t i = 0; i < page->schedules_count; i++)
         (void)pin_at(sync, page->schedules[i].path, "a schedule");
     (void)snprintf(sync->listing_name, sizeof sync->listing_name, "%.*s",

@@ -34,6 +34,7 @@ struct trees_attempt {
     bool is_second;        /* the same command has just succeeded */
     bool resumes;          /* the same command has just been interrupted */
     bool has_foreign_work; /* others have written to the target since its base */
+    bool has_earlier_undo; /* an earlier run of the command has left its undo snapshot since the target's base */
     bool has_lost_base;    /* the target's base was deleted before the plan was complete */
     bool is_cramped;       /* by a quota or a full disk */
     bool is_over_quota;    /* the result may not fit */

@@ -583,6 +583,22 @@ static void read_side(struct trees_host *host, enum dfs_sync_side side, struct t
         trees_host_read(host, &host->attempt.policy.trees[side], image);
 }
 
+static bool has_earlier_undo(struct trees_host *host)
+{
+    const struct dfs_sync_policy *policy = &host->attempt.policy;
+    const struct trees_snapshot *base = host->attempt.snapshots[DFS_TARGET_BASE];
+
+    if (policy->undo == NULL || base == NULL)
+        return false;
+    for (const struct trees_snapshot *at = host->snapshots; at != base; at = at->older) {
+        const bool is_undo = at->tree.path == base->tree.path && strstr(at->name, policy->undo) == at->name;
+
+        if (is_undo && trees_host_has(host, at))
+            return true;
+    }
+    return false;
+}
+
 static void name_trees(struct trees_host *host)
 {
     struct trees_attempt *attempt = &host->attempt;
@@ -634,6 +650,7 @@ void trees_host_start(struct trees_host *host, const struct trees_attempt *wante
     attempt->is_old = host->client.node.protocol == DFS_PROTOCOL_7;
     policy->holder.bytes[0] = 1;
     name_trees(host);
+    attempt->has_earlier_undo = has_earlier_undo(host);
     read_side(host, DFS_SOURCE, &attempt->source);
     read_side(host, DFS_TARGET, &attempt->before);
     trees_image_assign(&attempt->later, &attempt->source);

@@ -106,6 +106,11 @@ static void judge_removed(struct trees_attempt *attempt, const struct trees_entr
     attempt->removed = attempt->removed != NULL ? attempt->removed : entry->path;
 }
 
+static uint64_t size_of(const struct trees_inode *inode)
+{
+    return inode->content != NULL ? inode->content->size : inode->target != NULL ? strlen(inode->target) : 0;
+}
+
 /* Whether somebody's work there exists nowhere else. */
 static bool is_conflict(const struct trees_attempt *attempt, const char *path)
 {
@@ -113,7 +118,10 @@ static bool is_conflict(const struct trees_attempt *attempt, const char *path)
     const struct trees_inode *source = trees_image_find(&attempt->source, path);
     const struct trees_inode *copied = base != NULL ? trees_image_find(&base->image, path) : NULL;
     const struct trees_inode *old = trees_image_find(&attempt->before, path);
+    const bool shrinks = source != NULL && copied != NULL && size_of(source) < size_of(copied);
 
+    if (old == NULL && shrinks && attempt->has_earlier_undo)
+        return false; /* that run may have removed it, to make room under a quota */
     if (old == NULL && source != NULL && source->is_implied)
         return false; /* it is nothing but its entries */
     if (old == NULL && attempt->has_lost_base)
