@@ -128,9 +128,9 @@ unsigned sync_compare_attributes(const struct sync_job *job, const struct dfs_tr
 /* Under a tight quota, a run first removes the files that it will replace by smaller ones, and may be interrupted. */
 static bool may_have_been_freed(const struct sync_job *job)
 {
-    const bool shrinks = job->at[DFS_SOURCE]->item.size_bytes < job->at[DFS_TARGET_BASE]->item.size_bytes;
+    const bool shrinks = sync_quota_bytes(job->at[DFS_SOURCE]) < sync_quota_bytes(job->at[DFS_TARGET_BASE]);
 
-    return job->sync->has_earlier_undo && !job->is_directory && !sync_exists(job->at[DFS_TARGET]) && shrinks;
+    return job->sync->has_earlier_undo && !sync_exists(job->at[DFS_TARGET]) && shrinks;
 }
 
 bool sync_is_conflict(const struct sync_job *job)

@@ -204,6 +204,12 @@ static inline bool sync_exists(const struct dfs_tree_entry *entry)
     return entry->item.kind != DFS_KIND_ANY;
 }
 
+/* The size of a symbolic link is that of its target's path, which no quota counts. */
+static inline uint64_t sync_quota_bytes(const struct dfs_tree_entry *entry)
+{
+    return entry->item.kind == DFS_KIND_FILE ? entry->item.size_bytes : 0;
+}
+
 static inline bool sync_is_local(const struct sync_job *job, enum dfs_sync_side side)
 {
     return job->policy->trees[side].site == DFS_SITE_LOCAL;

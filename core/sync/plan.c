@@ -177,10 +177,10 @@ void sync_plan_entry(struct sync_job *job)
     char text[DFS_TREE_PATH_BYTES];
 
     if (!job->is_directory) {
-        const uint64_t common = dfs_min(source->item.size_bytes, target->item.size_bytes);
+        const uint64_t common = dfs_min(sync_quota_bytes(source), sync_quota_bytes(target));
 
-        job->grown[SYNC_BYTES] = source->item.size_bytes - common;
-        job->shrunk[SYNC_BYTES] = target->item.size_bytes - common;
+        job->grown[SYNC_BYTES] = sync_quota_bytes(source) - common;
+        job->shrunk[SYNC_BYTES] = sync_quota_bytes(target) - common;
         job->grown[SYNC_FILES] = !sync_exists(target);
         job->shrunk[SYNC_FILES] = !sync_exists(source);
         return;

@@ -379,7 +379,7 @@ static bool is_concerned(const struct sync_job *job)
                                     : pass != SYNC_COPY || !sync_is_local(job, DFS_TARGET) ||
                                           strstr(job->path, DFS_TREE_SHORTENED) == NULL);
     if (pass == SYNC_FREE && !job->is_directory)
-        return job->sync->is_tight && job->policy->undo != NULL && source->item.size_bytes < target->item.size_bytes;
+        return job->sync->is_tight && job->policy->undo != NULL && sync_quota_bytes(source) < sync_quota_bytes(target);
     return pass < SYNC_DIRECTORIES || pass == SYNC_COPY ||
            (job->is_directory && (pass == SYNC_DIRECTORIES || sync_exists(target) || job->sync->has_moves));
 }

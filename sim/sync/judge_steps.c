@@ -108,7 +108,7 @@ static void judge_removed(struct trees_attempt *attempt, const struct trees_entr
 
 static uint64_t size_of(const struct trees_inode *inode)
 {
-    return inode->content != NULL ? inode->content->size : inode->target != NULL ? strlen(inode->target) : 0;
+    return inode->content != NULL ? inode->content->size : 0;
 }
 
 /* Whether somebody's work there exists nowhere else. */
