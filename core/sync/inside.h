@@ -33,6 +33,7 @@ enum sync_note_kind {
 
 struct sync_note {
     struct dfs_id key;
+    enum sync_note_kind kind;
     struct sync_note *next;
     char *path;
     void *more; /* its own: a sync_move or a sync_pin */
@@ -48,6 +49,7 @@ struct sync_move {
     const struct sync_pin *quota[2];
     bool is_seen[2];
     bool is_done;
+    bool is_too_long;             /* the server has refused the rename, because some path would not fit */
     struct dfs_tree_entry *entry; /* in the target */
     struct sync_move *next;
 };
@@ -175,6 +177,7 @@ struct dfs_sync {
     uint8_t *filter; /* a Bloom filter */
     uint64_t temporary_tick;
     unsigned passes, holds_due; /* the latter has a bit for each side */
+    bool had_tree[DFS_SIDES];   /* when the trees were last opened */
     enum dfs_sync_side opened;
     size_t last_copy;
     struct dfs_m_snapshots listing;
@@ -186,7 +189,9 @@ struct dfs_sync {
     uint64_t paths;       /* likewise for its other entries, as the XOR of the hashes of their paths */
     int64_t credit_bytes; /* for searching, which must cost less than sending */
     bool has_extras, has_moves, has_namesakes, has_skipped, is_tight;
-    bool has_gaps; /* the survey could not examine some entry that a later pass may copy */
+    bool has_earlier_undo; /* another run of this command has changed the target since its base */
+    bool has_failed_move;  /* the plan has counted on it, and must be made again */
+    bool has_gaps;         /* the survey could not examine some entry that a later pass may copy */
     struct dfs_sync_risk risks[DFS_RISK_KINDS];
     uint64_t source_files, common_files, renamed_files, looks_beside;
     uint64_t reverted_files;     /* older ones that came into a local source after the target's were stored */
@@ -197,6 +202,12 @@ struct dfs_sync {
 static inline bool sync_exists(const struct dfs_tree_entry *entry)
 {
     return entry->item.kind != DFS_KIND_ANY;
+}
+
+/* The size of a symbolic link is that of its target's path, which no quota counts. */
+static inline uint64_t sync_quota_bytes(const struct dfs_tree_entry *entry)
+{
+    return entry->item.kind == DFS_KIND_FILE ? entry->item.size_bytes : 0;
 }
 
 static inline bool sync_is_local(const struct sync_job *job, enum dfs_sync_side side)
@@ -264,6 +275,7 @@ bool sync_filter(struct dfs_sync *sync, const void *key, size_t bytes, bool adds
 bool sync_has_namesake(const struct sync_job *job);
 void sync_note_name(struct sync_job *directory, struct dfs_text name);
 void sync_compare_links(struct sync_job *job);
+void sync_forget_links(struct dfs_sync *sync); /* between passes; the next one pairs the inodes again */
 
 /* read.c: the same reads at every site. `side` selects the site of `tree`. */
 void sync_look(struct sync_job *job, enum dfs_sync_side side, const struct dfs_sync_tree *tree, const char *path,

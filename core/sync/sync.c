@@ -117,6 +117,10 @@ static void on_opened(struct sync_job *job)
         sync_keep(job, &job->at[side], &(struct dfs_tree_entry){.item = flat});
     if (side == DFS_TARGET && job->policy->overwrites && !job->policy->removes && sync_caught(job, DFS_DENIED))
         job->is_blind = true;
+    /* Files that only a base proved equal now differ, so their inodes cannot stand for the source's any longer. */
+    if (side > DFS_TARGET && job->sync->had_tree[side] && !sync_exists(job->at[side]))
+        sync_forget_links(job->sync);
+    job->sync->had_tree[side] = sync_exists(job->at[side]);
     if (job->status != DFS_OK || side > DFS_TARGET)
         return;
     if (!sync_exists(job->at[side]) && (tree->past.tick != 0 || (side == DFS_SOURCE && tree->site != DFS_SITE_NONE)))
@@ -238,9 +242,12 @@ static void next_pass(struct sync_job *job)
 {
     struct dfs_sync *sync = job->sync;
 
+    if (sync->has_failed_move)
+        sync->passes = SYNC_CHECK;
+    sync->has_failed_move = false;
     if (sync->passes > SYNC_CHECK && sync->refusals > 0) {
         sync_mark(job, DFS_MARK_TREE_REFUSED);
-        sync_fail(job, DFS_REFUSED, "nothing was changed");
+        sync_fail(job, DFS_REFUSED, sync->view.has_changed ? "only directories were restored" : "nothing was changed");
     }
     if (sync->passes > SYNC_REMOVE || job->status != DFS_OK || sync->view.status != DFS_OK)
         return;
@@ -257,6 +264,8 @@ static void next_pass(struct sync_job *job)
     if (sync->pass == SYNC_CHECK) {
         sync->refusals = sync->view.entries_planned = sync->view.bytes_planned = 0;
         sync->has_extras = sync->is_tight = false;
+        /* The survey has counted names in moved directories, which may be skipped from now on. */
+        sync_forget_links(sync);
     }
     if (sync->pass == SYNC_FREE && sync->is_tight)
         sync_mark(job, DFS_MARK_TREE_SPACE_FREED_FIRST);

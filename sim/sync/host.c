@@ -130,6 +130,8 @@ static void on_snapshot_gone(struct trees_host *host, const struct sim_change *c
         host->has_listed && !host->is_closing && host->held_until <= now_of(host) && !host->was_slow &&
         !attempt->has_trouble && !attempt->is_old && !attempt->is_interrupted)
         trees_violation(attempt, "sync_steps", "", "lost its source, which expired during the run");
+    if (!attempt->view.is_planned && change->request.number == attempt->policy.trees[DFS_TARGET_BASE].past.tick)
+        attempt->has_lost_base = true;
     /* The run's own deletions are its last request. */
     for (const struct trees_snapshot *at = host->snapshots; at != NULL && !host->is_closing; at = at->older)
         attempt->has_trouble |= at->tree.past.tick == change->request.number;
@@ -435,6 +437,10 @@ static struct dfs_w_details *show_losses(struct trees_host *host, const struct d
     struct dfs_w_details *shown = dfs_alloc_zero_array(count + 1, sizeof *shown);
 
     for (uint32_t i = 0; i < count; i++) {
+        struct trees_content *content = dfs_map_find(&host->store.contents, &items[i].file);
+
+        if (content != NULL && details[i].is_lost != 0)
+            content->is_listed_lost = true;
         shown[i] = details[i];
         shown[i].is_lost |= host->attempt.shows_losses && is_lost(host, &items[i].file);
         host->attempt.has_trouble |= details[i].is_lost != 0;
@@ -577,6 +583,22 @@ static void read_side(struct trees_host *host, enum dfs_sync_side side, struct t
         trees_host_read(host, &host->attempt.policy.trees[side], image);
 }
 
+static bool has_earlier_undo(struct trees_host *host)
+{
+    const struct dfs_sync_policy *policy = &host->attempt.policy;
+    const struct trees_snapshot *base = host->attempt.snapshots[DFS_TARGET_BASE];
+
+    if (policy->undo == NULL || base == NULL)
+        return false;
+    for (const struct trees_snapshot *at = host->snapshots; at != base; at = at->older) {
+        const bool is_undo = at->tree.path == base->tree.path && strstr(at->name, policy->undo) == at->name;
+
+        if (is_undo && trees_host_has(host, at))
+            return true;
+    }
+    return false;
+}
+
 static void name_trees(struct trees_host *host)
 {
     struct trees_attempt *attempt = &host->attempt;
@@ -587,6 +609,7 @@ static void name_trees(struct trees_host *host)
             continue;
         policy->trees[side] = attempt->snapshots[side]->tree;
         attempt->has_trouble |= !trees_host_has(host, attempt->snapshots[side]);
+        attempt->has_lost_base |= side == DFS_TARGET_BASE && !trees_host_has(host, attempt->snapshots[side]);
     }
     for (size_t i = 0; i < TREES_COPIES_MAX && attempt->copies[i] != NULL; i++) {
         host->copies[policy->copies_count++] = attempt->copies[i]->tree;
@@ -598,6 +621,10 @@ static void name_trees(struct trees_host *host)
 /* A file that was copied back may get its own copy as its origin, which replaces the earlier one. */
 static void reset_contents(const struct trees_attempt *attempt)
 {
+    TREES_EACH (entry, &attempt->before) {
+        if (entry->is.content != NULL)
+            entry->is.content->is_listed_lost = false;
+    }
     TREES_EACH (entry, &attempt->source) {
         const struct trees_inode *old = trees_image_find(&attempt->before, entry->path);
         struct trees_content *content = entry->is.content;
@@ -623,6 +650,7 @@ void trees_host_start(struct trees_host *host, const struct trees_attempt *wante
     attempt->is_old = host->client.node.protocol == DFS_PROTOCOL_7;
     policy->holder.bytes[0] = 1;
     name_trees(host);
+    attempt->has_earlier_undo = has_earlier_undo(host);
     read_side(host, DFS_SOURCE, &attempt->source);
     read_side(host, DFS_TARGET, &attempt->before);
     trees_image_assign(&attempt->later, &attempt->source);

@@ -132,7 +132,11 @@ static void judge_unwanted(struct trees_attempt *attempt)
         const struct trees_inode *found = trees_image_find(&attempt->now, entry->path);
         const struct trees_inode *source = trees_image_find(&attempt->source, entry->path);
         const char *what = trees_difference(&entry->is, found);
+        const bool is_listed_lost = entry->is.content != NULL && entry->is.content->is_listed_lost;
 
+        /* Such a file need not be repaired, because its servers may return before the run reaches it. */
+        if (attempt->policy.repairs && is_listed_lost && is_repaired(attempt, found))
+            continue;
         if (found == NULL && (entry->is.is_implied || (source != NULL && source->is_implied)))
             continue; /* it went with its last entry */
         if (what != NULL && !trees_is_wanted(attempt, entry->path) && !trees_is_unsteady(attempt, entry->path))
@@ -157,11 +161,11 @@ static bool lacks_space(const struct trees_attempt *attempt, enum dfs_status sta
            (status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED);
 }
 
+/* The slash at the end of a directory counts, because listings append it. */
 static bool is_too_long(const struct trees_attempt *attempt, const char *path)
 {
     return !trees_is_local(attempt, DFS_TARGET) &&
-           strlen(attempt->policy.trees[DFS_TARGET].path) + strlen(path) + !dfs_tree_is_directory(path) >
-               DFS_PATH_BYTES_MAX;
+           strlen(attempt->policy.trees[DFS_TARGET].path) + 1 + strlen(path) > DFS_PATH_BYTES_MAX;
 }
 
 /* A directory with excluded entries is never removed, so no file can take its name. */

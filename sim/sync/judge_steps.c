@@ -73,8 +73,12 @@ static void judge_written(struct trees_attempt *attempt, const struct trees_entr
     const char *what = deviation(attempt, entry);
 
     judge_replaced(attempt, entry);
-    if (what == NULL && source != NULL && entry->is.content != NULL && attempt->policy.staging != NULL)
+    if (what == NULL && source != NULL && entry->is.content != NULL && attempt->policy.staging != NULL) {
         entry->is.content->original = source->content;
+        /* A finished local file has used up its stage, so nothing is left to resume if a kill loses it. */
+        if (trees_is_local(attempt, DFS_TARGET))
+            source->content->read_bytes = 0;
+    }
     /* Protocol 7 needs several requests, and a repair reaches all names of a file. */
     if ((attempt->is_old && !trees_is_local(attempt, DFS_TARGET)) || attempt->policy.repairs)
         return;
@@ -102,6 +106,11 @@ static void judge_removed(struct trees_attempt *attempt, const struct trees_entr
     attempt->removed = attempt->removed != NULL ? attempt->removed : entry->path;
 }
 
+static uint64_t size_of(const struct trees_inode *inode)
+{
+    return inode->content != NULL ? inode->content->size : 0;
+}
+
 /* Whether somebody's work there exists nowhere else. */
 static bool is_conflict(const struct trees_attempt *attempt, const char *path)
 {
@@ -109,9 +118,14 @@ static bool is_conflict(const struct trees_attempt *attempt, const char *path)
     const struct trees_inode *source = trees_image_find(&attempt->source, path);
     const struct trees_inode *copied = base != NULL ? trees_image_find(&base->image, path) : NULL;
     const struct trees_inode *old = trees_image_find(&attempt->before, path);
+    const bool shrinks = source != NULL && copied != NULL && size_of(source) < size_of(copied);
 
+    if (old == NULL && shrinks && attempt->has_earlier_undo)
+        return false; /* that run may have removed it, to make room under a quota */
     if (old == NULL && source != NULL && source->is_implied)
         return false; /* it is nothing but its entries */
+    if (old == NULL && attempt->has_lost_base)
+        return false; /* only the base could show that the name was removed */
     if (attempt->policy.guard == DFS_GUARD_FILES &&
         (old == NULL || old->content == NULL || old->content->original != NULL))
         return false;
