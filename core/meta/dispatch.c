@@ -263,6 +263,12 @@ dfs_time_ns meta_dispatch_parked(struct dfs_meta *meta)
     return meta_parked_step(meta, handle_parked);
 }
 
+/* A member that stays connected says nothing about whether the others can get through. */
+static bool is_arriving(const struct dfs_meta *meta, const struct meta_peer *peer)
+{
+    return peer->node == META_NODE_NONE || meta_node_at(meta, peer->node)->state == DFS_NODE_JOINING;
+}
+
 static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_incoming *in)
 {
     const struct handler *handler = &handlers[in->number];
@@ -277,7 +283,7 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
     }
     if ((handler->from & META_QUIET) == 0)
         meta->nodes_stirred = true;
-    if (peer->kind == META_PEER_DATA && meta_is_serving(meta))
+    if (peer->kind == META_PEER_DATA && meta_is_serving(meta) && is_arriving(meta, peer))
         meta->handover->reached_at = meta->fair;
     const bool is_of_control_host =
         peer->kind == META_PEER_STANDBY || (peer->kind == META_PEER_CLIENT && peer->link.peer.kind == DFS_PEER_NODE);

@@ -78,6 +78,16 @@ def test_conversion_and_reversal() -> None:
         wait_until(lambda: cluster.json("storage", "list")["labels"] == [], 60, "the label is gone")
 
 
+def test_a_photo_is_not_cut_too_small() -> None:
+    with Cluster(data=6, config=STEADY) as cluster:
+        form_hosts(cluster)
+        cluster.good("mkdir", "cold")
+        label(cluster, "cold")
+        files = put_tree(cluster, "cold", 400_000, 790_000, 1_500_000)
+        wait_converted(cluster)
+        expect_tree(cluster, "cold", files)
+
+
 def test_a_small_cluster_is_told_what_it_lacks() -> None:
     with Cluster(data=4, config=STEADY) as cluster:
         cluster.good("mkdir", "cold")

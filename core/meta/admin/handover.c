@@ -107,15 +107,6 @@ static void look_for_calls(struct dfs_meta *meta)
     }
 }
 
-static uint32_t count_connected(const struct meta_nodes *nodes)
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < nodes->count; i++)
-        count += nodes->by_index[i]->member.present && nodes->by_index[i]->member.linked;
-    return count;
-}
-
 /* One data server proves little: it may be on this host, behind the same firewall. */
 static bool is_reached(struct dfs_meta *meta)
 {
@@ -123,11 +114,9 @@ static bool is_reached(struct dfs_meta *meta)
     const uint32_t *states = meta->nodes->states;
     const uint32_t in_contact = states[DFS_NODE_ACTIVE] + states[DFS_NODE_DRAINING] + states[DFS_NODE_JOINING];
     const uint32_t missing = states[DFS_NODE_SUSPECT] + states[DFS_NODE_EVICTED] - meta->nodes->forgotten;
-    /* A late heartbeat changes the states too, so only a new connection shows that servers are coming back. */
-    const uint32_t connected = in_contact < missing ? count_connected(meta->nodes) : in_contact;
-    const bool has_grown = connected > handover->connected;
+    const bool has_grown = in_contact > handover->in_contact;
 
-    handover->connected = connected;
+    handover->in_contact = in_contact;
     if (in_contact > missing + 2 * states[DFS_NODE_JOINING])
         handover->keeps_few_until = 0;
     return in_contact > 0 && (in_contact >= missing || has_grown || meta->fair < handover->keeps_few_until);

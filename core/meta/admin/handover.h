@@ -22,7 +22,7 @@ struct meta_handover {
     dfs_time_ns compare_at;      /* their probes of this server and of the standbys are compared next */
     uint64_t rated;              /* the hearing of reports by which the standbys were rated last */
     uint32_t deafness;           /* counts in a row in which they are the majority */
-    uint32_t connected;          /* data servers, at the last step */
+    uint32_t in_contact;         /* data servers, at the last step */
 };
 
 /* In each step, while the server is the leader or is stopping without a command. */

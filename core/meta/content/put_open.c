@@ -210,8 +210,9 @@ static uint32_t clamp(uint32_t value, uint32_t low, uint32_t high)
 
 /* blocks and block_size_bytes of the upload. What a client wishes for is kept within the cluster's bounds: blocks of a few bytes would cost
  * metadata more than the file is worth. */
-static void cut(const struct dfs_meta_config *config, struct meta_upload *upload, uint32_t wanted_bytes)
+static void cut(const struct dfs_meta *meta, struct meta_upload *upload, uint32_t wanted_bytes)
 {
+    const struct dfs_meta_config *config = &meta->config;
     const uint32_t longest = meta_upload_plain_bytes(upload, config->block_max_bytes);
     const uint32_t shortest = least(config->block_min_bytes, longest);
     const uint64_t size = upload->is_spare ? dfs_min(upload->size_bytes, shortest) : upload->size_bytes;
@@ -223,7 +224,11 @@ static void cut(const struct dfs_meta_config *config, struct meta_upload *upload
         upload->block_size_bytes = clamp(wanted_bytes != 0 ? wanted_bytes : BLOCK_BYTES_UNKNOWN, shortest, longest);
         return;
     }
-    upload->blocks = dfs_blocks_count(size, shortest, longest, config->blocks_spread, wanted_bytes);
+    /* Spreading a file over several servers must not make its blocks too small for erasure coding. */
+    const bool may_be_coded = (meta->records->features & DFS_FEATURE_ERASURE) != 0;
+    const uint32_t spread_bytes = may_be_coded ? clamp(config->bounds.coded_bytes, shortest, longest) : shortest;
+
+    upload->blocks = dfs_blocks_count(size, spread_bytes, longest, config->blocks_spread, wanted_bytes);
     if (upload->blocks > 0)
         upload->block_size_bytes = (uint32_t)((size + upload->blocks - 1) / upload->blocks);
 }
@@ -272,7 +277,7 @@ static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const 
     upload->has_old_base = meta_rewrites_old_version(meta, body);
     upload->precondition = body->precondition;
     upload->if_version = body->if_version;
-    cut(&meta->config, upload, body->block_size_bytes);
+    cut(meta, upload, body->block_size_bytes);
     if (upload->entry != 0)
         meta_turn_note_upload(meta, upload);
 }
