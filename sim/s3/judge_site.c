@@ -255,6 +255,9 @@ static bool is_due(const struct sim_site *site, const struct site_document *rule
 
     while (sim_s3_at(history, arrival, name->path)->file != name->file)
         arrival++;
+    /* An object has the date of its last commit, although it appears only when its writer has finished. */
+    while (arrival > 0 && sim_s3_at(history, arrival - 1, name->path)->is_unfinished)
+        arrival--;
     const uint64_t day = (history->states[arrival].wall - DFS_MILLISECONDS) / day_ns; /* dates are rounded down */
 
     return selects(rule, name) && (rule->days == 0 || site->latest_wall / day_ns > day + rule->days);
