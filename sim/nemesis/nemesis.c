@@ -161,11 +161,6 @@ bool sim_nemesis_may_have_lost_changes(const struct sim_nemesis *nemesis)
            sim_nemesis_destroyed_metadata(nemesis);
 }
 
-bool sim_nemesis_destroyed(const struct sim_nemesis *nemesis, uint32_t host)
-{
-    return sim_host_set_has(&nemesis->run->destroyed, host);
-}
-
 static bool filters_messages(enum sim_fault_kind kind)
 {
     return kind == SIM_FAULT_DROP || kind == SIM_FAULT_DUPLICATE || kind == SIM_FAULT_DELAY ||

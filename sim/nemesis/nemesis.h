@@ -56,9 +56,6 @@ bool sim_nemesis_destroyed_metadata(const struct sim_nemesis *nemesis);
  * or a stop with asynchronous durability. */
 bool sim_nemesis_may_have_lost_changes(const struct sim_nemesis *nemesis);
 
-/* Whether data of this host may be lost for good, because it rotted or was never synced. */
-bool sim_nemesis_destroyed(const struct sim_nemesis *nemesis, uint32_t host);
-
 /* Whether metadata has run on an older copy of its disk at any moment since `since` (the world's time). Its answers may
  * then be out of date. */
 bool sim_nemesis_was_outdated(const struct sim_nemesis *nemesis, dfs_time_ns since);

@@ -242,7 +242,7 @@ static bool is_bad_request(const struct sim_s3_request *request)
 }
 
 /* A gateway gives up only after several attempts, each of which a change has overtaken. At most one part of an upload
- * is sent beside its Complete. */
+ * is sent beside its Complete, so only changes of the key can use up its attempts. */
 static bool blames_changes_wrongly(const struct sim_s3_request *request)
 {
     const char *message = sim_s3_element(request, "Message");
@@ -255,8 +255,7 @@ static bool blames_changes_wrongly(const struct sim_s3_request *request)
             sim_s3_at(&request->s3->history, state, request->path)->is_unfinished)
             return false;
     }
-    return request->verb == SIM_S3_COMPLETE ||
-           count_changes(request, request->path) + count_changes(request, request->source) < 2;
+    return count_changes(request, request->path) + count_changes(request, request->source) < 2;
 }
 
 static bool has_reason(const struct sim_s3_request *request)

@@ -25,12 +25,6 @@ const char *sim_mark_name(unsigned mark)
     return names[mark];
 }
 
-const char *sim_mark_words(unsigned mark)
-{
-    DFS_ASSERT(mark < SIM_MARK_COUNT);
-    return sentences[mark];
-}
-
 json_t *sim_marks_json(void)
 {
     json_t *object = json_object();

@@ -16,8 +16,7 @@ enum {
 
 #define SIM_MARK_NAME_BYTES 48
 
-const char *sim_mark_name(unsigned mark);  /* "area.name" */
-const char *sim_mark_words(unsigned mark); /* one sentence */
+const char *sim_mark_name(unsigned mark); /* "area.name" */
 
 /* Returns a new object with the sentence for each name. */
 json_t *sim_marks_json(void);

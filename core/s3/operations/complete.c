@@ -82,7 +82,7 @@ static void on_cloned(struct s3_exchange *exchange, const struct dfs_client_resu
     } else if (is_refused && !result->may_be_committed && ++exchange->tries < S3_TRIES_MAX) {
         begin(exchange); /* finds out what has changed; an earlier try of this request may have completed it */
     } else if (result->status == DFS_NOT_FOUND && !result->may_be_committed) {
-        s3_fail(exchange, s3_error(S3_SLOW_DOWN, "The parts keep changing; try again."));
+        s3_fail(exchange, s3_error(S3_SLOW_DOWN, "The parts or the key keep changing; try again."));
     } else {
         s3_fail_commit(exchange, result);
     }
