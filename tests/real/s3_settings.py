@@ -241,6 +241,62 @@ def test_mirror_and_restore():
         expect(restored.texts("Missing") == ["lifecycle"] and b"policy" not in restored.body, f"{restored.body}")
 
 
+def test_replaced_bucket():
+    """The settings of the first site neither publish nor expire what comes back from the second."""
+    def move_back(name):
+        second.good("snapshot", "create", "s3/bucket", name)
+        adopt = ("mirror", "s3/bucket", "s3/bucket", "--adopt", "--discard", "--to-profile",
+                 cluster.path("profile.json"))
+        for words, verb in ((adopt + ("--dry-run",), "would change"), (adopt, "has changed")):
+            code, _, err = second.dfs(*words)
+            expect(code == 0 and f"s3/bucket: this {verb} the copies" in err.decode(), f"{code}: {err.decode()}")
+
+    def restore(site, element):
+        return site.client.request("POST", "/bucket?restore-settings").expect(200).texts(element)
+
+    with S3Cluster() as cluster, S3Cluster(buckets=()) as second:
+        client, public = cluster.client, cluster.client.anonymous()
+        client.request("PUT", "/bucket/a", b"a").expect(200)
+        put_policy(client, allow("GetObject")).expect(204)
+        put_rules(client, *(f"<Prefix>{number}/</Prefix>{PAST}" for number in range(100))).expect(200)  # has no copy
+        put_block(client, "BlockPublicAcls").expect(200)
+        cluster.good("snapshot", "create", "s3/bucket", "public")
+        cluster.good("mirror", "s3/bucket", "mirror", "--to-profile", second.path("profile.json"))
+        second.good("cp", "-r", "--exact", "--force", "mirror/tree/.snapshots/public/.", "s3/bucket")
+        restore(second, "Restored")
+        for kind in ("policy", "lifecycle", "publicAccessBlock"):
+            second.client.request("DELETE", f"/bucket?{kind}").expect(204)
+        second.client.request("PUT", "/bucket/1/private", b"secret").expect(200)
+        public.request("GET", "/bucket/a").expect(200)  # the policy is now cached
+        move_back("private")
+        public.request("GET", "/bucket/1/private").expect(403)
+        cluster.reconfigure()  # applies the rules
+        wait_until(lambda: cluster.metrics()["dfs_s3_failed_settings"] == 2, WAIT_S, "the gateway reports both")
+        expect("lifecycle is not applied: a restore or copy" in cluster.log("s3"), "the log does not say why")
+        expect(keys(cluster) == ["1/private", "a"], f"{keys(cluster)}")
+        client.request("GET", "/bucket?lifecycle").expect(404)
+        expect(restore(cluster, "Removed") == ["lifecycle", "policy"], "what the copies lack is not removed")
+        client.request("GET", "/bucket?publicAccessBlock").expect(200)
+        wait_until(lambda: cluster.metrics()["dfs_s3_failed_settings"] == 0, WAIT_S, "the warning ends")
+
+        # The second site only adds a block, so the copy of the policy stays the same.
+        put_policy(client, allow("PutObject")).expect(204)
+        public.request("PUT", "/bucket/b", b"b").expect(200)
+        cluster.good("snapshot", "create", "s3/bucket", "writable")
+        cluster.good("mirror", "s3/bucket", "mirror", "--only", "writable", "--to-profile", second.path("profile.json"))
+        second.good("cp", "-r", "--exact", "--force", "mirror/tree/.snapshots/writable/.", "s3/bucket")
+        put_block(second.client, "RestrictPublicBuckets").expect(200)
+        move_back("blocked")
+        cluster.reconfigure()
+        public.request("PUT", "/bucket/b", b"b").expect(403)
+
+        # Release 0.5 stores the same file, but without the property that names an anchor.
+        path = "/.s3/buckets/user-s3/bucket/policy"
+        cluster.good("set", path, f"anchor-{cluster.json('stat', path)['version']}=")
+        cluster.reconfigure()
+        public.request("PUT", "/bucket/b", b"b").expect(200)
+
+
 def test_author_and_bucket():
     def auth(*words):
         code, _, err = accounts.auth(cluster, *words)

@@ -1,5 +1,6 @@
 #include "apps/cli/sync/run.h"
 
+#include "apps/cli/sync/buckets.h"
 #include "apps/cli/sync/local.h"
 #include "apps/cli/sync/risks.h"
 #include "apps/common/os/output.h"
@@ -150,6 +151,10 @@ static void on_report(void *ctx, const struct dfs_sync_report *report)
         cli_progress_end(&host->progress);
     if (run->report != NULL)
         run->report(run, report);
+    if (buckets_changes_settings(run, report)) {
+        cli_progress_end(&host->progress);
+        buckets_warn_of_settings(run, report->path);
+    }
     if (is_failure && !run->is_quiet) {
         (void)fault_set(report->status, "%s", report->words);
         (void)fault_report(run->verb, dfs_tree_path(run->shown, report->path, text));

@@ -4,6 +4,7 @@
 #include "core/s3/operations/sweeper.h"
 #include "core/s3/operations/walk.h"
 #include "core/s3/operations/rights.h"
+#include "core/s3/rules/setting_anchor.h"
 
 #include <stdio.h>
 
@@ -75,6 +76,23 @@ static struct s3_error denial(const struct s3_exchange *exchange)
                                           : "The request is not signed, and no bucket policy allows it.");
 }
 
+/* The objects that a tree command brings must not be public until the cache expires. */
+static bool checks_anchor(const struct s3_exchange *exchange)
+{
+    return exchange->policy->anchor[0] != '\0' && s3_account_may(exchange->account, 'r', exchange->place.path);
+}
+
+/* The cached policy is outdated, or another gateway has replaced it. */
+static void authorize_again(struct s3_exchange *exchange)
+{
+    s3_settings_expire(exchange->s3->settings, &exchange->policy->name);
+    s3_setting_assign(&exchange->policy, NULL);
+    s3_author_leave(&exchange->author);
+    s3_account_leave(exchange->account);
+    exchange->account = NULL;
+    s3_authorize(exchange, exchange->then);
+}
+
 /* Since the policy was cached, a private directory may have taken the bucket's name. */
 static void on_bucket(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
@@ -84,6 +102,8 @@ static void on_bucket(struct s3_exchange *exchange, const struct dfs_client_resu
         s3_fail(exchange, s3_error_of(exchange, result));
     else if (result->status != DFS_OK || looked->item.entry != exchange->policy->inode)
         s3_fail(exchange, s3_error(S3_ACCESS_DENIED, "No bucket policy allows this request."));
+    else if (checks_anchor(exchange) && s3_anchor_is_lost(exchange->policy, looked))
+        authorize_again(exchange);
     else
         exchange->then(exchange);
 }
@@ -100,8 +120,9 @@ static void on_author(struct s3_author *author, struct s3_error error)
     author->account = NULL;
     if (s3_failed(exchange, s3_place_of(s3_root(exchange), exchange->head.bucket, "", &exchange->place)))
         return;
-    const struct dfs_m_look look = s3_look_request(exchange->place.path, true);
+    struct dfs_m_look look = s3_look_request(exchange->place.path, true);
 
+    look.wants_details = checks_anchor(exchange);
     s3_ask(exchange, DFS_CLIENT_LOOK, &look, on_bucket);
 }
 
@@ -151,6 +172,9 @@ static void on_policy(struct s3_reader *reader, const struct s3_reading *reading
     } else if (reading->standing == S3_SETTING_DISABLED) {
         s3_sweeper_note(exchange->s3->sweeper, true);
         do_without_policy(exchange, s3_error(S3_ACCESS_DENIED, S3_AUTHOR_IS_GONE));
+    } else if (reading->standing == S3_SETTING_OUTDATED) {
+        s3_sweeper_note(exchange->s3->sweeper, true);
+        do_without_policy(exchange, denial(exchange));
     } else if (reading->standing != S3_SETTING_IN_FORCE || !is_permitted(exchange, reading->setting)) {
         do_without_policy(exchange, denial(exchange));
     } else {

@@ -46,11 +46,12 @@ static void respond(struct s3_exchange *exchange, const struct s3_setting *setti
     }
 }
 
-/* A disabled setting is shown, because it applies again if its author regains access. */
+/* A disabled setting is shown, because it applies again if its author regains access. An outdated one is not, because
+ * a client that adds a rule would store the old ones with it. */
 static void on_read(struct s3_reader *reader, const struct s3_reading *reading)
 {
     struct s3_exchange *exchange = dfs_container_of(reader, struct s3_exchange, reader);
-    const struct s3_setting *setting = reading->setting;
+    const struct s3_setting *setting = reading->standing != S3_SETTING_OUTDATED ? reading->setting : NULL;
 
     if (reading->standing == S3_SETTING_UNAVAILABLE)
         s3_fail(exchange, S3_SETTING_FAILURE);

@@ -1,4 +1,4 @@
-/* RestoreBucketSettings, an extension: stores the copies that a mirrored, restored or renamed bucket has brought. */
+/* RestoreBucketSettings, an extension: makes a mirrored, restored or renamed bucket's settings equal to its copies. */
 #include "core/s3/operations/operations.h"
 #include "core/s3/operations/rights.h"
 #include "core/s3/operations/setting_change.h"
@@ -20,6 +20,8 @@ struct restore {
     enum copy copies[S3_SETTING_KINDS];
     struct dfs_w_versioning versioning;
     bool is_versioned;
+    bool was_removed[S3_SETTING_KINDS];
+    enum s3_setting_kind next_removal;
     size_t next; /* in `order` */
     bool has_changed;
 };
@@ -47,16 +49,38 @@ static void respond(struct s3_exchange *exchange, const struct restore *restore)
     for (enum s3_setting_kind kind = 0; kind < S3_SETTING_KINDS; kind++) {
         if (restore->copies[kind] != COPY_ABSENT)
             s3_text_element(xml, restore->copies[kind] == COPY_VALID ? "Restored" : "Missing", s3_setting_word(kind));
+        else if (restore->was_removed[kind])
+            s3_text_element(xml, "Removed", s3_setting_word(kind));
     }
     s3_respond_xml(exchange, ROOT);
 }
 
 static void on_stored(struct s3_exchange *exchange, struct s3_error error);
 
+/* Returns false if nothing is left to remove. A public access block stays, since it keeps objects private. */
+static bool remove_next(struct s3_exchange *exchange)
+{
+    struct restore *restore = (struct restore *)exchange->work;
+
+    while (restore->next_removal < S3_SETTING_KINDS) {
+        const enum s3_setting_kind kind = restore->next_removal++;
+
+        if (restore->copies[kind] == COPY_ABSENT && kind != S3_ACCESS_BLOCK) {
+            s3_change_begin_deletion(&restore->change, kind);
+            s3_change_apply(exchange, on_stored);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Removals come first, so that an old policy does not meet a weaker block. */
 static void store_next(struct s3_exchange *exchange)
 {
     struct restore *restore = (struct restore *)exchange->work;
 
+    if (remove_next(exchange))
+        return;
     while (restore->next < S3_SETTING_KINDS && restore->copies[order[restore->next]] != COPY_VALID)
         restore->next++;
     if (restore->next == S3_SETTING_KINDS)
@@ -73,7 +97,9 @@ static void on_stored(struct s3_exchange *exchange, struct s3_error error)
         s3_fail(exchange, restore->has_changed ? s3_error(S3_INTERNAL, s3_error_message(error)) : error);
         return;
     }
-    restore->has_changed = true;
+    if (restore->change.setting == NULL)
+        restore->was_removed[restore->change.name.kind] = restore->change.has_changed;
+    restore->has_changed |= restore->is_versioned || restore->change.has_changed;
     store_next(exchange);
 }
 

@@ -126,6 +126,9 @@ static void report_standing(struct s3_sweeper *sweeper, const struct s3_reading 
         sweeper->day = kind == S3_LIFECYCLE && sweeper->applies_rules ? 0 : sweeper->day;
     } else if (reading->standing == S3_SETTING_INVALID) {
         report(sweeper, "this gateway's account did not write it; store it again, or use dfs rm");
+    } else if (reading->standing == S3_SETTING_OUTDATED) {
+        report(sweeper, "a restore or copy has replaced the bucket's contents and its copies of the settings; "
+                        "restore those as in docs/mirror.md, or store or delete this one");
     } else if (reading->standing == S3_SETTING_DISABLED && kind != S3_BUCKET_TAGS && kind != S3_ACCESS_BLOCK) {
         (void)snprintf(reason, sizeof reason,
                        "its author %s is gone, has no key, or lacks rw on the bucket; store it again, or use dfs rm",

@@ -17,6 +17,7 @@
 enum s3_setting_kind { S3_CORS, S3_LIFECYCLE, S3_POLICY, S3_BUCKET_TAGS, S3_ACCESS_BLOCK, S3_SETTING_KINDS };
 
 #define S3_SETTING_FILE_BYTES_MAX ((1u << 20) + 256)
+#define S3_ANCHOR_BYTES 80
 
 /* It has no padding, and `bucket` is filled with zeros, so it can be the key of a map. */
 struct s3_setting_name {
@@ -29,13 +30,14 @@ bool s3_setting_name_init(struct s3_setting_name *name, const char *bucket, enum
 /* The name of its file, and the parameter that selects it. */
 const char *s3_setting_word(enum s3_setting_kind kind);
 
-/* It does not change once it is parsed. */
+/* Once it is parsed, only its anchor changes. */
 struct s3_setting {
     uint32_t holders;
     struct s3_setting_name name;
     uint64_t inode; /* of the bucket */
     uint64_t author_id;
     char author[DFS_USER_BYTES_MAX + 1];
+    char anchor[S3_ANCHOR_BYTES]; /* see setting_anchor.h; "": none */
     struct s3_text document;
     struct s3_text message; /* of a parse error */
     /* Those of other kinds are empty. */

@@ -22,6 +22,9 @@ uint32_t s3_public_actions(const struct dfs_s3_config *config);
 /* The token has only the modes that the setting needs. */
 void s3_author_use(struct dfs_s3 *s3, const struct s3_setting *setting, struct s3_author *author,
                    void (*notify)(struct s3_author *author, struct s3_error error));
+/* The same, but the token can also read the bucket's extended attributes if the setting has an anchor. */
+void s3_author_use_for_check(struct dfs_s3 *s3, const struct s3_setting *setting, struct s3_author *author,
+                             void (*notify)(struct s3_author *author, struct s3_error error));
 void s3_author_leave(struct s3_author *author); /* after its calls have ended; harmless if it is not in use */
 
 #endif

@@ -1,6 +1,7 @@
 #include "core/s3/server/settings.h"
 
 #include "core/base/mem.h"
+#include "core/s3/rules/setting_anchor.h"
 #include "core/s3/server/gateway.h"
 
 #include <stdio.h>
@@ -23,13 +24,15 @@ struct s3_cached {
     struct dfs_list link;
     struct dfs_s3 *s3;
     struct s3_reading reading;
-    struct dfs_id file; /* of reading.setting */
+    struct dfs_id file;           /* of reading.setting */
+    char anchor[S3_ANCHOR_BYTES]; /* that the file has */
     struct dfs_list readers;
     struct client_timer timer; /* notifies the readers, or drops the entry if it has none */
 
     uint64_t loads; /* that have begun */
     bool is_loading;
-    bool has_failed; /* to fetch `file` */
+    bool has_failed;   /* to fetch `file` */
+    bool lacks_anchor; /* the bucket lacked that of `file` during this load */
     struct s3_key_user own;
     struct s3_author author;
     struct s3_call call;
@@ -81,6 +84,16 @@ static void finish(struct s3_cached *cached, enum s3_standing standing)
     dfs_client_timer_set_after(&cached->timer, 0);
 }
 
+static void look(struct s3_cached *cached);
+
+/* A request that replaces the file also removes its anchor, so the loss counts only if the file is still there. */
+static void confirm_loss(struct s3_cached *cached)
+{
+    cached->lacks_anchor = true;
+    s3_author_leave(&cached->author);
+    look(cached);
+}
+
 static void on_bucket(struct s3_call *call, const struct dfs_client_result *result)
 {
     struct s3_cached *cached = dfs_container_of(call, struct s3_cached, call);
@@ -89,10 +102,12 @@ static void on_bucket(struct s3_call *call, const struct dfs_client_result *resu
     s3_key_note_status(cached->author.user.key, cached->author.account, result->status);
     if (result->status != DFS_OK && !s3_is_absent(result->status))
         finish(cached, S3_SETTING_UNAVAILABLE);
-    else if (result->status == DFS_OK && looked->item.entry == cached->reading.setting->inode)
-        finish(cached, S3_SETTING_IN_FORCE);
-    else
+    else if (result->status != DFS_OK || looked->item.entry != cached->reading.setting->inode)
         finish(cached, S3_SETTING_ORPHANED);
+    else if (s3_anchor_is_lost(cached->reading.setting, looked))
+        confirm_loss(cached);
+    else
+        finish(cached, S3_SETTING_IN_FORCE);
 }
 
 static void on_author(struct s3_author *author, struct s3_error error)
@@ -106,12 +121,17 @@ static void on_author(struct s3_author *author, struct s3_error error)
         finish(cached, error.code == S3_ACCESS_DENIED ? S3_SETTING_DISABLED : S3_SETTING_UNAVAILABLE);
         return;
     }
-    const struct dfs_m_look look = s3_look_request(place.path, true);
+    struct dfs_m_look request = s3_look_request(place.path, true);
 
-    s3_call_start(author->account->client, &cached->call, DFS_CLIENT_LOOK, &look, on_bucket);
+    request.wants_details = cached->anchor[0] != '\0';
+    s3_call_start(author->account->client, &cached->call, DFS_CLIENT_LOOK, &request, on_bucket);
 }
 
-static void look(struct s3_cached *cached);
+static void check_bucket(struct s3_cached *cached)
+{
+    strcpy(cached->reading.setting->anchor, cached->anchor);
+    s3_author_use_for_check(cached->s3, cached->reading.setting, &cached->author, on_author);
+}
 
 static void on_content(struct s3_call *call, const struct dfs_client_result *result)
 {
@@ -122,7 +142,7 @@ static void on_content(struct s3_call *call, const struct dfs_client_result *res
     s3_text_close(&cached->content);
     if (cached->reading.setting != NULL) {
         cached->s3->settings->document_bytes += cached->reading.setting->document.count;
-        s3_author_use(cached->s3, cached->reading.setting, &cached->author, on_author);
+        check_bucket(cached);
     } else if (result->status == DFS_OK) {
         finish(cached, S3_SETTING_INVALID);
     } else {
@@ -137,6 +157,7 @@ static void fetch(struct s3_cached *cached, const struct dfs_w_item *item)
 
     forget_document(cached);
     cached->file = item->file;
+    cached->lacks_anchor = false;
     (void)s3_settings_path(cached->s3, &cached->name, path);
     s3_call_start(cached->s3->accounts.own.client, &cached->call, DFS_CLIENT_GET,
                   &(struct dfs_client_get){.path = path, .file = item->file, .last = DFS_SIZE_UNKNOWN, .ordered = true},
@@ -156,10 +177,14 @@ static void on_file(struct s3_call *call, const struct dfs_client_result *result
     const bool is_same = dfs_id_equal(&looked->item.file, &cached->file);
 
     cached->reading.version = looked->item.version;
+    if (s3_anchor_is_needed(cached->name.kind))
+        s3_anchor_read(looked, cached->anchor);
     if (!is_genuine || looked->item.size_bytes > S3_SETTING_FILE_BYTES_MAX)
         finish(cached, S3_SETTING_INVALID);
+    else if (is_same && cached->lacks_anchor)
+        finish(cached, S3_SETTING_OUTDATED);
     else if (is_same && cached->reading.setting != NULL)
-        s3_author_use(cached->s3, cached->reading.setting, &cached->author, on_author);
+        check_bucket(cached);
     else if (is_same && cached->has_failed)
         finish(cached, S3_SETTING_UNAVAILABLE);
     else
@@ -195,6 +220,7 @@ static void load(struct s3_cached *cached)
     cached->loads++;
     cached->is_loading = true;
     cached->has_failed = false;
+    cached->lacks_anchor = false;
     cached->reading.valid_until = s3->clients.tick.mono + s3->config.limits.setting_ns;
     s3_key_use(&s3->keys, s3_key_name_of(""), &cached->own, on_login);
 }

@@ -17,6 +17,7 @@ enum s3_standing {
     /* With the following, the setting is known. */
     S3_SETTING_DISABLED, /* its author has lost access, so its bucket is unchecked */
     S3_SETTING_ORPHANED, /* its bucket is gone */
+    S3_SETTING_OUTDATED, /* its bucket was replaced by another state of it (rules/setting_anchor.h) */
     S3_SETTING_IN_FORCE,
 };
 
