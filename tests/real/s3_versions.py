@@ -192,6 +192,54 @@ def test_copies_of_a_bucket() -> None:
         client.request("DELETE", long, fields=BYPASS).expect(403, "AccessDenied")
 
 
+def test_tree_commands() -> None:
+    """Each names a versioned bucket once, with a way that works, and handles the rest of its tree."""
+    def expect_refusal(site: S3Cluster, *words: str, buckets: tuple[str, ...] = ("bucket", "other")) -> bytes:
+        code, out, err = site.dfs(*words)
+        lines = sorted(line for line in err.decode().splitlines() if "READ_ONLY" in line or "NOT_EMPTY" in line)
+        expect(code == 3 and len(lines) == len(buckets), f"{words}: {code}: {err.decode()}")
+        for line, bucket in zip(lines, buckets):
+            expect(f"s3/{bucket}: READ_ONLY" in line and "dfs cp -r" in line and "rclone" in line, line)
+        expect(b"again" not in err.replace(b"store them again", b"") and b"to finish" not in err, err.decode())
+        return bytes(out)
+
+    def spoil() -> None:
+        cluster.good("put", cluster.random_file("junk", 10), "s3/plain/a")
+
+    with S3Cluster(buckets=("bucket", "plain")) as cluster, S3Cluster(buckets=()) as second:
+        client, local = cluster.client, cluster.file("local")
+        set_versioning(client).expect(200)
+        for key in ("bucket/a", "bucket/d/b", "bucket/d/c", "plain/a"):
+            client.request("PUT", f"/{key}", b"good").expect(200)
+        cluster.good("snapshot", "create", "s3", "good")
+        cluster.good("get", "-r", "s3/.snapshots/good", local)
+        cluster.good("mirror", "s3", "mirror", "--to-profile", second.path("profile.json"))
+        for key in ("a", "d/b", "d/new"):
+            put(client, f"/bucket/{key}", b"bad")
+        client.request("PUT", "/other").expect(200)
+        set_versioning(client, bucket="other").expect(200)
+        put(client, "/other/a", b"bad")
+        adopt = ("mirror", "mirror/tree", "s3", "--adopt", "--discard", "--to-profile", cluster.path("profile.json"))
+        for site, words in ((cluster, ("snapshot", "restore", "s3", "good")), (second, adopt),
+                            (cluster, ("put", "-r", "--delete", "--force", f"{local}/.", "s3"))):
+            spoil()
+            listed = expect_refusal(site, *words, "--dry-run")
+            expect(b"M plain/a" in listed and b"bucket/a" not in listed, f"{words} lists {listed!r}")
+            expect_refusal(site, *words)
+            expect(client.request("GET", "/plain/a").body == b"good", f"{words} has skipped the rest")
+        expect_refusal(cluster, "cp", "-r", "--exact", "--force", "s3/.snapshots/good/.", "s3/other",
+                       buckets=("other",))
+        cluster.good("cp", "-r", "s3/.snapshots/good", "copy")
+        expect_refusal(cluster, "cp", "-r", "--exact", "--force", "copy/.", "s3")
+        for words in (("snapshot", "restore", "s3/bucket", "good"), ("snapshot", "restore", "s3/bucket/d", "good"),
+                      ("put", "-r", f"{local}/plain", "s3/bucket/absent")):
+            expect_refusal(cluster, *words, "--dry-run", buckets=("bucket",))
+            expect_refusal(cluster, *words, buckets=("bucket",))
+        expect(b"M bucket/a" in cluster.good("snapshot", "diff", "s3", "good"), "a diff changes nothing")
+        cluster.good("cp", "-r", "s3/bucket/.snapshots/good", "s3/restored")
+        expect(client.request("GET", "/restored/a").body == b"good", "the advice does not work")
+
+
 def test_repair() -> None:
     """A lost version keeps its ID and its lock."""
     with S3Cluster(config=[harness.NEVER_EVICTS, "replication=1"]) as cluster:

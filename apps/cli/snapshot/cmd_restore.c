@@ -15,6 +15,9 @@ static void print_result(const struct tree_run *run, const char *name, bool is_c
 
     if (is_complete)
         tree_run_print(run, "restored from", name, json_pack("{s:s, s:s?}", "restored", name, "undo", undo));
+    else if (tree_run_lacks_only_buckets(run))
+        (void)fprintf(stderr, "dfs: snapshot restore: nothing in versioned buckets was restored%s%s\n",
+                      undo != NULL ? "; to undo the rest, restore " : "", undo != NULL ? undo : "");
     else if (run->view.has_changed)
         (void)fprintf(stderr, "dfs: snapshot restore: the restore is incomplete; run it again%s%s\n",
                       undo != NULL ? ", or undo it by restoring " : "", undo != NULL ? undo : "");

@@ -30,6 +30,7 @@ struct host {
     uint64_t warned[WARNINGS_MAX];
     char **lines; /* each a sign, a path, and for a move a newline and the old path */
     size_t lines_count;
+    struct buckets buckets;
 };
 
 struct call {
@@ -147,6 +148,9 @@ static void on_report(void *ctx, const struct dfs_sync_report *report)
     const bool is_failure = report->news == DFS_SYNC_OMITTED || report->news == DFS_SYNC_REFUSED;
     char text[DFS_TREE_PATH_BYTES];
 
+    /* A run that has stopped early has not met all names again, which is no sign that the source has changed. */
+    if (report->news == DFS_SYNC_WARNING && report->path[0] == '\0' && dfs_sync_view(host->sync)->status != DFS_OK)
+        return;
     if (is_failure || (run->report != NULL && host->progress.drawn && isatty(STDOUT_FILENO) == 1))
         cli_progress_end(&host->progress);
     if (run->report != NULL)
@@ -155,7 +159,9 @@ static void on_report(void *ctx, const struct dfs_sync_report *report)
         cli_progress_end(&host->progress);
         buckets_warn_of_settings(run, report->path);
     }
-    if (is_failure && !run->is_quiet) {
+    if (report->news == DFS_SYNC_OMITTED && buckets_explain(&host->buckets, run, report->path, report->status)) {
+        run->versioned++;
+    } else if (is_failure && !run->is_quiet) {
         (void)fault_set(report->status, "%s", report->words);
         (void)fault_report(run->verb, dfs_tree_path(run->shown, report->path, text));
     } else if (report->news == DFS_SYNC_WARNING && (report->status != DFS_DENIED || geteuid() == 0)) {
@@ -191,6 +197,30 @@ static void print_line(char *line, bool json)
     else
         (void)printf("%c %s%s%s\n", line[0], is_move ? cli_shown(from, shown[0]) : "", is_move ? " -> " : "",
                      cli_shown(path, shown[1]));
+}
+
+/* The changes that a versioned bucket would refuse are not listed, but count as omitted. */
+static void print_lines(struct host *host)
+{
+    struct tree_run *run = host->run;
+    const bool is_dry = run->policy.mode == DFS_SYNC_DRY_RUN;
+    char paths[2][DFS_TREE_PATH_BYTES];
+
+    if (host->lines_count > 0)
+        qsort(host->lines, host->lines_count, sizeof *host->lines, by_path);
+    for (size_t i = 0; i < host->lines_count && run->view.status == DFS_OK; i++) {
+        char *line = host->lines[i];
+        const char *previous = i > 0 ? paths[(i - 1) % 2] : NULL;
+
+        (void)snprintf(paths[i % 2], sizeof paths[0], "%.*s", (int)strcspn(line + 1, "\n"), line + 1);
+        if (is_dry && !remote_is_stopped(&run->remote) &&
+            buckets_would_refuse(&host->buckets, run, paths[i % 2], previous)) {
+            run->view.counts[DFS_SYNC_OMITTED]++;
+            run->versioned++;
+        } else if (dfs_output_is_open()) {
+            print_line(line, run->json);
+        }
+    }
 }
 
 static void show_progress(struct host *host, const struct dfs_sync_view *view)
@@ -292,6 +322,7 @@ int tree_run(struct tree_run *run)
 
     host.local.source_mirror = source->site == DFS_SITE_LOCAL ? names_find_mirror(source->path) : -1;
     host.local.cluster = run->remote.session->dfs->cluster;
+    run->versioned = 0;
     choose_holder(&run->policy);
     dfs_list_init(&host.calls);
     cli_progress_begin(&host.progress, !run->json);
@@ -304,12 +335,13 @@ int tree_run(struct tree_run *run)
     run->view.status = is_good ? view->status : DFS_ABORTED;
     dfs_sync_free(host.sync);
     local_forget(&host.local);
-    if (host.lines_count > 0)
-        qsort(host.lines, host.lines_count, sizeof *host.lines, by_path);
-    for (size_t i = 0; i < host.lines_count; dfs_free(host.lines[i++]))
-        if (view->status == DFS_OK && dfs_output_is_open())
-            print_line(host.lines[i], run->json);
+    print_lines(&host);
+    for (size_t i = 0; i < host.lines_count; i++)
+        dfs_free(host.lines[i]);
     dfs_free(host.lines);
+    const bool is_in_bucket = is_good && buckets_explain(&host.buckets, run, "", view->status);
+
+    buckets_close(&host.buckets);
     for (size_t i = 0; i < WARNINGS_MAX; i++)
         more += host.warned[i] - (host.warned[i] > 0);
     if (more > 0)
@@ -317,6 +349,10 @@ int tree_run(struct tree_run *run)
                       (unsigned long long)more);
     if (view->has_kept_extras && view->status == DFS_OK)
         (void)fputs("dfs: warning: because of these failures, what the source lacks was not removed\n", stderr);
+    if (is_in_bucket) {
+        run->versioned++;
+        return dfs_status_exit_code(view->status);
+    }
     if (view->status != DFS_OK && is_good && fault_set(view->status, "%s", view->words) != DFS_OK && !run->is_quiet)
         return fault_report(run->verb, run->shown);
     return view->status != DFS_OK || view->counts[DFS_SYNC_OMITTED] > 0 ? dfs_status_exit_code(DFS_IO) : 0;
@@ -328,6 +364,11 @@ struct dfs_result tree_result(const struct dfs_w_item *item, uint8_t replicas)
 
     memcpy(result.file_id, item->file.bytes, sizeof result.file_id);
     return result;
+}
+
+bool tree_run_lacks_only_buckets(const struct tree_run *run)
+{
+    return run->versioned > 0 && run->versioned == run->view.counts[DFS_SYNC_OMITTED] + (run->view.status != DFS_OK);
 }
 
 uint64_t tree_run_changes(const struct tree_run *run)

@@ -27,13 +27,17 @@ struct tree_run {
     enum dfs_status (*tend)(void *tend_ctx);
     void *ctx, *tend_ctx;
 
-    struct dfs_sync_view view; /* the result */
+    /* The result. */
+    struct dfs_sync_view view;
+    uint64_t versioned; /* failures that versioned S3 buckets explain */
 };
 
 /* Prints the progress, warnings and failures. Returns the exit code, which is 0 if nothing was omitted. */
 int tree_run(struct tree_run *run);
 
 struct dfs_result tree_result(const struct dfs_w_item *item, uint8_t replicas); /* as that of a single transfer */
+/* Whether versioned buckets are the only reason why the run is incomplete, so that repeating it cannot help. */
+bool tree_run_lacks_only_buckets(const struct tree_run *run);
 uint64_t tree_run_changes(const struct tree_run *run);
 /* Prints the counts of the result: as JSON with the object's keys, or as a line that begins "HEAD NAME: ". */
 void tree_run_print(const struct tree_run *run, const char *head, const char *name, json_t *take_object);

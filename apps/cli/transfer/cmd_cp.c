@@ -274,7 +274,7 @@ static int copy_tree(const struct cp *cp, struct cli_session *session, const str
     char size[CLI_SIZE_BYTES];
 
     result.copied_bytes = run.view.transferred_bytes;
-    if (rc != 0 && tree_run_changes(&run) > 0)
+    if (rc != 0 && tree_run_changes(&run) > 0 && !tree_run_lacks_only_buckets(&run))
         (void)fprintf(stderr, "dfs: cp: the copy is incomplete; to finish it, copy \"%s/.\" to \"%s\"\n",
                       dfs_quote_text(tree->local).text, dfs_quote_text(tree->path).text);
     else if (rc == 0 && run.policy.is_file)
