@@ -13,13 +13,14 @@ import random
 import signal
 import subprocess
 import sys
+import time
 import urllib.request
 
 import harness
 from harness import Cluster, expect, program
 from mirror import expect_equal, rsync, to
 from mount_rig import Mount, skip_without_fuse, write
-from trees_rig import Mirror, ends, expect_copy, make, make_share, site
+from trees_rig import Mirror, ends, expect_copy, expect_files, make, make_share, site, store
 
 COVERS = ["core/sync/*", "apps/cli/sync/*", "apps/cli/snapshot/*", "apps/cli/transfer/*"]
 TIER = "gate"
@@ -160,6 +161,26 @@ def test_move_back() -> None:
         expect(sent <= 2 * written, f"the mirror has sent {sent:,} bytes for a change of {written:,}")
         expect_copy(mirror.copy("daily-2"), reference)
         fail_over_again(second, f"{mirror.tree}/.snapshots/daily-2/.", reference)
+
+
+def test_undo_snapshot_is_no_default() -> None:
+    """It has the damage that the restore has removed. It is copied, but does not displace the good copy."""
+    with site() as first, site() as second:
+        store(first, "projects", {"a": b"good"}, "monday")
+        mirror = ("mirror", "projects", *to(second, "mirror"), "--keep", "1s")
+        first.good(*mirror)
+        time.sleep(1.5)
+        store(first, "projects", {"a": b"damaged"})
+        undo = first.json("snapshot", "restore", "projects", "monday")["undo"]
+        expect(f"copied {undo}" in first.good(*mirror).decode(), "the undo snapshot is not copied")
+        back = ("mirror", "mirror/tree", *to(first, "back"))
+        expect(second.json(*back, "--adopt")["adopted"] == "monday", "--adopt uses the undo snapshot")
+        expect_files(first, "back", {"a": b"good"})
+        expect(second.json(*back, "--repair")["repaired"] == "monday", "--repair uses the undo snapshot")
+        second.good(*back, "--adopt", "--only", "before-restore")
+        expect_files(first, "back", {"a": b"damaged"})
+        second.good("snapshot", "delete", "mirror/tree", "monday")
+        second.bad(3, "only undo snapshots", *back, "--adopt")
 
 
 if __name__ == "__main__":

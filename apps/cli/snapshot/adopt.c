@@ -135,8 +135,13 @@ static int mark_common(const struct mirror *mirror, struct tree_run run, uint64_
 
 int mirror_adopt(struct mirror *mirror)
 {
-    const struct tree_snapshot *named = tree_snapshot_named(&mirror->snapshots, mirror->only);
-    const struct tree_snapshot *snapshot = named != NULL ? named : mirror_newest(mirror);
+    const struct tree_snapshot *snapshot = mirror_to_adopt(mirror);
+
+    if (snapshot == NULL) {
+        (void)fault_set(DFS_NOT_FOUND, "there are only undo snapshots of restores; create a snapshot, or name one "
+                                       "with --only");
+        return fault_report("MIRROR", mirror->directory);
+    }
     struct common common = {.newest_ms = snapshot->created_ms};
     struct tree_run run = mirror->how;
     struct dfs_sync_policy *policy = &run.policy;

@@ -3,14 +3,13 @@
 #include "apps/cli/snapshot/subject.h"
 #include "core/wire/snapshot.h"
 
-#define UNDO_NAME "before-restore"
 #define UNDO_KEEP_MS (UINT64_C(24) * 3600 * 1000)
 
 static void print_result(const struct tree_run *run, const char *name, bool is_complete)
 {
     char room[DFS_SNAPSHOT_NAME_BYTES_MAX + 1];
     const char *undo = run->view.undo_tick != 0
-                           ? dfs_snapshot_name_with_tick(dfs_text_of(UNDO_NAME), run->view.undo_tick, room).at
+                           ? dfs_snapshot_name_with_tick(dfs_text_of(RESTORE_UNDO_NAME), run->view.undo_tick, room).at
                            : NULL;
 
     if (is_complete)
@@ -65,7 +64,7 @@ static int restore(struct subject *subject, struct tree_run *run)
     policy->mode = run->lists ? DFS_SYNC_DRY_RUN : DFS_SYNC_COPY;
     policy->removes = !tree_is_incomplete(options->arguments[1]);
     policy->revives = policy->shares_all = true;
-    policy->undo = UNDO_NAME;
+    policy->undo = RESTORE_UNDO_NAME;
     policy->undo_keep_ms = UNDO_KEEP_MS;
     rc = tree_run(run);
     if (!run->lists)

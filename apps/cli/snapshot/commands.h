@@ -19,4 +19,7 @@ int cli_snapshot_restore(int argc, char **argv);
  * printing what is wrong. */
 int cli_read_duration(const struct cli_options *cli, const char *option, uint64_t *ret_ms);
 
+/* The snapshot that dfs snapshot restore takes first has this name, a hyphen and a number. */
+#define RESTORE_UNDO_NAME "before-restore"
+
 #endif

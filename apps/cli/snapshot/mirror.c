@@ -1,6 +1,7 @@
 /* Which snapshots a mirror copies, verifies and removes. */
 #include "apps/cli/snapshot/mirror.h"
 
+#include "apps/cli/snapshot/commands.h"
 #include "core/base/mem.h"
 #include "net_real/real.h"
 
@@ -103,16 +104,38 @@ static bool is_chosen(const struct mirror *mirror, const char *name)
                                                             : begins_with(name, mirror->only);
 }
 
+/* The undo snapshot of a restore is copied, as it may have work that nothing else has. But it has the state that the
+ * user has rejected, so it does not take the place of older snapshots. */
+static bool is_rejected(const struct mirror *mirror, const char *name)
+{
+    return mirror_is_numbered(name, RESTORE_UNDO_NAME) && !begins_with(mirror->only, RESTORE_UNDO_NAME);
+}
+
 /* Copies are not made in the order of their snapshots. */
-const struct tree_snapshot *mirror_newest(const struct mirror *mirror)
+static const struct tree_snapshot *find_newest(const struct mirror *mirror, bool skips_rejected)
 {
     const struct tree_snapshot *newest = NULL;
 
-    for (size_t i = 0; i < mirror->snapshots.count; i++)
-        if (is_chosen(mirror, mirror->snapshots.at[i].name) &&
-            (newest == NULL || !mirror->is_of_copies || mirror->snapshots.at[i].created_ms >= newest->created_ms))
-            newest = &mirror->snapshots.at[i];
+    for (size_t i = 0; i < mirror->snapshots.count; i++) {
+        const struct tree_snapshot *at = &mirror->snapshots.at[i];
+        const bool is_later = newest == NULL || !mirror->is_of_copies || at->created_ms >= newest->created_ms;
+
+        if (is_later && is_chosen(mirror, at->name) && !(skips_rejected && is_rejected(mirror, at->name)))
+            newest = at;
+    }
     return newest;
+}
+
+const struct tree_snapshot *mirror_newest(const struct mirror *mirror)
+{
+    return find_newest(mirror, false);
+}
+
+const struct tree_snapshot *mirror_to_adopt(const struct mirror *mirror)
+{
+    const struct tree_snapshot *named = tree_snapshot_named(&mirror->snapshots, mirror->only);
+
+    return named != NULL ? named : find_newest(mirror, true);
 }
 
 /* Only the newest snapshot is tried again after an incomplete copy. One that --keep has removed must not come back. */
@@ -186,7 +209,8 @@ static bool has_expired(const struct mirror *mirror, const struct copy *copy)
     bool has_successor = false;
 
     for (size_t i = 0; i < mirror->snapshots.count; i++)
-        has_successor |= mirror->snapshots.at[i].created_ms > copy->created_ms + mirror->keep_ms;
+        has_successor |= mirror->snapshots.at[i].created_ms > copy->created_ms + mirror->keep_ms &&
+                         !is_rejected(mirror, mirror->snapshots.at[i].name);
     return has_successor && copy->copied_ms + mirror->keep_ms < now_ms();
 }
 

@@ -31,6 +31,8 @@ struct mirror {
 /* Lists the snapshots that can be copied into `snapshots`. The second returns the newest chosen one, or NULL. */
 enum dfs_status mirror_snapshots(struct mirror *mirror);
 const struct tree_snapshot *mirror_newest(const struct mirror *mirror);
+/* The one that --adopt and --repair use, or NULL. It is no undo snapshot, unless --only names that. */
+const struct tree_snapshot *mirror_to_adopt(const struct mirror *mirror);
 
 /* All these return the exit code. This one copies the missing snapshots, verifies, and removes expired copies. */
 int mirror_run(struct mirror *mirror);
