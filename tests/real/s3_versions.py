@@ -240,6 +240,34 @@ def test_tree_commands() -> None:
         expect(client.request("GET", "/restored/a").body == b"good", "the advice does not work")
 
 
+def test_remains_of_a_bucket() -> None:
+    """DeleteBucket names what no listing shows, and its advice works."""
+    def message(bucket: str) -> str:
+        return str(client.request("DELETE", f"/{bucket}").expect(409, "BucketNotEmpty").texts("Message")[0])
+
+    with S3Cluster() as cluster:
+        client = cluster.client
+        set_versioning(client).expect(200)
+        put(client, "/bucket/a", b"one")
+        client.request("DELETE", "/bucket/a").expect(204)
+        cluster.good("cp", "-r", "s3/bucket", "s3/copy")
+        client.request("PUT", "/links").expect(200)
+        client.request("PUT", "/links/d/a", b"a").expect(200)
+        cluster.good("ln", "-s", "a", "s3/links/d/link")
+        for bucket in ("bucket", "links"):
+            expect("dfs rm" not in message(bucket), f"{bucket} has objects or versions: {message(bucket)}")
+        for key in ("d/a", "d/"):
+            client.request("DELETE", f"/links/{key}").expect(204)
+        for bucket, remains, name in (("copy", ".dfs-versions", ".dfs-versions"), ("links", "symbolic links", "d")):
+            expect(remains in message(bucket) and f"dfs ls -lR /s3/{bucket}," in message(bucket), message(bucket))
+            expect(name in cluster.good("ls", "-lR", f"/s3/{bucket}").decode(), f"{name} is not listed")
+            cluster.good("rm", "-r", "--yes", f"s3/{bucket}/{name}")
+            cluster.good("snapshot", "create", f"s3/{bucket}", "last")
+            expect("snapshot" in message(bucket), message(bucket))
+            cluster.good("snapshot", "delete", f"s3/{bucket}", "last")
+            client.request("DELETE", f"/{bucket}").expect(204)
+
+
 def test_repair() -> None:
     """A lost version keeps its ID and its lock."""
     with S3Cluster(config=[harness.NEVER_EVICTS, "replication=1"]) as cluster:

@@ -7,10 +7,12 @@
 #include "core/s3/operations/sweeper.h"
 #include "core/s3/operations/walk.h"
 #include "core/s3/server/body.h"
+#include "core/wire/object_version.h"
 
 #include <stdio.h>
 
 #define BUCKETS_PAGE_MAX 10000
+#define REMAINS_PAGE 16 /* the first object ends that walk */
 
 struct creation {
     struct s3_change tags; /* without a setting if there are none */
@@ -139,8 +141,66 @@ void s3_create_bucket(struct s3_exchange *exchange)
         s3_ask(exchange, DFS_CLIENT_MAKE, &make, on_created);
 }
 
+/* Why a bucket is not empty, which the user cannot tell if listings show nothing. */
+struct remains {
+    struct s3_walk walk;
+    bool has_objects;
+    bool has_history;
+};
+
+static bool visit_remains(struct s3_exchange *exchange, const char *path)
+{
+    struct remains *remains = (struct remains *)exchange->work;
+    const size_t bucket_bytes = strlen(remains->walk.prefix);
+    const char *key = path + bucket_bytes;
+
+    if (s3_starts_with(key, DFS_HISTORY_NAME "/")) {
+        remains->has_history = true;
+        remains->walk.skipped_bytes = bucket_bytes + strlen(DFS_HISTORY_NAME "/");
+    }
+    remains->has_objects = key[0] != '\0' && s3_key_check(key).code == S3_OK;
+    return !remains->has_objects;
+}
+
+static void fail_with_remains(struct s3_exchange *exchange)
+{
+    const struct remains *remains = (const struct remains *)exchange->work;
+    struct s3_text message = {0};
+
+    s3_text_format(&message,
+                   "The bucket has no objects, but still has %s. List what remains with dfs ls -lR /%s, and remove it "
+                   "with dfs rm -r.",
+                   remains->has_history ? "the hidden directory " DFS_HISTORY_NAME ", with a copied bucket's versions"
+                                        : "symbolic links or other entries that S3 does not show",
+                   exchange->place.path);
+    s3_fail(exchange, s3_error(S3_BUCKET_NOT_EMPTY, remains->has_objects ? NULL : message.at));
+    s3_text_close(&message);
+}
+
+static void find_remains(struct s3_exchange *exchange)
+{
+    struct remains *remains = s3_work_new(exchange, sizeof *remains, (struct s3_work){0});
+    struct s3_walk *walk = &remains->walk;
+
+    s3_place_bucket(&exchange->place, true, walk->prefix);
+    walk->is_recursive = true;
+    walk->wants_versions = true;
+    walk->limit = REMAINS_PAGE;
+    walk->visit = visit_remains;
+    walk->end = fail_with_remains;
+    s3_walk_start(exchange);
+}
+
 static void on_deleted(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
+    /* The server has other words for an empty directory that has snapshots. */
+    const bool has_entries =
+        result->status == DFS_NOT_EMPTY && strstr(result->words, dfs_status_words(DFS_NOT_EMPTY)) != NULL;
+
+    if (has_entries && !result->may_be_committed) {
+        find_remains(exchange);
+        return;
+    }
     if (result->status != DFS_OK) {
         s3_fail(exchange,
                 s3_is_absent(result->status) ? s3_error(S3_NO_BUCKET, NULL) : s3_error_of_change(exchange, result));
