@@ -3,18 +3,20 @@
 #include "apps/cli/snapshot/subject.h"
 #include "core/wire/snapshot.h"
 
-#define UNDO_NAME "before-restore"
 #define UNDO_KEEP_MS (UINT64_C(24) * 3600 * 1000)
 
 static void print_result(const struct tree_run *run, const char *name, bool is_complete)
 {
     char room[DFS_SNAPSHOT_NAME_BYTES_MAX + 1];
     const char *undo = run->view.undo_tick != 0
-                           ? dfs_snapshot_name_with_tick(dfs_text_of(UNDO_NAME), run->view.undo_tick, room).at
+                           ? dfs_snapshot_name_with_tick(dfs_text_of(RESTORE_UNDO_NAME), run->view.undo_tick, room).at
                            : NULL;
 
     if (is_complete)
         tree_run_print(run, "restored from", name, json_pack("{s:s, s:s?}", "restored", name, "undo", undo));
+    else if (tree_run_lacks_only_buckets(run))
+        (void)fprintf(stderr, "dfs: snapshot restore: nothing in versioned buckets was restored%s%s\n",
+                      undo != NULL ? "; to undo the rest, restore " : "", undo != NULL ? undo : "");
     else if (run->view.has_changed)
         (void)fprintf(stderr, "dfs: snapshot restore: the restore is incomplete; run it again%s%s\n",
                       undo != NULL ? ", or undo it by restoring " : "", undo != NULL ? undo : "");
@@ -62,7 +64,7 @@ static int restore(struct subject *subject, struct tree_run *run)
     policy->mode = run->lists ? DFS_SYNC_DRY_RUN : DFS_SYNC_COPY;
     policy->removes = !tree_is_incomplete(options->arguments[1]);
     policy->revives = policy->shares_all = true;
-    policy->undo = UNDO_NAME;
+    policy->undo = RESTORE_UNDO_NAME;
     policy->undo_keep_ms = UNDO_KEEP_MS;
     rc = tree_run(run);
     if (!run->lists)
