@@ -241,6 +241,17 @@ def test_mirror_and_restore():
         expect(restored.texts("Missing") == ["lifecycle"] and b"policy" not in restored.body, f"{restored.body}")
 
 
+def test_deploying_a_site_keeps_its_policy():
+    with S3Cluster() as cluster:
+        for _ in range(2):
+            put_policy(cluster.client, allow("GetObject")).expect(204)
+        os.mkdir(cluster.file("site"))
+        cluster.random_file("site/index.html", 10)
+        cluster.good("put", "-r", "--archive", "--delete", "--force", cluster.file("site") + "/.", "s3/bucket")
+        cluster.reconfigure()
+        cluster.client.anonymous().request("GET", "/bucket/index.html").expect(200)
+
+
 def test_replaced_bucket():
     """The settings of the first site neither publish nor expire what comes back from the second."""
     def move_back(name):

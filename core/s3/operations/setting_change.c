@@ -164,14 +164,21 @@ static void on_xattrs(struct s3_exchange *exchange, const struct dfs_client_resu
 
 static void on_anchor_removed(struct s3_exchange *exchange, const struct dfs_client_result *result);
 
+static void on_end_marked(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    if (result->status == DFS_OK)
+        set_xattr(exchange, DFS_XATTR_REMOVE, &change_of(exchange)->outdated.anchor, on_anchor_removed);
+    else
+        finish(exchange, result);
+}
+
 /* These anchors were read before the file was changed, so none of them belongs to a later file. */
 static void remove_anchors(struct s3_exchange *exchange)
 {
     struct s3_change *change = change_of(exchange);
-    struct dfs_xattrs_text xattr;
 
-    if (s3_anchor_next_outdated(&change->unchecked, change->name.kind, change->inode, &xattr))
-        set_xattr(exchange, DFS_XATTR_REMOVE, &xattr, on_anchor_removed);
+    if (s3_anchor_next_outdated(&change->unchecked, change->name.kind, change->inode, &change->outdated))
+        set_xattr(exchange, DFS_XATTR_SET, &change->outdated.mark, on_end_marked);
     else
         s3_ask(exchange, DFS_CLIENT_XATTRS,
                &(struct dfs_m_xattrs){.path = dfs_text_of(exchange->place.path), .kind = DFS_KIND_FOLDER}, on_xattrs);

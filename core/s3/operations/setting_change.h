@@ -7,6 +7,7 @@
 
 #include "core/s3/server/exchange.h"
 #include "core/wire/xattrs.h"
+#include "core/s3/rules/setting_anchor.h"
 
 /* After any error but S3_INTERNAL, nothing has changed. Its message lasts for the call. */
 typedef void (*s3_changed)(struct s3_exchange *exchange, struct s3_error error);
@@ -27,6 +28,7 @@ struct s3_change {
     uint64_t inode;                /* of the bucket */
     struct dfs_xattrs_text before; /* its attributes before the file was changed */
     struct dfs_text unchecked;     /* the rest of them, which may have outdated anchors */
+    struct s3_outdated_anchor outdated;
     struct s3_call call;
     s3_changed done;
 };

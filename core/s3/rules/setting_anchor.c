@@ -51,29 +51,42 @@ void s3_anchor_read(const struct dfs_m_looked *file, char ret_anchor[S3_ANCHOR_B
     }
 }
 
+static bool is_of_kind(const char *name, enum s3_setting_kind kind)
+{
+    return s3_starts_with(name, PREFIX) && s3_starts_with(name + strlen(PREFIX), s3_setting_word(kind));
+}
+
 bool s3_anchor_is_lost(const struct s3_setting *setting, const struct dfs_m_looked *bucket)
 {
+    struct dfs_text rest = bucket->details_count > 0 ? bucket->details->xattrs : dfs_text_of("");
     struct dfs_xattr xattr;
+    bool has_other = false;
 
-    if (setting->anchor[0] == '\0')
-        return false;
-    return bucket->details_count == 0 || !dfs_xattrs_find(bucket->details->xattrs, setting->anchor, &xattr);
+    while (setting->anchor[0] != '\0' && dfs_xattrs_next(&rest, &xattr)) {
+        if (strcmp(xattr.name, setting->anchor) == 0)
+            return false;
+        has_other |= is_of_kind(xattr.name, setting->name.kind);
+    }
+    return has_other;
 }
 
 bool s3_anchor_next_outdated(struct dfs_text *rest, enum s3_setting_kind kind, uint64_t inode,
-                             struct dfs_xattrs_text *ret_xattr)
+                             struct s3_outdated_anchor *ret_outdated)
 {
     char value[VALUE_BYTES];
     const size_t value_bytes = print_value(inode, value);
     struct dfs_xattr xattr;
 
     while (dfs_xattrs_next(rest, &xattr)) {
+        const enum s3_setting_kind its_kind = is_of_kind(xattr.name, S3_POLICY) ? S3_POLICY : S3_LIFECYCLE;
         const bool is_copied = xattr.value_bytes != value_bytes || memcmp(xattr.value, value, value_bytes) != 0;
+        char ended[S3_ANCHOR_BYTES];
 
-        if (!s3_starts_with(xattr.name, PREFIX))
+        (void)snprintf(ended, sizeof ended, PREFIX "%s.ended", s3_setting_word(its_kind));
+        if (!is_of_kind(xattr.name, its_kind) || strcmp(xattr.name, ended) == 0 || (!is_copied && its_kind != kind))
             continue;
-        if (is_copied || s3_starts_with(xattr.name + strlen(PREFIX), s3_setting_word(kind)))
-            return dfs_xattr_encode(xattr.name, "", 0, ret_xattr) == DFS_OK;
+        return dfs_xattr_encode(xattr.name, "", 0, &ret_outdated->anchor) == DFS_OK &&
+               dfs_xattr_encode(ended, "", 0, &ret_outdated->mark) == DFS_OK;
     }
     return false;
 }
