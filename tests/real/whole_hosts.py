@@ -243,6 +243,10 @@ def test_all_system_disks_are_lost() -> None:
         line = token(first, "--control")
         wait_until(lambda: "HOST_DOWN" in problems(first), 30, "the other hosts are missed")
         expect("dfs host remove" not in problems(first)["HOST_DOWN"]["remedy"], str(problems(first)))
+        expect("lost its failover" in problems(first).get("NO_FAILOVER", {}).get("text", ""), str(problems(first)))
+        first.run("dfs config set acknowledged_checks NO_FAILOVER")
+        expect("NO_FAILOVER" not in problems(first), "the check can be acknowledged")
+        first.run("dfs config unset acknowledged_checks")
         for host in new:
             expect([disk["outcome"] for disk in host.set_up(line)["disks"]] == ["adopted"] * 2, "one line serves all")
         wait_until_well(first)

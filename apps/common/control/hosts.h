@@ -10,7 +10,8 @@
 #define CONTROL_HOST_LEAVING DFS_HOST_LEAVING
 #define CONTROL_HOST_VOTER 0x200u
 
-/* Flags of the list. COMMITTED: the journal may be in etcd. MOVED: it has arrived there. */
+/* Flags of the list. COMMITTED: the journal may be in etcd. MOVED: it has arrived there. The leader adds
+ * DFS_HOSTS_MOVED_BEFORE. */
 #define CONTROL_COMMITTED 1u
 #define CONTROL_MOVED DFS_HOSTS_MOVED
 /* The higher bits count how often etcd was started afresh. */

@@ -70,6 +70,7 @@ static const char *failover_remedy(const struct dfs_meta *meta)
                    "stop, use dfs config set acknowledged_checks NO_FAILOVER";
         return "join a control host on another machine with dfs host token --control and dfs join; then remove one "
                "of those that share a machine with dfs control remove NAME";
+    case META_LACKS_RETURN:
     case META_LACKS_HOSTS:
         break;
     }

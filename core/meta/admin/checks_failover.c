@@ -107,6 +107,11 @@ void meta_check_failover(const struct meta_saying *saying)
     const uint32_t joined = meta_control_hosts_joined(meta);
 
     switch (meta_failover_lack(meta)) {
+    case META_LACKS_RETURN:
+        meta_say(saying, META_CHECK_NO_FAILOVER, NULL,
+                 "the cluster has lost its failover: only 1 of the %d control hosts that it needs is left",
+                 META_CONTROL_HOSTS_WANTED);
+        break;
     case META_LACKS_HOSTS:
         meta_say(saying, META_CHECK_NO_FAILOVER, NULL,
                  "the cluster has %u of the %d control hosts that it needs to survive the loss of one", joined,

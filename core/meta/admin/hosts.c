@@ -105,6 +105,14 @@ static void audit(struct dfs_meta *meta, const struct meta_peer *peer, const cha
     }
 }
 
+/* A recovery or a restore starts the list afresh, but the cluster is still meant to have failover. */
+static uint32_t flags_after(uint32_t present, uint32_t wanted)
+{
+    const bool moves_back = (present & DFS_HOSTS_MOVED) != 0 && (wanted & DFS_HOSTS_MOVED) == 0;
+
+    return wanted | (moves_back ? DFS_HOSTS_MOVED_BEFORE : present & DFS_HOSTS_MOVED_BEFORE);
+}
+
 struct meta_intent meta_intent_set_hosts(struct dfs_m_set_hosts *body)
 {
     return (struct meta_intent){.operation = &body->operation,
@@ -119,7 +127,7 @@ struct meta_result meta_on_set_hosts(struct dfs_meta *meta, struct meta_request 
     const struct meta_r_hosts *now = &meta->hosts->record;
     struct dfs_w_member revoked[DFS_REVOKED_MAX];
     struct meta_r_hosts next = {.revision = now->revision + 1,
-                                .flags = body->flags,
+                                .flags = flags_after(now->flags, body->flags),
                                 .hosts = body->hosts,
                                 .hosts_count = body->hosts_count,
                                 .revoked = revoked,

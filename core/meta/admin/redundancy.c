@@ -4,6 +4,7 @@
 #include "core/meta/failover/stream.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/lead.h"
+#include "core/meta/persist/apply.h"
 #include "core/meta/persist/hosts.h"
 
 uint64_t meta_server_newest(const struct dfs_meta *meta, const struct meta_server *server)
@@ -68,8 +69,17 @@ static bool lacks_standby(const struct dfs_meta *meta)
     return !meta_lead_is_alone(meta->lead) && meta->servers->count == 1 && has_waited;
 }
 
+/* This also holds for a list from a backup. Without format 8, the check could not be acknowledged. */
+static bool has_had_failover(const struct dfs_meta *meta)
+{
+    return (meta->hosts->record.flags & (DFS_HOSTS_MOVED | DFS_HOSTS_MOVED_BEFORE)) != 0 &&
+           (meta->records->features & DFS_FEATURE_FORMAT_8) != 0;
+}
+
 enum meta_lack meta_failover_lack(const struct dfs_meta *meta)
 {
+    if (count_hosts_without(meta, 0) <= 1 && has_had_failover(meta) && lacks_servers(meta))
+        return META_LACKS_RETURN;
     if (count_hosts_without(meta, 0) > 1) {
         if (count_hosts_without(meta, DFS_HOST_LEAVING) < META_CONTROL_HOSTS_WANTED)
             return META_LACKS_HOSTS;

@@ -9,7 +9,8 @@
 
 /* Servers that are merely down are not among the reasons, because they have checks of their own. */
 enum meta_lack {
-    META_LACKS_NOTHING,  /* also with a single control host, which is a valid choice */
+    META_LACKS_NOTHING,  /* also with a single control host, if the cluster never had failover */
+    META_LACKS_RETURN,   /* it had failover, but only one control host is left, as after a recovery or a restore */
     META_LACKS_HOSTS,    /* too few control hosts are listed */
     META_LACKS_JOIN,     /* enough are listed, but some have not finished joining */
     META_LACKS_START,    /* they have joined, but their servers or etcd members have not started */

@@ -213,8 +213,10 @@ enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
 #define DFS_HOST_PRIMARY 2u
 #define DFS_HOST_JOINING 4u
 #define DFS_HOST_LEAVING 0x100u
-/* A flag of the list: the journal has arrived in the etcd that the control agents run. */
+/* Flags of the list. MOVED: the journal has arrived in the etcd that the control agents run. MOVED_BEFORE: it had
+ * arrived there before a recovery or a restore; the metadata server sets this flag, and keeps it. */
 #define DFS_HOSTS_MOVED 2u
+#define DFS_HOSTS_MOVED_BEFORE 4u
 
 /* What a new name does to one that is in its way. FILE: it atomically replaces anything but a directory, as a rename
  * does; a directory replaces nothing, and an upload needs no such flag. BESIDE: a file may have the name of a directory

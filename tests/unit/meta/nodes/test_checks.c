@@ -1,6 +1,7 @@
 /* What dfs status says is wrong, and when it says that all is well. */
 #include "tests/support/nodes_test.h"
 
+#include "core/meta/persist/apply.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
 #include "core/meta/admin/checks.h"
@@ -143,6 +144,31 @@ static void metadata_speaks_of_itself(void **state)
     only(META_CHECK_BACKUP_HOST_GONE, "has been removed");
 }
 
+static uint32_t failover_findings(uint32_t list_flags, struct dfs_id listed)
+{
+    struct dfs_w_host host = {.name = dfs_text_of("h1"), .flags = DFS_HOST_PRIMARY, .meta_node = listed};
+
+    meta_hosts_apply(r.meta->hosts,
+                     &(struct meta_r_hosts){.revision = 1, .flags = list_flags, .hosts = &host, .hosts_count = 1});
+    look();
+    return said.counts[META_CHECK_NO_FAILOVER];
+}
+
+static void one_control_host_fails_only_after_failover(void **state)
+{
+    const struct dfs_id own = r.meta->config.node;
+    const struct dfs_id from_backup = {{7}};
+
+    (void)state;
+    start_well(3);
+    r.meta->records->features &= ~DFS_FEATURE_FORMAT_8;
+    assert_int_equal(failover_findings(DFS_HOSTS_MOVED_BEFORE, own), 0);
+    r.meta->records->features |= DFS_FEATURE_FORMAT_8;
+    assert_int_equal(failover_findings(0, own), 0);
+    assert_int_equal(failover_findings(DFS_HOSTS_MOVED_BEFORE, own), 1);
+    assert_int_equal(failover_findings(DFS_HOSTS_MOVED, from_backup), 1);
+}
+
 static void what_can_be_stored_counts_the_copies(void **state)
 {
     static const struct dfs_keyring ring; /* one host */
@@ -172,6 +198,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_expired_certificate_is_named, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(a_nearly_full_metadata_disk_is_named, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(metadata_speaks_of_itself, set_up_started, tear_down),
+        cmocka_unit_test_setup_teardown(one_control_host_fails_only_after_failover, set_up_started, tear_down),
         cmocka_unit_test(what_can_be_stored_counts_the_copies),
     };
 
