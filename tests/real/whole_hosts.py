@@ -254,6 +254,28 @@ def test_all_system_disks_are_lost() -> None:
         expect(client.run("dfs get file -") == "content\n", "the file is back")
 
 
+def test_orphans_of_a_restore_hold_up_only_a_running_host() -> None:
+    with Lan() as lan:
+        h1, *others, client = (lan.add(name, n) for n, name in enumerate(("h1", "h2", "h3", "h4", "client"), 1))
+        line = lan.create(h1) + " --no-control"
+        lan.log_in(client, h1)
+        for host in others:
+            host.set_up(line)
+        h1.run("echo a long passphrase >~/phrase && dfs cluster backup /srv/archive --passphrase-file ~/phrase")
+        client.run("for n in $(seq 20); do echo $n | dfs put - later/$n; done")
+        for part in ("auth", "meta", "control"):
+            h1.kill("dfs-" + part)
+        h1.run("dfs cluster restore /srv/archive --yes --passphrase-file ~/phrase")
+        h1.start([line for line in h1.processes if "dfs-data" not in line])
+        wait_until(lambda: h1.attempt("dfs host token")[0] == 0, 30, "the restore is complete")
+        wait_until(lambda: [row["state"] for row in servers(h1).values()] == ["ACTIVE"] * 8, 30, "all have joined")
+        expect("NO_FAILOVER" not in problems(h1), "this cluster never had failover")
+        h1.refuses("dfs host remove h4", "dfs lost rm")
+        others[-1].kill()
+        code, _, err = h1.attempt("dfs host remove h4")
+        expect(code == 0 and "orphaned blocks" in err, f"a dead host is removed with a warning: {code} {err}")
+
+
 def test_a_closed_port_fails_the_join() -> None:
     if not shutil.which("nft"):
         raise harness.Skipped("nft is not installed")

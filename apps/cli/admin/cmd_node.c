@@ -132,8 +132,8 @@ static void print_drain(const struct dfs_id *node, const struct cli_without *lef
                       (unsigned long long)left->incomparable, cli_plural(left->incomparable), label);
     if (left->orphans > 0)
         (void)fprintf(stderr,
-                      "warning: %s also holds %llu block%s that only a newer backup of the metadata knows, and that a "
-                      "drain does not copy; keep its disk while you may need that backup (see dfs lost ls)\n",
+                      "warning: %s also holds %llu orphaned block%s, which a drain does not copy; keep its disk "
+                      "if you might restore a newer backup of the metadata (see dfs lost ls)\n",
                       label, (unsigned long long)left->orphans, cli_plural(left->orphans));
     if (as_json) {
         cli_print_json(json_pack("{s:o, s:b, s:o, s:o, s:s}", "node", cli_json_id(node), "draining", 1, "blocks_left",

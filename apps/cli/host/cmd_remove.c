@@ -149,6 +149,19 @@ static int check_control(struct removal *removal)
     return status == DFS_OK ? 0 : cli_fail(WHAT, status, removal->why.text);
 }
 
+/* Orphans hold up only a running host, whose disks must be erased afterward. A dead host's removal leaves them as they
+ * are. */
+static void explain_orphans(struct removal *removal)
+{
+    const uint64_t count = removal->left.orphans;
+
+    dfs_why_set(&removal->why,
+                "this host holds %llu orphaned block%s, such as those of files newer than a restored backup, "
+                "and a drain does not copy orphans. Unless you have a newer backup to restore, list them with "
+                "dfs lost ls, delete them with dfs lost rm, and repeat this command",
+                (unsigned long long)count, cli_plural(count));
+}
+
 /* Whether removing the servers now would lose anything. */
 static int check_loss(struct removal *removal)
 {
@@ -165,9 +178,8 @@ static int check_loss(struct removal *removal)
     else if (left->disputed > 0)
         dfs_why_set(&removal->why,
                     "this host's replicas differ from others, and may be the only intact ones; see dfs fsck");
-    else if (left->orphans > 0)
-        dfs_why_set(&removal->why, "this host holds %llu block%s that only a newer backup knows; see dfs lost ls",
-                    (unsigned long long)left->orphans, cli_plural(left->orphans));
+    else if (removal->is_running && left->orphans > 0)
+        explain_orphans(removal);
     else
         return 0;
     return cli_fail(WHAT, DFS_REFUSED, removal->why.text);
@@ -190,8 +202,7 @@ static int check_drain(struct removal *removal)
     else if (left->refusal[0] != '\0')
         dfs_why_set(&removal->why, "without this host, %s; first add a host", left->refusal);
     else if (left->orphans > 0)
-        dfs_why_set(&removal->why, "this host holds %llu block%s that only a newer backup knows; see dfs lost ls",
-                    (unsigned long long)left->orphans, cli_plural(left->orphans));
+        explain_orphans(removal);
     else
         return 0;
     return cli_fail(WHAT, DFS_REFUSED, removal->why.text);
@@ -408,6 +419,11 @@ static void print_result(const struct removal *removal)
     if (removal->control != NULL && removal->control_hosts <= CONTROL_HOSTS_MIN)
         (void)fprintf(stderr, "dfs: warning: the cluster has no failover until it has %d control hosts again\n",
                       CONTROL_HOSTS_MIN);
+    if (removal->left.orphans > 0)
+        (void)fprintf(stderr,
+                      "dfs: warning: the host's disks hold %llu orphaned block%s, such as those of files newer "
+                      "than a restored backup; keep the disks if you might restore a newer one\n",
+                      (unsigned long long)removal->left.orphans, cli_plural(removal->left.orphans));
     if (removal->cli.json) {
         cli_print_json(json_pack("{s:s, s:b, s:i, s:b, s:O?}", "removed", name, "control", removal->control != NULL,
                                  "disks", removal->stopping.count, "disks_can_return", keeps_disks, "secrets",
