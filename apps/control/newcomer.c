@@ -128,11 +128,100 @@ static enum dfs_status check_disk(struct request *request, json_t *token, const 
     return check_stopped(request, server, disk);
 }
 
+static bool is_at(json_t *server, const char *address)
+{
+    struct dfs_addr own;
+    struct dfs_addr other;
+
+    return dfs_address_resolve(control_text(server, "address"), &own, NULL) == DFS_OK &&
+           dfs_address_resolve(address, &other, NULL) == DFS_OK && dfs_address_has_ip_of(&own, &other);
+}
+
+/* Marks the listed servers whose disks the joining host has. */
+static void mark_brought(json_t *servers, json_t *disks)
+{
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        json_t *server = json_object_get(servers, control_text(json_array_get(disks, i), "node"));
+
+        if (server != NULL)
+            (void)json_object_set_new(server, "brought", json_true());
+    }
+}
+
+/* A host that has a new address is recognized by the disks that it brings. */
+static bool was_on_joining_host(const struct request *request, json_t *servers, json_t *former)
+{
+    bool was = is_at(former, request->from);
+    const char *id;
+    json_t *server;
+
+    json_object_foreach(servers, id, server)
+    {
+        was |= json_is_true(json_object_get(server, "brought")) && is_at(former, control_text(server, "address"));
+    }
+    return was;
+}
+
+/* The ID of the stopped server whose name a new disk would get, as on a reinstalled host; NULL: there is none. */
+static const char *find_namesake(json_t *servers, json_t *disk)
+{
+    const char *name = control_text(disk, "server");
+    const char *id;
+    json_t *server;
+
+    json_object_foreach(servers, id, server)
+    {
+        const bool is_vacant =
+            json_is_true(json_object_get(server, "stopped")) && !json_is_true(json_object_get(server, "brought"));
+
+        if (is_vacant && name[0] != '\0' && strcmp(control_text(server, "name"), name) == 0)
+            return id;
+    }
+    return NULL;
+}
+
+/* These are the tokens that could also adopt the server's disk. */
+static bool may_replace(const struct request *request, json_t *token, json_t *servers, const char *id)
+{
+    return has_text(json_object_get(token, "replaces"), id) ||
+           (control_number(token, "control") > 0 &&
+            was_on_joining_host(request, servers, json_object_get(servers, id)));
+}
+
+/* Adds the disk to "replaces" in the reply if it is to take the identity of its namesake. */
+static enum dfs_status offer_replacement(struct request *request, json_t *token, json_t *servers, json_t *disk)
+{
+    const char *id = find_namesake(servers, disk);
+    const char *name = control_text(disk, "server");
+    const char *path = control_text(disk, "path");
+    struct dfs_id node;
+    uint64_t blocks;
+
+    if (id == NULL || !dfs_id_parse(id, &node))
+        return DFS_OK;
+    if (!may_replace(request, token, servers, id))
+        return REQUEST_REFUSE(request, DFS_EXISTS,
+                              "%.100s would get the name of the stopped data server %.64s; to replace that server, use "
+                              "the line from: dfs host token --replace %.64s",
+                              path, name, name);
+    const enum dfs_status status = control_count_loss(request->local, &request->hosts, &node, &blocks, &request->why);
+
+    if (status != DFS_OK)
+        return status;
+    if (blocks > 0)
+        return REQUEST_REFUSE(request, DFS_REFUSED,
+                              "%.80s is empty, and the disk of %.64s may have the last replicas of some blocks. Mount "
+                              "it there, or first start the other missing servers. If it is lost, run on a control "
+                              "host: dfs node forget %.36s --yes",
+                              path, name, id);
+    (void)json_object_set_new(json_object_get(request->reply, "replaces"), name, json_string(id));
+    return DFS_OK;
+}
+
 /* A reinstalled host would otherwise be listed beside its former self. */
 static enum dfs_status check_address(struct request *request, json_t *servers)
 {
     struct dfs_addr from;
-    struct dfs_addr addr;
     const char *id;
     json_t *server;
 
@@ -142,9 +231,7 @@ static enum dfs_status check_address(struct request *request, json_t *servers)
     {
         char ip[DFS_ADDRESS_TEXT_BYTES];
 
-        if (json_is_true(json_object_get(server, "stopped")) &&
-            dfs_address_resolve(control_text(server, "address"), &addr, NULL) == DFS_OK &&
-            dfs_address_has_ip_of(&addr, &from))
+        if (json_is_true(json_object_get(server, "stopped")) && is_at(server, request->from))
             return REQUEST_REFUSE(request, DFS_EXISTS,
                                   "the cluster still lists the data server %s at this address; on a control host, "
                                   "first run: dfs host remove %s",
@@ -177,7 +264,7 @@ static enum dfs_status check_name(struct request *request, json_t *servers, bool
 }
 
 /* "disks" need a certificate, and "kept" have one. A "fresh" host has no data server, and a "member" is a control
- * host already. */
+ * host already. A new disk has the name that its server would get as "server". */
 static enum dfs_status check_disks(struct request *request, json_t *token, bool is_control)
 {
     json_t *disks = json_object_get(request->body, "disks");
@@ -189,16 +276,25 @@ static enum dfs_status check_disks(struct request *request, json_t *token, bool 
         has_disks || is_fresh || json_array_size(kept) > 0 ? read_servers(request, &servers) : DFS_OK;
     bool adopts = false;
 
+    mark_brought(servers.listed, disks);
+    mark_brought(servers.listed, kept);
     for (size_t i = 0; i < json_array_size(kept) && status == DFS_OK; i++)
         status = check_revoked(request, &servers, json_array_get(kept, i));
     for (size_t i = 0; i < json_array_size(disks) && status == DFS_OK; i++) {
-        status = check_disk(request, token, &servers, json_array_get(disks, i));
-        adopts |= json_object_get(servers.listed, control_text(json_array_get(disks, i), "node")) != NULL;
+        json_t *disk = json_array_get(disks, i);
+        const char *namesake = find_namesake(servers.listed, disk);
+
+        status = check_disk(request, token, &servers, disk);
+        adopts |= json_object_get(servers.listed, control_text(disk, "node")) != NULL ||
+                  (namesake != NULL && may_replace(request, token, servers.listed, namesake));
     }
     if (status == DFS_OK && is_fresh && has_disks && !adopts)
         status = check_address(request, servers.listed);
     if (status == DFS_OK && is_fresh && !json_is_true(json_object_get(request->body, "member")))
         status = check_name(request, servers.listed, adopts);
+    (void)json_object_set_new(request->reply, "replaces", json_object());
+    for (size_t i = 0; i < json_array_size(disks) && status == DFS_OK; i++)
+        status = offer_replacement(request, token, servers.listed, json_array_get(disks, i));
     close_servers(&servers);
     return status;
 }

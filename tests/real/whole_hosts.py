@@ -188,6 +188,36 @@ def test_data_hosts_come_and_go() -> None:
         expect(hosts(h1)["h2"]["state"] == "up", "a removed host returns with erased disks")
 
 
+def test_a_new_disk_replaces_the_dead_server_of_its_name() -> None:
+    with Lan() as lan:
+        h1, h2, h3, client = lan.add("h1", 1), lan.add("h2", 2), lan.add("h3", 3), lan.add("client", 9)
+        line = lan.create(h1) + " --no-control"
+        lan.log_in(client, h1)
+        h2.set_up(line)
+        h3.set_up(line)
+        client.run("dfs config set replication 1 && for n in $(seq 40); do echo $n | dfs put - single/$n; done")
+        before = {name: row["node"] for name, row in servers(h1).items()}
+        h3.kill()
+        wait_until(lambda: [row["state"] for row in servers(h1).values()].count("EVICTED") == 2, 30, "h3 is missed")
+        new = lan.add("h3", 13)
+        new.take_disk(h3, DISKS[0])
+        line = token(h1, "--control") + " --no-control"
+        new.refuses(line, f"dfs node forget {before['h3-disk2']} --yes")
+        client.run("dfs rm -r single --yes && dfs trash empty --yes")
+        wait_until(lambda: new.attempt(line)[0] == 0, 30, "nothing can be lost any more")
+        new.set_up(line)
+        expect([(row["name"], row["node"]) for row in h1.json("dfs node list")] == list(before.items()),
+               f"the servers keep their names and identities: {servers(h1)}")
+        expect(hosts(h1)["h3"]["state"] == "up", str(hosts(h1)))
+
+        h2.kill("disk2")
+        wait_until(lambda: servers(h1)["h2-disk2"]["state"] == "EVICTED", 30, "the server is missed")
+        h2.run("rm -r /etc/dfs/disk2.* /srv/disk2/*")
+        h2.refuses(token(h1), "dfs host token --replace h2-disk2")
+        result = h2.set_up(token(h1, "--replace h2-disk2"))
+        expect([disk["outcome"] for disk in result["disks"]] == ["unchanged", "replaced"], str(result))
+
+
 def test_removals_meet_failures() -> None:
     with Lan() as lan, ThreadPoolExecutor() as pool:
         h1, h2, h3, client = lan.three_hosts()

@@ -238,18 +238,27 @@ static enum dfs_status ask(const struct join *join, json_t *take_request, json_t
     return status;
 }
 
+/* This host has the configuration of the disk's server, but the disk has no store. */
+static bool has_lost_store(const struct host_disk *disk)
+{
+    return disk->kind == HOST_DISK_EMPTY && !disk->is_successor;
+}
+
 /* The server of a failed disk may still be running. */
 static bool stops_server_of(const struct join *join, const struct host_disk *disk)
 {
-    return disk->kind == HOST_DISK_EMPTY && join->given[OPTION_START] != NULL && host_units_apply(join->config_dir);
+    return has_lost_store(disk) && join->given[OPTION_START] != NULL && host_units_apply(join->config_dir);
 }
 
 static json_t *disk_json(const struct join *join, const struct host_disk *disk)
 {
-    return json_pack("{s:o, s:o, s:b, s:b, s:o*}", "path", cli_json_name(disk->path), "node",
-                     disk->kind == HOST_DISK_NEW ? json_string("") : making_id_json(&disk->node), "empty",
-                     disk->kind == HOST_DISK_EMPTY, "stops", stops_server_of(join, disk), "advice",
-                     disk->kind == HOST_DISK_EMPTY ? host_units_stop_advice(join->config_dir, disk) : NULL);
+    const bool is_new = disk->kind == HOST_DISK_NEW;
+
+    return json_pack("{s:o, s:o, s:o*, s:b, s:b, s:o*}", "path", cli_json_name(disk->path), "node",
+                     is_new ? json_string("") : making_id_json(&disk->node), "server",
+                     is_new ? host_disk_server_name(&join->disks, disk, join->name) : NULL, "empty",
+                     has_lost_store(disk), "stops", stops_server_of(join, disk), "advice",
+                     has_lost_store(disk) ? host_units_stop_advice(join->config_dir, disk) : NULL);
 }
 
 static json_t *about_host(const struct join *join, const char *verb)
@@ -282,6 +291,21 @@ static bool is_complete(const struct join *join, json_t *new_disks)
            (join->standing == CONTROL_MEMBER || join->disks.count > 0 || has_gateway);
 }
 
+/* A new disk takes the place of the dead server whose name it would get, if the agent offers that. */
+static void take_replacements(struct join *join, json_t *ids_by_name)
+{
+    for (struct host_disk *disk = join->disks.at; disk < join->disks.at + join->disks.count; disk++) {
+        if (disk->kind != HOST_DISK_NEW)
+            continue;
+        json_t *name = host_disk_server_name(&join->disks, disk, join->name);
+
+        disk->is_successor = dfs_id_parse(control_text(ids_by_name, json_string_value(name)), &disk->node);
+        if (disk->is_successor)
+            disk->kind = HOST_DISK_EMPTY;
+        json_decref(name);
+    }
+}
+
 static enum dfs_status take_offer(struct join *join, json_t *offer)
 {
     const bool admits_gateway = json_is_true(json_object_get(offer, "gateway"));
@@ -297,6 +321,7 @@ static enum dfs_status take_offer(struct join *join, json_t *offer)
         dfs_why_set(&join->why, "missing option --disk: this host would have no role");
         return DFS_BAD_USAGE;
     }
+    take_replacements(join, json_object_get(offer, "replaces"));
     (void)dfs_id_parse(control_text(offer, "cluster"), &cluster);
     const enum dfs_status status = host_disks_check_cluster(&join->disks, &cluster, &join->why);
 

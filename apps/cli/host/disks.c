@@ -227,15 +227,24 @@ static int configure(void *ctx)
 }
 
 /* A host's first data server has the host's name. */
+static json_t *new_server_name(const struct host_disk *disk, const char *host_name, bool is_first)
+{
+    if (is_first)
+        return json_string(host_name);
+    return json_sprintf("%.*s-%s", DFS_SERVER_NAME_BYTES_MAX - (int)strlen(disk->name) - 1, host_name, disk->name);
+}
+
+json_t *host_disk_server_name(const struct host_disks *disks, const struct host_disk *disk, const char *host_name)
+{
+    return new_server_name(disk, host_name, disks->is_fresh && disk == disks->at);
+}
+
 static json_t *server_name_of(const char *config_dir, const struct host_disk *disk, const char *host_name)
 {
     json_t *configs = neighbors_data_servers(config_dir);
     json_t *own = json_object_get(configs, disk->name);
-    json_t *name =
-        own != NULL ? json_incref(json_object_get(own, "name"))
-        : json_object_size(configs) == 0
-            ? json_string(host_name)
-            : json_sprintf("%.*s-%s", DFS_SERVER_NAME_BYTES_MAX - (int)strlen(disk->name) - 1, host_name, disk->name);
+    json_t *name = own != NULL ? json_incref(json_object_get(own, "name"))
+                               : new_server_name(disk, host_name, json_object_size(configs) == 0);
 
     json_decref(configs);
     return name;

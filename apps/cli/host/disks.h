@@ -12,7 +12,7 @@ enum host_disk_kind {
     HOST_DISK_UNFINISHED, /* it has its store, but a command was interrupted before the configuration was complete */
     HOST_DISK_CONFIGURED,
     HOST_DISK_ADOPTED, /* it has a store, which is not configured on this host */
-    HOST_DISK_EMPTY    /* a data server is configured for it, but it has no store */
+    HOST_DISK_EMPTY    /* a data server exists for it, but it has no store */
 };
 
 struct host_disk {
@@ -23,6 +23,7 @@ struct host_disk {
     enum host_disk_kind kind;
     struct dfs_id cluster; /* of its store; zero: it has none */
     struct dfs_id node;    /* for ADOPTED and EMPTY */
+    bool is_successor;     /* EMPTY, and its server is known only to the cluster, as on a reinstalled host */
 };
 
 struct host_disks {
@@ -46,6 +47,9 @@ static inline bool host_disk_needs_certificate(const struct host_disk *disk)
 {
     return disk->kind != HOST_DISK_CONFIGURED && disk->kind != HOST_DISK_UNFINISHED;
 }
+
+/* The name that the data server of a NEW disk will get. A new reference. */
+json_t *host_disk_server_name(const struct host_disks *disks, const struct host_disk *disk, const char *host_name);
 
 /* Configures the disk's data server in a child process. `options` lacks what `disk` has. Returns the exit code. */
 int host_disk_configure(const struct cli_options *cli, const struct host_disk *disk, const char *host_name,

@@ -1,6 +1,7 @@
 #include "apps/common/control/call.h"
 
 #include "apps/common/control/moves.h"
+#include "core/base/minmax.h"
 #include "core/wire/link.h"
 #include "net_real/endpoint.h"
 
@@ -20,6 +21,11 @@ struct page {
     bool has_more;
 };
 
+struct loss {
+    struct dfs_m_without ask;
+    uint64_t blocks;
+};
+
 struct call {
     const struct control_route *route;
     uint16_t protocol; /* 0: the oldest that knows control hosts */
@@ -28,6 +34,7 @@ struct call {
     json_t **ret_json;               /* for CONTROL */
     struct control_hosts *ret_hosts; /* for HOSTS */
     struct page *page;               /* for NODES_2 */
+    struct loss *loss;               /* for WITHOUT */
     char *ret_keys;                  /* for SETTINGS */
     struct dfs_why *why;
 
@@ -97,6 +104,12 @@ static void take_page(struct page *page, const struct dfs_m_nodes_2_page *messag
     page->has_more = message->more != 0 && message->servers_count > 0;
 }
 
+static void take_loss(struct loss *loss, const struct dfs_m_without_page *page)
+{
+    loss->blocks += dfs_max(dfs_max(page->nowhere_else, page->unreadable), page->disputed);
+    loss->ask.next = page->next;
+}
+
 static void on_message(struct call *call, const struct dfs_incoming *in)
 {
     const union dfs_any_message *m = in->body;
@@ -114,6 +127,9 @@ static void on_message(struct call *call, const struct dfs_incoming *in)
         finish(call, DFS_OK, none);
     } else if (in->number == DFS_MSG_NODES_2_PAGE && call->page != NULL) {
         take_page(call->page, &m->nodes_2_page);
+        finish(call, DFS_OK, none);
+    } else if (in->number == DFS_MSG_WITHOUT_PAGE && call->loss != NULL) {
+        take_loss(call->loss, &m->without_page);
         finish(call, DFS_OK, none);
     } else if (in->number == DFS_MSG_CHANGED && call->number == DFS_MSG_SET_HOSTS) {
         finish(call, (enum dfs_status)m->changed.status, m->changed.words);
@@ -298,6 +314,21 @@ enum dfs_status control_each_data_server(const struct control_local *local, cons
     while (status == DFS_OK && page.has_more)
         status = call_meta(local, hosts, control_find_node(hosts, &hosts->leader),
                            (struct call){.number = DFS_MSG_NODES_2, .body = &page.ask, .page = &page, .why = ret_why});
+    return status == DFS_OK ? DFS_OK : DFS_UNAVAILABLE;
+}
+
+enum dfs_status control_count_loss(const struct control_local *local, const struct control_hosts *hosts,
+                                   const struct dfs_id *node, uint64_t *ret_blocks, struct dfs_why *ret_why)
+{
+    struct dfs_w_member member = {.node = *node};
+    struct loss loss = {.ask = {.nodes = &member, .nodes_count = 1}};
+    enum dfs_status status;
+
+    do
+        status = call_meta(local, hosts, control_find_node(hosts, &hosts->leader),
+                           (struct call){.number = DFS_MSG_WITHOUT, .body = &loss.ask, .loss = &loss, .why = ret_why});
+    while (status == DFS_OK && loss.ask.next != 0);
+    *ret_blocks = loss.blocks;
     return status == DFS_OK ? DFS_OK : DFS_UNAVAILABLE;
 }
 

@@ -42,6 +42,11 @@ enum dfs_status control_fetch_hosts(const struct control_local *local, struct co
 enum dfs_status control_each_data_server(const struct control_local *local, const struct control_hosts *hosts,
                                          void (*take)(void *ctx, const struct dfs_w_server *server, uint32_t flags),
                                          void *ctx, struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* Counts the blocks whose last intact replica may be on this data server. The leader examines all blocks for that. */
+enum dfs_status control_count_loss(const struct control_local *local, const struct control_hosts *hosts,
+                                   const struct dfs_id *node, uint64_t *ret_blocks,
+                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
 /* Advances the revision. PRECONDITION_FAILED: the list was changed since it was fetched, or the new primary auth
  * server is not ready yet. */
 enum dfs_status control_store_hosts(const struct control_local *local, struct control_hosts *hosts,
