@@ -75,6 +75,11 @@ static enum dfs_status failure(const void *machine, const char **ret_words)
     return dfs_data_failure(machine, ret_words);
 }
 
+static bool is_removed(const void *machine)
+{
+    return dfs_data_is_removed(machine);
+}
+
 static void metrics(const void *machine, dfs_daemon_emit emit, void *ctx)
 {
     dfs_data_metrics(machine, emit, ctx);
@@ -105,6 +110,7 @@ int main(int argc, char **argv)
         .is_ready = is_ready,
         .has_store = has_store,
         .failure = failure,
+        .is_removed = is_removed,
         .metrics = metrics,
         .is_counter = dfs_data_metric_is_counter,
         .answered = answered,

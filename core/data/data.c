@@ -427,6 +427,11 @@ enum dfs_status dfs_data_failure(const struct dfs_data *data, const char **ret_w
     return data->control.failure;
 }
 
+bool dfs_data_is_removed(const struct dfs_data *data)
+{
+    return data_control_is_removed(&data->control);
+}
+
 void dfs_data_metrics(const struct dfs_data *data,
                       void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
 {

@@ -71,6 +71,8 @@ struct dfs_data_answer {
 /* true: ACTIVE or at least JOINED. Stopped for good (SUPERSEDED, WRONG_CLUSTER, OLDER_JOURNAL): failure says which, OK otherwise. */
 bool dfs_data_is_joined(const struct dfs_data *data);
 enum dfs_status dfs_data_failure(const struct dfs_data *data, const char **ret_words);
+/* The failure is SUPERSEDED because an operator removed this server, so a restart is useless. */
+bool dfs_data_is_removed(const struct dfs_data *data);
 
 /* true: its directory is a store of this server, new or old. */
 bool dfs_data_has_store(const struct dfs_data *data);

@@ -43,6 +43,16 @@ def wait_until_down(via: Host, name: str) -> None:
     wait_until(lambda: hosts(via)[name]["disks_up"] == 0, 30, f"{name} is down")
 
 
+def expect_out_and_quiet(host: Host, advice: str, times: int = 1) -> None:
+    """systemd would restart a server that fails."""
+    started = host.processes.values()
+    wait_until(lambda: all(process.poll() is not None for process in started), 20, f"the servers of {host.name} exit")
+    expect([process.returncode for process in started] == [0] * len(started), "they succeed")
+    for log in host.top.glob("*.log"):
+        lines = [line for line in log.read_text().splitlines() if "removed from the cluster" in line]
+        expect(len(lines) == times and advice in lines[-1], f"each run has logged the cause once: {lines}")
+
+
 def check_any_control_host_administers(h2: Host, h3: Host, client: Host) -> None:
     h2.run("dfs config set trash_keep 2d && dfs features && dfs mkdir /homes && dfs quota set /homes --size 1G && "
            "dfs snapshot schedule /homes hourly --every 1h --keep 2d && dfs fsck && dfs sessions && dfs cluster token")
@@ -157,11 +167,11 @@ def test_data_hosts_come_and_go() -> None:
 
         with Writer(client, "drain"):
             client.run("dfs host remove h2")
-        started = h2.processes.values()
-        wait_until(lambda: all(process.poll() is not None for process in started), 20, "h2's servers exit")
+        expect_out_and_quiet(h2, "erase its disk")
+        h2.start()
+        expect_out_and_quiet(h2, "erase its disk", times=2)
         expect(list(hosts(h1)) == ["h1", "h3"], "a running host was removed")
         client.run("dfs get file - | cmp - ~/file")
-        expect("or the server was removed" in h2.logs(), "the log has the cause")
         h2.refuses(line, "erase the disk")
         elsewhere = lan.add("h4", 4)
         elsewhere.take_disk(h2, DISKS[0])
@@ -229,6 +239,9 @@ def test_removals_meet_failures() -> None:
         h4.kill()
         expect("keep their blocks" in removal.result() and "--revoke" in removal.result(), removal.result())
         h4.start()
+        expect_out_and_quiet(h4, "run dfs join")
+        expect("h4" not in hosts(h3), "a removed host does not return by itself")
+        expect([disk["outcome"] for disk in h4.set_up(line)["disks"]] == ["adopted"] * 2, "it joins with its blocks")
         wait_until(lambda: [server["state"] for server in servers(h3).values()] == ["ACTIVE"] * 8, 20,
                    "a host that died during its drain returns, and is not drained")
 

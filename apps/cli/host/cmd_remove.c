@@ -333,7 +333,7 @@ static void back_out(struct removal *removal)
                       "dfs: the host's servers continue to drain; repeat this command, or run dfs node undrain\n");
 }
 
-/* Only a revocation keeps a running server from joining again. */
+/* Only a revocation removes a running server. The others stay out until dfs join adopts their disks. */
 static int forget_servers(struct removal *removal)
 {
     int rc = 0;
@@ -341,6 +341,7 @@ static int forget_servers(struct removal *removal)
     for (uint32_t i = 0; i < removal->stopping.count && rc == 0; i++) {
         const struct dfs_m_forget order = {.node = removal->stopping.nodes[i].node,
                                            .force = true,
+                                           .stays_out = true,
                                            .revoke = removal->is_running || removal->given[OPTION_REVOKE] != NULL};
 
         rc = cli_session_do(&removal->session, WHAT, DFS_CLIENT_FORGET, &order, NULL, NULL);

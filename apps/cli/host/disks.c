@@ -4,6 +4,7 @@
 #include "apps/cli/setup/neighbors.h"
 #include "apps/common/control/local.h"
 #include "apps/common/daemon/data_dir.h"
+#include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
 #include "core/base/mem.h"
 
@@ -145,7 +146,9 @@ static enum dfs_status examine_configured(const char *config_dir, struct host_di
                     disk->path, path.text);
         status = DFS_REFUSED;
     }
-    disk->kind = has_store ? HOST_DISK_CONFIGURED : HOST_DISK_EMPTY;
+    const bool was_removed = dfs_order_exists(path.text, DFS_ORDER_REJOIN);
+
+    disk->kind = !has_store ? HOST_DISK_EMPTY : was_removed ? HOST_DISK_ADOPTED : HOST_DISK_CONFIGURED;
     disk->node = config->node;
     dfs_free(config);
     return status;

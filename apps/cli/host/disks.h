@@ -11,7 +11,7 @@ enum host_disk_kind {
     HOST_DISK_NEW,
     HOST_DISK_UNFINISHED, /* it has its store, but a command was interrupted before the configuration was complete */
     HOST_DISK_CONFIGURED,
-    HOST_DISK_ADOPTED, /* it has a store, which is not configured on this host */
+    HOST_DISK_ADOPTED, /* it has a store, which is not configured on this host, or whose server was removed */
     HOST_DISK_EMPTY    /* a data server exists for it, but it has no store */
 };
 

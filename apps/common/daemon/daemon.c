@@ -305,6 +305,22 @@ static bool is_replaced(const struct daemon *daemon)
     return daemon->failure == DFS_SUPERSEDED && dfs_real_env(daemon->real).log != NULL;
 }
 
+static bool is_removed(const struct daemon *daemon)
+{
+    return daemon->role->is_removed != NULL && daemon->role->is_removed(daemon->machine);
+}
+
+/* The machine has logged these failures itself, and a supervisor must not restart the program for them. */
+static bool has_ended_in_order(const struct daemon *daemon)
+{
+    return is_replaced(daemon) || is_removed(daemon);
+}
+
+static int exit_code_of(const struct daemon *daemon)
+{
+    return has_ended_in_order(daemon) ? 0 : dfs_status_exit_code(daemon->failure);
+}
+
 static dfs_time_ns step(void *ctx, const struct dfs_event *event)
 {
     struct daemon *daemon = ctx;
@@ -316,7 +332,7 @@ static dfs_time_ns step(void *ctx, const struct dfs_event *event)
         if (daemon->failure != DFS_OK) {
             if (daemon->is_child) /* its parent reports this line */
                 (void)fprintf(stderr, "%s\n", words != NULL ? words : dfs_status_words(daemon->failure));
-            else if (!is_replaced(daemon)) /* the machine has said that itself */
+            else if (!has_ended_in_order(daemon))
                 dfs_log(DFS_LOG_ERROR, "failed", "%s: %s", dfs_status_name(daemon->failure),
                         words != NULL ? words : dfs_status_words(daemon->failure));
             dfs_real_stop(daemon->real);
@@ -727,8 +743,7 @@ static void run(struct daemon *daemon)
         }
     }
     if (daemon->stopping && daemon->move_journal == NULL && !daemon->make_store)
-        dfs_deadline_set(dfs_time_add(dfs_real_mono(), DISK_WAIT_NS), "",
-                         is_replaced(daemon) ? 0 : dfs_status_exit_code(daemon->failure));
+        dfs_deadline_set(dfs_time_add(dfs_real_mono(), DISK_WAIT_NS), "", exit_code_of(daemon));
     dfs_real_end(daemon->real);
     dfs_deadline_clear();
 }
@@ -869,11 +884,14 @@ static int serve(struct daemon *daemon)
             dfs_id_print(&daemon->config.node, self);
             dfs_log(DFS_LOG_INFO, "started", "node %s, version %s, port %u, http %s", self, daemon->role->version,
                     dfs_real_port(daemon->real), daemon->config.http[0] != '\0' ? daemon->config.http : "off");
+            (void)dfs_order_take(daemon->config_file, DFS_ORDER_REJOIN);
             run(daemon);
             while (is_replaced(daemon) && !daemon->stopping)
                 run_next(daemon, &start);
             machine = daemon->machine;
-            rc = is_replaced(daemon) ? 0 : dfs_status_exit_code(daemon->failure);
+            rc = exit_code_of(daemon);
+            if (is_removed(daemon))
+                dfs_order_give(daemon->config_file, DFS_ORDER_REJOIN);
         }
         daemon->machine = NULL; /* requests that are still open get "stopping" */
         close_beside(daemon);

@@ -78,6 +78,8 @@ struct dfs_daemon_role {
     bool (*has_store)(const void *machine);
     /* Not OK: the machine has failed for good. NULL: it never does. */
     enum dfs_status (*failure)(const void *machine, const char **ret_words);
+    /* Whether the failure is the server's removal, after which the program succeeds. May be NULL. */
+    bool (*is_removed)(const void *machine);
     void (*metrics)(const void *machine, dfs_daemon_emit emit, void *ctx);
     /* Whether this metric only grows, though its name does not end in "_total". NULL: none of them. */
     bool (*is_counter)(const char *name);

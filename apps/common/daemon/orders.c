@@ -2,6 +2,7 @@
 
 #include "apps/common/address.h"
 #include "apps/common/os/file.h"
+#include "apps/common/log.h"
 #include "core/base/mem.h"
 
 #include <stdio.h>
@@ -29,6 +30,16 @@ static char *path_of(const char *config_file, const char *order)
 
     dfs_conf_text_add(&path, "%s%s", config_file, order);
     return dfs_conf_text_take(&path);
+}
+
+void dfs_order_give(const char *config_file, const char *order)
+{
+    char *path = path_of(config_file, order);
+    struct dfs_why why;
+
+    if (dfs_file_write(path, "", 0, 0644, &why) != DFS_OK)
+        dfs_log(DFS_LOG_WARNING, "order", "%s", why.text);
+    dfs_free(path);
 }
 
 bool dfs_order_exists(const char *config_file, const char *order)

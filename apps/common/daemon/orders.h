@@ -18,7 +18,10 @@
 #define DFS_ORDER_OBSTACLE ".obstacle"   /* report this text: why the agent or etcd could not restart */
 #define DFS_ORDER_WITNESS ".witness"     /* the same for a witness */
 #define DFS_ORDER_FINDINGS ".findings"   /* what the agent cannot do, and why: one sentence on each line */
+#define DFS_ORDER_REJOIN ".rejoin"       /* from a removed data server to dfs join: get a new certificate for it */
 
+/* Creates an empty order. A failure is logged. */
+void dfs_order_give(const char *config_file, const char *order);
 bool dfs_order_exists(const char *config_file, const char *order);
 /* Deletes the order, or for DFS_ORDER_NEXT renames it. false: there is none, or that failed. */
 bool dfs_order_take(const char *config_file, const char *order);

@@ -523,16 +523,30 @@ static bool ends_membership(enum dfs_status status)
            status == DFS_STORE_LOST;
 }
 
+/* The refusal as a constant, if it says that this server was removed; otherwise NULL. */
+static const char *removal_in(const char *words)
+{
+    if (strcmp(words, DFS_WORDS_REMOVED) == 0)
+        return DFS_WORDS_REMOVED;
+    return strcmp(words, DFS_WORDS_REVOKED) == 0 ? DFS_WORDS_REVOKED : NULL;
+}
+
+bool data_control_is_removed(const struct data_control *control)
+{
+    return control->failure == DFS_SUPERSEDED && removal_in(control->failure_words) != NULL;
+}
+
 /*
- * Only SUPERSEDED ends this process: another one has its identity. Everything else may be the fault of the other side (an older copy of the journal, another
- * cluster's address) and be mended there.
+ * Only its removal ends this process, or SUPERSEDED: another one has its identity.
+ * Everything else may be the fault of the other side (an older copy of the journal, another cluster's address) and be
+ * mended there.
  */
 static void refused(struct data_control *control, enum dfs_status status, const char *words, const char *why)
 {
     char reason[DFS_WORDS_BYTES_MAX];
 
-    if (status == DFS_SUPERSEDED) {
-        data_control_stop(control, status, NULL, why);
+    if (status == DFS_SUPERSEDED || removal_in(words) != NULL) {
+        data_control_stop(control, DFS_SUPERSEDED, removal_in(words), why);
         return;
     }
     (void)snprintf(reason, sizeof reason, "the metadata server rejected this server: %s", words);

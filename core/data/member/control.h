@@ -1,7 +1,8 @@
 /*
  * control.h - the connection to metadata: JOIN until it is answered, RESUME when the connection broke, and an end only when told so.
  *
- * JOIN is retried for ever, with a back-off of at most five intervals. Only SUPERSEDED, another process with the same identity, ends this one.
+ * JOIN is retried for ever, with a back-off of at most five intervals. This process ends only if the server
+ * was removed, or with SUPERSEDED: another process has the same identity.
  *
  * With several metadata servers, the next one is asked when one is away, does not take this server, or acknowledges no heartbeats. Orders count as long as the
  * connection is there by which they came.
@@ -83,6 +84,8 @@ void data_control_reconnect(struct data_control *control, uint64_t command);
 
 /* For good: the machine ends everything else once it sees the phase. `words` stay; NULL: the status's own. */
 void data_control_stop(struct data_control *control, enum dfs_status status, const char *words, const char *why);
+/* It has stopped because an operator removed it from the cluster. */
+bool data_control_is_removed(const struct data_control *control);
 
 void data_control_leave(struct data_control *control); /* sends LEAVE, if metadata can be told */
 void data_control_left(struct data_control *control);

@@ -1,5 +1,6 @@
 /*
- * forget.c - FORGET: a data server that is gone for good leaves the list. Its number stays taken, as it stands in the journal. It is listed again if it joins.
+ * forget.c - FORGET: a data server that is gone for good leaves the list. Its number stays taken, as it stands in the journal. It is listed again if it joins,
+ * for which `stays_out` requires that its disk is adopted.
  * With `revoke` it is a member no more, and may never join again: somebody else may have its key. A metadata server that says nothing can be forgotten too: then
  * the shared journal is not kept for it any more.
  */
@@ -57,13 +58,13 @@ static const char *objection(const struct dfs_meta *meta, const struct meta_node
     return NULL;
 }
 
-static void forget(struct dfs_meta *meta, struct meta_node *node, bool revoke)
+static void forget(struct dfs_meta *meta, struct meta_node *node, const struct dfs_m_forget *order)
 {
+    const bool revoke = order->revoke != 0;
     struct meta_r_server record;
 
     if (revoke && node->control.peer != NULL)
-        meta_send_status(meta, node->control.peer, 0, DFS_SUPERSEDED,
-                         "this data server's certificate was revoked; rejoin with a new certificate: dfs node join");
+        meta_send_status(meta, node->control.peer, 0, DFS_SUPERSEDED, DFS_WORDS_REVOKED);
     if (node->state != DFS_NODE_EVICTED) {
         node->member.present = false;
         meta_member_refresh(meta, node, "forget");
@@ -72,6 +73,9 @@ static void forget(struct dfs_meta *meta, struct meta_node *node, bool revoke)
     meta_server_record(node, &record);
     record.forgotten = true;
     record.revoked = revoke || node->revoked;
+    /* Its present certificate then counts as replaced, and only one that is issued from now on is accepted. */
+    if (order->stays_out != 0)
+        record.replaced_s = meta->wall / DFS_SECONDS;
     meta_append_group(meta);
     meta_append(meta, META_RECORD_SERVER, &record);
 }
@@ -122,6 +126,6 @@ struct meta_result meta_on_forget(struct dfs_meta *meta, struct meta_request *re
                     body->revoke != 0 ? "data server revoked (its certificate is no longer accepted)"
                                       : "data server forgotten (removed from the cluster)",
                     &body->node);
-    forget(meta, node, body->revoke != 0);
+    forget(meta, node, body);
     return (struct meta_result){.is_applied = true};
 }

@@ -233,15 +233,15 @@ void meta_on_join(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     }
     node = meta_node_by_id(meta, &join->node);
     if (node != NULL && node->revoked) {
-        refuse(meta, peer, request, DFS_DENIED,
-               "this data server's certificate was revoked; add the host as a new server, with another directory: "
-               "dfs node join");
+        refuse(meta, peer, request, DFS_DENIED, DFS_WORDS_REVOKED);
         return;
     }
     if (peer->link.peer.tenure.since_s < replaced_at(meta, node)) {
         refuse(meta, peer, request, DFS_DENIED,
-               "this data server was replaced with dfs node join --replace; disable its service on this host, or "
-               "repeat that command here to go back to this disk");
+               node->forgotten
+                   ? DFS_WORDS_REMOVED
+                   : "this data server was replaced with dfs node join --replace; disable its service on this host, or "
+                     "repeat that command here to go back to this disk");
         return;
     }
     if (node == NULL && meta->nodes->count == DFS_NODES_MAX) {

@@ -26,10 +26,12 @@
     ID(S, operation) ID(S, node) DFS_BOOL(NUM, S, on)
 
 /* A data server that is permanently gone leaves the list. force: also if the last copies of blocks may be there.
- * revoke: it may be a member still; it is none from now on, and never again. Answered by CHANGED. */
+ * revoke: it may be a member still; it is none from now on, and never again. stays_out: it can return only with
+ * a certificate that replaces its present one; releases before 0.6 ignore this. Answered by CHANGED. */
 #define DFS_FIELDS_M_FORGET(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) ID(S, node) DFS_BOOL(NUM, S, force) DFS_BOOL(NUM, S, revoke) \
-    TEXT(S, service, DFS_SERVICE_NAME_BYTES_MAX) /* if not empty, forget this instead of `node` */
+    TEXT(S, service, DFS_SERVICE_NAME_BYTES_MAX) /* if not empty, forget this instead of `node` */ \
+    DFS_BOOL(NUM, S, stays_out)
 
 /* Begins or ends moving blocks to emptier data servers, or asks how far it is. */
 enum dfs_rebalance {
