@@ -6,6 +6,8 @@ from __future__ import annotations
 import json
 import re
 import shutil
+import signal
+import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -251,6 +253,27 @@ def test_removals_meet_failures() -> None:
         for name, (code, _, err) in results.items():
             expect(hosts(h3).get(name, {}).get("disks_up") == (None if code == 0 else 2), f"all or nothing: {err}")
         expect(draining(h3) == [], "a refusal leaves no drain")
+
+
+def test_an_interrupted_removal_says_how_to_go_on() -> None:
+    with Lan() as lan:
+        h1, *others, client = (lan.add(name, n) for n, name in enumerate(("h1", "h2", "h3", "h4", "client"), 1))
+        line = lan.create(h1) + " --no-control"
+        lan.log_in(client, h1)
+        for host in others:
+            host.set_up(line)
+        client.run("for n in $(seq 20); do echo $n | dfs put - files/$n; done")
+        with subprocess.Popen(h1.words("exec env --default-signal=INT dfs host remove h4"), stderr=subprocess.PIPE,
+                              text=True) as removal:
+            said = ""
+            while "moving" not in said and removal.stderr and removal.poll() is None:
+                said += removal.stderr.readline()
+            removal.send_signal(signal.SIGINT)
+            err = removal.communicate(timeout=30)[1]
+        expect("after an interruption" in said, f"the drain is announced: {said}")
+        expect("drain continues" in err and "repeat this command" in err and len(draining(h1)) == 2, err)
+        h1.run(" && ".join(re.findall(r"^ +(dfs .*)", err, re.MULTILINE)))
+        expect(draining(h1) == [], "the printed commands cancel the drain")
 
 
 def test_a_control_host_without_disks() -> None:

@@ -224,13 +224,13 @@ static int check_servers(struct removal *removal)
         stopping->count += dfs_id_parse(cli_text_of(server, "node"), &stopping->nodes[stopping->count].node);
         draining += json_is_true(json_object_get(server, "draining"));
     }
+    /* An interrupted removal has left them so. */
+    for (uint32_t i = 0; i < stopping->count; i++)
+        removal->is_drained[i] = draining == stopping->count;
     const int rc = look(removal);
 
     if (rc != 0 || stopping->count == 0)
         return rc;
-    /* An interrupted removal has left them so. */
-    for (uint32_t i = 0; i < stopping->count; i++)
-        removal->is_drained[i] = draining == stopping->count;
     return removal->is_running ? check_drain(removal) : check_loss(removal);
 }
 
@@ -300,6 +300,10 @@ static int drain(struct removal *removal)
     char words[CLI_WORDS_BYTES];
     int rc = 0;
 
+    /* A second Ctrl-C, or one during the removal of the control role, ends this process before back_out. */
+    if (!removal->cli.json)
+        (void)fprintf(stderr, "draining the host; after an interruption, that continues until you repeat this "
+                              "command, or run dfs node undrain\n");
     for (uint32_t i = 0; i < removal->stopping.count && rc == 0; i++) {
         removal->is_drained[i] |= !json_is_true(json_object_get(json_array_get(removal->servers, i), "draining"));
         rc = set_drain(removal, i, true);
@@ -313,6 +317,22 @@ static int drain(struct removal *removal)
     if (rc == 0 && !removal->is_running && !removal->cli.json)
         (void)fprintf(stderr, "the host has stopped responding, and is treated as dead\n");
     return rc == 0 ? check_loss(removal) : rc;
+}
+
+static void explain_running_drain(const struct removal *removal)
+{
+    char word[CLI_SHOWN_BYTES];
+
+    (void)fprintf(stderr, "dfs: the host was not removed, and its drain continues in the background.\n"
+                          "To finish the removal, repeat this command. To cancel the drain, run:\n");
+    for (uint32_t i = 0; i < removal->stopping.count; i++) {
+        json_t *server = json_array_get(removal->servers, i);
+        const char *name = cli_text_of(server, "name");
+
+        if (removal->is_drained[i])
+            (void)fprintf(stderr, "    dfs node undrain %s\n",
+                          cli_shell_word(name[0] != '\0' ? name : cli_text_of(server, "node"), word));
+    }
 }
 
 /* After a failure. An interrupted drain continues, so that its work is not lost. */
@@ -329,8 +349,7 @@ static void back_out(struct removal *removal)
     if (removal->session.dfs != NULL && removal->session.interrupts == 0 && undrain(removal) == 0)
         (void)fprintf(stderr, "dfs: the drain was cancelled, and the host's data servers stay in the cluster\n");
     else
-        (void)fprintf(stderr,
-                      "dfs: the host's servers continue to drain; repeat this command, or run dfs node undrain\n");
+        explain_running_drain(removal);
 }
 
 /* Only a revocation removes a running server. The others stay out until dfs join adopts their disks. */
