@@ -6,6 +6,8 @@ from __future__ import annotations
 import json
 import re
 import shutil
+import signal
+import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -41,6 +43,16 @@ def draining(host: Host) -> list[str]:
 
 def wait_until_down(via: Host, name: str) -> None:
     wait_until(lambda: hosts(via)[name]["disks_up"] == 0, 30, f"{name} is down")
+
+
+def expect_out_and_quiet(host: Host, advice: str, times: int = 1) -> None:
+    """systemd would restart a server that fails."""
+    started = host.processes.values()
+    wait_until(lambda: all(process.poll() is not None for process in started), 20, f"the servers of {host.name} exit")
+    expect([process.returncode for process in started] == [0] * len(started), "they succeed")
+    for log in host.top.glob("*.log"):
+        lines = [line for line in log.read_text().splitlines() if "removed from the cluster" in line]
+        expect(len(lines) == times and advice in lines[-1], f"each run has logged the cause once: {lines}")
 
 
 def check_any_control_host_administers(h2: Host, h3: Host, client: Host) -> None:
@@ -157,11 +169,11 @@ def test_data_hosts_come_and_go() -> None:
 
         with Writer(client, "drain"):
             client.run("dfs host remove h2")
-        started = h2.processes.values()
-        wait_until(lambda: all(process.poll() is not None for process in started), 20, "h2's servers exit")
+        expect_out_and_quiet(h2, "erase its disk")
+        h2.start()
+        expect_out_and_quiet(h2, "erase its disk", times=2)
         expect(list(hosts(h1)) == ["h1", "h3"], "a running host was removed")
         client.run("dfs get file - | cmp - ~/file")
-        expect("or the server was removed" in h2.logs(), "the log has the cause")
         h2.refuses(line, "erase the disk")
         elsewhere = lan.add("h4", 4)
         elsewhere.take_disk(h2, DISKS[0])
@@ -188,6 +200,36 @@ def test_data_hosts_come_and_go() -> None:
         expect(hosts(h1)["h2"]["state"] == "up", "a removed host returns with erased disks")
 
 
+def test_a_new_disk_replaces_the_dead_server_of_its_name() -> None:
+    with Lan() as lan:
+        h1, h2, h3, client = lan.add("h1", 1), lan.add("h2", 2), lan.add("h3", 3), lan.add("client", 9)
+        line = lan.create(h1) + " --no-control"
+        lan.log_in(client, h1)
+        h2.set_up(line)
+        h3.set_up(line)
+        client.run("dfs config set replication 1 && for n in $(seq 40); do echo $n | dfs put - single/$n; done")
+        before = {name: row["node"] for name, row in servers(h1).items()}
+        h3.kill()
+        wait_until(lambda: [row["state"] for row in servers(h1).values()].count("EVICTED") == 2, 30, "h3 is missed")
+        new = lan.add("h3", 13)
+        new.take_disk(h3, DISKS[0])
+        line = token(h1, "--control") + " --no-control"
+        new.refuses(line, f"dfs node forget {before['h3-disk2']} --yes")
+        client.run("dfs rm -r single --yes && dfs trash empty --yes")
+        wait_until(lambda: new.attempt(line)[0] == 0, 30, "nothing can be lost any more")
+        new.set_up(line)
+        expect([(row["name"], row["node"]) for row in h1.json("dfs node list")] == list(before.items()),
+               f"the servers keep their names and identities: {servers(h1)}")
+        expect(hosts(h1)["h3"]["state"] == "up", str(hosts(h1)))
+
+        h2.kill("disk2")
+        wait_until(lambda: servers(h1)["h2-disk2"]["state"] == "EVICTED", 30, "the server is missed")
+        h2.run("rm -r /etc/dfs/disk2.* /srv/disk2/*")
+        h2.refuses(token(h1), "dfs host token --replace h2-disk2")
+        result = h2.set_up(token(h1, "--replace h2-disk2"))
+        expect([disk["outcome"] for disk in result["disks"]] == ["unchanged", "replaced"], str(result))
+
+
 def test_removals_meet_failures() -> None:
     with Lan() as lan, ThreadPoolExecutor() as pool:
         h1, h2, h3, client = lan.three_hosts()
@@ -199,6 +241,9 @@ def test_removals_meet_failures() -> None:
         h4.kill()
         expect("keep their blocks" in removal.result() and "--revoke" in removal.result(), removal.result())
         h4.start()
+        expect_out_and_quiet(h4, "run dfs join")
+        expect("h4" not in hosts(h3), "a removed host does not return by itself")
+        expect([disk["outcome"] for disk in h4.set_up(line)["disks"]] == ["adopted"] * 2, "it joins with its blocks")
         wait_until(lambda: [server["state"] for server in servers(h3).values()] == ["ACTIVE"] * 8, 20,
                    "a host that died during its drain returns, and is not drained")
 
@@ -208,6 +253,27 @@ def test_removals_meet_failures() -> None:
         for name, (code, _, err) in results.items():
             expect(hosts(h3).get(name, {}).get("disks_up") == (None if code == 0 else 2), f"all or nothing: {err}")
         expect(draining(h3) == [], "a refusal leaves no drain")
+
+
+def test_an_interrupted_removal_says_how_to_go_on() -> None:
+    with Lan() as lan:
+        h1, *others, client = (lan.add(name, n) for n, name in enumerate(("h1", "h2", "h3", "h4", "client"), 1))
+        line = lan.create(h1) + " --no-control"
+        lan.log_in(client, h1)
+        for host in others:
+            host.set_up(line)
+        client.run("for n in $(seq 20); do echo $n | dfs put - files/$n; done")
+        with subprocess.Popen(h1.words("exec env --default-signal=INT dfs host remove h4"), stderr=subprocess.PIPE,
+                              text=True) as removal:
+            said = ""
+            while "moving" not in said and removal.stderr and removal.poll() is None:
+                said += removal.stderr.readline()
+            removal.send_signal(signal.SIGINT)
+            err = removal.communicate(timeout=30)[1]
+        expect("after an interruption" in said, f"the drain is announced: {said}")
+        expect("drain continues" in err and "repeat this command" in err and len(draining(h1)) == 2, err)
+        h1.run(" && ".join(re.findall(r"^ +(dfs .*)", err, re.MULTILINE)))
+        expect(draining(h1) == [], "the printed commands cancel the drain")
 
 
 def test_a_control_host_without_disks() -> None:
@@ -243,11 +309,37 @@ def test_all_system_disks_are_lost() -> None:
         line = token(first, "--control")
         wait_until(lambda: "HOST_DOWN" in problems(first), 30, "the other hosts are missed")
         expect("dfs host remove" not in problems(first)["HOST_DOWN"]["remedy"], str(problems(first)))
+        expect("lost its failover" in problems(first).get("NO_FAILOVER", {}).get("text", ""), str(problems(first)))
+        first.run("dfs config set acknowledged_checks NO_FAILOVER")
+        expect("NO_FAILOVER" not in problems(first), "the check can be acknowledged")
+        first.run("dfs config unset acknowledged_checks")
         for host in new:
             expect([disk["outcome"] for disk in host.set_up(line)["disks"]] == ["adopted"] * 2, "one line serves all")
         wait_until_well(first)
         lan.log_in(client, first)
         expect(client.run("dfs get file -") == "content\n", "the file is back")
+
+
+def test_orphans_of_a_restore_hold_up_only_a_running_host() -> None:
+    with Lan() as lan:
+        h1, *others, client = (lan.add(name, n) for n, name in enumerate(("h1", "h2", "h3", "h4", "client"), 1))
+        line = lan.create(h1) + " --no-control"
+        lan.log_in(client, h1)
+        for host in others:
+            host.set_up(line)
+        h1.run("echo a long passphrase >~/phrase && dfs cluster backup /srv/archive --passphrase-file ~/phrase")
+        client.run("for n in $(seq 20); do echo $n | dfs put - later/$n; done")
+        for part in ("auth", "meta", "control"):
+            h1.kill("dfs-" + part)
+        h1.run("dfs cluster restore /srv/archive --yes --passphrase-file ~/phrase")
+        h1.start([line for line in h1.processes if "dfs-data" not in line])
+        wait_until(lambda: h1.attempt("dfs host token")[0] == 0, 30, "the restore is complete")
+        wait_until(lambda: [row["state"] for row in servers(h1).values()] == ["ACTIVE"] * 8, 30, "all have joined")
+        expect("NO_FAILOVER" not in problems(h1), "this cluster never had failover")
+        h1.refuses("dfs host remove h4", "dfs lost rm")
+        others[-1].kill()
+        code, _, err = h1.attempt("dfs host remove h4")
+        expect(code == 0 and "orphaned blocks" in err, f"a dead host is removed with a warning: {code} {err}")
 
 
 def test_a_closed_port_fails_the_join() -> None:

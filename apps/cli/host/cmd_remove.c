@@ -149,6 +149,19 @@ static int check_control(struct removal *removal)
     return status == DFS_OK ? 0 : cli_fail(WHAT, status, removal->why.text);
 }
 
+/* Orphans hold up only a running host, whose disks must be erased afterward. A dead host's removal leaves them as they
+ * are. */
+static void explain_orphans(struct removal *removal)
+{
+    const uint64_t count = removal->left.orphans;
+
+    dfs_why_set(&removal->why,
+                "this host holds %llu orphaned block%s, such as those of files newer than a restored backup, "
+                "and a drain does not copy orphans. Unless you have a newer backup to restore, list them with "
+                "dfs lost ls, delete them with dfs lost rm, and repeat this command",
+                (unsigned long long)count, cli_plural(count));
+}
+
 /* Whether removing the servers now would lose anything. */
 static int check_loss(struct removal *removal)
 {
@@ -165,9 +178,8 @@ static int check_loss(struct removal *removal)
     else if (left->disputed > 0)
         dfs_why_set(&removal->why,
                     "this host's replicas differ from others, and may be the only intact ones; see dfs fsck");
-    else if (left->orphans > 0)
-        dfs_why_set(&removal->why, "this host holds %llu block%s that only a newer backup knows; see dfs lost ls",
-                    (unsigned long long)left->orphans, cli_plural(left->orphans));
+    else if (removal->is_running && left->orphans > 0)
+        explain_orphans(removal);
     else
         return 0;
     return cli_fail(WHAT, DFS_REFUSED, removal->why.text);
@@ -190,8 +202,7 @@ static int check_drain(struct removal *removal)
     else if (left->refusal[0] != '\0')
         dfs_why_set(&removal->why, "without this host, %s; first add a host", left->refusal);
     else if (left->orphans > 0)
-        dfs_why_set(&removal->why, "this host holds %llu block%s that only a newer backup knows; see dfs lost ls",
-                    (unsigned long long)left->orphans, cli_plural(left->orphans));
+        explain_orphans(removal);
     else
         return 0;
     return cli_fail(WHAT, DFS_REFUSED, removal->why.text);
@@ -213,13 +224,13 @@ static int check_servers(struct removal *removal)
         stopping->count += dfs_id_parse(cli_text_of(server, "node"), &stopping->nodes[stopping->count].node);
         draining += json_is_true(json_object_get(server, "draining"));
     }
+    /* An interrupted removal has left them so. */
+    for (uint32_t i = 0; i < stopping->count; i++)
+        removal->is_drained[i] = draining == stopping->count;
     const int rc = look(removal);
 
     if (rc != 0 || stopping->count == 0)
         return rc;
-    /* An interrupted removal has left them so. */
-    for (uint32_t i = 0; i < stopping->count; i++)
-        removal->is_drained[i] = draining == stopping->count;
     return removal->is_running ? check_drain(removal) : check_loss(removal);
 }
 
@@ -289,6 +300,10 @@ static int drain(struct removal *removal)
     char words[CLI_WORDS_BYTES];
     int rc = 0;
 
+    /* A second Ctrl-C, or one during the removal of the control role, ends this process before back_out. */
+    if (!removal->cli.json)
+        (void)fprintf(stderr, "draining the host; after an interruption, that continues until you repeat this "
+                              "command, or run dfs node undrain\n");
     for (uint32_t i = 0; i < removal->stopping.count && rc == 0; i++) {
         removal->is_drained[i] |= !json_is_true(json_object_get(json_array_get(removal->servers, i), "draining"));
         rc = set_drain(removal, i, true);
@@ -302,6 +317,22 @@ static int drain(struct removal *removal)
     if (rc == 0 && !removal->is_running && !removal->cli.json)
         (void)fprintf(stderr, "the host has stopped responding, and is treated as dead\n");
     return rc == 0 ? check_loss(removal) : rc;
+}
+
+static void explain_running_drain(const struct removal *removal)
+{
+    char word[CLI_SHOWN_BYTES];
+
+    (void)fprintf(stderr, "dfs: the host was not removed, and its drain continues in the background.\n"
+                          "To finish the removal, repeat this command. To cancel the drain, run:\n");
+    for (uint32_t i = 0; i < removal->stopping.count; i++) {
+        json_t *server = json_array_get(removal->servers, i);
+        const char *name = cli_text_of(server, "name");
+
+        if (removal->is_drained[i])
+            (void)fprintf(stderr, "    dfs node undrain %s\n",
+                          cli_shell_word(name[0] != '\0' ? name : cli_text_of(server, "node"), word));
+    }
 }
 
 /* After a failure. An interrupted drain continues, so that its work is not lost. */
@@ -318,11 +349,10 @@ static void back_out(struct removal *removal)
     if (removal->session.dfs != NULL && removal->session.interrupts == 0 && undrain(removal) == 0)
         (void)fprintf(stderr, "dfs: the drain was cancelled, and the host's data servers stay in the cluster\n");
     else
-        (void)fprintf(stderr,
-                      "dfs: the host's servers continue to drain; repeat this command, or run dfs node undrain\n");
+        explain_running_drain(removal);
 }
 
-/* Only a revocation keeps a running server from joining again. */
+/* Only a revocation removes a running server. The others stay out until dfs join adopts their disks. */
 static int forget_servers(struct removal *removal)
 {
     int rc = 0;
@@ -330,6 +360,7 @@ static int forget_servers(struct removal *removal)
     for (uint32_t i = 0; i < removal->stopping.count && rc == 0; i++) {
         const struct dfs_m_forget order = {.node = removal->stopping.nodes[i].node,
                                            .force = true,
+                                           .stays_out = true,
                                            .revoke = removal->is_running || removal->given[OPTION_REVOKE] != NULL};
 
         rc = cli_session_do(&removal->session, WHAT, DFS_CLIENT_FORGET, &order, NULL, NULL);
@@ -408,6 +439,11 @@ static void print_result(const struct removal *removal)
     if (removal->control != NULL && removal->control_hosts <= CONTROL_HOSTS_MIN)
         (void)fprintf(stderr, "dfs: warning: the cluster has no failover until it has %d control hosts again\n",
                       CONTROL_HOSTS_MIN);
+    if (removal->left.orphans > 0)
+        (void)fprintf(stderr,
+                      "dfs: warning: the host's disks hold %llu orphaned block%s, such as those of files newer "
+                      "than a restored backup; keep the disks if you might restore a newer one\n",
+                      (unsigned long long)removal->left.orphans, cli_plural(removal->left.orphans));
     if (removal->cli.json) {
         cli_print_json(json_pack("{s:s, s:b, s:i, s:b, s:O?}", "removed", name, "control", removal->control != NULL,
                                  "disks", removal->stopping.count, "disks_can_return", keeps_disks, "secrets",
