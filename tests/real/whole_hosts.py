@@ -45,14 +45,14 @@ def wait_until_down(via: Host, name: str) -> None:
     wait_until(lambda: hosts(via)[name]["disks_up"] == 0, 30, f"{name} is down")
 
 
-def expect_out_and_quiet(host: Host, advice: str, times: int = 1) -> None:
+def expect_out_and_quiet(host: Host, advice: str) -> None:
     """systemd would restart a server that fails."""
     started = host.processes.values()
     wait_until(lambda: all(process.poll() is not None for process in started), 20, f"the servers of {host.name} exit")
     expect([process.returncode for process in started] == [0] * len(started), "they succeed")
     for log in host.top.glob("*.log"):
         lines = [line for line in log.read_text().splitlines() if "removed from the cluster" in line]
-        expect(len(lines) == times and advice in lines[-1], f"each run has logged the cause once: {lines}")
+        expect(len(lines) == 1 and advice in lines[0], f"it has logged the cause once: {lines}")
 
 
 def check_any_control_host_administers(h2: Host, h3: Host, client: Host) -> None:
@@ -169,9 +169,13 @@ def test_data_hosts_come_and_go() -> None:
 
         with Writer(client, "drain"):
             client.run("dfs host remove h2")
-        expect_out_and_quiet(h2, "erase its disk")
+        started = h2.processes.values()
+        wait_until(lambda: all(process.poll() is not None for process in started), 20, "h2's servers exit")
+        expect("or the server was removed" in h2.logs(), "the log has the cause")
+        for log in h2.top.glob("*.log"):
+            log.unlink()
         h2.start()
-        expect_out_and_quiet(h2, "erase its disk", times=2)
+        expect_out_and_quiet(h2, "erase its disk")
         expect(list(hosts(h1)) == ["h1", "h3"], "a running host was removed")
         client.run("dfs get file - | cmp - ~/file")
         h2.refuses(line, "erase the disk")
@@ -255,7 +259,7 @@ def test_removals_meet_failures() -> None:
         expect(draining(h3) == [], "a refusal leaves no drain")
 
 
-def test_an_interrupted_removal_says_how_to_go_on() -> None:
+def test_an_interrupted_removal_says_how_to_continue() -> None:
     with Lan() as lan:
         h1, *others, client = (lan.add(name, n) for n, name in enumerate(("h1", "h2", "h3", "h4", "client"), 1))
         line = lan.create(h1) + " --no-control"

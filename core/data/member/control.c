@@ -544,9 +544,11 @@ bool data_control_is_removed(const struct data_control *control)
 static void refused(struct data_control *control, enum dfs_status status, const char *words, const char *why)
 {
     char reason[DFS_WORDS_BYTES_MAX];
+    /* A revocation ends a running server with a failure, as in every release. Its next start is then turned away. */
+    const char *removal = status == DFS_DENIED ? removal_in(words) : NULL;
 
-    if (status == DFS_SUPERSEDED || removal_in(words) != NULL) {
-        data_control_stop(control, DFS_SUPERSEDED, removal_in(words), why);
+    if (status == DFS_SUPERSEDED || removal != NULL) {
+        data_control_stop(control, DFS_SUPERSEDED, removal, why);
         return;
     }
     (void)snprintf(reason, sizeof reason, "the metadata server rejected this server: %s", words);

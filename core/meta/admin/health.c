@@ -349,7 +349,8 @@ static bool note_availability(const struct dfs_meta *meta, char ret_words[DFS_WO
                    "no failover: the cluster has 1 of the %d control hosts that it needs to survive the loss of one; "
                    "add the others with dfs host token --control and dfs join",
                    META_CONTROL_HOSTS_WANTED);
-    return meta_has_control_hosts(meta) && meta->hosts->record.hosts_count == 1;
+    return meta_has_control_hosts(meta) && meta->hosts->record.hosts_count == 1 &&
+           meta_failover_lack(meta) == META_LACKS_NOTHING;
 }
 
 /* A note, because their configuration files may list all metadata servers. */

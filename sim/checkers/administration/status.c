@@ -48,8 +48,9 @@ static const char *failover_contradiction(const struct dfs_m_health_done *health
     }
     const bool is_unfinished = health->control_hosts_count > 1 && (joined < 3 || !is_shared || has_few_servers);
     const bool lacks = is_unfinished || (running > 0 && fetching == running);
-    const bool may_lack =
-        health->control_hosts_count == 0 && health->metadata_count == 1; /* unless it has just begun */
+    const bool may_be_new = health->control_hosts_count == 0 && health->metadata_count == 1;
+    const bool may_lack = may_be_new || (health->control_hosts_count <= 1 && has_few_servers &&
+                                         sim_check_says(health, "NO_FAILOVER", "has lost its failover"));
 
     if (is_acknowledged && has(health, "NO_FAILOVER"))
         return "the health check NO_FAILOVER fails although it is acknowledged";
