@@ -34,16 +34,17 @@ struct meta_standby {
     struct dfs_buf *buf;
     struct dfs_arena arena;
     bool reading;
-    uint64_t read_next;   /* `next` when that read was submitted */
-    bool is_hurried;      /* the stream has shown that the log has news */
-    dfs_time_ns asked_at; /* of the last read */
-    dfs_time_ns lost_at;  /* a leader's connection ended */
-    bool has_yielded;     /* it has logged why it does not take over */
-    bool was_closed;      /* it has logged that the journal was moved out of the log */
-    bool is_verified;     /* the log was seen to have the same newest batch as this server, or to be past it */
-    bool may_follow;      /* the last answer has shown a term that fits this server's journal */
-    bool diverges;        /* it has another one with that number */
-    bool cut_off;         /* the last read had no answer */
+    uint64_t read_next;    /* `next` when that read was submitted */
+    bool is_hurried;       /* the stream has shown that the log has news */
+    dfs_time_ns asked_at;  /* of the last read */
+    dfs_time_ns lost_at;   /* a leader's connection ended */
+    bool has_yielded;      /* it has logged why it does not take over */
+    bool was_closed;       /* it has logged that the journal was moved out of the log */
+    bool is_verified;      /* the log was seen to have the same newest batch as this server, or to be past it */
+    bool may_follow;       /* the last answer has shown a term that fits this server's journal */
+    bool diverges;         /* it has another one with that number */
+    uint64_t hearings_due; /* the others' reports must have been read this often before a claim */
+    bool cut_off;          /* the last read had no answer */
     dfs_time_ns read_at;
     struct dfs_trouble trouble;              /* why it cannot read, or may not lead */
     char trouble_words[DFS_WORDS_BYTES_MAX]; /* the newest reason; "": none */
@@ -353,9 +354,13 @@ static void on_end(struct dfs_meta *meta)
     const bool is_due = claim_at <= meta->now;
     const bool is_allowed =
         meta_lead_streams(lead) && !is_closed ? meta_candidacy_holds(meta, is_due, meta->standby->needed) : is_due;
+    /* While this server was cut off, etcd may have lost changes that only the others' reports reveal. */
+    const bool has_old_reports = meta->servers->hearings < meta->standby->hearings_due;
 
     later(meta);
-    if (is_allowed && !is_other_ahead(meta) && can_begin(meta))
+    if (has_old_reports)
+        meta_servers_hurry(meta);
+    if (is_allowed && !has_old_reports && !is_other_ahead(meta) && can_begin(meta))
         claim(meta);
     else if (claim_at > meta->now)
         meta->standby->read_at = dfs_time_min(meta->standby->read_at, claim_at);
@@ -501,6 +506,7 @@ static void on_read(struct dfs_meta *meta, const struct dfs_log_done *done)
 
     standby->cut_off = done->status != DFS_OK;
     if (standby->cut_off) {
+        standby->hearings_due = meta->servers->hearings + 1;
         say(meta, done->status, done->words);
         return;
     }
