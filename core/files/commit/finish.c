@@ -42,13 +42,14 @@ static void on_finished(struct files_call *call, const struct dfs_client_result 
         dfs_files_unfinished_free(file);
 }
 
-/* An upload that is running may still have the mark. */
+/* An upload that is running may still have the mark. The changes of a scratch file are never committed. */
 static bool awaits_commit(const struct files_unfinished *file)
 {
     const struct files_dirty *dirty = file->node->dirty;
 
-    return dirty != NULL && (dirty->phase == FILES_DIRTY_UPLOADING ||
-                             dfs_max(dirty->committed, dirty->failed) < dfs_min(file->change, dirty->change));
+    if (dirty == NULL || dirty->phase == FILES_DIRTY_UPLOADING)
+        return dirty != NULL;
+    return !file->node->is_scratch && dfs_max(dirty->committed, dirty->failed) < dfs_min(file->change, dirty->change);
 }
 
 static void advance(struct files_unfinished *file)
