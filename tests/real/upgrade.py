@@ -367,7 +367,8 @@ def test_format_7() -> None:
         expect(cluster.good("restore", "-r", "d", folder=old) == b"1 file restored\n", "a client of 0.4")
         expect(cluster.good("restore", "-r", "d") == b"1 empty directory restored\n", "the trash after a failover")
         code = cluster.up_without_waiting(leader, folder=old).wait(timeout=harness.COMMAND_S)
-        expect(code != 0 and "format 7" in cluster.log(leader), f"0.4 refuses the journal: exit {code}")
+        refused = "written by a newer version" in cluster.log(leader)
+        expect(code != 0 and refused, f"0.4 refuses the journal: exit {code}")
 
 
 @harness.tier("gate")
