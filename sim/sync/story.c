@@ -44,7 +44,7 @@ static void edit_second(struct sim_trees *self)
 
 static void take(struct sim_trees *self, const struct dfs_sync_tree *tree, uint64_t keep_ms)
 {
-    self->story.taken = trees_text(&self->host.store, "s%u", ++self->names);
+    self->story.taken = trees_text(&self->host.store, "t%u", ++self->names);
     TREES_REQUEST(&self->editor.client, SET_SNAPSHOT, set_snapshot, .path = dfs_text_of(tree->path),
                   .name = dfs_text_of(self->story.taken), .keep_ms = keep_ms);
 }
