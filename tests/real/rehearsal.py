@@ -24,7 +24,7 @@ from control import Host, Site
 from etcd_rig import is_installed
 from harness import expect, program, run, wait_until
 
-COVERS = ["apps/common/daemon/re*", "apps/common/daemon/daemon.c",
+COVERS = ["apps/common/daemon/re*", "apps/common/daemon/daemon.c", "apps/common/daemon/command_line.*",
           "apps/common/daemon/dial.*", "apps/common/os/owner.*"]
 TIER = "gate"
 

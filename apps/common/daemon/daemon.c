@@ -1,6 +1,7 @@
 #include "apps/common/daemon/daemon.h"
 
 #include "apps/common/auth/stored_rank.h"
+#include "apps/common/daemon/command_line.h"
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/daemon/dial.h"
 #include "apps/common/daemon/events.h"
@@ -18,16 +19,13 @@
 #include "apps/common/daemon/orders.h"
 #include "apps/common/daemon/route.h"
 #include "apps/common/own_address.h"
-#include "apps/common/backup/recipient.h"
 #include "apps/common/map_file.h"
 #include "apps/common/os/owner.h"
 #include "apps/common/auth/renewal.h"
-#include "apps/options/options.h"
 #include "apps/common/os/output.h"
 #include "apps/common/os/program.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/conf/words.h"
 #include "net_real/real.h"
 
 #include <errno.h>
@@ -40,24 +38,10 @@ enum { COMMAND_STOP = 1, COMMAND_RELOAD, COMMAND_ADD_SECRET, COMMAND_SET_AUTH_HT
 
 struct daemon {
     const struct dfs_daemon_role *role;
-    char *config_file;
+    struct dfs_daemon_options options;
     struct dfs_daemon_config config;
-    int log_level;  /* from --log-level, or -1 */
-    int log_format; /* from --log-format, or -1 */
-    const char *fault_socket;
-    const char *event_log;
-    bool fresh_store;
-    bool accept_older_journal;
-    bool rehearses;           /* --check-config: starts as far as it can without changing anything, and ends */
-    bool runs;                /* the same, while a server with this directory runs: that has the ports */
-    bool is_child;            /* the same, as a rehearsal of the running server */
-    bool make_store;          /* ends as soon as the machine has made its store, and serves nobody */
-    const char *move_journal; /* "etcd" or "local": ends as soon as the journal is there, and serves nobody */
-    bool force;
-    bool no_features;
-    bool recommended;
-    char backup_recipient[DFS_RECIPIENT_BYTES_MAX + 1];
-    bool unpacks;
+    bool runs;                          /* it rehearses while a server with this directory runs: that has the ports */
+    bool is_child;                      /* it is a rehearsal of the running server */
     struct dfs_held_ports parent_ports; /* with is_child */
 
     struct dfs_daemon_start *start; /* of the running machine, and for the one that follows a failover */
@@ -123,13 +107,13 @@ static void on_answer(void *ctx, uint64_t command, const void *result)
     if (command == COMMAND_STOP) {
         dfs_log(status == DFS_OK ? DFS_LOG_INFO : DFS_LOG_WARNING, "stopped", "%s%s%s", dfs_status_name(status),
                 words != NULL ? ": " : "", words != NULL ? words : "");
-        if (daemon->move_journal != NULL && daemon->failure == DFS_OK)
+        if (daemon->options.move_journal != NULL && daemon->failure == DFS_OK)
             daemon->failure = status; /* it was interrupted, or not completed */
-        if (daemon->move_journal != NULL && daemon->failure == DFS_OK &&
-            strcmp(daemon->move_journal, DFS_JOURNAL_RECOVER) != 0)
+        if (daemon->options.move_journal != NULL && daemon->failure == DFS_OK &&
+            strcmp(daemon->options.move_journal, DFS_JOURNAL_RECOVER) != 0)
             dfs_log(DFS_LOG_INFO, "note", "the journal was moved to %s",
-                    strcmp(daemon->move_journal, "etcd") == 0 ? "etcd" : "the data directory");
-        if (daemon->unpacks && daemon->failure == DFS_OK)
+                    strcmp(daemon->options.move_journal, "etcd") == 0 ? "etcd" : "the data directory");
+        if (daemon->options.unpacks && daemon->failure == DFS_OK)
             daemon->failure = status;
         dfs_real_stop(daemon->real);
     } else if (command == COMMAND_RELOAD || status != DFS_OK) {
@@ -143,7 +127,7 @@ static void begin_stop(struct daemon *daemon)
     if (!daemon->restarts)
         dfs_notify("STOPPING=1");
     daemon->stopping = true;
-    daemon->stop_until = daemon->move_journal != NULL
+    daemon->stop_until = daemon->options.move_journal != NULL
                              ? DFS_NEVER /* a journal may be long */
                              : dfs_time_add(dfs_real_mono(), DFS_DAEMON_STOP_MS * DFS_MILLISECONDS);
     dfs_real_command(daemon->real, COMMAND_STOP, daemon->role->stop_command, NULL);
@@ -184,14 +168,14 @@ static void reload(struct daemon *daemon)
     struct dfs_conf_error error;
     enum dfs_status status;
 
-    if (dfs_config_read(daemon->config_file, daemon->role->role, next, &error) != DFS_OK) {
+    if (dfs_config_read(daemon->options.config_file, daemon->role->role, next, &error) != DFS_OK) {
         dfs_log(DFS_LOG_ERROR, "reload", "%s; keeping the current configuration", error.text);
     } else {
         const struct dfs_real_pem certificate = {.path = next->certificate};
         const struct dfs_real_pem key = {.path = next->key};
         const struct dfs_real_pem ca = {.path = next->ca};
 
-        if (daemon->log_level < 0)
+        if (daemon->options.log_level < 0)
             dfs_log_set_level((enum dfs_log_level)next->log_level);
         status = dfs_real_reload(daemon->real, &certificate, &key, &ca, words);
         if (status == DFS_OK && daemon->renewal != NULL)
@@ -232,7 +216,7 @@ static void adopt_map_of_meta(const struct daemon *daemon)
     if (daemon->role->role != DFS_ROLE_AUTH)
         return;
     const struct dfs_map_key key = dfs_map_key_of_daemon(&daemon->config);
-    char *file = dfs_path_beside(daemon->config_file, "meta.json");
+    char *file = dfs_path_beside(daemon->options.config_file, "meta.json");
     struct dfs_learned learned;
 
     if (dfs_map_file_read(file, &key, &learned))
@@ -242,14 +226,14 @@ static void adopt_map_of_meta(const struct daemon *daemon)
 
 static void check_orders(struct daemon *daemon)
 {
-    if (dfs_order_exists(daemon->config_file, DFS_ORDER_REMOVED)) {
+    if (dfs_order_exists(daemon->options.config_file, DFS_ORDER_REMOVED)) {
         dfs_log(DFS_LOG_WARNING, "control", "this control host was removed from the cluster: stopping");
         begin_stop(daemon);
-    } else if (dfs_order_take(daemon->config_file, DFS_ORDER_NEXT)) {
+    } else if (dfs_order_take(daemon->options.config_file, DFS_ORDER_NEXT)) {
         dfs_log(DFS_LOG_INFO, "control", "restarting with a new configuration");
         daemon->restarts = true;
         begin_stop(daemon);
-    } else if (dfs_order_take(daemon->config_file, DFS_ORDER_RELOAD)) {
+    } else if (dfs_order_take(daemon->options.config_file, DFS_ORDER_RELOAD)) {
         reload(daemon);
     }
 }
@@ -267,8 +251,8 @@ static void report_host(const struct daemon *daemon)
     const struct dfs_obstacle *own = dfs_rehearsal_result(daemon->rehearsal);
     const struct dfs_meta_host host = {
         .missing_key = own->kind == DFS_OBSTACLE_KEY ? DFS_MISSING_META_KEY : DFS_MISSING_NO_KEY,
-        .unreached_member = dfs_order_unreached(daemon->config_file),
-        .obstacle = own->kind != DFS_OBSTACLE_NONE ? *own : dfs_order_obstacle(daemon->config_file)};
+        .unreached_member = dfs_order_unreached(daemon->options.config_file),
+        .obstacle = own->kind != DFS_OBSTACLE_NONE ? *own : dfs_order_obstacle(daemon->options.config_file)};
 
     dfs_real_command(daemon->real, COMMAND_SET_HOST, DFS_META_SET_HOST, &host);
 }
@@ -282,7 +266,8 @@ static void on_tick(void *ctx)
     adopt_map_of_meta(daemon);
     if (daemon->sharing != NULL)
         dfs_metrics_sharing_set(daemon->sharing, dfs_real_map(daemon->real)->shares_metrics);
-    if (daemon->role->role == DFS_ROLE_META && dfs_auth_beside_update(&daemon->auth_beside, daemon->config_file))
+    if (daemon->role->role == DFS_ROLE_META &&
+        dfs_auth_beside_update(&daemon->auth_beside, daemon->options.config_file))
         dfs_real_command(daemon->real, COMMAND_SET_AUTH_HTTP, DFS_META_SET_AUTH_HTTP, &daemon->auth_beside.http);
     if (dfs_rehearsal_tend(daemon->rehearsal) && daemon->role->obstacle_command != 0)
         dfs_real_command(daemon->real, COMMAND_SET_HOST, daemon->role->obstacle_command,
@@ -358,7 +343,7 @@ static void answer_http(void *ctx, struct dfs_ask *ask, const char *line)
 
 static int refuse(const struct daemon *daemon, const char *key, const char *words)
 {
-    (void)fprintf(stderr, "%s: key \"%s\": %s\n", daemon->config_file, key, words);
+    (void)fprintf(stderr, "%s: key \"%s\": %s\n", daemon->options.config_file, key, words);
     return dfs_status_exit_code(DFS_BAD_CONFIG);
 }
 
@@ -369,7 +354,7 @@ static int cannot_open(const struct daemon *daemon, enum dfs_status status, cons
     const int rc = dfs_status_exit_code(status);
     const bool is_world = rc != dfs_status_exit_code(DFS_BAD_CONFIG);
 
-    (void)fprintf(stderr, "%s: %s: %s%s%s\n", daemon->role->program, daemon->config_file,
+    (void)fprintf(stderr, "%s: %s: %s%s%s\n", daemon->role->program, daemon->options.config_file,
                   is_world ? dfs_status_name(status) : "", is_world ? ": " : "", words);
     return rc;
 }
@@ -405,7 +390,7 @@ static enum dfs_status resolve_own(const struct daemon *daemon, const char *text
     enum dfs_status status;
 
     for (unsigned tries = 0; (status = dfs_address_resolve(text, ret_addr, ret_why)) == DFS_UNREACHABLE; tries++) {
-        if (daemon->rehearses)
+        if (daemon->options.rehearses)
             return status;
         if (tries % (WAITING_SAID_S / RESOLVE_EVERY_S) == 0)
             dfs_log(DFS_LOG_WARNING, "waiting", "cannot resolve the host name %s yet (retrying): %s", text,
@@ -423,7 +408,8 @@ static bool has_shared_journal(const struct daemon *daemon)
 /* After a power cut, the network may come up later than this server. */
 static void await_route(struct daemon *daemon, struct dfs_addr *addr)
 {
-    for (unsigned tries = 0; !dfs_route_find(&daemon->route, daemon->config_file, &daemon->config, addr); tries++) {
+    for (unsigned tries = 0; !dfs_route_find(&daemon->route, daemon->options.config_file, &daemon->config, addr);
+         tries++) {
         if (tries % (WAITING_SAID_S / RESOLVE_EVERY_S) == 0)
             dfs_log(DFS_LOG_WARNING, "waiting", "this host has no network address yet (retrying)");
         (void)sleep(RESOLVE_EVERY_S);
@@ -445,7 +431,7 @@ static int resolve(struct daemon *daemon, struct dfs_addr *ret_listen, struct df
     if (config->advertise[0] != '\0' && resolve_own(daemon, config->advertise, &start->addr, &why) != DFS_OK)
         return refuse(daemon, "advertise", why.text);
     if (daemon->role->role == DFS_ROLE_DATA && config->advertise[0] == '\0' && dfs_address_is_wildcard(ret_listen)) {
-        if (!daemon->rehearses)
+        if (!daemon->options.rehearses)
             await_route(daemon, &start->addr);
         return 0;
     }
@@ -468,7 +454,8 @@ static int resolve_http(struct daemon *daemon, struct dfs_daemon_start *start)
     if (daemon->config.http[0] != '\0' && resolve_own(daemon, daemon->config.http, &daemon->http_addr, &why) != DFS_OK)
         return refuse(daemon, "http", why.text);
     start->http = dfs_metrics_address(&daemon->http_addr);
-    if (daemon->role->role == DFS_ROLE_META && dfs_auth_beside_update(&daemon->auth_beside, daemon->config_file))
+    if (daemon->role->role == DFS_ROLE_META &&
+        dfs_auth_beside_update(&daemon->auth_beside, daemon->options.config_file))
         start->auth_http = daemon->auth_beside.http;
     return 0;
 }
@@ -508,7 +495,7 @@ static struct dfs_peer_keys peer_keys(const struct daemon *daemon)
 static int try_edited_peers(const struct daemon *daemon, const struct dfs_cluster_map *saved)
 {
     struct dfs_peer_keys peers = peer_keys(daemon);
-    char *control = dfs_path_beside(daemon->config_file, "control");
+    char *control = dfs_path_beside(daemon->options.config_file, "control");
     struct dfs_why why;
 
     if (daemon->role->role == DFS_ROLE_META && saved->auth.count > 0 && dfs_directory_exists(control))
@@ -533,7 +520,7 @@ static int name_others(const struct daemon *daemon, struct dfs_daemon_start *sta
 
     if (text[0] == '\0') /* this auth server is the first */
         return 0;
-    if ((daemon->rehearses && !finds_any(daemon, text, saved, &why)) ||
+    if ((daemon->options.rehearses && !finds_any(daemon, text, saved, &why)) ||
         dfs_address_list_name(text, daemon->real, NULL, needs_metadata ? &start->metadata : &start->auth, &why) !=
             DFS_OK)
         return refuse(daemon, key, why.text);
@@ -564,7 +551,7 @@ static enum dfs_status new_real(struct daemon *daemon, struct dfs_real_config co
     const struct dfs_map_key key = dfs_map_key_of_daemon(&daemon->config);
     struct dfs_learned learned;
 
-    (void)dfs_map_file_read(daemon->config_file, &key, &learned);
+    (void)dfs_map_file_read(daemon->options.config_file, &key, &learned);
     if (daemon->role->role == DFS_ROLE_META) /* its journal decides */
         learned.map.transport = DFS_TRANSPORT_UNSET;
     config.journal.learned_servers = learned.journal_servers;
@@ -573,7 +560,7 @@ static enum dfs_status new_real(struct daemon *daemon, struct dfs_real_config co
     if (status != DFS_OK)
         return status;
     *ret_map = learned.map;
-    dfs_real_remember(daemon->real, &learned, dfs_map_file_store(daemon->config_file, &key));
+    dfs_real_remember(daemon->real, &learned, dfs_map_file_store(daemon->options.config_file, &key));
     adopt_map_of_meta(daemon);
     return DFS_OK;
 }
@@ -598,25 +585,25 @@ static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
     struct dfs_real_config config;
     char words[DFS_WORDS_BYTES_MAX] = "";
     enum dfs_status status;
-    int rc = daemon->make_store ? 0 : resolve(daemon, &daemon->listen, start);
+    int rc = daemon->options.make_store ? 0 : resolve(daemon, &daemon->listen, start);
 
-    if (rc == 0 && !daemon->make_store)
+    if (rc == 0 && !daemon->options.make_store)
         rc = resolve_http(daemon, start);
     if (rc == 0 && daemon->is_child)
         rc = check_beside_parent(daemon);
     if (rc != 0)
         return rc;
     dfs_daemon_real_config(&daemon->config, daemon->role->role, &config);
-    config.listens = !daemon->make_store;
+    config.listens = !daemon->options.make_store;
     config.listen = daemon->listen;
-    config.udp = daemon->make_store                    ? DFS_REAL_UDP_NONE
+    config.udp = daemon->options.make_store            ? DFS_REAL_UDP_NONE
                  : daemon->role->role == DFS_ROLE_META ? DFS_REAL_UDP_SAME_PORT
                  : daemon->role->role == DFS_ROLE_DATA ? DFS_REAL_UDP_EPHEMERAL
                                                        : DFS_REAL_UDP_NONE;
-    config.only_looks = daemon->rehearses;
+    config.only_looks = daemon->options.rehearses;
     if (has_shared_journal(daemon))
         set_journal(daemon, &config.journal);
-    else if (daemon->move_journal != NULL)
+    else if (daemon->options.move_journal != NULL)
         return refuse(daemon, "journal",
                       "must be \"etcd\", with \"journal_servers\" set, to move or recover the journal");
     /* The address must still be one of this host's. */
@@ -644,8 +631,9 @@ static int open_beside(struct daemon *daemon)
 {
     struct dfs_why why;
 
-    if (daemon->event_log != NULL && !daemon->rehearses &&
-        dfs_events_open(daemon->event_log, daemon->role->role, &daemon->config.node, &daemon->events, &why) != DFS_OK)
+    if (daemon->options.event_log != NULL && !daemon->options.rehearses &&
+        dfs_events_open(daemon->options.event_log, daemon->role->role, &daemon->config.node, &daemon->events, &why) !=
+            DFS_OK)
         goto failed;
     if (daemon->config.http[0] != '\0') {
         const enum dfs_status status = dfs_http_open(&daemon->http_addr, daemon->real, answer_http, daemon,
@@ -664,26 +652,26 @@ static int open_beside(struct daemon *daemon)
                     daemon->role->site != NULL ? "/metrics and the status page are" : "/metrics is",
                     daemon->config.http);
     }
-    if (!daemon->rehearses)
+    if (!daemon->options.rehearses)
         daemon->renewal =
-            dfs_renewal_new(daemon->real, daemon->config.certificate, daemon->config_file, on_renewed, daemon);
-    if (!daemon->rehearses && daemon->move_journal == NULL) {
+            dfs_renewal_new(daemon->real, daemon->config.certificate, daemon->options.config_file, on_renewed, daemon);
+    if (!daemon->options.rehearses && daemon->options.move_journal == NULL) {
         const struct dfs_peer_keys peers = peer_keys(daemon);
         const struct dfs_held_ports ports = {.listen = dfs_real_port(daemon->real), .http = daemon->http_addr.port};
 
         daemon->sharing = dfs_metrics_sharing_new(daemon->http, &daemon->http_addr, &daemon->listen);
         daemon->rehearsal = dfs_rehearsal_new(&(struct dfs_rehearsal_config){.program = daemon->role->program,
                                                                              .option = "--config",
-                                                                             .path = daemon->config_file,
+                                                                             .path = daemon->options.config_file,
                                                                              .ports = ports,
                                                                              .peers = &peers,
                                                                              .review = review,
                                                                              .ctx = daemon});
         daemon->orders = dfs_orders_timer_new(daemon->real, on_tick, daemon);
     }
-    if (daemon->fault_socket != NULL && !daemon->rehearses) {
+    if (daemon->options.fault_socket != NULL && !daemon->options.rehearses) {
         daemon->faults = dfs_faults_new(daemon->real);
-        if (dfs_line_socket_open(daemon->fault_socket, daemon->real, dfs_faults_line, daemon->faults,
+        if (dfs_line_socket_open(daemon->options.fault_socket, daemon->real, dfs_faults_line, daemon->faults,
                                  &daemon->fault_line, &why) != DFS_OK)
             goto failed;
         dfs_log(DFS_LOG_WARNING, "faults", "fault injection is enabled (--fault-socket); use it only for testing");
@@ -733,7 +721,7 @@ static void run(struct daemon *daemon)
     dfs_real_start(daemon->real, step, daemon);
     dfs_notify("READY=1"); /* it listens; whether it may serve is what /readyz says */
     while (dfs_real_poll(daemon->real, wait_ms(daemon))) {
-        if ((daemon->make_store || daemon->move_journal != NULL) && !daemon->stopping &&
+        if ((daemon->options.make_store || daemon->options.move_journal != NULL) && !daemon->stopping &&
             daemon->role->has_store(daemon->machine))
             begin_stop(daemon);
         if (daemon->stopping && dfs_real_mono() >= daemon->stop_until) {
@@ -742,7 +730,7 @@ static void run(struct daemon *daemon)
             break;
         }
     }
-    if (daemon->stopping && daemon->move_journal == NULL && !daemon->make_store)
+    if (daemon->stopping && daemon->options.move_journal == NULL && !daemon->options.make_store)
         dfs_deadline_set(dfs_time_add(dfs_real_mono(), DISK_WAIT_NS), "", exit_code_of(daemon));
     dfs_real_end(daemon->real);
     dfs_deadline_clear();
@@ -799,14 +787,14 @@ static int read_secrets(const struct daemon *daemon, struct dfs_daemon_start *st
     if (dfs_data_secrets_read(config->data_secrets, &start->data_secrets, &why) != DFS_OK)
         return refuse(daemon, "data_secrets", why.text);
     if (config->settings.data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED && start->data_secrets.count == 0) {
-        const char *slash = strrchr(daemon->config_file, '/');
+        const char *slash = strrchr(daemon->options.config_file, '/');
 
         dfs_why_set(
             &why,
             "%.140s contains no encryption secret, but \"data_transport\": \"sealed\" requires one. "
             "If the file was lost, restore it. If there never was a secret, run: dfs cluster secret --config-dir %.*s",
-            config->data_secrets, slash != NULL ? (int)(slash - daemon->config_file) : 1,
-            slash != NULL ? daemon->config_file : ".");
+            config->data_secrets, slash != NULL ? (int)(slash - daemon->options.config_file) : 1,
+            slash != NULL ? daemon->options.config_file : ".");
         return refuse(daemon, "data_secrets", why.text);
     }
     return 0;
@@ -820,17 +808,17 @@ static bool fills_directory(const struct daemon *daemon)
 
 static int serve(struct daemon *daemon)
 {
-    struct dfs_daemon_start start = {.config = &daemon->config,
-                                     .config_file = daemon->config_file,
-                                     .fresh_store = daemon->fresh_store,
-                                     .accept_older_journal = daemon->accept_older_journal,
-                                     .move_journal = daemon->move_journal,
-                                     .force = daemon->force,
-                                     .unpacks = daemon->unpacks,
-                                     .no_features = daemon->no_features,
-                                     .recommended = daemon->recommended,
-                                     .backup_recipient =
-                                         daemon->backup_recipient[0] != '\0' ? daemon->backup_recipient : NULL};
+    struct dfs_daemon_start start = {
+        .config = &daemon->config,
+        .config_file = daemon->options.config_file,
+        .fresh_store = daemon->options.fresh_store,
+        .accept_older_journal = daemon->options.accept_older_journal,
+        .move_journal = daemon->options.move_journal,
+        .force = daemon->options.force,
+        .unpacks = daemon->options.unpacks,
+        .no_features = daemon->options.no_features,
+        .recommended = daemon->options.recommended,
+        .backup_recipient = daemon->options.backup_recipient[0] != '\0' ? daemon->options.backup_recipient : NULL};
     struct dfs_why why;
     struct dfs_env env;
     void *machine;
@@ -843,24 +831,25 @@ static int serve(struct daemon *daemon)
     rc = daemon->role->role == DFS_ROLE_META ? read_secrets(daemon, &start) : 0;
     if (rc != 0)
         return rc;
-    if (dfs_data_dir_begin(daemon->config.data_dir, daemon->fresh_store || fills_directory(daemon), daemon->rehearses,
-                           &why) != DFS_OK)
+    if (dfs_data_dir_begin(daemon->config.data_dir, daemon->options.fresh_store || fills_directory(daemon),
+                           daemon->options.rehearses, &why) != DFS_OK)
         return refuse(daemon, "data_dir", why.text);
-    daemon->runs =
-        daemon->rehearses && dfs_data_dir_is_in_use(daemon->config.data_dir, daemon->role->role, &daemon->config.node);
+    daemon->runs = daemon->options.rehearses &&
+                   dfs_data_dir_is_in_use(daemon->config.data_dir, daemon->role->role, &daemon->config.node);
     if (daemon->runs && access(daemon->config.data_dir, W_OK | X_OK) != 0 && errno == EACCES) {
         (void)dfs_file_failed(daemon->config.data_dir, errno, &why);
         return refuse(daemon, "data_dir", why.text);
     }
     dfs_log_open(daemon->role->program,
-                 (enum dfs_log_level)(daemon->log_level >= 0 ? daemon->log_level
-                                      : daemon->rehearses    ? (int)DFS_LOG_WARNING
-                                                             : daemon->config.log_level),
-                 (enum dfs_log_format)(daemon->log_format >= 0 ? daemon->log_format : daemon->config.log_format));
+                 (enum dfs_log_level)(daemon->options.log_level >= 0 ? daemon->options.log_level
+                                      : daemon->options.rehearses    ? (int)DFS_LOG_WARNING
+                                                                     : daemon->config.log_level),
+                 (enum dfs_log_format)(daemon->options.log_format >= 0 ? daemon->options.log_format
+                                                                       : daemon->config.log_format));
     if (!daemon->is_child)
         warn_of_public_keys(daemon);
-    if (!daemon->rehearses)
-        dfs_renewal_at_start(&daemon->config, daemon->role->role, daemon->config_file);
+    if (!daemon->options.rehearses)
+        dfs_renewal_at_start(&daemon->config, daemon->role->role, daemon->options.config_file);
     (void)dfs_real_raise_descriptor_limit();
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGXFSZ, SIG_IGN); /* a write beyond "ulimit -f" then fails, as on a full disk */
@@ -876,22 +865,22 @@ static int serve(struct daemon *daemon)
         env = dfs_real_env(daemon->real);
         machine = daemon->role->make(&start, &env);
         daemon->machine = machine;
-        rc = daemon->make_store || daemon->is_child ? 0 : open_beside(daemon);
-        if (rc == 0 && daemon->rehearses) {
+        rc = daemon->options.make_store || daemon->is_child ? 0 : open_beside(daemon);
+        if (rc == 0 && daemon->options.rehearses) {
             rehearse(daemon);
             rc = dfs_status_exit_code(daemon->failure);
         } else if (rc == 0) {
             dfs_id_print(&daemon->config.node, self);
             dfs_log(DFS_LOG_INFO, "started", "node %s, version %s, port %u, http %s", self, daemon->role->version,
                     dfs_real_port(daemon->real), daemon->config.http[0] != '\0' ? daemon->config.http : "off");
-            (void)dfs_order_take(daemon->config_file, DFS_ORDER_REJOIN);
+            (void)dfs_order_take(daemon->options.config_file, DFS_ORDER_REJOIN);
             run(daemon);
             while (is_replaced(daemon) && !daemon->stopping)
                 run_next(daemon, &start);
             machine = daemon->machine;
             rc = exit_code_of(daemon);
             if (is_removed(daemon))
-                dfs_order_give(daemon->config_file, DFS_ORDER_REJOIN);
+                dfs_order_give(daemon->options.config_file, DFS_ORDER_REJOIN);
         }
         daemon->machine = NULL; /* requests that are still open get "stopping" */
         close_beside(daemon);
@@ -907,270 +896,26 @@ static int serve(struct daemon *daemon)
     return rc;
 }
 
-/* Options -------------------------------------------------------------------------------------------------------------- */
-
-/* Where --move-journal moves it. */
-#define JOURNAL_PLACES "etcd|local"
-
-enum option {
-    OPTION_CONFIG,
-    OPTION_CHECK,
-    OPTION_LOG_FORMAT,
-    OPTION_LOG_LEVEL,
-    OPTION_FAULT_SOCKET,
-    OPTION_EVENT_LOG,
-    OPTION_HELP_CONFIG,
-    OPTION_HELP,
-    OPTION_VERSION,
-    OPTION_FRESH_STORE,
-    OPTION_MAKE_STORE,
-    OPTION_OWN,     /* of the role */
-    OPTION_RECOVER, /* or --unpack */
-    OPTION_FORCE,
-    OPTION_NO_FEATURES,
-    OPTION_RECOMMENDED,
-    OPTION_BACKUP_RECIPIENT,
-    OPTION_COUNT
-};
-
-static const struct dfs_option option_list[] = {
-    [OPTION_CONFIG] = {"config", 'c', "FILE", "configuration file (JSON); required"},
-    [OPTION_CHECK] = {"check-config", 0, NULL,
-                      "check the configuration, certificates, host names, ports and data directory, then exit;\n"
-                      "nothing is changed"},
-    [OPTION_LOG_FORMAT] = {"log-format", 0, "text|json", "log format (overrides the configuration file)"},
-    [OPTION_LOG_LEVEL] = {"log-level", 0, "LEVEL", "error, warning, info or debug (overrides the configuration file)"},
-    [OPTION_FAULT_SOCKET] = {"fault-socket", 0, "PATH",
-                             "accept fault injection commands on this Unix socket, for testing"},
-    [OPTION_EVENT_LOG] = {"event-log", 0, "FILE", "append every event to FILE as a line of JSON"},
-    [OPTION_HELP_CONFIG] = {"help-config", 0, NULL, "describe all configuration keys"},
-    [OPTION_HELP] = {"help", 'h', NULL, "show this help"},
-    [OPTION_VERSION] = {"version", 0, NULL, "show the version"},
-    [OPTION_FRESH_STORE] = {"fresh-store", 0, NULL,
-                            "for the first start: accept an empty data directory, which is otherwise\n"
-                            "rejected because its disk might not be mounted"},
-    [OPTION_MAKE_STORE] = {"make-store", 0, NULL, "initialize an empty data directory, then exit"},
-};
-
-static const struct dfs_option own_options[DFS_ROLE_COUNT][OPTION_COUNT - OPTION_OWN] = {
-    [DFS_ROLE_DATA] = {{"accept-older-journal", 0, NULL,
-                        "join the cluster even if the cluster's metadata has been rolled back to an earlier state,\n"
-                        "for example by restoring a backup"},
-                       {"unpack", 0, NULL,
-                        "store each packed block in a file of its own, as release 0.4 requires, then exit"}},
-    [DFS_ROLE_META] = {{"move-journal", 0, "etcd|local",
-                        "move the journal from the data directory to etcd, or back, then exit;\n"
-                        "all other metadata servers must be stopped"},
-                       {"recover-journal", 0, NULL,
-                        "after etcd lost data: rebuild the journal in etcd from this server's copy, then exit;\n"
-                        "refused if another server has newer metadata"},
-                       {"force", 0, NULL,
-                        "with --recover-journal or --move-journal etcd: continue even if newer changes may be lost"},
-                       {"no-features", 0, NULL,
-                        "with --make-store or --fresh-store: leave the new cluster's features off; see dfs features"},
-                       {"recommended", 0, NULL,
-                        "with --make-store or --fresh-store: store the recommended settings in the new cluster,\n"
-                        "except those in the configuration file; see dfs config recommend"},
-                       {"backup-recipient", 0, "KEY",
-                        "with --make-store or --fresh-store: store this as the new cluster's backup_recipient,\n"
-                        "and enable the feature format8"}},
-};
-
-static void help(const struct dfs_daemon_role *role, const struct dfs_option *list, size_t options)
-{
-    (void)printf("usage: %s --config FILE [OPTION...]\n%s\n", role->program, role->about);
-    dfs_options_help(list, options);
-    (void)printf("\n"
-                 "SIGTERM shuts down cleanly. SIGHUP reloads keys, certificates and the log level.\n");
-}
-
-static int bad_word(const struct dfs_daemon_role *role, const char *option, const char *value, const char *words)
-{
-    (void)fprintf(stderr, "%s: --%s: invalid value \"%s\": expected %s\n", role->program, option,
-                  dfs_quote_text(value).text, dfs_words_listed(words).text);
-    return dfs_status_exit_code(DFS_BAD_USAGE);
-}
-
-/* The role's own options follow those that all have. Returns how many there are. */
-static size_t options_of(const struct dfs_daemon_role *role, struct dfs_option ret_list[OPTION_COUNT])
-{
-    size_t count = OPTION_OWN;
-
-    memcpy(ret_list, option_list, sizeof option_list);
-    if (role->has_store == NULL) /* not listed, but still recognized, so that the error can name the alternative */
-        ret_list[OPTION_MAKE_STORE].help = NULL;
-    for (; count < OPTION_COUNT && own_options[role->role][count - OPTION_OWN].name != NULL; count++)
-        ret_list[count] = own_options[role->role][count - OPTION_OWN];
-    return count;
-}
-
-/* -1: go on. */
-static int take_own(struct daemon *daemon, const char *value)
-{
-    if (daemon->role->role == DFS_ROLE_DATA) {
-        daemon->accept_older_journal = true;
-        return -1;
-    }
-    if (dfs_words_find(JOURNAL_PLACES, value) < 0)
-        return bad_word(daemon->role, "move-journal", value, JOURNAL_PLACES);
-    daemon->move_journal = value;
-    return -1;
-}
-
-/* -1: go on. */
-static int take_recipient(struct daemon *daemon, const char *value)
-{
-    struct dfs_why why;
-
-    if (dfs_recipient_parse(value, daemon->backup_recipient, &why) == DFS_OK)
-        return -1;
-    (void)fprintf(stderr, "%s: --backup-recipient: %s\n", daemon->role->program, why.text);
-    return dfs_status_exit_code(DFS_BAD_USAGE);
-}
-
-/* Returns -1, or the exit code of a usage error. */
-static int take_recovery(struct daemon *daemon, bool recovers)
-{
-    const char *mistake = NULL;
-
-    if (daemon->force && !recovers && (daemon->move_journal == NULL || strcmp(daemon->move_journal, "etcd") != 0))
-        mistake = "--force requires --recover-journal or --move-journal etcd";
-    else if (recovers && (daemon->move_journal != NULL || daemon->fresh_store || daemon->rehearses))
-        mistake =
-            "--recover-journal cannot be combined with options that select another action, such as --move-journal";
-    else if (daemon->unpacks && (daemon->fresh_store || daemon->rehearses))
-        mistake = "--unpack cannot be combined with options that select another action";
-    else if (daemon->no_features && !daemon->fresh_store)
-        mistake = "--no-features requires --make-store or --fresh-store, because features cannot be turned off later";
-    else if (daemon->recommended && !daemon->fresh_store)
-        mistake =
-            "--recommended requires --make-store or --fresh-store; for an existing cluster, run dfs config recommend";
-    else if (daemon->backup_recipient[0] != '\0' && (!daemon->fresh_store || daemon->no_features))
-        mistake =
-            "--backup-recipient requires --make-store or --fresh-store, and cannot be combined with --no-features";
-    else if (recovers)
-        daemon->move_journal = DFS_JOURNAL_RECOVER;
-    if (mistake == NULL)
-        return -1;
-    (void)fprintf(stderr, "%s: %s; see --help\n", daemon->role->program, mistake);
-    return dfs_status_exit_code(DFS_BAD_USAGE);
-}
-
-/* Returns -1 to go on and serve, otherwise the exit code. */
-static int take_options(struct daemon *daemon, int argc, char **argv)
-{
-    const struct dfs_daemon_role *role = daemon->role;
-    struct dfs_option list[OPTION_COUNT];
-    struct dfs_options options = {.program = role->program, .list = list, .count = options_of(role, list)};
-    const char *config = NULL;
-    bool recovers = false;
-    int at;
-    int rc;
-
-    while ((at = dfs_options_next(&options, argc, argv)) >= 0) {
-        switch ((enum option)at) {
-        case OPTION_CONFIG:
-            config = options.value;
-            break;
-        case OPTION_CHECK:
-            daemon->rehearses = true;
-            break;
-        case OPTION_LOG_FORMAT:
-            daemon->log_format = dfs_words_find(DFS_LOG_FORMATS, options.value);
-            if (daemon->log_format < 0)
-                return bad_word(role, "log-format", options.value, DFS_LOG_FORMATS);
-            break;
-        case OPTION_LOG_LEVEL:
-            daemon->log_level = dfs_words_find(DFS_LOG_LEVELS, options.value);
-            if (daemon->log_level < 0)
-                return bad_word(role, "log-level", options.value, DFS_LOG_LEVELS);
-            break;
-        case OPTION_FAULT_SOCKET:
-            daemon->fault_socket = options.value;
-            break;
-        case OPTION_EVENT_LOG:
-            daemon->event_log = options.value;
-            break;
-        case OPTION_FRESH_STORE:
-            daemon->fresh_store = true;
-            break;
-        case OPTION_MAKE_STORE:
-            if (role->has_store == NULL) {
-                (void)fprintf(stderr,
-                              "%s: --make-store is not supported; to create the data directory, add the first "
-                              "account with: %s user add NAME\n",
-                              role->program, role->program);
-                return dfs_status_exit_code(DFS_BAD_USAGE);
-            }
-            daemon->fresh_store = daemon->make_store = true;
-            break;
-        case OPTION_OWN:
-        case OPTION_BACKUP_RECIPIENT:
-            rc = at == OPTION_OWN ? take_own(daemon, options.value) : take_recipient(daemon, options.value);
-            if (rc >= 0)
-                return rc;
-            break;
-        case OPTION_RECOVER:
-            recovers = role->role == DFS_ROLE_META;
-            daemon->unpacks = !recovers;
-            daemon->make_store |= daemon->unpacks;
-            break;
-        case OPTION_FORCE:
-            daemon->force = true;
-            break;
-        case OPTION_NO_FEATURES:
-            daemon->no_features = true;
-            break;
-        case OPTION_RECOMMENDED:
-            daemon->recommended = true;
-            break;
-        case OPTION_HELP_CONFIG:
-            dfs_config_help(role->role);
-            return 0;
-        case OPTION_HELP:
-            help(role, list, options.count);
-            return 0;
-        case OPTION_VERSION:
-            (void)printf("%s %s\n", role->program, role->version);
-            return 0;
-        case OPTION_COUNT:
-            break;
-        }
-    }
-    if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    if (options.arguments_count > 0) {
-        (void)fprintf(stderr, "%s: unexpected argument \"%s\"; see --help\n", role->program,
-                      dfs_quote_text(options.arguments[0]).text);
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    }
-    if (config == NULL) {
-        (void)fprintf(stderr, "%s: missing option --config FILE; --help-config describes its keys\n", role->program);
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    }
-    daemon->config_file = dfs_path_beside("", config);
-    return take_recovery(daemon, recovers);
-}
-
 /* A restart replaces the program in this process, so that the supervisor sees no exit. */
 static int serve_as_ordered(struct daemon *daemon, char **argv)
 {
-    const bool moves = has_shared_journal(daemon) && !daemon->rehearses && !daemon->make_store &&
-                       daemon->move_journal == NULL && dfs_order_exists(daemon->config_file, DFS_ORDER_MOVE);
+    const bool moves = has_shared_journal(daemon) && !daemon->options.rehearses && !daemon->options.make_store &&
+                       daemon->options.move_journal == NULL &&
+                       dfs_order_exists(daemon->options.config_file, DFS_ORDER_MOVE);
 
-    if (dfs_order_exists(daemon->config_file, DFS_ORDER_REMOVED))
+    if (dfs_order_exists(daemon->options.config_file, DFS_ORDER_REMOVED))
         return cannot_open(daemon, DFS_BAD_CONFIG,
                            "this control host was removed from the cluster; to add it again, run dfs control join");
     /* Force only repeats an interrupted move: no standby can lead before it has fetched a snapshot from this server. */
     if (moves) {
-        daemon->move_journal = "etcd";
-        daemon->force = daemon->restarts = true;
+        daemon->options.move_journal = "etcd";
+        daemon->options.force = daemon->restarts = true;
     }
     const int rc = serve(daemon);
 
     if (rc != 0 || !daemon->restarts)
         return rc;
-    if (moves && !dfs_order_take(daemon->config_file, DFS_ORDER_MOVE))
+    if (moves && !dfs_order_take(daemon->options.config_file, DFS_ORDER_MOVE))
         return cannot_open(daemon, DFS_IO, "cannot delete the " DFS_ORDER_MOVE " file beside it");
     char *program = dfs_program_path(daemon->role->program);
 
@@ -1187,12 +932,12 @@ static int read_config(struct daemon *daemon)
     struct dfs_conf_error error;
     struct dfs_why why;
 
-    if (dfs_config_read(daemon->config_file, daemon->role->role, &daemon->config, &error) != DFS_OK) {
+    if (dfs_config_read(daemon->options.config_file, daemon->role->role, &daemon->config, &error) != DFS_OK) {
         (void)fprintf(stderr, "%s\n", error.text);
         return dfs_status_exit_code(DFS_BAD_CONFIG);
     }
-    if (daemon->rehearses && !daemon->is_child &&
-        dfs_become_daemon(daemon->config.data_dir, daemon->config_file, &why) != DFS_OK) {
+    if (daemon->options.rehearses && !daemon->is_child &&
+        dfs_become_daemon(daemon->config.data_dir, daemon->options.config_file, &why) != DFS_OK) {
         (void)fprintf(stderr, "%s: %s\n", daemon->role->program, why.text);
         return dfs_status_exit_code(DFS_BAD_CONFIG);
     }
@@ -1207,20 +952,18 @@ int dfs_daemon_main(const struct dfs_daemon_role *role, int argc, char **argv)
     dfs_output_begin();
     dfs_program_hide_memory();
     daemon->role = role;
-    daemon->log_level = -1;
-    daemon->log_format = -1;
-    rc = take_options(daemon, argc, argv);
+    rc = dfs_daemon_options_parse(role, argc, argv, &daemon->options);
     if (rc < 0) {
-        daemon->is_child = daemon->rehearses && dfs_rehearsal_enter_child(&daemon->parent_ports);
+        daemon->is_child = daemon->options.rehearses && dfs_rehearsal_enter_child(&daemon->parent_ports);
         rc = read_config(daemon);
         if (rc == 0)
             rc = serve_as_ordered(daemon, argv);
-        if (rc == 0 && daemon->rehearses)
-            (void)printf("%s: configuration is valid%s\n", daemon->config_file,
+        if (rc == 0 && daemon->options.rehearses)
+            (void)printf("%s: configuration is valid%s\n", daemon->options.config_file,
                          daemon->runs ? "; the server is running, so its data directory and ports were not checked"
                                       : "");
     }
-    dfs_free(daemon->config_file);
+    dfs_free(daemon->options.config_file);
     dfs_free(daemon);
     return dfs_output_end(role->program, rc);
 }
