@@ -13,7 +13,7 @@
 
 #include <stdio.h>
 
-/* Handles that the log names. */
+/* Files that the log names, of those with lost locks and of those with lost writes. */
 #define NOTED_MAX 16
 
 #define LOST_WORDS "the mount's session ended before this new file was committed, so its content is lost"
@@ -31,15 +31,12 @@ static bool is_reserved(const struct files_node *node)
     return node->state.is_reserved != 0 && node->state.is_removed == 0;
 }
 
-static void note_fenced(struct dfs_files *files, const struct files_node *node)
+static void note_file(struct dfs_files *files, const struct files_node *node, const char *what)
 {
     char path[DFS_PATH_BYTES_MAX + 1];
     char words[DFS_PATH_BYTES_MAX + 128];
 
-    (void)snprintf(
-        words, sizeof words,
-        "%s: the lock on this file was lost; restart the program that has the file open (find it with fuser)",
-        dfs_files_path_said(&files->nodes, node, path));
+    (void)snprintf(words, sizeof words, "%s: %s", dfs_files_path_said(&files->nodes, node, path), what);
     dfs_trace_note(&files->env, DFS_SESSION_ENDED, words);
 }
 
@@ -72,7 +69,9 @@ static void mark_handles(struct dfs_files *files)
         if (!handle->is_fenced) {
             handle->is_fenced = true;
             if (noted++ < NOTED_MAX)
-                note_fenced(files, node);
+                note_file(
+                    files, node,
+                    "the lock on this file was lost; restart the program that has the file open (find it with fuser)");
             dfs_files_pages_stale(files, node);
         }
     }
@@ -80,12 +79,17 @@ static void mark_handles(struct dfs_files *files)
 
 static void discard_writes(struct dfs_files *files, const struct files_fences *lost)
 {
+    uint32_t noted = 0;
+
     dfs_list_each(at, &files->dirty_files)
     {
         struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
         struct files_node *node = dirty->node;
         const bool is_fenced = dfs_files_fences_stop(lost, &files->config.processes, dirty->authors, node->entry);
 
+        /* A logger may never call fsync, or check the result of close. */
+        if (is_fenced && dfs_files_has_changes(node) && noted++ < NOTED_MAX)
+            note_file(files, node, "uncommitted writes were discarded, because a lost lock may have protected them");
         if ((is_fenced || is_reserved(node)) && dirty->phase == FILES_DIRTY_UPLOADING)
             dfs_files_discard(dirty, DFS_IO, UNSURE_WORDS);
         else if (is_fenced || is_reserved(node))
