@@ -3,6 +3,7 @@
 
 #include "sim/model/service.h"
 #include "sim/world/listen.h"
+#include "sim/replicas/copies.h"
 
 struct record {
     size_t index;              /* of the fault's first repetition */
@@ -135,6 +136,9 @@ const char *sim_planned_idle_words(const struct sim_planned *plan)
         return "no disk operation met the fault";
     if (record != NULL && plan->fault->kind == SIM_FAULT_UNDRAIN && !follows_drain(plan->nemesis, record))
         return "no fault drains this server";
+    if (plan->fault->kind == SIM_FAULT_STORAGE && plan->fault->label == DFS_LABEL_CODED &&
+        !sim_copies_has_shards(plan->nemesis->run))
+        return "no block was coded; that needs six data servers, and blocks of 400 KB that are older than erasure_after";
     return NULL;
 }
 

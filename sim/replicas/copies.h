@@ -204,6 +204,9 @@ bool sim_copies_are_kept(const struct sim_run *run, const struct sim_version *ve
  * crashed and it was not synced. */
 bool sim_copies_was_taken(struct sim_run *run, const struct sim_block *block);
 
+/* Whether any data server has ever published a shard. */
+bool sim_copies_has_shards(const struct sim_run *run);
+
 /* Whether a fault has forged any copy (forged.h). */
 bool sim_copies_has_forged(const struct sim_run *run);
 
@@ -223,6 +226,7 @@ struct sim_copies_count {
         unread; /* of `under`: only rotten copies are missing, which no one has read and no scrub finds within `settle` */
     uint64_t missing; /* of `under`: all others, which repair should be copying */
     uint32_t active;
+    uint32_t shards_short;     /* the most shards that a `whole` block lacks, because too few servers are active */
     struct dfs_block_id first; /* the first block that is `missing`, or else the first that is `under` */
     const struct sim_version *first_of;
     uint32_t first_copies;

@@ -168,6 +168,8 @@ static void look_at_block(struct sim_run *run, const struct sim_version *version
 
     if (copies.good >= wanted || copies.shards >= shards_wanted) {
         count->whole++;
+        if (copies.good < wanted)
+            count->shards_short = (uint32_t)dfs_max(count->shards_short, DFS_SHARDS - copies.shards);
         return;
     }
     const struct shard_counts shards = count_shards(run, block, active);

@@ -53,6 +53,7 @@ struct sim_copies {
     size_t blocks_room;
     struct dfs_list versions; /* of_all; in the records */
     bool has_compacted;
+    bool has_shards;
     bool has_stale_roots; /* after a compaction, or a restart that may have undone one */
     struct sim_risks *risks;
     dfs_time_ns ready_at;       /* when the leader became ready, in the world's time; DFS_NEVER: it is not ready */

@@ -20,6 +20,7 @@ void sim_shards_link(struct sim_copies *copies, struct sim_block *shard)
         return;
     struct sim_block *block = sim_block_of(copies, &id);
 
+    copies->has_shards = true;
     block->stripe = dfs_alloc_zero(sizeof *block->stripe);
     for (uint32_t i = 0; i < DFS_SHARDS; i++) {
         const struct dfs_block_id shard_id = dfs_shard_id(&id, i);
@@ -30,6 +31,11 @@ void sim_shards_link(struct sim_copies *copies, struct sim_block *shard)
         shard->crc32c = block->crc32c;
         shard->risk.wanted = 1;
     }
+}
+
+bool sim_copies_has_shards(const struct sim_run *run)
+{
+    return run->copies->has_shards;
 }
 
 /* NULL: none of these servers has it intact. */

@@ -240,6 +240,13 @@ void sim_replicated_decide(struct expect_state *state)
         state->ok = false;
         return;
     }
+    if (state->ok && count->shards_short > 0) {
+        state->ok = false;
+        (void)snprintf(state->message, sizeof state->message,
+                       "only %u data servers can serve, so coded blocks have only %u of %d shards", count->active,
+                       DFS_SHARDS - count->shards_short, DFS_SHARDS);
+        return;
+    }
     if (state->ok && count->blocks > 0 && count->active < run->cluster->options.settings.replication)
         (void)snprintf(
             state->message, sizeof state->message,

@@ -272,8 +272,9 @@ static const struct dfs_conf_key rows[] = {
      .type = DFS_KEY_COUNT,
      .offset = AT(at_least),
      .seen = SEEN(at_least_seen),
-     .help = "For `event`: the minimum count. For `replicated`: the minimum number of data servers that must be able "
-             "to serve. Without it, a block needs no more replicas than servers remain."},
+     .help =
+         "For `event`: the minimum count. For `replicated`: the minimum number of data servers that must be able "
+         "to serve. Without it, a block needs no more replicas than servers remain. A coded block always needs six shards."},
     {.name = "at_most",
      .type = DFS_KEY_COUNT,
      .offset = AT(at_most),

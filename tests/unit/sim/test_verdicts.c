@@ -160,6 +160,19 @@ static void ordinary_paths_work(void **state)
               SIM_PASS, "");
 }
 
+#define CODED(size) \
+    "'duration': '25s', 'cluster': {'data': 6, 'servers_per_host': 2, 'recommended': true, 'erasure': true, " \
+    "'config': {'erasure_after': '2s'}}, 'workload': [{'at': '1s', 'put': 'a', 'size': '" size "'}], " \
+    "'expect': [{'replicated': 'all', 'by': '24s'}], 'faults': [{'at': '2s', 'storage': 'coded'}"
+
+static void coded_blocks_need_all_their_shards(void **state)
+{
+    (void)state;
+    ends_with(CODED("500KB") "]", SIM_PASS, "");
+    ends_with(CODED("500KB") ", {'at': '15s', 'crash': ['d1', 'd2']}]", SIM_FAIL, "have only 4 of 6 shards");
+    ends_with(CODED("100KB") "]", SIM_VACUOUS, "no block was coded");
+}
+
 /* Tier: quick. */
 int main(void)
 {
@@ -174,6 +187,7 @@ int main(void)
         cmocka_unit_test(a_mark_starts_a_fault_and_can_be_expected),
         cmocka_unit_test(a_machine_fails_with_all_its_hosts),
         cmocka_unit_test(ordinary_paths_work),
+        cmocka_unit_test(coded_blocks_need_all_their_shards),
         cmocka_unit_test(a_fault_that_changes_nothing_is_vacuous),
     };
 
