@@ -239,7 +239,7 @@ static struct sim_finding_words finding_of(const struct sim_drill_plan *plan, en
             words("Add data servers in other hosts and zones, with enough space for a replica of every block.")};
     case SIM_PROBLEM_FEW_SERVERS:
         return (struct sim_finding_words){"too_few_servers", few_servers_words(plan, &without),
-                                          words("Add data servers on other hosts and in other zones (dfs node join).")};
+                                          words("Add data servers on other hosts and in other zones (dfs join).")};
     case SIM_PROBLEM_NO_SPACE:
         return (struct sim_finding_words){
             "no_space",

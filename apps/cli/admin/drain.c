@@ -22,7 +22,7 @@ const char *cli_drain_obstacle(const struct cli_without *left, char words[CLI_WO
     if (left->thin > 0 && left->keepers < left->wanted)
         (void)snprintf(
             words, CLI_WORDS_BYTES,
-            "the drain cannot complete: blocks need %u replicas, but only %u other data servers can hold them; "
+            "the drain cannot complete: blocks need %u different data servers, but only %u others can hold them; "
             "add a data server, or cancel with dfs node undrain",
             left->wanted, left->keepers);
     else if (left->crowded > 0)

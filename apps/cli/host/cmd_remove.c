@@ -193,7 +193,7 @@ static int check_drain(struct removal *removal)
 
     if (left->thin > 0 && left->keepers < left->wanted)
         dfs_why_set(&removal->why,
-                    "blocks need %u replicas, but only %u other data server%s can hold them; first add a host",
+                    "blocks need %u different data servers, but only %u other%s can hold them; first add a host",
                     left->wanted, left->keepers, cli_plural(left->keepers));
     else if (left->thin > 0 && left->room_bytes < left->thin_bytes)
         dfs_why_set(&removal->why,
