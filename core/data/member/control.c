@@ -548,6 +548,7 @@ static void refused(struct data_control *control, enum dfs_status status, const 
     const char *removal = status == DFS_DENIED ? removal_in(words) : NULL;
 
     if (status == DFS_SUPERSEDED || removal != NULL) {
+        control->attempts += control->phase == DATA_NODE_JOINING;
         data_control_stop(control, DFS_SUPERSEDED, removal, why);
         return;
     }
