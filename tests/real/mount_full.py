@@ -54,6 +54,20 @@ def test_trash_fills_the_cluster() -> None:
         expect(stored == written > 2 * len(RECORD), f"{written} bytes were accepted, and {stored} stored")
 
 
+def test_deleting_makes_room_at_once() -> None:
+    config = [harness.NEVER_EVICTS, "replication=1", "capacity=10MB", "trash_when_full=expire"]
+    with Cluster(data=1, config=config) as cluster, Mount(cluster) as mount:
+        def store(name: str) -> None:
+            with open(mount.file(name), "wb") as file:
+                file.write(RECORD * 6)
+
+        store("first")
+        expect_error(errno.ENOSPC, lambda: store("second"), "a file that does not fit")
+        os.unlink(mount.file("first"))
+        store("third")
+        expect(cluster.good("get", "third", "-") == RECORD * 6, "the last file is incomplete")
+
+
 if __name__ == "__main__":
     skip_without_fuse()
     sys.exit(harness.main(sys.modules[__name__]))

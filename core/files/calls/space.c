@@ -32,13 +32,32 @@ static void known(struct files_request *request, enum dfs_status status, const c
     dfs_files_end(request, &result);
 }
 
+/* When the cluster last refused an upload of this mount for lack of space; 0: not recently. */
+static dfs_time_ns full_at(const struct dfs_files *files)
+{
+    return dfs_files_runs_always(files) ? dfs_client_full_at(files->adapter.client) : 0;
+}
+
+/* The trash counts shared blocks once for each version, so what has not prevented a refusal is not counted again. */
+static uint64_t take_trash(struct files_space *space, const struct dfs_w_trash_state *trash)
+{
+    const dfs_time_ns refused_at = full_at(dfs_container_of(space, struct dfs_files, space));
+
+    if (refused_at > space->known_at)
+        space->futile_bytes = space->trash_bytes;
+    space->trash_bytes = refused_at != 0 && trash->yields != 0 ? trash->bytes : 0;
+    space->futile_bytes = dfs_min(space->futile_bytes, space->trash_bytes);
+    return space->trash_bytes - space->futile_bytes;
+}
+
 /* Bytes and files each come from the quota that has the fewest left. The cluster may have even less. */
 static void take(struct files_space *space, const struct dfs_m_space_done *done)
 {
+    const uint64_t yielded_bytes = take_trash(space, &done->trash);
     uint64_t least_bytes = DFS_UNLIMITED;
 
     space->known_at = dfs_container_of(space, struct dfs_files, space)->clock.now;
-    space->cluster_bytes = done->usable_bytes;
+    space->cluster_bytes = done->usable_bytes + dfs_min(yielded_bytes, UINT64_MAX - done->usable_bytes);
     space->capacity_bytes = done->capacity_bytes;
     space->usable_bytes = done->usable_bytes;
     space->files = done->files;
@@ -129,19 +148,16 @@ void dfs_files_on_space(struct dfs_files *files, uint64_t id, const struct dfs_f
     dfs_client_timer_set_after(&request->base.patience, WAIT_NS - waited_ns);
 }
 
-/* When the cluster last refused an upload of this mount for lack of space; 0: not recently. */
-static dfs_time_ns full_at(const struct dfs_files *files)
-{
-    return dfs_files_runs_always(files) ? dfs_client_full_at(files->adapter.client) : 0;
-}
-
-bool dfs_files_space_admits(struct files_request *request)
+bool dfs_files_space_admits(struct files_request *request, uint64_t bytes, bool *has_asked)
 {
     struct dfs_files *files = request->files;
     struct files_space *space = &files->space;
+    const bool is_recent = space->known_at >= full_at(files) && files->clock.now - space->known_at <= KEEP_NS;
 
-    if (full_at(files) == 0 || (space->known_at >= full_at(files) && files->clock.now - space->known_at <= KEEP_NS))
+    /* The program may have deleted files a moment ago, so only new figures can refuse it. */
+    if (full_at(files) == 0 || (is_recent && (*has_asked || !dfs_files_space_lacks(files, bytes))))
         return true;
+    *has_asked = true;
     ask(files, space->entry);
     dfs_list_push(&space->waiting, &request->waits);
     return false;

@@ -42,6 +42,7 @@ struct write {
     bool may_lose_pages;
     bool holds_reads;
     bool has_checked_quota;
+    bool has_asked_space;
     struct files_dirty *dirty; /* pinned while the stage is written */
 };
 
@@ -256,7 +257,8 @@ static bool knows_room(struct write *write, const struct files_dirty *dirty)
 {
     const uint64_t end = write->offset + write->wanted.bytes;
 
-    if (!dfs_files_space_admits(&write->base)) {
+    if (!dfs_files_space_admits(&write->base, dirty->edits.written.bytes + write->wanted.bytes,
+                                &write->has_asked_space)) {
         note_waiting_for_room(write);
         return false;
     }
