@@ -160,7 +160,10 @@ static void print_fsck(struct cli_session *session, const struct fsck *fsck)
                      "are\n"
                      "available. The replicas are moved in the background; dfs status shows the progress.\n",
                      json_array_size(fsck->misplaced), cli_plural(json_array_size(fsck->misplaced)));
-    if (fsck->has_under)
+    if (fsck->has_under && fsck->missing > 0)
+        (void)printf("BLOCK_MISSING: replicas or shards are missing; start the data servers that are down, and see dfs "
+                     "explain PATH.\n");
+    else if (fsck->has_under)
         (void)printf("BLOCK_MISSING: no data is lost, but some replicas or shards are; see dfs explain PATH.\n");
     if (fsck->has_closed)
         (void)printf("BLOCK_LOST: readers could not decrypt any replica of a client-encrypted block. "

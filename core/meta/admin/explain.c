@@ -27,6 +27,16 @@ static void suggest_starting(const struct dfs_meta *meta, meta_block_no block, s
             dfs_text_of("no data server can accept a replica: start those that are down, add one, or free some space");
 }
 
+/* Repair has nothing to do while it expects stopped servers back. */
+static void mention_stopped(const struct meta_margin *margin, struct dfs_w_explain_block *explain)
+{
+    const bool is_idle = dfs_text_equal(explain->why, dfs_text_of(meta_queue_words(META_QUEUE_NONE)));
+
+    if (is_idle && margin->access == META_ACCESS_NONE)
+        explain->why = explain->queue =
+            dfs_text_of("unreadable until its stopped data servers start; see dfs node list");
+}
+
 /* Four shards count as one replica, and each further one as another. */
 static void mention_shards(struct dfs_meta *meta, uint32_t shards, struct dfs_w_explain_block *explain)
 {
@@ -63,6 +73,7 @@ struct meta_result meta_on_explain(struct dfs_meta *meta, struct meta_request *r
         explain->wanted = version->file.copies_wanted;
         meta_block_explain(meta, meta_version_block(meta, version, i), explain);
         suggest_starting(meta, meta_version_block(meta, version, i), explain);
+        mention_stopped(&margin, explain);
         mention_shards(meta, margin.shards, explain);
     }
     page.more = i < meta_version_blocks(meta, version);
