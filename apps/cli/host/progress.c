@@ -82,10 +82,11 @@ static void judge_disks(const struct host_disks *disks, json_t *reply, struct la
             dfs_why_set(&lack->why, HOST_WORDS_REVOKED_DISK, disk->path);
             lack->is_final = true;
         } else if (server == NULL || json_is_true(json_object_get(server, "stopped"))) {
-            dfs_why_set(&lack->why,
-                        "the data server of %.150s has not joined; see journalctl -u dfs-data@%s, and open "
-                        "the metadata port for TCP and UDP",
-                        disk->path, disk->name);
+            dfs_why_set(
+                &lack->why,
+                "the data server of %.80s has not joined; see journalctl -u dfs-data@%s. Open the metadata port "
+                "for TCP and UDP, or after a restore, run dfs host reconnect",
+                disk->path, disk->name);
         } else if (!json_is_true(json_object_get(server, "reached"))) {
             dfs_why_set(&lack->why, "the cluster cannot connect to this host's data server at %s; open that port",
                         control_text(server, "address"));
