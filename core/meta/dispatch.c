@@ -22,6 +22,7 @@
 #include "core/meta/sessions/features.h"
 #include "core/wire/cause.h"
 #include "core/wire/version.h"
+#include "core/meta/state/blockmap.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -72,7 +72,10 @@ def test_conversion_and_reversal() -> None:
 
         cluster.good("storage", "set", "cold", "replicated")
         wait_until(lambda: stored_bytes(cluster, True) == 0, 120, "the shards are deleted")
-        expect(all(cluster.copies(f"cold/{name}") == 3 for name in files), "all blocks have three replicas")
+        replicas = [cluster.copies(f"cold/{name}") for name in files]
+        # A block that is being moved has a fourth replica for a moment.
+        expect(min(replicas) >= 3, f"all blocks have three replicas: {replicas}")
+        wait_until(lambda: all(cluster.copies(f"cold/{name}") == 3 for name in files), 60, "no replica is in excess")
         expect_tree(cluster, "cold", files)
         cluster.good("storage", "unset", "cold")
         wait_until(lambda: cluster.json("storage", "list")["labels"] == [], 60, "the label is gone")
