@@ -1,11 +1,17 @@
 #!/bin/sh
 # Runs a compiler command through ccache. ci/build makes it the compiler's launcher.
 #
-# An old precompiled header is removed first. ccache would hash it in place of the headers that it is rebuilt from, and
-# could return the result of another edit.
+# A precompiled header needs care, or ccache returns the result of another edit. The old one is removed, because it
+# would be hashed in place of its sources. The sources are hashed unprocessed, because the preprocessor's output lacks
+# their macros.
 previous=
 for word; do
-    [ "$previous" = -o ] && case $word in *.gch | *.pch) rm -f "$word" ;; esac
+    case "$previous $word" in
+    "-o "*.gch | "-o "*.pch)
+        rm -f "$word"
+        export CCACHE_DEPEND=1 CCACHE_NAMESPACE=precompiled
+        ;;
+    esac
     previous=$word
 done
 CCACHE_SLOPPINESS=pch_defines,time_macros exec ccache "$@"
