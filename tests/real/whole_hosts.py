@@ -114,6 +114,9 @@ def test_refusals_change_nothing() -> None:
                                 ("--start --expires 1y", "--expires")):
             h1.refuses(f"dfs cluster init {options}", reason)
         line = lan.create(h1)
+        h2.run("echo '/dev/sdz /srv/disk2/ ext4 nofail 0 2' >/etc/fstab")
+        h2.refuses(line, "not mounted")
+        h2.run("echo '/dev/sdz /srv ext4 nofail 0 2' >/etc/fstab")
         foreign = other.json("dfs cluster init --disk /srv/disk1")["join"]
         secret = line.split()[4]
         h2.refuses(line.replace(secret, secret[:-5]), "malformed")
@@ -144,6 +147,7 @@ def test_data_hosts_come_and_go() -> None:
         line = token(h1)
         expect(not h2.set_up(line)["control"], "a data host")
         expect(not (h2.top / "etc/dfs/ca.key").exists(), "a data host has no secrets")
+        h2.refuses(line.replace("--disk", "--fast-disk"), "to change its class")
         client.run("head -c 3000000 /dev/urandom >~/file && dfs put ~/file file")
         h1.refuses("dfs host remove h2", "first add a host")
         expect({row["state"] for row in servers(h1).values()} == {"ACTIVE"}, "a refusal drains nothing")

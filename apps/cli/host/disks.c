@@ -10,6 +10,8 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <limits.h>
+#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -100,6 +102,40 @@ static void choose_name(const struct host_disks *disks, const char *config_dir, 
         (void)snprintf(disk->name, sizeof disk->name, "%s-%u", plain, number);
 }
 
+static bool is_mounted(const char *directory)
+{
+    FILE *mounts = setmntent("/proc/self/mounts", "re");
+    char *resolved = realpath(directory, NULL);
+    bool is = mounts == NULL || resolved == NULL; /* nothing is known against it */
+
+    for (const struct mntent *at; !is && (at = getmntent(mounts)) != NULL;)
+        is = strcmp(at->mnt_dir, resolved) == 0;
+    free(resolved);
+    if (mounts != NULL)
+        (void)endmntent(mounts);
+    return is;
+}
+
+/* Blocks in an empty mount point would fill the file system below it, and be hidden after the next boot. */
+static enum dfs_status check_mounted(const struct host_disk *disk, struct dfs_why *ret_why)
+{
+    FILE *table = setmntent("/etc/fstab", "re");
+    enum dfs_status status = DFS_OK;
+    char line[2 * PATH_MAX];
+    struct mntent entry;
+
+    if (table == NULL)
+        return DFS_OK;
+    while (status == DFS_OK && getmntent_r(table, &entry, line, sizeof line) != NULL) {
+        if (entry.mnt_dir[0] == '/' && is_within(disk->path, entry.mnt_dir) && !is_mounted(entry.mnt_dir)) {
+            dfs_why_set(ret_why, "%.200s is in /etc/fstab, but not mounted; mount it, and retry", entry.mnt_dir);
+            status = DFS_REFUSED;
+        }
+    }
+    (void)endmntent(table);
+    return status;
+}
+
 static enum dfs_status check_directory(const struct host_disks *disks, const struct host_disk *disk,
                                        struct dfs_why *ret_why)
 {
@@ -120,7 +156,9 @@ static enum dfs_status check_directory(const struct host_disks *disks, const str
         dfs_why_set(ret_why, "%.200s is read-only; mount it for writing, and retry", disk->path);
         return DFS_IO;
     }
-    return dfs_data_dir_begin(disk->path, true, true, ret_why);
+    const enum dfs_status status = check_mounted(disk, ret_why);
+
+    return status == DFS_OK ? dfs_data_dir_begin(disk->path, true, true, ret_why) : status;
 }
 
 /* `disk` has the name of the configuration that uses its directory. */
@@ -149,6 +187,13 @@ static enum dfs_status examine_configured(const char *config_dir, struct host_di
     const bool was_removed = dfs_order_exists(path.text, DFS_ORDER_REJOIN);
 
     disk->kind = !has_store ? HOST_DISK_EMPTY : was_removed ? HOST_DISK_ADOPTED : HOST_DISK_CONFIGURED;
+    if (status == DFS_OK && disk->kind == HOST_DISK_CONFIGURED && disk->is_fast && !config->fast) {
+        dfs_why_set(ret_why,
+                    "%.150s is already set up as an ordinary disk; to change its class, set \"fast\": true in %.150s, "
+                    "and restart its data server",
+                    disk->path, path.text);
+        status = DFS_REFUSED;
+    }
     disk->node = config->node;
     dfs_free(config);
     return status;
