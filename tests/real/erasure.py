@@ -225,6 +225,8 @@ def test_fast_disks() -> None:
     slow = tuple(names[1] for names in HOSTS.values())
     with Cluster(data=6, config=STEADY) as cluster:
         form_hosts(cluster, fast=dict.fromkeys(fast, True), capacity=dict.fromkeys(fast, "40MB"))
+        expect({row["name"] for row in cluster.json("node", "list") if row["fast"]} == set(fast), "the class is listed")
+        expect(cluster.good("node", "list").count(b" fast-disk") == len(fast), "also in the table")
         old = put_tree(cluster, "hot/old", 2 * MB, 1000)
         expect(stored_bytes(cluster, False, *fast) == 0, "other data leaves the fast disks free")
         cluster.good("storage", "set", "hot", "fast")

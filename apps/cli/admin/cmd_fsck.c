@@ -33,6 +33,7 @@ struct fsck {
     bool more;
     bool has_closed;
     bool has_under;
+    bool has_offline;
     char after[DFS_PATH_BYTES_MAX + 1];
 };
 
@@ -60,6 +61,7 @@ static void take_fsck(void *ctx, const struct dfs_client_result *result)
 
         fsck->has_closed = fsck->has_closed || page->paths[i].status == DFS_BLOCK_LOST;
         fsck->has_under = fsck->has_under || page->paths[i].status == DFS_BLOCK_MISSING;
+        fsck->has_offline = fsck->has_offline || page->paths[i].status == DFS_UNAVAILABLE;
         if (page->paths[i].status != DFS_OK)
             (void)json_array_append_new(fsck->paths, json_pack("{s:o, s:s}", "path", cli_json_text(path), "status",
                                                                verdict_name(page->paths[i].status)));
@@ -165,6 +167,8 @@ static void print_fsck(struct cli_session *session, const struct fsck *fsck)
                      "explain PATH.\n");
     else if (fsck->has_under)
         (void)printf("BLOCK_MISSING: no data is lost, but some replicas or shards are; see dfs explain PATH.\n");
+    if (fsck->has_offline)
+        (void)printf("UNAVAILABLE: these files cannot be read until their data servers run; see dfs node list.\n");
     if (fsck->has_closed)
         (void)printf("BLOCK_LOST: readers could not decrypt any replica of a client-encrypted block. "
                      "Either all replicas were\n"

@@ -35,7 +35,8 @@ static void print_address_and_version(json_t *server)
     char address[2 * DFS_WORDS_BYTES_MAX];
 
     dfs_quote_into(why, sizeof why, gone, strlen(gone));
-    (void)snprintf(address, sizeof address, "%s%s%s%s%s", cli_text_of(server, "address"),
+    (void)snprintf(address, sizeof address, "%s%s%s%s%s%s", cli_text_of(server, "address"),
+                   json_is_true(json_object_get(server, "fast")) ? " fast-disk" : "",
                    json_is_true(json_object_get(server, "fenced")) ? " fenced" : "",
                    json_is_true(json_object_get(server, "slow")) ? " slow" : "", gone[0] != '\0' ? "  " : "", why);
     (void)printf("%-21s  %s\n", address, version[0] != '\0' ? version : "unknown");

@@ -92,6 +92,12 @@ static json_t *node_json(const struct cli_session *session, const struct dfs_w_n
     return json;
 }
 
+static void add_flags(json_t *server, uint32_t flags)
+{
+    (void)json_object_set_new(server, "disk_failed", json_boolean((flags & DFS_SERVER_DISK_FAILED) != 0));
+    (void)json_object_set_new(server, "fast", json_boolean((flags & DFS_SERVER_FAST) != 0));
+}
+
 static void take_page(void *ctx, const struct dfs_client_result *result)
 {
     struct page *page = ctx;
@@ -112,8 +118,7 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
                 (void)json_object_set_new(server, "overhead_bytes",
                                           cli_json_number(message->overheads[i].value * DFS_OVERHEAD_UNIT_BYTES));
             if (i < message->flags_count)
-                (void)json_object_set_new(server, "disk_failed",
-                                          json_boolean((message->flags[i].value & DFS_SERVER_DISK_FAILED) != 0));
+                add_flags(server, message->flags[i].value);
             (void)json_array_append_new(page->servers, server);
             page->after = message->servers[i].node;
         }

@@ -10,6 +10,7 @@ static const uint32_t acknowledged_bits[META_CHECK_COUNT] = {
     [META_CHECK_NO_FAILOVER] = DFS_ACKNOWLEDGED_NO_FAILOVER,
     [META_CHECK_NO_BACKUP] = DFS_ACKNOWLEDGED_NO_BACKUP,
     [META_CHECK_OLD_BACKUP] = DFS_ACKNOWLEDGED_OLD_BACKUP,
+    [META_CHECK_TRASH_EXPIRED_EARLY] = DFS_ACKNOWLEDGED_TRASH_EXPIRED_EARLY,
 };
 
 void meta_say(const struct meta_saying *saying, enum meta_check_name check, const struct meta_node *node,

@@ -20,6 +20,7 @@
 
 struct verdict {
     bool lost;
+    bool is_offline; /* a block is only on servers that are expected back */
     bool under;
     bool corrupt;
     bool differs;
@@ -50,7 +51,8 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
         page->whole += margin.unavailable == 0;
         page->under += margin.unavailable > 0 && !gone;
         page->missing += gone;
-        verdict.lost = verdict.lost || (gone && reported);
+        verdict.lost = verdict.lost || (gone && reported && margin.is_lost);
+        verdict.is_offline = verdict.is_offline || (gone && !margin.is_lost);
         verdict.under = verdict.under || margin.unavailable > 0;
         verdict.corrupt = verdict.corrupt || margin.is_damaged || differs;
         verdict.differs = verdict.differs || differs;
@@ -60,8 +62,9 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
     return verdict;
 }
 
-/* Whole files are counted, the others are named: DATA_LOST, BLOCK_LOST (the writer sent a block that does not open), BLOCK_CORRUPT, BLOCK_MISSING
- * (copies are missing), OK (whole, but replicas are misplaced). */
+/* Whole files are counted, the others are named: DATA_LOST, BLOCK_LOST (the writer sent a block that does not open),
+ * UNAVAILABLE (its servers are stopped), BLOCK_CORRUPT, BLOCK_MISSING (copies are missing), OK (whole, but replicas are
+ * misplaced). */
 static void path_check(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
                        struct dfs_text path, struct dfs_m_fsck_page *page)
 {
@@ -75,6 +78,7 @@ static void path_check(struct dfs_meta *meta, const struct meta_peer *peer, cons
     named->path = path;
     named->status = verdict.lost                                            ? DFS_DATA_LOST
                     : verdict.closed                                        ? DFS_BLOCK_LOST
+                    : verdict.is_offline                                    ? DFS_UNAVAILABLE
                     : verdict.differs && peer->version >= DFS_SINCE_DIGESTS ? DFS_EXISTS
                     : verdict.corrupt                                       ? DFS_BLOCK_CORRUPT
                     : verdict.under                                         ? DFS_BLOCK_MISSING

@@ -102,12 +102,13 @@ struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct
     return server;
 }
 
-static uint32_t flags_of(const struct meta_node *node)
+static uint32_t flags_of(const struct dfs_meta *meta, const struct meta_node *node)
 {
     const bool has_failed = node->member.present && (node->store_away || node->free_bytes == DFS_ROOM_NONE ||
                                                      meta_node_hangs(node) || meta_node_fails_reads(node));
 
-    return (has_failed ? DFS_SERVER_DISK_FAILED : 0) | (node->revoked ? DFS_SERVER_REVOKED : 0);
+    return (has_failed ? DFS_SERVER_DISK_FAILED : 0) | (node->revoked ? DFS_SERVER_REVOKED : 0) |
+           (meta_room_is_fast(&meta->nodes->rooms, node->index) ? DFS_SERVER_FAST : 0);
 }
 
 struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_nodes_2 *ask)
@@ -145,7 +146,7 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
             releases[page.releases_count++].value = node->release;
             overheads[page.overheads_count++].value =
                 (uint32_t)dfs_min(meta_node_overhead(meta, node) / DFS_OVERHEAD_UNIT_BYTES, UINT32_MAX);
-            flags[page.flags_count++].value = flags_of(node);
+            flags[page.flags_count++].value = flags_of(meta, node);
         }
     }
     page.more = at < nodes->count;

@@ -249,7 +249,7 @@ static void a_choice_may_take_several_words(void **state)
     assert_int_equal(s.acknowledged_checks, DFS_ACKNOWLEDGED_NO_FAILOVER | DFS_ACKNOWLEDGED_OLD_BACKUP);
     assert_string_equal(dfs_key_value_text(row, DFS_ACKNOWLEDGED_DATA_UNREACHABLE).text, "DATA_UNREACHABLE");
     assert_string_equal(dfs_key_value_text(row, DFS_ACKNOWLEDGED_NO_BACKUP).text, "NO_BACKUP");
-    for (int value = 0; value < 2 * (int)DFS_ACKNOWLEDGED_OLD_BACKUP; value++) {
+    for (int value = 0; value < 2 * (int)DFS_ACKNOWLEDGED_TRASH_EXPIRED_EARLY; value++) {
         assert_int_equal(dfs_settings_set(&s, row->name, dfs_key_value_text(row, value).text, false, &why), DFS_OK);
         assert_int_equal(s.acknowledged_checks, value);
     }
