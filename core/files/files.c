@@ -448,6 +448,7 @@ static void settle(struct dfs_files *files, const struct dfs_event *event)
         dfs_files_writers_advance(files);
         dfs_files_finish_advance(files);
         dfs_files_locks_advance(files);
+        dfs_files_space_advance(files);
         dfs_files_released_free(files);
         if (!has_work(files))
             stop_advance(files);

@@ -28,8 +28,8 @@ struct files_space {
     uint64_t asked_entry;
     dfs_time_ns known_at;   /* when the figures arrived; 0: never */
     uint64_t cluster_bytes; /* usable, regardless of quotas, with what the trash may yield */
-    uint64_t trash_bytes;   /* that may yield, if the cluster was full; otherwise 0 */
-    uint64_t futile_bytes;  /* of those: they were already there when an upload was refused */
+    dfs_time_ns futile_at;  /* the refusal of an upload for lack of space; 0: none */
+    uint64_t futile_bytes;  /* the least that the trash has held since then */
     uint64_t entry;         /* whose quotas the figures include */
     uint64_t capacity_bytes;
     uint64_t usable_bytes;

@@ -1,5 +1,6 @@
 #include "sim/workload/outages.h"
 
+#include "core/base/minmax.h"
 #include "core/files/files_internal.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/listen.h"
@@ -9,9 +10,16 @@
 /* The metadata server learns the free space from heartbeats. */
 #define REPORT_INTERVALS 2
 
+/* The last one in this life of a mount. */
+struct refusal {
+    dfs_time_ns at;             /* 0: none */
+    uint64_t least_trash_bytes; /* that the mount has been told of since */
+    bool has_new_trash;         /* it has also been told of more, which may yield to a write */
+};
+
 struct sim_outages {
-    dfs_time_ns refused_at[SIM_CLIENTS_MAX]; /* the last one in this life of the client; 0: none */
-    uint32_t sessions_wanted;                /* lapsed ones that were ended because somebody needed what they held */
+    struct refusal refusals[SIM_CLIENTS_MAX];
+    uint32_t sessions_wanted; /* lapsed ones that were ended because somebody needed what they held */
 };
 
 /* Pauses ----------------------------------------------------------------------------------------------------------- */
@@ -79,7 +87,8 @@ bool sim_outages_must_refuse(const struct sim_run *run, const struct sim_outages
     const dfs_duration_ns report_ns =
         REPORT_INTERVALS * (dfs_duration_ns)run->cluster->options.settings.heartbeat_interval_ns;
     struct fullness full = {.now = sim_run_time(run), .since = DFS_NEVER};
-    const dfs_time_ns refused_at = client < run->cluster->options.mounts ? outages->refused_at[client] : 0;
+    const bool may_lack_room = client < run->cluster->options.mounts && !outages->refusals[client].has_new_trash;
+    const dfs_time_ns refused_at = may_lack_room ? outages->refusals[client].at : 0;
 
     if (refused_at == 0 || refused_at >= began || full.now - refused_at >= DFS_CLIENT_FULL_NS / 2 ||
         full.now >= (dfs_time_ns)run->scenario->duration_ns)
@@ -89,11 +98,11 @@ bool sim_outages_must_refuse(const struct sim_run *run, const struct sim_outages
 }
 
 /* NULL: the host is no mount of the scenario. */
-static dfs_time_ns *refused_at_of(const struct sim_run *run, struct sim_outages *outages, const struct sim_host *host)
+static struct refusal *refusal_of(const struct sim_run *run, struct sim_outages *outages, const struct sim_host *host)
 {
     for (uint32_t i = 0; i < run->cluster->options.mounts; i++) {
         if (run->cluster->clients[i].host == host)
-            return &outages->refused_at[i];
+            return &outages->refusals[i];
     }
     return NULL;
 }
@@ -105,24 +114,39 @@ static void on_trace(struct sim_run *run, void *state, struct sim_host *host, co
     outages->sessions_wanted += strcmp(trace->text, "meta_session") == 0 && strcmp(trace->text4, "wanted") == 0;
     if (strcmp(trace->text, "put") != 0 || strcmp(trace->text3, "FAILED") != 0 || strcmp(trace->text4, "NO_SPACE") != 0)
         return;
-    dfs_time_ns *refused_at = refused_at_of(run, outages, host);
+    struct refusal *refusal = refusal_of(run, outages, host);
 
-    if (refused_at != NULL)
-        *refused_at = sim_run_time(run);
+    if (refusal != NULL)
+        *refusal = (struct refusal){.at = sim_run_time(run), .least_trash_bytes = UINT64_MAX};
+}
+
+static void on_space(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
+{
+    struct refusal *refusal = refusal_of(run, state, seen->message->to);
+    const struct dfs_m_space_done *done = seen->body;
+
+    (void)when;
+    if (refusal == NULL || done == NULL)
+        return;
+    refusal->least_trash_bytes = dfs_min(refusal->least_trash_bytes, done->trash.bytes);
+    refusal->has_new_trash |= done->trash.yields != 0 && done->trash.bytes > refusal->least_trash_bytes;
 }
 
 static void on_host_changed(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change)
 {
-    dfs_time_ns *refused_at = refused_at_of(run, state, host);
+    struct refusal *refusal = refusal_of(run, state, host);
 
     (void)change;
-    if (refused_at != NULL)
-        *refused_at = 0;
+    if (refusal != NULL)
+        refusal->at = 0;
 }
 
 struct sim_outages *sim_outages_watch(struct sim_run *run)
 {
-    static const struct sim_hooks hooks = {.traces = 1u << DFS_TRACE_STATE,
+    static const struct sim_message_hook messages[] = {{DFS_MSG_SPACE_DONE, SIM_DELIVERED, on_space}};
+    static const struct sim_hooks hooks = {.messages = messages,
+                                           .messages_count = 1,
+                                           .traces = 1u << DFS_TRACE_STATE,
                                            .traces_of = 1u << DFS_ROLE_CLIENT | 1u << DFS_ROLE_META,
                                            .trace = on_trace,
                                            .host_changed = on_host_changed};

@@ -20,7 +20,7 @@ struct sim_outages *sim_outages_watch(struct sim_run *run);
 bool sim_outages_only_paused(const struct sim_run *run, const struct sim_outages *outages, uint32_t client);
 
 /* Whether the cluster had refused an upload of this mount before `began`, in the scenario's time, and all data servers
- * have been full since before that refusal. */
+ * have been full since before that refusal, and the mount knows of no later deletion that could make room. */
 bool sim_outages_must_refuse(const struct sim_run *run, const struct sim_outages *outages, uint32_t client,
                              dfs_time_ns began);
 

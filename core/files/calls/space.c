@@ -38,16 +38,16 @@ static dfs_time_ns full_at(const struct dfs_files *files)
     return dfs_files_runs_always(files) ? dfs_client_full_at(files->adapter.client) : 0;
 }
 
-/* The trash counts shared blocks once for each version, so what has not prevented a refusal is not counted again. */
+/* Returns what may yield to a write. The trash that did not prevent the last refusal will not prevent the next one. */
 static uint64_t take_trash(struct files_space *space, const struct dfs_w_trash_state *trash)
 {
     const dfs_time_ns refused_at = full_at(dfs_container_of(space, struct dfs_files, space));
 
-    if (refused_at > space->known_at)
-        space->futile_bytes = space->trash_bytes;
-    space->trash_bytes = refused_at != 0 && trash->yields != 0 ? trash->bytes : 0;
-    space->futile_bytes = dfs_min(space->futile_bytes, space->trash_bytes);
-    return space->trash_bytes - space->futile_bytes;
+    if (refused_at == 0 || space->asked_at < refused_at)
+        return 0;
+    space->futile_bytes = space->futile_at < refused_at ? trash->bytes : dfs_min(space->futile_bytes, trash->bytes);
+    space->futile_at = refused_at;
+    return trash->yields != 0 ? trash->bytes - space->futile_bytes : 0;
 }
 
 /* Bytes and files each come from the quota that has the fewest left. The cluster may have even less. */
@@ -146,6 +146,12 @@ void dfs_files_on_space(struct dfs_files *files, uint64_t id, const struct dfs_f
     dfs_list_push(&space->waiting, &request->base.waits);
     dfs_client_timer_init(&request->base.patience, &files->clock, on_late);
     dfs_client_timer_set_after(&request->base.patience, WAIT_NS - waited_ns);
+}
+
+void dfs_files_space_advance(struct dfs_files *files)
+{
+    if (files->space.asked_at < full_at(files) && files->suspension == NULL && !files->is_stopping)
+        ask(files, files->space.entry);
 }
 
 bool dfs_files_space_admits(struct files_request *request, uint64_t bytes, bool *has_asked)

@@ -14,6 +14,9 @@ void dfs_files_on_space(struct dfs_files *files, uint64_t id, const struct dfs_f
  * Otherwise programs that ignore the result of close would lose one file after another without an error.
  */
 
+/* Fetches the figures right after a refusal, so that what is deleted later can be told from the earlier trash. */
+void dfs_files_space_advance(struct dfs_files *files);
+
 /* Returns true if dfs_files_space_lacks can be asked about `bytes` now. Otherwise the request resumes with current
  * figures. `has_asked` belongs to the request, and starts as false. */
 bool dfs_files_space_admits(struct files_request *request, uint64_t bytes, bool *has_asked);

@@ -123,7 +123,7 @@ static void carry_exclusions(struct files_codec *codec, struct files_exclusions 
 /* `df` shows these figures during an outage.
  * Omitted from files_space:
  *   the successor asks again: call asked_at asked_entry waiting
- *   it learns them at the next refusal: trash_bytes futile_bytes */
+ *   its first answer sets them: futile_at futile_bytes */
 static void carry_space(struct files_codec *codec, struct files_space *space)
 {
     CARRY(codec, space->known_at);
