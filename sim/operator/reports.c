@@ -303,8 +303,11 @@ static void check_health(struct sim_console *console, const struct census *censu
     SIM_EQUAL(console, health->nodes[DFS_NODE_ACTIVE].value, up);
     SIM_WITHIN(console, health->nodes[DFS_NODE_EVICTED].value, sim_findings(health, "SERVER_GONE", NULL), gone);
     SIM_EQUAL(console, health->capacity_bytes, capacity_bytes);
-    SIM_WITHIN(console, health->free_bytes,
-               health->usable_bytes * (up >= census->replication ? census->replication : 0),
+    /* The usable space includes the part of the overhead that rewrites of packs will free. */
+    const uint64_t promised_bytes = health->usable_bytes * (up >= census->replication ? census->replication : 0);
+
+    SIM_WITHIN(console, promised_bytes, 0, capacity_bytes - census->bytes);
+    SIM_WITHIN(console, health->free_bytes, promised_bytes - dfs_min(promised_bytes, health->overhead_bytes),
                capacity_bytes - census->bytes);
     SIM_EQUAL(console, health->hosts, domains_of(census, census->up, false));
     SIM_EQUAL(console, health->zones, domains_of(census, census->up, true));

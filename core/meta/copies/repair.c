@@ -372,7 +372,7 @@ void meta_repair_rights(struct meta_repair *repair, uint16_t index, uint8_t righ
         if ((rights & meta_side_right(side)) == 0)
             end_side(repair, node, side, now);
     }
-    if ((gained & (META_RIGHT_SOURCE | META_RIGHT_TARGET)) != 0) {
+    if ((gained & (META_RIGHT_SOURCE | META_RIGHT_TARGET | META_RIGHT_STAYS)) != 0) {
         repair->unplaced_left = repair->queues[META_QUEUE_UNPLACED].count;
         repair->openings++;
     }
