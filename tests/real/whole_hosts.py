@@ -19,6 +19,7 @@ from lan_rig import DISKS, Host, Lan, Writer, wait_until_well
 COVERS = ["apps/cli/host/*", "apps/control/newcomer.c", "apps/common/control/host_token.*",
           "apps/common/control/primary.*"]
 TIER = "soak"
+RECIPIENT = "age18lr6qae5z88g8p7t52j2psrk04hthawupa4kd2hdam0g0a2nu9fqnjz4c9"
 
 
 def hosts(host: Host) -> dict[str, Any]:
@@ -118,6 +119,8 @@ def test_refusals_change_nothing() -> None:
         h2.refuses(line, "not mounted")
         h2.run("echo '/dev/sdz /srv ext4 nofail 0 2' >/etc/fstab")
         foreign = other.json("dfs cluster init --disk /srv/disk1")["join"]
+        other.refuses("dfs cluster init --disk /srv/disk1 --recommended", "dfs config recommend --apply")
+        other.refuses(f"dfs cluster init --disk /srv/disk1 --backup-recipient {RECIPIENT}", "set backup_recipient")
         secret = line.split()[4]
         h2.refuses(line.replace(secret, secret[:-5]), "malformed")
         h2.refuses(line.replace(secret, secret[:14] + "0" + secret[15:]), "expired")
@@ -147,7 +150,8 @@ def test_data_hosts_come_and_go() -> None:
         line = token(h1)
         expect(not h2.set_up(line)["control"], "a data host")
         expect(not (h2.top / "etc/dfs/ca.key").exists(), "a data host has no secrets")
-        h2.refuses(line.replace("--disk", "--fast-disk"), "to change its class")
+        h2.refuses(line.replace("--disk", "--fast-disk"), 'set "fast"')
+        h2.refuses(line + " --zone rack3", 'set "zone"')
         client.run("head -c 3000000 /dev/urandom >~/file && dfs put ~/file file")
         h1.refuses("dfs host remove h2", "first add a host")
         expect({row["state"] for row in servers(h1).values()} == {"ACTIVE"}, "a refusal drains nothing")

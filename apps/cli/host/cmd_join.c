@@ -405,6 +405,8 @@ static enum dfs_status check(struct join *join)
 
     if (status == DFS_OK)
         status = join_token_check_cluster(&join->token, join->config_dir, &join->why);
+    join->disks.zone = join->given[OPTION_ZONE];
+    join->disks.machine = join->given[OPTION_HOST];
     if (status == DFS_OK)
         status = host_disks_examine(&join->disks, join->config_dir, &join->why);
     if (status == DFS_OK)

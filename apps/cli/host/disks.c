@@ -161,9 +161,20 @@ static enum dfs_status check_directory(const struct host_disks *disks, const str
     return status == DFS_OK ? dfs_data_dir_begin(disk->path, true, true, ret_why) : status;
 }
 
+/* The key that the command asks for, but would not change; NULL: none. */
+static const char *differing_key(const struct host_disks *disks, const struct host_disk *disk,
+                                 const struct dfs_daemon_config *config)
+{
+    if (disks->zone != NULL && strcmp(disks->zone, config->zone) != 0)
+        return "zone";
+    if (disks->machine != NULL && strcmp(disks->machine, config->host) != 0)
+        return "host";
+    return disk->is_fast && !config->fast ? "fast" : NULL;
+}
+
 /* `disk` has the name of the configuration that uses its directory. */
-static enum dfs_status examine_configured(const char *config_dir, struct host_disk *disk, bool has_store,
-                                          struct dfs_why *ret_why)
+static enum dfs_status examine_configured(const struct host_disks *disks, const char *config_dir,
+                                          struct host_disk *disk, bool has_store, struct dfs_why *ret_why)
 {
     struct dfs_daemon_config *config = dfs_alloc_zero(sizeof *config);
     struct dfs_conf_error error;
@@ -187,11 +198,13 @@ static enum dfs_status examine_configured(const char *config_dir, struct host_di
     const bool was_removed = dfs_order_exists(path.text, DFS_ORDER_REJOIN);
 
     disk->kind = !has_store ? HOST_DISK_EMPTY : was_removed ? HOST_DISK_ADOPTED : HOST_DISK_CONFIGURED;
-    if (status == DFS_OK && disk->kind == HOST_DISK_CONFIGURED && disk->is_fast && !config->fast) {
+    const char *key = disk->kind == HOST_DISK_CONFIGURED ? differing_key(disks, disk, config) : NULL;
+
+    if (status == DFS_OK && key != NULL) {
         dfs_why_set(ret_why,
-                    "%.150s is already set up as an ordinary disk; to change its class, set \"fast\": true in %.150s, "
-                    "and restart its data server",
-                    disk->path, path.text);
+                    "%.150s is already set up with other options; to change it, set \"%s\" in %.150s, and restart its "
+                    "data server",
+                    disk->path, key, path.text);
         status = DFS_REFUSED;
     }
     disk->node = config->node;
@@ -215,7 +228,7 @@ static enum dfs_status examine(const struct host_disks *disks, const char *confi
 
         if (is_same(directory, disk->path) && strlen(name) < sizeof disk->name) {
             (void)snprintf(disk->name, sizeof disk->name, "%s", name);
-            return examine_configured(config_dir, disk, has_store, ret_why);
+            return examine_configured(disks, config_dir, disk, has_store, ret_why);
         }
         if (is_within(disk->path, directory) || is_within(directory, disk->path)) {
             dfs_why_set(ret_why, "%.150s overlaps %.150s, which the data server %.60s uses", disk->path, directory,

@@ -29,7 +29,9 @@ struct host_disk {
 struct host_disks {
     int count;
     struct host_disk at[HOST_DISKS_MAX];
-    bool is_fresh; /* this host has no data server yet */
+    bool is_fresh;    /* this host has no data server yet */
+    const char *zone; /* as given; NULL: it was not */
+    const char *machine;
 };
 
 /* Adds the value of --disk or --fast-disk. Returns -1, or the exit code. */

@@ -309,6 +309,9 @@ static int check_plan(struct plan *plan)
  * files are then those of an attempt that did not end: nobody saw its passwords, so nobody can have stored anything. */
 #define BEGUN "cluster.begun"
 
+/* The options that take effect only when the cluster is created, for a command that is repeated. */
+#define CREATED_WITH "cluster.options"
+
 static bool is_begun(const struct plan *plan)
 {
     char *path = dfs_path_join(plan->config_dir, BEGUN);
@@ -404,6 +407,11 @@ static int init(struct plan *plan)
     plan->cluster = making_id();
     if (status == DFS_OK)
         status = make_files(plan, &made, &why);
+    if (status == DFS_OK)
+        status = making_json(plan->config_dir, CREATED_WITH, "",
+                             json_pack("{s:b, s:s}", "recommended", plan->given[CLUSTER_RECOMMENDED] != NULL,
+                                       "backup_recipient", plan->backup_keys),
+                             &why);
     dfs_cert_close(&plan->ca);
     if (status != DFS_OK)
         return fail(status, &why);
@@ -438,6 +446,25 @@ static int create_for_host(void *ctx, const char *address)
     return rc;
 }
 
+/* Returns -1, or the exit code if a repeated command asks for more than the one that created the cluster. */
+static int check_repetition(const struct plan *plan)
+{
+    json_t *first = control_read_json(plan->config_dir, CREATED_WITH);
+    const bool adds_recommended =
+        plan->given[CLUSTER_RECOMMENDED] != NULL && !json_is_true(json_object_get(first, "recommended"));
+    const bool adds_recipient =
+        plan->backup_keys[0] != '\0' && strcmp(plan->backup_keys, control_text(first, "backup_recipient")) != 0;
+
+    json_decref(first);
+    if (adds_recommended)
+        return cli_bad_usage(plan->cli, "the cluster was created without --recommended; omit that option, and run: "
+                                        "dfs config recommend --apply");
+    if (adds_recipient)
+        return cli_bad_usage(plan->cli, "the cluster was created without this --backup-recipient; omit that option, "
+                                        "and run: dfs config set backup_recipient KEY");
+    return -1;
+}
+
 static int init_host(struct plan *plan)
 {
     const char *recipient = plan->given[CLUSTER_BACKUP_RECIPIENT];
@@ -451,6 +478,12 @@ static int init_host(struct plan *plan)
         return cli_bad_usage(plan->cli, "--zone and --host require --disk");
     if (!sets_up_host(plan))
         return init(plan);
+    const int rc = is_complete(plan) ? check_repetition(plan) : -1;
+
+    if (rc >= 0)
+        return rc;
+    plan->disks.zone = plan->given[CLUSTER_ZONE];
+    plan->disks.machine = plan->given[CLUSTER_HOST];
     return host_init(&(struct host_init){.cli = plan->cli,
                                          .config_dir = plan->config_dir,
                                          .address = plan->given[CLUSTER_ADDRESS],
