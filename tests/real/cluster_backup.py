@@ -165,6 +165,9 @@ def test_warnings_and_errors() -> None:
         code, _, err = run(*backup, recipients, archive)
         expect(code == 0 and b"line 2; that key cannot open the archive" in err, f"a skipped key: {code} {err!r}")
 
+        code, _, err = run(*backup, public, key)
+        expect(code != 0 and b"is no archive" in err and public in key.read_text(), f"the key as the archive: {err!r}")
+
         archive.write_bytes(run("age", "--armor", "-r", public, stdin=run("age", "-d", "-i", key, archive)[1])[1])
         first.good("cluster", "verify", archive, "--identity", key)
 

@@ -232,9 +232,29 @@ static enum dfs_status approve(void *ctx, struct dfs_why *ret_why)
     return DFS_BAD_CONFIG;
 }
 
+/* With swapped operands, the path would name the private key. */
+static bool is_other_file(const char *path)
+{
+    static const char *const beginnings[] = {"age-encryption.org/", "-----BEGIN AGE ENCRYPTED"};
+    char head[32] = "";
+    struct stat facts;
+    FILE *file = stat(path, &facts) == 0 && S_ISREG(facts.st_mode) ? fopen(path, "re") : NULL;
+    bool is_other = file != NULL && fread(head, 1, sizeof head - 1, file) > 0;
+
+    for (size_t i = 0; i < sizeof beginnings / sizeof beginnings[0]; i++)
+        is_other &= strncmp(head, beginnings[i], strlen(beginnings[i])) != 0;
+    if (file != NULL)
+        (void)fclose(file);
+    return is_other;
+}
+
 static enum dfs_status write_archive(struct backup *backup)
 {
     choose_path(backup);
+    if (is_other_file(backup->path.bytes)) {
+        dfs_why_set(&backup->why, "%.300s exists, and is no archive; choose another name", backup->path.bytes);
+        return DFS_EXISTS;
+    }
     const struct backup_target target = {.path = backup->path.bytes,
                                          .key = &backup->key,
                                          .ctx = backup,
