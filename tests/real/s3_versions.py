@@ -268,6 +268,33 @@ def test_remains_of_a_bucket() -> None:
             client.request("DELETE", f"/{bucket}").expect(204)
 
 
+def test_a_copied_bucket_can_be_deleted() -> None:
+    with S3Cluster() as cluster:
+        client = cluster.client
+        cluster.good("mkdir", "-p", "s3/bucket/.dfs-versions/d/e", "s3/bucket/.dfs-versions/f")
+        set_versioning(client).expect(200)
+        older, newer = put(client, "/bucket/d/a", b"one"), put(client, "/bucket/d/a", b"two")
+        client.request("DELETE", newer).expect(204)
+        client.request("DELETE", "/bucket").expect(409, "BucketNotEmpty")
+        client.request("DELETE", older).expect(204)
+        client.request("DELETE", "/bucket").expect(204)
+
+
+def test_a_deleted_key_keeps_its_permissions() -> None:
+    with S3Cluster() as cluster:
+        client = cluster.client
+        client.request("PUT", "/bucket/a", b"secret").expect(200)
+        cluster.good("chmod", "640", "s3/bucket/a")
+        mode = cluster.json("stat", "s3/bucket/a")["mode"]
+        set_versioning(client).expect(200)
+        for _ in range(2):
+            client.request("DELETE", "/bucket/a").expect(204)
+        client.request("PUT", "/bucket/a", b"", {"x-amz-copy-source": "/bucket/a?versionId=null"}).expect(200)
+        put(client, "/bucket/b", b"public")
+        modes = [cluster.json("stat", f"s3/bucket/{key}")["mode"] for key in "ab"]
+        expect(modes[0] == mode != modes[1], f"{mode} became {modes}")
+
+
 def test_repair() -> None:
     """A lost version keeps its ID and its lock."""
     with S3Cluster(config=[harness.NEVER_EVICTS, "replication=1"]) as cluster:

@@ -22,6 +22,14 @@ static bool must_stay(const struct dfs_meta *meta, struct dfs_text path)
     return false;
 }
 
+/* A copy of a bucket, or a hard link to a version, makes directories of the history outlast their last file. */
+static bool is_unused_history(const struct dfs_meta *meta, const struct meta_key *key)
+{
+    const struct meta_folder *folder = meta_namespace_folder(meta->ns, key->path.at, key->path.count);
+
+    return folder != NULL && folder->first == 0 && meta_key_is_in_history(key);
+}
+
 static bool is_protected(const struct dfs_meta *meta, const struct meta_intent *intent,
                          const struct meta_target *target, enum meta_versions versions)
 {
@@ -35,7 +43,7 @@ static bool is_protected(const struct dfs_meta *meta, const struct meta_intent *
         return false;
     /* S3 cannot see these, and they would keep the bucket from being deleted. */
     if (key.top != NULL && versions == META_VERSIONS_UNLINK)
-        return file == NULL || meta_version_is_regular(file);
+        return file != NULL ? meta_version_is_regular(file) : !is_unused_history(meta, &key);
     if (key.top != NULL)
         return versions == META_VERSIONS_UNAWARE || versions == META_VERSIONS_REPAIR || meta_key_is_in_history(&key);
     if (intent->relinks) /* a hard link outside may come and go */

@@ -146,7 +146,10 @@ struct remains {
     struct s3_walk walk;
     bool has_objects;
     bool has_history;
+    char directory[S3_PATH_BYTES]; /* in the history */
 };
+
+static void unlink_bucket(struct s3_exchange *exchange);
 
 static bool visit_remains(struct s3_exchange *exchange, const char *path)
 {
@@ -167,14 +170,75 @@ static void fail_with_remains(struct s3_exchange *exchange)
     const struct remains *remains = (const struct remains *)exchange->work;
     struct s3_text message = {0};
 
-    s3_text_format(&message,
-                   "The bucket has no objects, but still has %s. List what remains with dfs ls -lR /%s, and remove it "
-                   "with dfs rm -r.",
-                   remains->has_history ? "the hidden directory " DFS_HISTORY_NAME ", with a copied bucket's versions"
-                                        : "symbolic links or other entries that S3 does not show",
-                   exchange->place.path);
+    s3_text_format(
+        &message,
+        "The bucket has no objects, but still has %s. List what remains with dfs ls -lR /%s, and remove it "
+        "with dfs rm -r.",
+        remains->has_history
+            ? "the hidden directory " DFS_HISTORY_NAME ", with a copied bucket's versions"
+            : "symbolic links, directories with a quota, snapshot or storage label, or other entries that S3 does not show",
+        exchange->place.path);
     s3_fail(exchange, s3_error(S3_BUCKET_NOT_EMPTY, remains->has_objects ? NULL : message.at));
     s3_text_close(&message);
+}
+
+/* Empty directories of the history, which no S3 request can name, are removed one by one. */
+static void prune_history(struct s3_exchange *exchange);
+
+static void on_pruned(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    const struct remains *remains = (const struct remains *)exchange->work;
+
+    if (result->status != DFS_OK)
+        fail_with_remains(exchange);
+    else if (strchr(remains->directory + strlen(remains->walk.prefix), '/') != NULL)
+        prune_history(exchange);
+    else
+        unlink_bucket(exchange);
+}
+
+static void read_directory(struct s3_exchange *exchange);
+
+static void on_directory(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    struct remains *remains = (struct remains *)exchange->work;
+    const struct dfs_m_folder_page *page = result->status == DFS_OK ? result->message : NULL;
+    const size_t bytes = strlen(remains->directory);
+
+    if (page == NULL || (page->items_count > 0 && page->items[0].kind != DFS_KIND_FOLDER)) {
+        fail_with_remains(exchange);
+    } else if (page->items_count == 0) {
+        s3_ask(exchange, DFS_CLIENT_UNLINK,
+               &(struct dfs_m_unlink){.path = dfs_text_of(remains->directory), .kind = DFS_KIND_FOLDER, .discards = 1},
+               on_pruned);
+    } else {
+        (void)snprintf(remains->directory + bytes, sizeof remains->directory - bytes, "/%.*s",
+                       (int)page->items[0].name.count, page->items[0].name.at);
+        read_directory(exchange);
+    }
+}
+
+static void read_directory(struct s3_exchange *exchange)
+{
+    const struct remains *remains = (const struct remains *)exchange->work;
+
+    s3_ask(exchange, DFS_CLIENT_READ_FOLDER,
+           &(struct dfs_m_read_folder){.path = dfs_text_of(remains->directory), .after = {"", 0}, .limit = 1},
+           on_directory);
+}
+
+static void prune_history(struct s3_exchange *exchange)
+{
+    struct remains *remains = (struct remains *)exchange->work;
+    const bool fits = strlen(remains->walk.prefix) + strlen(DFS_HISTORY_NAME) <= DFS_PATH_BYTES_MAX;
+
+    if (remains->has_objects || remains->has_history || !fits) {
+        fail_with_remains(exchange);
+        return;
+    }
+    strcpy(remains->directory, remains->walk.prefix);
+    strcat(remains->directory, DFS_HISTORY_NAME);
+    read_directory(exchange);
 }
 
 static void find_remains(struct s3_exchange *exchange)
@@ -187,7 +251,7 @@ static void find_remains(struct s3_exchange *exchange)
     walk->wants_versions = true;
     walk->limit = REMAINS_PAGE;
     walk->visit = visit_remains;
-    walk->end = fail_with_remains;
+    walk->end = prune_history;
     s3_walk_start(exchange);
 }
 
@@ -198,7 +262,7 @@ static void on_deleted(struct s3_exchange *exchange, const struct dfs_client_res
         result->status == DFS_NOT_EMPTY && strstr(result->words, dfs_status_words(DFS_NOT_EMPTY)) != NULL;
 
     if (has_entries && !result->may_be_committed) {
-        find_remains(exchange);
+        (exchange->work == NULL ? find_remains : fail_with_remains)(exchange);
         return;
     }
     if (result->status != DFS_OK) {
