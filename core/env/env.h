@@ -325,6 +325,9 @@ enum dfs_trace_kind {
         DFS_TRACE_COUNT
 };
 
+/* The field b of REPAIR_STARTED and REPAIR_DONE if no replica was missing. Only the latter marks a move. */
+enum { DFS_TRANSFER_MOVES = 1, DFS_TRANSFER_CONVERTS = 2 };
+
 const char *dfs_trace_name(enum dfs_trace_kind kind);
 
 struct dfs_block_id {

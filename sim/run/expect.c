@@ -316,8 +316,8 @@ static void decide(struct expect_state *state)
         return;
     case SIM_EXPECT_REPAIRS:
         decide_count(state, run->repair_copies,
-                     run->moves.copies > 0 ? "replicas were created by repair or moved"
-                                           : "replicas were created by repair");
+                     run->repair_copies > run->repairs.copies ? "replicas were created by repair or moved"
+                                                              : "replicas were created by repair");
         return;
     case SIM_EXPECT_EVENT:
         decide_event(state);

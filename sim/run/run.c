@@ -26,6 +26,7 @@
 #include "sim/checkers/checkers.h"
 #include "sim/world/exemptions.h"
 #include "sim/replicas/packed.h"
+#include "sim/run/etcd_machines.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -64,14 +65,16 @@ static void note_repair(struct sim_run *run, const struct dfs_trace *trace)
     const uint64_t bytes = trace->a * (uint64_t)run->scenario->cluster.scale;
     struct sim_transfers *kind = trace->b != 0 ? &run->moves : &run->repairs;
 
-    if (run->repair_copies++ == 0)
-        run->repair_first_at = sim_run_time(run);
-    run->repair_bytes += bytes;
-    run->repair_last_at = sim_run_time(run);
     if (kind->copies++ == 0)
         kind->first_at = sim_run_time(run);
     kind->bytes += bytes;
     kind->last_at = sim_run_time(run);
+    if (trace->b == DFS_TRANSFER_CONVERTS)
+        return;
+    if (run->repair_copies++ == 0)
+        run->repair_first_at = sim_run_time(run);
+    run->repair_bytes += bytes;
+    run->repair_last_at = sim_run_time(run);
 }
 
 /* The event of a trace; SIM_EVENT_COUNT: none. */
@@ -121,13 +124,15 @@ static void on_trace(struct sim_run *run, void *state, struct sim_host *host, co
     const struct sim_node *node =
         dfs_id_is_zero(&trace->node) ? NULL : sim_cluster_data_by_id(run->cluster, &trace->node);
     struct sim_host *about = node != NULL ? node->host : host;
+    const bool is_transfer = event == SIM_EVENT_REPAIR_STARTED || event == SIM_EVENT_REPAIR_DONE;
 
     (void)state;
     if (event == SIM_EVENT_EVICTED)
         note_eviction(run, node != NULL ? node->host : NULL);
     else if (event == SIM_EVENT_REPAIR_DONE)
         note_repair(run, trace);
-    sim_run_event(run, event, about);
+    if (!is_transfer || trace->b != DFS_TRANSFER_CONVERTS)
+        sim_run_event(run, event, about);
 }
 
 static void on_host(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change)
@@ -455,6 +460,7 @@ struct sim_run *sim_run_new_at(const struct sim_scenario *scenario, const struct
     sim_run_listen(run, "progress", &copies_hooks, NULL);
     sim_audit_fsck_listen(run);
     sim_audit_rollback_listen(run);
+    sim_etcd_machines_listen(run);
     if (names_transitions(scenario))
         sim_run_listen(run, "transitions", &transition_hooks, NULL);
     if (options->coverage) {

@@ -350,7 +350,7 @@ static const struct dfs_conf_key shared_journal_rows[] = {
      .grow = grow_machine,
      SIM_NOT_DRAWN("only drills use it"),
      .help = "For `dfs-sim drill`: the machine of each etcd member, named as in `hosts`. A drill stops etcd if it "
-             "loses half of them or more."},
+             "loses half of them or more; other runs report that as unchecked."},
     {.name = "down",
      .type = DFS_KEY_COUNT,
      .offset = offsetof(struct sim_journal_words, down),

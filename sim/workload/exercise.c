@@ -220,7 +220,7 @@ bool sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels)
     const struct sim_mount_words *words = &run->scenario->cluster.mount;
     const uint32_t mounts = run->cluster->options.mounts;
 
-    if (mounts == 0 || run->options.no_checkers)
+    if ((mounts == 0 && words->bursts == 0) || run->options.no_checkers)
         return false;
     struct exercise *exercise = dfs_alloc_zero(sizeof *exercise);
 

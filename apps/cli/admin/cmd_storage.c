@@ -121,7 +121,7 @@ static void print_progress(const struct listing *listing)
     if (listing->obstacle[0] != '\0')
         (void)printf("%s cannot be converted now: %s\n", cli_size(waiting_bytes(listing), sizes[0]), listing->obstacle);
     else
-        (void)printf("%s to convert, which takes at least %s at %s/s (setting rebalance_bandwidth)\n",
+        (void)printf("%s to convert in the cluster, which takes at least %s at %s/s (setting rebalance_bandwidth)\n",
                      cli_size(waiting_bytes(listing), sizes[0]),
                      dfs_duration_text((int64_t)(seconds / unit * unit * DFS_SECONDS)).text,
                      cli_size(listing->page.bytes_per_s, sizes[1]));

@@ -25,9 +25,10 @@ static void trace_copy(struct dfs_meta *meta, const struct meta_copying *copying
                               .node2 = meta_node_at(meta, copying->source.node)->id,
                               .a = status == DFS_OK ? copying->length_bytes : 0};
 
-    /* b = 1: the replica was moved for balance or spread, and none was missing. */
-    trace.b = kind == DFS_TRACE_REPAIR_DONE &&
-              ((move != NULL && move->to == copying->target.node) || is_conversion(meta, copying));
+    if (is_conversion(meta, copying))
+        trace.b = DFS_TRANSFER_CONVERTS;
+    else if (kind == DFS_TRACE_REPAIR_DONE && move != NULL && move->to == copying->target.node)
+        trace.b = DFS_TRANSFER_MOVES;
     meta_block_id(meta, copying->block, &trace.block);
     dfs_trace_put(&meta->env, &trace);
 }

@@ -173,6 +173,25 @@ static void coded_blocks_need_all_their_shards(void **state)
     ends_with(CODED("100KB") "]", SIM_VACUOUS, "no block was coded");
 }
 
+static void coding_is_no_repair(void **state)
+{
+    (void)state;
+    ends_with(CODED("500KB") ", {'on': {'event': 'repair_started'}, 'crash': 'd1'}]", SIM_VACUOUS, "");
+}
+
+#define ETCD_MACHINES \
+    "'duration': '20s', 'cluster': {'data': 3, 'metadata': 3, 'journal': {'machines': ['a', 'b', 'c']}, 'hosts': [" \
+    "{'host': 'meta', 'machine': 'a'}, {'host': 'meta2', 'machine': 'b'}, {'host': 'meta3', 'machine': 'c'}]}, " WRITES \
+    "'expect': [" VERIFIED "], 'faults': [{'at': '5s', 'crash': 'machine:b', 'for': '5s'}"
+
+static void keys_without_effect_are_reported(void **state)
+{
+    (void)state;
+    ends_with(ETCD_MACHINES "]", SIM_PASS, "");
+    ends_with(ETCD_MACHINES ", {'at': '6s', 'crash': 'machine:c', 'for': '5s'}]", SIM_FAIL, "etcd kept running");
+    ends_with(WRITES "'duration': '5s', 'cluster': {'data': 3, 'mount': {'bursts': 20}}", SIM_VACUOUS, "two mounts");
+}
+
 /* Tier: quick. */
 int main(void)
 {
@@ -188,6 +207,8 @@ int main(void)
         cmocka_unit_test(a_machine_fails_with_all_its_hosts),
         cmocka_unit_test(ordinary_paths_work),
         cmocka_unit_test(coded_blocks_need_all_their_shards),
+        cmocka_unit_test(coding_is_no_repair),
+        cmocka_unit_test(keys_without_effect_are_reported),
         cmocka_unit_test(a_fault_that_changes_nothing_is_vacuous),
     };
 
