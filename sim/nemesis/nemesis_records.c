@@ -138,7 +138,7 @@ const char *sim_planned_idle_words(const struct sim_planned *plan)
         return "no fault drains this server";
     if (plan->fault->kind == SIM_FAULT_STORAGE && plan->fault->label == DFS_LABEL_CODED &&
         !sim_copies_has_shards(plan->nemesis->run))
-        return "no block was coded; that needs six data servers, and blocks of 400 KB that are older than erasure_after";
+        return "no block was coded; that needs six data servers, and blocks of 400 KB older than erasure_after";
     return NULL;
 }
 

@@ -1,19 +1,20 @@
 #include "sim/run/etcd_machines.h"
 
-#include "sim/risk/layout.h"
 #include "sim/world/evidence.h"
-#include "sim/world/listen.h"
 
 #include <string.h>
 
 #define GAP "etcd"
 
-static bool is_down(const struct sim_run *run, const struct sim_layout *layout, const char *machine)
+static bool is_down(const struct sim_run *run, const char *machine)
 {
+    const uint32_t count = sim_hosts_count(sim_scenario_hosts(run->scenario));
     uint32_t hosts = 0;
 
-    for (uint32_t i = 0; i < layout->count; i++) {
-        if (strcmp(layout->servers[i].has.machine, machine) != 0)
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sim_has has = sim_scenario_has(run->scenario, i);
+
+        if (strcmp(has.machine, machine) != 0)
             continue;
         if (sim_host_is_up(sim_run_host(run, i)))
             return false;
@@ -25,16 +26,13 @@ static bool is_down(const struct sim_run *run, const struct sim_layout *layout, 
 static void on_host(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change)
 {
     const struct sim_journal_words *journal = &run->scenario->cluster.journal;
-    struct sim_layout layout;
     size_t down = 0;
 
     (void)state, (void)host;
     if (change != SIM_HOST_CRASHED || sim_evidence_gap(run, GAP) != NULL)
         return;
-    sim_layout_init(&layout, run->scenario);
     for (size_t i = 0; i < journal->machines_count; i++)
-        down += is_down(run, &layout, journal->machines[i]);
-    sim_layout_close(&layout);
+        down += is_down(run, journal->machines[i]);
     if (2 * down >= journal->machines_count)
         SIM_UNCHECKED(run, GAP,
                       "etcd kept running although %zu of its %zu machines were down; add a fault \"journal\" for that "

@@ -18,6 +18,7 @@
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/object.h"
 #include "core/meta/tree/retention.h"
+#include "core/meta/tree/history.h"
 
 #include <string.h>
 
@@ -161,7 +162,8 @@ enum dfs_status meta_commit_draft(const struct dfs_meta *meta, const struct meta
             : (struct meta_attributes){.mode = META_MODE_FILE, .uid = META_NOBODY, .gid = META_NOBODY};
 
     if (upload->is_object)
-        attributes = meta_object_attributes(meta, path, DFS_KIND_FILE, &ret_draft->room);
+        attributes =
+            meta_object_attributes(meta, path, DFS_KIND_FILE, meta_history_predecessor(meta, path), &ret_draft->room);
     ret_draft->attributes = meta_attributes_merge(attributes, &body->attributes, body->sets);
     ret_draft->exact = body->exact_count > 0 ? body->exact : NULL;
     /* The kernel removes a capability at a buffered write, but not at a direct one, nor for other clients. */

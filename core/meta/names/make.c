@@ -62,7 +62,7 @@ static enum dfs_status draft_new(const struct dfs_meta *meta, const struct dfs_m
                                  .gid = body->attributes.gid,
                                  .modified_ns = body->exact_count > 0 ? body->attributes.modified_ns : meta->wall};
     if (body->is_object != 0)
-        ret_draft->attributes = meta_object_attributes(meta, body->path, DFS_KIND_FOLDER, &ret_draft->room);
+        ret_draft->attributes = meta_object_attributes(meta, body->path, DFS_KIND_FOLDER, NULL, &ret_draft->room);
     else
         meta_draft_inherit(meta, ret_draft, body->path, (enum dfs_kind)body->kind, body->umasked);
     return meta_draft_finish(meta, ret_draft, (enum dfs_kind)body->kind, ret_words);

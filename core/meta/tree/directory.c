@@ -148,7 +148,7 @@ struct meta_spot meta_spot_make_for_folder(struct dfs_meta *meta, struct dfs_tex
 struct meta_spot meta_spot_make_for_object(struct dfs_meta *meta, struct dfs_text path)
 {
     struct dfs_xattrs_text room;
-    const struct meta_attributes attributes = meta_object_attributes(meta, path, DFS_KIND_FOLDER, &room);
+    const struct meta_attributes attributes = meta_object_attributes(meta, path, DFS_KIND_FOLDER, NULL, &room);
 
     set_unfit_aside(meta, path);
     return meta_spot_make_with(meta, path, &attributes);

@@ -9,6 +9,9 @@
 
 #include <string.h>
 
+/* A write looks for the permissions of its key behind so many delete markers. */
+#define MARKERS_MAX 64
+
 bool meta_inode_is_versioned(const struct dfs_meta *meta, const struct meta_version *inode)
 {
     const struct meta_version *cursor = NULL;
@@ -103,4 +106,23 @@ uint64_t meta_history_date_ns(const struct dfs_meta *meta, const struct meta_obj
         stored_code(meta, version->found.version) == 0)
         return meta_object_date_ns(meta, &version->found);
     return meta_version_attributes(meta->ns, version->found.version).modified_ns;
+}
+
+const struct meta_version *meta_history_predecessor(const struct dfs_meta *meta, struct dfs_text path)
+{
+    const struct meta_version *current = meta_namespace_current(meta->ns, path.at, path.count);
+    const struct meta_key key = meta_key_of(meta, path);
+    uint64_t order = UINT64_MAX;
+
+    if (current != NULL && meta_version_is_regular(current))
+        return current;
+    for (uint32_t markers = 0; key.top != NULL; markers++) {
+        const struct meta_object_version version = meta_history_before(meta, &key, order);
+
+        /* A marker itself is private. */
+        if ((version.code & DFS_OBJECT_MARKER) == 0 || markers == MARKERS_MAX)
+            return version.found.version;
+        order = dfs_object_order(version.code);
+    }
+    return NULL;
 }

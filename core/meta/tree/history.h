@@ -21,4 +21,8 @@ struct meta_object_version meta_history_before(const struct dfs_meta *meta, cons
 /* Its Last-Modified, which does not change when it moves. */
 uint64_t meta_history_date_ns(const struct dfs_meta *meta, const struct meta_object_version *version);
 
+/* The file whose permissions a new object at this path keeps; NULL: none. In a versioned bucket it may be hidden by
+ * delete markers, or restoring a private version would publish it. The path need not be in such a bucket. */
+const struct meta_version *meta_history_predecessor(const struct dfs_meta *meta, struct dfs_text path);
+
 #endif

@@ -5,13 +5,9 @@
 #include "core/meta/state/arrival.h"
 #include "core/meta/tree/read.h"
 #include "core/wire/acl.h"
-#include "core/meta/tree/history.h"
 
 #define MODE_STICKY 01000u
 #define MODE_OTHERS_WRITE 0002u
-
-/* A write looks for the permissions of its key behind so many delete markers. */
-#define MARKERS_MAX 64
 
 struct meta_found meta_object_find(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind)
 {
@@ -67,30 +63,9 @@ static struct meta_attributes inherit(const struct meta_attributes *directory, e
     return attributes;
 }
 
-/* A versioned key keeps its permissions while it is deleted, or restoring a private version would publish it. */
-static const struct meta_version *predecessor_of(const struct dfs_meta *meta, struct dfs_text path)
-{
-    const struct meta_version *current = meta_namespace_current(meta->ns, path.at, path.count);
-    const struct meta_key key = meta_key_of(meta, path);
-    uint64_t order = UINT64_MAX;
-
-    if (current != NULL && meta_version_is_regular(current))
-        return current;
-    for (uint32_t markers = 0; key.top != NULL; markers++) {
-        const struct meta_object_version version = meta_history_before(meta, &key, order);
-
-        /* A marker itself is private. */
-        if ((version.code & DFS_OBJECT_MARKER) == 0 || markers == MARKERS_MAX)
-            return version.found.version;
-        order = dfs_object_order(version.code);
-    }
-    return NULL;
-}
-
 struct meta_attributes meta_object_attributes(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind,
-                                              struct dfs_xattrs_text *room)
+                                              const struct meta_version *replaced, struct dfs_xattrs_text *room)
 {
-    const struct meta_version *replaced = kind == DFS_KIND_FILE ? predecessor_of(meta, path) : NULL;
     struct meta_attributes attributes;
 
     if (replaced != NULL) {

@@ -14,9 +14,10 @@ struct meta_found meta_object_find(const struct dfs_meta *meta, struct dfs_text 
 uint64_t meta_object_date_ns(const struct dfs_meta *meta, const struct meta_found *found);
 
 /* Owner, mode and ACLs for a new file or directory at this path, whose parents need not exist yet. The modification
- * time is the present one. The result points into `room`. */
+ * time is the present one. `replaced`, unless NULL, is the regular file to take them from. The result points into
+ * `room`. */
 struct meta_attributes meta_object_attributes(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind,
-                                              struct dfs_xattrs_text *room);
+                                              const struct meta_version *replaced, struct dfs_xattrs_text *room);
 
 /* Checks the field `required` of a request. OK, also if it is empty; or NOT_FOUND, with *ret_words. */
 enum dfs_status meta_required_check(const struct dfs_meta *meta, struct dfs_text required,

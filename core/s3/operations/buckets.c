@@ -170,14 +170,13 @@ static void fail_with_remains(struct s3_exchange *exchange)
     const struct remains *remains = (const struct remains *)exchange->work;
     struct s3_text message = {0};
 
-    s3_text_format(
-        &message,
-        "The bucket has no objects, but still has %s. List what remains with dfs ls -lR /%s, and remove it "
-        "with dfs rm -r.",
-        remains->has_history
-            ? "the hidden directory " DFS_HISTORY_NAME ", with a copied bucket's versions"
-            : "symbolic links, directories with a quota, snapshot or storage label, or other entries that S3 does not show",
-        exchange->place.path);
+    s3_text_format(&message,
+                   "The bucket has no objects, but still has %s. List what remains with dfs ls -lR /%s, and remove it "
+                   "with dfs rm -r.",
+                   remains->has_history ? "the hidden directory " DFS_HISTORY_NAME ", with a copied bucket's versions"
+                                        : "symbolic links, directories with a quota, snapshot or storage label, "
+                                          "or other entries that S3 does not show",
+                   exchange->place.path);
     s3_fail(exchange, s3_error(S3_BUCKET_NOT_EMPTY, remains->has_objects ? NULL : message.at));
     s3_text_close(&message);
 }

@@ -181,7 +181,8 @@ static void coding_is_no_repair(void **state)
 
 #define ETCD_MACHINES \
     "'duration': '20s', 'cluster': {'data': 3, 'metadata': 3, 'journal': {'machines': ['a', 'b', 'c']}, 'hosts': [" \
-    "{'host': 'meta', 'machine': 'a'}, {'host': 'meta2', 'machine': 'b'}, {'host': 'meta3', 'machine': 'c'}]}, " WRITES \
+    "{'host': 'meta', 'machine': 'a'}, {'host': 'meta2', 'machine': 'b'}, {'host': 'meta3', 'machine': 'c'}]}, " \
+    "'workload': [{'at': '1s', 'put': 'f', 'size': '1KB'}], " \
     "'expect': [" VERIFIED "], 'faults': [{'at': '5s', 'crash': 'machine:b', 'for': '5s'}"
 
 static void keys_without_effect_are_reported(void **state)
