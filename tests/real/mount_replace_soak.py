@@ -32,7 +32,7 @@ def second_build(cluster: Cluster) -> str:
     commands = run("ninja", "-C", tree, "-t", "commands", "mount.dfs")[1].decode().splitlines()
     link, objects = commands[-1], []
     for command in commands:
-        if found := re.fullmatch(r"(.*) -MD .* -o (\S+) -c (\S+/(?:apps/mount|core/files)/\S+)", command):
+        if found := re.fullmatch(r"(.*) -MD .* -o (\S+\.o) -c (\S+/(?:apps/mount|core/files)/\S+)", command):
             objects.append(f"{result}-{len(objects)}.o")
             link = link.replace(f" {found[2]} ", " ")
             subprocess.run(f"{found[1]} -O0 -g0 -w -o {objects[-1]} -c {found[3]}", shell=True, cwd=tree, check=True)
