@@ -266,6 +266,7 @@ def cluster_mirror(site: Site) -> None:
 
 def repair(site: Site) -> None:
     """A data server is lost. After the repair, everything can be read without two more."""
+    replicas = site.replicas()
     site.cluster.kill("d1")
     site.cluster.wait_state("d1", "EVICTED", 10)
     site.wait_for(lambda: site.cluster.status()["under"] == 0, "all blocks are repaired")
@@ -275,6 +276,8 @@ def repair(site: Site) -> None:
     site.expect_stored(WORK)
     site.cluster.up()
     site.wait_for(lambda: site.cluster.checks() == [], "the cluster is well again")
+    # Each deletion is preceded by reading the other replicas, which must not count toward the next step.
+    site.wait_for(lambda: site.replicas() <= replicas, "the surplus replicas are deleted")
 
 
 def failover(site: Site) -> None:

@@ -27,6 +27,7 @@
 #include "sim/replicas/packed.h"
 #include "sim/replicas/shards.h"
 #include "core/meta/copies/conversions.h"
+#include "sim/checkers/unlogged.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -293,10 +294,6 @@ struct upload {
     dfs_time_ns begun_at;      /* in the world's time, when `is_planned` */
     dfs_time_ns active_at;     /* when a message last showed that the upload goes on */
     const struct sim_host *by; /* the metadata server that has planned it; NULL: not seen */
-    struct {
-        const struct sim_host *host;
-        uint64_t life;
-    } unlogged; /* the last data server that had no space to log the deletion of one of its blocks */
 };
 
 struct state {
@@ -304,6 +301,7 @@ struct state {
     dfs_time_ns scanned_at;   /* when the disks were last scanned; 0: not yet */
     dfs_time_ns started_at;   /* metadata's newest start after time 0, in the world's time; 0: there was none */
     dfs_time_ns *reported_at; /* when each data server last sent JOIN or REMOVE_DONE, or was told to rejoin */
+    struct sim_unlogged unlogged;
 };
 
 static void init(struct sim_run *run, void *arg)
@@ -322,6 +320,7 @@ static void close_state(struct sim_run *run, void *arg)
 
     (void)run;
     dfs_free(state->reported_at);
+    sim_unlogged_close(&state->unlogged);
 }
 
 static void note_activity(struct sim_run *run, const struct state *state, const struct dfs_id *file)
@@ -393,19 +392,8 @@ static void on_report(struct sim_run *run, void *arg, const struct sim_seen *see
 
 static void on_removed(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
-    const struct dfs_m_remove_done *done = seen->body;
-    const struct state *state = arg;
-
     on_report(run, arg, seen, when);
-    for (uint32_t i = 0; done != NULL && i < done->blocks_count; i++) {
-        if (done->blocks[i].status != DFS_NO_SPACE)
-            continue;
-        struct upload *upload =
-            sim_about_part(sim_files_of(&run->ledger.files, &done->blocks[i].block.file), state->part);
-
-        upload->unlogged.host = seen->message->from;
-        upload->unlogged.life = sim_host_lives(seen->message->from);
-    }
+    sim_unlogged_note(run, &((struct state *)arg)->unlogged, seen);
 }
 
 /* The leader stops counting the blocks that it has kept as soon as it asks for a new inventory. */
@@ -475,9 +463,7 @@ static bool check_block(void *arg, const char *name, const struct sim_file *file
     if (!scan->strict && upload != NULL && upload->is_planned &&
         sim_world_now(scan->run->world) - upload->active_at < young)
         return true;
-    if (SIM_EXEMPT(scan->run, ORPHANS_UNLOGGED,
-                   upload != NULL && upload->unlogged.host == scan->host &&
-                       upload->unlogged.life == sim_host_lives(scan->host)))
+    if (SIM_EXEMPT(scan->run, ORPHANS_UNLOGGED, sim_unlogged_has(&scan->state->unlogged, scan->host, &block)))
         return true;
     if (SIM_EXEMPT(scan->run, ORPHANS_EARLIER_LEADER,
                    upload != NULL && scan->may_keep > 0 && is_of_another_start(scan->run, scan->state, upload))) {
@@ -597,7 +583,7 @@ static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_PUT_COMMIT, .when = SIM_DELIVERED, .seen = on_commit},
     {.number = DFS_MSG_BLOCK_EVENTS, .when = SIM_DELIVERED, .seen = on_events},
     {.number = DFS_MSG_JOIN, .when = SIM_SENT | SIM_BLIND, .seen = on_report},
-    {.number = DFS_MSG_REMOVE_DONE, .when = SIM_SENT, .seen = on_removed},
+    {.number = DFS_MSG_REMOVE_DONE, .when = SIM_SENT | SIM_BLIND, .seen = on_removed},
     {.number = DFS_MSG_STATUS, .when = SIM_SENT, .seen = on_status},
 };
 

@@ -14,6 +14,7 @@
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/settings.h"
 #include "sim/world/exemptions.h"
+#include "sim/checkers/unlogged.h"
 
 #include <stdio.h>
 
@@ -21,8 +22,14 @@
 #define SLACK_NS (30 * DFS_SECONDS)
 #define SLACK_INTERVALS 20
 
+struct state {
+    dfs_time_ns waits_since; /* 0: the run has not waited for leftovers */
+    struct sim_unlogged unlogged;
+};
+
 struct left {
     struct sim_run *run;
+    const struct state *state;
     uint64_t count;
     const struct sim_block *first;
     uint64_t *may_keep; /* by data server: how many more replicas of earlier leaders' blocks */
@@ -98,6 +105,9 @@ static void on_shared(void *arg, const struct sim_block *block)
         if (!sim_host_set_has(&active, 2 + i) || since == DFS_NEVER ||
             sim_world_now(left->run->world) - since < patience(left->run) || !sim_copies_has(left->run, i, block))
             continue;
+        if (SIM_EXEMPT(left->run, REFERENCES_UNLOGGED,
+                       sim_unlogged_has(&left->state->unlogged, left->run->cluster->data[i].host, &block->id)))
+            continue;
         const bool has_missed_it = left->may_keep[i] > 0 && (is_forgotten || came_late(left->run, block, since));
 
         if (SIM_EXEMPT(left->run, REFERENCES_EARLIER_LEADER, SIM_MARK(left->run, DELETION_MISSED, has_missed_it)))
@@ -107,9 +117,10 @@ static void on_shared(void *arg, const struct sim_block *block)
     }
 }
 
-static struct left leftovers(struct sim_run *run)
+static struct left leftovers(struct sim_run *run, const struct state *state)
 {
-    struct left left = {.run = run, .may_keep = dfs_alloc_zero_array(run->cluster->options.data + 1, sizeof(uint64_t))};
+    struct left left = {
+        .run = run, .state = state, .may_keep = dfs_alloc_zero_array(run->cluster->options.data + 1, sizeof(uint64_t))};
 
     for (uint32_t i = 0; i < run->cluster->options.data; i++)
         left.may_keep[i] = sim_kept_blocks(run, i);
@@ -122,23 +133,22 @@ static struct left leftovers(struct sim_run *run)
 /* A program may have kept a removed file open until now, so its blocks get the time that deletion takes. */
 static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
 {
-    dfs_time_ns *waits_since = arg;
+    struct state *state = arg;
 
-    if (run->cluster->options.mounts == 0 || leftovers(run).count == 0)
+    if (run->cluster->options.mounts == 0 || leftovers(run, state).count == 0)
         return true;
-    *waits_since = *waits_since == 0 ? sim_world_now(run->world) : *waits_since;
+    state->waits_since = state->waits_since == 0 ? sim_world_now(run->world) : state->waits_since;
     (void)snprintf(why, room, "shared blocks that no file version needs are still on disk");
-    return sim_world_now(run->world) - *waits_since >= SLACK_NS;
+    return sim_world_now(run->world) - state->waits_since >= SLACK_NS;
 }
 
 static void end(struct sim_run *run, void *arg, bool settled)
 {
     char file[DFS_ID_TEXT_BYTES];
 
-    (void)arg;
     if (!settled)
         return;
-    const struct left left = leftovers(run);
+    const struct left left = leftovers(run, arg);
 
     if (left.count == 0)
         return;
@@ -149,5 +159,21 @@ static void end(struct sim_run *run, void *arg, bool settled)
                       (unsigned long long)left.count, left.first->id.index, file);
 }
 
+static void on_removed(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    (void)when;
+    sim_unlogged_note(run, &((struct state *)arg)->unlogged, seen);
+}
+
+static void close_state(struct sim_run *run, void *arg)
+{
+    (void)run;
+    sim_unlogged_close(&((struct state *)arg)->unlogged);
+}
+
+static const struct sim_message_hook messages[] = {{DFS_MSG_REMOVE_DONE, SIM_SENT | SIM_BLIND, on_removed}};
+
 const struct sim_checker sim_checker_references = {
-    .name = "references", .state_bytes = sizeof(dfs_time_ns), .hooks = {.at_rest = at_rest, .end = end}};
+    .name = "references",
+    .state_bytes = sizeof(struct state),
+    .hooks = {.messages = messages, .messages_count = 1, .at_rest = at_rest, .end = end, .close = close_state}};
