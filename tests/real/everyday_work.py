@@ -266,7 +266,8 @@ def cluster_mirror(site: Site) -> None:
 
 def repair(site: Site) -> None:
     """A data server is lost. After the repair, everything can be read without two more."""
-    site.wait_for(lambda: site.cluster.status()["under"] == 0, "all blocks have their replicas")
+    site.wait_for(lambda: site.cluster.status()["under"] == site.cluster.json("storage", "list")["waiting_bytes"] == 0,
+                  "all blocks have their final form")
     replicas = site.replicas()
     site.cluster.kill("d1")
     site.cluster.wait_state("d1", "EVICTED", 10)

@@ -39,6 +39,7 @@ class Handle:
     flags: list[str]
     is_directory: bool
     is_stale: bool = False  # another host has changed the file since it was opened or locked
+    is_replaced: bool = False  # dfs put has done so, and a reader may keep the old content
     is_dirty: bool = False  # it has changes that other hosts need not see yet
     has_locked: bool = False  # with a lock that only its last close releases
 
@@ -135,7 +136,7 @@ class Reference:
         if handle.is_directory:  # its locks never leave the kernel
             return name in ("close", "identify", "fsync")
         if name in READS:
-            return self.mode.is_posix or not handle.is_stale
+            return not handle.is_replaced and (self.mode.is_posix or not handle.is_stale)
         if name in OVERWRITES:
             return has_defined_time(call, os.fstat(self.pinned[handle.inode]))
         return name != "append" or "APPEND" in handle.flags
@@ -158,6 +159,7 @@ class Reference:
         for handle in self.handles.values():
             if handle.inode == inode and handle.host != call.get("host"):
                 handle.is_stale = True
+                handle.is_replaced |= call["call"] == "dfs put"
 
     def is_private(self, call: Call, handle: Handle) -> bool:
         """Whether this call may leave a change that only its host sees."""
@@ -188,7 +190,7 @@ class Reference:
         if name in (*OVERWRITES, "append", "fchmod"):
             self.changed(handle.inode, call)
         elif name in LOCKS and call["type"] != "unlock":
-            handle.is_stale = False
+            handle.is_stale = handle.is_replaced = False
             handle.has_locked |= name != "setlk"
         elif name == "close":
             del self.handles[call["handle"]]
