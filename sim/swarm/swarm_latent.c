@@ -58,6 +58,9 @@ bool sim_swarm_latent(struct swarm *swarm)
         return false;
     scenario->cluster.metadata = swarm->metadata;
     scenario->admin.commands = scenario->admin.quotas = scenario->admin.lifecycle = scenario->admin.lifecycle_acls = 0;
+    /* An overflow makes a data server join again, which a lasting obstacle would prevent. */
+    if (latent >= NEW_CONNECTIONS)
+        scenario->cluster.bounds.meta_removals_per_node = DFS_META_MOST_removals_per_node;
     if (latent == LARGE_FRAMES)
         scenario->duration_ns += SETTLE_NS;
     if (latent < NEW_CONNECTIONS)

@@ -12,7 +12,8 @@ static void note_fault(void *arg, const struct sim_begun_fault *begun)
     *(bool *)arg = true;
 }
 
-/* A queued creation is lost too if the commit fails that was to publish the open file. Its writer gets the error. */
+/* A queued creation is lost too if the commit that was to publish the open file fails, or its session ends first. Its
+ * writer gets the error. */
 static void note_unpublished(struct sim_kernel *kernel, const struct dfs_files *files)
 {
     bool has_unpublished = false;
@@ -23,7 +24,7 @@ static void note_unpublished(struct sim_kernel *kernel, const struct dfs_files *
         if (!files->config.is_posix || dirty->node->state.is_reserved == 0)
             continue;
         has_unpublished = true;
-        if (dirty->failed != 0)
+        if (dirty->failed != 0 || dirty->lost != DFS_OK)
             kernel->lost_since = dfs_time_min(kernel->lost_since, kernel->queued_since);
     }
     kernel->queued_since =
