@@ -24,7 +24,14 @@ static void note_unpublished(struct sim_kernel *kernel, const struct dfs_files *
         if (!files->config.is_posix || dirty->node->state.is_reserved == 0)
             continue;
         has_unpublished = true;
-        if (dirty->failed != 0 || dirty->lost != DFS_OK)
+        if (dirty->failed != 0)
+            kernel->lost_since = dfs_time_min(kernel->lost_since, kernel->queued_since);
+    }
+    for (const struct dfs_list *at = files->handles_all.next;
+         kernel->queued_since != DFS_NEVER && at != &files->handles_all; at = at->next) {
+        const struct files_handle *handle = dfs_container_of_const(at, struct files_handle, link);
+
+        if (files->config.is_posix && handle->is_broken && handle->node->state.is_reserved != 0)
             kernel->lost_since = dfs_time_min(kernel->lost_since, kernel->queued_since);
     }
     kernel->queued_since =
