@@ -166,6 +166,7 @@ void sim_forged_replaced(struct sim_run *run, const struct dfs_block_id *id, uin
         if (report->data != data || memcmp(&report->block->id, id, sizeof *id) != 0)
             forged->reports[kept++] = *report;
     }
+    (void)SIM_MARK(run, FORGERY_REPLACED, kept < forged->reports_count);
     forged->reports_count = kept;
 }
 
