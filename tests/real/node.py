@@ -63,7 +63,7 @@ def test_take_one_away():
         expect("member" in refused, refused)
         expect(b"can be switched off" in cluster.good("node", "drain", "--wait", "d1"), "the drain ends")
         code, out, _ = cluster.dfs("node", "drain", "--wait", "d2")
-        expect(code == 1 and b"only 2 other data servers" in out, f"one too many: exit {code}: {out.decode()}")
+        expect(code == 1 and b"only 2 others can" in out, f"one too many: exit {code}: {out.decode()}")
         cluster.good("node", "undrain", "d2")
 
         cluster.kill("d1", signal.SIGTERM)

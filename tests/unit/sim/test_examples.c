@@ -40,7 +40,9 @@ static const struct context {
     {"faults", "\"in_turn\"", "'duration':'2m','workload':[" BUSY "],'faults':[%s]", NULL},
     {"faults", "_mount\"", "'workload':[{'at':'1s','client':'c1','calls':'d','script':'open a wc'}],'faults':[%s]",
      NULL},
-    {"faults", "\"storage\"", "'cluster':{'data':6,'features':true,'erasure':true},'workload':[" BUSY "],'faults':[%s]",
+    {"faults", "\"storage\"",
+     "'cluster':{'data':6,'servers_per_host':2,'features':true,'erasure':true,'config':{'erasure_after':'2s'}},"
+     "'workload':[{'at':'1s','put':'a/one','size':'500KB'}],'faults':[%s]",
      NULL},
     {"faults", "journal.trimmed", TRIMS ",'faults':[%s]", NULL},
     {"faults", "", "'cluster':{'metadata':2,'auth':2},'workload':[" BUSY "],'faults':[%s]", NULL},
