@@ -16,8 +16,9 @@ static bool is_for_live_tree(const struct tree_run *run)
     const bool is_live = target->site >= DFS_SITE_FIRST && target->past.tick == 0;
     const bool changes = policy->mode == DFS_SYNC_COPY || (policy->mode == DFS_SYNC_DRY_RUN && run->lists);
     const bool is_work_area = policy->staging != NULL && policy->undo == NULL;
+    const bool is_tree_copy = !policy->repairs && !policy->is_file;
 
-    return is_live && changes && !is_work_area && !policy->repairs && !policy->is_file && !run->is_quiet;
+    return is_live && changes && !is_work_area && is_tree_copy && !run->is_quiet;
 }
 
 static const char *target_path(const struct tree_run *run, const char *path, char ret_path[DFS_TREE_PATH_BYTES])
@@ -173,7 +174,10 @@ bool buckets_would_refuse(struct buckets *buckets, const struct tree_run *run, c
         return false;
     (void)entry_path(run, path, full);
     (void)entry_path(run, previous != NULL ? previous : "", before);
-    while (previous != NULL && full[shared] == before[shared] && before[shared] != '\0' && before[shared + 1] != '\0')
+    /* The last byte is left out, so that a neighbor that is a directory is looked at. */
+    const size_t checked = previous != NULL && before[0] != '\0' ? strlen(before) - 1 : 0;
+
+    while (shared < checked && full[shared] == before[shared])
         shared++;
     return is_in_known(buckets, full) || find_bucket(buckets, run, full, shared);
 }

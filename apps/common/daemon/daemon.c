@@ -899,9 +899,10 @@ static int serve(struct daemon *daemon)
 /* A restart replaces the program in this process, so that the supervisor sees no exit. */
 static int serve_as_ordered(struct daemon *daemon, char **argv)
 {
-    const bool moves = has_shared_journal(daemon) && !daemon->options.rehearses && !daemon->options.make_store &&
-                       daemon->options.move_journal == NULL &&
-                       dfs_order_exists(daemon->options.config_file, DFS_ORDER_MOVE);
+    const struct dfs_daemon_options *options = &daemon->options;
+    const bool only_serves = !options->rehearses && !options->make_store && options->move_journal == NULL;
+    const bool moves =
+        only_serves && has_shared_journal(daemon) && dfs_order_exists(options->config_file, DFS_ORDER_MOVE);
 
     if (dfs_order_exists(daemon->options.config_file, DFS_ORDER_REMOVED))
         return cannot_open(daemon, DFS_BAD_CONFIG,
