@@ -196,7 +196,7 @@ def test_feature() -> None:
             write(early.file("f"), b"content")
             expect_error(errno.EOPNOTSUPP, lambda: os.setxattr(early.file("f"), ACCESS, encode(SHARED)), "no feature")
             with open(old.file("f"), "rb"), open(plain.file("f"), "rb"):
-                wait_until(lambda: protocols_without_acls(cluster) == [6, 8], 5, "both mounts are listed")
+                wait_until(lambda: protocols_without_acls(cluster) == [6, 9], 5, "both mounts are listed")
             cluster.bad(2, '"acls"', "features", "enable", "acl")
             code, _, err = cluster.dfs("features", "enable", "acls")
             expect(code == 2 and b"127.0.0.1" in err and b"--yes" in err, f"enable without --yes: {code} {err!r}")

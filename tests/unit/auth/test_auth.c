@@ -876,6 +876,10 @@ static void a_save_during_a_scrub_is_not_reported_as_damage(void **state)
 
     fake_until(&desk->f, desk->f.mono + DFS_SECONDS, false);
     assert_true(fake_disk_one(&desk->f));
+    /* Both versions may begin with the same piece, so the save overtakes the read of a later one. */
+    while (strcmp(fake_disk_pending(&desk->f, 0)->name, "accounts-1") != 0 ||
+           fake_disk_pending(&desk->f, 0)->op.offset == 0)
+        assert_true(fake_disk_one(&desk->f));
     assert_int_equal(fake_disk_pending(&desk->f, 0)->op.verb, DFS_DISK_READ);
     fake_command(&desk->f, 999, DFS_AUTH_USER_SET, &bob);
     while (desk->answer.id != 999)
