@@ -282,7 +282,8 @@ const struct sim_checker sim_checker_journal = {.name = "journal",
 struct order {
     struct dfs_block_id block;
     uint32_t data;
-    uint32_t reign; /* UINT32_MAX: the block was not reported to a later one */
+    uint32_t reign;
+    bool is_unreported; /* the server's latest report has left the block out */
 };
 
 /* Each new term in the journal begins a reign. */
@@ -368,16 +369,19 @@ static void on_told(struct sim_run *run, void *arg, const struct sim_seen *seen,
     if (orders->all == NULL || data == UINT32_MAX || seen->message->to == NULL)
         return;
     const struct dfs_data *server = sim_host_machine(node->host);
+    /* An inventory includes the blocks that are being removed. RESUME has none, and a new leader rejects it. */
+    const bool lists_blocks = seen->number == DFS_MSG_INVENTORY_END;
 
     orders->told[data] = reign_of(run, orders, seen->message->to);
-    /* A block whose removal has begun or failed is not reported, and the server still removes its file. */
+    /* A block whose removal has failed is not reported, and the server still removes its file. */
     for (size_t i = 0; i < orders->next && i < ORDERS_MAX; i++) {
         struct order *order = &orders->all[i];
         const struct data_block *block =
             order->data == data ? data_block_find(&server->store.index, &order->block) : NULL;
+        const bool is_reported = block != NULL && data_block_is_good(block) && (lists_blocks || !block->removing);
 
-        if (order->data == data && (block == NULL || !data_block_is_good(block) || block->removing))
-            order->reign = UINT32_MAX;
+        if (order->data == data)
+            order->is_unreported = !is_reported;
     }
 }
 
@@ -392,7 +396,7 @@ static void on_deleted(struct sim_run *run, void *arg, struct sim_host *host, co
 
         if (order->data != data || memcmp(&order->block, &trace->block, sizeof order->block) != 0)
             continue;
-        if (order->reign < orders->told[data])
+        if (order->reign < orders->told[data] && !order->is_unreported)
             sim_run_violation(run, "orders", host,
                               "a data server deleted block %u of a file at the request of a former metadata leader, "
                               "after reporting that block to the new leader",
