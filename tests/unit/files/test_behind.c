@@ -315,6 +315,25 @@ static void a_file_that_is_being_linked_is_removed_synchronously(void **state)
     assert_ok(host_end(linking));
 }
 
+/* The server dates the reservation later than the write, and the first commit may set that time back. */
+static void a_new_file_keeps_its_ctime_until_its_first_commit(void **state)
+{
+    struct dfs_files_attributes written;
+    struct dfs_files_attributes seen;
+    struct host_file file;
+
+    (void)state;
+    assert_ok(host_open(ann, "d/new", RIG_CREATES | RIG_WRITES, &file));
+    assert_ok(host_write(&file, 0, "new", 3));
+    assert_ok(host_look(ann, "d/new", &written));
+    files_rig_pass(&r, 200 * DFS_MILLISECONDS);
+    assert_string_equal(host_get(bob, "d/old"), "old"); /* this ends the lease, so that ann asks the server again */
+    files_rig_pass(&r, 2 * DFS_SECONDS);
+    assert_ok(host_look(ann, "d/new", &seen));
+    assert_int_equal(seen.changed_ns, written.changed_ns);
+    assert_ok(host_close(&file));
+}
+
 #define leased(name) cmocka_unit_test_setup_teardown(name, set_up_leased, tear_down)
 
 /* Tier: quick. */
@@ -339,6 +358,7 @@ int main(void)
         leased(a_used_up_range_of_inode_numbers_is_replaced),
         leased(nothing_is_queued_in_a_directory_that_is_being_removed),
         leased(a_file_that_is_being_linked_is_removed_synchronously),
+        leased(a_new_file_keeps_its_ctime_until_its_first_commit),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
