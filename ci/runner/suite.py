@@ -48,10 +48,11 @@ RECOMMENDED = "--recommended --features"
 # The sanitizer runtimes of Debian 12 do not start under a widely randomized address space.
 SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
 
-# These expect something that holds only with one metadata server, or only with three.
+# These need their own number of metadata servers: with three, for example, the journal is not in etcd.
 FIXED_METADATA = ("bad-before-commit|backup-for-good|failed-operations|folders-outlive-metadata|three-takeovers|"
                   "control-hosts-replaced|data-servers-away-together|secret-on-some-servers|"
-                  "journal-room-is-used-up|metadata-disks-fill-in-turn|udp-closed-on-two-leaders|in-sync-.*")
+                  "journal-room-is-used-up|metadata-disks-fill-in-turn|udp-closed-on-two-leaders|in-sync-.*|"
+                  "async-files-share-a-sync|journal-takes-no-appends|removal-lost-in-a-failover")
 
 # Besides the main pass, the gate runs each scenario in one of these, and the soak in the others.
 VARIANTS = {"failover": f"{RECOMMENDED} --metadata 3", "features": "--features", "old": "",
