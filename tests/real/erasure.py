@@ -149,11 +149,9 @@ def test_full_disks() -> None:
     """A cluster that is 85% full converts. After it is filled up again, it is readable and deletes without a host."""
     with Cluster(data=6, config=(*CONFIG, "capacity=100MB", "trash_keep=0s")) as cluster:
         form_hosts(cluster)
-        files = put_tree(cluster, "cold", *[10 * MB] * 16)
-        while sum(node["free_bytes"] for node in cluster.json("nodes")) > 0.15 * 600 * MB:
-            name = f"more-{len(files)}"
-            files[name] = os.urandom(2 * MB)
-            cluster.good("put", "-", f"cold/{name}", stdin=files[name])
+        files = put_tree(cluster, "cold", *[10 * MB] * 16, *[2 * MB] * 5)
+        wait_until(lambda: sum(node["free_bytes"] for node in cluster.json("nodes")) <= 0.15 * 600 * MB, 30,
+                   "the cluster is 85% full")
         label(cluster, "cold")
         wait_converted(cluster)
         for number in itertools.count():
