@@ -6,7 +6,7 @@ import os
 import shutil
 from typing import Any
 
-from harness import BIN, Cluster, expect, tree, wait_until
+from harness import BIN, Cluster, Failed, expect, tree, wait_until
 
 CONFIG = ("erasure_after=0s", "rebalance_bandwidth=500MB/s", "repair_grace=0s", "heartbeat_interval=2s")
 HOSTS = {"left": ("d1", "d2"), "middle": ("d3", "d4"), "right": ("d5", "d6")}
@@ -61,7 +61,12 @@ def label(cluster: Cluster, directory: str) -> None:
 
 
 def wait_converted(cluster: Cluster, replica_bytes_max: int = 0, seconds: int = 120) -> None:
-    wait_until(lambda: stored_bytes(cluster, False) <= replica_bytes_max, seconds, "the replicas are deleted")
+    try:
+        wait_until(lambda: stored_bytes(cluster, False) <= replica_bytes_max, seconds, "the replicas are deleted")
+    except Failed as failure:
+        left = [(replica.name, replica.size) for replica in cluster.replicas() if not is_shard(replica.name)]
+        state = b"".join(cluster.dfs(*words)[1] for words in (("storage", "list"), ("nodes",), ("status",)))
+        raise Failed(f"{failure}; {len(left)} are left, such as {left[:6]}\n{state.decode()}") from None
 
 
 def wait_well(cluster: Cluster) -> None:
