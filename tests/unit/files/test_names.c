@@ -514,6 +514,19 @@ static void programs_go_on_in_a_folder_that_is_being_renamed(void **state)
     assert_ok(host_remove_folder(bob, "new/inside"));
 }
 
+static void a_new_name_shows_all_that_was_written_before_the_rename(void **state)
+{
+    struct host_file file;
+
+    (void)state;
+    assert_ok(host_put(ann, "draft", "old"));
+    assert_ok(host_open(ann, "draft", RIG_WRITES, &file));
+    assert_ok(host_write(&file, 0, "new", 3));
+    assert_ok(host_rename(ann, "draft", "final"));
+    assert_string_equal(host_get(bob, "final"), "new");
+    assert_ok(host_close(&file));
+}
+
 /* Tier: quick. */
 int main(void)
 {
@@ -538,6 +551,7 @@ int main(void)
         test(a_new_file_changes_the_time_of_its_folder),
         test(another_mode_of_a_file_that_is_written_holds_everywhere_at_once),
         test(links_lead_where_they_say),
+        test(a_new_name_shows_all_that_was_written_before_the_rename),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

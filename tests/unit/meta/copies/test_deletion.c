@@ -203,6 +203,30 @@ static void after_a_start_no_change_is_made_before_half_have_joined(void **state
     assert_null(meta_no_changes_now(r.meta));
 }
 
+/* A drain keeps such a cursor. It must not step from one replica of the file onto a forgotten one. */
+static void cursors_leave_all_replicas_of_an_expired_file(void **state)
+{
+    static const uint16_t on_0[] = {0};
+    struct meta_copy_cursor cursors[3] = {0};
+
+    (void)state;
+    start();
+    const uint32_t file = nrig_commit(&r, 3, 1, on_0, 1);
+
+    for (size_t i = 0; i < 3; i++) {
+        dfs_list_init(&cursors[i].link);
+        meta_copy_cursor_open(r.meta, &cursors[i], 0);
+        if (i > 0)
+            cursors[i].at = meta_blockmap_copy(r.meta->map, cursors[i - 1].at)->node_next;
+        assert_int_not_equal(cursors[i].at, 0);
+    }
+    nrig_delete(&r, file);
+    for (size_t i = 0; i < 3; i++) {
+        assert_int_equal(cursors[i].at, 0);
+        meta_copy_cursor_close(&cursors[i]);
+    }
+}
+
 /* Tier: quick. */
 int main(void)
 {
@@ -215,6 +239,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_surplus_copy_stays_when_another_one_is_drained, set_up, tear_down),
         cmocka_unit_test_setup_teardown(no_change_is_made_while_too_few_servers_accept_the_journal, set_up, tear_down),
         cmocka_unit_test_setup_teardown(after_a_start_no_change_is_made_before_half_have_joined, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(cursors_leave_all_replicas_of_an_expired_file, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

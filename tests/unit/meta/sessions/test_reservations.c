@@ -1,4 +1,5 @@
 /* CREATE and ABANDON: a reserved name is taken, but only its holders see the file. */
+#include "core/meta/content/dates.h"
 #include "tests/support/sessions_test.h"
 
 static uint64_t reserve(struct fake_mount *mount, const char *path)
@@ -210,6 +211,20 @@ static void a_reused_operation_id_shows_a_writer_no_link_target(void **state)
     assert_int_equal(crig_ask(&r, guest.conn, DFS_MSG_CREATE, &create).body->made.item.target.count, 0);
 }
 
+/* The file is written at 1 s, reserved at 2 s and renamed at 3 s, and its first commit arrives at 4 s. */
+static void a_first_commit_keeps_the_ctime_of_a_rename_that_overtook_it(void **state)
+{
+    const struct dfs_m_put_commit commit = {.sets = DFS_SETS_MODIFIED,
+                                            .edit = {.kind = DFS_EDIT_REPLACE, .changed_ns = DFS_SECONDS}};
+    struct meta_version reserved = {.created_ms = 2000, .modified_ns = 2 * DFS_SECONDS};
+    const struct meta_dating dating = {.body = &commit, .reserved = &reserved, .now = 4 * DFS_SECONDS};
+
+    (void)state;
+    assert_int_equal(meta_dates_of(&dating).changed_ms, 1000);
+    reserved.changed_s = 3;
+    assert_int_equal(meta_dates_of(&dating).changed_ms, 3000);
+}
+
 /* Tier: quick. */
 int main(void)
 {
@@ -226,6 +241,7 @@ int main(void)
         test(a_reservation_that_nobody_has_open_is_swept),
         test(invalid_reservations_are_refused),
         test(a_reused_operation_id_shows_a_writer_no_link_target),
+        test(a_first_commit_keeps_the_ctime_of_a_rename_that_overtook_it),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
