@@ -3,13 +3,14 @@
 #
 # A precompiled header needs care, or ccache returns the result of another edit. The old one is removed, because it
 # would be hashed in place of its sources. The sources are hashed unprocessed, because the preprocessor's output lacks
-# their macros.
+# their macros. Clang must not record their mtimes, because it would then reject a result from another checkout.
 previous=
 for word; do
     case "$previous $word" in
     "-o "*.gch | "-o "*.pch)
         rm -f "$word"
         export CCACHE_DEPEND=1 CCACHE_NAMESPACE=precompiled
+        [ "${word##*.}" = gch ] || set -- "$@" -Xclang -fno-pch-timestamp
         ;;
     esac
     previous=$word
