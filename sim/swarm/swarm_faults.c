@@ -403,12 +403,13 @@ static const struct extra_form {
     [EXTRA_IMPERSONATE] = {SIM_FAULT_IMPERSONATE, WHOM_HOST, true, NULL},
 };
 
-/* Tells whether the fault leaves the data servers alone. */
-static bool is_elsewhere(enum extra extra)
+/* Tells whether the fault leaves all data servers working, so that it needs no place in the budget. */
+static bool spares_data_servers(enum extra extra)
 {
     const enum whom whom = extra_forms[extra].whom;
+    const bool must_be_ignored = extra == EXTRA_DUPLICATE || extra == EXTRA_FORGE || extra == EXTRA_REPLAY;
 
-    return whom == WHOM_NOBODY || whom == WHOM_CLIENT || whom == WHOM_AUTH || whom == WHOM_META;
+    return must_be_ignored || whom == WHOM_NOBODY || whom == WHOM_CLIENT || whom == WHOM_AUTH || whom == WHOM_META;
 }
 
 static struct sim_fault *extra_fill(struct swarm *swarm, uint64_t number, enum extra extra, uint32_t host,
@@ -428,7 +429,7 @@ static int64_t pause_of(const struct swarm *swarm, uint64_t number, enum extra e
 {
     const int64_t end_ns = swarm->scenario->duration_ns + swarm->recovery_ns;
 
-    if (at_ns < swarm->rush_to_ns || (!is_elsewhere(extra) && !survivable(swarm, host, at_ns, end_ns)))
+    if (at_ns < swarm->rush_to_ns || (!spares_data_servers(extra) && !survivable(swarm, host, at_ns, end_ns)))
         return 0;
     return sim_swarm_row(swarm, swarm_entries("faults"), "repeat", number);
 }
@@ -468,7 +469,7 @@ static void extras(struct swarm *swarm)
             continue;
         if (extra == EXTRA_AUTH_CRASH && swarm->needs_auth)
             continue;
-        if (!is_elsewhere(extra)) {
+        if (!spares_data_servers(extra)) {
             if (!survivable(swarm, host, at_ns, to_ns))
                 continue;
             sim_swarm_occupy(swarm, host, at_ns, to_ns);

@@ -153,6 +153,25 @@ static void every_kind_of_fault_is_drawn(void **state)
     }
 }
 
+/* They would hardly ever fit if they had to share the budget with the failures of data servers. */
+static void false_heartbeats_are_common(void **state)
+{
+    static const enum sim_fault_kind kinds[] = {SIM_FAULT_FORGE, SIM_FAULT_REPLAY, SIM_FAULT_DUPLICATE};
+    uint32_t drawn[SIM_FAULT_COUNT] = {0};
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct sim_scenario scenario;
+
+        sim_swarm_words(seed, 0, &scenario);
+        for (size_t i = 0; i < scenario.faults_count; i++)
+            drawn[scenario.faults[i].kind] += scenario.faults[i].message == DFS_MSG_HEARTBEAT;
+        sim_scenario_close(&scenario);
+    }
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
+        assert_in_range(drawn[kinds[i]], SEEDS / 100, SEEDS);
+}
+
 /* Why the swarm leaves a setting at one value. */
 static const struct {
     const char *settings; /* with a space on both sides of each */
@@ -392,6 +411,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_key_is_drawn_or_has_a_reason),
         cmocka_unit_test(every_kind_of_fault_is_drawn),
+        cmocka_unit_test(false_heartbeats_are_common),
         cmocka_unit_test(every_setting_is_drawn_or_has_a_reason),
         cmocka_unit_test(no_checker_is_turned_off),
         cmocka_unit_test(pages_and_batches_go_down_to_one),
