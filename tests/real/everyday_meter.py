@@ -10,6 +10,7 @@ import resource
 import threading
 import time
 from collections.abc import Iterator
+from typing import NamedTuple
 
 SAMPLE_S = 0.1
 RESET_PEAK = "5"  # see clear_refs in proc(5)
@@ -17,15 +18,28 @@ RESET_PEAK = "5"  # see clear_refs in proc(5)
 Process = tuple[int, str]  # PID and start time: another process can get the PID of a killed daemon
 
 
+class Usage(NamedTuple):
+    program: str
+    user_s: float = 0
+    system_s: float = 0
+
+
 @dataclasses.dataclass
 class Cost:
     seconds: float = 0
+    user_s: float = 0  # the part of the CPU time that was spent outside the kernel
     cpu_s: dict[str, float] = dataclasses.field(default_factory=dict)  # by program
     peak_bytes: dict[str, int] = dataclasses.field(default_factory=dict)  # of the largest process of each program
 
     @property
     def total_cpu_s(self) -> float:
         return sum(self.cpu_s.values())
+
+    def add(self, before: Usage, after: Usage) -> None:
+        user_s, system_s = after.user_s - before.user_s, after.system_s - before.system_s
+        assert min(user_s, system_s) >= 0, f"negative CPU time would pass any limit: {before}, {after}"
+        self.user_s += user_s
+        self.cpu_s[after.program] = self.cpu_s.get(after.program, 0) + user_s + system_s
 
     def __str__(self) -> str:
         programs = sorted(self.cpu_s, key=lambda name: -self.cpu_s[name])
@@ -39,9 +53,9 @@ def read(path: str) -> str:
         return file.read()
 
 
-def reaped_cpu_s() -> float:
+def reaped_usage() -> Usage:
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return usage.ru_utime + usage.ru_stime
+    return Usage("commands", usage.ru_utime, usage.ru_stime)
 
 
 class Meter:
@@ -55,7 +69,7 @@ class Meter:
     def daemons(self) -> list[int]:
         return self.children + [int(read(path)) for pattern in self.pid_files for path in glob.glob(pattern)]
 
-    def sample(self, cpu_s: dict[Process, tuple[str, float]], peak_bytes: dict[str, int]) -> None:
+    def sample(self, usages: dict[Process, Usage], peak_bytes: dict[str, int]) -> None:
         daemons = self.daemons()
         for pid in (*daemons, *self.commands.copy()):
             with contextlib.suppress(OSError, IndexError):  # it has exited
@@ -64,7 +78,8 @@ class Meter:
                 peak_bytes[name] = max(peak_bytes.get(name, 0), peak)
                 if pid in daemons:
                     fields = read(f"/proc/{pid}/stat").rpartition(")")[2].split()
-                    cpu_s[pid, fields[19]] = name, sum(map(int, fields[11:13])) / os.sysconf("SC_CLK_TCK")
+                    user_s, system_s = (int(ticks) / os.sysconf("SC_CLK_TCK") for ticks in fields[11:13])
+                    usages[pid, fields[19]] = Usage(name, user_s, system_s)
 
     @contextlib.contextmanager
     def measure(self) -> Iterator[Cost]:
@@ -74,13 +89,13 @@ class Meter:
                 self.sample(after, cost.peak_bytes)
 
         cost, is_over = Cost(), threading.Event()
-        before: dict[Process, tuple[str, float]] = {}
-        after: dict[Process, tuple[str, float]] = {}
+        before: dict[Process, Usage] = {}
+        after: dict[Process, Usage] = {}
         for pid in self.daemons():
             with contextlib.suppress(OSError), open(f"/proc/{pid}/clear_refs", "w", encoding="ascii") as file:
                 file.write(RESET_PEAK)
         self.sample(before, {})
-        began, reaped = time.monotonic(), reaped_cpu_s()
+        began, reaped = time.monotonic(), reaped_usage()
         sampler = threading.Thread(target=keep_sampling)
         sampler.start()
         try:
@@ -90,7 +105,6 @@ class Meter:
             sampler.join()
         self.sample(after, cost.peak_bytes)
         cost.seconds = time.monotonic() - began
-        cost.cpu_s["commands"] = reaped_cpu_s() - reaped
-        for process, (name, seconds) in after.items():
-            cost.cpu_s[name] = cost.cpu_s.get(name, 0) + seconds - before.get(process, (name, 0))[1]
-        assert min(cost.cpu_s.values()) >= 0, f"negative CPU time would pass any limit: {cost.cpu_s}"
+        cost.add(reaped, reaped_usage())
+        for process, usage in after.items():
+            cost.add(before.get(process, Usage(usage.program)), usage)

@@ -4,7 +4,7 @@ coding, snapshots, mirrors, a repair and a failover. Each result is compared wit
 
     everyday_work.py           at a small size that still fills the pages of listings
     everyday_work.py --full    at a tenth of the real size and at the real size, which needs 50 GB of disk space.
-                               Fails if a step's CPU time grows more than 15-fold
+                               Fails if a step's user CPU time grows more than 15-fold
 """
 
 from __future__ import annotations
@@ -319,21 +319,26 @@ def test_small() -> None:
     run_steps(SMALL)
 
 
+def columns(tenth_s: float, full_s: float) -> str:
+    return f"{tenth_s:7.1f} {full_s:7.1f} {full_s / tenth_s:7.1f}"
+
+
 def compare_sizes() -> int:
     harness.end_in_order()
     if shutil.disk_usage(tempfile.gettempdir()).free < FULL_DISK_BYTES:
         raise harness.Skipped(f"{tempfile.gettempdir()} has less than {FULL_DISK_BYTES / 1e9:.0f} GB free; set TMPDIR")
     tenth, full = run_steps(TENTH), run_steps(FULL)
-    print(f"{'':20} {'CPU seconds':>24} {'largest process, MB':>21}\n{'':20} {'tenth':>7} {'full':>7} {'growth':>8} "
-          f"{'tenth':>10} {'full':>10}")
-    growths = {name: full[name].total_cpu_s / tenth[name].total_cpu_s for name in full}
-    for name, growth in growths.items():
-        peaks = (max(costs[name].peak_bytes.values()) / 1e6 for costs in (tenth, full))
-        print(f"{name:20} {tenth[name].total_cpu_s:7.1f} {full[name].total_cpu_s:7.1f} {growth:8.1f} " +
-              " ".join(f"{peak:10.0f}" for peak in peaks))
-    steep = [name for name, growth in growths.items() if growth > GROWTH_MAX]
+    sizes = f"{'tenth':>7} {'full':>7}"
+    print(f"{'':20} {'CPU seconds':>23} {'in user mode':>23} {'largest, MB':>15}")
+    print(f"{'':20} {sizes} {'growth':>7} {sizes} {'growth':>7} {sizes}")
+    for name in full:
+        both = (tenth[name], full[name])
+        print(f"{name:20}", columns(*(cost.total_cpu_s for cost in both)), columns(*(cost.user_s for cost in both)),
+              *(f"{max(cost.peak_bytes.values()) / 1e6:7.0f}" for cost in both))
+    # The kernel's time is not judged, because only the smaller size stays in the page cache.
+    steep = [name for name in full if full[name].user_s > GROWTH_MAX * tenth[name].user_s]
     if steep:
-        print(f"FAILED: more than {GROWTH_MAX} times the CPU time at ten times the size: {', '.join(steep)}")
+        print(f"FAILED: more than {GROWTH_MAX} times the user CPU time at ten times the size: {', '.join(steep)}")
     return 1 if steep else 0
 
 
