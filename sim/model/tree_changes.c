@@ -473,7 +473,7 @@ static struct sim_tree_choice content_of(struct sim_tree_step *step)
     return choice;
 }
 
-/* `old`: the regular file that it replaces, or NULL. */
+/* `old`: the regular file that it replaces, also behind delete markers; or NULL. */
 static void commit_new_inode(struct sim_tree_step *step, const struct sim_tree_inode *old)
 {
     static const struct dfs_w_attributes usual = {.mode = 0644, .uid = DFS_NOBODY, .gid = DFS_NOBODY};
@@ -504,6 +504,8 @@ static void commit(struct sim_tree_step *step)
     struct sim_tree_inode *old =
         step->about != NULL && step->about->inode->is.kind == DFS_KIND_FILE ? step->about->inode : NULL;
 
+    if (old == NULL && request->is_object)
+        old = sim_tree_behind_markers(step->tree, request->path);
     if (sim_tree_has_versions(step))
         sim_tree_keep_version(step);
     if (old == NULL || request->is_object || request->separates_links == DFS_SEPARATES_ALL ||

@@ -110,6 +110,8 @@ const struct sim_tree_node *sim_tree_bucket(const struct sim_tree *tree, struct 
 bool sim_tree_is_history(const struct sim_tree *tree, struct dfs_text path); /* or lies in it */
 /* With the code 0, the latest. NULL: there is none. */
 struct sim_tree_version *sim_tree_version(const struct sim_tree *tree, struct dfs_text key, uint64_t code);
+/* The newest version of the key that is no delete marker. NULL: there is none. */
+struct sim_tree_inode *sim_tree_behind_markers(const struct sim_tree *tree, struct dfs_text key);
 const struct sim_tree_version *sim_tree_version_of(const struct sim_tree *tree, const struct sim_tree_inode *inode);
 uint64_t sim_tree_version_code(const struct sim_tree *tree, const struct sim_tree_version *version);
 struct sim_tree_node *sim_tree_version_node(const struct sim_tree *tree, const struct sim_tree_version *version);

@@ -84,6 +84,15 @@ struct sim_tree_version *sim_tree_version(const struct sim_tree *tree, struct df
     return version;
 }
 
+struct sim_tree_inode *sim_tree_behind_markers(const struct sim_tree *tree, struct dfs_text key)
+{
+    const struct sim_tree_version *version = first_from(tree->versions, key);
+
+    while (version != NULL && version->is_marker)
+        version = older_than(version);
+    return version != NULL ? version->inode : NULL;
+}
+
 const struct sim_tree_version *sim_tree_version_of(const struct sim_tree *tree, const struct sim_tree_inode *inode)
 {
     const struct sim_tree_version *version = tree->versions;

@@ -183,16 +183,18 @@ static void on_reply(struct sim_run *run, void *arg, const struct sim_seen *seen
                                                             : body->block_written.status);
 }
 
-/* A mount may have stored a block in advance for a file whose bucket has become versioned. */
+/* A mount may have stored a block in advance for a file that has since become a version, or a deleted one. */
 static void on_open(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     const struct sim_tree *tree = sim_history_tree(run->history);
     const union dfs_any_message *body = tree->has_buckets && is_watching(arg) ? sim_seen_body(run, seen) : NULL;
-    const struct sim_tree_node *node =
-        body != NULL && body->put_open.placed > 0 ? sim_tree_entry(tree, body->put_open.at) : NULL;
 
     (void)when;
-    if (node != NULL && sim_tree_is_version(tree, node->inode))
+    if (body == NULL || body->put_open.placed == 0 || body->put_open.at == 0)
+        return;
+    const struct sim_tree_node *node = sim_tree_entry(tree, body->put_open.at);
+
+    if (node == NULL || sim_tree_is_version(tree, node->inode))
         cause_now(arg);
 }
 

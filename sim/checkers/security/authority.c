@@ -196,7 +196,7 @@ static void on_keys(struct sim_run *run, void *arg, const struct sim_seen *seen,
 
     (void)when;
     if (sim_cluster_is_meta(run->cluster, seen->message->to))
-        sim_token_clock_answered(&state->clock, run, seen->message->to);
+        sim_token_clock_answered(&state->clock, run, seen->message);
 }
 
 static void on_clock(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)

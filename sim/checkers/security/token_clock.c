@@ -1,6 +1,7 @@
 #include "sim/checkers/security/token_clock.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "sim/checkers/checkers.h"
 
 /* The servers allow `token_leeway`; beyond it, seconds may be rounded, and clocks drift. */
@@ -32,12 +33,18 @@ static uint32_t index_of(const struct sim_run *run, const struct sim_host *host)
     return index;
 }
 
-void sim_token_clock_answered(struct sim_token_clock *clock, const struct sim_run *run, const struct sim_host *host)
+void sim_token_clock_answered(struct sim_token_clock *clock, const struct sim_run *run, const struct sim_message *keys)
 {
-    const uint32_t index = index_of(run, host);
+    const uint32_t index = index_of(run, keys->to);
+    dfs_time_ns *last = &clock->answered_at[index][keys->from == run->cluster->auth2.host];
 
-    clock->answered_before[index] = clock->answered_at[index];
-    clock->answered_at[index] = sim_world_now(run->world);
+    clock->answered_before[index] = dfs_max(clock->answered_before[index], *last);
+    *last = sim_world_now(run->world);
+}
+
+static dfs_time_ns last_answer_at(const struct sim_token_clock *clock, uint32_t index)
+{
+    return dfs_max(clock->answered_at[index][0], clock->answered_at[index][1]);
 }
 
 /* When auth had answered last, as far as a message could know that is sent now. With several metadata servers a message waits for the journal. */
@@ -45,9 +52,9 @@ static dfs_time_ns answered_at(const struct sim_token_clock *clock, const struct
                                const struct sim_host *host, dfs_time_ns now)
 {
     const uint32_t index = index_of(run, host);
+    const dfs_time_ns last_at = last_answer_at(clock, index);
 
-    return run->cluster->log != NULL && now - clock->answered_at[index] < HELD_NS ? clock->answered_before[index]
-                                                                                  : clock->answered_at[index];
+    return run->cluster->log != NULL && now - last_at < HELD_NS ? clock->answered_before[index] : last_at;
 }
 
 /* The clock in JOINED or POSITION. In version 1 of JOINED it is zero. */
@@ -93,7 +100,7 @@ bool sim_token_clock_allows(const struct sim_token_clock *clock, const struct si
     const struct sim_node *node = sim_cluster_node(run->cluster, host);
     const uint32_t index = node == NULL ? UINT32_MAX : sim_checker_data_index(run, &node->id);
     const dfs_time_ns now = sim_world_now(run->world);
-    dfs_duration_ns late = late_ns(now - clock->answered_at[index_of(run, host)]);
+    dfs_duration_ns late = late_ns(now - last_answer_at(clock, index_of(run, host)));
     dfs_wall_ns wall = sim_host_wall(host);
 
     if (index != UINT32_MAX) {

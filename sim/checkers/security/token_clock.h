@@ -12,16 +12,16 @@
 
 struct sim_token_clock {
     struct dfs_token_clock *told; /* by number of the data server; `at` is the world's time */
-    /* When each metadata server last got the keys, and the time before. A brief return of auth may escape some. */
-    dfs_time_ns answered_at[SIM_METADATA_MAX];
-    dfs_time_ns answered_before[SIM_METADATA_MAX];
+    /* When each metadata server last got the keys from each auth server. A brief return of auth may escape some. */
+    dfs_time_ns answered_at[SIM_METADATA_MAX][2];
+    dfs_time_ns answered_before[SIM_METADATA_MAX]; /* the newest answer that the same auth server has since repeated */
 };
 
 void sim_token_clock_init(struct sim_token_clock *clock, const struct sim_run *run);
 void sim_token_clock_close(struct sim_token_clock *clock);
 
 /* Metadata receives the keys of auth. */
-void sim_token_clock_answered(struct sim_token_clock *clock, const struct sim_run *run, const struct sim_host *host);
+void sim_token_clock_answered(struct sim_token_clock *clock, const struct sim_run *run, const struct sim_message *keys);
 
 /* The message tells a data server the clock: remembers it when it is delivered. Reports it when it is sent and is
  * wrong. */
