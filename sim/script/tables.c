@@ -144,8 +144,8 @@ static const struct dfs_layout client_put =
     LAYOUT(STRING(path), NUM(size_bytes), NUM(ack), NUM(durability), NUM(precondition), NUM(if_version),
            NUM(block_size_bytes), NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from), NUM(grows),
            NUM(entry), NUM(session), NAMED(edit, dfs_layout_edit), NUM(is_patch), LIST(patches, dfs_layout_patch),
-           NUM(is_object), NUM(sets), NAMED(attributes, dfs_layout_attributes), POINTER(exact, dfs_layout_exact),
-           NAMED(revives, dfs_layout_past), NUM(replaces), STRING(consumed));
+           NUM(is_object), NUM(knows_versions), NUM(sets), NAMED(attributes, dfs_layout_attributes),
+           POINTER(exact, dfs_layout_exact), NAMED(revives, dfs_layout_past), NUM(replaces), STRING(consumed));
 #undef TYPE
 #define TYPE struct dfs_client_clone
 static const struct dfs_layout client_clone =
