@@ -183,7 +183,7 @@ static void on_reply(struct sim_run *run, void *arg, const struct sim_seen *seen
                                                             : body->block_written.status);
 }
 
-/* A mount may have stored a block in advance for a file that has since become a version, or a deleted one. */
+/* A mount may have stored a block in advance for a file that is now a version, or was deleted as one. */
 static void on_open(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     const struct sim_tree *tree = sim_history_tree(run->history);
