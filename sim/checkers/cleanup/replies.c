@@ -9,6 +9,7 @@
 #include "core/data/data_internal.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
+#include "core/wire/object_version.h"
 #include "sim/checkers/checkers.h"
 #include "sim/world/exemptions.h"
 
@@ -18,6 +19,7 @@ struct request {
     uint32_t number;
     dfs_time_ns arrived_at;
     bool is_optional; /* it need not get a reply */
+    bool may_exceed_retention;
 };
 
 /* The end of a connection at which requests arrive. */
@@ -31,7 +33,6 @@ struct state {
     struct dfs_map by_key;
     struct dfs_list ends;
     dfs_time_ns *idle_at; /* by host: its last step that left no work */
-    bool has_refused_retention;
 };
 
 static void init(struct sim_run *run, void *arg)
@@ -120,6 +121,18 @@ static void check_lost(struct sim_run *run, const struct state *state, struct en
     }
 }
 
+/* No gateway knows retention_max, so the server may refuse such a commit. */
+static bool asks_for_compliance(struct sim_run *run, const struct sim_seen *seen)
+{
+    const struct dfs_m_put_commit *commit = seen->number == DFS_MSG_PUT_COMMIT ? sim_seen_body(run, seen) : NULL;
+
+    for (uint32_t i = 0; commit != NULL && i < commit->properties_count; i++) {
+        if (dfs_text_equal(commit->properties[i].name, dfs_text_of(DFS_PROPERTY_RETENTION)))
+            return dfs_retention_parse(commit->properties[i].value).mode == DFS_RETENTION_COMPLIANCE;
+    }
+    return false;
+}
+
 static void on_request(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     const struct sim_message *message = seen->message;
@@ -141,7 +154,8 @@ static void on_request(struct sim_run *run, void *arg, const struct sim_seen *se
     *request = (struct request){.id = seen->request,
                                 .number = seen->number,
                                 .arrived_at = sim_world_now(run->world),
-                                .is_optional = may_wait(seen->number)};
+                                .is_optional = may_wait(seen->number),
+                                .may_exceed_retention = asks_for_compliance(run, seen)};
     dfs_list_push(&end->requests, &request->link);
 }
 
@@ -218,32 +232,19 @@ static bool is_always_valid(uint32_t number)
            number == DFS_MSG_INVENTORY || number == DFS_MSG_INVENTORY_END;
 }
 
-/* No gateway knows retention_max. The reply to a retry lacks the words. */
-static bool is_about_retention(struct state *state, const struct dfs_m_status *body)
-{
-    static const char name[] = "retention_max";
-
-    if (body->words.count == 0 || memmem(body->words.at, body->words.count, name, strlen(name)) == NULL)
-        return state->has_refused_retention &&
-               dfs_text_equal(body->words, dfs_text_of(dfs_status_words(DFS_BAD_REQUEST)));
-    state->has_refused_retention = true;
-    return true;
-}
-
 static void on_status(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     const struct dfs_m_status *body = seen->body;
     struct end *end = end_find(arg, seen->message->conn, seen->message->from);
     const struct request *request = end == NULL ? NULL : request_find(end, seen->request);
-    const bool must_be_valid = request != NULL && is_always_valid(request->number);
+    const bool must_be_valid = request != NULL && is_always_valid(request->number) && !request->may_exceed_retention;
 
     on_reply(run, arg, seen, when);
     if (body == NULL || body->status == DFS_OK)
         return;
     check_text(run, seen->message->from, body->words, body->status);
     /* The operator sends bad requests on purpose. */
-    if (((body->status == DFS_BAD_REQUEST && must_be_valid && !is_about_retention(arg, body)) ||
-         body->status == DFS_INTERNAL) &&
+    if (((body->status == DFS_BAD_REQUEST && must_be_valid) || body->status == DFS_INTERNAL) &&
         sim_checker_role(run, seen->message->to) != DFS_ROLE_NONE)
         sim_run_violation(run, "replies", seen->message->from, "%s is told %s: %.*s", sim_host_name(seen->message->to),
                           dfs_status_name(body->status), (int)body->words.count, body->words.at);
