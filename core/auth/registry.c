@@ -59,6 +59,19 @@ static bool start_text(struct dfs_auth_registry *registry, struct auth_job *job)
     return true;
 }
 
+static bool is_list(enum dfs_auth_command code)
+{
+    return code == DFS_AUTH_USER_LIST || code == DFS_AUTH_ACCESS_LIST;
+}
+
+static void answer_list(struct dfs_auth_registry *registry, uint64_t id, enum dfs_auth_command code)
+{
+    if (dfs_auth_is_loaded(registry))
+        dfs_auth_list_users(registry, id, code == DFS_AUTH_ACCESS_LIST);
+    else
+        dfs_auth_registry_answer(registry, id, DFS_UNAVAILABLE, dfs_auth_registry_refusal(registry));
+}
+
 static bool job_start(struct dfs_auth_registry *registry, struct auth_job *job)
 {
     if (job->is_text)
@@ -135,11 +148,13 @@ static void advance_jobs(struct dfs_auth_registry *registry)
     struct auth_job *job;
 
     while (dfs_auth_stores_idle(registry) && (job = dfs_auth_job_current(registry)) != NULL) {
-        /* Before everything is read, nothing may be written. After a failed load only another load helps. */
-        if (registry->rank_known && (words = not_here(registry, job)) != NULL) {
+        if (is_list(job->code)) {
+            answer_list(registry, job->id, job->code);
+        } else if (registry->rank_known && (words = not_here(registry, job)) != NULL) {
             dfs_auth_registry_answer(registry, job->id, DFS_DENIED, words);
         } else if (!dfs_auth_is_loaded(registry) && !job->is_text && job->code != DFS_AUTH_RELOAD &&
                    !(job->code == DFS_AUTH_PROMOTE && registry->rank_known)) {
+            /* Before everything is read, nothing may be written. After a failed load only another load helps. */
             if (registry->failure == NULL)
                 return;
             dfs_auth_registry_answer(registry, job->id, DFS_IO, registry->failure);
@@ -276,11 +291,13 @@ void dfs_auth_registry_on_command(struct dfs_auth_registry *registry, uint64_t i
     switch ((enum dfs_auth_command)code) {
     case DFS_AUTH_USER_LIST:
     case DFS_AUTH_ACCESS_LIST:
-        if (!dfs_auth_registry_is_ready(registry))
-            dfs_auth_registry_answer(registry, id, DFS_UNAVAILABLE, dfs_auth_registry_refusal(registry));
-        else
-            dfs_auth_list_users(registry, id, code == DFS_AUTH_ACCESS_LIST);
-        return;
+        if (dfs_auth_is_loaded(registry) || registry->jobs_count >= COMMANDS_MAX) {
+            answer_list(registry, id, (enum dfs_auth_command)code);
+            return;
+        }
+        /* It waits for the disk like a change, because "user add" begins with a list and may follow a restart. */
+        dfs_auth_job_add(registry, id, (enum dfs_auth_command)code, NULL);
+        break;
     case DFS_AUTH_STOP:
         registry->stopping = true;
         registry->stop_command = id;

@@ -1015,6 +1015,26 @@ static void changes_are_queued_and_a_stop_waits_for_them(void **state)
     assert_string_equal(desk->answer.users, "u0=r:/;u1=r:/;u2=r:/;u3=r:/;u4=r:/;");
 }
 
+static void a_list_waits_until_the_accounts_are_loaded(void **state)
+{
+    static const uint32_t codes[] = {DFS_AUTH_ACCESS_LIST, DFS_AUTH_USER_LIST};
+    struct desk *desk = *state;
+
+    add_ann(desk);
+    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++) {
+        struct dfs_event start = {.kind = DFS_EV_START};
+
+        fake_disk_crash(&desk->f);
+        dfs_auth_free(desk->auth);
+        desk->auth = dfs_auth_new(&desk->config, &desk->f.env);
+        fake_attach(&desk->f, desk->auth, step);
+        fake_step(&desk->f, &start);
+        assert_false(dfs_auth_is_ready(desk->auth));
+        assert_int_equal(command(desk, codes[i], NULL, NULL, NULL), DFS_OK);
+    }
+    assert_string_equal(desk->answer.users, "ann=rw:/home/ann;");
+}
+
 /* Before auth has read its disk, and after a stop command, it answers every request with UNAVAILABLE. */
 static void requests_before_the_start_or_during_a_stop_are_refused(void **state)
 {
@@ -1221,6 +1241,7 @@ int main(void)
         STORY(a_change_that_the_disk_refuses_changes_nothing),
         STORY(two_processes_that_change_at_once_lose_nothing),
         STORY(changes_are_queued_and_a_stop_waits_for_them),
+        STORY(a_list_waits_until_the_accounts_are_loaded),
         STORY(requests_before_the_start_or_during_a_stop_are_refused),
         STORY(bad_names_passwords_and_scopes_are_refused_with_a_reason),
         STORY(silent_peers_are_closed_and_too_many_refused),
