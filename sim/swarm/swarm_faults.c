@@ -408,8 +408,9 @@ static bool spares_data_servers(enum extra extra)
 {
     const enum whom whom = extra_forms[extra].whom;
     const bool must_be_ignored = extra == EXTRA_DUPLICATE || extra == EXTRA_FORGE || extra == EXTRA_REPLAY;
+    const bool hits_another_role = whom == WHOM_CLIENT || whom == WHOM_AUTH || whom == WHOM_META;
 
-    return must_be_ignored || whom == WHOM_NOBODY || whom == WHOM_CLIENT || whom == WHOM_AUTH || whom == WHOM_META;
+    return must_be_ignored || hits_another_role || whom == WHOM_NOBODY;
 }
 
 static struct sim_fault *extra_fill(struct swarm *swarm, uint64_t number, enum extra extra, uint32_t host,

@@ -14,7 +14,8 @@ struct sim_token_clock {
     struct dfs_token_clock *told; /* by number of the data server; `at` is the world's time */
     /* When each metadata server last got the keys from each auth server. A brief return of auth may escape some. */
     dfs_time_ns answered_at[SIM_METADATA_MAX][2];
-    dfs_time_ns answered_before[SIM_METADATA_MAX]; /* the newest answer that the same auth server has since repeated */
+    /* The later of the two auth servers' second-to-last answers. A last answer may still wait for the journal. */
+    dfs_time_ns answered_before[SIM_METADATA_MAX];
 };
 
 void sim_token_clock_init(struct sim_token_clock *clock, const struct sim_run *run);
