@@ -5,8 +5,10 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import sys
+import tarfile
 import threading
 from typing import Any
 
@@ -14,9 +16,11 @@ import harness
 from etcd_rig import is_installed
 from harness import NEVER_EVICTS, Cluster, expect, wait_until
 from mount_rig import Mount, skip_without_fuse
+from recovery import serve_alone
 
 COVERS = ["core/meta/failover/stream.*", "core/meta/failover/in_sync.*", "core/meta/failover/receiver.*",
-          "core/meta/failover/candidacy.*", "core/meta/journal/mirror.*", "apps/cli/admin/cmd_features.c"]
+          "core/meta/failover/candidacy.*", "core/meta/failover/export.*", "core/meta/journal/mirror.*",
+          "apps/cli/admin/cmd_features.c"]
 TIER = "gate"
 
 SERVERS = ("meta", "meta2", "meta3")
@@ -110,6 +114,32 @@ def test_migration_and_failovers() -> None:
         expect((now["leader"], now["in sync"]) == (first["spare"], first["in sync"]), f"the roles have moved: {now}")
         cluster.good("meta", "backup", cluster.file("backup.tar"))
         writer.check(cluster)
+
+
+def test_a_backup_under_load_is_restored() -> None:
+    """The changes that were made while the checkpoint was written are in the backup's journal."""
+    class BusyWriter(Writer):
+        def change(self, name: str) -> None:
+            for index in range(20):
+                super().change(f"<{name}.{index}>")
+
+    def names_in_new_journal() -> set[bytes]:
+        backup = cluster.file("backup.tar")
+        cluster.good("meta", "backup", backup)
+        with tarfile.open(backup) as archive:
+            [journal] = [archive.extractfile(member).read() for member in archive if member.name.startswith("journal-")]
+        return set(re.findall(rb"<\d+\.\d+>", journal))
+
+    with Cluster(data=1, metadata=3, config=CONFIG) as cluster:
+        await_roles(cluster)
+        with Mount(cluster) as mount, BusyWriter(mount) as writer:
+            writer.await_progress(1)
+            late = wait_until(names_in_new_journal, 60, "a change is made during a backup")
+        for name in SERVERS:
+            cluster.stop(name)
+        serve_alone(cluster, cluster.file("backup.tar"))
+        found = set(re.findall(rb"<\d+\.\d+>", cluster.good("ls", "work")))
+        expect(late | {b"<0.0>"} <= found, f"lost: {sorted(late - found)[:5]}")
 
 
 def test_status_without_etcd() -> None:
