@@ -3,7 +3,7 @@
 # Folders are added in the order of the arrows between them (the table is in ci/check_layers.py): what stands
 # later may use what stands earlier. A folder without sources is passed over, so a partial tree configures too.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(dfs VERSION 0.6.0 LANGUAGES C
         DESCRIPTION "Distributed file system with a deterministic simulator")
 
@@ -19,7 +19,14 @@ set(DFS_SANITIZE "" CACHE STRING "Sanitizers: 'address;undefined' or 'thread'")
 
 # ---- The language, and what every build type has in common --------------------------------------------------
 
-set(CMAKE_C_STANDARD 11)
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(CMAKE_C_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_C_COMPILER_ID}}")
+  message(FATAL_ERROR "dfs needs GCC ${oldest_GNU} or Clang ${oldest_Clang}, but ${CMAKE_C_COMPILER} has version "
+    "${CMAKE_C_COMPILER_VERSION}. Set CC to a newer compiler, and remove ${CMAKE_BINARY_DIR}.")
+endif()
+
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -81,7 +88,7 @@ endif()
 
 if(DFS_FUZZ)
   if(NOT CMAKE_C_COMPILER_ID STREQUAL "Clang")
-    message(FATAL_ERROR "DFS_FUZZ needs clang: add -DCMAKE_C_COMPILER=clang")
+    message(FATAL_ERROR "DFS_FUZZ needs clang: add -DCMAKE_C_COMPILER=clang-22")
   endif()
   if(NOT DFS_SANITIZE)
     set(DFS_SANITIZE "address;undefined")
@@ -93,7 +100,7 @@ if(DFS_SANITIZE)
   list(JOIN DFS_SANITIZE "," sanitizers)
   add_compile_options(-fsanitize=${sanitizers} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${sanitizers})
-  if(CMAKE_C_COMPILER_ID STREQUAL "Clang" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 17)
+  if(CMAKE_C_COMPILER_ID STREQUAL "Clang")
     add_compile_options(-fno-sanitize-address-globals-dead-stripping) # it does not survive the `ld -r` of libdfs.a
   endif()
   # The sanitizer runtimes of Debian 12 do not start under a widely randomised address space.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy 14 on the product, and on the tests that were added after the release 74427e82.
+"""Runs clang-tidy 22 on the product, and on the tests that were added after the release 74427e82.
 
 A file that has passed is not checked again until it, a header that it includes, its flags or .clang-tidy change.
 """
@@ -25,8 +25,8 @@ PRODUCT = ("core/", "net_real/", "net_sim/", "apps/", "sim/")
 
 def find_tool() -> str | None:
     """Other versions have other checks, and .clang-tidy enables whole families."""
-    for tool in ("clang-tidy-14", "clang-tidy"):
-        if shutil.which(tool) and "version 14." in subprocess.check_output([tool, "--version"], text=True):
+    for tool in ("clang-tidy-22", "clang-tidy"):
+        if shutil.which(tool) and "version 22." in subprocess.check_output([tool, "--version"], text=True):
             return tool
     return None
 
@@ -99,7 +99,7 @@ def main() -> int:
     os.chdir(options.root)
     tool = find_tool()
     if tool is None:
-        print("skipped: clang-tidy 14 is not installed")
+        print("skipped: clang-tidy 22 is not installed")
         return change.SKIPPED
     database = os.path.join(options.build, "compile_commands.json")
     if not os.path.exists(database):

@@ -36,7 +36,7 @@ void dfs_cert_close(struct dfs_cert *cert)
 /* Errors ----------------------------------------------------------------------------------------------------------- */
 
 /* OpenSSL's first error in this thread's current or last call; 0: none. */
-static _Thread_local unsigned long first_error;
+static thread_local unsigned long first_error;
 
 static void forget_reason(void)
 {

@@ -11,8 +11,6 @@
 #ifndef DFS_NET_REAL_CROWD_H
 #define DFS_NET_REAL_CROWD_H
 
-#include <stdbool.h>
-
 struct dfs_net_conn;
 
 /* After the handshake. true: the connection may be announced to the machine; peer.refused says whether only to be told that

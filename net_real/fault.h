@@ -9,7 +9,6 @@
 
 #include "core/env/env.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -18,7 +18,6 @@
 
 #include "core/base/status.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <time.h>

@@ -1,6 +1,5 @@
 #include "net_real/log_servers.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -19,7 +19,6 @@
 #include "core/base/list.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <uv.h>
 
 struct dfs_pool_job;

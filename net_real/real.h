@@ -30,7 +30,6 @@
 #include "net_real/limits.h"
 #include "net_real/local_file.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef DFS_NET_REAL_SPARSE_H
 #define DFS_NET_REAL_SPARSE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -134,7 +134,7 @@ struct sim_slot {
     uint32_t generation;      /* generation and place make a dfs_conn */
     uint32_t free_next;       /* the next free slot; in a used slot the side of the end */
 };
-_Static_assert(sizeof(struct sim_slot) == 2 * sizeof(uint64_t), "four to a line of the cache");
+static_assert(sizeof(struct sim_slot) == 2 * sizeof(uint64_t), "four to a line of the cache");
 
 extern const struct dfs_net_ops sim_net_ops;
 

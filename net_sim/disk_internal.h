@@ -55,8 +55,8 @@ struct sim_file {
 };
 
 #define SIM_CACHE_LINE 64
-_Static_assert(offsetof(struct sim_file, durable_bytes) == SIM_CACHE_LINE, "what rests needs one line");
-_Static_assert(sizeof(struct sim_file) == 2 * SIM_CACHE_LINE, "and a file two");
+static_assert(offsetof(struct sim_file, durable_bytes) == SIM_CACHE_LINE, "what rests needs one line");
+static_assert(sizeof(struct sim_file) == 2 * SIM_CACHE_LINE, "and a file two");
 
 /* A creation, rename or removal that no SYNC_DIR has made durable. */
 struct sim_change {

@@ -13,7 +13,6 @@
 
 #include "core/env/env.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

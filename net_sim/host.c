@@ -71,7 +71,7 @@ static void trace_id(struct sim_world *world, const struct dfs_id *id)
 {
     uint64_t words[2];
 
-    _Static_assert(sizeof words == DFS_ID_BYTES, "an id is two words");
+    static_assert(sizeof words == DFS_ID_BYTES, "an id is two words");
     memcpy(words, id->bytes, sizeof words);
     sim_trace_mix(world, le64toh(words[0]), le64toh(words[1]));
 }

@@ -19,7 +19,7 @@ struct sim_command {
     uint32_t life;
     const void *argument; /* points to the caller's memory or to `bytes` */
     uint8_t pool_class;
-    _Alignas(16) uint8_t bytes[];
+    alignas(16) uint8_t bytes[];
 };
 
 struct sim_local_pending {
@@ -43,7 +43,7 @@ enum { SIM_HEARS_ALL = 1, SIM_HEARS_THIS = 2 };
 
 /* A host. What a step needs is in the first three cache lines. */
 struct sim_host {
-    _Alignas(SIM_POOL_STEP) struct sim_world *world;
+    alignas(SIM_POOL_STEP) struct sim_world *world;
     void *machine; /* NULL: down */
     dfs_time_ns (*step)(void *machine, const struct dfs_event *event);
     struct sim_clock clock;
@@ -118,7 +118,7 @@ struct sim_host {
     struct dfs_cluster_map map; /* as its machines last reported it */
 };
 
-_Static_assert(offsetof(struct sim_host, release_count) == (size_t)2 * SIM_POOL_STEP, "lines of the cache");
+static_assert(offsetof(struct sim_host, release_count) == (size_t)2 * SIM_POOL_STEP, "lines of the cache");
 
 /* The host at this address, as `host` resolves it. NULL: there is none. */
 struct sim_host *sim_host_resolve(const struct sim_host *host, const struct dfs_addr *addr);

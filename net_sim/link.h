@@ -12,7 +12,6 @@
 
 #include "core/env/env.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sim_world;

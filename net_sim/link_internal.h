@@ -17,7 +17,7 @@ struct sim_link {
     uint64_t injected;
     uint64_t conns;
 };
-_Static_assert(sizeof(struct sim_link) <= SIM_POOL_STEP, "a link is one piece of the pool");
+static_assert(sizeof(struct sim_link) <= SIM_POOL_STEP, "a link is one piece of the pool");
 
 struct sim_datagram {
     struct sim_item item;

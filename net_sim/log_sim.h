@@ -18,7 +18,6 @@
 
 #include "core/env/log.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sim_world;

@@ -8,7 +8,6 @@
 
 #include "core/env/log.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef DFS_NET_SIM_PARTITION_H
 #define DFS_NET_SIM_PARTITION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 
 #include "core/base/time.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 __extension__ typedef unsigned __int128 sim_u128;

@@ -10,7 +10,6 @@
 #include "core/base/list.h"
 #include "core/base/time.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

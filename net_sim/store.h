@@ -11,7 +11,6 @@
 #include "net_sim/pool.h"
 #include "net_sim/table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

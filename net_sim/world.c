@@ -387,7 +387,7 @@ struct sim_host *sim_world_host_get(const struct sim_world *world, size_t index)
     return world->hosts[index];
 }
 
-_Static_assert(sizeof(struct dfs_addr) == 18, "an address is compared and hashed as bytes: no padding");
+static_assert(sizeof(struct dfs_addr) == 18, "an address is compared and hashed as bytes: no padding");
 
 static uint64_t addr_hash(const struct dfs_addr *addr)
 {

@@ -24,7 +24,6 @@
 #include "core/env/cluster_map.h"
 #include "core/env/env.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #include <jansson.h>
 #include <limits.h>
 #include <malloc.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>

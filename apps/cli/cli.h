@@ -17,7 +17,6 @@
 
 #include <jansson.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The text of a failure; a longer one is cut. */

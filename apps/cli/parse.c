@@ -44,7 +44,7 @@ static const struct cli_command *typed_subcommand(const struct cli_options *cli)
 }
 
 /* For many Linux commands, -h means something else, so it must not look like success beside arguments. */
-static _Noreturn void show_help(struct cli_options *cli, int argc, char **argv)
+[[noreturn]] static void show_help(struct cli_options *cli, int argc, char **argv)
 {
     const bool is_letter = cli->options.is_letter;
     int rc = 0;

@@ -213,7 +213,7 @@ static char *archive_directory(const struct backups *backups)
     return dfs_path_beside(backups->local.meta.data_dir, is_packaged ? PACKAGE_ARCHIVES : "backups");
 }
 
-static _Noreturn void become_backup(const char *program, char *const argv[], pid_t agent)
+[[noreturn]] static void become_backup(const char *program, char *const argv[], pid_t agent)
 {
     sigset_t none;
 

@@ -6,7 +6,6 @@
 #include "core/conf/text.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Begins as zeros, and again for each etcd process. */

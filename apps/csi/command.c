@@ -25,7 +25,7 @@ static void init_slots(void)
     (void)sem_init(&slots, 0, AT_A_TIME);
 }
 
-static _Noreturn void become(char *const *argv, pid_t parent, int errors)
+[[noreturn]] static void become(char *const *argv, pid_t parent, int errors)
 {
     const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
     sigset_t none;

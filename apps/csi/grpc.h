@@ -4,7 +4,6 @@
 
 #include "core/base/list.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define GRPC_MESSAGE_BYTES_MAX (1u << 20)

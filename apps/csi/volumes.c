@@ -2,6 +2,7 @@
 
 #include "apps/common/log.h"
 
+#include <stdckdint.h>
 #include <stdio.h>
 #include <uuid/uuid.h>
 
@@ -49,7 +50,7 @@ bool csi_volume_limit(struct csi_call *call, const struct csi_volume *volume, co
     struct dfs *dfs = call->config->dfs;
     struct dfs_fault fault;
     uint64_t product;
-    const bool is_huge = __builtin_mul_overflow(volume->size_bytes, volume->record.number, &product);
+    const bool is_huge = ckd_mul(&product, volume->size_bytes, volume->record.number);
     const enum dfs_status status = dfs_set_trash_quota(dfs, path, is_huge ? DFS_UNLIMITED : product / 100, &fault);
 
     if (status == DFS_REFUSED)

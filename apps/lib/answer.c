@@ -59,8 +59,8 @@ static struct dfs_page *page_of_list(const struct dfs_m_list_page *m)
     return page;
 }
 
-_Static_assert(sizeof(struct dfs_entry) - offsetof(struct dfs_entry, hole_bytes) == 16,
-               "programs allocate struct dfs_entry, so new fields must fit into its reserved bytes");
+static_assert(sizeof(struct dfs_entry) - offsetof(struct dfs_entry, hole_bytes) == 16,
+              "programs allocate struct dfs_entry, so new fields must fit into its reserved bytes");
 
 struct dfs_entry lib_entry(const struct dfs_w_item *item, const struct dfs_w_state *state)
 {

@@ -13,7 +13,7 @@
 /* Between two calls of `progress`. */
 #define PROGRESS_MS 100
 
-_Thread_local const struct dfs *lib_inside;
+thread_local const struct dfs *lib_inside;
 
 /* Begin -------------------------------------------------------------------------------------------------------------- */
 

@@ -238,7 +238,7 @@ void lib_keeper_tend(struct lib_keeper *keeper, bool may_ask);
 /* Waiting ------------------------------------------------------------------------------------------------------------ */
 
 /* Set while a function of the program runs: then nothing may wait for the connection. */
-extern _Thread_local const struct dfs *lib_inside;
+extern thread_local const struct dfs *lib_inside;
 
 /* A thread that waits for one call. lib_wake is the call's `done`, with the wait as its context. */
 struct lib_wait {

@@ -20,7 +20,7 @@ static struct dfs_list connections = {&connections, &connections};
 static unsigned entered; /* threads */
 static bool is_exiting;
 static _Atomic pid_t owner; /* of the connections; a child of fork has neither their threads nor their directories */
-static _Thread_local unsigned depth;
+static thread_local unsigned depth;
 
 void lib_process_reserve_descriptors(void)
 {

@@ -1,8 +1,8 @@
 /* Usage and quotas. */
 #include "apps/lib/lib.h"
 
-_Static_assert(DFS_QUOTA_PAGE >= DFS_QUOTAS_PAGE_MAX && DFS_PATH_BYTES >= DFS_PATH_BYTES_MAX,
-               "a reply must fit into the caller's struct");
+static_assert(DFS_QUOTA_PAGE >= DFS_QUOTAS_PAGE_MAX && DFS_PATH_BYTES >= DFS_PATH_BYTES_MAX,
+              "a reply must fit into the caller's struct");
 
 static void copy_usage(struct dfs_usage *to, const struct dfs_w_quota *from, struct dfs_w_links links,
                        struct dfs_w_trash_limit trash)

@@ -1,7 +1,7 @@
 /* The replication of existing files. */
 #include "apps/lib/lib.h"
 
-_Static_assert(DFS_REPLICATION_MAX == DFS_REPLICAS_MAX, "a reply must fit into the caller's struct");
+static_assert(DFS_REPLICATION_MAX == DFS_REPLICAS_MAX, "a reply must fit into the caller's struct");
 
 static void take_page(void *ctx, const struct dfs_client_result *result)
 {

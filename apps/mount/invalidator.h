@@ -10,7 +10,6 @@
 #include "core/base/list.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define MOUNT_INVALIDATOR_THREADS 16

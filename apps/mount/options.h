@@ -12,7 +12,6 @@
 #include "core/base/limits.h"
 #include "core/conf/text.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct mount_options {

@@ -8,7 +8,6 @@
 #ifndef DFS_APPS_OPTIONS_OPTIONS_H
 #define DFS_APPS_OPTIONS_OPTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Of the longest list (dfs put) and some more. */

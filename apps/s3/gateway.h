@@ -2,8 +2,6 @@
 #ifndef DFS_APPS_S3_GATEWAY_H
 #define DFS_APPS_S3_GATEWAY_H
 
-#include <stdbool.h>
-
 #define GATEWAY_PROGRAM "dfs-s3"
 
 /* After SIGTERM, requests have this long to finish. */

@@ -2,7 +2,6 @@
 #ifndef DFS_CORE_AUTH_BASE64URL_H
 #define DFS_CORE_AUTH_BASE64URL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

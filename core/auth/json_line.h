@@ -7,7 +7,6 @@
 #ifndef DFS_CORE_AUTH_JSON_LINE_H
 #define DFS_CORE_AUTH_JSON_LINE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

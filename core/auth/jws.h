@@ -8,8 +8,6 @@
 #ifndef DFS_CORE_AUTH_JWS_H
 #define DFS_CORE_AUTH_JWS_H
 
-#include <stdbool.h>
-
 /* The token for these claims, a JSON object. To be freed with dfs_free. NULL: the key cannot sign. */
 char *dfs_jws_sign(const char *kid, const char *claims_json, const char *private_pem);
 

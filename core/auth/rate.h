@@ -12,8 +12,6 @@
 #include "core/base/map.h"
 #include "core/base/time.h"
 
-#include <stdbool.h>
-
 #define DFS_AUTH_RATE_KEY_BYTES 16
 
 struct dfs_auth_rate {

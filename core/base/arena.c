@@ -2,7 +2,7 @@
 
 #include "core/base/mem.h"
 
-#include <stdalign.h>
+#include <stdckdint.h>
 #include <string.h>
 
 #define ARENA_ALIGNMENT alignof(max_align_t)
@@ -54,7 +54,7 @@ void *dfs_arena_take_raw(struct dfs_arena *arena, size_t count, size_t size)
     size_t bytes;
     void *taken;
 
-    if (__builtin_mul_overflow(count, size, &bytes) || bytes > SIZE_MAX - ARENA_ALIGNMENT)
+    if (ckd_mul(&bytes, count, size) || bytes > SIZE_MAX - ARENA_ALIGNMENT)
         return NULL;
     bytes = (bytes + ARENA_ALIGNMENT - 1) / ARENA_ALIGNMENT * ARENA_ALIGNMENT;
     if (bytes > arena->bytes_max - arena->used)

@@ -5,7 +5,7 @@
 
 void (*dfs_panic_hook)(const char *line);
 
-_Noreturn void dfs_panic(const char *file, int line, const char *function, const char *what)
+[[noreturn]] void dfs_panic(const char *file, int line, const char *function, const char *what)
 {
     char text[512];
 

@@ -9,7 +9,7 @@
 #define DFS_CORE_BASE_ASSERT_H
 
 /* Prints "FILE:LINE: FUNCTION: assertion failed: WHAT" through the panic hook and aborts. */
-_Noreturn void dfs_panic(const char *file, int line, const char *function, const char *what) __attribute__((cold));
+[[noreturn]] void dfs_panic(const char *file, int line, const char *function, const char *what) __attribute__((cold));
 
 /*
  * Called with the finished line just before abort(). The program lets it write to standard error or a log. The process

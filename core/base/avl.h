@@ -6,7 +6,6 @@
 #ifndef DFS_CORE_BASE_AVL_H
 #define DFS_CORE_BASE_AVL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct dfs_avl_node {

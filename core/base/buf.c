@@ -15,9 +15,9 @@
  */
 #define SMALL_BYTES 8192u
 
-_Static_assert(CLASS_BYTES_MIN << (DFS_BUF_CLASSES - 1) == DFS_FRAME_BULK_BYTES_MAX,
-               "the largest buffer size must equal the maximum frame size");
-_Static_assert(DFS_BULK_SLACK_BYTES % PAGE_BYTES == 0, "DFS_BULK_SLACK_BYTES must be a multiple of the page size");
+static_assert(CLASS_BYTES_MIN << (DFS_BUF_CLASSES - 1) == DFS_FRAME_BULK_BYTES_MAX,
+              "the largest buffer size must equal the maximum frame size");
+static_assert(DFS_BULK_SLACK_BYTES % PAGE_BYTES == 0, "DFS_BULK_SLACK_BYTES must be a multiple of the page size");
 
 /* The smallest class with room for `bytes`. */
 static uint32_t class_for(size_t bytes)

@@ -16,7 +16,6 @@
 #include "core/base/assert.h"
 #include "core/base/list.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

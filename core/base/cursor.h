@@ -7,7 +7,6 @@
 #ifndef DFS_CORE_BASE_CURSOR_H
 #define DFS_CORE_BASE_CURSOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -10,7 +10,6 @@
 #include "core/base/limits.h"
 #include "core/base/status.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

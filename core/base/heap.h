@@ -9,7 +9,6 @@
 
 #include "core/base/time.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define DFS_HEAP_NONE UINT32_MAX

@@ -4,7 +4,6 @@
 #ifndef DFS_CORE_BASE_HEX_H
 #define DFS_CORE_BASE_HEX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define DFS_HEX_DIGITS 8 /* of a 32-bit number */

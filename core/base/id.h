@@ -9,7 +9,6 @@
 
 #include "core/base/cursor.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -4,7 +4,6 @@
 #ifndef DFS_CORE_BASE_LIST_H
 #define DFS_CORE_BASE_LIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct dfs_list {

@@ -8,7 +8,6 @@
 #ifndef DFS_CORE_BASE_MAC_H
 #define DFS_CORE_BASE_MAC_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define MAP_CAPACITY_MIN 16

@@ -9,7 +9,6 @@
 
 #include "core/base/limits.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define DFS_SHARDS 6

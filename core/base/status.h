@@ -10,8 +10,6 @@
 #ifndef DFS_CORE_BASE_STATUS_H
 #define DFS_CORE_BASE_STATUS_H
 
-#include <stdbool.h>
-
 /*
  * X(name, exit code of dfs, words)
  *

@@ -15,10 +15,10 @@ static struct client_page *page_new(uint32_t first, uint32_t count, size_t repli
     struct client_page *page = dfs_alloc_zero(replicas_at + replicas * sizeof(struct dfs_w_replica));
 
     DFS_ASSERT(count > 0);
-    _Static_assert(sizeof(struct client_page) % _Alignof(struct dfs_w_plan_block) == 0,
-                   "the block list that follows struct client_page in memory must be aligned");
-    _Static_assert(sizeof(struct dfs_w_plan_block) % _Alignof(struct dfs_w_replica) == 0,
-                   "the replica list that follows the block list in memory must be aligned");
+    static_assert(sizeof(struct client_page) % alignof(struct dfs_w_plan_block) == 0,
+                  "the block list that follows struct client_page in memory must be aligned");
+    static_assert(sizeof(struct dfs_w_plan_block) % alignof(struct dfs_w_replica) == 0,
+                  "the replica list that follows the block list in memory must be aligned");
     dfs_list_init(&page->link);
     page->first = first;
     page->count = count;

@@ -65,9 +65,9 @@ struct client_session {
 /* A request takes one more unit of the session's window for each so many bytes. A full window therefore fits into the
  * send queue, even if the server reads nothing. */
 #define CLIENT_WEIGHT_BYTES 2048
-_Static_assert(DFS_CLIENT_MOST_session_window *CLIENT_WEIGHT_BYTES + DFS_FRAME_BODY_BYTES_MAX <
-                   DFS_SEND_QUEUE_BYTES_MAX,
-               "the window, and the request that exceeds it");
+static_assert(DFS_CLIENT_MOST_session_window * CLIENT_WEIGHT_BYTES + DFS_FRAME_BODY_BYTES_MAX <
+                  DFS_SEND_QUEUE_BYTES_MAX,
+              "the window, and the request that exceeds it");
 
 struct client_request {
     struct dfs_list link; /* session->requests; unlinked: not running */

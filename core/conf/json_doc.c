@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert(JANSSON_VERSION_HEX >= 0x020b00,
-               "jansson 2.11 or later is required, for its error codes and because it preserves the order of keys");
+static_assert(JANSSON_VERSION_HEX >= 0x020b00,
+              "jansson 2.11 or later is required, for its error codes and because it preserves the order of keys");
 
 /* Shares of the line of an error. */
 #define FILE_BYTES 256

@@ -15,7 +15,6 @@
 #include "core/conf/text.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

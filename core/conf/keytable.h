@@ -22,7 +22,6 @@
 #include "core/conf/text.h"
 #include "core/conf/units.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,6 @@
 #include "core/base/status.h"
 #include "core/conf/text.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

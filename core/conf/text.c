@@ -3,7 +3,6 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>

@@ -13,7 +13,7 @@
 
 #define UNITS_MAX 16
 
-/* For products of two 64-bit numbers; pedantic C11 has no such type. */
+/* For products of two 64-bit numbers; the type is an extension. */
 __extension__ typedef unsigned __int128 wide;
 
 struct unit {
@@ -424,7 +424,7 @@ struct dfs_unit_text dfs_decimal_text(int64_t millionths)
     return fraction_text(millionths, (uint64_t)DFS_DECIMAL_ONE);
 }
 
-_Static_assert(DBL_MANT_DIG == 53 && sizeof(double) == 8, "doubles are IEEE 754 binary64");
+static_assert(DBL_MANT_DIG == 53 && sizeof(double) == 8, "doubles are IEEE 754 binary64");
 
 static bool from_number(double number, uint64_t one, int64_t *ret_value)
 {

@@ -19,7 +19,6 @@
 #include "core/base/status.h"
 #include "core/conf/text.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A share of 1, and a decimal of 1. */

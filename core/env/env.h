@@ -31,7 +31,6 @@
 #include "core/base/time.h"
 #include "core/env/log.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

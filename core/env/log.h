@@ -46,7 +46,6 @@
 #include "core/base/id.h"
 #include "core/base/status.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,10 +16,10 @@ enum tag { TAG_OWNER = 1, TAG_USER = 2, TAG_OWNING_GROUP = 4, TAG_GROUP = 8, TAG
 #define TAGS_NAMED (TAG_USER | TAG_GROUP)
 #define TAGS_REQUIRED (TAG_OWNER | TAG_OWNING_GROUP | TAG_OTHER)
 
-_Static_assert(sizeof DFS_XATTR_ACCESS_ACL + sizeof DFS_XATTR_DEFAULT_ACL - 2 +
-                       (size_t)2 * (HEADER_BYTES + ENTRY_BYTES * DFS_ACL_DEFAULT_ENTRIES_MAX) <=
-                   DFS_XATTRS_BYTES_MAX,
-               "a new directory must have room for both ACLs that it inherits");
+static_assert(sizeof DFS_XATTR_ACCESS_ACL + sizeof DFS_XATTR_DEFAULT_ACL - 2 +
+                      (size_t)2 * (HEADER_BYTES + ENTRY_BYTES * DFS_ACL_DEFAULT_ENTRIES_MAX) <=
+                  DFS_XATTRS_BYTES_MAX,
+              "a new directory must have room for both ACLs that it inherits");
 
 struct entry {
     uint32_t tag;

@@ -7,7 +7,6 @@
 #ifndef DFS_CORE_WIRE_CAUSE_H
 #define DFS_CORE_WIRE_CAUSE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* X(KIND, "kind") */

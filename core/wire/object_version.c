@@ -16,7 +16,7 @@ const char *dfs_object_id_print(uint64_t code, char ret_text[DFS_OBJECT_ID_BYTES
 
 uint64_t dfs_object_id_parse(struct dfs_text text)
 {
-    static const char digits[16] = "0123456789abcdef";
+    static const char digits[] = "0123456789abcdef";
     uint64_t value = 0;
 
     if (dfs_text_equal(text, dfs_text_of("null")))
@@ -24,7 +24,7 @@ uint64_t dfs_object_id_parse(struct dfs_text text)
     if (text.count != DFS_OBJECT_ID_DIGITS)
         return 0;
     for (uint32_t i = 0; i < text.count; i++) {
-        const char *digit = memchr(digits, text.at[i], sizeof digits);
+        const char *digit = memchr(digits, text.at[i], sizeof digits - 1);
 
         if (digit == NULL)
             return 0;

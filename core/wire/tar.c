@@ -1,6 +1,5 @@
 #include "core/wire/tar.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -16,7 +16,7 @@ struct space {
 /* Appends `count` bytes and a NUL. */
 static uint8_t *space_add(struct space *space, const void *from, size_t count)
 {
-    const size_t align = _Alignof(uint64_t);
+    const size_t align = alignof(uint64_t);
     uint8_t *to = space->bytes == NULL ? NULL : space->bytes + space->used;
 
     space->used += (count + align) / align * align;

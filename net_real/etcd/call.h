@@ -13,7 +13,6 @@
 #include "net_real/etcd/curl_table.h"
 #include "net_real/etcd/identity.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

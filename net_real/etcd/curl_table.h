@@ -32,7 +32,7 @@
     X(multi_cleanup)
 
 struct dfs_curl {
-#define X(name) __typeof__(&curl_##name) name;
+#define X(name) typeof(&curl_##name) name;
     DFS_CURL_FUNCTIONS(X)
 #undef X
 };

@@ -23,7 +23,6 @@
 #ifndef DFS_SIM_BENCH_BENCH_H
 #define DFS_SIM_BENCH_BENCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct sim_bench_options {

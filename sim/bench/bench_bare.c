@@ -5,7 +5,6 @@
 #include "core/base/mem.h"
 #include "net_sim/prf.h"
 
-#include <stdbool.h>
 #include <string.h>
 #include <time.h>
 

@@ -12,7 +12,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -149,8 +148,7 @@ static char *side_hash(struct side *side)
 
     if (stream == NULL)
         return NULL;
-    rewind(stream);
-    json_t *result = json_loadf(stream, JSON_DISABLE_EOF_CHECK, NULL);
+    json_t *result = fseek(stream, 0, SEEK_SET) == 0 ? json_loadf(stream, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
     const char *text = json_string_value(json_object_get(result, "trace_hash"));
 
     if (text != NULL)

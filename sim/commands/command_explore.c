@@ -107,7 +107,7 @@ static bool read_fault_overtakes(void *base, const char *text, struct dfs_why *r
 /* Table ------------------------------------------------------------------------------------------------------------ */
 
 static const char *const disks_words[] = {"any", "fast", "slow", NULL};
-_Static_assert(sizeof disks_words / sizeof disks_words[0] == SIM_DISKS_COUNT + 1, "a word for each");
+static_assert(sizeof disks_words / sizeof disks_words[0] == SIM_DISKS_COUNT + 1, "a word for each");
 
 #define AT(member) offsetof(struct wanted, member)
 

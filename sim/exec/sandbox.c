@@ -147,7 +147,7 @@ static bool report(int fd, enum report_kind kind, int value)
     return write(fd, &(struct report){kind, value}, sizeof(struct report)) > 0;
 }
 
-static _Noreturn void become_program(const struct exec_sandbox *sandbox, char *const *argv, int reports)
+[[noreturn]] static void become_program(const struct exec_sandbox *sandbox, char *const *argv, int reports)
 {
     char text[32];
     sigset_t none;
@@ -202,7 +202,7 @@ static void watch_program(pid_t program, const sigset_t *signals, int reports)
     }
 }
 
-static _Noreturn void supervise(const struct exec_sandbox *sandbox, char *const *argv, int reports)
+[[noreturn]] static void supervise(const struct exec_sandbox *sandbox, char *const *argv, int reports)
 {
     sigset_t signals;
 

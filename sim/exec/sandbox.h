@@ -11,7 +11,6 @@
 #include "core/conf/text.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

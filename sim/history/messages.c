@@ -9,7 +9,7 @@
     case DFS_MSG_##NAME: { \
         const struct dfs_m_##name *m = message->body; \
 \
-        *ret = (__typeof__(*ret)){__VA_ARGS__}; \
+        *ret = (typeof(*ret)){__VA_ARGS__}; \
         return applies; \
     }
 

@@ -25,8 +25,8 @@ struct allocation {
     uint8_t *key; /* equals `bytes` */
     size_t count;
     const void *caller;
-    struct dfs_list link;                  /* unlinked: freed */
-    _Alignas(max_align_t) uint8_t bytes[]; /* followed by the guard */
+    struct dfs_list link;                 /* unlinked: freed */
+    alignas(max_align_t) uint8_t bytes[]; /* followed by the guard */
 };
 
 static struct {
@@ -38,12 +38,12 @@ static struct {
     size_t frees;
 } heap;
 
-__typeof__(dfs_alloc) __real_dfs_alloc, __wrap_dfs_alloc, __real_dfs_alloc_zero, __wrap_dfs_alloc_zero;
-__typeof__(dfs_alloc_zero_array) __real_dfs_alloc_zero_array, __wrap_dfs_alloc_zero_array;
-__typeof__(dfs_realloc_array) __real_dfs_realloc_array, __wrap_dfs_realloc_array;
-__typeof__(dfs_free) __real_dfs_free, __wrap_dfs_free;
+typeof(dfs_alloc) __real_dfs_alloc, __wrap_dfs_alloc, __real_dfs_alloc_zero, __wrap_dfs_alloc_zero;
+typeof(dfs_alloc_zero_array) __real_dfs_alloc_zero_array, __wrap_dfs_alloc_zero_array;
+typeof(dfs_realloc_array) __real_dfs_realloc_array, __wrap_dfs_realloc_array;
+typeof(dfs_free) __real_dfs_free, __wrap_dfs_free;
 
-static _Noreturn void fail(const struct allocation *allocation, const char *error)
+[[noreturn]] static void fail(const struct allocation *allocation, const char *error)
 {
     char name[SIM_SYMBOL_BYTES];
     char text[SIM_SYMBOL_BYTES + 128];

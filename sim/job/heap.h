@@ -8,8 +8,6 @@
 #ifndef DFS_SIM_JOB_HEAP_H
 #define DFS_SIM_JOB_HEAP_H
 
-#include <stdbool.h>
-
 /* Checks the memory that is allocated between the two calls. Under AddressSanitizer, both do nothing. Leaked memory
  * must not be freed later. */
 void sim_heap_begin(void);

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 /* Ends a child. It does not call exit, which would run functions that the parent registered for its own end. */
-_Noreturn static void child_end(int code)
+[[noreturn]] static void child_end(int code)
 {
     (void)fflush(NULL);
     _exit(code);

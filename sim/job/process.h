@@ -6,7 +6,6 @@
 #ifndef DFS_SIM_JOB_PROCESS_H
 #define DFS_SIM_JOB_PROCESS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* As fork(), for children that end with their parent. */

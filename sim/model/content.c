@@ -33,7 +33,7 @@ static inline void line_make(uint64_t key, uint64_t line, uint8_t bytes[LINE_BYT
 {
     const uint64_t root = sim_mix(key + line * UINT64_C(0x9e3779b97f4a7c15), key ^ line);
 
-    _Static_assert(LINE_WORDS == 16, "the unrolled loop below assumes that LINE_WORDS is 16");
+    static_assert(LINE_WORDS == 16, "the unrolled loop below assumes that LINE_WORDS is 16");
     pair_put(bytes, root, 0);
     pair_put(bytes, root, 2);
     pair_put(bytes, root, 4);

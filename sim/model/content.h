@@ -7,7 +7,6 @@
 
 #include "core/client/client.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,8 +3,6 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
-#include <stdalign.h>
-
 void sim_files_init(struct sim_files *files)
 {
     *files = (struct sim_files){.bytes = sizeof(struct sim_about)};

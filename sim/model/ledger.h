@@ -33,7 +33,6 @@
 #include "sim/model/files.h"
 #include "sim/scenario/operation.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -46,7 +45,7 @@ struct sim_put {
     uint32_t path;   /* sim_path.number; 0: it has certainly failed */
     uint32_t number; /* of the operation */
 };
-_Static_assert(sizeof(struct sim_put) <= 24, "kept for each PUT");
+static_assert(sizeof(struct sim_put) <= 24, "kept for each PUT");
 
 /* An APPEND stores an older version with more behind it. */
 struct sim_append {

@@ -836,8 +836,8 @@ static const struct action actions[SIM_FAULT_COUNT] = {
     [SIM_FAULT_REPLACE_MOUNT] = {.host = sim_injection_replace_mount},
     [SIM_FAULT_CLONE_MOUNT] = {.host = sim_injection_clone_mount},
 };
-_Static_assert(SIM_FAULT_COUNT == 46, "a fault kind was added or removed; update the fault actions in this file, "
-                                      "then this count");
+static_assert(SIM_FAULT_COUNT == 46, "a fault kind was added or removed; update the fault actions in this file, "
+                                     "then this count");
 
 void sim_injection_begin(struct sim_injection *injection)
 {

@@ -7,7 +7,6 @@
 #ifndef DFS_SIM_POSIX_REQUEST_H
 #define DFS_SIM_POSIX_REQUEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -111,8 +111,8 @@ enum dfs_status sim_real_daemons_up(struct sim_real_daemons *daemons, const stru
     size_t words_count = 10;
     size_t said_bytes;
 
-    _Static_assert(11 + 2 * DFS_SETTING_COUNT < SIM_REAL_WORDS_MAX,
-                   "SIM_REAL_WORDS_MAX is too small to pass every setting on the command line");
+    static_assert(11 + 2 * DFS_SETTING_COUNT < SIM_REAL_WORDS_MAX,
+                  "SIM_REAL_WORDS_MAX is too small to pass every setting on the command line");
     *daemons = (struct sim_real_daemons){.site = site, .scenario = scenario};
     sim_real_path(site, cluster, "cluster");
     sim_real_path(site, err, "up.err");

@@ -116,7 +116,8 @@ json_t *sim_real_slurp_json(const char *path)
 /* Processes --------------------------------------------------------------------------------------------------------- */
 
 /* Runs in the child process: becomes the program. Never returns. */
-static _Noreturn void become(const struct sim_real_site *site, const char *const words[], struct sim_real_output output)
+[[noreturn]] static void become(const struct sim_real_site *site, const char *const words[],
+                                struct sim_real_output output)
 {
     const int flags = O_WRONLY | O_CREAT | (output.append ? O_APPEND : O_TRUNC);
     const int in_fd = open("/dev/null", O_RDONLY);

@@ -13,7 +13,6 @@
 #include "core/conf/text.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -136,7 +136,7 @@ static bool execute(struct process *process, const struct sim_call *call)
     }
 }
 
-static _Noreturn void serve(int socket, const char *root)
+[[noreturn]] static void serve(int socket, const char *root)
 {
     struct process process = {.root = root, .file = -1};
     struct sim_call call;

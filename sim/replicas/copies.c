@@ -76,8 +76,8 @@ static const struct sim_hooks hooks = {
     .metadata_changed = on_metadata,
 };
 
-_Static_assert(sizeof(struct dfs_block_id) == DFS_ID_BYTES + 8,
-               "struct dfs_block_id is used as a hash key, so it must have no padding");
+static_assert(sizeof(struct dfs_block_id) == DFS_ID_BYTES + 8,
+              "struct dfs_block_id is used as a hash key, so it must have no padding");
 
 struct sim_copies *sim_copies_new(struct sim_run *run)
 {

@@ -11,7 +11,6 @@
 
 #include "core/base/time.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sim_block;

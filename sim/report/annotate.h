@@ -5,7 +5,6 @@
 #include "sim/scenario/scenario.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

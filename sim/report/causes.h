@@ -8,7 +8,6 @@
 #define DFS_SIM_REPORT_CAUSES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

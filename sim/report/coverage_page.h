@@ -5,7 +5,6 @@
 #include "core/conf/text.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -2,7 +2,6 @@
 
 #include "core/base/mem.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -154,9 +154,8 @@ static bool put_lines(FILE *lines, uint32_t skip, const char *between, bool *is_
 
     if (lines == NULL)
         return true;
-    if (fflush(lines) != 0 || ferror(lines) != 0)
+    if (fflush(lines) != 0 || ferror(lines) != 0 || fseek(lines, 0, SEEK_SET) != 0)
         return false;
-    rewind(lines);
     while ((count = getline(&line, &room, lines)) > 0) {
         if (skip > 0) {
             skip--;

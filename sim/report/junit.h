@@ -8,7 +8,6 @@
 #ifndef DFS_SIM_REPORT_JUNIT_H
 #define DFS_SIM_REPORT_JUNIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -5,8 +5,6 @@
 #ifndef DFS_SIM_REPORT_PATH_WORDS_H
 #define DFS_SIM_REPORT_PATH_WORDS_H
 
-#include <stdbool.h>
-
 /* One sentence; NULL: the state is unknown here (a test finds it). */
 const char *sim_state_words(const char *machine, const char *state);
 

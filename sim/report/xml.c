@@ -1,7 +1,6 @@
 #include "sim/report/xml.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* File names may have any bytes, but XML allows only UTF-8 without control characters and without U+FFFE and U+FFFF. */

@@ -9,7 +9,6 @@
 #include "core/env/env.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

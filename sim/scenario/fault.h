@@ -8,7 +8,6 @@
 #include "sim/scenario/hosts.h"
 #include "sim/scenario/marks.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Groups of one partition. */

@@ -37,8 +37,8 @@ uint32_t sim_host_set_count(const struct sim_host_set *set)
 #define SITE_PREFIX "site-"
 #define AUTH2 "auth2"
 #define META_PREFIX "meta" /* of "meta2" */
-_Static_assert(sizeof ZONE_PREFIX == sizeof SITE_PREFIX,
-               "the parser assumes that ZONE_PREFIX and SITE_PREFIX have the same length");
+static_assert(sizeof ZONE_PREFIX == sizeof SITE_PREFIX,
+              "the parser assumes that ZONE_PREFIX and SITE_PREFIX have the same length");
 
 /* Digits only, and few enough for an index. */
 static bool is_number(const char *text)

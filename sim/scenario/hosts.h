@@ -10,7 +10,6 @@
 #ifndef DFS_SIM_SCENARIO_HOSTS_H
 #define DFS_SIM_SCENARIO_HOSTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,8 +2,6 @@
 #ifndef DFS_SIM_SCENARIO_OPERATION_H
 #define DFS_SIM_SCENARIO_OPERATION_H
 
-#include <stdbool.h>
-
 /* Formatted by hand, because clang-format changes such a list anew at each run. */
 /* clang-format off */
 #define SIM_OPERATION_MAP(X) \

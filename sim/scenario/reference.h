@@ -9,8 +9,6 @@
 
 #include "core/conf/text.h"
 
-#include <stdbool.h>
-
 /* A first scenario, with its "$schema" in dfs-scenario.schema.json (first.json). */
 extern const char sim_first_json[];
 

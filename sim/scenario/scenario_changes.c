@@ -13,8 +13,8 @@ static const char *const changeable[] = {
     "checkpoint_every", "journal_batch",       "conns_max",    "token_cache",       "login_rate",
 };
 #define CHANGEABLE_COUNT (sizeof changeable / sizeof changeable[0])
-_Static_assert(CHANGEABLE_COUNT <= SIM_CHANGES_MAX,
-               "SIM_CHANGES_MAX must be at least the number of settings that a fault can change");
+static_assert(CHANGEABLE_COUNT <= SIM_CHANGES_MAX,
+              "SIM_CHANGES_MAX must be at least the number of settings that a fault can change");
 
 static bool is_changeable(const char *name)
 {

@@ -4,7 +4,7 @@
 #include "core/conf/words.h"
 #include "core/meta/persist/settings.h"
 
-_Static_assert(DFS_META_SETTING_COUNT <= SIM_CHANGES_MAX, "SIM_CHANGES_MAX must cover all cluster-wide settings");
+static_assert(DFS_META_SETTING_COUNT <= SIM_CHANGES_MAX, "SIM_CHANGES_MAX must cover all cluster-wide settings");
 
 static enum dfs_status refuse_name(struct dfs_key_reader *reader, const struct dfs_json_node *node)
 {

@@ -4,7 +4,7 @@
 #define FIELD(member, kind_) \
     { \
         .name = #member, .kind = (kind_), .offset = offsetof(TYPE, member), \
-        .width = sizeof(__typeof__(((TYPE *)NULL)->member)) \
+        .width = sizeof(typeof(((TYPE *)NULL)->member)) \
     }
 #define NUM(member) FIELD(member, DFS_FIELD_NUM)
 #define ID(member) FIELD(member, DFS_FIELD_ID)

@@ -252,7 +252,7 @@ static void sent(struct sim_script *script, struct sim_host *host, const struct 
     json_t *counts = entry_of(script->sent, host, json_object);
 
     (void)words;
-    for (uint32_t i = 0; i < DFS_TYPE_END + DFS_DISK_VERB_COUNT; i++) {
+    for (uint32_t i = 0; i < (uint32_t)DFS_TYPE_END + DFS_DISK_VERB_COUNT; i++) {
         const char *name =
             i < DFS_TYPE_END ? dfs_message_name(i) : dfs_disk_verb_name((enum dfs_disk_verb)(i - DFS_TYPE_END));
         const uint64_t number = (uint64_t)json_integer_value(json_object_get(counts, name));

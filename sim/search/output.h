@@ -6,8 +6,6 @@
 #ifndef DFS_SIM_SEARCH_OUTPUT_H
 #define DFS_SIM_SEARCH_OUTPUT_H
 
-#include <stdbool.h>
-
 /* Whether the name is a regular file or does not exist yet. */
 bool sim_output_is_plain(const char *name);
 

@@ -212,7 +212,7 @@ static const char *options_of(const json_t *document, struct sim_scope_options *
 #define GET(key, high, field) \
     if (!integer_of(document, key, high, &value)) \
         return key; \
-    options->field = (__typeof__(options->field))value
+    options->field = (typeof(options->field))value
     GET("seed", INT64_MAX, seed);
     GET("from_ns", INT64_MAX, from);
     GET("until_ns", INT64_MAX, until);

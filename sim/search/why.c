@@ -106,7 +106,7 @@ static uint64_t wall_ns(void)
 
 /* In a branch -------------------------------------------------------------------------------------------------------- */
 
-_Noreturn static void branch_end(struct pass *pass, enum outcome outcome)
+[[noreturn]] static void branch_end(struct pass *pass, enum outcome outcome)
 {
     *pass->outcome = (uint8_t)outcome;
     _exit(0); /* its open streams belong to another process */
@@ -261,7 +261,7 @@ static bool branch_off(struct pass *pass, struct branched *point)
     return false;
 }
 
-_Noreturn static void pass_end(struct pass *pass)
+[[noreturn]] static void pass_end(struct pass *pass)
 {
     if (pass->lines != NULL)
         (void)fclose(pass->lines);

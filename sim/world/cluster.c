@@ -660,8 +660,8 @@ static void journal_add(struct sim_cluster *cluster, uint32_t index)
     const struct sim_log_options options = log_options(cluster);
 
     cluster->log = sim_log_new(cluster->world, "journal", &addr, &options);
-    _Static_assert(SIM_JOURNAL_PLACES_MAX == SIM_LOG_MEMBERS,
-                   "SIM_JOURNAL_PLACES_MAX must equal the number of simulated etcd members");
+    static_assert(SIM_JOURNAL_PLACES_MAX == SIM_LOG_MEMBERS,
+                  "SIM_JOURNAL_PLACES_MAX must equal the number of simulated etcd members");
     if (cluster->options.sites > 1)
         sim_log_spread(cluster->log, cluster->options.sites,
                        (const struct dfs_addr[]){sim_cluster_addr(index + 1), sim_cluster_addr(index + 2)});

@@ -22,7 +22,6 @@
 #include "sim/scenario/bounds.h"
 #include "sim/scenario/hosts.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Numbers of commands that are no operation of a client. */

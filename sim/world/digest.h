@@ -8,7 +8,6 @@
 #ifndef DFS_SIM_WORLD_DIGEST_H
 #define DFS_SIM_WORLD_DIGEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #define DFS_SIM_WORLD_EXEMPTIONS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct sim_run;
 

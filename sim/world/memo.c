@@ -40,8 +40,8 @@ static bool remember(const struct question *question, bool is_valid)
     return is_valid;
 }
 
-__typeof__(dfs_jws_verify) __real_dfs_jws_verify, __wrap_dfs_jws_verify;
-__typeof__(dfs_jwt_key_is_public_p256) __real_dfs_jwt_key_is_public_p256, __wrap_dfs_jwt_key_is_public_p256;
+typeof(dfs_jws_verify) __real_dfs_jws_verify, __wrap_dfs_jws_verify;
+typeof(dfs_jwt_key_is_public_p256) __real_dfs_jwt_key_is_public_p256, __wrap_dfs_jwt_key_is_public_p256;
 
 bool __wrap_dfs_jws_verify(const char *token, const char *public_pem)
 {
@@ -71,8 +71,8 @@ struct parsed_key {
 };
 
 /* On a hit, `bio` is not advanced: callers read a single key from it. */
-static EVP_PKEY *read_key(struct parsed_key *slots, __typeof__(PEM_read_bio_PUBKEY_ex) *parse, BIO *bio,
-                          EVP_PKEY **ret_key, pem_password_cb *password, void *ctx)
+static EVP_PKEY *read_key(struct parsed_key *slots, typeof(PEM_read_bio_PUBKEY_ex) *parse, BIO *bio, EVP_PKEY **ret_key,
+                          pem_password_cb *password, void *ctx)
 {
     struct parsed_key parsed;
     char *pem = NULL;

@@ -92,10 +92,10 @@ def functions(cluster, prefix):
     code = write_names(cluster, header)
     strict = ("-Wall", "-Wextra", "-Werror", "-pedantic", "-fsyntax-only")
     good("cc", "-std=c99", *strict, "-x", "c", header)
-    if cxx := shutil.which("clang++") or shutil.which("g++"):
+    if cxx := shutil.which("g++") or shutil.which("clang++-22"):
         good(cxx, "-std=c++11", *strict, "-x", "c++", header)
     else:
-        print("skipped: dfs.h as C++, because neither clang++ nor g++ is installed")
+        print("skipped: dfs.h as C++, because neither g++ nor clang++-22 is installed")
     declared = set(re.findall(r"^(?!typedef)\w[\w *]*?\b(dfs_\w+)\(", code, re.MULTILINE))
     expect(len(declared) > 30, f"found only {declared} in dfs.h")
     for kind, file in ((["-D"], "libdfs.so"), (["-g"], "libdfs.a")):

@@ -18,7 +18,7 @@ def test_threads():
         program = cluster.file("calls")
         libraries = [flag for flag in good("pkg-config", "--static", "--libs-only-l", os.path.join(BUILD, "apps", "lib", "dfs.pc")).split() if flag != "-ldfs"]
         write_names(cluster, os.path.join(header, "dfs.h"))
-        good("clang", "-g", f"-fsanitize={SANITIZERS}", "-I", header, "-I", cluster.top, CALLS, "-o", program, os.path.join(BUILD, "lib", "libdfs.a"), *libraries)
+        good("clang-22", "-g", f"-fsanitize={SANITIZERS}", "-I", header, "-I", cluster.top, CALLS, "-o", program, os.path.join(BUILD, "lib", "libdfs.a"), *libraries)
         good("setarch", "-R", program, "all", THREADS, env={"DFS_PROFILE": cluster.path("profile.json")})
 
 

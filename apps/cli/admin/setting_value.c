@@ -5,6 +5,7 @@
 #include "apps/cli/admin/servers.h"
 
 #include <ctype.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -48,8 +49,8 @@ static void add_part(enum dfs_key_type type, const char *number, const char *uni
             continue;
         if (spelling->millionths == 0) {
             unit = spelling->unit;
-        } else if (dfs_decimal_parse(number, &value, NULL) == DFS_OK &&
-                   !__builtin_mul_overflow(value, spelling->millionths, &value) && value % DFS_DECIMAL_ONE == 0) {
+        } else if (dfs_decimal_parse(number, &value, NULL) == DFS_OK && !ckd_mul(&value, value, spelling->millionths) &&
+                   value % DFS_DECIMAL_ONE == 0) {
             dfs_conf_text_add(text, "%s%s", dfs_decimal_text(value / DFS_DECIMAL_ONE).text, spelling->unit);
             return;
         }

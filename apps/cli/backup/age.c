@@ -66,7 +66,7 @@ static bool type_passphrase(int terminal, const char *passphrase, int times)
     return true;
 }
 
-static _Noreturn void become_age(const struct age *age, const struct age_key *key, bool encrypts, int in, int out)
+[[noreturn]] static void become_age(const struct age *age, const struct age_key *key, bool encrypts, int in, int out)
 {
     (void)signal(SIGPIPE, SIG_DFL);
     if (dup2(in, STDIN_FILENO) < 0 || dup2(out, STDOUT_FILENO) < 0 || dup2(age->errors, STDERR_FILENO) < 0 ||

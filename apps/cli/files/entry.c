@@ -16,7 +16,7 @@ static const struct {
     [DFS_KIND_ANY] = {"", '-'},      [DFS_KIND_FILE] = {"file", '-'}, [DFS_KIND_FOLDER] = {"folder", 'd'},
     [DFS_KIND_LINK] = {"link", 'l'}, [DFS_KIND_FIFO] = {"fifo", 'p'}, [DFS_KIND_SOCKET] = {"socket", 's'},
 };
-_Static_assert(sizeof kinds / sizeof kinds[0] == DFS_KIND_LAST + 1, "every kind needs a name and a letter");
+static_assert(sizeof kinds / sizeof kinds[0] == DFS_KIND_LAST + 1, "every kind needs a name and a letter");
 
 enum dfs_kind entry_kind(const struct dfs_entry *entry)
 {

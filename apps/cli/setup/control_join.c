@@ -122,7 +122,8 @@ static enum dfs_status check_ports(struct join *join)
     const int last = join->own.port + (join->options->is_witness ? -CONTROL_PORT_ETCD : 1);
     struct dfs_addr addr = join->own;
 
-    for (addr.port = (uint16_t)(addr.port - CONTROL_PORT_PEER); addr.port <= last; addr.port++) {
+    for (int port = addr.port - CONTROL_PORT_PEER; port <= last; port++) {
+        addr.port = (uint16_t)port;
         const int error = control_bind_error(&addr);
         char text[DFS_ADDRESS_TEXT_BYTES];
 

@@ -2,7 +2,6 @@
 #ifndef DFS_APPS_CLI_SYNC_PATTERNS_H
 #define DFS_APPS_CLI_SYNC_PATTERNS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define PATTERN_BYTES_MAX 1024

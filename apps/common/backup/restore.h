@@ -12,7 +12,6 @@
 #include "core/base/status.h"
 #include "core/conf/text.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct dfs_restored {

@@ -5,8 +5,6 @@
 #include "apps/common/backup/recipient.h"
 #include "apps/common/daemon/daemon.h"
 
-#include <stdbool.h>
-
 struct dfs_daemon_options {
     char *config_file; /* the caller frees it; the other texts point into argv */
     int log_level;     /* from --log-level, or -1 */

@@ -11,8 +11,6 @@
 #include "core/conf/text.h"
 #include "core/env/env.h"
 
-#include <stdbool.h>
-
 /*
  * `is_new`: an operator says that the store is new, so a missing directory is made; `only_looks`: but not now.
  *

@@ -8,7 +8,6 @@
 
 #include "core/base/times.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* All zeros keeps nothing. */

@@ -10,8 +10,6 @@
 #include "core/base/obstacle.h"
 #include "core/conf/text.h"
 
-#include <stdbool.h>
-
 /* The keys of a configuration that list servers without which the daemon cannot work. */
 #define DFS_PEER_KEYS 2
 struct dfs_peer_keys {

@@ -4,8 +4,6 @@
 
 #include "core/conf/text.h"
 
-#include <stdbool.h>
-
 /* Whether this process runs in the system unit PROGRAM.service or PROGRAM@INSTANCE.service, and that is masked, or
  * not enabled beyond this boot. Any other supervisor gives false. `root` precedes all paths, and is "" except
  * in tests. */

@@ -5,7 +5,6 @@
 #include "core/base/status.h"
 #include "core/conf/text.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -2,7 +2,6 @@
 #ifndef DFS_APPS_COMMON_MODE_H
 #define DFS_APPS_COMMON_MODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Reads "644" or, as a change of `before`, "u+x,go-w" (letters ugoa, rwxXst). Without ugoa, the bits of `mask` stay as they are, as chmod does it with

@@ -5,8 +5,6 @@
 #ifndef DFS_APPS_COMMON_OUTPUT_H
 #define DFS_APPS_COMMON_OUTPUT_H
 
-#include <stdbool.h>
-
 /* The first call of every main. If a standard descriptor is closed (`>&-`), the next file or connection would get its
  * number, and messages would be written into that. So /dev/null takes the number: reading input and writing output
  * fail, and text for standard error is lost. */

@@ -9,8 +9,6 @@
 #include "core/base/status.h"
 #include "core/conf/text.h"
 
-#include <stdbool.h>
-
 /*
  * Reads the first line of `file`. Without a file it asks on the terminal without echo; `twice`: for a new password,
  * which is typed again. If standard input is no terminal, it reads the first line from there. The caller wipes the

@@ -43,7 +43,7 @@ char *dfs_program_installed_path(const char *name)
     return is_same ? linked : resolved;
 }
 
-_Noreturn void dfs_program_become(const char *program, const char *log, char *const argv[])
+[[noreturn]] void dfs_program_become(const char *program, const char *log, char *const argv[])
 {
     const int null = open("/dev/null", O_RDONLY);
     const int out = log != NULL ? open(log, O_WRONLY | O_CREAT | O_APPEND, 0600) : -1;

@@ -11,7 +11,7 @@ char *dfs_program_installed_path(const char *name);
 
 /* Runs in a child process: becomes the program, with no input and with the file `log` as output (NULL: that of this
  * process). Never returns. */
-_Noreturn void dfs_program_become(const char *program, const char *log, char *const argv[]);
+[[noreturn]] void dfs_program_become(const char *program, const char *log, char *const argv[]);
 
 /* A core dump of a program that holds keys is a copy of them. So there is none, unless the environment has
  * DFS_CORE_DUMPS=1. Under systemd, other processes of the user cannot inspect it either.

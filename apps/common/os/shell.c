@@ -2,7 +2,6 @@
 
 #include "core/base/assert.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+,:@%"

@@ -131,7 +131,7 @@ enum dfs_status making_secrets(const char *directory, struct dfs_why *ret_why)
 /* Programs --------------------------------------------------------------------------------------------------------- */
 
 /* Becomes the program in a child process, with `input` as standard input and standard error as output. */
-static _Noreturn void run_child(const char *program, char *const argv[], int input)
+[[noreturn]] static void run_child(const char *program, char *const argv[], int input)
 {
     (void)dup2(input >= 0 ? input : open("/dev/null", O_RDONLY), STDIN_FILENO);
     (void)dup2(STDERR_FILENO, STDOUT_FILENO);

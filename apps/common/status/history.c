@@ -1,7 +1,5 @@
 #include "apps/common/status/history.h"
 
-#include <stdbool.h>
-
 enum metric {
     READY,
     EPOCH,
@@ -20,7 +18,7 @@ enum metric {
     METRICS,
     SECONDS = METRICS
 };
-_Static_assert(METRICS == DFS_HISTORY_METRICS, "a sample holds every metric");
+static_assert(METRICS == DFS_HISTORY_METRICS, "a sample holds every metric");
 
 static const char *const names[METRICS] = {
     [READY] = "dfs_meta_ready",

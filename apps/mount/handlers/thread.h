@@ -7,7 +7,6 @@
 #ifndef DFS_APPS_MOUNT_HANDLERS_THREAD_H
 #define DFS_APPS_MOUNT_HANDLERS_THREAD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <sys/types.h>

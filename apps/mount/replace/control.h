@@ -8,8 +8,6 @@
 #ifndef DFS_APPS_MOUNT_REPLACE_CONTROL_H
 #define DFS_APPS_MOUNT_REPLACE_CONTROL_H
 
-#include <stdbool.h>
-
 /* Returns a nonblocking listener, or -1 with errno. */
 int mount_control_listen(const char *device);
 

@@ -21,7 +21,7 @@
 
 #define VERSION DFS_VERSION DFS_COMMIT
 
-_Static_assert(MOUNT_LOCK_REQUEST_BYTES == sizeof(struct fuse_in_header) + sizeof(struct fuse_lk_in), "FUSE_SETLKW");
+static_assert(MOUNT_LOCK_REQUEST_BYTES == sizeof(struct fuse_in_header) + sizeof(struct fuse_lk_in), "FUSE_SETLKW");
 
 struct handover {
     struct mount_state state;
@@ -191,14 +191,14 @@ static bool load(struct handover *handover, int take_fd)
 }
 
 /* Without any cleanup, which would remove the cache directory and the mount. */
-static _Noreturn void quit(int code)
+[[noreturn]] static void quit(int code)
 {
     (void)fflush(stdout);
     dfs_log_flush();
     _exit(code);
 }
 
-_Noreturn void mount_handover_check(int fd)
+[[noreturn]] void mount_handover_check(int fd)
 {
     struct handover *handover = dfs_alloc_zero(sizeof *handover);
 

@@ -7,7 +7,7 @@
 #define DFS_APPS_MOUNT_REPLACE_RESUME_H
 
 /* Prints the verdict (successor.h), and changes nothing outside this process. */
-_Noreturn void mount_handover_check(int fd);
+[[noreturn]] void mount_handover_check(int fd);
 
 /* Serves the inherited mount until its end, and returns the exit code. */
 int mount_handover_resume(int take_fd);

@@ -7,8 +7,6 @@
 #ifndef DFS_APPS_MOUNT_REPLACE_SIGNALS_H
 #define DFS_APPS_MOUNT_REPLACE_SIGNALS_H
 
-#include <stdbool.h>
-
 void mount_signals_defer(void);
 bool mount_signals_are_pending(bool ignores_hangup);
 

@@ -7,7 +7,6 @@
 #ifndef DFS_APPS_MOUNT_REPLACE_STATE_H
 #define DFS_APPS_MOUNT_REPLACE_STATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,8 +9,6 @@
 
 #include "core/conf/text.h"
 
-#include <stdbool.h>
-
 /* With this argument, mount.dfs checks the state on its standard input. It prints MOUNT_STATE_ACCEPTED or a reason. */
 #define MOUNT_CHECK_STATE "--check-state"
 #define MOUNT_STATE_ACCEPTED "state accepted\n"

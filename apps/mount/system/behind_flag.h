@@ -7,7 +7,6 @@
 #ifndef DFS_APPS_MOUNT_SYSTEM_BEHIND_FLAG_H
 #define DFS_APPS_MOUNT_SYSTEM_BEHIND_FLAG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* `owner` and `device` are those of struct mount_entry. Failures are ignored. */

@@ -10,8 +10,6 @@
 #include "core/base/status.h"
 #include "core/conf/text.h"
 
-#include <stdbool.h>
-
 struct mount;
 
 /* Creates the session and mounts it. */

@@ -7,7 +7,6 @@
 
 #include "core/base/time.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* All zeros can be closed. */

@@ -58,13 +58,16 @@ static void read_table(struct mount_submounts *submounts, FILE *table, const cha
     struct numbers ours = {.count = 0};
     struct mount_entry entry;
 
-    rewind(table);
+    clearerr(table);
+    if (fseek(table, 0, SEEK_SET) != 0)
+        return;
     while (mount_next(table, &entry)) {
         if (strcmp(entry.device, device) == 0)
             numbers_add(&ours, entry.id);
     }
-    rewind(table);
-    while (ours.count > 0 && mount_next(table, &entry)) {
+    const bool reads_again = ours.count > 0 && fseek(table, 0, SEEK_SET) == 0;
+
+    while (reads_again && mount_next(table, &entry)) {
         if (numbers_have(&ours, entry.parent))
             add_last_name(submounts, entry.place);
         if (numbers_have(&ours, entry.id))

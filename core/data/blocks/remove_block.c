@@ -31,7 +31,7 @@ struct removal {
     uint8_t *reasons;              /* enum dfs_remove_reason; behind the results */
     uint32_t listings[];           /* of the index, when REMOVE began; 0: the block was not in it */
 };
-_Static_assert(_Alignof(struct dfs_w_removed) <= _Alignof(uint32_t), "results stand behind listings");
+static_assert(alignof(struct dfs_w_removed) <= alignof(uint32_t), "results stand behind listings");
 
 static void on_named(struct data_dir_wait *wait, enum dfs_status status);
 static void removal_continue(struct removal *removal);

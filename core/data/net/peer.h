@@ -36,7 +36,7 @@ struct data_peer_key {
     struct dfs_id node;
     struct dfs_addr addr;
 };
-_Static_assert(sizeof(struct data_peer_key) == sizeof(struct dfs_id) + sizeof(struct dfs_addr), "a key: no padding");
+static_assert(sizeof(struct data_peer_key) == sizeof(struct dfs_id) + sizeof(struct dfs_addr), "a key: no padding");
 
 struct data_peer {
     struct dfs_link link;

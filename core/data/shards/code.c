@@ -11,7 +11,7 @@
 #define TABLE_BYTES 32 /* that ISA-L needs for one coefficient */
 #define CRC_POLYNOMIAL 0x82f63b78u
 
-_Static_assert(DFS_SHARD_TRAILER_BYTES == DATA_FOOTER_BYTES_FIXED + DATA_CRC_FIX_BYTES, "the length of a shard");
+static_assert(DFS_SHARD_TRAILER_BYTES == DATA_FOOTER_BYTES_FIXED + DATA_CRC_FIX_BYTES, "the length of a shard");
 
 static const uint8_t rows[DFS_SHARDS][K] = {
     {1, 0, 0, 0}, {0, 1, 0, 0}, {0, 0, 1, 0}, {0, 0, 0, 1}, {0x47, 0xa7, 0x7a, 0xba}, {0xa7, 0x47, 0xba, 0x7a},

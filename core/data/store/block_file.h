@@ -17,8 +17,8 @@
 #define DATA_FOOTER_BYTES_FIXED 44
 #define DATA_CHUNKS_MAX ((DFS_BLOCK_BYTES_MAX + DFS_CHUNK_BYTES - 1) / DFS_CHUNK_BYTES)
 #define DATA_FOOTER_BYTES_MAX (DATA_FOOTER_BYTES_FIXED + 4 * DATA_CHUNKS_MAX)
-_Static_assert(DATA_FOOTER_BYTES_MAX <= DFS_BULK_SLACK_BYTES,
-               "the spare bytes at the end of a data buffer must be able to hold a block file's footer");
+static_assert(DATA_FOOTER_BYTES_MAX <= DFS_BULK_SLACK_BYTES,
+              "the spare bytes at the end of a data buffer must be able to hold a block file's footer");
 
 static inline uint32_t data_chunks_of(uint32_t length_bytes)
 {

@@ -10,8 +10,8 @@
 
 #define NAME_BYTES 96 /* what a block's name takes in a directory of ext4 */
 
-_Static_assert(sizeof(struct dfs_block_id) == DFS_ID_BYTES + 8,
-               "struct dfs_block_id is used as a hash key, so it must have no padding");
+static_assert(sizeof(struct dfs_block_id) == DFS_ID_BYTES + 8,
+              "struct dfs_block_id is used as a hash key, so it must have no padding");
 
 void data_index_init(struct data_index *index, struct data_server *server, struct data_changes *changes,
                      struct data_packs *packs)

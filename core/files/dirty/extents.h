@@ -6,7 +6,6 @@
 
 #include "core/base/avl.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* This plus the offset is the position of zeros, which take no room in the stage. */

@@ -30,8 +30,8 @@ struct files_codec {
 };
 
 /* Saves or loads an unsigned or boolean field; an enum or another field with a limit; or a status. */
-#define CARRY(codec, field) CARRY_UP_TO(codec, field, (__typeof__(field))-1)
-#define CARRY_UP_TO(codec, field, most) ((field) = (__typeof__(field))dfs_files_carry(codec, field, most, #field))
+#define CARRY(codec, field) CARRY_UP_TO(codec, field, (typeof(field))-1)
+#define CARRY_UP_TO(codec, field, most) ((field) = (typeof(field))dfs_files_carry(codec, field, most, #field))
 #define CARRY_STATUS(codec, field) CARRY_UP_TO(codec, field, DFS_STATUS_COUNT - 1)
 
 /* Rejects the state unless `holds`. Returns whether it is still valid. Saving checks nothing. */

@@ -9,7 +9,6 @@
 
 #include "core/base/time.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FILES_EXCLUSIONS_MAX 256

@@ -7,7 +7,6 @@
 #ifndef DFS_CORE_FILES_STATE_LOSSES_H
 #define DFS_CORE_FILES_STATE_LOSSES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

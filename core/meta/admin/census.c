@@ -8,7 +8,7 @@
 
 #define SMALLEST_CLASS_BYTES 10000
 
-_Static_assert(DFS_CENSUS_CLASSES == DFS_REPLICAS_MAX * DFS_CENSUS_SIZES, "one class for each replication and size");
+static_assert(DFS_CENSUS_CLASSES == DFS_REPLICAS_MAX * DFS_CENSUS_SIZES, "one class for each replication and size");
 
 /* The size is estimated from one block, because the blocks of an upload are about equally long. */
 static uint8_t size_class(const struct meta_blockmap *map, const struct meta_block *block)

@@ -271,7 +271,7 @@ bool meta_note_classes(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYT
 
     if (rooms->fast == 0)
         return false;
-    for (uint16_t i = 0; i < rooms->count; i++)
+    for (uint16_t i = 0; i < (uint16_t)rooms->count; i++)
         is_standard[i] = !meta_room_is_fast(rooms, i);
     const uint64_t fast = meta_rooms_free(rooms, is_standard);
     const uint64_t all = meta_rooms_free(rooms, NULL);

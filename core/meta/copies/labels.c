@@ -56,7 +56,7 @@ struct meta_labels {
     bool is_asked;
 };
 
-_Static_assert(META_LABELS_MAX < 1 << 11, "struct note has 11 bits for a label");
+static_assert(META_LABELS_MAX < 1 << 11, "struct note has 11 bits for a label");
 
 static void survey_free(struct survey *survey)
 {

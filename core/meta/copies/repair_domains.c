@@ -11,8 +11,8 @@
 
 #define COUNTED_ROOM_FIRST 4096
 
-_Static_assert(DFS_REPLICAS_MAX <= 9, "kind_of() stores each replica count in one decimal digit, so the maximum is 9");
-_Static_assert(DFS_NODES_MAX < 1 << 13, "struct meta_counted has 13 bits for a server");
+static_assert(DFS_REPLICAS_MAX <= 9, "kind_of() stores each replica count in one decimal digit, so the maximum is 9");
+static_assert(DFS_NODES_MAX < 1 << 13, "struct meta_counted has 13 bits for a server");
 
 static uint32_t lesser(uint32_t a, uint32_t b)
 {

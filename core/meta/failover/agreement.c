@@ -57,8 +57,8 @@ static const char *const names[] = {
 #undef X
 };
 #define SETTINGS (sizeof names / sizeof names[0])
-_Static_assert(SETTINGS <= META_TOLD_SETTINGS_BYTES / PRINT_BYTES,
-               "META_TOLD_SETTINGS_BYTES is too small for the number of settings");
+static_assert(SETTINGS <= META_TOLD_SETTINGS_BYTES / PRINT_BYTES,
+              "META_TOLD_SETTINGS_BYTES is too small for the number of settings");
 
 /* In any order. The names are no secret: the journal has them too. */
 static uint64_t secrets_sum(const struct dfs_meta_config *config)

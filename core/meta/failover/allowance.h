@@ -7,7 +7,6 @@
 #ifndef DFS_CORE_META_FAILOVER_ALLOWANCE_H
 #define DFS_CORE_META_FAILOVER_ALLOWANCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct meta_allowance {

@@ -9,8 +9,6 @@
 
 #include "core/meta/journal/batch.h"
 
-#include <stdbool.h>
-
 /* All zeros is an empty one, which needs meta_backlog_reset. */
 struct meta_backlog {
     uint64_t first; /* the oldest batch; if there is none, the next */

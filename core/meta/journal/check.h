@@ -5,7 +5,6 @@
 #ifndef DFS_CORE_META_JOURNAL_CHECK_H
 #define DFS_CORE_META_JOURNAL_CHECK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,7 +16,6 @@
 #include "core/base/id.h"
 #include "core/base/map.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

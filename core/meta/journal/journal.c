@@ -166,8 +166,8 @@ void meta_journal_group(struct meta_journal *journal)
 
 void meta_journal_join_groups(struct meta_journal *journal, bool joins)
 {
-    _Static_assert(META_BATCH_HEADER_BYTES + META_JOINED_GROUPS * META_GROUP_BYTES_MAX <= META_BATCH_BYTES_MAX,
-                   "they fit in one batch");
+    static_assert(META_BATCH_HEADER_BYTES + META_JOINED_GROUPS * META_GROUP_BYTES_MAX <= META_BATCH_BYTES_MAX,
+                  "they fit in one batch");
     if (joins)
         make_room(journal, (size_t)META_JOINED_GROUPS * META_GROUP_BYTES_MAX);
     journal->joins_groups = joins;

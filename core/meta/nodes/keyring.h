@@ -19,7 +19,6 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -15,7 +15,6 @@
 
 #include "core/base/time.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

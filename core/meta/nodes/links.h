@@ -9,7 +9,6 @@
 
 #include "core/base/time.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A link is broken after so many failed probes in a row. */

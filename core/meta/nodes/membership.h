@@ -19,7 +19,6 @@
 #include "core/base/time.h"
 #include "core/wire/schema.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* What is known about one member. Facts only: the state follows from them. */

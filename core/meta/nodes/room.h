@@ -7,7 +7,6 @@
 #ifndef DFS_CORE_META_NODES_ROOM_H
 #define DFS_CORE_META_NODES_ROOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct dfs_keyring;

@@ -22,7 +22,7 @@
 
 #define STAGED_ROOM_FIRST 16
 
-_Static_assert(DFS_ACK_LAST <= 3 && DFS_DURABILITY_LAST <= 3, "struct meta_file has two bits for each");
+static_assert(DFS_ACK_LAST <= 3 && DFS_DURABILITY_LAST <= 3, "struct meta_file has two bits for each");
 
 /* State -------------------------------------------------------------------------------------------------- */
 

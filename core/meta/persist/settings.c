@@ -8,7 +8,7 @@
 #define PLAIN (DFS_TRANSPORT_PLAIN - DFS_TRANSPORT_TLS)
 #define SEALED (DFS_TRANSPORT_SEALED - DFS_TRANSPORT_TLS)
 
-_Static_assert(DFS_META_SETTING_COUNT <= 64, "in_file has one bit for each setting");
+static_assert(DFS_META_SETTING_COUNT <= 64, "in_file has one bit for each setting");
 
 static const char *const names[DFS_META_SETTING_COUNT] = {"data_transport",
 #define X(name, ...) #name,
@@ -72,8 +72,7 @@ static void configure(struct dfs_meta *meta)
 
     config->seals = at[DFS_META_SETTING_data_transport].value == SEALED;
     config->has_clear_bulk = at[DFS_META_SETTING_data_transport].value == PLAIN;
-#define X(name, member, offset) \
-    config->member = (__typeof__(config->member))(at[DFS_META_SETTING_##name].value + (offset));
+#define X(name, member, offset) config->member = (typeof(config->member))(at[DFS_META_SETTING_##name].value + (offset));
     DFS_META_SETTINGS(X)
 #undef X
     /* The blocks of an open upload belong to no file yet. */

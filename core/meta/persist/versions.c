@@ -28,7 +28,7 @@ struct dfs_w_origin meta_version_origin(const struct dfs_meta *meta, const struc
     const void *stored = meta_properties_origin(meta->properties, version->number);
     struct dfs_w_origin origin = {0};
 
-    _Static_assert(sizeof origin == META_ORIGIN_BYTES, "the state stores the struct as it is");
+    static_assert(sizeof origin == META_ORIGIN_BYTES, "the state stores the struct as it is");
     if (stored != NULL)
         memcpy(&origin, stored, sizeof origin);
     return origin;

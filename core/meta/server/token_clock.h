@@ -6,8 +6,6 @@
 
 #include "core/base/token_clock.h"
 
-#include <stdbool.h>
-
 struct dfs_meta;
 
 /* By how much tokens last longer than they say. */

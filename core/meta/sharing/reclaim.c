@@ -9,7 +9,7 @@
 
 /* A mount with open files renews seven times in this period. It also outlasts the session's leases. */
 #define SILENCE_NS (5 * DFS_SECONDS)
-_Static_assert(SILENCE_NS > 2 * DFS_LEASE_NS, "a live mount could still trust its write leases");
+static_assert(SILENCE_NS > 2 * DFS_LEASE_NS, "a live mount could still trust its write leases");
 
 /* After a failover, a live mount must first notice it and find the new leader. */
 #define INHERITED_SILENCE_NS (15 * DFS_SECONDS)

@@ -5,12 +5,12 @@
 
 #include <string.h>
 
-_Static_assert(sizeof(struct meta_block) == 72,
-               "the size of struct meta_block has changed; update the documented memory use");
-_Static_assert(sizeof(struct meta_extra) == 20,
-               "the size of struct meta_extra has changed; update the documented memory use");
-_Static_assert(META_COPIES_INLINE <= 4, "META_COPIES_INLINE must be at most 4, because a replica's index is stored "
-                                        "in two bits");
+static_assert(sizeof(struct meta_block) == 72,
+              "the size of struct meta_block has changed; update the documented memory use");
+static_assert(sizeof(struct meta_extra) == 20,
+              "the size of struct meta_extra has changed; update the documented memory use");
+static_assert(META_COPIES_INLINE <= 4, "META_COPIES_INLINE must be at most 4, because a replica's index is stored "
+                                       "in two bits");
 
 /* What counts as bad for copies_bad. */
 #define COPY_NOT_GOOD (META_COPY_BAD | META_COPY_DOUBTED)

@@ -23,7 +23,6 @@
 #include "core/meta/state/pool.h"
 #include "core/base/map.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-_Static_assert(sizeof(struct meta_folder) == 176,
-               "the size of struct meta_folder has changed; update the documented memory use");
+static_assert(sizeof(struct meta_folder) == 176,
+              "the size of struct meta_folder has changed; update the documented memory use");
 
 static uint64_t hash_of(const void *owner, uint32_t no)
 {

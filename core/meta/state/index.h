@@ -9,7 +9,6 @@
 #ifndef DFS_CORE_META_STATE_INDEX_H
 #define DFS_CORE_META_STATE_INDEX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct meta_index {

@@ -41,10 +41,10 @@ bool meta_path_is_valid(const char *path, size_t path_bytes)
 
 /* Init and close ----------------------------------------------------------------------------------------- */
 
-_Static_assert(sizeof(struct meta_version) == 128,
-               "the size of struct meta_version has changed; update the documented memory use");
-_Static_assert(sizeof(struct meta_trash) == 56,
-               "the size of struct meta_trash has changed; update the documented memory use");
+static_assert(sizeof(struct meta_version) == 128,
+              "the size of struct meta_version has changed; update the documented memory use");
+static_assert(sizeof(struct meta_trash) == 56,
+              "the size of struct meta_trash has changed; update the documented memory use");
 
 static uint64_t hash_of(const struct dfs_id *file)
 {

@@ -25,7 +25,6 @@
 #include "core/meta/state/pool.h"
 #include "core/meta/state/snapshots.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

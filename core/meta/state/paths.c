@@ -11,13 +11,13 @@
 #define LARGE_STEP 32
 #define LAST_SMALL_BYTES (SMALL_BYTES + SMALL_STEP * (META_PATHS_SMALL - 1))
 
-_Static_assert(offsetof(struct meta_path, text) == 35,
-               "the size of struct meta_path has changed; update the documented memory use");
-_Static_assert(LAST_SMALL_BYTES + LARGE_STEP * (META_PATHS_CLASSES - META_PATHS_SMALL) >=
-                   offsetof(struct meta_path, text) + DFS_PATH_BYTES_MAX,
-               "the largest allocation size class must be able to hold the longest file name");
-_Static_assert(META_PATHS_CLASSES <= UINT32_MAX >> META_PATH_CLASS_SHIFT,
-               "the index of every allocation size class must fit in the upper bits of a 32-bit path number");
+static_assert(offsetof(struct meta_path, text) == 35,
+              "the size of struct meta_path has changed; update the documented memory use");
+static_assert(LAST_SMALL_BYTES + LARGE_STEP * (META_PATHS_CLASSES - META_PATHS_SMALL) >=
+                  offsetof(struct meta_path, text) + DFS_PATH_BYTES_MAX,
+              "the largest allocation size class must be able to hold the longest file name");
+static_assert(META_PATHS_CLASSES <= UINT32_MAX >> META_PATH_CLASS_SHIFT,
+              "the index of every allocation size class must fit in the upper bits of a 32-bit path number");
 
 #define PLACE_MASK ((UINT32_C(1) << META_PATH_CLASS_SHIFT) - 1)
 

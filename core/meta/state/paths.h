@@ -13,7 +13,6 @@
 #include "core/meta/state/index.h"
 #include "core/meta/state/pool.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

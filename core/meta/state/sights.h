@@ -9,7 +9,6 @@
 
 #include "core/base/time.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define META_SIGHTS 8192

@@ -106,8 +106,8 @@ static struct dfs_text name_of(const struct meta_namespace *ns, meta_path_no num
                         : (struct dfs_text){.at = path->text, .count = path->text_bytes};
 }
 
-_Static_assert(META_NOBODY == DFS_NOBODY,
-               "META_NOBODY must equal DFS_NOBODY, because owner IDs are sent to clients unchanged");
+static_assert(META_NOBODY == DFS_NOBODY,
+              "META_NOBODY must equal DFS_NOBODY, because owner IDs are sent to clients unchanged");
 
 static struct dfs_w_attributes on_wire(const struct meta_peer *peer, struct meta_attributes attributes)
 {

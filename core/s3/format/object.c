@@ -67,7 +67,7 @@ void s3_object_read_xattrs(struct s3_object *object, struct dfs_text xattrs)
     s3_text_add_bytes(&object->values[S3_TAGS], feed + 1, (size_t)(value.at + value.count - feed - 1));
 }
 
-_Static_assert(DFS_PROPERTIES_BYTES_MAX <= DFS_XATTRS_BYTES_MAX, "a directory holds what a version holds");
+static_assert(DFS_PROPERTIES_BYTES_MAX <= DFS_XATTRS_BYTES_MAX, "a directory holds what a version holds");
 
 bool s3_object_write_xattr(const struct s3_object *object, struct dfs_xattrs_text *ret_xattr)
 {

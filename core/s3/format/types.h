@@ -2,8 +2,6 @@
 #ifndef DFS_CORE_S3_FORMAT_TYPES_H
 #define DFS_CORE_S3_FORMAT_TYPES_H
 
-#include <stdbool.h>
-
 /* By the extension, in any case; application/octet-stream if that is unknown. All gateways must agree on the result,
  * so the host's list of types is not used. */
 const char *s3_type_of_name(const char *name);

@@ -14,7 +14,7 @@
 #define FRUGAL_BLOCKS_PER_SMALL 8
 /* The blocks of all parts must fit in one commit. */
 #define PART_BLOCKS 32
-_Static_assert((PART_BLOCKS + 1) * S3_PARTS_MAX <= DFS_COMMIT_EXTENTS_MAX, "an upload can be completed");
+static_assert((PART_BLOCKS + 1) * S3_PARTS_MAX <= DFS_COMMIT_EXTENTS_MAX, "an upload can be completed");
 
 /* FRUGAL is streaming while memory is scarce: blocks are small, and each is freed as soon as it is stored. */
 enum flow { FLOW_BUFFERED, FLOW_STREAMED, FLOW_FRUGAL };

@@ -120,7 +120,7 @@ static const struct route routes[] = {
 };
 
 #define ROUTES (sizeof routes / sizeof routes[0])
-_Static_assert(ROUTES <= S3_OPERATIONS_MAX, "each operation has counters");
+static_assert(ROUTES <= S3_OPERATIONS_MAX, "each operation has counters");
 
 const char *s3_operation_name(uint32_t index)
 {

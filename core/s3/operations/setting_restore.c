@@ -10,7 +10,7 @@
 
 /* A policy must not apply before its block, and expiry begins at once. */
 static const enum s3_setting_kind order[] = {S3_ACCESS_BLOCK, S3_CORS, S3_BUCKET_TAGS, S3_POLICY, S3_LIFECYCLE};
-_Static_assert(sizeof order / sizeof order[0] == S3_SETTING_KINDS, "each kind is restored");
+static_assert(sizeof order / sizeof order[0] == S3_SETTING_KINDS, "each kind is restored");
 
 enum copy { COPY_ABSENT, COPY_INCOMPLETE, COPY_VALID };
 

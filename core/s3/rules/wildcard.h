@@ -2,7 +2,6 @@
 #ifndef DFS_CORE_S3_RULES_WILDCARD_H
 #define DFS_CORE_S3_RULES_WILDCARD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A text that is prepared for any number of patterns. */

@@ -6,7 +6,6 @@
 #include "core/base/obstacle.h"
 #include "core/wire/capability.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define DFS_U8(F, S, name) F(S, name, uint8_t, 1, 0, UINT8_MAX)

@@ -29,9 +29,9 @@ enum tally {
 /* Most messages give only a bound, because a reply is dropped if its connection has closed. */
 enum relation { EQUALS, AT_LEAST, AT_MOST };
 
-#define TRACE(NAME) (TRACED + DFS_TRACE_##NAME)
-#define OUT(NAME) (SENT + DFS_MSG_##NAME)
-#define IN(NAME) (RECEIVED + DFS_MSG_##NAME)
+#define TRACE(NAME) (TRACED + (unsigned)DFS_TRACE_##NAME)
+#define OUT(NAME) (SENT + (unsigned)DFS_MSG_##NAME)
+#define IN(NAME) (RECEIVED + (unsigned)DFS_MSG_##NAME)
 
 /* The sum of the metrics, named without their role's prefix, is compared with a tally. */
 static const struct rule {
@@ -44,7 +44,7 @@ static const struct rule {
     {DFS_ROLE_META, {"brakes_total"}, EQUALS, TRACE(BRAKE_ON)},
     {DFS_ROLE_META, {"trimmed_total"}, EQUALS, TRACE(TRIMMED)},
     {DFS_ROLE_META, {"copies_bad_total"}, EQUALS, TRACE(BLOCK_BAD)},
-    {DFS_ROLE_META, {"copies_total"}, EQUALS, TRACED_OK + DFS_TRACE_REPAIR_DONE},
+    {DFS_ROLE_META, {"copies_total"}, EQUALS, TRACED_OK + (unsigned)DFS_TRACE_REPAIR_DONE},
     {DFS_ROLE_META, {"copies_total", "copies_failed_total", "copies_cancelled_total"}, EQUALS, TRACE(REPAIR_DONE)},
     {DFS_ROLE_META, {"copies_cancelled_total"}, AT_MOST, REPAIRS_CANCELLED},
     {DFS_ROLE_META, {"copied_bytes_total"}, EQUALS, REPAIRED_BYTES},
@@ -124,8 +124,8 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
 
     if (tallies == NULL)
         return;
-    tallies[TRACED + trace->kind]++;
-    tallies[TRACED_OK + trace->kind] += trace->status == DFS_OK;
+    tallies[TRACED + (unsigned)trace->kind]++;
+    tallies[TRACED_OK + (unsigned)trace->kind] += trace->status == DFS_OK;
     if (trace->kind == DFS_TRACE_REPAIR_DONE) {
         tallies[REPAIRED_BYTES] += trace->status == DFS_OK ? trace->a : 0;
         tallies[REPAIRS_CANCELLED] += trace->status == DFS_ABORTED;

@@ -3,8 +3,6 @@
 
 #include "core/base/arena.h"
 
-#include <stdalign.h>
-
 static bool is_zero(const uint8_t *bytes, size_t count)
 {
     for (size_t i = 0; i < count; i++) {

@@ -152,7 +152,7 @@ static void test_the_table_finds_what_is_in_it_and_nothing_else(void **state)
 {
     enum { VALUES = 500, ROUNDS = 20000 };
     static struct {
-        _Alignas(16) int value;
+        alignas(16) int value;
     } values[VALUES];
     static bool is_in[VALUES];
     struct sim_table table;

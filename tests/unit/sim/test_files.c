@@ -65,7 +65,7 @@ static void test_parts_are_zeroed_aligned_and_separate(void **state)
         uint8_t *three = sim_about_part(about, parts[2]);
 
         assert_int_equal(*one, 0);
-        assert_int_equal((uintptr_t)two % _Alignof(long double), 0);
+        assert_int_equal((uintptr_t)two % alignof(long double), 0);
         assert_true(*two == 0);
         assert_int_equal(three[0] | three[1] | three[2], 0);
         *one = 1;
