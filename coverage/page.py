@@ -143,8 +143,8 @@ class Lines:
                             for function in entry["functions"])
             with open(os.path.join(os.path.dirname(HERE), entry["file"]), encoding="utf-8") as file:
                 source = file.read().split("\n")
-            lines = sorted((line["line_number"], line["count"]) for line in entry["lines"] if not line.get("gcovr/noncode")
-                           and not (line["count"] == 0 and NOT_MEANT_TO_RUN.match(source[line["line_number"] - 1].strip())))
+            lines = sorted((line["line_number"], line["count"]) for line in entry["lines"]
+                           if not (line["count"] == 0 and NOT_MEANT_TO_RUN.match(source[line["line_number"] - 1].strip())))
             for index, (first, name, calls) in enumerate(starts):
                 end = starts[index + 1][0] if index + 1 < len(starts) else 10 ** 9
                 inside = [count for number, count in lines if first <= number < end]

@@ -123,7 +123,7 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "io-threads": ("data servers fail while I/O threads move large files, for TIME under each sanitizer",
                        [dataclasses.replace(test, command=f"{test.command} --seconds {seconds} --seed {now}")
                         for tree in ("tsan", "asan") for test in suite.real("io_threads", tree, f"soak/{tree}/")]),
-        "coverage": ("the thresholds of line and branch coverage", one("coverage", "coverage/report", (), ("gcovr",))),
+        "coverage": ("the thresholds of line and branch coverage", one("coverage", "coverage/report", ())),
         "marks": ("the scenarios and 3,000 swarm seeds reach every mark", one("marks", "ci/stages/marks.sh")),
         "rehearsal": ("--check-config agrees with a start for each damaged file of a host",
                       real("rehearsal", "rehearsal.py --full")),

@@ -254,7 +254,7 @@ static void test_a_known_mark_is_never_left_out(void **state)
         fake_closed(&r.f, r.control, DFS_UNREACHABLE);
         reconnect(&r);
         fake_open(&r.f, r.control);
-        assert_int_equal(fake_sent(&r.f, r.control).type, marked == 1 ? DFS_TYPE_JOIN_2 : DFS_MSG_HELLO);
+        assert_int_equal(fake_sent(&r.f, r.control).type, marked == 1 ? (int)DFS_TYPE_JOIN_2 : DFS_MSG_HELLO);
         rig_close(&r);
     }
 }
