@@ -143,7 +143,7 @@ static enum dfs_status choose_name(struct mirror *mirror, const struct tree_snap
                                      : snprintf(text, sizeof text, "-%llu%s", (unsigned long long)copy->tick, ending);
         int kept = (int)strnlen(snapshot->name, (size_t)(DFS_SNAPSHOT_NAME_BYTES_MAX - bytes));
 
-        while (((unsigned char)snapshot->name[kept] & 0xc0) == 0x80) /* within a UTF-8 character */
+        while (kept > 0 && ((unsigned char)snapshot->name[kept] & 0xc0) == 0x80) /* within a UTF-8 character */
             kept--;
         memcpy(mempcpy(copy->name, snapshot->name, (size_t)kept), text, (size_t)bytes + 1);
         status = mirror->store.ops->find(&mirror->store, copy->name, &tree, text);
