@@ -20,7 +20,10 @@ fetch_libraries() {
     echo "$packages" >"$root/packages"
 }
 
+# Debian's cross compiler is too old for C23, so it provides only the linker and the runtime library.
 build() {
+    CFLAGS=--gcc-install-dir=$(dirname "$(aarch64-linux-gnu-gcc -print-libgcc-file-name)")
+    export CFLAGS
     export PKG_CONFIG_SYSROOT_DIR=$root
     export PKG_CONFIG_LIBDIR=$root/usr/lib/aarch64-linux-gnu/pkgconfig:$root/usr/share/pkgconfig
     cmake -B "$work/build" -G Ninja -DDFS_WERROR=ON -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 \
