@@ -43,6 +43,9 @@ foreach(config RELEASE RELWITHDEBINFO MINSIZEREL DEBUG)
 endforeach()
 string(REPLACE "-O3" "-O2" CMAKE_C_FLAGS_RELEASE "${CMAKE_C_FLAGS_RELEASE}")
 
+# Unlike Clang, GCC would let {0} clear only the first member of a union. The code of protobuf-c needs all of it cleared.
+add_compile_options($<$<C_COMPILER_ID:GNU>:-fzero-init-padding-bits=all>)
+
 add_library(dfs_warnings INTERFACE)
 target_compile_options(dfs_warnings INTERFACE
   -Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion -Wshadow -Wundef -Wvla -Wstrict-prototypes

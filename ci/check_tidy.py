@@ -21,6 +21,7 @@ from runner import change
 from runner.precompiled import without_precompiled
 
 PRODUCT = ("core/", "net_real/", "net_sim/", "apps/", "sim/")
+GCC_ONLY = " -fzero-init-padding-bits=all"
 
 
 def find_tool() -> str | None:
@@ -78,8 +79,9 @@ def check(tool: str, build: str, path: str, command: str, analyze: bool) -> str:
 
 
 def copy_database(database: str, directory: str) -> dict[str, str]:
-    """Writes it to `directory` without the precompiled headers, which clang cannot read. Returns the commands."""
-    entries = [{**entry, "command": without_precompiled(entry["command"])} for entry in json.loads(content(database))]
+    """Writes it to `directory` without GCC's own options and precompiled headers. Returns the commands."""
+    entries = [{**entry, "command": without_precompiled(entry["command"]).replace(GCC_ONLY, "")}
+               for entry in json.loads(content(database))]
     os.makedirs(directory, exist_ok=True)
     copy = os.path.join(directory, os.path.basename(database))
     with open(f"{copy}.{os.getpid()}", "w", encoding="utf-8") as file:

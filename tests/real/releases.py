@@ -17,6 +17,9 @@ FOURTH = "3a34e1a10803310113f201e829af8e71775a48d8"
 FIFTH = "c4fef269ade0b4068c91ec3745a2f4de317327b9"
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
+# The releases were written for compilers that cleared whole unions.
+CLEAR_UNIONS = "-fzero-init-padding-bits=all"
+
 # The numbers that the manual gives them.
 NUMBERS = {FIRST: "0.1", SECOND: "0.2", THIRD: "0.3", FOURTH: "0.4.0", FIFTH: "0.5.0"}
 
@@ -51,6 +54,7 @@ def old_programs(commit: str, *more_targets: str, optimized: bool = False) -> st
                 subprocess.run(["tar", "-x", "-C", source], stdin=archive.stdout, check=True)
             cmake("-S", source, "-B", build, "-G", "Ninja", f"-DCMAKE_BUILD_TYPE={'Release' if optimized else 'Debug'}",
                   "-DCMAKE_C_FLAGS_DEBUG=-O0", "-DDFS_WERROR=OFF", "-DDFS_BUILD_TESTS=OFF", "-DDFS_BUILD_SIM=OFF",
+                  "-DCMAKE_C_COMPILER=gcc", f"-DCMAKE_C_FLAGS={CLEAR_UNIONS}",
                   f"-DCMAKE_C_COMPILER_LAUNCHER={shutil.which('ccache') or ''}")
         cmake("--build", build, "--target", "dfs", "dfs-auth", "dfs-data", "dfs-meta", *more_targets)
     return os.path.join(build, "bin")
