@@ -3,10 +3,12 @@
 
 from __future__ import annotations
 
+import os
+import pathlib
 import sys
 
 import harness
-from harness import expect, wait_until
+from harness import Cluster, expect, wait_until
 from lan_rig import Host, Lan, Writer, wait_until_well
 
 COVERS = ["apps/control/search.*", "apps/control/relay.*", "apps/control/findings.*", "apps/common/control/moves.*",
@@ -115,6 +117,22 @@ def test_the_only_control_host_moves() -> None:
                    [(h1.address, 2), (h2.address, 2)], 20, "all data servers have their new addresses")
         lan.log_in(client, h1)
         expect(client.run("dfs get before -") == "old\n", "the files are there")
+
+
+def test_a_configuration_is_replaced_while_its_server_starts() -> None:
+    """As by dfs host reconnect just after a boot. A pipe holds the server while it reads the old file."""
+    with Cluster(data=1, config=["replication=1"]) as cluster:
+        cluster.stop("d1")
+        path = pathlib.Path(cluster.path("d1.json"))
+        saved = path.rename(cluster.file("saved.json"))
+        os.mkfifo(path)
+        cluster.up_without_waiting("d1")
+        with open(path, "wb") as pipe:
+            saved.rename(path)
+            pipe.write(path.read_bytes())
+        wait_until(lambda: "restarting with a new configuration" in cluster.log("d1"), 20, "it reads the new file")
+        wait_until(lambda: cluster.dfs("put", "-", "file", stdin=b"1")[0] == 0, 20, "it stores files")
+        expect(cluster.log("d1").count("restarting with") == 1, "it restarts once")
 
 
 if __name__ == "__main__":

@@ -114,13 +114,16 @@ static enum dfs_status update_server(struct reconnect *reconnect, const char *na
     update_advertise(reconnect, config);
     dfs_conf_text_add(&file, "%s.json", name);
     json_t *old = control_read_json(reconnect->directory, file.bytes);
+    const bool has_changed = !json_equal(old, config);
+    const char *data_dir = control_text(config, "data_dir");
+    enum dfs_status status = DFS_OK;
 
-    if (dfs_directory_is_locked(control_text(config, "data_dir")))
-        dfs_conf_text_add(&file, DFS_ORDER_NEXT);
-    const enum dfs_status status = json_equal(old, config) ? DFS_OK
-                                                           : control_write_json(reconnect->directory, file.bytes,
-                                                                                json_incref(config), &reconnect->why);
-
+    if (has_changed && !dfs_directory_is_locked(data_dir))
+        status = control_write_json(reconnect->directory, file.bytes, json_incref(config), &reconnect->why);
+    /* A server may have started meanwhile. One that takes its lock later notices the new file by itself. */
+    dfs_conf_text_add(&file, DFS_ORDER_NEXT);
+    if (has_changed && status == DFS_OK && dfs_directory_is_locked(data_dir))
+        status = control_write_json(reconnect->directory, file.bytes, json_incref(config), &reconnect->why);
     json_decref(old);
     dfs_conf_text_close(&file);
     return status;

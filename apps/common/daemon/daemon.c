@@ -32,6 +32,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { COMMAND_STOP = 1, COMMAND_RELOAD, COMMAND_ADD_SECRET, COMMAND_SET_AUTH_HTTP, COMMAND_SET_HOST };
@@ -63,7 +64,9 @@ struct daemon {
     struct dfs_rehearsal *rehearsal;
 
     struct dfs_orders_timer *orders;
-    bool restarts; /* after a clean stop: by order of the control agent, or at a new address */
+    bool restarts;         /* after a clean stop: by order of the control agent, or at a new address */
+    ino_t config_inode;    /* before the file was read */
+    bool has_stale_config; /* the file was replaced before the data directory was locked */
     struct dfs_route route;
     bool stopping;
     dfs_time_ns stop_until;
@@ -229,8 +232,9 @@ static void check_orders(struct daemon *daemon)
     if (dfs_order_exists(daemon->options.config_file, DFS_ORDER_REMOVED)) {
         dfs_log(DFS_LOG_WARNING, "control", "this control host was removed from the cluster: stopping");
         begin_stop(daemon);
-    } else if (dfs_order_take(daemon->options.config_file, DFS_ORDER_NEXT)) {
+    } else if (dfs_order_take(daemon->options.config_file, DFS_ORDER_NEXT) || daemon->has_stale_config) {
         dfs_log(DFS_LOG_INFO, "control", "restarting with a new configuration");
+        daemon->has_stale_config = false;
         daemon->restarts = true;
         begin_stop(daemon);
     } else if (dfs_order_take(daemon->options.config_file, DFS_ORDER_RELOAD)) {
@@ -806,6 +810,14 @@ static bool fills_directory(const struct daemon *daemon)
     return daemon->config.follow[0] != '\0' || has_shared_journal(daemon);
 }
 
+/* 0: the file cannot be examined. */
+static ino_t inode_of(const char *path)
+{
+    struct stat facts;
+
+    return stat(path, &facts) == 0 ? facts.st_ino : 0;
+}
+
 static int serve(struct daemon *daemon)
 {
     struct dfs_daemon_start start = {
@@ -859,6 +871,9 @@ static int serve(struct daemon *daemon)
         dfs_kept_file_load(&daemon->secrets_file, daemon->config.data_secrets);
     }
     rc = open_real(daemon, &start);
+    /* dfs host reconnect gives a data server no order until it holds its lock. */
+    daemon->has_stale_config =
+        daemon->role->role == DFS_ROLE_DATA && inode_of(daemon->options.config_file) != daemon->config_inode;
     if (rc == 0 && dfs_real_env(daemon->real).disk != NULL) {
         char self[DFS_ID_TEXT_BYTES];
 
@@ -933,6 +948,7 @@ static int read_config(struct daemon *daemon)
     struct dfs_conf_error error;
     struct dfs_why why;
 
+    daemon->config_inode = inode_of(daemon->options.config_file);
     if (dfs_config_read(daemon->options.config_file, daemon->role->role, &daemon->config, &error) != DFS_OK) {
         (void)fprintf(stderr, "%s\n", error.text);
         return dfs_status_exit_code(DFS_BAD_CONFIG);
