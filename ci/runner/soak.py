@@ -100,7 +100,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "mutants-sealed": ("simulator sweeps still catch their mutants with client-side encryption on",
                            one("mutants-sealed", "tests/mutants/run --sealed")),
         "mechanical": ("reports the kill rate of random mutants, one per 30 s of TIME; it has no threshold",
-                       one("mechanical", f"tests/mutants/mechanical.py --seed {now} --count {seconds // 30 + 5}")),
+                       one("mechanical", f"tests/mutants/mechanical.py --seed {now} --count {seconds // 30 + 5} "
+                           f"--survey {min(2 * seconds, 1200)}")),
         "shrink": ("dfs-sim shrink minimizes the failures of five mutants", one("shrink", "tests/mutants/shrink")),
         "merging": ("dfs-sim explore misses no state by merging equal ones", one("merging", "ci/stages/merging.sh")),
         "scopes": ("complete searches with dfs-sim explore that are too slow for ci/test",
