@@ -1,6 +1,7 @@
 /* Checks the scenarios that the seeds of the swarm draw, without running them. */
 #include "sim/swarm/swarm.h"
 
+#include "core/wire/message.h"
 #include "sim/scenario/scenario_write.h"
 
 #include <setjmp.h>
