@@ -64,10 +64,12 @@ def affected(sources: list[str], changed: set[str]) -> list[str]:
 def check(tool: str, build: str, path: str, command: str, analyze: bool) -> str:
     """The findings; "": none. The static analyzer takes nine tenths of the time, and starts only in the file itself."""
     inputs = [".clang-tidy", *sorted(closure(path))]
-    digest = hashlib.sha256(f"{analyze} {command}".encode() + b"".join(map(content, inputs)))
-    stamp = os.path.join(build, "tidy", digest.hexdigest())
-    if os.path.exists(stamp):
+    digests = {mode: hashlib.sha256(f"{mode} {command}".encode() + b"".join(map(content, inputs)))
+               for mode in (True, analyze)}  # a run with the analyzer includes all other checks
+    stamps = {mode: os.path.join(build, "tidy", digest.hexdigest()) for mode, digest in digests.items()}
+    if any(map(os.path.exists, stamps.values())):
         return ""
+    stamp = stamps[analyze]
     # _FORTIFY_SOURCE would hide the string functions behind macros.
     done = subprocess.run([tool, "-p", os.path.dirname(stamp), "--quiet", "--extra-arg=-U_FORTIFY_SOURCE", path,
                            *([] if analyze else ["--checks=-clang-analyzer-*"])],
