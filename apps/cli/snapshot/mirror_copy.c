@@ -1,6 +1,7 @@
 /* One copy of a mirror: how it is built, published and verified. */
 #include "apps/cli/snapshot/mirror.h"
 #include "apps/lib/lib.h"
+#include "core/base/assert.h"
 #include "core/wire/snapshot.h"
 
 #include <unistd.h>
@@ -50,6 +51,7 @@ int mirror_drop(struct mirror *mirror, const struct copy *copy)
 
     if (rc != 0)
         return rc;
+    DFS_ASSERT(mirror->copies.at != NULL);
     copies_drop(&mirror->copies, (size_t)(copy - mirror->copies.at));
     return mirror_save(mirror);
 }
