@@ -241,20 +241,26 @@ static bool is_bad_request(const struct sim_s3_request *request)
            (request->flaw == SIM_S3_STALLS || sim_s3_has_fault(request->s3, SIM_FAULT_COUNT));
 }
 
+/* A copy onto itself must not replace what a mount is still writing, so its client has to retry. */
+static bool meets_writer(const struct sim_s3_request *request)
+{
+    if (request->verb != SIM_S3_COPY || request->status != 503 || strcmp(request->source, request->path) != 0)
+        return false;
+    for (size_t state = request->from; state <= request->to; state++) {
+        if (sim_s3_at(&request->s3->history, state, request->path)->is_unfinished)
+            return true;
+    }
+    return false;
+}
+
 /* A gateway gives up only after several attempts, each of which a change has overtaken. At most one part of an upload
  * is sent beside its Complete, so only changes of the key can use up its attempts. */
 static bool blames_changes_wrongly(const struct sim_s3_request *request)
 {
     const char *message = sim_s3_element(request, "Message");
 
-    if (message == NULL || strstr(message, " changing") == NULL)
+    if (message == NULL || strstr(message, " changing") == NULL || meets_writer(request))
         return false;
-    /* A copy onto itself must not replace what a mount is still writing. */
-    for (size_t state = request->from; request->verb == SIM_S3_COPY && state <= request->to; state++) {
-        if (strcmp(request->source, request->path) == 0 &&
-            sim_s3_at(&request->s3->history, state, request->path)->is_unfinished)
-            return false;
-    }
     return count_changes(request, request->path) + count_changes(request, request->source) < 2;
 }
 
@@ -334,7 +340,7 @@ static void judge_service(const struct sim_s3_request *request)
         count_changes(request, request->path) > 0)
         return;
     s3->has_timed = true;
-    if (request->status >= 500 || !request->exchange.is_complete)
+    if ((request->status >= 500 && !meets_writer(request)) || !request->exchange.is_complete)
         sim_s3_violation(request, "resources", "failed with %u %s before any fault or overload: %s", request->status,
                          request->code, request->code[0] != '\0' ? sim_s3_element(request, "Message") : "-");
     else if (s3->words->within_ns > 0 && took > (dfs_duration_ns)s3->words->within_ns)

@@ -62,6 +62,9 @@ def test_unfinished_files_are_no_objects():
             subprocess.run(["true"], check=True)  # it closes the descriptors that it inherits
             await_commit(cluster, "page", 4)
             await_commit(cluster, "new", 4)
+            onto_itself = {"x-amz-copy-source": "/bucket/page", "x-amz-metadata-directive": "REPLACE"}
+            refusal = cluster.client.request("PUT", "/bucket/page", b"", onto_itself).expect(503)
+            expect(b"still being written" in refusal.body, f"a copy onto itself gets {refusal.body!r}")
             for end in (cluster.kill, cluster.stop):
                 end("meta")
                 cluster.up()

@@ -61,7 +61,7 @@ static void on_cloned(struct s3_exchange *exchange, const struct dfs_client_resu
     } else if (++exchange->tries < S3_TRIES_MAX) {
         begin(exchange); /* finds out whether the source, the bucket or the upload is gone */
     } else {
-        s3_fail(exchange, s3_error(S3_SLOW_DOWN, "The source keeps changing; try again."));
+        s3_fail(exchange, s3_error(S3_SLOW_DOWN, "The source keeps changing, or is still being written; try again."));
     }
 }
 
