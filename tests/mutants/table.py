@@ -36,8 +36,13 @@ class Mutant:
     kind: str = "-"
     caught_by: str = ""
     run: str = ""
+    sealed: str = ""  # "CAUGHT_BY RUN" with client-side encryption; "": the same as without
     seeds: int = 1
     edits: list[Edit] = dataclasses.field(default_factory=list)
+
+    def with_encryption(self) -> Mutant:
+        caught_by, run = self.sealed.split(" ", 1) if self.sealed else (self.caught_by, self.run)
+        return dataclasses.replace(self, caught_by=caught_by, run=f"{run} --sealed", sealed="")
 
 
 def tokens(text: str) -> list[str]:
@@ -167,7 +172,7 @@ def read_file(path: str) -> list[Mutant]:
             mutants[-1].edits[-1].replace = value
         elif key == "seeds" and value.isdecimal():
             mutants[-1].seeds = int(value)
-        elif key in ("bug", "kind", "caught_by", "run"):
+        elif key in ("bug", "kind", "caught_by", "run") or (key == "sealed" and " " in value):
             setattr(mutants[-1], key, " ".join(value.split()))
         else:
             raise Mistake(f"{where}: unexpected key or invalid value: {key} = {value}; see tests/mutants/README.md")
