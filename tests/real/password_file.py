@@ -44,7 +44,11 @@ def test_rotation() -> None:
         change_accounts(b"third password")
         wait_until(lambda: run("mkdir", mount.file(str(next(numbers))))[0] != 0, LIFETIME_S, "the login is refused")
         advice = f"rejected the password in {cluster.path('s3.password')}; write the current one there"
-        wait_until(lambda: advice in cluster.log("s3"), LIFETIME_S, "the gateway names its file")
+        try:
+            wait_until(lambda: advice in cluster.log("s3"), LIFETIME_S, "the gateway names its file")
+        except harness.Failed:
+            print(cluster.log("s3"), cluster.log("auth"), sep="\n")
+            raise
         change_files(b"third password")
         os.mkdir(mount.file("at once"))
         wait_until(lambda: cluster.client.request("PUT", "/bucket/key", b"2").status == 200, 5, "the gateway logs in")
