@@ -19,6 +19,13 @@
     "cannot remove or rename this lock file yet: the mount's session ended, so another host may now own the file; " \
     "retry in 10 s"
 
+/* A file that gets a new name, and whose changes must be committed first. */
+struct renamed {
+    uint64_t entry; /* that the server has at its old name; 0: none, or it was not asked */
+    bool was_asked;
+    bool has_committed;
+};
+
 struct change {
     struct files_request base; /* node: the directory of `name`; other: that of `to`, or NULL */
     struct files_name name;
@@ -28,10 +35,11 @@ struct change {
     bool if_absent;
     enum dfs_kind kind; /* of what is made */
     uint64_t linked;    /* LINK: the node, which the kernel keeps meanwhile */
-    bool has_committed_target;
     bool is_unchecked; /* in a sticky directory, the kernel saw no target whose owner it could check */
     bool must_commit;  /* the server has refused to replace a file with a reserved one */
-    bool has_committed;
+    struct renamed source;
+    struct renamed target; /* of an exchange */
+    struct renamed *asked; /* the one whose LOOK is in flight */
     uint64_t tag; /* of the directory that gets the name, when the change was sent */
     void (*done)(struct files_call *call, const struct dfs_client_result *result); /* of the message in flight */
     struct files_node *bystander; /* see bystander_of; with a use, while the server is asked */
@@ -404,6 +412,42 @@ static bool commits_first(struct change *change, struct files_node *node, bool *
     return true;
 }
 
+static void on_identified(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct change *change = dfs_container_of(call, struct change, base.call);
+    const bool is_absent = result->status == DFS_NOT_FOUND;
+
+    change->asked->entry = result->status == DFS_OK ? result->item->entry : 0;
+    change->base.go(&change->base, is_absent ? DFS_OK : result->status, result->words);
+}
+
+/* A node is cached under one name only, so a lookup of another hard link may have moved it since the kernel's lookup of
+ * this name. true: the request resumes when the server has said which file is at `address`. */
+static bool identifies_first(struct change *change, const struct files_name *name, const struct files_address *address,
+                             struct renamed *file)
+{
+    struct dfs_files *files = change->base.files;
+    const bool may_hide_changes = dfs_files_names_entries(files) && !dfs_list_empty(&files->dirty_files) &&
+                                  dfs_files_node_at(&files->nodes, name) == NULL;
+    const struct dfs_m_look look = {.path = dfs_text_of(address->path), .kind = DFS_KIND_FILE, .at = address->at};
+
+    if (!may_hide_changes || file->was_asked || file->has_committed)
+        return false;
+    file->was_asked = true;
+    change->asked = file;
+    dfs_files_call_start(&files->adapter, &change->base.call, DFS_CLIENT_LOOK, &look, on_identified);
+    return true;
+}
+
+/* NULL: this host has no node for it. */
+static struct files_node *node_of(const struct change *change, const struct files_name *name,
+                                  const struct renamed *file)
+{
+    const struct files_nodes *nodes = &change->base.files->nodes;
+
+    return file->entry != 0 ? dfs_files_node_primary(nodes, file->entry) : dfs_files_node_at(nodes, name);
+}
+
 /* Whether other hosts cannot see the file before they also see all its changes so far. */
 static bool is_unpublished(const struct files_node *node)
 {
@@ -423,20 +467,20 @@ static bool must_commit_first(struct change *change, struct files_node *source)
     const bool must_show = dfs_files_mode_publishes(change->base.files) && !change->to.parent->lease.is_exclusive;
 
     return source != NULL && (replaces || must_show || !is_unpublished(source)) &&
-           commits_first(change, source, &change->has_committed);
+           commits_first(change, source, &change->source.has_committed);
 }
 
 static void rename_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct change *change = dfs_container_of(request, struct change, base);
     struct dfs_files *files = request->files;
-    struct files_node *source = dfs_files_node_at(&files->nodes, &change->name);
     struct files_address from;
     struct files_address to;
 
     if (status == DFS_OK)
         status = dfs_files_address(files, change->to.parent, change->to.text, &to);
-    if (!may_send(change, status, words, &from) || must_commit_first(change, source))
+    if (!may_send(change, status, words, &from) || identifies_first(change, &change->name, &from, &change->source) ||
+        must_commit_first(change, node_of(change, &change->name, &change->source)))
         return;
     const struct dfs_m_rename rename = {.path = dfs_text_of(from.path),
                                         .kind = change->name.is_beside ? DFS_KIND_FILE : DFS_KIND_ANY,
@@ -472,16 +516,16 @@ static void on_exchanged(struct files_call *call, const struct dfs_client_result
 static void exchange_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct change *change = dfs_container_of(request, struct change, base);
-    const struct files_nodes *nodes = &request->files->nodes;
     struct files_address from;
     struct files_address to;
 
     if (status == DFS_OK)
         status = change->name.is_beside ? DFS_BAD_REQUEST
                                         : dfs_files_address(request->files, change->to.parent, change->to.text, &to);
-    if (!may_send(change, status, words, &from) ||
-        commits_first(change, dfs_files_node_at(nodes, &change->name), &change->has_committed) ||
-        commits_first(change, dfs_files_node_at(nodes, &change->to), &change->has_committed_target))
+    if (!may_send(change, status, words, &from) || identifies_first(change, &change->name, &from, &change->source) ||
+        commits_first(change, node_of(change, &change->name, &change->source), &change->source.has_committed) ||
+        identifies_first(change, &change->to, &to, &change->target) ||
+        commits_first(change, node_of(change, &change->to, &change->target), &change->target.has_committed))
         return;
     const struct dfs_m_exchange exchange = {.path = dfs_text_of(from.path),
                                             .to_path = dfs_text_of(to.path),
@@ -547,7 +591,7 @@ static void link_go(struct files_request *request, enum dfs_status status, const
         dfs_files_end_status(request, DFS_NOT_FOUND, NULL);
         return;
     }
-    if (!may_send(change, status, words, &to) || commits_first(change, node, &change->has_committed))
+    if (!may_send(change, status, words, &to) || commits_first(change, node, &change->source.has_committed))
         return;
     const struct dfs_m_link link = {.to_path = dfs_text_of(to.path),
                                     .in_folder = true,
