@@ -10,7 +10,8 @@
 void dfs_reach_note(struct dfs_reach *reach, enum dfs_status status, dfs_time_ns now)
 {
     if (status == DFS_UNAVAILABLE) {
-        *reach = (struct dfs_reach){0};
+        if (reach->cause != DFS_TOO_LARGE)
+            *reach = (struct dfs_reach){0};
         return;
     }
     if (reach->last == 0 || (status == DFS_OK) != (reach->failures == 0))

@@ -19,7 +19,8 @@ struct dfs_reach {
 
 #define DFS_PROBE_RETRY_NS (3 * DFS_SECONDS)
 
-/* UNAVAILABLE is no evidence, and forgets the earlier results. */
+/* UNAVAILABLE is no evidence, and forgets the earlier results, except that large messages fail. That fault itself makes
+ * a server refuse connections, because it never learns that those of earlier probes were closed. */
 void dfs_reach_note(struct dfs_reach *reach, enum dfs_status status, dfs_time_ns now);
 /* It has failed for longer than it takes to notice that a server is down. */
 bool dfs_reach_is_broken(const struct dfs_reach *reach);
