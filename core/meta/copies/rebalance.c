@@ -380,6 +380,7 @@ static bool try_block(struct dfs_meta *meta, meta_block_no number)
     const uint32_t length_bytes = meta_blockmap_block(meta->map, number)->length_bytes;
     const bool is_shard = meta_block_is_shard(meta->map, number);
 
+    DFS_ASSERT(holders.count > 0);
     if (is_shard)
         route = shard_route(meta, number, holders.nodes[0], is_misplaced);
     else if (is_misplaced)

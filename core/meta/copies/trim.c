@@ -82,6 +82,7 @@ static struct dfs_domains domains_kept(const struct dfs_meta *meta, const struct
 static bool keeps_more_domains(const struct dfs_meta *meta, const struct meta_trim_plan *a,
                                const struct meta_trim_plan *b)
 {
+    DFS_ASSERT(a->keep_count > 0 && b->keep_count > 0);
     const meta_block_no block = meta_copy_block(meta->map, a->keep[0]);
 
     if (meta_block_is_shard(meta->map, block))
