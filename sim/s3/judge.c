@@ -246,6 +246,10 @@ static bool meets_writer(const struct sim_s3_request *request)
 {
     if (request->verb != SIM_S3_COPY || request->status != 503 || strcmp(request->source, request->path) != 0)
         return false;
+    const char *message = sim_s3_element(request, "Message");
+
+    if (message == NULL || strstr(message, "still being written") == NULL)
+        return false;
     for (size_t state = request->from; state <= request->to; state++) {
         if (sim_s3_at(&request->s3->history, state, request->path)->is_unfinished)
             return true;
