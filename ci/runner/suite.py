@@ -441,6 +441,13 @@ def real_clusters() -> list[Test]:
     return tests
 
 
+def gate_functions() -> list[str]:
+    """The script and function of each test in tests/real that the gate runs, with or without sanitizers."""
+    return [f"tests/real/{script}.py {function.name if function else ''}".strip()
+            for script in real_scripts() for function in cases(script)
+            if {real_tier(script, function, sanitized) for sanitized in (False, True)} & {"quick", "gate"}]
+
+
 def determinism(name: str, scenarios: list[str]) -> Test:
     return Test(name, f"ci/stages/determinism.sh {' '.join(scenarios)}", (*RELEASE, "build/asan"), 100)
 
