@@ -35,12 +35,12 @@ struct change {
     bool if_absent;
     enum dfs_kind kind; /* of what is made */
     uint64_t linked;    /* LINK: the node, which the kernel keeps meanwhile */
-    bool is_unchecked; /* in a sticky directory, the kernel saw no target whose owner it could check */
-    bool must_commit;  /* the server has refused to replace a file with a reserved one */
+    bool is_unchecked;  /* in a sticky directory, the kernel saw no target whose owner it could check */
+    bool must_commit;   /* the server has refused to replace a file with a reserved one */
     struct renamed source;
     struct renamed target; /* of an exchange */
     struct renamed *asked; /* the one whose LOOK is in flight */
-    uint64_t tag; /* of the directory that gets the name, when the change was sent */
+    uint64_t tag;          /* of the directory that gets the name, when the change was sent */
     void (*done)(struct files_call *call, const struct dfs_client_result *result); /* of the message in flight */
     struct files_node *bystander; /* see bystander_of; with a use, while the server is asked */
 };
