@@ -111,7 +111,7 @@ void sim_risk_copy(struct sim_risks *risks, struct sim_block *block, uint32_t se
     struct server *holder = &risks->servers[server];
     const uint32_t place = place_of(block, server);
 
-    if (place == PLACES_MAX || holds(block, place))
+    if (place >= PLACES_MAX || holds(block, place))
         return;
     block->holding |= UINT64_C(1) << place;
     if (holder->count == holder->room) {

@@ -51,10 +51,12 @@ void sim_s3_operation_begin(struct sim_s3_request *request)
     struct sim_run *run = request->s3->run;
     const size_t bytes = strlen(request->path) + 1;
     struct sim_path *path = dfs_arena_take(&request->s3->arena, 1, sizeof *path + bytes);
+    /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the kinds of S3 continue that enum. */
+    const enum sim_operation_kind kind = (enum sim_operation_kind)kind_of(request->verb);
 
     memcpy(path->name, request->path, bytes);
     request->operation = (struct sim_operation){.number = request->number,
-                                                .kind = (enum sim_operation_kind)kind_of(request->verb),
+                                                .kind = kind,
                                                 .client = (uint32_t)(request->gateway - run->cluster->clients),
                                                 .step = UINT32_MAX,
                                                 .path = path,

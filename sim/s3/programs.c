@@ -147,6 +147,7 @@ static void write_some(struct program *program)
     program->call.bytes = bytes;
     program->call.count = count;
     if (program->offset == 0) {
+        DFS_ASSERT(program->writer != NULL);
         program->writer->bytes = bytes;
         program->writer->count = count;
     }

@@ -16,7 +16,7 @@ struct image {
 
 static bool find_record(const char *name, enum meta_record_number *ret_number)
 {
-    for (uint32_t i = 0; i <= META_RECORD_NUMBER_MAX; i++) {
+    for (uint32_t i = 1; i <= META_RECORD_NUMBER_MAX; i++) {
         if (meta_record_layout(i) != NULL && strcmp(meta_record_layout(i)->name, name) == 0) {
             *ret_number = (enum meta_record_number)i;
             return true;

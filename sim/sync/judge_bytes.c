@@ -46,6 +46,7 @@ static uint64_t needed_by_mirror(const struct trees_attempt *attempt, const stru
 
 static uint64_t needed_by(const struct trees_attempt *attempt, const struct trees_entry *file)
 {
+    DFS_ASSERT(file->is.content != NULL);
     const uint64_t all = trees_content_beyond(file->is.content, NULL);
     const struct trees_inode *old = trees_image_find(&attempt->before, file->path);
 
