@@ -322,7 +322,7 @@ static enum dfs_status decode_field(const struct dfs_field *field, struct dfs_rd
         struct dfs_addr *addr = to;
         const uint8_t *ip = dfs_rd_bytes(r, sizeof addr->ip);
 
-        if (ip != NULL)
+        if (!r->bad)
             memcpy(addr->ip, ip, sizeof addr->ip);
         addr->port = (uint16_t)dfs_rd_be(r, 2);
         return r->bad ? DFS_BAD_REQUEST : DFS_OK;
