@@ -103,7 +103,7 @@ if(DFS_SANITIZE)
   list(JOIN DFS_SANITIZE "," sanitizers)
   add_compile_options(-fsanitize=${sanitizers} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${sanitizers})
-  if(CMAKE_C_COMPILER_ID STREQUAL "Clang")
+  if(CMAKE_C_COMPILER_ID STREQUAL "Clang" AND "address" IN_LIST DFS_SANITIZE)
     add_compile_options(-fno-sanitize-address-globals-dead-stripping) # it does not survive the `ld -r` of libdfs.a
   endif()
   # The sanitizer runtimes of Debian 12 do not start under a widely randomised address space.
