@@ -185,6 +185,8 @@ def test_copies_of_a_bucket() -> None:
         expect(got == versions(client), f"the copy has {got} instead of {versions(client)}")
         expect_body(client, old.replace("/bucket/", "/copy/"), b"one")
         client.request("DELETE", old.replace("/bucket/", "/copy/"), fields=BYPASS).expect(403, "AccessDenied")
+        for version, hold in (old.replace("/bucket/", "/copy/"), "ON"), (long, "OFF"):
+            expect(client.request("GET", f"{version}&legal-hold").texts("Status") == [hold], f"the hold of {version}")
         for limit, mode in (("2d", "GOVERNANCE"), ("10d", "COMPLIANCE"), ("0s", "COMPLIANCE")):
             cluster.good("config", "set", "retention_max", limit)
             client.request("POST", "/copy?restore-settings").expect(200)
