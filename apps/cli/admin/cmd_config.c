@@ -120,17 +120,18 @@ static int take_arguments(const struct cli_options *cli, struct command *command
 
 /* Requests --------------------------------------------------------------------------------------------------------- */
 
-/* A file that repeats the default cannot be told from one without the key. */
-static json_t *setting_json(const struct dfs_conf_key *row, const struct dfs_w_setting *setting, uint64_t usual)
+static json_t *setting_json(const struct dfs_conf_key *row, const struct dfs_m_settings_done *done, uint32_t index)
 {
-    const bool is_in_file = setting->file_value != usual;
+    const struct dfs_w_setting *setting = &done->settings[index];
+    const bool is_in_file = cli_setting_is_in_file(done, index);
+    struct dfs_settings defaults;
+
+    dfs_settings_init(&defaults);
+    const uint64_t usual = is_in_file ? (uint64_t)dfs_key_get(row, &defaults) : setting->file_value;
 
     return json_pack("{s:s, s:o, s:s, s:o, s:o, s:b, s:s}", "name", row->name, "value",
-                     cli_setting_json(row, setting->value), "source",
-                     setting->is_set != 0 ? "cluster"
-                     : is_in_file         ? "file"
-                                          : "default",
-                     "default", cli_setting_json(row, usual), "file",
+                     cli_setting_json(row, setting->value), "source", cli_setting_source(done, index), "default",
+                     cli_setting_json(row, usual), "file",
                      is_in_file ? cli_setting_json(row, setting->file_value) : json_null(), "conflict",
                      is_in_file && setting->file_value != setting->value, "description", row->help);
 }
@@ -148,19 +149,16 @@ static void take_settings(void *ctx, const struct dfs_client_result *result)
 {
     const struct dfs_m_settings_done *done = result->message;
     const struct command *command = ctx;
-    struct dfs_settings defaults;
 
     if (result->status != DFS_OK || result->number != DFS_MSG_SETTINGS_DONE)
         return;
-    dfs_settings_init(&defaults);
     for (uint32_t i = 0; i < done->settings_count; i++) {
         const struct dfs_w_setting *setting = &done->settings[i];
         const struct dfs_conf_key *row =
             dfs_keytable_find(&dfs_settings_table, dfs_quote(setting->name.at, setting->name.count).text);
 
         if (row != NULL && dfs_key_is_number(row) && (command->row == NULL || command->row == row))
-            (void)json_array_append_new(command->settings,
-                                        setting_json(row, setting, (uint64_t)dfs_key_get(row, &defaults)));
+            (void)json_array_append_new(command->settings, setting_json(row, done, i));
     }
     if (command->row == NULL || command->row == &recipient_row)
         (void)json_array_append_new(command->settings, recipient_json(done->backup_recipient));
@@ -209,7 +207,7 @@ static void print_list(json_t *settings)
         if (strcmp(name, recipient_row.name) == 0 && strlen(value) > VALUE_COLUMNS)
             (void)printf("%-20s  %.*s...  ", name, VALUE_COLUMNS - 3, value);
         else
-            (void)printf("%-20s  %-*s  ", name, VALUE_COLUMNS, cli_setting_shown(setting).text);
+            (void)printf("%-20s  %-*s  ", name, VALUE_COLUMNS, dfs_quote_text(value).text);
         print_source(setting);
         (void)printf("\n");
     }
@@ -220,8 +218,7 @@ static void print_change(json_t *setting)
     const char *name = cli_text_of(setting, "name");
     const char *value = cli_text_of(setting, "value");
 
-    (void)printf("%s is now %s (source: ", name,
-                 strcmp(name, "mount_mode") == 0 ? cli_setting_shown(setting).text : value);
+    (void)printf("%s is now %s (source: ", name, value);
     print_source(setting);
     (void)printf(")\n");
     if (strcmp(name, "replication") == 0)
@@ -235,7 +232,7 @@ static void print_change(json_t *setting)
                 : "On each control host, dfs-control writes an archive now and every night; see dfs status.\n"
                   "Keep the private key on another machine. A backup holds no file contents; dfs mirror copies those.");
     if (strcmp(name, "mount_mode") == 0)
-        (void)printf("Running mounts keep their mode until they are remounted. Mounts older than 0.4 ignore it.\n");
+        (void)printf("Running mounts keep their mode until they are remounted.\n");
     if (strcmp(name, "metrics_access") == 0 && strcmp(value, "network") == 0)
         (void)printf("Anyone who reaches the servers' HTTP ports can now read their metrics, names and addresses.\n"
                      "Prometheus finds them at /targets on a metadata server's HTTP port, by default 7411.\n");
@@ -290,8 +287,9 @@ int cli_config(int argc, char **argv)
 {
     enum { APPLY, YES };
     static const struct dfs_option list[] = {
-        [APPLY] = {"apply", 0, NULL, "store the recommended values, except where an operator has set another"},
-        [YES] = {"yes", 0, NULL, "with --apply: accept changes that cannot be undone or that give up protection"},
+        [APPLY] = {"apply", 0, NULL,
+                   "store the safe defaults in the cluster, except where an operator has chosen a value"},
+        [YES] = {"yes", 0, NULL, "no effect: --apply needs no confirmation"},
         CLI_OPTIONS,
     };
     bool given[] = {[APPLY] = false, [YES] = false};

@@ -3,7 +3,6 @@
 #include "apps/cli/admin/survey.h"
 #include "core/base/minmax.h"
 #include "core/conf/units.h"
-#include "core/setup/recommended.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -119,10 +118,9 @@ static void choose_servers(struct export *export)
              left_out == 1 ? "is" : "are");
 }
 
-/* Release 0.1 reports only the used space of the whole disk. */
 static uint64_t stored_bytes(json_t *server)
 {
-    return cli_number_of(server, json_object_get(server, "own_bytes") != NULL ? "own_bytes" : "used_bytes");
+    return cli_number_of(server, "own_bytes");
 }
 
 /* Servers on one file system each get an equal part of its free space, and of what others use. */
@@ -263,36 +261,9 @@ static void add_groups(json_t *groups, struct dfs_w_file_class all, const struct
     (void)json_array_append_new(groups, group);
 }
 
-/* Without a census, each block counts as a file with the cluster's replication. */
-static void estimate_files(struct export *export)
-{
-    struct dfs_w_file_class *class = &export->survey.classes[0];
-    struct dfs_settings defaults;
-
-    dfs_settings_init(&defaults);
-    const uint64_t setting = cli_number_of(export->survey.settings, "replication");
-    const uint64_t replicas =
-        dfs_min(setting > 0 ? setting : (uint64_t)defaults.replication, json_array_size(export->servers));
-
-    for (size_t i = 0; i < json_array_size(export->servers); i++) {
-        class->blocks += cli_number_of(json_array_get(export->servers, i), "blocks");
-        class->bytes += stored_bytes(json_array_get(export->servers, i));
-    }
-    class->replicas = (uint8_t)replicas;
-    class->files = class->blocks = (class->blocks + replicas - 1) / replicas;
-    class->bytes = dfs_min(class->bytes / replicas, class->blocks * DFS_BLOCK_BYTES_MAX);
-    note(export,
-         "the metadata server is older than 0.4, so all files are assumed to have replication %u and one size, hosts "
-         "are told apart by IP address, and settings that are missing have their defaults",
-         (unsigned)replicas);
-}
-
 static void add_files(struct export *export, json_t *cluster)
 {
     json_t *groups = json_array();
-
-    if (!export->survey.has_census)
-        estimate_files(export);
     const bool holds_shards = json_array_size(export->servers) >= DFS_SHARDS;
     uint64_t coded = 0;
 
@@ -316,23 +287,10 @@ static void add_files(struct export *export, json_t *cluster)
 
 /* The command ------------------------------------------------------------------------------------------------------ */
 
-/* The mounts of the scenario take their mode from mount_mode in "config". The journal's format has no key. */
-static void add_features(const struct cli_survey *survey, json_t *cluster)
-{
-    if (dfs_is_recommended(survey->features, &survey->values))
-        (void)json_object_set_new(cluster, "recommended", json_true());
-    (void)json_object_set_new(cluster, "features", json_boolean((survey->features & DFS_FEATURE_EXTENTS) != 0));
-    for (size_t i = 0; i < dfs_recommendations_count && (survey->features & DFS_FEATURE_EXTENTS) != 0; i++) {
-        if ((dfs_recommendations[i].feature & survey->features & ~(DFS_FEATURES_DEFAULT | DFS_FEATURE_FORMAT_8)) != 0)
-            (void)json_object_set_new(cluster, dfs_recommendations[i].name, json_true());
-    }
-}
-
 static json_t *scenario_json(struct export *export)
 {
     json_t *cluster = json_pack("{s:o}", "data", cli_json_number(json_array_size(export->servers)));
 
-    add_features(&export->survey, cluster);
     (void)json_object_set_new(cluster, "zones", cli_json_number(add_data_servers(export)));
     add_control_hosts(export, cluster);
     add_etcd(export, cluster);

@@ -2,7 +2,6 @@
 
 #include "core/conf/settings.h"
 #include "core/conf/words.h"
-#include "apps/cli/admin/servers.h"
 
 #include <ctype.h>
 #include <stdckdint.h>
@@ -117,11 +116,14 @@ json_t *cli_setting_json(const struct dfs_conf_key *row, uint64_t value)
     return json_string(dfs_key_value_text(row, (int64_t)value).text);
 }
 
-struct dfs_quoted cli_setting_shown(json_t *row)
+bool cli_setting_is_in_file(const struct dfs_m_settings_done *done, uint32_t index)
 {
-    const struct dfs_conf_key *key = dfs_keytable_find(&dfs_settings_table, cli_text_of(row, "name"));
-    const char *value = cli_text_of(row, "value");
-    const bool has_alias = key != NULL && key->first_alias != NULL && dfs_words_find(key->words, value) == 0;
+    return index < 64 && (done->in_file >> index & 1) != 0;
+}
 
-    return dfs_quote_text(has_alias ? key->first_alias : value);
+const char *cli_setting_source(const struct dfs_m_settings_done *done, uint32_t index)
+{
+    if (done->settings[index].is_set != 0)
+        return "cluster";
+    return cli_setting_is_in_file(done, index) ? "file" : "default";
 }

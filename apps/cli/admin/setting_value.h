@@ -7,6 +7,7 @@
 #define DFS_APPS_CLI_SETTING_VALUE_H
 
 #include "core/conf/keytable.h"
+#include "core/wire/message.h"
 
 #include <jansson.h>
 
@@ -17,8 +18,10 @@ enum dfs_status cli_setting_parse(const struct dfs_conf_key *row, const char *ty
 /* A value that the leader has reported, as a JSON string. */
 json_t *cli_setting_json(const struct dfs_conf_key *row, uint64_t value);
 
-/* The manual's word for the "value" of a setting with this "name", such as private for default. */
-struct dfs_quoted cli_setting_shown(json_t *row);
+/* Whether the leader's file names the setting at `index`, and where its value comes from: "cluster", "file" or
+ * "default". Comparing values cannot tell, because the leader may be of a release with other defaults. */
+bool cli_setting_is_in_file(const struct dfs_m_settings_done *done, uint32_t index);
+const char *cli_setting_source(const struct dfs_m_settings_done *done, uint32_t index);
 
 /* false: it is a choice of a newer release. */
 bool cli_setting_is_known(const struct dfs_conf_key *row, uint64_t value);

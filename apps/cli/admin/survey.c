@@ -114,16 +114,19 @@ static void take_health(void *ctx, const struct dfs_client_result *result)
 /* Skips the settings and values of newer releases. */
 static void add_settings(struct cli_survey *survey, const struct dfs_w_setting *settings, uint32_t count)
 {
+    struct dfs_settings values;
+
+    dfs_settings_init(&values);
     for (uint32_t i = 0; i < count; i++) {
         const struct dfs_conf_key *row =
             dfs_keytable_find(&dfs_settings_table, dfs_quote(settings[i].name.at, settings[i].name.count).text);
 
         if (row == NULL || !dfs_key_is_number(row) || !cli_setting_is_known(row, settings[i].value))
             continue;
-        dfs_key_put(row, &survey->values, (int64_t)settings[i].value);
+        dfs_key_put(row, &values, (int64_t)settings[i].value);
         (void)json_object_update_new(
             survey->settings,
-            dfs_keytable_export(&(struct dfs_keytable){.name = "one", .rows = row, .count = 1}, &survey->values));
+            dfs_keytable_export(&(struct dfs_keytable){.name = "one", .rows = row, .count = 1}, &values));
     }
 }
 
@@ -133,14 +136,6 @@ static void take_settings(void *ctx, const struct dfs_client_result *result)
 
     if (result->status == DFS_OK && result->number == DFS_MSG_SETTINGS_DONE)
         add_settings(((struct reading *)ctx)->survey, done->settings, done->settings_count);
-}
-
-static void take_features(void *ctx, const struct dfs_client_result *result)
-{
-    const struct dfs_m_features_done *done = result->message;
-
-    if (result->status == DFS_OK && result->number == DFS_MSG_FEATURES_DONE)
-        ((struct reading *)ctx)->survey->features = done->features;
 }
 
 static void add_classes(struct dfs_w_file_class *sums, const struct dfs_w_file_class *classes, uint32_t count)
@@ -165,7 +160,6 @@ static void take_census(void *ctx, const struct dfs_client_result *result)
     add_classes(reading->survey->classes, page->classes, page->classes_count);
     add_classes(reading->survey->coded, page->coded, page->coded_count);
     add_settings(reading->survey, page->settings, page->settings_count);
-    reading->survey->has_census = true;
     reading->next = page->next;
 }
 
@@ -194,19 +188,6 @@ static void take_domains(void *ctx, const struct dfs_client_result *result)
     reading->next = page->next;
 }
 
-/* An older metadata server refuses the request, which is no failure. */
-static int ask_if_known(struct cli_session *session, const char *what, enum dfs_client_command command,
-                        const void *argument, void (*take)(void *ctx, const struct dfs_client_result *result),
-                        struct reading *reading)
-{
-    struct cli_job job = {.is_done = false};
-
-    reading->next = 0;
-    cli_session_start(session, &job, command, argument, take, reading);
-    cli_session_wait(session, &job);
-    return job.result.fault.status == DFS_REFUSED ? 0 : cli_session_end(session, &job, what);
-}
-
 static int ask_pages(struct cli_session *session, const char *what, struct reading *reading)
 {
     int rc;
@@ -214,14 +195,14 @@ static int ask_pages(struct cli_session *session, const char *what, struct readi
     do {
         const struct dfs_m_domains from = {.next = reading->next};
 
-        rc = ask_if_known(session, what, DFS_CLIENT_DOMAINS, &from, take_domains, reading);
+        rc = cli_session_do(session, what, DFS_CLIENT_DOMAINS, &from, take_domains, reading);
     } while (rc == 0 && reading->next != 0);
     if (rc != 0)
         return rc;
     do {
         const struct dfs_m_census from = {.next = reading->next};
 
-        rc = ask_if_known(session, what, DFS_CLIENT_CENSUS, &from, take_census, reading);
+        rc = cli_session_do(session, what, DFS_CLIENT_CENSUS, &from, take_census, reading);
     } while (rc == 0 && reading->next != 0 && session->interrupts == 0);
     return rc == 0 && session->interrupts > 0 ? cli_fail(what, DFS_ABORTED, "interrupted; nothing was written") : rc;
 }
@@ -231,7 +212,6 @@ int cli_survey_take(struct cli_session *session, const char *what, struct cli_su
     struct reading reading = {.survey = survey};
 
     survey->settings = json_object();
-    dfs_settings_init(&survey->values);
     survey->metadata = json_array();
     survey->etcd = json_array();
     int rc = cli_session_do(session, what, DFS_CLIENT_HEALTH, NULL, take_health, &reading);
@@ -239,9 +219,7 @@ int cli_survey_take(struct cli_session *session, const char *what, struct cli_su
     if (rc == 0)
         rc = cli_servers_read(session, what, &survey->servers);
     if (rc == 0)
-        rc = ask_if_known(session, what, DFS_CLIENT_SETTINGS, NULL, take_settings, &reading);
-    if (rc == 0)
-        rc = ask_if_known(session, what, DFS_CLIENT_FEATURES, &(struct dfs_m_features){0}, take_features, &reading);
+        rc = cli_session_do(session, what, DFS_CLIENT_SETTINGS, NULL, take_settings, &reading);
     if (rc == 0)
         rc = ask_pages(session, what, &reading);
     if (rc == dfs_status_exit_code(DFS_DENIED))

@@ -7,11 +7,10 @@
 #include "apps/cli/cli.h"
 #include "core/conf/settings.h"
 
-/* Zeroed before use. An older metadata server leaves the parts empty that it cannot report. */
+/* Zeroed before use. */
 struct cli_survey {
-    json_t *servers;            /* as cli_servers_read, with "host" and "filesystem" where known */
-    json_t *settings;           /* an object, as in a configuration file */
-    struct dfs_settings values; /* the same, with the defaults of those that are missing */
+    json_t *servers;  /* as cli_servers_read, with "host" and "filesystem" where known */
+    json_t *settings; /* an object, as in a configuration file */
     json_t *metadata; /* objects with "name" and "address", the leader first; empty: the only one has neither */
     json_t *etcd;     /* the same for the members of etcd; those of an external one have no address */
     struct dfs_w_file_class classes[DFS_CENSUS_CLASSES];
@@ -23,8 +22,6 @@ struct cli_survey {
     bool has_control_hosts;
     uint64_t unsafe_blocks; /* that are under-replicated or misplaced */
     bool is_streamed;
-    uint32_t features; /* DFS_FEATURE_... */
-    bool has_census;
 };
 
 /* Returns 0, or the exit code after printing a failure. Close the survey in either case. */

@@ -334,16 +334,13 @@ static int check_recommended(struct local_options *local, struct cli_session *se
     const bool is_restart = !local_is_new(&local->cluster);
     json_t *rows = NULL;
 
-    if (!is_marked && !(is_restart && (local->wants_recommended || local->pairs_count > 0)))
+    if (!is_marked && !(is_restart && local->pairs_count > 0))
         return 0;
     session->quiet = !is_marked;
     const int rc = cli_recommend_compare(session, "local up", &rows);
 
     if (rc == 0 && is_marked)
         local->stored = cli_recommend_stored(rows);
-    if (rc == 0 && local->wants_recommended && cli_recommend_differs(rows))
-        (void)fprintf(stderr, "dfs: local: warning: --recommended does not change an existing cluster; to compare, "
-                              "run: dfs config recommend\n");
     for (size_t i = 0; rc == 0 && i < json_array_size(rows); i++)
         warn_if_overridden(local, json_array_get(rows, i));
     json_decref(rows);
@@ -361,8 +358,8 @@ static void take_streamed(void *ctx, const struct dfs_client_result *result)
 /* A new cluster begins with its journal in etcd, and works meanwhile, so a timeout is no failure. */
 static void await_stream(const struct local_options *local, struct cli_session *session, dfs_time_ns until)
 {
-    const bool is_expected = json_object_get(local->stored, "stream") != NULL &&
-                             local_count(&local->cluster, DFS_ROLE_META) >= STREAM_SERVERS;
+    const bool is_expected =
+        local_is_new(&local->cluster) && local_count(&local->cluster, DFS_ROLE_META) >= STREAM_SERVERS;
     bool is_streamed = false;
 
     while (is_expected && dfs_real_mono() < until && session->interrupts == 0 &&
@@ -589,7 +586,6 @@ static void print_up(struct local_options *local)
 static int start_all(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
-    const bool is_new = local_is_new(cluster);
     int rc = start_some(local, true);
 
     if (rc == 0)
@@ -603,8 +599,6 @@ static int start_all(struct local_options *local)
     local_release_ports(cluster);
     if (rc == 0)
         print_up(local);
-    if (rc == 0 && is_new && local->stored == NULL)
-        cli_recommend_hint();
     return rc;
 }
 

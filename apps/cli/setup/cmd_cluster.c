@@ -46,7 +46,6 @@ enum {
     CLUSTER_CA,
     CLUSTER_CA_KEY,
     CLUSTER_RECOMMENDED,
-    CLUSTER_NO_FEATURES,
     CLUSTER_EXPIRES,
     CLUSTER_REPLACE,
     CLUSTER_OUT,
@@ -83,8 +82,6 @@ static const struct dfs_option cluster_list[] = {
     [CLUSTER_CA] = {"ca", 0, "FILE", "use your own CA certificate chain, with the root last; default: create a CA"},
     [CLUSTER_CA_KEY] = {"ca-key", 0, "FILE", "the private key of the first certificate in --ca"},
     [CLUSTER_RECOMMENDED] = CLI_OPTION_RECOMMENDED,
-    [CLUSTER_NO_FEATURES] = {"no-features", 0, NULL,
-                             "leave all features off, so that clients of 0.2 can read all files; see dfs features"},
     [CLUSTER_EXPIRES] = {"expires", 0, "TIME",
                          "lifetime of the join token; default: " TOKEN_LIFE ", or 1h with --disk or --start"},
     [CLUSTER_REPLACE] = {"replace", 0, "NAME", "for dfs node join --replace, as the existing data server NAME"},
@@ -226,8 +223,6 @@ static int make_stores(const struct plan *plan, struct made *made)
     const char **option = &store[5];
     int rc;
 
-    if (plan->given[CLUSTER_NO_FEATURES] != NULL)
-        *option++ = "--no-features";
     if (plan->given[CLUSTER_RECOMMENDED] != NULL)
         *option++ = "--recommended";
     if (plan->backup_keys[0] != '\0') {
@@ -417,14 +412,10 @@ static int init(struct plan *plan)
         return fail(status, &why);
     rc = make_stores(plan, &made);
     if (rc == 0) {
-        json_t *stored = plan->given[CLUSTER_RECOMMENDED] != NULL
-                             ? cli_recommend_initial(plan->given[CLUSTER_NO_FEATURES] == NULL)
-                             : NULL;
+        json_t *stored = plan->given[CLUSTER_RECOMMENDED] != NULL ? cli_recommend_initial() : NULL;
 
         end(plan);
         say(plan, &made, stored);
-        if (stored == NULL)
-            cli_recommend_hint();
         json_decref(stored);
     }
     dfs_wipe(&made, sizeof made);
@@ -470,8 +461,6 @@ static int init_host(struct plan *plan)
     const char *recipient = plan->given[CLUSTER_BACKUP_RECIPIENT];
     struct dfs_why why;
 
-    if (recipient != NULL && plan->given[CLUSTER_NO_FEATURES] != NULL)
-        return cli_bad_usage(plan->cli, "--backup-recipient cannot be combined with --no-features");
     if (recipient != NULL && dfs_recipient_parse(recipient, plan->backup_keys, &why) != DFS_OK)
         return cli_bad_usage(plan->cli, "--backup-recipient: %s", why.text);
     if (plan->disks.count == 0 && (plan->given[CLUSTER_ZONE] != NULL || plan->given[CLUSTER_HOST] != NULL))
