@@ -222,7 +222,7 @@ void cli_session_wait(struct cli_session *session, struct cli_job *job);
 /* The same, and prints a failure as "dfs: WHAT: STATUS: text". Returns the exit code. */
 int cli_session_end(struct cli_session *session, struct cli_job *job, const char *what);
 
-/* Looks for a folder. OK: it is there. NOT_FOUND: it is not. REFUSED: metadata runs an older version, which knows no folders. */
+/* Looks for a folder. OK: it is there. NOT_FOUND: it is not. */
 struct dfs_fault cli_session_find_folder(struct cli_session *session, const char *path);
 
 /* For a prefix that has matched nothing: warns or fails, unless it names an empty directory. Returns the exit code. */

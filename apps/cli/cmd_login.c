@@ -147,8 +147,7 @@ static bool ask_seals(struct cli_session *session, bool *ret_seals)
         dfs_cancel(session->dfs, job.id);
     cli_session_wait(session, &job);
     session->quiet = false;
-    /* REFUSED: it is too old to seal files. */
-    return job.result.fault.status == DFS_OK || job.result.fault.status == DFS_REFUSED;
+    return job.result.fault.status == DFS_OK;
 }
 
 /* Sets "require_sealed" in a sealed cluster. An existing value is never changed: false is the user's choice, and true

@@ -10,7 +10,7 @@
 const struct mount_entry *mounts_around(const char *path);
 
 /* Whether the directory `name` in `parent`, which is on this device, is in a mount of `cluster` (lib_account_cluster).
- * A mount that does not say which one it has, as those of 0.5, counts too. */
+ * A mount that cannot be asked which one it has counts too. */
 bool mounts_are_own(int parent, const char *name, dev_t device, uint64_t cluster);
 
 /* If a local path, which need not exist, is in such a mount, returns true and its escaped path in the cluster. */

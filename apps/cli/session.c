@@ -184,12 +184,8 @@ static void report_waiting(struct cli_session *session)
 static void poll_and_warn(const struct cli_session *session, int wait_ms)
 {
     const char *warned = dfs_client_warning(session->dfs->client);
-    const bool had_filled_holes = session->dfs->has_filled_holes;
 
     lib_poll(session->dfs, wait_ms);
-    if (session->dfs->has_filled_holes && !had_filled_holes)
-        (void)fprintf(stderr, "dfs: warning: holes in sparse files are stored as zeros, because the cluster lacks the "
-                              "feature \"extents\"; see dfs features\n");
     if (dfs_client_warning(session->dfs->client) != warned)
         (void)fprintf(stderr, "dfs: warning: %s\n", dfs_client_warning(session->dfs->client));
 }
@@ -347,7 +343,7 @@ void cli_session_keep_login(struct cli_session *session)
     struct dfs_why why;
 
     profile->login[0] = '\0';
-    /* An older auth knows no kept logins, and a cluster may refuse them. Then the login ends with its token, as `dfs login` says. */
+    /* A cluster may refuse refresh credentials. The login then expires with its token, as `dfs login` reports. */
     session->quiet = true;
     if (cli_session_do(session, "LOGIN", DFS_CLIENT_KEEP, NULL, take_credential, profile) != 0 ||
         dfs_profile_change(profile->file, json_pack("{s:s}", "login", profile->login), &why) != DFS_OK)

@@ -146,11 +146,7 @@ bool sync_is_conflict(const struct sync_job *job)
         return false;
     if (may_have_been_freed(job))
         return false;
-    /* An older server has no keys by which to recognize a clone. */
-    if (!is_same_content(target, base) &&
-        !(sync_lacks(job, DFS_TARGET, DFS_SINCE_EXACT_COPIES) && sync_is_same_time(target, base)))
-        return true;
-    return sync_compare_attributes(job, base, target) != 0;
+    return !is_same_content(target, base) || sync_compare_attributes(job, base, target) != 0;
 }
 
 struct dfs_w_origin sync_origin(const struct sync_job *job)

@@ -162,7 +162,7 @@ static void try_noted(struct sync_job *job)
         try_candidate(job, &job->policy->trees[DFS_TARGET], note->path);
     } else if (note != NULL && strcmp(note->path, job->path) != 0) {
         sync_catch(job, on_moved_base);
-        SYNC_DO(job, look_source_base, sync_describe);
+        SYNC_DO(job, look_source_base);
         sync_look(job, DFS_TARGET, &job->policy->trees[DFS_TARGET_BASE], note->path, &job->at[DFS_TARGET_BASE]);
     }
 }

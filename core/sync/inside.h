@@ -125,9 +125,8 @@ struct sync_job {
     struct dfs_tree_entry *at[DFS_SIDES], *found; /* each its own, or sync->nothing */
     unsigned differs;
     bool is_directory;
-    bool is_proved;       /* snapshots show that it is equal, with all that is below it */
-    bool inherits;        /* any default ACL around it is the target's own */
-    bool is_below_xattrs; /* of any directory, which may have a default ACL */
+    bool is_proved; /* snapshots show that it is equal, with all that is below it */
+    bool inherits;  /* any default ACL around it is the target's own */
 
     /* A directory. */
     struct sync_page pages[DFS_SIDES];
@@ -145,7 +144,7 @@ struct sync_job {
     struct sync_content content;
     struct sync_note *group, *twin;
     enum sync_write write;
-    bool goes_beside, is_temporary, is_restricted, has_stored_xattrs;
+    bool goes_beside;
     struct dfs_w_item stored;
     uint8_t replicas;
     bool is_counted; /* by the progress */
@@ -157,8 +156,7 @@ struct dfs_sync {
     struct dfs_sync_host host;
     struct dfs_sync_view view;
     dfs_time_ns now, renews_at, reads_at;
-    uint16_t protocols[DFS_SITE_COUNT];
-    unsigned lacks_xattrs; /* classes that the target has refused */
+    bool lacks_acls; /* the target has refused one, because its upgrade is not finished */
     struct dfs_tree_entry nothing;
 
     struct dfs_map jobs;
@@ -220,14 +218,6 @@ static inline bool sync_is_one_site(const struct sync_job *job)
     return job->policy->trees[DFS_SOURCE].site == job->policy->trees[DFS_TARGET].site;
 }
 
-/* Whether that side is a cluster whose protocol lacks the capability. */
-static inline bool sync_lacks(const struct sync_job *job, enum dfs_sync_side side, enum dfs_capability capability)
-{
-    const enum dfs_site site = job->policy->trees[side].site;
-
-    return site >= DFS_SITE_FIRST && job->sync->protocols[site] < capability;
-}
-
 /* compare.c: pure functions of the entries of a job and its policy. */
 bool sync_is_known(const struct dfs_tree_entry *a, const struct dfs_tree_entry *b); /* equal, with all below */
 bool sync_is_proved(const struct sync_job *job);
@@ -281,7 +271,6 @@ void sync_forget_links(struct dfs_sync *sync); /* between passes; the next one p
 void sync_look(struct sync_job *job, enum dfs_sync_side side, const struct dfs_sync_tree *tree, const char *path,
                struct dfs_tree_entry **into); /* what is missing is no failure */
 void sync_list(struct sync_job *job, enum dfs_sync_side side);
-void sync_describe(struct sync_job *job); /* completes the entries of older servers */
 void sync_read_extents(struct sync_job *job, enum dfs_sync_side side, struct dfs_spans_list *into);
 void sync_read_changes(struct sync_job *job, const struct dfs_id *other); /* into content.changed */
 
@@ -298,10 +287,7 @@ void sync_walk(struct sync_job *job);
 const char *sync_target_path(const struct sync_job *job, char ret_path[DFS_TREE_PATH_BYTES]);
 void sync_request(struct sync_job *job);
 void sync_put_part(struct sync_job *job, struct dfs_client_put put);
-void sync_set_attributes(struct sync_job *job, uint32_t sets, uint32_t mode_mask);
-
-/* older.c: the same result, by the requests of servers before protocol 8. */
-void sync_request_older(struct sync_job *job);
+void sync_set_attributes(struct sync_job *job, uint32_t sets);
 
 /* write.c: changes of the target at any site. */
 void sync_adapt(struct sync_job *job); /* reduces the source's entry to what the target is to have */

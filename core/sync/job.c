@@ -218,8 +218,6 @@ void dfs_sync_answer(struct dfs_sync *sync, uint64_t id, const struct dfs_client
 {
     struct sync_job *job = answered(sync, id, result->status, result->words);
 
-    if (result->protocol != 0)
-        sync->protocols[job->site] = result->protocol;
     if (result->status == DFS_OK && job->take != NULL)
         job->take(job, result);
 }

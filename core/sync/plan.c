@@ -96,7 +96,7 @@ void sync_read_pins(struct sync_job *job)
 
 bool sync_is_planned(const struct sync_job *job)
 {
-    const bool may_have_quotas = !sync_is_local(job, DFS_TARGET) && !sync_lacks(job, DFS_TARGET, DFS_SINCE_SESSIONS);
+    const bool may_have_quotas = !sync_is_local(job, DFS_TARGET);
 
     return job->policy->undo != NULL || (job->policy->weighs_risks && may_have_quotas && !job->is_blind);
 }

@@ -23,7 +23,7 @@ static void address_of(const struct sync_job *job, enum dfs_sync_side side, stru
 static struct dfs_tree_entry entry_of(const struct dfs_w_item *item, const struct dfs_w_state *state,
                                       const struct dfs_w_past *past, const struct dfs_w_details *details)
 {
-    struct dfs_tree_entry entry = {.item = *item, .lacks_details = details == NULL};
+    struct dfs_tree_entry entry = {.item = *item};
 
     if (state != NULL)
         entry.state = *state;
@@ -97,42 +97,6 @@ static void take_page(struct sync_job *job, const struct dfs_client_result *resu
     }
 }
 
-/* Protocol 1 has only whole paths, without attributes. */
-static void take_flat_page(struct sync_job *job, const struct dfs_client_result *result)
-{
-    const struct dfs_m_list_page *m = result->message;
-
-    job->pages[job->side].more = m->more != 0 && m->entries_count > 0;
-    for (const struct dfs_w_entry *at = m->entries; at < m->entries + m->entries_count && at->path.count > 0; at++) {
-        const bool is_directory = at->path.at[at->path.count - 1] == '/';
-        struct dfs_w_item item = {.name = {at->path.at + at->path.count - 1, 1},
-                                  .kind = is_directory ? DFS_KIND_FOLDER : DFS_KIND_FILE,
-                                  .changed_ns = at->modified_ms * DFS_MILLISECONDS,
-                                  .size_bytes = at->size_bytes,
-                                  .version = at->version,
-                                  .blocks = at->blocks};
-
-        for (; item.name.at > at->path.at && item.name.at[-1] != '/'; item.name.at--)
-            item.name.count++;
-        item.attributes =
-            (struct dfs_w_attributes){is_directory ? 0755 : 0644, DFS_NOBODY, DFS_NOBODY, item.changed_ns};
-        sync_page_add(job, &(struct dfs_tree_entry){.item = item});
-    }
-}
-
-static void list_flat(struct sync_job *job, enum dfs_sync_side side, struct dfs_text directory)
-{
-    const char *name = job->pages[side].after;
-    char after[2 * DFS_TREE_PATH_BYTES];
-
-    (void)snprintf(after, sizeof after, "%s%s%s", directory.at, directory.count > 0 ? "/" : "", name);
-    sync_call(job, side, DFS_CLIENT_LIST,
-              &(struct dfs_m_list){.prefix = {after, directory.count + (directory.count > 0)},
-                                   .after = dfs_text_of(name[0] != '\0' ? after : ""),
-                                   .limit = job->policy->limits.page_entries},
-              take_flat_page);
-}
-
 static void on_found_elsewhere(struct sync_job *job)
 {
     if (!sync_caught(job, DFS_NOT_FOUND))
@@ -170,8 +134,6 @@ void sync_list(struct sync_job *job, enum dfs_sync_side side)
     sync_catch(job, on_listed);
     if (sync_is_local(job, side))
         sync_call_local(job, (struct dfs_tree_op){DFS_TREE_LIST, job->policy->trees[side].path, .after = page->after});
-    else if (sync_lacks(job, side, DFS_SINCE_DIRECTORIES))
-        list_flat(job, side, at.path);
     else
         sync_call(job, side, DFS_CLIENT_READ_FOLDER,
                   &(struct dfs_m_read_folder){.path = at.path,
@@ -181,70 +143,6 @@ void sync_list(struct sync_job *job, enum dfs_sync_side side)
                                               .within_count = at.count,
                                               .wants_details = job->policy->mode != DFS_SYNC_LIST},
                   take_page);
-}
-
-/* The details, from an older server -------------------------------------------------------------------------------- */
-
-static void take_details(struct sync_job *job, const struct dfs_client_result *result)
-{
-    struct dfs_tree_entry entry = *job->at[job->side];
-
-    if (result->number == DFS_MSG_XATTRS_DONE) {
-        entry.details.xattrs = ((const struct dfs_m_xattrs_done *)result->message)->xattrs;
-    } else {
-        entry.details.properties = ((const struct dfs_m_properties_done *)result->message)->properties;
-        entry.details.properties_count = ((const struct dfs_m_properties_done *)result->message)->properties_count;
-    }
-    sync_keep(job, &job->at[job->side], &entry);
-}
-
-/* A mount's edits leave no version in the trash, so the one that was listed may be gone. */
-static void read_properties(struct sync_job *job)
-{
-    struct address at;
-
-    address_of(job, job->side, &at);
-    sync_catch(job, sync_ignore_missing);
-    sync_call(job, job->side, DFS_CLIENT_PROPERTIES,
-              &(struct dfs_m_properties){.path = at.path,
-                                         .version = at.count > 0 ? 0 : job->at[job->side]->item.version,
-                                         .within = &at.within,
-                                         .within_count = at.count},
-              take_details);
-}
-
-/* A directory above the account's scope stays private. */
-static void on_xattrs(struct sync_job *job)
-{
-    if (job->policy->tolerates && sync_caught(job, DFS_DENIED))
-        job->at[job->side]->item.attributes.mode &= 07700;
-}
-
-void sync_describe(struct sync_job *job)
-{
-    const bool needs_all = job->is_directory || !job->policy->overwrites;
-    enum dfs_sync_side side = DFS_SOURCE;
-    struct address at;
-
-    while (side < DFS_SIDES && !job->at[side]->lacks_details)
-        side++;
-    if (side == DFS_SIDES || (side != DFS_SOURCE && !needs_all))
-        return;
-    job->at[side]->lacks_details = false;
-    job->side = side;
-    SYNC_DO(job, sync_describe);
-    if (job->at[side]->item.kind == DFS_KIND_FILE && sync_copies_properties(job))
-        SYNC_DO(job, read_properties);
-    if (job->at[side]->state.has_xattrs == 0)
-        return;
-    address_of(job, side, &at);
-    sync_catch(job, on_xattrs);
-    sync_call(job, side, DFS_CLIENT_XATTRS,
-              &(struct dfs_m_xattrs){.path = at.path,
-                                     .kind = job->is_directory ? DFS_KIND_FOLDER : DFS_KIND_FILE,
-                                     .within = &at.within,
-                                     .within_count = at.count},
-              take_details);
 }
 
 /* Ranges ----------------------------------------------------------------------------------------------------------- */

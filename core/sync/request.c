@@ -1,5 +1,4 @@
-/* The request that writes an entry in a cluster. Since protocol 8, it is the only one. */
-#include "core/base/hash.h"
+/* The one request that writes an entry in a cluster. */
 #include "core/sync/inside.h"
 
 /* The files of a tree already travel in parallel. Splitting a small one would only cost inodes and syncs. */
@@ -7,12 +6,7 @@
 
 const char *sync_target_path(const struct sync_job *job, char ret_path[DFS_TREE_PATH_BYTES])
 {
-    char *slash = strrchr(dfs_tree_path(job->policy->trees[DFS_TARGET].path, job->path, ret_path), '/');
-
-    if (job->is_temporary)
-        (void)snprintf(slash != NULL ? slash + 1 : ret_path, DFS_PATH_BYTES_MAX, ".dfs-new-%016llx",
-                       (unsigned long long)dfs_hash64((uint64_t)job->began, job->path, strlen(job->path)));
-    return ret_path;
+    return dfs_tree_path(job->policy->trees[DFS_TARGET].path, job->path, ret_path);
 }
 
 static void take_stored(struct sync_job *job, const struct dfs_client_result *result)
@@ -20,13 +14,10 @@ static void take_stored(struct sync_job *job, const struct dfs_client_result *re
     job->stored = result->item != NULL ? *result->item : job->sync->nothing.item;
     job->stored.name = job->stored.target = dfs_text_of("");
     job->sync->view.transferred_bytes += result->copied_bytes;
-    if (result->number != DFS_MSG_PUT_DONE) {
-        job->has_stored_xattrs = ((const struct dfs_m_made *)result->message)->state.has_xattrs;
+    if (result->number != DFS_MSG_PUT_DONE)
         return;
-    }
     const struct dfs_m_put_done *done = result->message;
 
-    job->has_stored_xattrs = done->state.has_xattrs;
     job->stored.file = done->file;
     job->stored.version = done->version;
     job->stored.blocks = done->blocks;
@@ -63,8 +54,7 @@ void sync_put_part(struct sync_job *job, struct dfs_client_put put)
  * and a mirror leave them the old one. */
 static uint8_t separation(const struct sync_job *job)
 {
-    if (job->policy->repairs || job->policy->put.precondition == DFS_IF_VERSION ||
-        sync_lacks(job, DFS_TARGET, DFS_SINCE_REWRITES))
+    if (job->policy->repairs || job->policy->put.precondition == DFS_IF_VERSION)
         return 0;
     return job->policy->revives || job->policy->staging != NULL ? DFS_SEPARATES_ALL : 1;
 }
@@ -80,15 +70,15 @@ static void store_file(struct sync_job *job, const struct dfs_m_make *how)
     struct dfs_client_put *put = &clone.put;
 
     put->path = how->path.at;
-    put->in_folder = how->in_folder != 0 && !sync_lacks(job, DFS_TARGET, DFS_SINCE_DIRECTORIES);
+    put->in_folder = how->in_folder != 0;
     put->sets = DFS_SETS_ALL;
     put->attributes = how->attributes;
-    put->exact = how->exact_count > 0 ? how->exact : NULL;
+    put->exact = how->exact;
     put->replaces = how->replaces & DFS_REPLACES_BESIDE;
     put->properties = source->details.properties;
     put->properties_count = source->details.properties_count;
     put->separates_links = separation(job);
-    if (job->policy->revives && put->exact != NULL)
+    if (job->policy->revives)
         put->revives = source->past;
     if (put->block_size_bytes == 0 && source->item.size_bytes <= UNSPLIT_BYTES_MAX)
         put->block_size_bytes = DFS_BLOCK_BYTES_MAX;
@@ -113,18 +103,15 @@ static void set_attributes(struct sync_job *job, struct dfs_m_set_attributes req
     sync_call(job, DFS_TARGET, DFS_CLIENT_SET_ATTRIBUTES, &request, take_stored);
 }
 
-void sync_set_attributes(struct sync_job *job, uint32_t sets, uint32_t mode_mask)
+void sync_set_attributes(struct sync_job *job, uint32_t sets)
 {
-    struct dfs_m_set_attributes request = {.sets = sets, .attributes = job->at[DFS_SOURCE]->item.attributes};
-
-    request.attributes.mode &= mode_mask;
-    set_attributes(job, request);
+    set_attributes(job,
+                   (struct dfs_m_set_attributes){.sets = sets, .attributes = job->at[DFS_SOURCE]->item.attributes});
 }
 
 void sync_request(struct sync_job *job)
 {
     const struct dfs_tree_entry *source = job->at[DFS_SOURCE];
-    const bool is_exact = !sync_lacks(job, DFS_TARGET, DFS_SINCE_EXACT_COPIES);
     const bool replaces = job->policy->put.precondition != DFS_IF_ABSENT && !job->is_directory;
     struct dfs_w_exact exact = {(uint8_t)sync_classes(job), source->details.xattrs, sync_origin(job)};
     char paths[2][DFS_TREE_PATH_BYTES];
@@ -134,12 +121,10 @@ void sync_request(struct sync_job *job)
                               .target = source->item.target,
                               .in_folder = job->path[0] != '\0',
                               .exact = &exact,
-                              .exact_count = is_exact};
+                              .exact_count = 1,
+                              .replaces =
+                                  (replaces ? DFS_REPLACES_FILE : 0) | (job->goes_beside ? DFS_REPLACES_BESIDE : 0)};
 
-    if (is_exact)
-        make.replaces = (replaces ? DFS_REPLACES_FILE : 0) | (job->goes_beside ? DFS_REPLACES_BESIDE : 0);
-    if (job->is_restricted)
-        make.attributes.mode &= 07700;
     if (job->write == SYNC_WRITE_ATTRIBUTES)
         set_attributes(job,
                        (struct dfs_m_set_attributes){
@@ -163,7 +148,7 @@ void sync_request(struct sync_job *job)
                                                .attributes = make.attributes,
                                                .in_folder = 1,
                                                .exact = &exact,
-                                               .exact_count = is_exact,
+                                               .exact_count = 1,
                                                .replaces = make.replaces},
                   take_stored);
 }

@@ -69,11 +69,10 @@ static void on_held(struct sync_job *job)
 {
     const struct dfs_sync_policy *policy = job->policy;
 
-    if ((job->status == DFS_REFUSED || job->status == DFS_QUOTA_EXCEEDED) && job->side == DFS_SOURCE &&
-        policy->removes && policy->mode == DFS_SYNC_COPY && !job->sync->view.is_closing)
-        sync_report(
-            job, DFS_SYNC_WARNING, DFS_OK,
-            "the snapshot is not held, so it may expire during a long run; see dfs features and dfs snapshot list");
+    if (job->status == DFS_QUOTA_EXCEEDED && job->side == DFS_SOURCE && policy->removes &&
+        policy->mode == DFS_SYNC_COPY && !job->sync->view.is_closing)
+        sync_report(job, DFS_SYNC_WARNING, DFS_OK,
+                    "the snapshot is not held, so it may expire during a long run; see dfs snapshot list");
     sync_ignore(job);
 }
 
@@ -110,11 +109,8 @@ static void hold_all(struct sync_job *job)
 static void on_opened(struct sync_job *job)
 {
     const enum dfs_sync_side side = job->sync->opened++;
-    const struct dfs_w_item flat = {.kind = DFS_KIND_FOLDER, .attributes = {0755, DFS_NOBODY, DFS_NOBODY, 0}};
     struct dfs_sync_tree *tree = &job->sync->policy.trees[side];
 
-    if (sync_lacks(job, side, DFS_SINCE_DIRECTORIES) && sync_caught(job, DFS_REFUSED) && job->is_directory)
-        sync_keep(job, &job->at[side], &(struct dfs_tree_entry){.item = flat});
     if (side == DFS_TARGET && job->policy->overwrites && !job->policy->removes && sync_caught(job, DFS_DENIED))
         job->is_blind = true;
     /* Files that only a base proved equal now differ, so their inodes cannot stand for the source's any longer. */
@@ -153,16 +149,11 @@ static void prepare(struct sync_job *job)
 {
     const struct dfs_sync_policy *policy = job->policy;
 
-    if (policy->tolerates && sync_lacks(job, DFS_TARGET, DFS_SINCE_ACLS))
-        job->sync->lacks_xattrs =
-            DFS_XATTRS_ALL & ~(sync_lacks(job, DFS_TARGET, DFS_SINCE_XATTRS) ? 0 : DFS_XATTRS_USER);
     if (sync_is_local(job, DFS_TARGET) && !sync_exists(job->at[DFS_TARGET]))
         job->sync->policy.spares = DFS_SPARES_NONE; /* not even what an earlier pass makes */
     if (sync_is_planned(job))
         sync_read_pins(job);
-    if (policy->repairs && sync_lacks(job, DFS_TARGET, DFS_SINCE_EXACT_COPIES))
-        sync_fail(job, DFS_REFUSED, "the metadata server is too old to tell which files are lost; upgrade it");
-    else if (policy->repairs && !sync_exists(job->at[DFS_TARGET]))
+    if (policy->repairs && !sync_exists(job->at[DFS_TARGET]))
         sync_fail(job, DFS_NOT_FOUND, "the target does not exist");
     if (policy->mode != DFS_SYNC_COPY || job->status != DFS_OK)
         return;
@@ -170,8 +161,7 @@ static void prepare(struct sync_job *job)
         sync_mark(job, DFS_MARK_TREE_UNDO_SNAPSHOT);
         take_snapshot(job, DFS_TARGET, policy->undo, policy->undo_keep_ms,
                       policy->undo_keep_ms != 0 ? DFS_SNAPSHOT_UNDO : DFS_SNAPSHOT_ORDINARY);
-    } else if (policy->freezes && job->sync->view.source_tick == 0 && job->is_directory &&
-               !sync_lacks(job, DFS_SOURCE, DFS_SINCE_FORMAT_7)) {
+    } else if (policy->freezes && job->sync->view.source_tick == 0 && job->is_directory) {
         sync_mark(job, DFS_MARK_TREE_SOURCE_FROZEN);
         sync_catch(job, sync_ignore);
         take_snapshot(job, DFS_SOURCE, TEMPORARY_NAME, dfs_min(TEMPORARY_MS, policy->limits.hold_ms),

@@ -31,7 +31,6 @@ struct dfs_tree_entry {
     bool is_mount_point;      /* a local directory on another device than its parent */
     bool is_own_mount;        /* and that is a mount of the run's cluster, which no walk enters */
     struct dfs_w_state state; /* in a cluster */
-    bool lacks_details;       /* an older server has listed it */
     bool is_implied;          /* a directory that exists only while it is not empty */
     const char *error;        /* a local name that cannot be examined, and why; otherwise NULL */
 };

@@ -43,24 +43,22 @@ static bool is_counted(const struct sync_job *job, uint64_t *ret_bytes)
 
 /* Files ------------------------------------------------------------------------------------------------------------ */
 
-/* A mirror of release 0.4 has no origins, and that of a restored file names a version that will expire. */
+/* A file of an unconfirmed copy may have no origin, and that of a restored file names a version that will expire. */
 static bool lacks_origin(const struct sync_job *job)
 {
     const struct dfs_w_origin origin = sync_origin(job);
 
     return job->policy->staging != NULL && job->policy->undo == NULL && !sync_is_one_site(job) &&
-           !sync_lacks(job, DFS_TARGET, DFS_SINCE_EXACT_COPIES) &&
            !dfs_id_equal(&origin.file, &job->at[DFS_TARGET]->details.origin.file);
 }
 
 static void on_linked(struct sync_job *job)
 {
     job->replicas = job->group->replicas;
-    if (!job->policy->tolerates ||
-        !(sync_caught(job, DFS_REFUSED) || sync_caught(job, DFS_DENIED) || sync_caught(job, DFS_TOO_MANY_LINKS)))
+    if (!job->policy->tolerates || !(sync_caught(job, DFS_DENIED) || sync_caught(job, DFS_TOO_MANY_LINKS)))
         return;
     sync_report(job, DFS_SYNC_WARNING, DFS_OK,
-                "hard links are stored as separate files: the target lacks them, has too many, or cannot be read");
+                "hard links are stored as separate files: the target has too many, or cannot be read");
     sync_build(job);
 }
 
@@ -71,7 +69,7 @@ static void on_looked_again(struct sync_job *job)
         return;
     }
     sync_keep(job, &job->at[DFS_SOURCE], job->found);
-    SYNC_DO(job, sync_describe, sync_adapt, sync_build);
+    SYNC_DO(job, sync_adapt, sync_build);
 }
 
 /* A mount's edit of a live source has freed the version that was listed. */
@@ -153,7 +151,7 @@ static void on_made(struct sync_job *job)
     job->is_spared = may_spare(job) && job->sync->view.undo_tick == 0;
     sync_catch(job, on_probed);
     if (job->is_spared)
-        sync_set_attributes(job, 0, 0);
+        sync_set_attributes(job, 0);
     else
         sync_write(job, SYNC_WRITE_ATTRIBUTES);
 }
@@ -301,11 +299,6 @@ static void act(struct sync_job *job)
 
 /* Examining -------------------------------------------------------------------------------------------------------- */
 
-static void on_compared(struct sync_job *job)
-{
-    job->differs &= job->content.changed.count == 0 ? ~DFS_DIFFERS_CONTENT : ~0u;
-}
-
 static void compare(struct sync_job *job)
 {
     const struct dfs_sync_policy *policy = job->policy;
@@ -322,12 +315,6 @@ static void compare(struct sync_job *job)
         (job->differs != 0 || policy->spares != DFS_SPARES_ALL || policy->put.precondition == DFS_IF_ABSENT);
     if (job->is_spared)
         job->differs = 0;
-    if (!overwrites && sync_is_one_site(job) && job->differs == DFS_DIFFERS_CONTENT &&
-        source->item.kind == DFS_KIND_FILE && sync_is_same_time(source, target) &&
-        sync_lacks(job, DFS_SOURCE, DFS_SINCE_EXACT_COPIES)) {
-        SYNC_DO(job, on_compared);
-        sync_read_changes(job, &target->item.file);
-    }
 }
 
 static void check(struct sync_job *job)
@@ -428,11 +415,8 @@ static void examine(struct sync_job *job)
         SYNC_DO(job, sync_walk, sweep);
     else
         SYNC_DO(job, check, pair_links, act);
-    if (job->is_proved)
-        return;
-    SYNC_DO(job, sync_adapt, compare);
-    if (sync->pass >= SYNC_DIRECTORIES || sync_exists(job->at[DFS_TARGET]))
-        sync_describe(job);
+    if (!job->is_proved)
+        SYNC_DO(job, sync_adapt, compare);
 }
 
 /* The end ---------------------------------------------------------------------------------------------------------- */

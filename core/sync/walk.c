@@ -40,8 +40,6 @@ static void spawn(struct sync_job *job, const char *name)
         job->inherits &&
         !(dfs_xattrs_find(source->details.xattrs, DFS_XATTR_DEFAULT_ACL, &acl) &&
           (!job->is_spared || job->is_blind || dfs_xattrs_have(job->at[DFS_TARGET]->details.xattrs, &acl)));
-    child->is_below_xattrs =
-        job->is_below_xattrs || source->details.xattrs.count > 0 || job->at[DFS_TARGET]->state.has_xattrs != 0;
     child->is_blind = job->is_blind;
     child->quota = job->quota;
     SYNC_DO(child, job->sync->visit);

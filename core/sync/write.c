@@ -25,7 +25,7 @@ static void drop_xattrs(struct sync_job *job)
 {
     struct dfs_tree_entry entry = *job->at[DFS_SOURCE];
     const unsigned classes = classes_in(entry.details.xattrs);
-    const unsigned lacked = classes & job->sync->lacks_xattrs & ~job->policy->drops_xattrs;
+    const unsigned lacked = job->sync->lacks_acls ? classes & DFS_XATTRS_ACL : 0;
     const unsigned dropped = lacked | (classes & job->policy->drops_xattrs);
     struct dfs_xattrs_text kept;
     struct dfs_xattr acl;
@@ -33,9 +33,7 @@ static void drop_xattrs(struct sync_job *job)
     if (dropped == 0)
         return;
     warn(job, dropped != lacked, DFS_OK, "capabilities and trusted.* attributes were not copied; --archive keeps them");
-    warn(job, (lacked & DFS_XATTRS_ACL) != 0, DFS_OK,
-         "ACLs were not copied: the cluster is too old, or needs: dfs features enable acls");
-    warn(job, (lacked & ~DFS_XATTRS_ACL) != 0, DFS_OK, "extended attributes were not copied: the cluster is too old");
+    warn(job, lacked != 0, DFS_OK, "ACLs were not copied: the cluster's upgrade is not finished; see dfs features");
     if ((dropped & DFS_XATTRS_ACL) != 0 && dfs_xattrs_find(entry.details.xattrs, DFS_XATTR_ACCESS_ACL, &acl) &&
         dfs_acl_is_valid(&acl))
         entry.item.attributes.mode = dfs_acl_mode_without(&acl, entry.item.attributes.mode);
@@ -118,8 +116,8 @@ static void on_written(struct sync_job *job)
 
     if (!job->policy->tolerates)
         return;
-    if (classes != 0 && job->write != SYNC_WRITE_LINK && sync_caught(job, DFS_REFUSED)) {
-        job->sync->lacks_xattrs |= (classes & DFS_XATTRS_ACL) != 0 ? DFS_XATTRS_ACL : classes;
+    if ((classes & DFS_XATTRS_ACL) != 0 && job->write != SYNC_WRITE_LINK && sync_caught(job, DFS_REFUSED)) {
+        job->sync->lacks_acls = true;
         drop_xattrs(job);
         sync_write(job, job->write);
     } else if (!job->goes_beside && job->at[DFS_SOURCE]->item.kind == DFS_KIND_FILE &&
@@ -142,7 +140,7 @@ void sync_write(struct sync_job *job, enum sync_write write)
     job->goes_beside |= sync_has_namesake(job) || (is_index ? !policy->tolerates : policy->removes && name[0] != '\0');
     if (!sync_is_local(job, DFS_TARGET)) {
         sync_catch(job, on_written);
-        SYNC_DO(job, sync_lacks(job, DFS_TARGET, DFS_SINCE_EXACT_COPIES) ? sync_request_older : sync_request);
+        SYNC_DO(job, sync_request);
     } else if (write == SYNC_WRITE_LINK) {
         sync_call_local(job, (struct dfs_tree_op){DFS_TREE_LINK, .from_root = policy->trees[DFS_TARGET].path,
                                                   .from = job->group->path, .count = 1});
@@ -168,7 +166,7 @@ void sync_remove(struct sync_job *job)
 
 /* Directories ------------------------------------------------------------------------------------------------------ */
 
-/* It was explicit or implied already, or an older server keeps it explicit for its snapshots or its quota. */
+/* It was explicit or implied already, or the server keeps it as it is. */
 static void on_converted(struct sync_job *job)
 {
     if (job->status == DFS_EXISTS || job->status == DFS_NOT_FOUND || job->status == DFS_NOT_EMPTY ||
@@ -193,7 +191,7 @@ static void convert(struct sync_job *job)
 
 static void set_time(struct sync_job *job)
 {
-    sync_set_attributes(job, DFS_SETS_MODIFIED, 0);
+    sync_set_attributes(job, DFS_SETS_MODIFIED);
 }
 
 void sync_finish_directory(struct sync_job *job)
@@ -205,6 +203,6 @@ void sync_finish_directory(struct sync_job *job)
         SYNC_DO(job, set_time, convert);
     else if (job->at[DFS_TARGET]->is_implied)
         SYNC_DO(job, convert, set_time);
-    else if (!sync_lacks(job, DFS_TARGET, DFS_SINCE_DIRECTORIES))
+    else
         set_time(job);
 }

@@ -103,9 +103,6 @@ static void print_deep(const struct dfs_m_deep_checked *deep)
     if (deep->unlisted > 0)
         (void)printf("%llu more blocks with damaged or unverified replicas are not listed.\n",
                      (unsigned long long)deep->unlisted);
-    if (deep->uncompared > 0)
-        (void)printf("Only the checksums of %llu replicas were verified; upgrade their data servers to compare them.\n",
-                     (unsigned long long)deep->uncompared);
     (void)printf(
         "deep check of %s: %llu replica%s verified, %llu damaged, %llu not verified; %llu block%s with differing "
         "replicas\n",
@@ -289,7 +286,7 @@ static int list_disputes(struct cli_session *session, struct fsck *fsck)
     const struct dfs_m_findings request = {.prefix = dfs_text_of(fsck->prefix)};
     json_t *earlier = fsck->findings;
 
-    if (session->dfs->protocol < DFS_SINCE_DIGESTS || (fsck->is_deep && !fsck->resolves))
+    if (fsck->is_deep && !fsck->resolves)
         return 0;
     fsck->findings = json_array();
     const enum dfs_status status = cli_findings_read(session, request, fsck->findings);

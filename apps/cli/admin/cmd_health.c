@@ -315,7 +315,7 @@ static void print_control_hosts(json_t *hosts)
     }
 }
 
-/* "0.4.0 (3), 0.3 (1)" */
+/* "0.7.0 (3), 0.6.0 (1)" */
 static void print_version_counts(json_t *counts)
 {
     const char *separator = "";
@@ -332,8 +332,8 @@ static void print_version_counts(json_t *counts)
 }
 
 /*
- * version  0.4.0 on all servers
- * version  MIXED: metadata 0.4.0 (1); auth <0.4 (1); data 0.4.0 (3), 0.3 (1)
+ * version  0.7.0 on all servers
+ * version  MIXED: metadata 0.7.0 (1); auth 0.6.0 (1); data 0.7.0 (3), 0.6.0 (1)
  */
 static void print_versions(json_t *versions)
 {
@@ -353,7 +353,7 @@ static void print_versions(json_t *versions)
     (void)printf("\n");
 }
 
-/* Before its first control token, a cluster lists no control hosts. Older servers list no auth servers either. */
+/* Before its first control token, a cluster lists no control hosts. */
 static bool lacks_failover(json_t *health)
 {
     return json_array_size(json_object_get(health, "auth")) == 1 &&
@@ -431,14 +431,6 @@ static void print_health(json_t *health)
     cli_print_agent_findings(json_object_get(health, "agent_findings"));
     json_array_foreach(json_object_get(health, "notes"), i, note) if (!is_said(checks, json_string_value(note)))(void)
         printf("note     %s\n", json_string_value(note));
-}
-
-/* Older metadata only has the sentence. */
-static bool is_well(json_t *health)
-{
-    json_t *checks = json_object_get(health, "checks");
-
-    return checks != NULL ? json_array_size(checks) == 0 : strncmp(cli_text_of(health, "health"), "well", 4) == 0;
 }
 
 /* The question is how the cluster is now. A server that has not answered by then is the answer. */
@@ -576,7 +568,7 @@ int cli_status(int argc, char **argv)
         cli_print_json(json_incref(health));
     else if (rc == 0)
         print_health(health);
-    if (rc == 0 && !wants_token && !is_well(health))
+    if (rc == 0 && !wants_token && json_array_size(json_object_get(health, "checks")) > 0)
         rc = 1; /* the command worked, but the answer is no */
     json_decref(health);
     if (dfs_output_flush()) /* otherwise main reports the lost output */

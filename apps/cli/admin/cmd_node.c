@@ -129,7 +129,7 @@ static void print_drain(const struct dfs_id *node, const struct cli_without *lef
     if (left->incomparable > 0)
         (void)fprintf(stderr,
                       "warning: %llu replica%s on %s cannot be compared with those that stay, because of read "
-                      "errors, a stopped server or an older release\n",
+                      "errors or a stopped server\n",
                       (unsigned long long)left->incomparable, cli_plural(left->incomparable), label);
     if (left->orphans > 0)
         (void)fprintf(stderr,
@@ -184,7 +184,7 @@ static int drain(const char *name, bool on, int argc, char **argv)
         json_t *labels = cli_server_labels(servers);
         char id[DFS_ID_TEXT_BYTES];
 
-        session.quiet = !waits; /* older metadata cannot say how far a drain is */
+        session.quiet = !waits; /* the drain has begun, even if its progress cannot be read */
         rc = cli_without_ask(&session, what, &typed, &left);
         if (rc == 0 && waits)
             rc = cli_drain_wait(&session, what, &typed, &left);

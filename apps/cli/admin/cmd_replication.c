@@ -93,7 +93,7 @@ int cli_list_low_files(struct cli_session *session, const char *what, const char
 
     cli_session_start(session, &job, DFS_CLIENT_REPLICATION, &ask, take_page, &totals);
     cli_session_wait(session, &job);
-    if (job.result.fault.status == DFS_REFUSED || job.result.fault.status == DFS_NOT_FOUND)
+    if (job.result.fault.status == DFS_NOT_FOUND)
         return 0;
     rc = cli_session_end(session, &job, what);
     /* Most clusters have none, which the first page shows to a client that may read everything. */

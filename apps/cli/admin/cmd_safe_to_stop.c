@@ -117,9 +117,6 @@ static int ask(struct cli_session *session, const struct cli_options *cli, struc
 
     if (rc == 0)
         rc = cli_without_ask(session, WHAT, stopping, &without);
-    if (rc == 0 && is_about_hosts && without.protocol < DFS_SINCE_OUTLOOK)
-        rc = cli_fail(WHAT, DFS_REFUSED,
-                      "--host needs a metadata leader of 0.5 or later; name the host's data servers instead");
     if (rc == 0 && is_about_hosts && without.stops == 0 && without.objection[0] == '\0')
         rc = add_own_objection(session, &without);
     if (rc == 0)

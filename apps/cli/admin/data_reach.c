@@ -75,8 +75,6 @@ static void report_failed(json_t *failed, size_t total, bool is_acknowledged, js
 
 void cli_data_reach_report(struct cli_session *session, dfs_time_ns deadline, bool is_acknowledged, json_t *health)
 {
-    if (json_object_get(health, "checks") == NULL) /* the metadata server is older than the checks */
-        return;
     json_t *servers = cli_servers_names(session);
     struct dfs_addr *addrs = dfs_alloc_zero_array(json_array_size(servers) + 1, sizeof *addrs);
     json_t *working = select_working(servers, health, addrs);

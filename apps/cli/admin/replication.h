@@ -4,7 +4,7 @@
 
 #include "apps/cli/cli.h"
 
-/* Appends the paths of the low files at or below `prefix` to the array `paths`. An older server has none to report.
+/* Appends the paths of the low files at or below `prefix` to the array `paths`.
  * Returns the exit code. */
 int cli_list_low_files(struct cli_session *session, const char *what, const char *prefix, json_t *paths);
 

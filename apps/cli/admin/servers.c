@@ -2,7 +2,6 @@
 
 #include "apps/common/address.h"
 #include "apps/common/status/versions.h"
-#include "core/wire/release.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,8 +14,6 @@ struct page {
     json_t *servers;
     bool more;
     struct dfs_id after;
-    enum dfs_status status;
-    char words[CLI_WORDS_BYTES]; /* of a failure */
 };
 
 const char *cli_text_of(json_t *object, const char *key)
@@ -70,28 +67,6 @@ static json_t *server_json(const struct cli_session *session, const struct dfs_w
     return json;
 }
 
-/* What metadata of version 1 tells. */
-static json_t *node_json(const struct cli_session *session, const struct dfs_w_node *node)
-{
-    const struct dfs_w_server server = {
-        .node = node->node,
-        .state = node->state,
-        .incarnation = node->incarnation,
-        .zone = node->zone,
-        .addr = node->addr,
-        .capacity_bytes = node->capacity_bytes,
-        .free_bytes = node->capacity_bytes - node->used_bytes,
-        .blocks = node->blocks,
-        .last_heartbeat_ms = node->last_heartbeat_ms,
-        .fenced = node->fenced,
-        .draining = node->state == DFS_NODE_DRAINING,
-    };
-    json_t *json = server_json(session, &server, DFS_RELEASE_UNKNOWN);
-
-    (void)json_object_del(json, "own_bytes");
-    return json;
-}
-
 static void add_flags(json_t *server, uint32_t flags)
 {
     (void)json_object_set_new(server, "disk_failed", json_boolean((flags & DFS_SERVER_DISK_FAILED) != 0));
@@ -100,64 +75,37 @@ static void add_flags(json_t *server, uint32_t flags)
 
 static void take_page(void *ctx, const struct dfs_client_result *result)
 {
+    const struct dfs_m_nodes_2_page *message = result->message;
     struct page *page = ctx;
 
-    page->status = result->status;
-    if (result->status != DFS_OK) {
-        (void)snprintf(page->words, sizeof page->words, "%s", result->words);
+    if (result->status != DFS_OK || result->number != DFS_MSG_NODES_2_PAGE)
         return;
+    for (uint32_t i = 0; i < message->servers_count; i++) {
+        const uint32_t release = dfs_release_at(message->releases, message->releases_count, i);
+        json_t *server = server_json(page->session, &message->servers[i], release);
+
+        if (i < message->overheads_count)
+            (void)json_object_set_new(server, "overhead_bytes",
+                                      cli_json_number(message->overheads[i].value * DFS_OVERHEAD_UNIT_BYTES));
+        if (i < message->flags_count)
+            add_flags(server, message->flags[i].value);
+        (void)json_array_append_new(page->servers, server);
+        page->after = message->servers[i].node;
     }
-    if (result->number == DFS_MSG_NODES_2_PAGE) {
-        const struct dfs_m_nodes_2_page *message = result->message;
-
-        for (uint32_t i = 0; i < message->servers_count; i++) {
-            const uint32_t release = dfs_release_at(message->releases, message->releases_count, i);
-            json_t *server = server_json(page->session, &message->servers[i], release);
-
-            if (i < message->overheads_count)
-                (void)json_object_set_new(server, "overhead_bytes",
-                                          cli_json_number(message->overheads[i].value * DFS_OVERHEAD_UNIT_BYTES));
-            if (i < message->flags_count)
-                add_flags(server, message->flags[i].value);
-            (void)json_array_append_new(page->servers, server);
-            page->after = message->servers[i].node;
-        }
-        page->more = message->more != 0 && message->servers_count > 0;
-    } else if (result->number == DFS_MSG_NODES_PAGE) {
-        const struct dfs_m_nodes_page *message = result->message;
-
-        for (uint32_t i = 0; i < message->nodes_count; i++) {
-            (void)json_array_append_new(page->servers, node_json(page->session, &message->nodes[i]));
-            page->after = message->nodes[i].node;
-        }
-        page->more = message->more != 0 && message->nodes_count > 0;
-    }
+    page->more = message->more != 0 && message->servers_count > 0;
 }
 
 int cli_servers_read(struct cli_session *session, const char *what, json_t **ret_servers)
 {
     struct page page = {.session = session, .servers = json_array()};
-    enum dfs_client_command command = DFS_CLIENT_NODES_2;
-    const bool quiet = session->quiet;
     int rc;
 
-    session->quiet = true;
     do {
         const struct dfs_m_nodes_2 from = {.after = page.after};
-        const struct dfs_m_nodes from_v1 = {.after = page.after};
 
         page.more = false;
-        rc = cli_session_do(session, what, command, command == DFS_CLIENT_NODES ? (const void *)&from_v1 : &from,
-                            take_page, &page);
-        if (page.status == DFS_REFUSED && command == DFS_CLIENT_NODES_2) { /* metadata of version 1 */
-            command = DFS_CLIENT_NODES;
-            page.status = DFS_OK;
-            page.more = true;
-        }
+        rc = cli_session_do(session, what, DFS_CLIENT_NODES_2, &from, take_page, &page);
     } while (page.more && session->interrupts == 0);
-    session->quiet = quiet;
-    if (rc != 0 && !quiet && page.status != DFS_OK)
-        (void)cli_fail(what, page.status, page.words);
     if (rc != 0)
         json_decref(page.servers);
     else

@@ -12,7 +12,7 @@
 /* A name, quoted, with a part of the id. */
 #define CLI_LABEL_BYTES (DFS_QUOTED_BYTES + 16)
 
-/* All data servers, as `dfs nodes --json` prints them. Who may not administrate the cluster gets ids, names and states only. Returns 0, or the exit code after
+/* All data servers, as `dfs node list --json` prints them. Who may not administrate the cluster gets ids, names and states only. Returns 0, or the exit code after
  * printing a failure. */
 int cli_servers_read(struct cli_session *session, const char *what, json_t **ret_servers);
 

@@ -28,7 +28,7 @@ void cli_service_report(struct cli_session *session, const struct dfs_service_dr
     const struct dfs_fault *fault = &job.result.fault;
 
     /* After a failure, the command has already printed the likely cause. */
-    if (fault->status != DFS_OK && fault->status != DFS_REFUSED && draft->message.report.state == DFS_SERVICE_OK)
+    if (fault->status != DFS_OK && draft->message.report.state == DFS_SERVICE_OK)
         (void)fprintf(stderr, "dfs: warning: dfs status may not show this run: %s\n",
                       fault->status == DFS_ABORTED ? "the cluster did not respond" : cli_shown(fault->words, shown));
 }

@@ -11,7 +11,7 @@ static inline bool cli_service_is_reported(enum dfs_status status)
     return status != DFS_BAD_USAGE && status != DFS_ABORTED && status != DFS_UNREACHABLE;
 }
 
-/* Waits a few seconds at most, and only warns of a failure. An older server is not told. */
+/* Waits a few seconds at most, and only warns of a failure. */
 void cli_service_report(struct cli_session *session, const struct dfs_service_draft *draft);
 /* The outcome of a backup. `error` NULL: it has succeeded. Closes the session. */
 void cli_service_report_backup(struct cli_session *session, const char *detail, uint64_t period_ms, const char *error);

@@ -15,7 +15,6 @@ static void take_without(void *ctx, const struct dfs_client_result *result)
     if (result->status != DFS_OK || result->number != DFS_MSG_WITHOUT_PAGE)
         return;
     without->next = page->next;
-    without->protocol = result->protocol;
     without->stops |= page->stops;
     if (page->objection.count > 0)
         (void)snprintf(without->objection, sizeof without->objection, "%.*s", (int)page->objection.count,

@@ -31,7 +31,6 @@ struct cli_without {
     char refusal[DFS_WORDS_BYTES_MAX];
     char objection[DFS_WORDS_BYTES_MAX];
     uint8_t stops;
-    uint16_t protocol; /* of the leader */
 };
 
 /* Adds the data servers that the arguments name. The caller releases the list of all. Returns 0 or the exit code. */

@@ -64,7 +64,7 @@ static enum dfs_status check_host(struct backup *backup)
     if (status != DFS_OK)
         return status;
     dfs_id_print(&auth->cluster, backup->cluster);
-    if (auth->ca_key[0] == '\0' && local != NULL) /* before 0.6, its auth server did not use the key */
+    if (auth->ca_key[0] == '\0' && local != NULL) /* an upgraded local cluster may not name the key */
         (void)snprintf(auth->ca_key, sizeof auth->ca_key, "%s/ca.key", directory);
     if (auth->ca_key[0] == '\0') {
         dfs_why_set(&backup->why,

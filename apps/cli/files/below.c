@@ -12,14 +12,13 @@
 static void take_entry(struct tree_run *run, const struct dfs_sync_report *report)
 {
     const struct dfs_w_item *item = &report->source->item;
-    struct dfs_entry entry =
-        lib_entry(item, run->remote.session->dfs->protocol >= DFS_SINCE_FILE_STATES ? &report->source->state : NULL);
+    struct dfs_entry entry = lib_entry(item, &report->source->state);
     struct below *below = run->ctx;
     char path[DFS_TREE_PATH_BYTES];
 
     if (report->news == DFS_SYNC_OMITTED)
         below->failure = fault_set(report->status, "%.300s: %s", report->path, report->words);
-    if (report->news == DFS_SYNC_ADDED && report->path[0] == '\0' && item->entry != 0)
+    if (report->news == DFS_SYNC_ADDED && report->path[0] == '\0')
         below->top = entry;
     if (report->news != DFS_SYNC_ADDED || report->path[0] == '\0')
         return;

@@ -5,7 +5,7 @@
 #include "apps/cli/cli.h"
 
 struct below {
-    struct dfs_entry top; /* the folder itself; kind ANY: there is none, or metadata is older and knows no folders */
+    struct dfs_entry top;      /* the folder itself; kind ANY: there is none */
     struct dfs_entry *entries; /* in the order of their paths, which are whole ones; those of folders end in '/' */
     size_t count;
     enum dfs_status failure;

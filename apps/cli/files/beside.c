@@ -47,8 +47,6 @@ void beside_check(struct cli_session *session, const struct transfer *transfer)
             if (!is_checked(&files[i]))
                 continue;
             cli_session_wait(session, &jobs[i]);
-            if (jobs[i].result.fault.status == DFS_REFUSED) /* the metadata server is older */
-                jobs[i].result.fault = cli_session_find_folder(session, files[i].path);
             if (jobs[i].result.fault.status == DFS_OK)
                 beside_warn(files[i].local, files[i].path);
         }

@@ -49,11 +49,8 @@ static void looked(void *ctx, struct dfs_result *result)
     const struct change *change = change_of(job->ctx);
     struct dfs_attributes attributes = change->attributes;
 
-    if (result->fault.status != DFS_OK || result->entry.entry == 0) {
-        if (result->fault.status == DFS_OK) /* then setting it says why that cannot be */
-            job->job.id = dfs_start_set_attributes(job->dfs, job->file->path, &attributes, cli_job_done, &job->job);
-        else
-            cli_job_done(&job->job, result);
+    if (result->fault.status != DFS_OK) {
+        cli_job_done(&job->job, result);
         return;
     }
     (void)dfs_mode_read(change->mode, result->entry.mode, result->entry.is_folder, change->mask, &attributes.mode);

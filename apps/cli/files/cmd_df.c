@@ -68,11 +68,8 @@ static void print_trash(const struct dfs_m_space_done *space)
 {
     char size[CLI_SIZE_BYTES];
 
-    if (space->has_trash == 0)
-        (void)printf("trash: unknown; upgrade the metadata server to see its size\n");
-    else
-        (void)printf("trash: %s in %llu version%s\n", cli_size(space->trash_bytes, size),
-                     (unsigned long long)space->trash_versions, space->trash_versions == 1 ? "" : "s");
+    (void)printf("trash: %s in %llu version%s\n", cli_size(space->trash_bytes, size),
+                 (unsigned long long)space->trash_versions, space->trash_versions == 1 ? "" : "s");
 }
 
 /* On standard error, so that the table stays the last output for scripts. */
@@ -80,7 +77,7 @@ static void note_trash(const struct dfs_m_space_done *space)
 {
     char size[CLI_SIZE_BYTES];
 
-    if (space->has_trash == 0 || space->trash_bytes <= space->usable_bytes / TRASH_NOTED_SHARE)
+    if (space->trash_bytes <= space->usable_bytes / TRASH_NOTED_SHARE)
         return;
     (void)fflush(stdout);
     (void)fprintf(stderr, "dfs: df: note: deleted and replaced files occupy up to %s until they leave the trash; %s\n",
@@ -91,12 +88,10 @@ static void note_trash(const struct dfs_m_space_done *space)
 
 static void print_json(const struct dfs_m_space_done *space)
 {
-    const bool has_trash = space->has_trash != 0;
-
     cli_print_json(json_pack("{s:o, s:o, s:o, s:o, s:o}", "capacity", cli_json_number(space->capacity_bytes), "usable",
                              cli_json_number(space->usable_bytes), "files", cli_json_number(space->files), "trash",
-                             has_trash ? cli_json_number(space->trash_bytes) : json_null(), "trash_versions",
-                             has_trash ? cli_json_number(space->trash_versions) : json_null()));
+                             cli_json_number(space->trash_bytes), "trash_versions",
+                             cli_json_number(space->trash_versions)));
 }
 
 int cli_df(int argc, char **argv)

@@ -54,8 +54,7 @@ static int move(struct mv *mv, struct transfer_file *one, bool is_directory)
         cli_session_wait(session, &rename);
         if (rename.result.fault.status == DFS_OK && strcmp(one->local, one->path) != 0)
             warn_of_target(session, one->path, replaces);
-        if (is_directory || rename.result.fault.status != DFS_REFUSED)
-            job = rename;
+        job = rename;
     }
     if (job.result.fault.status == DFS_NOT_EMPTY &&
         strstr(job.result.fault.words, dfs_status_words(DFS_NOT_EMPTY)) != NULL)

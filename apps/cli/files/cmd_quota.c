@@ -72,7 +72,7 @@ static int send_limits(struct cli_session *session, const struct quota *quota)
     struct cli_job job = {.is_done = false};
     int rc = 0;
 
-    if (quota->max_trash != DFS_UNCHANGED) { /* first, because an older journal refuses it */
+    if (quota->max_trash != DFS_UNCHANGED) {
         job.id = dfs_start_set_trash_quota(session->dfs, quota->name, quota->max_trash, cli_job_done, &job);
         rc = cli_session_end(session, &job, "quota");
     }
@@ -101,10 +101,6 @@ static int set(struct cli_session *session, const struct quota *quota, struct cl
     rc = cli_session_end(session, &job, "quota");
     if (rc != 0)
         return rc;
-    if (quota->max_links < DFS_UNCHANGED && usage.max_links == DFS_UNLIMITED)
-        return cli_fail("quota", DFS_REFUSED, "the metadata server cannot limit hard links; upgrade it");
-    if (quota->max_trash < DFS_UNCHANGED && usage.max_trash_bytes == DFS_UNLIMITED)
-        return cli_fail("quota", DFS_REFUSED, "the metadata server cannot limit the trash; upgrade it");
     cli_usage_print(table, &usage);
     if (usage.bytes > usage.max_bytes || usage.files > usage.max_files || usage.links > usage.max_links)
         (void)fputs("dfs: quota: the usage already exceeds this quota; existing files stay, but it cannot grow\n",

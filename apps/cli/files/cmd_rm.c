@@ -79,8 +79,8 @@ static int start_folder(struct cli_session *session, struct transfer_job *job, v
 static void add_folders(struct transfer *folders, const struct below *below, const char *folder)
 {
     if (below->top.kind != DFS_KIND_FOLDER)
-        return;                   /* with older metadata, folders go with the last file in them */
-    folders->gone_is_done = true; /* so do those here that nobody has made */
+        return;
+    folders->gone_is_done = true; /* an implied directory goes with its last file */
     folders->is_bottom_up = true;
     for (size_t i = below->count; i > 0; i--) {
         const char *path = below->entries[i - 1].path;

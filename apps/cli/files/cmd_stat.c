@@ -69,8 +69,6 @@ static void take_properties(void *ctx, const struct dfs_client_result *result)
         (void)snprintf(name, sizeof name, "%.*s", (int)property->name.count, property->name.at);
         (void)json_object_set_new(json_object_get(stat, "properties"), name, cli_json_text(&property->value));
     }
-    if (done->has_sealing == 0)
-        return;
     (void)json_object_set_new(stat, "sealed", json_boolean(done->secrets_count > 0 && done->unsealed_blocks == 0));
     (void)json_object_set_new(stat, "unsealed_blocks", cli_json_number(done->unsealed_blocks));
     (void)json_object_set_new(stat, "coded_blocks", cli_json_number(done->coded_blocks));
@@ -78,7 +76,7 @@ static void take_properties(void *ctx, const struct dfs_client_result *result)
     (void)json_object_set_new(stat, "lost_data_secrets", numbers_json(done->lost_secrets, done->lost_secrets_count));
 }
 
-/* Adds the properties and the encryption of the version that `stat` describes. An older server reports neither. */
+/* Adds the properties and the encryption of the version that `stat` describes. */
 static void add_properties(struct cli_session *session, const char *path, json_t *stat)
 {
     const struct dfs_m_properties version = {.path = dfs_text_of(path), .version = cli_number_of(stat, "version")};

@@ -11,7 +11,7 @@ struct dfs_attributes entry_new(uint32_t mode);
 enum dfs_kind entry_kind(const struct dfs_entry *entry);
 const char *entry_kind_name(const struct dfs_entry *entry); /* as in JSON */
 
-/* "drwxr-xr-x"; "-" when metadata is older and does not know it. */
+/* "drwxr-xr-x"; "-" for an entry of a plain listing, which has no attributes. */
 #define ENTRY_MODE_BYTES 12
 const char *entry_mode(const struct dfs_entry *entry, char ret_text[ENTRY_MODE_BYTES]);
 
@@ -22,7 +22,7 @@ const char *entry_owner(const struct dfs_entry *entry, char ret_text[ENTRY_OWNER
 /* As `dfs ls --json` has it. */
 json_t *entry_json(const char *path, const struct dfs_entry *entry);
 
-/* Adds what metadata knows beside size and version to an object. An older one knows none of it. */
+/* Adds the attributes to an object. An entry of a plain listing has none. */
 void entry_add_attributes(json_t *object, const struct dfs_entry *entry);
 
 #endif

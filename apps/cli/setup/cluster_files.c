@@ -49,7 +49,7 @@ enum dfs_status cluster_files_copy(const struct cluster_files *files, const char
     if (status == DFS_OK) {
         status = making_text(files->out, name, "", text, ret_why);
         dfs_wipe(text, strlen(text));
-        if (given != NULL || strcmp(name, usual) != 0) /* older servers do not know all keys */
+        if (given != NULL || strcmp(name, usual) != 0) /* a default needs no key */
             (void)json_object_set_new(files->config, key, json_string(name));
     }
     dfs_free(text);

@@ -149,10 +149,6 @@ static enum dfs_status enroll(struct join *join, const struct dfs_cert *own, con
         status = dfs_enroll(&at, join->token.name, join->token.secret, public_key, &enrolled, ret_why);
     }
     dfs_waiting_stop(waiting);
-    if (status == DFS_OK && join->given[JOIN_REPLACE] != NULL && !dfs_id_equal(&enrolled.node, &join->replaced)) {
-        dfs_why_set(ret_why, "the auth server does not support --replace; upgrade it");
-        status = DFS_REFUSED;
-    }
     *ret_ca = ca.certificate;
     *ret_certificate = enrolled.certificate;
     return status;

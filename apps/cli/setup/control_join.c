@@ -439,8 +439,6 @@ static enum dfs_status ask_standing(struct join *join, enum control_standing *re
     route.node = NULL;
     while (status != DFS_OK) {
         status = control_ask(&route, json_pack("{s:s}", "verb", "member"), &reply, &join->why);
-        if (status == DFS_BAD_REQUEST) /* from 0.5, which may answer from an outdated list */
-            status = control_ask(&route, json_pack("{s:s}", "verb", "state"), &reply, &join->why);
         if (!control_pause_for_retry(status, began))
             break;
     }

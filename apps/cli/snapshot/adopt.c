@@ -105,7 +105,7 @@ static int mark_common(const struct mirror *mirror, struct tree_run run, uint64_
     struct dfs_sync_tree *trees = run.policy.trees;
     struct tree_snapshots list;
 
-    if (remote_call(remote, DFS_CLIENT_SET_SNAPSHOT, &mark, NULL, NULL) != DFS_OK || mirror_is_older(mirror))
+    if (remote_call(remote, DFS_CLIENT_SET_SNAPSHOT, &mark, NULL, NULL) != DFS_OK)
         return 0;
     int rc =
         tree_snapshots(remote, mirror->store.path, &list) == DFS_OK ? 0 : fault_report("MIRROR", mirror->store.path);
@@ -155,8 +155,7 @@ int mirror_adopt(struct mirror *mirror)
     if (common.target != NULL)
         policy->trees[DFS_TARGET_BASE] = tree_snapshot_tree(DFS_SITE_SECOND, mirror->store.path, common.target);
     /* The first run also looks for what the target has lost in its outage. */
-    policy->reads_all =
-        common.source == NULL || common.target == NULL || !is_mark(common.target, mirror) || mirror_is_older(mirror);
+    policy->reads_all = common.source == NULL || common.target == NULL || !is_mark(common.target, mirror);
     policy->removes = !policy->repairs && !tree_is_incomplete(snapshot->name);
     policy->undo = policy->repairs ? NULL : ADOPT_UNDO_NAME;
     policy->guard = policy->repairs || mirror->discards ? DFS_GUARD_NONE : DFS_GUARD_ALL;

@@ -11,7 +11,6 @@
 
 #include <stdio.h>
 
-#define OLDER_COPIES_MAX 256                                /* of an unprivileged account, before protocol 9 */
 #define LIFETIME_MS (UINT64_C(10) * 365 * 24 * 3600 * 1000) /* assumed of a mirror without --keep */
 
 enum {
@@ -123,16 +122,10 @@ static void take_cluster(void *ctx, const struct dfs_client_result *result)
     *(struct dfs_id *)ctx = ((const struct dfs_m_snapshots_page *)result->message)->cluster;
 }
 
-static void take_features(void *ctx, const struct dfs_client_result *result)
-{
-    *(uint32_t *)ctx = ((const struct dfs_m_features_done *)result->message)->features;
-}
-
 /* Finds what would otherwise show only after hours of copying. */
 static enum dfs_status check_other(struct command *command, const struct dfs_id *source)
 {
     const struct remote remote = {.session = &command->other};
-    uint32_t features = DFS_FEATURE_SNAPSHOTS; /* only administrators can ask */
     struct dfs_id cluster;
     const enum dfs_status status =
         remote_call(&remote, DFS_CLIENT_SNAPSHOTS, &(struct dfs_m_snapshots){.is_all = 1}, take_cluster, &cluster);
@@ -143,28 +136,22 @@ static enum dfs_status check_other(struct command *command, const struct dfs_id 
     if (command->is_same_cluster && (dfs_tree_contains(command->directory, command->target) ||
                                      dfs_tree_contains(command->target, command->directory)))
         return fault_set(DFS_BAD_USAGE, "the directory and the target overlap; choose a target outside the directory");
-    (void)remote_call(&remote, DFS_CLIENT_FEATURES, NULL, take_features, &features);
-    if ((features & DFS_FEATURE_SNAPSHOTS) == 0)
-        return fault_set(DFS_REFUSED,
-                         "the target's cluster has no snapshots; run there: dfs features enable snapshots");
     return DFS_OK;
 }
 
 /* The limit may be years away, but whoever sets up the timer should hear of it. No copy is removed to stay below it. */
 static void warn_of_limit(const struct command *command)
 {
-    const bool is_older = command->other.dfs->protocol < DFS_SINCE_MANY_COPIES;
-    const uint64_t limit = is_older ? OLDER_COPIES_MAX : DFS_SNAPSHOT_COPIES_MAX;
     const uint64_t keep_ms = command->mirror.keep_ms;
 
     /* A new copy is made before the one that it makes expire is removed. */
-    if (command->period_ms == 0 || (keep_ms != 0 ? keep_ms : LIFETIME_MS) / command->period_ms + 2 <= limit)
+    if (command->period_ms == 0 ||
+        (keep_ms != 0 ? keep_ms : LIFETIME_MS) / command->period_ms + 2 <= DFS_SNAPSHOT_COPIES_MAX)
         return;
     (void)fprintf(stderr,
-                  "dfs: mirror: warning: with a copy in each run, the mirror will stop at the target's limit of %s; "
-                  "%s --keep%s\n",
-                  is_older ? "256 copies, or 1,024 protected ones" : "16,384 copies", keep_ms != 0 ? "shorten" : "add",
-                  is_older ? ", or upgrade the target's metadata servers" : "");
+                  "dfs: mirror: warning: with a copy in each run, the mirror will stop at the target's limit of 16,384 "
+                  "copies; %s --keep\n",
+                  keep_ms != 0 ? "shorten" : "add");
 }
 
 /* A timer must not report success while nothing is protected, or after the snapshots have stopped. */

@@ -40,7 +40,6 @@ int mirror_run(struct mirror *mirror);
 int mirror_adopt(struct mirror *mirror);
 
 /* mirror_copy.c */
-bool mirror_is_older(const struct mirror *mirror); /* its target is a cluster that stores no origins */
 int mirror_save(struct mirror *mirror);
 int mirror_drop(struct mirror *mirror, const struct copy *copy);
 int mirror_copy(struct mirror *mirror, const struct tree_snapshot *snapshot); /* an incomplete copy gives 0 too */

@@ -14,11 +14,6 @@ static bool is_local(const struct mirror *mirror)
     return mirror->store.ops == &store_local;
 }
 
-bool mirror_is_older(const struct mirror *mirror)
-{
-    return !is_local(mirror) && mirror->store.remote.session->dfs->protocol < DFS_SINCE_EXACT_COPIES;
-}
-
 static int check(const struct mirror *mirror, enum dfs_status status)
 {
     return status == DFS_OK ? 0 : fault_report("MIRROR", mirror->store.path);
@@ -76,7 +71,6 @@ static int run_in_work_area(struct mirror *mirror, struct tree_run *run, uint64_
     const bool has_lost_base = copies->tree[0] != '\0' && copies_named(copies, copies->tree) == NULL;
 
     copies->is_mixed |= has_lost_base || (before.working != 0 && (before.working != tick || tick == RESETTING));
-    copies->lacks_origins |= mirror_is_older(mirror);
     copies->working = tick;
     run->policy.trees[DFS_TARGET] =
         (struct dfs_sync_tree){is_local(mirror) ? DFS_SITE_LOCAL : DFS_SITE_SECOND, .path = mirror->store.work};
@@ -158,7 +152,7 @@ static enum dfs_status choose_name(struct mirror *mirror, const struct tree_snap
 /* Somebody may have written to a part of the work area that the run had finished. */
 static int confirm(struct mirror *mirror, struct tree_run run, struct copy *copy)
 {
-    const bool is_open = !is_local(mirror) && !mirror_is_older(mirror) && !copy->is_incomplete;
+    const bool is_open = !is_local(mirror) && !copy->is_incomplete;
     char room[DFS_TREE_PATH_BYTES];
 
     run.policy.trees[DFS_TARGET] = tree_of(mirror, copy, room);
@@ -216,7 +210,7 @@ static const struct copy *choose_base(struct mirror *mirror, const struct tree_s
     const struct copy *shared = copies_nearest(copies, &mirror->snapshots, snapshot->tick);
     const struct copy *last = copies_named(copies, copies->tree);
 
-    if (last != NULL && copies->working == 0 && (!last->is_confirmed || mirror_is_older(mirror)))
+    if (last != NULL && copies->working == 0 && !last->is_confirmed)
         *ret_rc = mirror_reset(mirror, shared);
     last = copies_named(copies, copies->tree);
     if (last != NULL && (!is_local(mirror) || last->is_incomplete))
@@ -250,7 +244,7 @@ int mirror_copy(struct mirror *mirror, const struct tree_snapshot *snapshot)
     const struct tree_snapshot *shared =
         base != NULL && !base->is_incomplete ? copy_original(base, &mirror->snapshots) : NULL;
 
-    if (base != NULL && shared == NULL && (!base->is_confirmed || mirror_is_older(mirror)))
+    if (base != NULL && shared == NULL && !base->is_confirmed)
         (void)fprintf(stderr, "dfs: mirror: warning: the source no longer has any snapshot that was copied, so "
                               "everything is transferred; keep snapshots for longer than the time between two runs\n");
     policy->trees[DFS_SOURCE] = tree_snapshot_tree(DFS_SITE_FIRST, mirror->directory, snapshot);

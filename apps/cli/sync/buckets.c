@@ -71,13 +71,6 @@ static const struct remote *target_remote(const struct tree_run *run, struct rem
     return ret_remote;
 }
 
-static bool may_meet_versioning(const struct tree_run *run)
-{
-    struct remote remote;
-
-    return is_for_live_tree(run) && target_remote(run, &remote)->session->dfs->protocol >= DFS_SINCE_VERSIONING;
-}
-
 static void take_versioning(void *ctx, const struct dfs_client_result *result)
 {
     *(bool *)ctx = ((const struct dfs_m_looked *)result->message)->versioning.state != DFS_VERSIONING_OFF;
@@ -155,7 +148,7 @@ bool buckets_explain(struct buckets *buckets, const struct tree_run *run, const 
 {
     char full[DFS_TREE_PATH_BYTES];
 
-    if ((status != DFS_READ_ONLY && status != DFS_NOT_EMPTY) || !may_meet_versioning(run))
+    if ((status != DFS_READ_ONLY && status != DFS_NOT_EMPTY) || !is_for_live_tree(run))
         return false;
     if (is_in_known(buckets, entry_path(run, path, full)))
         return true;
@@ -170,7 +163,7 @@ bool buckets_would_refuse(struct buckets *buckets, const struct tree_run *run, c
     char before[DFS_TREE_PATH_BYTES];
     size_t shared = 0;
 
-    if (!may_meet_versioning(run))
+    if (!is_for_live_tree(run))
         return false;
     (void)entry_path(run, path, full);
     (void)entry_path(run, previous != NULL ? previous : "", before);

@@ -71,14 +71,14 @@ static void take_setting(void *ctx, const struct dfs_client_result *result)
     *(bool *)ctx = ((const struct dfs_m_mount_defaults_done *)result->message)->refuses_risks != 0;
 }
 
-/* A server that is too old for the request has no such setting. */
+/* A setting that cannot be read is no consent. */
 static bool is_refused_by_cluster(const struct tree_run *run)
 {
     bool refuses = true;
 
-    return remote_call(&run->remote, DFS_CLIENT_MOUNT_DEFAULTS, &(struct dfs_m_mount_defaults){0}, take_setting,
-                       &refuses) != DFS_REFUSED &&
-           refuses;
+    (void)remote_call(&run->remote, DFS_CLIENT_MOUNT_DEFAULTS, &(struct dfs_m_mount_defaults){0}, take_setting,
+                      &refuses);
+    return refuses;
 }
 
 bool risks_are_accepted(const struct tree_run *run, const struct dfs_sync_risk risks[DFS_RISK_KINDS])

@@ -57,9 +57,9 @@ static void on_success(void *ctx, const struct dfs_client_result *result)
 static void on_done(void *ctx, struct dfs_result *result)
 {
     struct call *call = ctx;
-    const struct dfs_client_result failure = {
-        result->fault.status, result->local_error == DFS_LOCAL_CHANGED ? TREE_CHANGED_WORDS : result->fault.words,
-        .protocol = call->dfs->protocol};
+    const struct dfs_client_result failure = {.status = result->fault.status,
+                                              .words = result->local_error == DFS_LOCAL_CHANGED ? TREE_CHANGED_WORDS
+                                                                                                : result->fault.words};
 
     if (!call->is_answered)
         dfs_sync_answer(call->host->sync, call->id, &failure);

@@ -331,15 +331,11 @@ static int get_folder(struct get *get, const struct cli_options *cli)
     if (rc != 0)
         return rc;
     const struct remote remote = {&session, NULL};
-    enum dfs_status status = remote_look(&remote, (struct dfs_w_past){.tick = 0}, folder, DFS_KIND_ANY, &entry);
-    /* Protocol 1 knows only files. */
-    const bool is_flat =
-        status == DFS_REFUSED &&
-        remote_call(&remote, DFS_CLIENT_STAT, &(struct dfs_m_stat){.path = dfs_text_of(folder)}, NULL, NULL) != DFS_OK;
+    const enum dfs_status status = remote_look(&remote, (struct dfs_w_past){.tick = 0}, folder, DFS_KIND_ANY, &entry);
 
-    if (entry.item.kind == DFS_KIND_FOLDER || is_flat)
+    if (entry.item.kind == DFS_KIND_FOLDER)
         rc = write_tree(get, &session, folder, cli->options.arguments[1], false);
-    else if (status != DFS_OK && status != DFS_REFUSED)
+    else if (status != DFS_OK)
         rc = fault_report("GET", folder);
     else if (patterns_exclude(&get->tree.patterns, strrchr(folder, '/') != NULL ? strrchr(folder, '/') + 1 : folder))
         rc = 0;

@@ -52,7 +52,7 @@ struct put {
     struct transfer files, outcomes; /* the latter has only counts, of the files in the trees too */
     struct transfer trees;           /* directories, and files that need the tree engine */
     struct transfer names;           /* all files that are known before the upload */
-    struct transfer_left_out left_out[2];
+    struct transfer_left_out devices;
     struct tree_options tree;
     bool nests; /* the sources go below the target, under their own names */
     struct dfs_put_options how;
@@ -313,8 +313,8 @@ static void entry_done(struct tree_run *run, const struct dfs_sync_report *repor
     const struct dfs_result result = tree_result(&report->stored, report->replicas);
     char path[DFS_TREE_PATH_BYTES];
 
-    if (report->news == DFS_SYNC_OMITTED && report->status == DFS_REFUSED && kind > DFS_KIND_FOLDER) {
-        put->left_out[kind != DFS_KIND_DEVICE].count++;
+    if (report->news == DFS_SYNC_OMITTED && report->status == DFS_REFUSED && kind == DFS_KIND_DEVICE) {
+        put->devices.count++;
     } else if (report->news == DFS_SYNC_OMITTED) {
         put->outcomes.failed++;
         put->outcomes.changed += strcmp(report->words, TREE_CHANGED_WORDS) == 0;
@@ -371,7 +371,7 @@ static int put_all(struct put *put, struct cli_session *session)
     outcomes->done += put->files.done;
     outcomes->failed += put->files.failed;
     outcomes->changed += put->files.changed;
-    transfer_say_missing(outcomes, "put", "stored", put->left_out, 2);
+    transfer_say_missing(outcomes, "put", "stored", &put->devices, 1);
     return (int)worst;
 }
 
@@ -383,7 +383,7 @@ static int check_owners(struct put *put, const struct cli_options *cli, struct c
     const int rc = may_replace ? overwrites_check_put(session, &put->files, target + strspn(target, "/")) : 0;
 
     if (put->files.failed > 0)
-        transfer_say_missing(&put->files, "put", "stored", put->left_out, 2);
+        transfer_say_missing(&put->files, "put", "stored", &put->devices, 1);
     return rc != 0 ? rc : -1;
 }
 
@@ -420,7 +420,7 @@ static int run_command(struct put *put, int argc, char **argv)
 
 int cli_put(int argc, char **argv)
 {
-    struct put put = {.left_out = {{0, "devices"}, {0, "links, FIFOs or sockets"}}, .how = {.size = sizeof put.how}};
+    struct put put = {.devices = {0, "devices"}, .how = {.size = sizeof put.how}};
     const int rc = run_command(&put, argc, argv);
 
     transfer_close(&put.files);
