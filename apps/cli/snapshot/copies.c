@@ -1,5 +1,6 @@
 #include "apps/cli/snapshot/copies.h"
 
+#include "apps/cli/snapshot/earlier.h"
 #include "core/base/mem.h"
 #include "core/wire/snapshot.h"
 
@@ -40,7 +41,7 @@ static bool decode_copy(json_t *object, bool is_incomplete, struct copies *copie
     const char *name;
     const char *cluster;
 
-    if (json_unpack(object, "{s:s, s:s, s:I, s?I, s?I, s:I}", "name", &name, "cluster", &cluster, "tick", &copy.tick,
+    if (json_unpack(object, "{s:s, s:s, s:I, s:I, s:I, s:I}", "name", &name, "cluster", &cluster, "tick", &copy.tick,
                     "created_ms", &copy.created_ms, "folder", &copy.folder, "copied_ms", &copy.copied_ms) != 0 ||
         dfs_snapshot_name_fault(dfs_text_of(name)) != NULL || !dfs_id_parse(cluster, &copy.cluster))
         return false;
@@ -52,7 +53,6 @@ static bool decode_copy(json_t *object, bool is_incomplete, struct copies *copie
 bool copies_decode(const json_t *state, struct copies *copies)
 {
     const char *tree = json_string_value(json_object_get(state, "tree"));
-    const struct copy *last = NULL;
     bool is_good = json_integer_value(json_object_get(state, "dfs_mirror")) == FORMAT &&
                    json_is_string(json_object_get(state, "directory")) &&
                    json_is_array(json_object_get(state, "copies"));
@@ -64,9 +64,8 @@ bool copies_decode(const json_t *state, struct copies *copies)
         for (size_t i = 0; is_good && i < json_array_size(json_object_get(state, list_keys[list])); i++)
             is_good = decode_copy(json_array_get(json_object_get(state, list_keys[list]), i), list == 1, copies);
     copies->count *= is_good;
-    for (size_t i = 0; i < copies->count; i++)
-        last = last == NULL || copies->at[i].copied_ms >= last->copied_ms ? &copies->at[i] : last;
-    (void)snprintf(copies->tree, sizeof copies->tree, "%s", tree != NULL ? tree : last != NULL ? last->name : "");
+    (void)snprintf(copies->tree, sizeof copies->tree, "%s", tree != NULL ? tree : "");
+    earlier_complete_copies(copies, state);
     return is_good;
 }
 

@@ -12,7 +12,7 @@ struct copy {
     uint64_t created_ms;
     uint64_t folder; /* an ancestor's snapshot shows another directory once the path names another; 0: not recorded */
     uint64_t copied_ms;
-    bool is_incomplete; /* the state lists these apart, where release 0.4 does not look */
+    bool is_incomplete; /* the state lists these apart */
     bool is_confirmed;  /* its files have origins, and it is known to equal its snapshot */
     bool is_loaded;     /* an earlier run has made it */
 };
@@ -25,7 +25,7 @@ struct copies {
     char tree[DFS_SNAPSHOT_NAME_BYTES_MAX + 1]; /* the copy that it last equaled */
     uint64_t working;   /* the tick of the snapshot that a run has since begun to copy; 0: none */
     bool is_mixed;      /* it may also have parts of other snapshots */
-    bool lacks_origins; /* that run, or its server, was of release 0.4 */
+    bool lacks_origins; /* that run has recorded no origins, so only sizes and times identify its files */
 };
 
 /* Replaces *copies, whose `at` the caller frees. false: the state is damaged, and there are none. */

@@ -2,10 +2,10 @@
 #include "apps/cli/snapshot/mirror.h"
 
 #include "apps/cli/snapshot/commands.h"
+#include "apps/cli/snapshot/earlier.h"
 #include "core/base/mem.h"
 #include "net_real/real.h"
 
-#include <stdlib.h>
 #include <unistd.h>
 
 static uint64_t now_ms(void)
@@ -49,17 +49,6 @@ static enum dfs_status load_copies(struct mirror *mirror)
             status = DFS_OK;
         }
     return status;
-}
-
-/* An interrupted run of release 0.4 has left "CLUSTER TICK ..." in the lock. */
-static void take_over_work(struct mirror *mirror)
-{
-    const char *key = json_string_value(json_object_get(mirror->store.lease.value, "copy"));
-
-    if (key == NULL || strlen(key) < DFS_ID_TEXT_BYTES || mirror->copies.lacks_origins)
-        return;
-    mirror->copies.working = strtoull(key + DFS_ID_TEXT_BYTES, NULL, 10);
-    mirror->copies.lacks_origins = true;
 }
 
 /* Choosing --------------------------------------------------------------------------------------------------------- */
@@ -297,7 +286,7 @@ int mirror_run(struct mirror *mirror)
         (mirror->is_dry || (store->ops->lock(store, empty) == DFS_OK && load_copies(mirror) == DFS_OK));
     int rc = is_locked ? 0 : fault_report("MIRROR", store->path);
 
-    take_over_work(mirror);
+    earlier_take_over_work(&mirror->copies, store->lease.value);
     rc = rc == 0 && !may_be_refused(mirror) ? expire(mirror) : rc;
     rc = rc == 0 ? copy_missing(mirror) : rc;
     for (size_t i = 0; rc == 0 && i < mirror->copies.count; i++)

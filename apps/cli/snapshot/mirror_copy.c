@@ -79,7 +79,7 @@ static int run_in_work_area(struct mirror *mirror, struct tree_run *run, uint64_
         run->policy.guard = copies->is_mixed ? DFS_GUARD_FILES : DFS_GUARD_ALL;
     if (mirror_save(mirror) != 0)
         return dfs_status_exit_code(DFS_IO);
-    (void)json_object_clear(mirror->store.lease.value);
+    (void)json_object_clear(mirror->store.lease.value); /* the state has all that it carried */
     (void)tree_run(run);
     if (run->view.counts[DFS_SYNC_REFUSED] > 0)
         (void)fprintf(stderr,

@@ -1,4 +1,5 @@
 /* The names of the mirror's own files begin with a dot, which those of snapshots cannot. */
+#include "apps/cli/snapshot/earlier.h"
 #include "apps/cli/snapshot/store.h"
 #include "apps/cli/sync/local.h"
 #include "apps/common/os/file.h"
@@ -106,7 +107,7 @@ static enum dfs_status lock(struct store *local, const json_t *state)
     json_decref(found);
     if (status != DFS_OK)
         return status;
-    (void)unlinkat(local->fd, ".cursor", 0); /* or release 0.4 would trust the work area */
+    earlier_remove_progress(local->fd);
     (void)mkdirat(local->fd, LOCAL_STAGING, 0700);
     (void)mkdirat(local->fd, LOCAL_MANIFEST, 0700);
     return place_remove(local->path, EXPIRED);
