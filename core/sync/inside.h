@@ -271,6 +271,7 @@ void sync_forget_links(struct dfs_sync *sync); /* between passes; the next one p
 void sync_look(struct sync_job *job, enum dfs_sync_side side, const struct dfs_sync_tree *tree, const char *path,
                struct dfs_tree_entry **into); /* what is missing is no failure */
 void sync_list(struct sync_job *job, enum dfs_sync_side side);
+void sync_refuse_sealed(struct sync_job *job); /* stops the run if the source's file has sealed blocks */
 void sync_read_extents(struct sync_job *job, enum dfs_sync_side side, struct dfs_spans_list *into);
 void sync_read_changes(struct sync_job *job, const struct dfs_id *other); /* into content.changed */
 

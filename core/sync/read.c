@@ -145,6 +145,28 @@ void sync_list(struct sync_job *job, enum dfs_sync_side side)
                   take_page);
 }
 
+/* Encryption ------------------------------------------------------------------------------------------------------- */
+
+static void take_secrets(struct sync_job *job, const struct dfs_client_result *result)
+{
+    if (((const struct dfs_m_properties_done *)result->message)->secrets_count == 0)
+        return;
+    job->sync->refusals++;
+    sync_stop(job->sync, DFS_REFUSED, DFS_SEALED_REFUSED_WORDS);
+    sync_fail(job, DFS_REFUSED, DFS_SEALED_REFUSED_WORDS);
+}
+
+void sync_refuse_sealed(struct sync_job *job)
+{
+    struct address at;
+
+    address_of(job, DFS_SOURCE, &at);
+    sync_catch(job, sync_ignore_missing); /* then it cannot be copied either */
+    sync_call(job, DFS_SOURCE, DFS_CLIENT_PROPERTIES,
+              &(struct dfs_m_properties){.path = at.path, .within = &at.within, .within_count = at.count},
+              take_secrets);
+}
+
 /* Ranges ----------------------------------------------------------------------------------------------------------- */
 
 static void take_spans(struct sync_job *job, const struct dfs_client_result *result)

@@ -90,8 +90,13 @@ struct dfs_sync_policy {
     bool weighs_risks;     /* asks the host for consent if the survey finds any; not with `undo` or `guard` */
     bool nests;            /* the target, in a cluster, is a directory that the user named plus the source's name */
     bool may_be_itself;    /* the local tree is on a mount of the cluster, and overlaps the other tree */
+    bool keeps_sealed;     /* the target does not encrypt, so the run is refused if it would get a sealed file */
     bool freezes;          /* reads a live source from a temporary snapshot, if it may take one */
 };
+
+#define DFS_SEALED_REFUSED_WORDS \
+    "the target's cluster would store client-side encrypted files unencrypted; run there: " \
+    "dfs config set data_transport sealed, or add --allow-unencrypted"
 
 /* How two entries differ. */
 #define DFS_DIFFERS_CONTENT 1u /* or the kind */

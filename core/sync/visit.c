@@ -317,6 +317,22 @@ static void compare(struct sync_job *job)
         job->differs = 0;
 }
 
+/* No listing shows which files are sealed. The survey asks, and the copy again if the survey has missed entries. */
+static void check_sealing(struct sync_job *job)
+{
+    const struct dfs_sync *sync = job->sync;
+    const struct dfs_w_item *item = &job->at[DFS_SOURCE]->item;
+
+    if (!job->policy->keeps_sealed || job->policy->mode == DFS_SYNC_VERIFY || sync_is_one_site(job))
+        return;
+    const bool is_due = sync->pass == SYNC_SURVEY || (sync->pass == SYNC_COPY && sync->has_gaps);
+    const bool is_sent =
+        item->kind == DFS_KIND_FILE && item->size_bytes > 0 && (job->differs & DFS_DIFFERS_CONTENT) != 0;
+
+    if (is_due && is_sent)
+        sync_refuse_sealed(job);
+}
+
 static void check(struct sync_job *job)
 {
     const struct dfs_sync_policy *policy = job->policy;
@@ -414,7 +430,7 @@ static void examine(struct sync_job *job)
     if (job->policy->repairs && job->is_directory)
         SYNC_DO(job, sync_walk, sweep);
     else
-        SYNC_DO(job, check, pair_links, act);
+        SYNC_DO(job, check, check_sealing, pair_links, act);
     if (!job->is_proved)
         SYNC_DO(job, sync_adapt, compare);
 }

@@ -1,5 +1,6 @@
 #include "apps/cli/host/disks.h"
 
+#include "apps/cli/fstab.h"
 #include "apps/cli/host/step.h"
 #include "apps/cli/setup/neighbors.h"
 #include "apps/common/control/local.h"
@@ -11,7 +12,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <limits.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -102,40 +102,6 @@ static void choose_name(const struct host_disks *disks, const char *config_dir, 
         (void)snprintf(disk->name, sizeof disk->name, "%s-%u", plain, number);
 }
 
-static bool is_mounted(const char *directory)
-{
-    FILE *mounts = setmntent("/proc/self/mounts", "re");
-    char *resolved = realpath(directory, NULL);
-    bool is = mounts == NULL || resolved == NULL; /* nothing is known against it */
-
-    for (const struct mntent *at; !is && (at = getmntent(mounts)) != NULL;)
-        is = strcmp(at->mnt_dir, resolved) == 0;
-    free(resolved);
-    if (mounts != NULL)
-        (void)endmntent(mounts);
-    return is;
-}
-
-/* Blocks in an empty mount point would fill the file system below it, and be hidden after the next boot. */
-static enum dfs_status check_mounted(const struct host_disk *disk, struct dfs_why *ret_why)
-{
-    FILE *table = setmntent("/etc/fstab", "re");
-    enum dfs_status status = DFS_OK;
-    char line[2 * PATH_MAX];
-    struct mntent entry;
-
-    if (table == NULL)
-        return DFS_OK;
-    while (status == DFS_OK && getmntent_r(table, &entry, line, sizeof line) != NULL) {
-        if (entry.mnt_dir[0] == '/' && is_within(disk->path, entry.mnt_dir) && !is_mounted(entry.mnt_dir)) {
-            dfs_why_set(ret_why, "%.200s is in /etc/fstab, but not mounted; mount it, and retry", entry.mnt_dir);
-            status = DFS_REFUSED;
-        }
-    }
-    (void)endmntent(table);
-    return status;
-}
-
 static enum dfs_status check_directory(const struct host_disks *disks, const struct host_disk *disk,
                                        struct dfs_why *ret_why)
 {
@@ -156,7 +122,7 @@ static enum dfs_status check_directory(const struct host_disks *disks, const str
         dfs_why_set(ret_why, "%.200s is read-only; mount it for writing, and retry", disk->path);
         return DFS_IO;
     }
-    const enum dfs_status status = check_mounted(disk, ret_why);
+    const enum dfs_status status = fstab_check_mounted(disk->path, ret_why);
 
     return status == DFS_OK ? dfs_data_dir_begin(disk->path, true, true, ret_why) : status;
 }

@@ -27,6 +27,7 @@ enum {
     ADOPT,
     REPAIR,
     DISCARD,
+    ALLOW_UNENCRYPTED,
     DRY_RUN
 };
 
@@ -44,6 +45,8 @@ static const struct dfs_option mirror_list[] = {
     [ADOPT] = {"adopt", 0, NULL, "make the ordinary directory TARGET equal to the newest snapshot, as to move back"},
     [REPAIR] = {"repair", 0, NULL, "replace only the lost files of the ordinary directory TARGET"},
     [DISCARD] = {"discard", 0, NULL, "overwrite changes that were made on the target"},
+    [ALLOW_UNENCRYPTED] = {"allow-unencrypted", 0, NULL,
+                           "copy client-side encrypted files to a cluster that does not encrypt"},
     [DRY_RUN] = {"dry-run", 0, NULL, "list what would be copied and removed, and change nothing"},
     CLI_OPTIONS,
 };
@@ -107,6 +110,8 @@ static int read_command(struct command *command, int argc, char **argv)
          (command->has[REPAIR] && (command->has[ADOPT] || command->has[VERIFY]))))
         return cli_bad_usage(
             cli, "--adopt and --repair exclude each other, --local, --keep and --existing, and --repair also --verify");
+    if (command->has[ALLOW_UNENCRYPTED] && command->has[LOCAL])
+        return cli_bad_usage(cli, "--allow-unencrypted requires --to-profile; a local copy is never encrypted");
     if (command->has[STRICT] && !command->has[VERIFY])
         return cli_bad_usage(cli, "--strict requires --verify");
     command->mirror.is_strict = command->has[STRICT];
@@ -137,6 +142,29 @@ static enum dfs_status check_other(struct command *command, const struct dfs_id 
                                      dfs_tree_contains(command->target, command->directory)))
         return fault_set(DFS_BAD_USAGE, "the directory and the target overlap; choose a target outside the directory");
     return DFS_OK;
+}
+
+static void take_seals(void *ctx, const struct dfs_client_result *result)
+{
+    *(bool *)ctx = ((const struct dfs_m_space_done *)result->message)->seals != 0;
+}
+
+/* A source that has stopped encrypting may still have sealed files, which only the walk finds. */
+static enum dfs_status check_sealing(struct command *command)
+{
+    const struct dfs_m_space request = {.path = dfs_text_of("")};
+    struct mirror *mirror = &command->mirror;
+    bool target_seals = false;
+    bool source_seals = false;
+    enum dfs_status status = remote_call(&mirror->store.remote, DFS_CLIENT_SPACE, &request, take_seals, &target_seals);
+
+    if (status != DFS_OK || target_seals)
+        return status;
+    mirror->how.policy.keeps_sealed = true;
+    status = remote_call(&mirror->how.remote, DFS_CLIENT_SPACE, &request, take_seals, &source_seals);
+    if (status == DFS_OK && source_seals)
+        return fault_set(DFS_REFUSED, DFS_SEALED_REFUSED_WORDS);
+    return status;
 }
 
 /* The limit may be years away, but whoever sets up the timer should hear of it. No copy is removed to stay below it. */
@@ -202,6 +230,8 @@ static int run(struct command *command)
     if (mirror_snapshots(mirror) != DFS_OK || check_newest(mirror, 0) != DFS_OK)
         return fault_report("MIRROR", mirror->directory);
     if (!has[LOCAL] && check_other(command, &mirror->snapshots.cluster) != DFS_OK)
+        return fault_report("MIRROR", store->path);
+    if (!has[LOCAL] && !has[ALLOW_UNENCRYPTED] && check_sealing(command) != DFS_OK)
         return fault_report("MIRROR", store->path);
     if (!has[LOCAL] && !has[ADOPT] && !has[REPAIR])
         warn_of_limit(command);

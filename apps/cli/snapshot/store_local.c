@@ -1,4 +1,5 @@
 /* The names of the mirror's own files begin with a dot, which those of snapshots cannot. */
+#include "apps/cli/fstab.h"
 #include "apps/cli/snapshot/earlier.h"
 #include "apps/cli/snapshot/store.h"
 #include "apps/cli/sync/local.h"
@@ -35,6 +36,15 @@ static enum dfs_status save(struct store *local, const json_t *state)
     return status;
 }
 
+/* A new mirror must not begin in the empty mount point of its disk. */
+static enum dfs_status check_mounted(const struct store *local)
+{
+    struct dfs_why why;
+    const enum dfs_status status = fstab_check_mounted(local->path, &why);
+
+    return status == DFS_OK ? DFS_OK : fault_set(status, "%s", why.text);
+}
+
 static enum dfs_status check_empty(const struct store *local)
 {
     DIR *directory = opendir(local->path);
@@ -46,7 +56,7 @@ static enum dfs_status check_empty(const struct store *local)
         is_empty = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
                    strcmp(entry->d_name, "lost+found") == 0 || strcmp(entry->d_name, STATE UNFINISHED) == 0;
     (void)closedir(directory);
-    return is_empty ? DFS_OK : fault_set(DFS_BAD_USAGE, STORE_FOREIGN_WORDS);
+    return is_empty ? check_mounted(local) : fault_set(DFS_BAD_USAGE, STORE_FOREIGN_WORDS);
 }
 
 static enum dfs_status load(struct store *local, json_t **ret_state)
@@ -60,7 +70,7 @@ static enum dfs_status load(struct store *local, json_t **ret_state)
     if (local->fd < 0 && errno == ENOTDIR)
         return fault_set(DFS_BAD_USAGE, "the target is not a directory; name a new or empty one");
     if (local->fd < 0 || fstat(local->fd, &found) != 0)
-        return errno == ENOENT ? DFS_OK : fault_errno(local->path);
+        return errno == ENOENT ? check_mounted(local) : fault_errno(local->path);
     if (found.st_uid != geteuid())
         return fault_set(DFS_BAD_USAGE, "the target belongs to another user; run as that user, or change its owner");
     FILE *file = fopen(dfs_tree_path(local->path, STATE, local->state.path), "re");
