@@ -4,7 +4,7 @@
 # later may use what stands earlier. A folder without sources is passed over, so a partial tree configures too.
 
 cmake_minimum_required(VERSION 4.4)
-project(dfs VERSION 0.6.0 LANGUAGES C
+project(dfs VERSION 0.7.0 LANGUAGES C
         DESCRIPTION "Distributed file system with a deterministic simulator")
 
 option(DFS_BUILD_TESTS "Build the cmocka tests" OFF)

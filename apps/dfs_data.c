@@ -37,7 +37,6 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
                                      .capacity_bytes = (uint64_t)start->config->capacity_bytes,
                                      .release = dfs_own_release(),
                                      .fresh_store = start->fresh_store,
-                                     .unpacks = start->unpacks,
                                      .accept_older_journal = start->accept_older_journal};
 
     dfs_setup_data(&start->config->settings, &config);

@@ -20,17 +20,13 @@ static enum dfs_meta_move move_of(const char *word)
     return strcmp(word, "etcd") == 0 ? DFS_META_MOVE_TO_SHARED : DFS_META_MOVE_TO_LOCAL;
 }
 
-/* The configuration file and --no-features override a recommendation. */
+/* The configuration file overrides a recommendation. */
 static void recommend(const struct dfs_daemon_start *start, const struct dfs_recommendation *recommendation,
                       struct dfs_meta_config *config)
 {
     int64_t value;
 
-    if (recommendation->feature != 0) {
-        config->initial_features |= start->no_features ? 0 : recommendation->feature;
-        return;
-    }
-    if (recommendation->needs_feature && start->no_features)
+    if (recommendation->value == NULL)
         return;
     const struct dfs_conf_key *row = dfs_recommended_setting(recommendation, &value);
 
@@ -68,10 +64,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
                 "this waits for etcd; if etcd cannot start, use dfs control recover instead");
     dfs_setup_meta(&start->config->settings, &config);
     dfs_config_name(start->config, config.name);
-    config.initial_features = start->no_features ? 0 : DFS_FEATURES_DEFAULT;
     config.initial_backup_recipient = start->backup_recipient;
-    if (start->backup_recipient != NULL)
-        config.initial_features |= DFS_FEATURE_FORMAT_8;
     for (size_t i = 0; i < dfs_recommendations_count && start->recommended; i++)
         recommend(start, &dfs_recommendations[i], &config);
     for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++)

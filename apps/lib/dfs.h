@@ -54,9 +54,9 @@ extern "C" {
 
 /* The version of this header. Headers before 0.4.0 have none of these macros. */
 #define DFS_VERSION_MAJOR 0
-#define DFS_VERSION_MINOR 6
+#define DFS_VERSION_MINOR 7
 #define DFS_VERSION_PATCH 0
-#define DFS_VERSION_STRING "0.6.0"
+#define DFS_VERSION_STRING "0.7.0"
 /* For comparisons: 0.4.0 is 4000, and 1.2.3 is 1002003. */
 #define DFS_VERSION_NUMBER (DFS_VERSION_MAJOR * 1000000 + DFS_VERSION_MINOR * 1000 + DFS_VERSION_PATCH)
 

@@ -32,7 +32,7 @@ static void data_on_packing(struct data_packs *packs, struct data_peer *peer, co
 
     (void)peer;
     packs->short_until = dfs_time_max(packs->short_until, packs->server->now + message->short_ms * DFS_MILLISECONDS);
-    data_packs_enable(packs, message->urgent_ms * DFS_MILLISECONDS);
+    data_packs_hurry(packs, message->urgent_ms * DFS_MILLISECONDS);
 }
 
 static void data_on_frame(struct data_writes *writes, struct data_peer *peer, const struct dfs_incoming *in)
@@ -415,8 +415,6 @@ bool dfs_data_is_joined(const struct dfs_data *data)
 
 bool dfs_data_has_store(const struct dfs_data *data)
 {
-    if (data->server.config.unpacks)
-        return data->store.start.has_unpacked;
     return data->store.marker.found && !data->store.marker.foreign;
 }
 

@@ -30,6 +30,7 @@ struct dfs_data_config {
     uint64_t capacity_bytes; /* 0: what the disk says */
     uint32_t reserve_ppb;
     uint32_t frame_bytes;
+    uint32_t packed_bytes_max; /* larger blocks are files; 0, in scaled simulations: all are */
     dfs_duration_ns scrub_interval_ns;
     dfs_duration_ns token_leeway_ns;
     uint32_t token_cache;
@@ -46,7 +47,6 @@ struct dfs_data_config {
     struct dfs_data_bounds bounds;
     bool fresh_store;          /* first start by an operator's word: a missing marker is written, not lost */
     bool accept_older_journal; /* --accept-older-journal */
-    bool unpacks;              /* --unpack: it never joins, and dfs_data_has_store becomes true when it has finished */
 };
 
 struct dfs_data;

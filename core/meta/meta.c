@@ -53,6 +53,8 @@
 #include "core/meta/failover/servers.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/failover/standby.h"
+#include "core/meta/failover/upgrade.h"
+#include "core/meta/persist/earlier.h"
 #include "core/meta/reclaim/reclaim.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
@@ -569,7 +571,7 @@ static dfs_time_ns log_step(struct dfs_meta *meta)
     const bool waits = meta_answers_wait(meta, &asked);
     dfs_time_ns next = dfs_time_min(meta_stream_step(meta, waits, asked), meta_standby_step(meta));
 
-    meta->journal->mirror.is_vital = (meta->records->features & DFS_FEATURE_STREAM) != 0;
+    meta->journal->mirror.is_vital = !meta_earlier_precedes_stream(meta);
     next = dfs_time_min(next, meta_servers_step(meta));
     next = dfs_time_min(next, meta_fetch_step(meta));
     next = dfs_time_min(next,
@@ -652,6 +654,7 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
     if (meta_is_serving(meta) || (meta->phase == META_FOLLOWING && !meta_fetch_is_running(meta)))
         next = dfs_time_min(next, meta_presence_step(meta));
     if (meta_is_serving(meta)) {
+        meta_upgrade_step(meta);
         next = dfs_time_min(next, on_served(meta));
         next = dfs_time_min(next, meta_sessions_step(meta));
         next = dfs_time_min(next, meta_dispatch_parked(meta));

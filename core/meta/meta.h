@@ -161,8 +161,11 @@ struct dfs_meta_config {
     /* Secrets that an operator has declared lost: numbers without keys. Their files cannot be read. */
     struct dfs_data_secret lost_secrets[DFS_DATA_SECRETS_MAX];
     uint32_t lost_secrets_count;
-    uint32_t initial_features; /* DFS_FEATURE_... of a cluster that this start creates */
-    struct dfs_meta_initial initial_settings[DFS_META_SETTING_COUNT]; /* those that such a cluster stores */
+    uint32_t packed_bytes_max; /* as in struct dfs_data_config */
+    /* For the simulator: the DFS_FEATURE_... of a cluster that this start creates with protocol_cap. Without a cap,
+     * only DFS_FEATURE_STREAM_PAIR counts. */
+    uint32_t initial_features;
+    struct dfs_meta_initial initial_settings[DFS_META_SETTING_COUNT]; /* those that a new cluster stores */
     const char *initial_backup_recipient;                             /* likewise, or NULL; it outlives the machine */
     uint64_t in_file; /* bit N: the configuration file names the setting N of enum dfs_meta_setting */
     bool seals; /* data_transport is "sealed": clients that can seal new files do so. There is a data secret then */

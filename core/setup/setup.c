@@ -108,6 +108,7 @@ void dfs_setup_meta(const struct dfs_settings *settings, struct dfs_meta_config 
     config->connect_timeout_ns = (dfs_duration_ns)settings->connect_timeout_ns;
     config->pool_bytes = (uint64_t)settings->pool_bytes;
     config->key_lifetime_ns = (dfs_duration_ns)settings->key_lifetime_ns;
+    config->packed_bytes_max = DFS_BLOCK_BYTES_MIN - 1;
     config->bounds = DFS_META_BOUNDS;
     dfs_setup_meta_ranges(config, false);
 }
@@ -126,6 +127,7 @@ void dfs_setup_data(const struct dfs_settings *settings, struct dfs_data_config 
     config->connect_timeout_ns = (dfs_duration_ns)settings->connect_timeout_ns;
     config->inventory_page = (uint32_t)settings->inventory_page;
     config->events_page = (uint32_t)settings->events_page;
+    config->packed_bytes_max = DFS_BLOCK_BYTES_MIN - 1;
     config->bounds = DFS_DATA_BOUNDS;
 }
 

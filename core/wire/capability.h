@@ -10,7 +10,8 @@
 #define DFS_PROTOCOL_8 8
 #define DFS_PROTOCOL_9 9
 #define DFS_PROTOCOL_LEAST DFS_PROTOCOL_1
-#define DFS_PROTOCOL_MOST DFS_PROTOCOL_9
+#define DFS_PROTOCOL_PREVIOUS 9
+#define DFS_PROTOCOL_MOST 10
 
 /* A peer has a capability if the version of its connection is at least this. */
 enum dfs_capability {

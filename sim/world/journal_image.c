@@ -77,7 +77,7 @@ struct sim_image *sim_image_new(const struct dfs_id *cluster, uint64_t mark, uin
                                               .segment = FIRST,
                                               .position = (uint64_t)FIRST << 40 | BATCH});
     sim_image_put(image, META_RECORD_FORMAT,
-                  &(struct meta_r_format){.format = META_FORMAT, .least_reader = META_FORMAT_SESSIONS});
+                  &(struct meta_r_format){.format = META_FORMAT, .least_reader = META_FORMAT_PREVIOUS});
     sim_image_put(image, META_RECORD_EPOCH,
                   &(struct meta_r_epoch){.mark = mark, .epoch = FIRST, .batch_end = META_EPOCH_RUNS});
     return image;

@@ -91,13 +91,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     rig_init(&rig);
     rig.config.bounds.log_bytes = FILE_BYTES;
     const uint32_t choices = take(&in, 1);
-    const bool unpacks = choices % 4 == 1;
 
     for (uint32_t id = FILES, rest = choices; id > 0; id--, rest /= STAMPINGS)
         add_file(&in, id, (enum stamping)(rest % STAMPINGS));
     rig_start(&rig);
     DFS_ASSERT(dfs_data_has_store(rig.data));
-    rig.config.unpacks = unpacks;
     rig_restart(&rig, false);
     rig_close(&rig);
     return 0;

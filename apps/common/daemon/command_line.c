@@ -25,10 +25,9 @@ enum option {
     OPTION_VERSION,
     OPTION_FRESH_STORE,
     OPTION_MAKE_STORE,
-    OPTION_OWN,     /* of the role */
-    OPTION_RECOVER, /* or --unpack */
+    OPTION_OWN, /* of the role */
+    OPTION_RECOVER,
     OPTION_FORCE,
-    OPTION_NO_FEATURES,
     OPTION_RECOMMENDED,
     OPTION_BACKUP_RECIPIENT,
     OPTION_COUNT
@@ -56,9 +55,7 @@ static const struct dfs_option option_list[] = {
 static const struct dfs_option own_options[DFS_ROLE_COUNT][OPTION_COUNT - OPTION_OWN] = {
     [DFS_ROLE_DATA] = {{"accept-older-journal", 0, NULL,
                         "join the cluster even if the cluster's metadata has been rolled back to an earlier state,\n"
-                        "for example by restoring a backup"},
-                       {"unpack", 0, NULL,
-                        "store each packed block in a file of its own, as release 0.4 requires, then exit"}},
+                        "for example by restoring a backup"}},
     [DFS_ROLE_META] = {{"move-journal", 0, "etcd|local",
                         "move the journal from the data directory to etcd, or back, then exit;\n"
                         "all other metadata servers must be stopped"},
@@ -67,14 +64,11 @@ static const struct dfs_option own_options[DFS_ROLE_COUNT][OPTION_COUNT - OPTION
                         "refused if another server has newer metadata"},
                        {"force", 0, NULL,
                         "with --recover-journal or --move-journal etcd: continue even if newer changes may be lost"},
-                       {"no-features", 0, NULL,
-                        "with --make-store or --fresh-store: leave the new cluster's features off; see dfs features"},
                        {"recommended", 0, NULL,
                         "with --make-store or --fresh-store: store the recommended settings in the new cluster,\n"
                         "except those in the configuration file; see dfs config recommend"},
                        {"backup-recipient", 0, "KEY",
-                        "with --make-store or --fresh-store: store this as the new cluster's backup_recipient,\n"
-                        "and enable the feature format8"}},
+                        "with --make-store or --fresh-store: store this as the new cluster's backup_recipient"}},
 };
 
 static void help(const struct dfs_daemon_role *role, const struct dfs_option *list, size_t options)
@@ -139,16 +133,11 @@ static int take_recovery(const struct dfs_daemon_role *role, struct dfs_daemon_o
     else if (recovers && (given->move_journal != NULL || given->fresh_store || given->rehearses))
         mistake =
             "--recover-journal cannot be combined with options that select another action, such as --move-journal";
-    else if (given->unpacks && (given->fresh_store || given->rehearses))
-        mistake = "--unpack cannot be combined with options that select another action";
-    else if (given->no_features && !given->fresh_store)
-        mistake = "--no-features requires --make-store or --fresh-store, because features cannot be turned off later";
     else if (given->recommended && !given->fresh_store)
         mistake =
             "--recommended requires --make-store or --fresh-store; for an existing cluster, run dfs config recommend";
-    else if (given->backup_recipient[0] != '\0' && (!given->fresh_store || given->no_features))
-        mistake =
-            "--backup-recipient requires --make-store or --fresh-store, and cannot be combined with --no-features";
+    else if (given->backup_recipient[0] != '\0' && !given->fresh_store)
+        mistake = "--backup-recipient requires --make-store or --fresh-store";
     else if (recovers)
         given->move_journal = DFS_JOURNAL_RECOVER;
     if (mistake == NULL)
@@ -212,15 +201,10 @@ int dfs_daemon_options_parse(const struct dfs_daemon_role *role, int argc, char 
                 return rc;
             break;
         case OPTION_RECOVER:
-            recovers = role->role == DFS_ROLE_META;
-            given->unpacks = !recovers;
-            given->make_store |= given->unpacks;
+            recovers = true;
             break;
         case OPTION_FORCE:
             given->force = true;
-            break;
-        case OPTION_NO_FEATURES:
-            given->no_features = true;
             break;
         case OPTION_RECOMMENDED:
             given->recommended = true;

@@ -17,10 +17,8 @@ struct dfs_daemon_options {
     bool make_store;          /* ends as soon as the machine has made its store, and serves nobody */
     const char *move_journal; /* "etcd" or "local": ends as soon as the journal is there, and serves nobody */
     bool force;
-    bool no_features;
     bool recommended;
     char backup_recipient[DFS_RECIPIENT_BYTES_MAX + 1];
-    bool unpacks;
 };
 
 /* Fills `given`. Returns -1 if the server is to start. Otherwise it has printed the help, the version or a usage error,

@@ -116,8 +116,6 @@ static void on_answer(void *ctx, uint64_t command, const void *result)
             strcmp(daemon->options.move_journal, DFS_JOURNAL_RECOVER) != 0)
             dfs_log(DFS_LOG_INFO, "note", "the journal was moved to %s",
                     strcmp(daemon->options.move_journal, "etcd") == 0 ? "etcd" : "the data directory");
-        if (daemon->options.unpacks && daemon->failure == DFS_OK)
-            daemon->failure = status;
         dfs_real_stop(daemon->real);
     } else if (command == COMMAND_RELOAD || status != DFS_OK) {
         dfs_log(status == DFS_OK ? DFS_LOG_INFO : DFS_LOG_ERROR, "reloaded", "%s%s%s", dfs_status_name(status),
@@ -827,8 +825,6 @@ static int serve(struct daemon *daemon)
         .accept_older_journal = daemon->options.accept_older_journal,
         .move_journal = daemon->options.move_journal,
         .force = daemon->options.force,
-        .unpacks = daemon->options.unpacks,
-        .no_features = daemon->options.no_features,
         .recommended = daemon->options.recommended,
         .backup_recipient = daemon->options.backup_recipient[0] != '\0' ? daemon->options.backup_recipient : NULL};
     struct dfs_why why;

@@ -48,10 +48,8 @@ struct dfs_daemon_start {
     /* Metadata: "etcd" or "local", where the journal goes, or DFS_JOURNAL_RECOVER; NULL: it stays. */
     const char *move_journal;
     bool force;                   /* with move_journal */
-    bool no_features;             /* metadata, with fresh_store */
     bool recommended;             /* likewise */
     const char *backup_recipient; /* likewise, or NULL; it stays valid */
-    bool unpacks;                 /* --unpack */
 };
 
 typedef void (*dfs_daemon_emit)(void *ctx, const char *name, const char *help, uint64_t value);

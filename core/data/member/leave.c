@@ -57,10 +57,5 @@ void data_leave_answer(struct data_leave *leave)
 {
     DFS_ASSERT(leave->server->leaving);
     leave->server->leaving = false;
-    if (!leave->server->config.unpacks)
-        answer(leave->server, leave->command, DFS_OK, "left");
-    else if (leave->store->start.has_unpacked)
-        answer(leave->server, leave->command, DFS_OK, "all blocks are unpacked");
-    else
-        answer(leave->server, leave->command, DFS_ABORTED, "unpacking is incomplete, and no block was lost; repeat it");
+    answer(leave->server, leave->command, DFS_OK, "left");
 }

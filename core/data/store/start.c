@@ -19,30 +19,11 @@ static void start_retry(struct data_start *start, enum dfs_status status, const 
     data_timer_set(start->server, &start->timer, dfs_time_add(start->server->now, RETRY_NS));
 }
 
-static void on_unpacked(void *owner, enum dfs_status status)
-{
-    struct data_start *start = owner;
-
-    start->has_unpacked = status == DFS_OK;
-    if (status != DFS_OK)
-        start_unusable(start, status == DFS_NO_SPACE ? status : DFS_IO,
-                       "cannot unpack the data directory, and no block was lost; check the disk, which needs space and "
-                       "an inode for each small block, and try again");
-}
-
 static void on_loaded(void *owner, enum dfs_status status)
 {
     struct data_start *start = owner;
 
-    if (start->server->config.unpacks && status == DFS_OK && start->listing->load.skipped > 0) {
-        start_unusable(start, DFS_IO,
-                       "cannot unpack the data directory, because a pack named above is unreadable or corrupt; run "
-                       "this server until dfs status no longer reports it, or move that file away");
-    } else if (start->server->config.unpacks && status != DFS_OK) {
-        on_unpacked(start, DFS_IO);
-    } else if (start->server->config.unpacks) {
-        data_unpack_begin(&start->unpack, on_unpacked, start);
-    } else if (status != DFS_OK) {
+    if (status != DFS_OK) {
         start_retry(start, DFS_IO, UNREADABLE_WORDS);
     } else {
         start->failed = false;
@@ -178,5 +159,4 @@ static void on_timer(struct data_timer *timer)
 void data_start_init(struct data_start *start)
 {
     data_timer_init(&start->timer, on_timer);
-    data_unpack_init(&start->unpack, &start->listing->found, start->marker);
 }

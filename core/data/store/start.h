@@ -8,7 +8,6 @@
 #define DFS_CORE_DATA_STORE_START_H
 
 #include "core/data/store/watch.h"
-#include "core/data/store/packs/unpack.h"
 
 struct data_start {
     struct data_server *server;
@@ -20,14 +19,12 @@ struct data_start {
     uint32_t pending; /* answers to come */
     bool failed;
     bool has_names_synced;
-    bool has_unpacked;
     struct data_timer timer;
-    struct data_unpack unpack;
 };
 
 void data_start_init(struct data_start *start); /* after its pointers were set */
 
-/* Ends by events->ready or events->unusable, in a later step. With `unpacks`, no event follows a success. */
+/* Ends by events->ready or events->unusable, in a later step. */
 void data_start_run(struct data_start *start);
 
 #endif

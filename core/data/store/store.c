@@ -48,7 +48,6 @@ void data_store_stop(struct data_store *store)
 {
     store->marker.loading = false;
     data_load_stop(&store->listing.load);
-    data_window_close(&store->start.unpack.window);
     data_upkeep_stop(&store->upkeep);
     data_log_stop(&store->log);
     data_io_forget(&store->index.server->disk.store_ios);

@@ -58,14 +58,8 @@ static const char *obstacle(const struct dfs_meta *meta, const struct meta_auth_
 {
     if (meta_lead_is_alone(meta->lead) || (meta->hosts->record.flags & DFS_HOSTS_MOVED) == 0)
         return "automatic handover needs three control hosts";
-    bool has_old = server_at(primary, &primary->addr)->is_old;
-
-    for (uint32_t i = 0; i < meta->servers->count; i++) {
-        const struct meta_server *server = &meta->servers->at[i];
-
-        has_old |= server->told.format < META_FORMAT_ACLS && !dfs_id_equal(&server->id, &meta->config.node);
-    }
-    return has_old ? "automatic handover needs release 0.4 on all control hosts" : NULL;
+    return server_at(primary, &primary->addr)->is_old ? "automatic handover needs release 0.4 on all control hosts"
+                                                      : NULL;
 }
 
 static bool may_append(const struct dfs_meta *meta)

@@ -95,7 +95,6 @@ struct meta_intent {
     enum meta_versions versions;
     uint64_t object_version; /* that it names; 0: none */
     enum meta_appends appends;
-    uint32_t format; /* of the journal, which all standbys must be able to read; 0: any */
 };
 
 /* Lives until its handler returns. */

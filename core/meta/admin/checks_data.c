@@ -66,7 +66,7 @@ void meta_check_blocks(const struct meta_saying *saying)
         meta_say(saying, META_CHECK_ONE_COPY, NULL, "%llu blocks have only one replica%s left",
                  (unsigned long long)repair->one_copy, repair->map->stripes.count > 0 ? ", or four shards," : "");
     /* Only that setting promises two hosts. */
-    if (meta_ack_setting(saying->meta) == DFS_ACK_AVAILABLE && meta_repair_on_one_host(repair) > 0)
+    if (saying->meta->config.ack == DFS_ACK_AVAILABLE && meta_repair_on_one_host(repair) > 0)
         meta_say(saying, META_CHECK_ONE_HOST, NULL, "%llu blocks have all their replicas%s on one host",
                  (unsigned long long)meta_repair_on_one_host(repair),
                  repair->map->stripes.count > 0 ? ", or too many of their shards," : "");

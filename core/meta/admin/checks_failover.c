@@ -56,7 +56,7 @@ bool meta_control_hosts_share_machine(const struct dfs_meta *meta)
 /* Only DFS_ACK_AVAILABLE promises writes without a host. A server that is merely down or unfit has its own check. */
 static bool promises_writes(const struct dfs_meta *meta)
 {
-    if (meta_ack_setting(meta) != DFS_ACK_AVAILABLE || !meta->nodes->warm)
+    if (meta->config.ack != DFS_ACK_AVAILABLE || !meta->nodes->warm)
         return false;
     for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
         if (!meta_node_at(meta, i)->forgotten && !meta_nodes_is_drained(meta, i) && meta_ack_is_absent(meta, i))

@@ -264,17 +264,14 @@ static bool note_overloaded(const struct dfs_meta *meta, char ret_words[DFS_WORD
 
 static bool note_ack(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
-    const bool is_wanted = meta->config.ack == DFS_ACK_AVAILABLE;
+    const bool has_no_spare = meta->nodes->count - meta->nodes->forgotten == meta->config.replication;
 
-    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
-                   "writes need all %u replicas; to keep writing while a host is down, run %s",
-                   meta->config.replication,
-                   is_wanted                 ? "dfs features enable format7"
-                   : meta_has_format_7(meta) ? "dfs config set ack available"
-                                             : "dfs features enable format7, and then dfs config set ack available");
-    return meta_ack_setting(meta) == DFS_ACK_ALL &&
-           (is_wanted || (meta->config.replication >= 3 && meta->repair->census.domains.hosts > 1 &&
-                          meta->nodes->count - meta->nodes->forgotten == meta->config.replication));
+    (void)snprintf(
+        ret_words, DFS_WORDS_BYTES_MAX,
+        "writes need all %u replicas; to keep writing while a host is down, run dfs config set ack available",
+        meta->config.replication);
+    return meta->config.ack == DFS_ACK_ALL && meta->config.replication >= 3 && meta->repair->census.domains.hosts > 1 &&
+           has_no_spare;
 }
 
 static bool note_few_hosts(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])

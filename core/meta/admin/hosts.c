@@ -115,10 +115,7 @@ static uint32_t flags_after(uint32_t present, uint32_t wanted)
 
 struct meta_intent meta_intent_set_hosts(struct dfs_m_set_hosts *body)
 {
-    return (struct meta_intent){.operation = &body->operation,
-                                .appends = META_APPENDS_ALWAYS,
-                                .is_admin = true,
-                                .format = META_FORMAT_SESSIONS};
+    return (struct meta_intent){.operation = &body->operation, .appends = META_APPENDS_ALWAYS, .is_admin = true};
 }
 
 struct meta_result meta_on_set_hosts(struct dfs_meta *meta, struct meta_request *request,
@@ -149,7 +146,6 @@ struct meta_result meta_on_set_hosts(struct dfs_meta *meta, struct meta_request 
     audit(meta, request->peer, "control host removed", now, &next);
     audit(meta, request->peer, "control host added", &next, now);
     meta_append_group(meta);
-    meta_append_format(meta, META_FORMAT_SESSIONS);
     meta_append(meta, META_RECORD_HOSTS, &next);
     meta_discovery_on_append(meta);
     return (struct meta_result){.is_applied = true, .version = next.revision};

@@ -81,7 +81,7 @@ static enum meta_shortage shortage_of(const struct dfs_meta *meta, const struct 
 
 static struct meta_outlook judge_writes(const struct dfs_meta *meta, const struct meta_stop *stop)
 {
-    const uint8_t ack = meta_ack_setting(meta);
+    const uint8_t ack = (uint8_t)meta->config.ack;
     const uint32_t wanted = meta->config.replication;
     const uint32_t needed = meta_ack_needed(meta, ack, wanted, stop != NULL ? stop->servers : NULL);
     uint32_t meet[META_SHORT_OF_HOSTS] = {0};

@@ -69,11 +69,10 @@ static bool lacks_standby(const struct dfs_meta *meta)
     return !meta_lead_is_alone(meta->lead) && meta->servers->count == 1 && has_waited;
 }
 
-/* This also holds for a list from a backup. Without format 8, the check could not be acknowledged. */
+/* This also holds for a list from a backup. */
 static bool has_had_failover(const struct dfs_meta *meta)
 {
-    return (meta->hosts->record.flags & (DFS_HOSTS_MOVED | DFS_HOSTS_MOVED_BEFORE)) != 0 &&
-           (meta->records->features & DFS_FEATURE_FORMAT_8) != 0;
+    return (meta->hosts->record.flags & (DFS_HOSTS_MOVED | DFS_HOSTS_MOVED_BEFORE)) != 0;
 }
 
 enum meta_lack meta_failover_lack(const struct dfs_meta *meta)

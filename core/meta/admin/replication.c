@@ -45,7 +45,6 @@ static bool change_version(struct dfs_meta *meta, struct pass *pass, struct meta
         meta_choice_replicas(pass->choice) < meta_version_traits(meta, version).copies_wanted)
         return false; /* a snapshot keeps its protection */
     meta_append_group(meta);
-    meta_append_format(meta, META_FORMAT_REPLICATION);
     return meta_replication_choose(meta, version, pass->choice);
 }
 
@@ -122,7 +121,6 @@ struct meta_intent meta_intent_replication(struct dfs_m_replication *body)
     return (struct meta_intent){
         .is_admin = changes,
         .appends = changes ? META_APPENDS_ALWAYS : META_APPENDS_NOTHING,
-        .format = changes ? META_FORMAT_REPLICATION : 0,
         .target = {.path = &body->path, .modes = modes_for(body), .is_prefix = true, .reach = META_REACH_TREE}};
 }
 

@@ -85,12 +85,6 @@ static const char *objection(const struct dfs_meta *meta, enum dfs_meta_setting 
         return NULL;
     if (body->value < meta->config.ranges[setting].min || body->value > meta->config.ranges[setting].max)
         return "the value is out of range; see dfs-meta --help-config";
-    if (meta_setting_format(setting) == META_FORMAT_8 && (meta->records->features & DFS_FEATURE_FORMAT_8) == 0)
-        return META_NEEDS_FORMAT_8;
-    if (!meta_has_format_7(meta) &&
-        (meta_setting_format(setting) == META_FORMAT_7 ||
-         (setting == DFS_META_SETTING_ack && DFS_ACK_ALL + body->value == DFS_ACK_AVAILABLE)))
-        return META_NEEDS_FORMAT_7;
     if (setting == DFS_META_SETTING_data_transport && DFS_TRANSPORT_TLS + body->value == DFS_TRANSPORT_SEALED)
         return objection_to_sealing(meta);
     if (setting == DFS_META_SETTING_replication && body->value > meta->config.replication &&
@@ -133,15 +127,12 @@ static struct meta_result set_recipient(struct dfs_meta *meta, const struct meta
     const bool is_set = body->is_set != 0;
     char text[DFS_WORDS_BYTES_MAX];
 
-    if (is_set && (meta->records->features & DFS_FEATURE_FORMAT_8) == 0)
-        return meta_status(DFS_REFUSED, META_NEEDS_FORMAT_8);
     if (is_set && !is_printable_lines(body->text))
         return meta_status(DFS_REFUSED, "invalid " DFS_BACKUP_RECIPIENT ": expected public keys, one on each line");
     if (!is_set && record.backup_recipient.count > 0)
         meta_services_forget_nightly(meta);
     record.backup_recipient = is_set ? body->text : dfs_text_of("");
     meta_append_group(meta);
-    meta_append_format(meta, request->intent.format);
     meta_append(meta, META_RECORD_SETTINGS, &record);
     (void)snprintf(text, sizeof text, DFS_BACKUP_RECIPIENT "%s%.*s", is_set ? " to " : "",
                    (int)record.backup_recipient.count, record.backup_recipient.at);
@@ -153,11 +144,7 @@ static struct meta_result set_recipient(struct dfs_meta *meta, const struct meta
 
 struct meta_intent meta_intent_set_setting(struct dfs_m_set_setting *body)
 {
-    const uint32_t needed = names_recipient(body) ? META_FORMAT_8 : meta_setting_format(meta_setting_find(body->name));
-    const uint32_t format = body->is_set != 0 ? needed : META_FORMAT_SESSIONS;
-
-    return (struct meta_intent){
-        .operation = &body->operation, .appends = META_APPENDS_ALWAYS, .is_admin = true, .format = format};
+    return (struct meta_intent){.operation = &body->operation, .appends = META_APPENDS_ALWAYS, .is_admin = true};
 }
 
 struct meta_result meta_on_set_setting(struct dfs_meta *meta, struct meta_request *request,
@@ -179,7 +166,6 @@ struct meta_result meta_on_set_setting(struct dfs_meta *meta, struct meta_reques
     const struct meta_r_settings record = meta_settings_record(&next, values);
 
     meta_append_group(meta);
-    meta_append_format(meta, request->intent.format);
     meta_append(meta, META_RECORD_SETTINGS, &record);
     meta_discovery_on_append(meta);
     audit(meta, request->peer, setting, before);

@@ -130,10 +130,6 @@ static struct meta_result set_label(struct dfs_meta *meta, const struct meta_req
         return verdict;
     if (body->label == DFS_LABEL_NONE && meta_label_of(meta, found.folder->number) == 0)
         return meta_status(DFS_OK, NULL);
-    if (body->label == DFS_LABEL_CODED && (meta->records->features & DFS_FEATURE_ERASURE) == 0)
-        return meta_status(DFS_REFUSED, "this label needs the feature erasure; run dfs features enable erasure");
-    if ((meta->records->features & DFS_FEATURE_FORMAT_8) == 0)
-        return meta_status(DFS_REFUSED, "storage labels need journal format 8; run dfs features enable format8");
     if (verdict.status != DFS_OK)
         return verdict;
     meta_append_group(meta);

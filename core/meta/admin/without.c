@@ -93,7 +93,7 @@ static void look_at_servers(const struct dfs_meta *meta, const struct question *
     (void)snprintf(words[0], DFS_WORDS_BYTES_MAX,
                    "new files could not be stored: they need %u usable servers, but only %u would be left%s",
                    outlook.needed, outlook.found,
-                   meta_ack_setting(meta) == DFS_ACK_ALL && 2 * outlook.found > outlook.needed
+                   meta->config.ack == DFS_ACK_ALL && 2 * outlook.found > outlook.needed
                        ? "; ack \"available\" needs only a majority, see dfs config recommend"
                        : "");
     if (outlook.shortage == META_SHORT_OF_HOSTS)

@@ -169,14 +169,7 @@ static bool replay(struct dfs_meta *meta, const struct meta_request *request)
 
 static bool check_journal(struct dfs_meta *meta, const struct meta_request *request)
 {
-    const struct meta_intent *intent = &request->intent;
-
-    if (intent->appends == META_APPENDS_ALWAYS && meta_change_must_wait(meta, request->peer, request->id))
-        return false;
-    return intent->format == 0 || meta_format_is_readable(meta, intent->format) ||
-           refuse(meta, request, DFS_REFUSED,
-                  "a standby metadata server is too old for this client; upgrade that standby, "
-                  "or remove it with dfs node forget");
+    return request->intent.appends != META_APPENDS_ALWAYS || !meta_change_must_wait(meta, request->peer, request->id);
 }
 
 /* `until` 0: there is nothing to wait for. `words` answer a request that has waited long enough. */

@@ -39,21 +39,9 @@ enum dfs_status meta_xattr_check(const struct dfs_meta *meta, const struct dfs_x
         return refuse(ret_words, DFS_NO_SPACE,
                       "a default ACL can have at most 252 entries; name groups instead of users");
     if (meta_xattr_is_stored(xattr) && (meta->records->features & DFS_FEATURE_ACLS) == 0)
-        return refuse(ret_words, DFS_REFUSED, "ACLs are disabled; an administrator can run: dfs features enable acls");
+        return refuse(ret_words, DFS_REFUSED,
+                      "ACLs can be set once all metadata servers are upgraded; see dfs features");
     return DFS_OK;
-}
-
-/* An older server would drop the names that it does not know. For ACLs, the feature has raised the format already. */
-uint32_t meta_xattrs_format(struct dfs_text xattrs)
-{
-    struct dfs_xattr xattr;
-    unsigned classes = 0;
-
-    while (dfs_xattrs_next(&xattrs, &xattr))
-        classes |= dfs_xattr_class(xattr.name);
-    if ((classes & (DFS_XATTRS_TRUSTED | DFS_XATTRS_CAPABILITY)) != 0)
-        return META_FORMAT_ACLS;
-    return classes != 0 ? META_FORMAT_SESSIONS : 0;
 }
 
 static void set_xattrs(struct meta_draft *draft, const struct dfs_xattrs_text *xattrs)

@@ -17,15 +17,6 @@ enum dfs_status meta_xattr_check(const struct dfs_meta *meta, const struct dfs_x
 /* Of a valid attribute. false: it is an access ACL that the mode can express. */
 bool meta_xattr_is_stored(const struct dfs_xattr *xattr);
 
-/* The journal format that these attributes need; 0: any. */
-uint32_t meta_xattrs_format(struct dfs_text xattrs);
-
-/* The same for the intent of a request with the list `exact`. */
-static inline uint32_t meta_exact_format(const struct dfs_w_exact *exact, uint32_t count)
-{
-    return count > 0 ? meta_xattrs_format(exact->xattrs) : 0;
-}
-
 /* The attributes that an inode is about to get. `attributes` may point into `room`, so do not copy this. */
 struct meta_draft {
     struct meta_attributes attributes;

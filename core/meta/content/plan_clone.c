@@ -74,8 +74,6 @@ struct meta_result meta_on_plan_clone(struct dfs_meta *meta, struct meta_request
                         .page = {.next = UINT64_MAX, .spans = spans}};
     uint64_t position = 0;
 
-    if ((meta->records->features & DFS_FEATURE_EXTENTS) == 0)
-        return meta_status(DFS_REFUSED, "files cannot share blocks without the feature \"extents\"; see dfs features");
     for (uint32_t i = 0; i < body->sources_count && plan.page.next == UINT64_MAX; i++) {
         const struct dfs_w_source *source = &body->sources[i];
         const struct meta_version *version;

@@ -337,7 +337,6 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
                                      .blocks = commit->composition->blocks,
                                      .replicas_durable = commit->durable};
 
-    meta_append_format(meta, commit->request->intent.format);
     if (compacts || is_hidden) {
         meta_append_group(meta);
         stage_content(meta, upload, commit);

@@ -304,7 +304,6 @@ static bool admit_target(struct dfs_meta *meta, const struct asker *asker, struc
     const bool changes = !is_hidden && (edited == NULL || edited->trash == 0);
     struct meta_intent intent = {.session = &upload->session,
                                  .appends = META_APPENDS_ALWAYS,
-                                 .format = meta_exact_format(wanted->body->exact, wanted->body->exact_count),
                                  .target = {.path = &paths[0],
                                             .at = &upload->entry,
                                             .modes = "w",

@@ -170,7 +170,7 @@ static bool goes_on(const struct dfs_m_put_open *body)
 
 static uint8_t ack_for(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_put_open *body)
 {
-    const uint8_t setting = meta_ack_setting(meta);
+    const uint8_t setting = (uint8_t)meta->config.ack;
 
     /* Clients compact with "all". A host may be down for days, and random writes would fill the other disks. */
     if (setting == DFS_ACK_AVAILABLE && meta_is_compaction(body))
@@ -225,8 +225,7 @@ static void cut(const struct dfs_meta *meta, struct meta_upload *upload, uint32_
         return;
     }
     /* Spreading a file over several servers must not make its blocks too small for erasure coding. */
-    const bool may_be_coded = (meta->records->features & DFS_FEATURE_ERASURE) != 0;
-    const uint32_t spread_bytes = may_be_coded ? clamp(config->bounds.coded_bytes, shortest, longest) : shortest;
+    const uint32_t spread_bytes = clamp(config->bounds.coded_bytes, shortest, longest);
 
     upload->blocks = dfs_blocks_count(size, spread_bytes, longest, config->blocks_spread, wanted_bytes);
     if (upload->blocks > 0)
@@ -352,14 +351,6 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
     const uint64_t size_max = (uint64_t)DFS_BLOCKS_PER_FILE_MAX * meta->config.block_max_bytes;
 
     *ret_words = NULL;
-    if (body->is_patch != 0 && (meta->records->features & DFS_FEATURE_EXTENTS) == 0) {
-        *ret_words = "sparse files are not enabled in this cluster; see dfs features";
-        return DFS_REFUSED;
-    }
-    if (ack == DFS_ACK_AVAILABLE && !meta_has_format_7(meta)) {
-        *ret_words = "ack \"available\": " META_NEEDS_FORMAT_7;
-        return DFS_REFUSED;
-    }
     if (body->size_bytes != DFS_SIZE_UNKNOWN && body->size_bytes > size_max) {
         *ret_words = "the file is too large: the limit is 1,048,576 blocks";
         return DFS_TOO_LARGE;

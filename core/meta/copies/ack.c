@@ -5,14 +5,9 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/state/uploads.h"
 
-uint8_t meta_ack_setting(const struct dfs_meta *meta)
-{
-    return meta->config.ack == DFS_ACK_AVAILABLE && !meta_has_format_7(meta) ? DFS_ACK_ALL : (uint8_t)meta->config.ack;
-}
-
 uint8_t meta_ack_full(const struct dfs_meta *meta)
 {
-    return meta_ack_setting(meta) == DFS_ACK_AVAILABLE ? DFS_ACK_AVAILABLE : DFS_ACK_ALL;
+    return meta->config.ack == DFS_ACK_AVAILABLE ? DFS_ACK_AVAILABLE : DFS_ACK_ALL;
 }
 
 bool meta_ack_is_absent(const struct dfs_meta *meta, uint16_t index)

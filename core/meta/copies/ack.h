@@ -11,9 +11,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/state/blockmap.h"
 
-/* The cluster's setting. A journal before format 7 cannot record DFS_ACK_AVAILABLE, so that means DFS_ACK_ALL there. */
-uint8_t meta_ack_setting(const struct dfs_meta *meta);
-/* The same, but ALL instead of QUORUM: it leaves out no server that is present. */
+/* The cluster's setting, but ALL instead of QUORUM: it leaves out no server that is present. */
 uint8_t meta_ack_full(const struct dfs_meta *meta);
 
 /* The value to send to a peer with this protocol version. */

@@ -1,20 +1,17 @@
 /*
- * packing.h - tells data servers to store small blocks in packs, when to erase deleted ones promptly, and when to
- * remove corrupt packs.
+ * packing.h - tells data servers when to erase deleted blocks from their packs promptly, and when to remove corrupt
+ * packs.
  */
 #ifndef DFS_CORE_META_COPIES_PACKING_H
 #define DFS_CORE_META_COPIES_PACKING_H
 
 #include "core/meta/nodes/table.h"
 
-bool meta_has_packs(const struct dfs_meta *meta);
-
 /* A write or repair waits for the dead bytes in this server's packs, so it should rewrite them for a few seconds. */
 void meta_packing_reclaim(struct dfs_meta *meta, const struct meta_node *node);
 
-/* These do nothing without the feature. */
+/* For a server that has joined. One of the previous release packs nothing before this. */
 void meta_packing_tell(struct dfs_meta *meta, const struct meta_node *node);
-void meta_packing_tell_all(struct dfs_meta *meta);
 /* A user has purged a file from the trash. */
 void meta_packing_hurry(struct dfs_meta *meta);
 

@@ -101,5 +101,5 @@ dfs_time_ns meta_recheck_deadline(const struct dfs_meta *meta)
 {
     const bool has_work = meta->records->disputed_count > 0 || !dfs_list_empty(&meta->disputes->all);
 
-    return has_work && meta->nodes->warm && meta_has_format_7(meta) ? meta->disputes->recheck_at : DFS_NEVER;
+    return has_work && meta->nodes->warm ? meta->disputes->recheck_at : DFS_NEVER;
 }

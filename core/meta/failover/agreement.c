@@ -90,6 +90,14 @@ void meta_agreement_print(const struct dfs_meta_config *config, uint8_t ret_prin
 #undef X
 }
 
+void meta_agreement_omit(uint8_t prints[META_TOLD_SETTINGS_BYTES], const char *name)
+{
+    for (size_t i = 0; i < SETTINGS; i++) {
+        if (strcmp(names[i], name) == 0)
+            memset(prints + i * PRINT_BYTES, 0, PRINT_BYTES);
+    }
+}
+
 bool meta_agreement_differs(const struct dfs_meta_config *config, const uint8_t prints[META_TOLD_SETTINGS_BYTES],
                             char ret_names[META_AGREEMENT_NAMES_BYTES])
 {

@@ -13,6 +13,8 @@
 #define META_AGREEMENT_NAMES_BYTES 160
 
 void meta_agreement_print(const struct dfs_meta_config *config, uint8_t ret_prints[META_TOLD_SETTINGS_BYTES]);
+/* Replaces the fingerprint of this setting by "not known". */
+void meta_agreement_omit(uint8_t prints[META_TOLD_SETTINGS_BYTES], const char *name);
 
 /* Whether another server's fingerprints differ from this configuration. ret_names then lists the settings, as far as
  * they fit. A setting that either server does not know is not compared. */

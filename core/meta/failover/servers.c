@@ -11,8 +11,10 @@
 #include "core/meta/failover/agreement.h"
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/failover/own_disk.h"
+#include "core/meta/persist/earlier.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/seal.h"
+#include "core/meta/persist/settings.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -79,7 +81,7 @@ static void tell(struct dfs_meta *meta)
                                .leads = meta->lead->phase == META_LEAD_LEADING,
                                .certificate_s = servers->certificate_s,
                                .ahead = meta->journal->is_ahead,
-                               .format = META_FORMAT,
+                               .format = meta_earlier_own_format(meta),
                                .boot = servers->boot,
                                .secret = meta_seal_highest(meta),
                                .is_called = servers->is_called && meta->phase == META_FOLLOWING,
@@ -103,6 +105,10 @@ static void tell(struct dfs_meta *meta)
     if (servers->foreign_count >= TWIN_REPORTS)
         told.twin = servers->foreign;
     meta_agreement_print(&meta->config, told.settings);
+    for (enum dfs_meta_setting setting = 0; setting < DFS_META_SETTING_COUNT; setting++) {
+        if (meta_earlier_default_differs(meta, setting)) /* the status of a leader of 0.6 would fail */
+            meta_agreement_omit(told.settings, meta_setting_name(setting));
+    }
     while (meta_record_bytes(META_RECORD_TOLD, &told) > sizeof bytes) /* the longest name with the longest text */
         drop_character(&told.obstacle_words);
     meta_record_encode(META_RECORD_TOLD, &told, &w);

@@ -12,11 +12,13 @@
 #include "core/meta/persist/boot.h"
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/failover/fetch.h"
+#include "core/meta/persist/earlier.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/failover/recovery.h"
 #include "core/meta/persist/replay.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/failover/servers.h"
+#include "core/meta/failover/upgrade.h"
 
 #include <stdio.h>
 
@@ -319,6 +321,24 @@ static bool is_other_ahead(struct dfs_meta *meta)
     return false;
 }
 
+/* Whether the migration, with which this server would begin, would stop another one. */
+static bool is_other_too_old(struct dfs_meta *meta)
+{
+    const struct meta_server *server = meta_upgrade_too_old(meta);
+    char words[DFS_WORDS_BYTES_MAX];
+    char label[META_SERVER_LABEL_BYTES];
+
+    if (server == NULL || !meta_earlier_is_pending(meta))
+        return false;
+    (void)snprintf(words, sizeof words,
+                   "not becoming leader: the metadata server %.100s is older than release 0.6; upgrade or stop it",
+                   meta_server_label(server, label));
+    if (!meta->standby->has_yielded)
+        dfs_trace_note(&meta->env, DFS_REFUSED, words);
+    meta->standby->has_yielded = true;
+    return true;
+}
+
 /* Another server has led since this one recovered the journal, so a later failover to this one is an ordinary one. */
 static void forget_restore(struct dfs_meta *meta)
 {
@@ -354,13 +374,15 @@ static void on_end(struct dfs_meta *meta)
     const bool is_due = claim_at <= meta->now;
     const bool is_allowed =
         meta_lead_streams(lead) && !is_closed ? meta_candidacy_holds(meta, is_due, meta->standby->needed) : is_due;
-    /* While this server was cut off, etcd may have lost changes that only the others' reports reveal. */
-    const bool has_old_reports = meta->servers->hearings < meta->standby->hearings_due;
+    /* While this server was cut off, etcd may have lost changes that only the others' reports reveal. They also show
+     * whether a migration would stop one of them. */
+    const bool has_old_reports = meta->servers->hearings < meta->standby->hearings_due ||
+                                 (meta->servers->hearings == 0 && meta->epoch != 0 && meta_earlier_is_pending(meta));
 
     later(meta);
     if (has_old_reports)
         meta_servers_hurry(meta);
-    if (is_allowed && !has_old_reports && !is_other_ahead(meta) && can_begin(meta))
+    if (is_allowed && !has_old_reports && !is_other_ahead(meta) && !is_other_too_old(meta) && can_begin(meta))
         claim(meta);
     else if (claim_at > meta->now)
         meta->standby->read_at = dfs_time_min(meta->standby->read_at, claim_at);
@@ -369,7 +391,7 @@ static void on_end(struct dfs_meta *meta)
 static bool may_recover(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
     const struct meta_standby *standby = meta->standby;
-    const bool has_stream = (meta->records->features & DFS_FEATURE_STREAM) != 0;
+    const bool has_stream = !meta_earlier_precedes_stream(meta);
     struct meta_batch batch;
     size_t count;
     const struct meta_recovery_facts facts = {

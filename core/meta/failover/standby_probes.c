@@ -50,11 +50,8 @@ static void begin_round(struct dfs_meta *meta, struct meta_standby_probes *probe
         struct meta_standby_probe probe = probe_of(&before, server);
 
         probe.addr = server->told.addr;
-        probe.nonce = 0;
-        if (server->told.format >= META_FORMAT_ACLS) {
-            meta->env.rng->random(meta->env.ctx, DFS_RNG_KEY, &probe.nonce, sizeof probe.nonce);
-            probe.nonce |= 1;
-        }
+        meta->env.rng->random(meta->env.ctx, DFS_RNG_KEY, &probe.nonce, sizeof probe.nonce);
+        probe.nonce |= 1;
         probes->at[probes->count++] = probe;
     }
 }

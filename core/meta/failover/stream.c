@@ -9,6 +9,7 @@
 #include "core/meta/journal/tail.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
+#include "core/meta/persist/earlier.h"
 
 #include <stdio.h>
 
@@ -48,10 +49,9 @@ struct meta_follower *meta_stream_find(const struct dfs_meta *meta, const struct
 
 bool meta_stream_is_wanted(const struct dfs_meta *meta)
 {
-    const uint32_t features = meta->records->features;
-    const uint32_t least = (features & DFS_FEATURE_STREAM_PAIR) != 0 ? 2 : 3;
+    const uint32_t least = (meta->records->features & DFS_FEATURE_STREAM_PAIR) != 0 ? 2 : 3;
 
-    return meta_lead_streams(meta->lead) || ((features & DFS_FEATURE_STREAM) != 0 && meta->servers->count >= least &&
+    return meta_lead_streams(meta->lead) || (!meta_earlier_precedes_stream(meta) && meta->servers->count >= least &&
                                              meta->config.journal_move == DFS_META_MOVE_NONE);
 }
 

@@ -60,7 +60,7 @@
 #define META_RECORD_OPEN_FIRST 11
 
 /*
- * The newest format that this build reads. A journal names the oldest format that has all it has ever used:
+ * The newest format that this build reads. Every leader converts an earlier journal (persist/earlier.h). They added:
  *
  *   2  the record FORMAT; FILE and PLACE still name whole paths
  *   3  directories
@@ -69,19 +69,14 @@
  *   6  ACLs, other extended attributes, the settings mount_mode and metrics_access, changes of replication, and
  *      snapshots
  *   7  holds, undo and temporary snapshots, postponed expiry, directories in the trash, limits on the trash,
- *      trash_when_full and DISPUTED; only DFS_FEATURE_FORMAT_7 converts a journal to it
+ *      trash_when_full and DISPUTED
  *   8  the settings risky_copies, snapshots_directory, write_behind, acknowledged_checks, erasure_after and
- *      retention_max, the stream, LABELS, BUCKET and UNFINISHED; only DFS_FEATURE_FORMAT_8 converts a journal to it
+ *      retention_max, the stream, LABELS, BUCKET and UNFINISHED
+ *   9  ACLs that every leader enforces
  */
-#define META_FORMAT 8
-#define META_FORMAT_8 8
-#define META_FORMAT_7 7
-#define META_FORMAT_ACLS 6
-#define META_FORMAT_REPLICATION 6
-#define META_FORMAT_SNAPSHOTS 6
-#define META_FORMAT_SESSIONS 5
-#define META_FORMAT_SEALED 4
-#define META_FORMAT_UNSEALED 3
+#define META_FORMAT 9
+/* The journal keeps this format while a server of the previous release is listed (failover/upgrade.h). */
+#define META_FORMAT_PREVIOUS 8
 
 /* The first record of every start. */
 #define META_FIELDS_R_START(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -80,11 +80,6 @@ static bool is_welcome(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
                "the metadata server and this data server have no protocol version in common; upgrade the older one");
         return false;
     }
-    if (peer->version < DFS_SINCE_SHARDS && (meta->records->features & DFS_FEATURE_ERASURE) != 0) {
-        refuse(meta, peer, request, DFS_BAD_REQUEST,
-               "the cluster uses erasure coding, which needs data servers of release 0.6 or later; upgrade this one");
-        return false;
-    }
     if (!meta_following_admit(meta, join)) {
         /* Metadata's own disk may be an old copy, which lacks files that clients were told are stored. */
         meta->counters.older_journal++;

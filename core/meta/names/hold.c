@@ -57,8 +57,6 @@ struct meta_result meta_on_hold_snapshot(struct dfs_meta *meta, struct meta_requ
     char path[META_PAST_PATH_BYTES];
     size_t bytes;
 
-    if (!meta_has_format_7(meta))
-        return meta_status(DFS_REFUSED, META_NEEDS_FORMAT_7);
     if (body->keep_ms > HOLD_MS_MAX)
         return meta_status(DFS_BAD_REQUEST, "a hold lasts at most 7 days; renew it, or use dfs snapshot keep");
     if (snapshot == NULL || !meta_past_path(meta->ns, snapshot, body->within.folder, path, &bytes))

@@ -49,7 +49,6 @@ struct meta_intent meta_intent_link(struct dfs_m_link *body)
         .appends = META_APPENDS_ALWAYS,
         .relinks = true,
         .session = &body->session,
-        .format = META_FORMAT_SESSIONS,
         .target = {.path = &body->path, .at = &body->at, .modes = "rw", .changes = true, .may_be_file = true},
         .to = {.path = &body->to_path,
                .at = &body->to_at,

@@ -136,7 +136,6 @@ struct meta_intent meta_intent_make(struct dfs_m_make *body)
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
                                 .session = &body->session,
-                                .format = meta_exact_format(body->exact, body->exact_count),
                                 .target = {.path = &body->path,
                                            .at = &body->at,
                                            .modes = "w",
@@ -168,7 +167,6 @@ struct meta_result meta_on_make(struct dfs_meta *meta, struct meta_request *requ
         status = DFS_INTERNAL;
     if (status != DFS_OK)
         return meta_status(status, words);
-    meta_append_format(meta, request->intent.format);
     if (body->kind != DFS_KIND_FOLDER)
         make_blockless(meta, request, body, &file, draft.attributes);
     else if (body->is_object != 0)
@@ -190,19 +188,17 @@ struct meta_result meta_on_make(struct dfs_meta *meta, struct meta_request *requ
 
 struct meta_intent meta_intent_make_special(struct dfs_m_make_special *body)
 {
-    return (struct meta_intent){
-        .operation = &body->operation,
-        .appends = META_APPENDS_ALWAYS,
-        .session = &body->session,
-        .format = (uint32_t)dfs_max(META_FORMAT_SESSIONS, meta_exact_format(body->exact, body->exact_count)),
-        .target = {.path = &body->path,
-                   .at = &body->at,
-                   .modes = "w",
-                   .changes = true,
-                   .kind = body->replaces != 0 ? (enum dfs_kind)body->kind : DFS_KIND_ANY,
-                   .adds_name = true,
-                   .may_hide_index = (body->replaces & DFS_REPLACES_BESIDE) != 0,
-                   .is_in_reply = true}};
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .session = &body->session,
+                                .target = {.path = &body->path,
+                                           .at = &body->at,
+                                           .modes = "w",
+                                           .changes = true,
+                                           .kind = body->replaces != 0 ? (enum dfs_kind)body->kind : DFS_KIND_ANY,
+                                           .adds_name = true,
+                                           .may_hide_index = (body->replaces & DFS_REPLACES_BESIDE) != 0,
+                                           .is_in_reply = true}};
 }
 
 struct meta_result meta_on_make_special(struct dfs_meta *meta, struct meta_request *request,
@@ -227,7 +223,6 @@ struct meta_intent meta_intent_set_attributes(struct dfs_m_set_attributes *body)
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
                                 .session = &body->session,
-                                .format = meta_exact_format(body->exact, body->exact_count),
                                 .target = {.path = &body->path,
                                            .at = &body->at,
                                            .modes = "w",
@@ -260,7 +255,6 @@ struct meta_result meta_on_set_attributes(struct dfs_meta *meta, struct meta_req
     if (status != DFS_OK)
         return meta_status(status, words);
     meta_append_group(meta);
-    meta_append_format(meta, request->intent.format);
     meta_attributes_append(meta, &found, &draft.attributes);
     if (draft.exact != NULL && meta_found_kind(&found) == DFS_KIND_FILE)
         meta_note_origin(meta, found.version, &draft.exact->origin);

@@ -36,9 +36,6 @@ static struct meta_result find_folder(const struct dfs_meta *meta, struct dfs_te
 static struct meta_result check(const struct dfs_meta *meta, struct dfs_text path, struct dfs_text name,
                                 struct meta_folder **ret_folder)
 {
-    if ((meta->records->features & DFS_FEATURE_SNAPSHOTS) == 0)
-        return meta_status(DFS_REFUSED,
-                           "snapshots are disabled; an administrator can run: dfs features enable snapshots");
     if (dfs_snapshot_name_fault(name) != NULL)
         return meta_status(DFS_BAD_REQUEST, dfs_snapshot_name_fault(name));
     return find_folder(meta, path, ret_folder);
@@ -101,7 +98,7 @@ static struct meta_result create(struct dfs_meta *meta, const struct meta_reques
         .account = request->peer->claims.subject,
         .keep_ms = body->keep_ms,
         .shown_ms = body->created_ms <= meta->wall / DFS_MILLISECONDS + CLOCK_SLACK_MS ? body->created_ms : 0,
-        .use = meta_has_format_7(meta) ? (enum dfs_snapshot_use)body->use : DFS_SNAPSHOT_ORDINARY,
+        .use = (enum dfs_snapshot_use)body->use,
         .is_protected = body->is_protected != 0,
         .operation = &body->operation,
         .has_given_up = request->has_given_up,
@@ -109,8 +106,6 @@ static struct meta_result create(struct dfs_meta *meta, const struct meta_reques
     const char *limit = meta_snapshot_limit(meta, &order);
     const bool is_temporary = body->use == DFS_SNAPSHOT_TEMPORARY;
 
-    if (is_temporary && !meta_has_format_7(meta))
-        return meta_status(DFS_REFUSED, META_NEEDS_FORMAT_7);
     if (is_temporary && (body->keep_ms == 0 || body->keep_ms > TEMPORARY_MS_MAX))
         return meta_status(DFS_BAD_REQUEST, "a temporary snapshot must expire within a day; a hold can extend it");
     if (meta_snapshots_named(&meta->ns->snapshots, folder->number, order.name.at, order.name.count) != NULL)
@@ -149,7 +144,6 @@ struct meta_intent meta_intent_set_snapshot(struct dfs_m_set_snapshot *body)
 {
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
-                                .format = META_FORMAT_SNAPSHOTS,
                                 .target = {.path = &body->path,
                                            .modes = body->is_protected != 0 ? "a" : "w",
                                            .reach = body->deletes != 0 ? META_REACH_NAME : META_REACH_SNAPSHOT}};
@@ -198,9 +192,6 @@ struct meta_result meta_on_keep_snapshot(struct dfs_meta *meta, struct meta_requ
 {
     struct dfs_w_snapshot_hold holds[META_HOLDS_PER_SNAPSHOT_MAX];
     const struct meta_snapshot *snapshot = NULL;
-
-    if (!meta_has_format_7(meta))
-        return meta_status(DFS_REFUSED, META_NEEDS_FORMAT_7);
     struct meta_result checked = find_to_change(meta, request, body->name, 0, &snapshot);
 
     if (snapshot != NULL && body->keep_ms != 0)
@@ -252,10 +243,8 @@ static uint64_t scheduled_count(const struct meta_snapshots *snapshots, uint64_t
 
 struct meta_intent meta_intent_set_schedule(struct dfs_m_set_schedule *body)
 {
-    return (struct meta_intent){.operation = &body->operation,
-                                .appends = META_APPENDS_ALWAYS,
-                                .format = META_FORMAT_SNAPSHOTS,
-                                .target = {.path = &body->path, .modes = "a"}};
+    return (struct meta_intent){
+        .operation = &body->operation, .appends = META_APPENDS_ALWAYS, .target = {.path = &body->path, .modes = "a"}};
 }
 
 struct meta_result meta_on_set_schedule(struct dfs_meta *meta, struct meta_request *request,
@@ -284,7 +273,6 @@ struct meta_result meta_on_set_schedule(struct dfs_meta *meta, struct meta_reque
     if (checked.status != DFS_OK)
         return checked;
     meta_append_group(meta);
-    meta_append_format(meta, META_FORMAT_SNAPSHOTS);
     if (!folder->made)
         meta_folder_keep_keyless(meta, folder);
     meta_append(meta, META_RECORD_SCHEDULE, &record);

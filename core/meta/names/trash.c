@@ -129,10 +129,8 @@ struct meta_intent meta_intent_trash(struct dfs_m_trash *body)
 
 struct meta_result meta_on_trash(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_trash *body)
 {
-    struct listing listing = {.meta = meta,
-                              .peer = request->peer,
-                              .prefix = body->prefix,
-                              .has_trees = body->wants_trees != 0 && meta_has_format_7(meta)};
+    struct listing listing = {
+        .meta = meta, .peer = request->peer, .prefix = body->prefix, .has_trees = body->wants_trees != 0};
     struct dfs_m_trash_page *page = &listing.page;
     uint32_t looks = 0;
 

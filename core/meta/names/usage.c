@@ -179,7 +179,6 @@ struct meta_intent meta_intent_set_quota(struct dfs_m_set_quota *body)
     return (struct meta_intent){
         .operation = &body->operation,
         .appends = META_APPENDS_ALWAYS,
-        .format = META_FORMAT_SESSIONS,
         .is_admin = body->is_account != 0,
         .limited = body->is_account != 0 ? body->path : (struct dfs_text){.count = 0},
         .target = {.path = body->is_account != 0 ? NULL : &body->path, .modes = "a", .reach = META_REACH_TREE}};
@@ -196,10 +195,7 @@ struct meta_result meta_on_set_quota(struct dfs_meta *meta, struct meta_request 
 
     if (status != DFS_OK)
         return meta_status(status, words);
-    if (limits_trash(body) && !meta_has_format_7(meta))
-        return meta_status(DFS_REFUSED, META_NEEDS_FORMAT_7);
     meta_append_group(meta);
-    meta_append_format(meta, META_FORMAT_SESSIONS);
     if (body->is_account != 0)
         limit_account(meta, request->peer, body);
     else

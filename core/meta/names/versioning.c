@@ -19,9 +19,6 @@ static struct meta_result check(const struct dfs_meta *meta, const struct meta_f
 {
     const bool has_period = (result->days != 0) + (result->years != 0) == 1;
 
-    if ((meta->records->features & DFS_FEATURE_FORMAT_8) == 0)
-        return meta_status(DFS_BAD_REQUEST, "versioning needs journal format 8; an administrator can run dfs features "
-                                            "enable format8");
     if (folder->path == 0 || meta_folder_is_versioned(meta, meta_folder_parent(meta->ns, folder)))
         return meta_status(DFS_BAD_REQUEST, "neither the root nor a directory in a versioned bucket can be versioned");
     if (result->mode != DFS_RETENTION_NONE ? !has_period : result->days + result->years != 0)

@@ -121,21 +121,20 @@ static enum dfs_status decide(const struct dfs_meta *meta, const struct dfs_m_se
 
 struct meta_intent meta_intent_set_xattr(struct dfs_m_set_xattr *body)
 {
-    return (struct meta_intent){
-        .operation = &body->operation,
-        .appends = META_APPENDS_ALWAYS,
-        .session = &body->session,
-        .format = body->action != DFS_XATTR_REMOVE ? meta_xattrs_format(body->xattr) : META_FORMAT_SESSIONS,
-        /* A gateway stores the headers of a key that ends in '/' so. */
-        .versions = body->kind == DFS_KIND_FOLDER && body->at == 0 && body->session == 0 ? META_VERSIONS_EXEMPT
-                                                                                         : META_VERSIONS_UNAWARE,
-        .target = {.path = &body->path,
-                   .at = &body->at,
-                   .modes = "w",
-                   .changes = true,
-                   .kind = (enum dfs_kind)body->kind,
-                   .may_be_file = true,
-                   .is_in_reply = true}};
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .session = &body->session,
+                                /* A gateway stores the headers of a key that ends in '/' so. */
+                                .versions = body->kind == DFS_KIND_FOLDER && body->at == 0 && body->session == 0
+                                                ? META_VERSIONS_EXEMPT
+                                                : META_VERSIONS_UNAWARE,
+                                .target = {.path = &body->path,
+                                           .at = &body->at,
+                                           .modes = "w",
+                                           .changes = true,
+                                           .kind = (enum dfs_kind)body->kind,
+                                           .may_be_file = true,
+                                           .is_in_reply = true}};
 }
 
 struct meta_result meta_on_set_xattr(struct dfs_meta *meta, struct meta_request *request,
@@ -145,12 +144,12 @@ struct meta_result meta_on_set_xattr(struct dfs_meta *meta, struct meta_request 
     struct change change = {.words = NULL};
     const enum dfs_status status = decide(meta, body, &found, &change);
 
+    (void)request;
     if (status != DFS_OK)
         return meta_status(status, change.words);
     change.attributes.xattrs = change.all.at;
     change.attributes.xattrs_bytes = change.all.count;
     meta_append_group(meta);
-    meta_append_format(meta, request->intent.format);
     meta_attributes_append(meta, &found, &change.attributes);
     return (struct meta_result){.is_applied = true, .version = meta->ns->sequence, .found = found};
 }

@@ -60,9 +60,3 @@ void meta_append_node(struct dfs_meta *meta, const struct meta_node *node)
     meta_append(meta, META_RECORD_NODE, &record);
     meta_append(meta, META_RECORD_SERVER, &more);
 }
-
-void meta_append_format(struct dfs_meta *meta, uint32_t format)
-{
-    if (meta->records->least_reader < format)
-        meta_append(meta, META_RECORD_FORMAT, &(struct meta_r_format){META_FORMAT, format});
-}

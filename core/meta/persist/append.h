@@ -18,7 +18,4 @@ void meta_append(struct dfs_meta *meta, enum meta_record_number number, const vo
 /* A group of its own: the data server's records as they are now. */
 void meta_append_node(struct dfs_meta *meta, const struct meta_node *node);
 
-/* Call this before a record or field of this format. Older builds refuse the journal from then on. */
-void meta_append_format(struct dfs_meta *meta, uint32_t format);
-
 #endif

@@ -1,6 +1,7 @@
 #include "core/meta/persist/apply.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/holds.h"
@@ -587,6 +588,12 @@ static bool node_is_possible(const struct dfs_meta *meta, const struct meta_r_no
 }
 
 /* The journal itself ------------------------------------------------------------------------------------- */
+
+struct meta_r_format meta_format_record(const struct dfs_meta *meta)
+{
+    return (struct meta_r_format){.format = META_FORMAT,
+                                  .least_reader = (uint32_t)dfs_max(meta->records->least_reader, META_FORMAT_PREVIOUS)};
+}
 
 static enum dfs_status apply_format(struct dfs_meta *meta, const struct meta_r_format *record)
 {

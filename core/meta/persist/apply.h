@@ -44,7 +44,6 @@ struct meta_records {
     struct meta_incomplete incomplete;
     struct meta_r_backup backup; /* the newest that a client has finished */
     uint32_t format;             /* the newest that the journal names */
-    bool seals;                  /* it has, or had, sealed files */
     uint32_t least_reader;       /* it may have records that builds with an older format cannot read */
     uint32_t features;           /* DFS_FEATURE_... */
     uint32_t secret_used;        /* the highest number of a data secret that it names */
@@ -66,11 +65,7 @@ void meta_state_init(struct dfs_meta *meta);
 void meta_state_clear(struct dfs_meta *meta);
 void meta_state_close(struct dfs_meta *meta);
 
-static inline bool meta_has_format_7(const struct dfs_meta *meta)
-{
-    return (meta->records->features & DFS_FEATURE_FORMAT_7) != 0;
-}
-#define META_NEEDS_FORMAT_7 "this needs journal format 7; an administrator can run: dfs features enable format7"
-#define META_NEEDS_FORMAT_8 "this needs journal format 8; an administrator can run: dfs features enable format8"
+/* The record that begins an epoch or a checkpoint. */
+struct meta_r_format meta_format_record(const struct dfs_meta *meta);
 
 #endif

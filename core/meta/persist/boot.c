@@ -10,6 +10,7 @@
 #include "core/meta/journal/tail.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
+#include "core/meta/persist/earlier.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/presence.h"
 #include "core/meta/persist/replay.h"
@@ -408,8 +409,7 @@ static bool mirror_take(struct dfs_meta *meta, const struct meta_batch *batch, c
     struct meta_batch applied;
 
     meta_backlog_add(backlog, bytes, meta_batch_room(batch->bytes));
-    while (scan->expected <= batch->number &&
-           (scan->expected <= batch->synced || (meta->records->features & DFS_FEATURE_STREAM) == 0)) {
+    while (scan->expected <= batch->number && (scan->expected <= batch->synced || meta_earlier_precedes_stream(meta))) {
         if (!meta_replay_backlog(meta, &meta->boot->arena, scan->expected++, &applied))
             return false;
         meta->boot->bytes += meta_batch_room(applied.bytes);

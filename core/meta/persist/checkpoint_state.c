@@ -128,11 +128,11 @@ static void write_head(struct dfs_meta *meta)
                                            .position = meta_journal_position(meta->journal)};
     struct dfs_w_value values[DFS_META_SETTING_COUNT];
     const struct meta_r_settings settings = meta_settings_record(meta->settings, values);
+    const struct meta_r_format format = meta_format_record(meta);
     const uint64_t served_ms = recorded_served_ms(meta);
 
     piece_put(meta, META_RECORD_CHECKPOINT, &head);
-    piece_put(meta, META_RECORD_FORMAT,
-              &(struct meta_r_format){.format = META_FORMAT, .least_reader = meta_seal_format(meta)});
+    piece_put(meta, META_RECORD_FORMAT, &format);
     piece_put(meta, META_RECORD_SERVED,
               &(struct meta_r_served){.served_ms = served_ms, .numbers_reserved = meta->numbers.reserved});
     piece_put(meta, META_RECORD_BACKUP, &meta->records->backup);

@@ -5,6 +5,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/earlier.h"
 #include "core/meta/persist/numbers.h"
 #include "core/meta/persist/replication.h"
 #include "core/meta/persist/seal.h"
@@ -113,14 +114,11 @@ static void store_initial_settings(struct dfs_meta *meta)
             continue;
         next.at[i].is_set = true;
         next.at[i].value = meta->config.initial_settings[i].value;
-        meta_append_format(meta, meta_setting_format((enum dfs_meta_setting)i));
     }
     struct meta_r_settings record = meta_settings_record(&next, values);
 
-    if (meta->config.initial_backup_recipient != NULL) {
+    if (meta->config.initial_backup_recipient != NULL)
         record.backup_recipient = dfs_text_of(meta->config.initial_backup_recipient);
-        meta_append_format(meta, META_FORMAT_8);
-    }
     if (record.values_count > 0 || record.backup_recipient.count > 0)
         meta_append(meta, META_RECORD_SETTINGS, &record);
 }
@@ -130,11 +128,11 @@ void meta_epoch_begin(struct dfs_meta *meta)
     const struct meta_epoch *last = meta_epochs_find(meta->epochs, meta->mark);
     const bool is_new_cluster = last == NULL && meta->nodes->count == 0 && meta->ns->sequence == 0;
     const uint64_t last_mark = meta->mark;
+    const struct meta_r_format format = meta_format_record(meta);
 
     meta->admits_newer = !meta->unconfirmed && (meta->restored || (last != NULL && last->restoring));
     meta_numbers_begin(meta);
-    meta_append(meta, META_RECORD_FORMAT,
-                &(struct meta_r_format){.format = META_FORMAT, .least_reader = meta_seal_format(meta)});
+    meta_append(meta, META_RECORD_FORMAT, &format);
     meta_append(meta, META_RECORD_START,
                 &(struct meta_r_start){
                     .cluster = meta->config.cluster, .epoch = meta->epoch, .wall_ms = meta->wall / DFS_MILLISECONDS});
@@ -156,15 +154,7 @@ void meta_epoch_begin(struct dfs_meta *meta)
                                        .batch_end = META_EPOCH_RUNS,
                                        .ended_ms = meta->served_ms,
                                        .restoring = meta->admits_newer});
-    if (is_new_cluster && meta->config.initial_features != 0) {
-        meta_append_format(meta, (meta->config.initial_features & DFS_FEATURE_ACLS) != 0 ? META_FORMAT_ACLS
-                                                                                         : META_FORMAT_SESSIONS);
-        if ((meta->config.initial_features & DFS_FEATURE_FORMAT_7) != 0)
-            meta_append_format(meta, META_FORMAT_7);
-        if ((meta->config.initial_features & (DFS_FEATURE_FORMAT_8 | DFS_FEATURE_STREAM)) != 0)
-            meta_append_format(meta, META_FORMAT_8);
-        meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->config.initial_features});
-    }
+    meta_earlier_migrate(meta, is_new_cluster);
     if (is_new_cluster)
         store_initial_settings(meta);
     if (meta->restored)

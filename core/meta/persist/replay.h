@@ -26,7 +26,8 @@ void meta_replay_newer(struct dfs_meta *meta);
 /* Everything was read up to a moment at which the state was whole. false: it is not, and the service has failed. */
 bool meta_replay_end(struct dfs_meta *meta);
 
-/* Appends the first records of this epoch: the format, the cluster, where the epoch before it ended, and the new mark. */
+/* Appends the first records of this epoch: the format, the cluster, where the epoch before it ended, the new mark, and
+ * the migration of an earlier journal. */
 void meta_epoch_begin(struct dfs_meta *meta);
 
 #endif

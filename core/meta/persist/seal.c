@@ -139,7 +139,6 @@ void meta_seal_note(struct dfs_meta *meta, struct meta_version *version, uint32_
         return;
     version->secret = secret & DFS_DATA_SECRET_MAX;
     version->file.flags |= META_FILE_SEALED;
-    meta->records->seals = true;
     if (version->secret > meta->records->secret_used)
         meta->records->secret_used = version->secret;
     /* Checkpoints keep the name of a lost secret, so that it is accepted if it is found again. */
@@ -220,13 +219,6 @@ void meta_seal_log_unreadable(struct dfs_meta *meta)
     (void)snprintf(words, sizeof words, "files that are unreadable because of lost data secrets: %llu; see dfs fsck",
                    count);
     dfs_trace_note(&meta->env, DFS_DATA_LOST, words);
-}
-
-uint32_t meta_seal_format(const struct dfs_meta *meta)
-{
-    if (meta->records->least_reader >= META_FORMAT_SESSIONS)
-        return meta->records->least_reader;
-    return meta->records->seals || meta_seal_newest(meta) != 0 ? META_FORMAT_SEALED : META_FORMAT_UNSEALED;
 }
 
 void meta_seal_file_key(const struct dfs_meta *meta, uint32_t secret, const struct dfs_id *file,

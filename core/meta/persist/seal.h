@@ -45,9 +45,6 @@ uint32_t meta_seal_lost_secret_of(const struct dfs_meta *meta, const struct meta
 /* Logs the current files that cannot be read because of lost secrets. Not during a replay. */
 void meta_seal_log_unreadable(struct dfs_meta *meta);
 
-/* The least format that a reader of the journal must know. */
-uint32_t meta_seal_format(const struct dfs_meta *meta);
-
 /* For the writer of a file. The caller wipes the key. */
 void meta_seal_file_key(const struct dfs_meta *meta, uint32_t secret, const struct dfs_id *file,
                         struct dfs_key *ret_key);

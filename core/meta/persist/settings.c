@@ -51,19 +51,6 @@ enum dfs_meta_setting meta_setting_find(struct dfs_text name)
     return (enum dfs_meta_setting)i;
 }
 
-uint32_t meta_setting_format(enum dfs_meta_setting setting)
-{
-    if (setting == DFS_META_SETTING_risky_copies || setting == DFS_META_SETTING_snapshots_directory ||
-        setting == DFS_META_SETTING_write_behind || setting == DFS_META_SETTING_acknowledged_checks ||
-        setting == DFS_META_SETTING_erasure_after || setting == DFS_META_SETTING_retention_max)
-        return META_FORMAT_8;
-    if (setting == DFS_META_SETTING_trash_when_full)
-        return META_FORMAT_7;
-    const bool is_new = setting == DFS_META_SETTING_mount_mode || setting == DFS_META_SETTING_metrics_access;
-
-    return is_new ? META_FORMAT_ACLS : META_FORMAT_SESSIONS;
-}
-
 static void configure(struct dfs_meta *meta)
 {
     struct dfs_meta_config *config = &meta->config;

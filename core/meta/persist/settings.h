@@ -26,8 +26,6 @@ void meta_settings_close(struct dfs_meta *meta);
 const char *meta_setting_name(enum dfs_meta_setting setting);
 /* DFS_META_SETTING_COUNT: there is none. */
 enum dfs_meta_setting meta_setting_find(struct dfs_text name);
-/* The oldest journal format that may store it. A server refuses a journal that names an unknown setting. */
-uint32_t meta_setting_format(enum dfs_meta_setting setting);
 
 /* REFUSED: it has a setting of a newer build. BAD_REQUEST: a value is out of range. */
 enum dfs_status meta_settings_apply(struct dfs_meta *meta, const struct meta_r_settings *record) DFS_MUST_CHECK;

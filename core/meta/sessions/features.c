@@ -7,17 +7,6 @@
 
 #include <string.h>
 
-bool meta_format_is_readable(const struct dfs_meta *meta, uint32_t format)
-{
-    for (uint32_t i = 0; i < meta->servers->count && meta->records->least_reader < format; i++) {
-        const struct meta_server *server = &meta->servers->at[i];
-
-        if (server->told.format < format && !dfs_id_equal(&server->id, &meta->config.node))
-            return false;
-    }
-    return true;
-}
-
 /* The client's own record, a new one, or the least recent. */
 static struct meta_old_client *record_for(struct meta_old_clients *clients, const struct meta_peer *peer)
 {

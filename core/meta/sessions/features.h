@@ -6,9 +6,6 @@
 
 #include "core/meta/server/conn.h"
 
-/* Whether all standbys can read this journal format. */
-bool meta_format_is_readable(const struct dfs_meta *meta, uint32_t format);
-
 /* Remembers a client that has logged in, if it cannot read sliced files. */
 void meta_features_note_client(struct dfs_meta *meta, const struct meta_peer *peer);
 

@@ -379,7 +379,7 @@ static bool reclaim(struct dfs_meta *meta, const struct meta_version *version, u
 
 bool meta_reservations_reclaim(struct dfs_meta *meta, struct dfs_text path, uint64_t changer)
 {
-    if (path.count == 0 || meta->records->least_reader < META_FORMAT_SESSIONS)
+    if (path.count == 0)
         return true;
     const struct meta_folder *folder = meta_namespace_folder(meta->ns, path.at, path.count);
 

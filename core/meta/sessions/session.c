@@ -77,9 +77,7 @@ void meta_clients_start(struct dfs_meta *meta)
             meta_session_end(meta, session, "restored");
         session = meta_sessions_after(meta->sessions, id);
     }
-    if (meta->records->least_reader >=
-        META_FORMAT_SESSIONS) /* the previous leader may have stopped while it ended a session */
-        meta_reservations_scan(meta);
+    meta_reservations_scan(meta); /* the previous leader may have stopped while it ended a session */
 }
 
 /* Finding ------------------------------------------------------------------------------------------------ */

@@ -107,7 +107,6 @@ static void session_begin(struct dfs_meta *meta, const struct meta_peer *peer, c
 
     memcpy(record.bearer, peer->link.peer.fingerprint, sizeof record.bearer);
     meta_append_group(meta);
-    meta_append_format(meta, META_FORMAT_SESSIONS);
     meta_append(meta, META_RECORD_SESSION, &record);
     meta_change_outcome(meta, &body->operation, 0); /* a delayed copy of the request must not revive it */
     struct meta_session *session = meta_sessions_find(meta->sessions, id);
@@ -153,10 +152,7 @@ static struct meta_result open_heir(struct dfs_meta *meta, struct meta_request *
 
 struct meta_intent meta_intent_session_open(struct dfs_m_session_open *body)
 {
-    return (struct meta_intent){.operation = &body->operation,
-                                .appends = META_APPENDS_ALWAYS,
-                                .answers_retry = true,
-                                .format = META_FORMAT_SESSIONS};
+    return (struct meta_intent){.operation = &body->operation, .appends = META_APPENDS_ALWAYS, .answers_retry = true};
 }
 
 struct meta_result meta_on_session_open(struct dfs_meta *meta, struct meta_request *request,

@@ -169,7 +169,6 @@ uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_or
                                            .use = (uint8_t)order->use};
 
     meta_append_group(meta);
-    meta_append_format(meta, META_FORMAT_SNAPSHOTS);
     if (keeps_folder && !order->folder->made)
         meta_folder_keep_keyless(meta, order->folder);
     meta_append(meta, META_RECORD_SNAPSHOT, &record);

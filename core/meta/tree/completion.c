@@ -34,7 +34,7 @@ uint64_t meta_completion_writer(const struct dfs_meta *meta, const struct meta_v
 void meta_completion_mark(struct dfs_meta *meta, const struct dfs_id *file, struct meta_r_unfinished mark)
 {
     mark.file = *file;
-    if (mark.session != 0 && (meta->records->features & DFS_FEATURE_FORMAT_8) != 0)
+    if (mark.session != 0)
         meta_append(meta, META_RECORD_UNFINISHED, &mark);
 }
 

@@ -35,7 +35,7 @@ static void unmake(struct dfs_meta *meta, const struct meta_folder *folder, cons
 
 void meta_folder_unmake(struct dfs_meta *meta, const struct meta_folder *folder, bool skips_trash)
 {
-    unmake(meta, folder, NULL, !skips_trash && meta_has_format_7(meta));
+    unmake(meta, folder, NULL, !skips_trash);
 }
 
 void meta_folder_revive(struct dfs_meta *meta, const struct meta_folder *folder)

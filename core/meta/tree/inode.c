@@ -53,7 +53,7 @@ struct meta_r_file_2 meta_content_without_blocks(const struct dfs_meta *meta, co
                                   .created_ms = meta->wall / DFS_MILLISECONDS,
                                   .even = 1,
                                   .copies_wanted = (uint8_t)meta->config.replication,
-                                  .ack = meta_ack_setting(meta),
+                                  .ack = (uint8_t)meta->config.ack,
                                   .durability = (uint8_t)meta->config.durability,
                                   .mode = attributes->mode,
                                   .uid = attributes->uid,
@@ -104,8 +104,6 @@ void meta_inode_finish_create(struct dfs_meta *meta, const struct meta_request *
 
     if (replaced != NULL)
         meta_name_finish_removal(meta, replaced, path, META_ENDS_REPLACED, clone);
-    if (content->special != 0)
-        meta_append_format(meta, META_FORMAT_SESSIONS);
     if (content->is_reserved != 0)
         meta_folder_keep(meta, meta_folders_find(&meta->ns->folders, spot.folder));
     content->current = 1;

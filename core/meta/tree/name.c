@@ -37,7 +37,6 @@ void meta_name_add(struct dfs_meta *meta, const struct meta_request *request, st
     alias.stored_ms = alias.named_ms = meta->wall / DFS_MILLISECONDS;
     alias.linker = dfs_text_of(request->peer->claims.subject);
     alias.entry = inode->entry;
-    meta_append_format(meta, META_FORMAT_SESSIONS);
     meta_append(meta, META_RECORD_FILE_2, &alias);
     meta_name_take(meta, inode, inode, alias.version);
     meta_trace_change(meta, DFS_TRACE_LINKED, &inode->file.id, path, to_path, inode->size_bytes, alias.version);

@@ -188,23 +188,24 @@ enum dfs_xattr_action {
     DFS_XATTR_LAST = DFS_XATTR_REMOVE
 };
 /* In the order of the words of the setting mount_mode. */
-enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
-/* Features produce files that older clients cannot handle. EXTENTS: versions may consist of slices and holes.
- * ACLS: files may have ACLs, and every mount that starts enforces them.
- * SNAPSHOTS: directories may have snapshots; it implies EXTENTS. */
+enum dfs_mount_mode { DFS_MOUNT_PRIVATE, DFS_MOUNT_POSIX };
+
+/* The features of a cluster, in its journal and on the wire. */
+#define DFS_FEATURE_ACLS 2u          /* files may have ACLs; it begins when all metadata servers enforce them */
+#define DFS_FEATURE_STREAM_PAIR 128u /* the journal leaves etcd with only two metadata servers, which is less durable */
+/* Every leader turns these on before it serves. They have names because the previous release tests for them. */
 #define DFS_FEATURE_EXTENTS 1u
-#define DFS_FEATURE_ACLS 2u
 #define DFS_FEATURE_SNAPSHOTS 4u
-#define DFS_FEATURE_FORMAT_7 8u      /* all that needs this format of the journal (core/meta/journal/record.h) */
-#define DFS_FEATURE_PACKS 16u        /* data servers store small blocks in packs; it implies FORMAT_7 */
-#define DFS_FEATURE_FORMAT_8 32u     /* as FORMAT_7, which it implies */
-#define DFS_FEATURE_STREAM 64u       /* from three metadata servers on, the journal leaves etcd; it implies FORMAT_8 */
-#define DFS_FEATURE_STREAM_PAIR 128u /* it does so with two, which is less durable; it implies STREAM */
-#define DFS_FEATURE_ERASURE 256u     /* storage labels and shards; it implies FORMAT_8 */
-#define DFS_FEATURES_ALL \
-    (DFS_FEATURES_DEFAULT | DFS_FEATURE_ACLS | DFS_FEATURE_PACKS | DFS_FEATURE_FORMAT_8 | DFS_FEATURE_STREAM | \
-     DFS_FEATURE_STREAM_PAIR | DFS_FEATURE_ERASURE)
-#define DFS_FEATURES_DEFAULT (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7) /* of a new cluster */
+#define DFS_FEATURE_FORMAT_7 8u
+#define DFS_FEATURE_PACKS 16u
+#define DFS_FEATURE_FORMAT_8 32u
+#define DFS_FEATURE_STREAM 64u
+#define DFS_FEATURE_ERASURE 256u
+#define DFS_FEATURES_ALWAYS \
+    (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7 | DFS_FEATURE_PACKS | DFS_FEATURE_FORMAT_8 | \
+     DFS_FEATURE_STREAM | DFS_FEATURE_ERASURE)
+#define DFS_FEATURES_ALL (DFS_FEATURES_ALWAYS | DFS_FEATURE_ACLS | DFS_FEATURE_STREAM_PAIR)
+#define DFS_FEATURES_DEFAULT (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7) /* of 0.6 */
 
 /* Flags of a control host. WITNESS: it runs only etcd. PRIMARY: its auth server is the primary. JOINING: it has not
  * started its servers yet. LEAVING: it is being removed. Other bits are stored for the control agents. */

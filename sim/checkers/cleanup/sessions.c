@@ -90,7 +90,7 @@ static const struct meta_version *leftover(struct sim_run *run)
     const struct meta_version *version;
     meta_version_no number = 1;
 
-    if (meta == NULL || !dfs_meta_is_ready(meta) || meta->records->least_reader < META_FORMAT_SESSIONS ||
+    if (meta == NULL || !dfs_meta_is_ready(meta) ||
         meta_no_changes_now(meta) != NULL || meta_journal_is_full(meta->journal))
         return NULL;
     sim_nemesis_each(run->nemesis, note_restore, &was_restored);

@@ -2,7 +2,7 @@
  * load.h - adds the blocks of the listed logs and packs to the index.
  *
  * The last entry of a block decides: packs come in the order of their numbers, then logs in that of their passes.
- * A packed block also overrides a file of its name, which an interrupted deletion or unpacking has left.
+ * A packed block also overrides a file of its name, which an interrupted deletion has left.
  *
  * Files of another store only add blocks that this one lacks. Their deletions apply only to that store's records.
  */

@@ -30,7 +30,7 @@ static enum dfs_status obstacle(const struct data_packs *packs)
 
 static bool fits(const struct data_packs *packs, uint32_t length_bytes)
 {
-    return length_bytes < DFS_BLOCK_BYTES_MIN &&
+    return length_bytes <= packs->server->config.packed_bytes_max &&
            data_record_bytes(length_bytes) <= data_packs_unit(packs) - 2 * DATA_PAGE_BYTES;
 }
 

@@ -29,6 +29,7 @@ static void insert(struct data_packs *packs, struct data_pack *pack, uint32_t id
 void data_packs_init(struct data_packs *packs, struct data_server *server, struct data_room *room)
 {
     *packs = (struct data_packs){.server = server, .room = room, .damage.server = server, .number = DATA_LOGS};
+    packs->is_enabled = server->config.packed_bytes_max > 0;
     dfs_list_init(&packs->all);
     dfs_map_init(&packs->by_id, offsetof(struct data_pack, id), sizeof(uint32_t), 0);
     for (uint32_t i = 0; i < DATA_LOGS; i++)
@@ -227,11 +228,10 @@ void data_packs_review_by(struct data_packs *packs, dfs_time_ns at)
         data_timer_set(server, packs->review, at);
 }
 
-void data_packs_enable(struct data_packs *packs, dfs_duration_ns urgent_ns)
+void data_packs_hurry(struct data_packs *packs, dfs_duration_ns urgent_ns)
 {
     const dfs_time_ns now = packs->server->now;
 
-    packs->is_enabled = true;
     packs->urgent_until = dfs_time_max(packs->urgent_until, dfs_time_add(now, urgent_ns));
     for (struct data_pack *pack = NULL; urgent_ns > 0 && (pack = data_pack_next(packs, pack)) != NULL;) {
         if (pack->erase_at != DFS_NEVER)

@@ -90,7 +90,7 @@ enum data_reserve {
 struct data_packs {
     struct data_server *server;
     struct data_room *room;
-    bool is_enabled; /* the cluster has the feature, or the store has used it */
+    bool is_enabled; /* false only in simulations without packs */
     bool is_loaded;
     dfs_time_ns short_until; /* until then, a write or repair waits for space */
     enum data_reserve reserve;
@@ -149,7 +149,7 @@ uint32_t data_packs_reserve_bytes(const struct data_packs *packs);
 uint32_t data_packs_horizon(const struct data_packs *packs, const struct data_pack *except);
 
 void data_packs_review_by(struct data_packs *packs, dfs_time_ns at);
-/* The cluster has the feature. For `urgent_ns`, deleted bytes are erased promptly. */
-void data_packs_enable(struct data_packs *packs, dfs_duration_ns urgent_ns);
+/* For `urgent_ns`, deleted bytes are erased promptly. */
+void data_packs_hurry(struct data_packs *packs, dfs_duration_ns urgent_ns);
 
 #endif
