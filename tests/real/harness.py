@@ -37,8 +37,8 @@ COMMAND_S = 600
 # Waits last up to ten times the usual seconds that the test names, and at least this long.
 PATIENCE_S = 120
 
-# The end of a line that reports a retry, in this version and in the releases.
-RETRYING = (" (retrying)\n", " (trying again)\n")
+# The end of a line that reports a retry.
+RETRYING = " (retrying)\n"
 
 # `dfs status` gives up after seconds, also when the machine is only busy.
 NO_ANSWER = re.compile(rb"(?:STATUS|status): (UNREACHABLE|UNAVAILABLE|TIMEOUT)")
@@ -141,10 +141,11 @@ def tree(folder):
 class Cluster:
     """A cluster by `dfs local up`, with a scratch directory beside it. `folder` has the programs that run it.
 
-    It has the recommended settings. A test of a cluster that was created without them passes `released_defaults`.
+    It is the default cluster, except for the settings in `config`. `recommended` passes that option, which matters
+    for the programs of the previous release.
     """
 
-    def __init__(self, data=4, config=(), faults=False, folder=BIN, metadata=1, released_defaults=False):
+    def __init__(self, data=4, config=(), faults=False, folder=BIN, metadata=1, recommended=False):
         self.top = tempfile.mkdtemp(prefix="dfs-real-")
         self.dir = os.path.join(self.top, "cluster")
         self.data = data
@@ -152,13 +153,13 @@ class Cluster:
         self.config = list(config)
         self.faults = faults
         self.folder = folder
-        self.released_defaults = released_defaults
+        self.recommended = recommended
         self.children = []
         self.guards = []
 
     def __enter__(self):
         try:
-            self.up(*[] if self.released_defaults else ["--recommended"],
+            self.up(*["--recommended"] if self.recommended else [],
                     *[word for pair in self.config for word in ("--config", pair)])
             self.guard_ports()
         except BaseException:
@@ -309,7 +310,7 @@ class Cluster:
         return is_ours and (status["State:"] != "Z" or status["Threads:"] != "1")
 
     def states(self):
-        return {node["name"]: node["state"] for node in self.json("nodes")}
+        return {node["name"]: node["state"] for node in self.json("node", "list")}
 
     def wait_state(self, name, state, seconds):
         wait_until(lambda: self.states().get(name) == state, seconds, f"{name} is {state}; states {self.states()}")
@@ -327,7 +328,7 @@ class Cluster:
         return [replica for name in servers or self.data_servers() for replica in replicas_in(self.path(name))]
 
     def stored(self):
-        """The names of all replicas, also of unfinished uploads (`dfs nodes` counts only what files own)."""
+        """The names of all replicas, also of unfinished uploads (`dfs node list` counts only what files own)."""
         return [replica.name for replica in self.replicas()]
 
     def log(self, name):

@@ -1,4 +1,7 @@
-"""Builds released versions from this repository's history, and keeps them in build/released."""
+"""Builds the previous release from this repository's history, and keeps it in build/released.
+
+Earlier releases are represented by their stores in tests/golden.
+"""
 
 from __future__ import annotations
 
@@ -8,20 +11,14 @@ import re
 import shutil
 import subprocess
 
-from harness import expect
+from harness import Skipped, expect
 
-FIRST = "80d0c8f8b8f829e278ee5615f6d7b50f9891aaab"
-SECOND = "74427e82310da5aace8e1dc3b5b0da89500cab9d"
-THIRD = "825c8e74067076feef9c23d6a18cdaf434eb9825"
-FOURTH = "3a34e1a10803310113f201e829af8e71775a48d8"
-FIFTH = "c4fef269ade0b4068c91ec3745a2f4de317327b9"
+PREVIOUS = "b0df510b322fee6eaad2d182b60ca8091cf0f7a0"
+PREVIOUS_VERSION = "0.6.0"
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-
-# The releases were written for compilers that cleared whole unions.
-CLEAR_UNIONS = "-fzero-init-padding-bits=all"
-
-# The numbers that the manual gives them.
-NUMBERS = {FIRST: "0.1", SECOND: "0.2", THIRD: "0.3", FOURTH: "0.4.0", FIFTH: "0.5.0"}
+KEPT = os.path.join(ROOT, "build", "released", PREVIOUS[:7])
+PREVIOUS_SOURCE = os.path.join(KEPT, "source")
 
 
 def current_version() -> str:
@@ -29,44 +26,38 @@ def current_version() -> str:
         return str(re.findall(r"^project\(dfs VERSION (\S+)", file.read(), re.MULTILINE)[0])
 
 
-def old_source(commit: str) -> str:
-    return os.path.join(ROOT, "build", "released", commit[:7], "source")
-
-
 def cmake(*words: str) -> None:
     done = subprocess.run(["cmake", *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     expect(done.returncode == 0, f"cmake {' '.join(words)}:\n{done.stdout[-4000:]}")
 
 
-def old_programs(commit: str, *more_targets: str, optimized: bool = False) -> str | None:
-    """The directory with the servers and the command line of a release, or None if this clone lacks the commit.
-    Benchmarks need an `optimized` build, which takes longer."""
-    if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{commit}^{{commit}}"], stderr=subprocess.DEVNULL,
+def previous_programs(*more_targets: str, optimized: bool = False) -> str:
+    """The directory with the servers and the command line of the previous release. Skips the test if this clone lacks
+    the commit. Benchmarks need an `optimized` build, which takes longer."""
+    if os.environ.get("DFS_PREVIOUS_BIN"):
+        return os.path.abspath(os.environ["DFS_PREVIOUS_BIN"])
+    if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{PREVIOUS}^{{commit}}"], stderr=subprocess.DEVNULL,
                       check=False).returncode != 0:
-        return None
-    source = old_source(commit)
-    build = os.path.join(os.path.dirname(source), "optimized" if optimized else "build")
-    os.makedirs(source, exist_ok=True)
-    with open(os.path.join(os.path.dirname(source), "build.lock"), "wb") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)  # several tests may want this release at once
+        raise Skipped(f"this clone lacks the released commit {PREVIOUS[:8]}; git fetch --unshallow brings it")
+    build = os.path.join(KEPT, "optimized" if optimized else "build")
+    os.makedirs(PREVIOUS_SOURCE, exist_ok=True)
+    with open(os.path.join(KEPT, "build.lock"), "wb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # several tests may want it at once
         if not os.path.exists(os.path.join(build, "build.ninja")):
-            with subprocess.Popen(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE) as archive:
-                subprocess.run(["tar", "-x", "-C", source], stdin=archive.stdout, check=True)
-            cmake("-S", source, "-B", build, "-G", "Ninja", f"-DCMAKE_BUILD_TYPE={'Release' if optimized else 'Debug'}",
-                  "-DCMAKE_C_FLAGS_DEBUG=-O0", "-DDFS_WERROR=OFF", "-DDFS_BUILD_TESTS=OFF", "-DDFS_BUILD_SIM=OFF",
-                  "-DCMAKE_C_COMPILER=gcc", f"-DCMAKE_C_FLAGS={CLEAR_UNIONS}",
+            with subprocess.Popen(["git", "-C", ROOT, "archive", PREVIOUS], stdout=subprocess.PIPE) as archive:
+                subprocess.run(["tar", "-x", "-C", PREVIOUS_SOURCE], stdin=archive.stdout, check=True)
+            cmake("-S", PREVIOUS_SOURCE, "-B", build, "-G", "Ninja",
+                  f"-DCMAKE_BUILD_TYPE={'Release' if optimized else 'Debug'}", "-DCMAKE_C_FLAGS_DEBUG=-O0",
+                  "-DDFS_WERROR=OFF", "-DDFS_BUILD_TESTS=OFF", "-DDFS_BUILD_SIM=OFF", "-DCMAKE_C_COMPILER=gcc",
                   f"-DCMAKE_C_COMPILER_LAUNCHER={shutil.which('ccache') or ''}")
         cmake("--build", build, "--target", "dfs", "dfs-auth", "dfs-data", "dfs-meta", *more_targets)
     return os.path.join(build, "bin")
 
 
-def old_packages(commit: str) -> str | None:
-    """The directory with the client, server, mount and S3 packages of a release, or None if this clone lacks it."""
+def previous_packages() -> str:
+    """The directory with the client, server, mount and S3 packages of the previous release."""
     packaged = ("dfs", "dfs-auth", "dfs-meta", "dfs-data", "dfs-control", "mount.dfs", "dfs-s3")
-    programs = old_programs(commit, *(f"{name}-manual" for name in packaged))
-    if not programs:
-        return None
-    build = os.path.dirname(programs)
+    build = os.path.dirname(previous_programs(*(f"{name}-manual" for name in packaged)))
     packages = os.path.join(os.path.dirname(build), "packages")
     with open(f"{build}.lock", "wb") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
