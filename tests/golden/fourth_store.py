@@ -36,6 +36,7 @@ PAST_S = int(PAST.removesuffix("d")) * 86400
 
 class FourthMaker(ThirdMaker):
     release = "fourth"
+    mirrored = "local"  # the store that has mirrors
 
     def __init__(self, programs: str, faketime: str, top: str, store: str) -> None:
         super().__init__(programs, faketime, top, store)
@@ -92,7 +93,7 @@ class FourthMaker(ThirdMaker):
 
     def snapshot(self, name: str, *options: str) -> None:
         self.dfs("snapshot", "create", "projects", name, *options)
-        if self.store == "local":
+        if self.store == self.mirrored:
             self.dfs("mirror", "projects", self.file("mirror"), "--local")
             self.dfs("mirror", "projects", "backup", "--to-profile", self.remote.path("profile.json"))
 
@@ -146,7 +147,7 @@ class FourthMaker(ThirdMaker):
                 "objects": objects(self.s3)}
 
     def make(self) -> None:
-        if self.store != "local":
+        if self.store != self.mirrored:
             super().make()
         else:
             os.mkdir(os.path.dirname(self.remote.dir))

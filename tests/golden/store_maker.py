@@ -12,6 +12,7 @@ import sys
 import tarfile
 import tempfile
 import time
+from collections.abc import Callable
 from typing import Any
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -40,6 +41,7 @@ class Maker:
                             "FAKETIME_FORCE_MONOTONIC_FIX": "0",  # or timed waits for condition variables end at once
                             "DFS_PROFILE": self.path("profile.json")}
         self.contents: dict[int, bytes] = {}  # by version
+        self.data, self.metadata = 3, 2 if "etcd" in store else 1
 
     def path(self, name: str) -> str:
         return os.path.join(self.dir, name)
@@ -67,8 +69,8 @@ class Maker:
         self.contents[self.version(path)] = content
 
     def up(self, *options: str) -> None:
-        self.dfs("local", "up", "--data", 3, "--metadata", 2 if "etcd" in self.store else 1, "--dir", self.dir,
-                 *self.up_options, *options)
+        self.dfs("local", "up", "--data", self.data, "--metadata", self.metadata, "--dir", self.dir, *self.up_options,
+                 *options)
 
     def down(self) -> None:
         self.dfs("local", "down", "--dir", self.dir)
@@ -132,7 +134,7 @@ class Maker:
             archive.add(f"{self.dir}.kept", "cluster")
 
 
-def main(kind: type[Maker], stores: tuple[str, ...], usage: str | None) -> int:
+def main(kind: Callable[[str, str, str, str], Maker], stores: tuple[str, ...], usage: str | None) -> int:
     if len(sys.argv) < 3:
         print(usage, file=sys.stderr)
         return 2

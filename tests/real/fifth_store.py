@@ -82,9 +82,8 @@ def expect_retained(cluster: Cluster, expected: dict[str, Any], when: str) -> No
 def expect_whole(cluster: Cluster, expected: dict[str, Any], when: str) -> None:
     fourth_store.expect_whole(cluster, expected, when)
     expect_retained(cluster, expected, when)
-    for name, value in (("ack", "available"), ("trash_when_full", "expire"), ("mount_mode", "posix")):
-        expect(cluster.good("config", "get", name).decode() == f"{value}\n", f"{when} {name} is not {value}")
     cluster.good("fsck", "--deep")
+    expect(b"packs" not in cluster.dfs("status")[1], f"{when} the status reports damaged packs")
 
 
 def continue_trash(cluster: Cluster, expected: dict[str, Any]) -> None:

@@ -24,6 +24,24 @@ TIER = "gate"
 
 ARCHIVE = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "golden", "first-store.tar.xz")
 
+DEFAULTS = {"mount_mode": "posix", "ack": "available", "risky_copies": "refuse", "trash_when_full": "expire"}
+
+# What the administrators of these stores have chosen instead.
+CHOSEN = {"sixth-store-local": {"mount_mode": "private", "ack": "all"}}
+
+
+def is_migrated(cluster: Cluster) -> bool:
+    """ACLs begin last, when all metadata servers have reported their release."""
+    return all(cluster.json("features")["features"].values())
+
+
+def expect_migrated(cluster: Cluster, store: str = "") -> None:
+    """The cluster has all features and the current defaults, without any command."""
+    wait_until(lambda: is_migrated(cluster), 20, "all features are on")
+    wanted = {**DEFAULTS, **CHOSEN.get(store, {})}
+    found = {one["name"]: one["value"] for one in cluster.json("config", "list") if one["name"] in wanted}
+    expect(found == wanted, f"the settings are {found} instead of {wanted}")
+
 
 def make_certificates(cluster: Cluster, has_ca: bool = False) -> None:
     """Those of the store have expired, and are not kept in it."""
@@ -52,18 +70,25 @@ def take_an_address(cluster: Cluster) -> None:
                 file.write(text.replace("127.0.0.1:", f"{address}:"))
 
 
-@contextlib.contextmanager
-def opened(state: str) -> Iterator[tuple[Cluster, dict[str, Any]]]:
-    """Starts the present programs on a copy of the store. Yields the cluster and the answers that the old programs gave."""
-    cluster = Cluster(data=3, config=(NEVER_EVICTS,), released_defaults=True)
+def unpack(state: str) -> Cluster:
+    """The cluster is not started, and has no certificates."""
+    cluster = Cluster(data=3, config=(NEVER_EVICTS,))
     with tarfile.open(ARCHIVE) as archive:
         archive.extractall(cluster.top, [member for member in archive if member.name.partition("/")[0] == state])
     os.rename(cluster.file(state), cluster.dir)
+    take_an_address(cluster)
+    return cluster
+
+
+@contextlib.contextmanager
+def opened(state: str) -> Iterator[tuple[Cluster, dict[str, Any]]]:
+    """Starts the present programs on a copy of the store. Yields the cluster and what the old programs reported."""
+    cluster = unpack(state)
     with open(cluster.path("expected.json"), encoding="utf-8") as file:
         expected = json.load(file)
     make_certificates(cluster)
-    take_an_address(cluster)
     with cluster:
+        expect_migrated(cluster)
         yield cluster, expected
 
 

@@ -122,7 +122,7 @@ def gateway(cluster: Cluster) -> Iterator[Callable[..., Response]]:
             subprocess.Popen([program("dfs-s3"), "--config", cluster.path("s3.json")], stderr=log) as process:
         try:
             wait_until(serves, 20, "the gateway accepts the old key")
-            yield lambda *request: client.request(*request).expect(200)
+            yield lambda *request, status=200: client.request(*request).expect(status)
         finally:
             process.terminate()
 
@@ -209,9 +209,7 @@ def check(store: str, verify: Callable[..., None] = expect_whole, resume: Callab
 def continue_mirror(cluster: Cluster, *target: str) -> None:
     """Only the newest snapshot is missing, and only a few bytes of it differ from the last copy."""
     code, out, err = cluster.dfs("mirror", "projects", *target, "--existing", "--verify")
-    can_hold = read(cluster, "expected.json")["administered"]["features"].get("format7")
-    unexpected = [line for line in err.splitlines() if can_hold or b"is not held" not in line]
-    expect(code == 0 and not unexpected, f"dfs mirror: exit {code}: {err.decode()}")
+    expect(code == 0 and not err, f"dfs mirror: exit {code}: {err.decode()}")
     expect(re.fullmatch(rf"copied {UNMIRRORED}: 1 added, 1 modified, 0 removed, [\d.]+ K?B transferred\n"
                         rf"verified {UNMIRRORED}\b.*\n", out.decode()) is not None, f"dfs mirror: {out.decode()}")
 

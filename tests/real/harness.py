@@ -323,6 +323,9 @@ class Cluster:
     def data_servers(self):
         return [name for name, facts in self.daemons().items() if facts["role"] == "data"]
 
+    def metadata_servers(self):
+        return [name for name, facts in self.daemons().items() if facts["role"] == "meta"]
+
     def replicas(self, *servers):
         """The replicas on the disks of these data servers or of all, whether in block files, logs or packs."""
         return [replica for name in servers or self.data_servers() for replica in replicas_in(self.path(name))]

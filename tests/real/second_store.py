@@ -20,7 +20,7 @@ from typing import Any
 import etcd_rig
 import harness
 import move_journal
-from first_store import make_certificates, take_an_address
+from first_store import expect_migrated, make_certificates, take_an_address
 from harness import NEVER_EVICTS, Cluster, expect, wait_until
 
 COVERS = ["apps/common/daemon/config.*", "apps/common/daemon/data_dir.*", "apps/common/backup/restore.*",
@@ -100,17 +100,18 @@ def load_etcd(cluster: Cluster, etcd: etcd_rig.Etcd) -> None:
         pair = {"key": etcd_rig.encoded(key), "value": base64.b64encode(bytes.fromhex(value)).decode()}
         wait_until(lambda: etcd.ask("kv/put", pair), 5, f"etcd stores {key}")
     drop_daemons(cluster, "etcd")
-    for name in ("meta", "meta2"):
+    for name in cluster.metadata_servers():
         cluster.set(name, "journal_servers", etcd.urls)
         for key, pem in (("journal_ca", "ca.pem"), ("journal_certificate", "node.pem"), ("journal_key", "node.key")):
-            cluster.set(name, key, etcd.file(pem))
+            cluster.set(name, key, etcd.file(pem) if etcd.tls else None)
 
 
 def unpack(name: str) -> Cluster:
     """The cluster is not started, and has no certificates. It keeps the settings that are stored in it."""
-    cluster = Cluster(data=3, config=(NEVER_EVICTS,), released_defaults=True)
+    cluster = Cluster(config=(NEVER_EVICTS,))
     with tarfile.open(os.path.join(GOLDEN, f"{name}.tar.xz")) as archive:
         archive.extractall(cluster.top)
+    cluster.data = len(cluster.data_servers())
     take_an_address(cluster)
     return cluster
 
@@ -125,6 +126,7 @@ def opened(store: str) -> Iterator[Cluster]:
             load_etcd(cluster, etcd)
         make_certificates(cluster)
         with cluster:
+            expect_migrated(cluster, store)
             yield cluster
 
 
@@ -160,6 +162,7 @@ def check(store: str) -> None:
         expect(cluster.status()["last_backup_ms"] != 0, "the backup is remembered")
         change_and_restart(cluster, expected["last"])
         restore_backup(cluster)
+        expect_migrated(cluster)
         expect_state(cluster, expected["backup"], "from the backup:")
 
 

@@ -18,7 +18,7 @@ from typing import Any
 
 import harness
 from control import Site
-from first_store import make_certificates
+from first_store import expect_migrated, make_certificates
 from harness import Cluster, expect, wait_until
 from mount_rig import Mount, expect_content, read as read_bytes, skip_without_fuse, write
 from second_store import differences, drop_daemons, expect_state, opened, read, sha256, unpack
@@ -58,13 +58,21 @@ def administered(dfs: Callable[..., bytes]) -> dict[str, Any]:
             "settings": {one["name"]: one["value"] for one in ask("config", "list") if one["source"] == "cluster"}}
 
 
+def migrated(old: dict[str, Any]) -> dict[str, Any]:
+    """What `administered` shows after the migration. The private mode was called "default"."""
+    settings = dict(old["settings"])
+    if settings.get("mount_mode") == "default":
+        settings["mount_mode"] = "private"
+    return {**old, "features": dict.fromkeys(old["features"], True), "settings": settings}
+
+
 def mounted(cluster: Cluster) -> Mount:
-    return Mount(cluster, "--xattrs", "--path", "mounted")
+    return Mount(cluster, "--path", "mounted")
 
 
 def expect_whole(cluster: Cluster, expected: dict[str, Any], when: str) -> None:
     expect_state(cluster, expected["files"], when)
-    wrong = list(differences(expected["administered"], administered(cluster.good), when))
+    wrong = list(differences(migrated(expected["administered"]), administered(cluster.good), when))
     with mounted(cluster) as mount:
         old, new = expected["tree"], tree_of(mount.path)
     wrong += [f"{when} {path}: expected {old.get(path)}, found {new.get(path)}"
@@ -138,6 +146,7 @@ def restored(store: str) -> Iterator[Cluster]:
         for name in cluster.daemons():
             cluster.up_without_waiting(name)
         wait_until(lambda: not (host.etc / "restored.json").exists(), 10, "the agent completes the restore")
+        expect_migrated(cluster, store)
         yield cluster
 
 
