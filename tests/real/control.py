@@ -21,14 +21,14 @@ import harness
 import ports
 from etcd_rig import is_installed
 from harness import expect, program, run, wait_until
-from mount_released import released
 
 COVERS = ["apps/control/*", "apps/common/control/*", "apps/cli/setup/*control*", "apps/common/daemon/orders.*"]
 TIER = "soak"
 
 
 class Host:
-    def __init__(self, top: pathlib.Path, name: str) -> None:
+    def __init__(self, top: pathlib.Path, name: str, folder: str = harness.BIN) -> None:
+        self.folder = folder  # has the installed programs
         self.name, self.top = name, top / name
         self.etc = self.top / "etc"
         self.address = f"127.0.0.1:{ports.reserve()[10]}"
@@ -37,7 +37,7 @@ class Host:
         self.top.mkdir()
 
     def good(self, *words: object) -> Any:
-        code, out, err = run(program("dfs"), *words, "--config-dir", self.etc, "--json")
+        code, out, err = run(program("dfs", self.folder), *words, "--config-dir", self.etc, "--json")
         expect(code == 0, f"{self.name}: dfs {words}: exit {code}: {err.decode()}")
         return json.loads(out)
 
@@ -72,8 +72,8 @@ class Host:
             option, path = ("--config-dir", self.etc) if role == "control" else ("--config", self.etc / f"{role}.json")
             if path.exists():
                 with open(self.top / f"{role}.log", "ab") as log:
-                    self.processes[role] = subprocess.Popen([program(f"dfs-{role}"), option, path, *options],
-                                                            stderr=log)
+                    self.processes[role] = subprocess.Popen(
+                        [program(f"dfs-{role}", self.folder), option, path, *options], stderr=log)
 
     def start_auth(self) -> None:
         """Waits, because until the server has started, dfs-auth user would lock it out of its directory."""
@@ -125,8 +125,8 @@ class Host:
 
 
 class Site:
-    def __init__(self, released_defaults: bool = False) -> None:
-        self.init_options = () if released_defaults else ("--recommended",)
+    def __init__(self, *init_options: str, folder: str = harness.BIN) -> None:
+        self.init_options, self.folder = init_options, folder
 
     def __enter__(self) -> Site:
         self.top = pathlib.Path(tempfile.mkdtemp(prefix="dfs-control-"))
@@ -150,11 +150,11 @@ class Site:
         expect(kind is not None or not any(codes), f"the agents exit with {codes}")
 
     def host(self, name: str) -> Host:
-        self.all.append(Host(self.top, name))
+        self.all.append(Host(self.top, name, self.folder))
         return self.all[-1]
 
     def client(self, *words: str) -> str:
-        code, out, err = run(program("dfs"), *words, "--profile", self.top / "profile.json",
+        code, out, err = run(program("dfs", self.folder), *words, "--profile", self.top / "profile.json",
                              stdin=self.made["password"].encode())
         expect(code == 0, f"dfs {words}: exit {code}: {err.decode()}")
         return str(out.decode())
@@ -184,7 +184,7 @@ def test_refusals() -> None:
 
         expired, token = h1.token("late", "--expires", "1s"), h1.token("h2")
         name, secret, fingerprint = token.split(".")
-        other = foreign.good("cluster", "init", "--recommended", *foreign.layout)["fingerprint"]
+        other = foreign.good("cluster", "init", *foreign.layout)["fingerprint"]
         h1.bad("already a control host", "control", "token", "h1")
         h2.bad("for data servers", *h2.join_words(h1, site.made["token"]))
         h2.bad("for a control host", "node", "join", h1.address, "--token", token, "--disk", h2.top / "disk")
@@ -368,15 +368,15 @@ def test_recovery_without_etcd() -> None:
 
 @harness.tier("gate")
 def test_recovery_loses_nothing_unasked() -> None:
-    with Site(released_defaults=True) as site:  # with the stream, h1 could make no changes alone
+    """It has a witness, because with three metadata servers h1 could make no changes alone."""
+    with Site() as site:
         h1, data = site.start(), site.host("data")
         data.good("node", "join", h1.address, "--token", site.made["token"], "--disk", data.top / "disk",
                   "--name", "data", "--port", ports.reserve()[0])
         data.start("data")
-        h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
+        h3, witness = site.host("h3").join(h1), site.host("w").join(h1, "--witness")
         h1.wait_for_voters(3)
-        wait_until(lambda: site.count_standbys() == 2, 30, "both have the metadata")
-        h2.kill("meta")
+        wait_until(lambda: site.count_standbys() == 1, 30, "h3 has the metadata")
         h3.kill("meta")
         h1.kill("meta")
         h1.start("meta")
@@ -385,7 +385,7 @@ def test_recovery_loses_nothing_unasked() -> None:
         site.client("mkdir", "last-directory")
         wait_until(lambda: any(b"last-directory" in file.read_bytes() for file in h1.top.glob("var/meta/batches-*")),
                    10, "h1 has the change")
-        for host in (h1, h2, h3):
+        for host in (h1, h3, witness):
             host.kill()
 
         for host in (h1, h3):
@@ -414,7 +414,7 @@ def test_recovery_loses_nothing_unasked() -> None:
 
 def test_recovery_from_etcd_without_a_data_server() -> None:
     """The survivor's metadata server was down, so only its etcd member has the last changes."""
-    with Site(released_defaults=True) as site:
+    with Site() as site:
         h1 = site.start()
         for name in ("kept", "gone"):
             data = site.host(name)
@@ -422,12 +422,12 @@ def test_recovery_from_etcd_without_a_data_server() -> None:
                       "--name", "data", "--port", ports.reserve()[0])
             data.configure("data", name=name)
             data.start("data")
-        h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
+        h2, witness = site.host("h2").join(h1), site.host("w").join(h1, "--witness")
         h1.wait_for_voters(3)
-        wait_until(lambda: site.count_standbys() == 2, 30, "both have the metadata")
+        wait_until(lambda: site.count_standbys() == 1, 30, "h2 has the metadata")
         site.client("meta", "leader", "h1")
         h2.kill("meta")
-        h3.kill()  # so h2's member has every acknowledged change
+        witness.kill()  # so h2's member has every acknowledged change
         site.client("mkdir", "only-in-etcd")
         site.client("mkdir", "last")
         for host in (h2, h1, data):
@@ -454,20 +454,6 @@ def test_recovery_from_etcd_without_a_data_server() -> None:
         h2.start()
         wait_until(lambda: not (h2.etc / "restored.json").exists(), 60, "the other data server confirms h2")
         expect(site.client("ls").split() == ["before/", "last/", "only-in-etcd/"], site.client("ls"))
-
-
-def test_old_data_server() -> None:
-    programs = released()
-    with Site(released_defaults=True) as site:
-        h1, data = site.start(), site.host("data")
-        data.good("node", "join", h1.address, "--token", site.made["token"], "--disk", data.top / "disk",
-                  "--name", "data", "--port", ports.reserve()[0], "--address", "127.0.0.1")
-        data.processes["data"] = subprocess.Popen([f"{programs}/dfs-data", "--config", data.etc / "data.json"],
-                                                  stderr=subprocess.DEVNULL)
-        h2 = site.host("h2").join(h1)
-        wait_until(lambda: "started" in h2.log("control"), 60, "the new agent handles signals")
-        status = (program("dfs"), "status", "--profile", site.top / "profile.json")
-        wait_until(lambda: b"1 data server is too old" in run(*status)[1], 10, "the status warns")
 
 
 def test_all_certificates_expire_while_the_hosts_are_off() -> None:

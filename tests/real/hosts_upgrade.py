@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """The commands in docs/upgrade.md upgrade a cluster of the previous release's packages, under load.
 
-The cluster has the recommended settings. client1 stays at that release, and keeps a file open and locked throughout.
-client2 is upgraded after the servers, and its mount is replaced. Each has an S3 gateway and a local mirror. The
-cluster then gets the streamed journal and erasure coding.
+It is a default cluster. client1 stays at that release, and keeps a file open and locked throughout. client2 is
+upgraded after the servers, and its mount is replaced. Each has an S3 gateway and a local mirror. The cluster gets the
+streamed journal and the new defaults by itself, and old files are then coded.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from hosts_control import add_control_hosts, move_leader, wait_until_redundant
 from hosts_failover import Load, check_loads, content, longest_stall, start_loads
 from hosts_reboots import InnerClient, start_gateway
 from hosts_rig import Host, Site, page_lines
-from releases import FIFTH, NUMBERS, current_version, old_packages
+from releases import PREVIOUS_VERSION, current_version, previous_packages
 
 CONTROL_HOSTS = ("meta1", "meta2", "meta3")
 MIB = 1 << 20
@@ -146,7 +146,7 @@ def replace_mount(client: Host) -> None:
         shown = client.run("dfs mount --replace /mnt")
         expect(file.read() == FILES["plain"], "an open file outlasts the replacement")
     versions = re.findall(r"replaced version ([\d.]+).* with ([\d.]+)", shown)
-    expect(versions == [(NUMBERS[FIFTH], current_version())], f"dfs mount --replace: {shown}")
+    expect(versions == [(PREVIOUS_VERSION, current_version())], f"dfs mount --replace: {shown}")
 
 
 def check_status(client: Host) -> None:
@@ -173,7 +173,7 @@ def code_old_files(site: Site, client: Host) -> None:
     for name in DATA_HOSTS[:2]:
         (line,) = re.findall(r"dfs join .*", site["meta1"].run("dfs host token"))
         site[name].run("mkdir /srv/disk2 && " + re.sub(r"( --disk \S+)+", " --disk /srv/disk2", line))
-    client.run("dfs features enable erasure && dfs config set erasure_after 0s && dfs storage set old coded --yes")
+    client.run("dfs config set erasure_after 0s && dfs storage set old coded --yes")
 
     def coded_bytes() -> int:
         return int(json.loads(client.run("dfs storage list --json"))["labels"][0]["done_bytes"])
@@ -215,10 +215,7 @@ def check_objects(workload: Workload, client: Host) -> None:
 
 
 def test_upgrade_under_load() -> None:
-    packages = old_packages(FIFTH)
-    if not packages:
-        raise harness.Skipped("this clone lacks the previous release")
-    with Site(packages, with_etcd=True, with_s3=True) as site:
+    with Site(previous_packages(), with_etcd=True, with_s3=True) as site:
         set_up(site)
         old, new = site["client1"], site["client2"]
         wait_until(lambda: active(site) == len(DATA_HOSTS), 10, "all data servers are active")
@@ -247,14 +244,11 @@ def test_upgrade_under_load() -> None:
             check_status(new)
             site["meta1"].run(f"dfs cluster verify {ARCHIVE}", stdin="a passphrase\n")
 
-            for line in page_lines("upgrade.md", "Enable new features"):  # they must also work if nothing is new
-                new.run(line)
-            expect(new.run("dfs config get ack") == "available\n", "the recommended settings apply")
-            workload.check("apply the recommended settings")
+            expect(new.run("dfs config get ack") == "available\n", "the new defaults apply")
             check_stream(new)
             code_old_files(site, new)
-            workload.check("enable erasure coding")
-            mirror("recommended", old, new)
+            workload.check("code the old files")
+            mirror("coded", old, new)
             check_snapshot(old, new, workload)
             move_leader(site, "meta3" if leader(site) == "meta2" else "meta2")
             workload.check("move the leader")

@@ -51,8 +51,8 @@ def add_data_server(site: Site, host: Host, name: str = "data") -> None:
 
 def add_gateway(site: Site, host: Host) -> None:
     (host.etc / "password").write_text("the gateway's password")
-    code, _, err = run(program("dfs-auth"), "gateway", "add", "gw", "--root", "/before", "--config",
-                       host.etc / "auth.json", stdin=(host.etc / "password").read_bytes())
+    code, _, err = run(program("dfs-auth", host.folder), "gateway", "add", "gw", "--root", "/before", "--config",
+                       site.first.etc / "auth.json", stdin=(host.etc / "password").read_bytes())
     expect(code == 0, err.decode())
     admin = json.loads((site.top / "profile.json").read_text())
     (host.etc / "gw.json").write_text(json.dumps({"auth": admin["auth"], "metadata": admin["metadata"], "ca": "ca.pem",

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""A cluster of 0.5 with a million files is upgraded, and then gets the stream, while a mount of 0.5 keeps writing."""
+"""A default cluster of the previous release with a million files is upgraded, and so gets the stream, while a mount of
+that release keeps writing."""
 
 from __future__ import annotations
 
@@ -13,10 +14,10 @@ import harness
 from etcd_rig import is_installed
 from harness import Cluster, expect, wait_until
 from mount_rig import Mount, read, skip_without_fuse, write
-from releases import FIFTH, old_programs
+from releases import current_version, previous_programs
 from stream import CONFIG, SERVERS, Writer, await_roles, await_servers, roles
 
-COVERS = ["core/meta/failover/*", "apps/cli/admin/recommend.c"]
+COVERS = ["core/meta/failover/*", "core/meta/persist/earlier.*"]
 TIER = "soak"
 
 FILES = int(os.environ.get("DFS_FILES", 1_000_000))
@@ -55,7 +56,7 @@ def upgrade(cluster: Cluster, name: str) -> None:
     def is_current() -> bool:
         servers = cluster.status().get("metadata", [])
         port = f":{cluster.daemons()[name]['port']}"
-        return any(server["address"].endswith(port) and not server["version"].startswith("0.5") for server in servers)
+        return any(server["address"].endswith(port) and server["version"] == current_version() for server in servers)
 
     cluster.stop(name)
     cluster.up_without_waiting(name, folder=harness.BIN)
@@ -64,21 +65,17 @@ def upgrade(cluster: Cluster, name: str) -> None:
 
 
 def test_upgrade_and_migration() -> None:
-    old = old_programs(FIFTH, "mount.dfs", optimized=True)
-    if old is None:
-        raise harness.Skipped("this clone lacks release 0.5")
+    old = previous_programs("mount.dfs", optimized=True)
     with Cluster(data=1, metadata=3, config=CONFIG, folder=old) as cluster:
         fill(cluster)
         with Mount(cluster, folder=old) as mount, FileWriter(mount) as writer:
-            writer.report("0.5")
+            writer.report("before")
+            expect(not roles(cluster), "the journal is in etcd")
             for name in reversed(SERVERS):
                 upgrade(cluster, name)
             await_servers(cluster, len(SERVERS))
-            writer.report("upgrade")
-            expect(not roles(cluster), "an upgrade alone leaves the journal in etcd")
-            cluster.good("config", "recommend", "--apply", "--yes")
             leader = await_roles(cluster)["leader"]
-            writer.report("migration")
+            writer.report("upgrade")
             cluster.kill(leader)
             writer.report("failover")
             writer.check(cluster)

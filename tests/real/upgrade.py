@@ -1,13 +1,7 @@
 #!/usr/bin/env python3
-"""A cluster of the programs that were released first is upgraded server by server, while old and new clients work. Before that, the command line of either release
-is used with the servers of the other. So is a sealed cluster of the second release, with two metadata servers on etcd.
-Clusters of the later releases are upgraded too, that of 0.5 with the recommended settings. After each restart, the
-commands must show the servers' versions. Running mounts of 0.5 are replaced while programs use them.
+"""Clusters of the previous release are upgraded under load, one host at a time, as docs/upgrade.md describes.
 
-With DFS_ALL_ORDERS=1, the first release is upgraded in each of ORDERS.
-
-The old programs are built from this repository's own history and kept in build/. A clone without those commits skips the test.
-No acknowledged file is lost, and operations fail only while a server restarts, with what such a restart brings.
+That release is built from this repository's history. A clone without its commit skips these tests.
 """
 
 from __future__ import annotations
@@ -18,404 +12,433 @@ import json
 import os
 import re
 import shutil
-import signal
 import sys
+import threading
 import time
+from collections.abc import Callable, Iterator
 from typing import Any
 
-import etcd_rig
 import harness
 import mount_replace
-import move_journal
-from bad_days import has_ended
-from harness import BIN, NEVER_EVICTS, PATIENCE_S, Cluster, Failed, Skipped, digest, expect, program, tree, wait_until
+from control import Host, Site
+from etcd_rig import is_installed
+from first_store import expect_migrated
+from harness import BIN, NEVER_EVICTS, Cluster, Skipped, expect, program, run, wait_until
 from model import Client, Model, at_work, check_everything
-from mount_rig import Mount, skip_without_fuse
-from releases import FIFTH, FIRST, FOURTH, NUMBERS, SECOND, THIRD, current_version, old_programs
+from mount_acls import ACCESS, encode
+from mount_boot import expect_output, start_cat
+from mount_rig import Mount, skip_without_fuse, write
+from rehearsal import add_data_server, add_gateway
+from releases import PREVIOUS_VERSION, current_version, previous_programs
+from s3_harness import Client as S3Client
 
-COVERS = ["core/wire/version.*", "core/meta/journal/record.*", "core/wire/release.*",
-          "core/meta/access/releases.*", "apps/common/status/versions.*", "apps/mount/replace/*",
-          "core/files/handover*"]
-TIER = "soak"
+COVERS = ["core/wire/version.*", "core/wire/previous.*", "core/wire/release.*", "core/meta/journal/record.*",
+          "core/meta/persist/earlier.*", "core/meta/access/releases.*", "apps/common/status/versions.*",
+          "apps/common/control/call.*", "apps/mount/replace/*", "core/files/handover*"]
+TIER = "gate"
 
-# "-d1": this server goes back to the old program. Metadata does not, once a newer one has written its journal.
+# The ACLs let NAMED read. MEMBER has the entries' group, which they deny although the mode shows the mask there.
+NAMED, MEMBER = 5001, 5002
+SECRETS = ("secret", "closed/inside")
+
+# The daemons of a local cluster, in the order of their upgrade.
 ORDERS = {
-    "mixed": ("d1", "meta", "-d1", "d2", "auth", "d3", "d4", "d1"),
-    "data-first": ("d1", "d2", "d3", "d4", "-d2", "meta", "auth", "d2"),
-    "metadata-first": ("meta", "auth", "d1", "d2", "-d1", "d3", "d4", "d1"),
-    "auth-first": ("auth", "-auth", "auth", "d1", "d2", "d3", "d4", "meta"),
+    "mixed": ("d1", "meta", "d2", "auth", "d3", "d4"),
+    "data-first": ("d1", "d2", "d3", "d4", "meta", "auth"),
+    "metadata-first": ("meta", "auth", "d1", "d2", "d3", "d4"),
+    "auth-first": ("auth", "d1", "d2", "d3", "d4", "meta"),
 }
 
-# For the second release. Of several metadata servers, the leader is restarted last.
-SECOND_ORDER = ("d1", "standby", "auth", "d2", "leader", "-d1")
-
-# For the later releases. The workload needs no newer journal format, so their metadata servers can return.
-RETURNING_ORDER = ("d1", "standby", "leader", "-standby", "auth", "-d1")
-
-# For the previous release, which ends with all servers upgraded.
-WHOLE_ORDER = (*RETURNING_ORDER, "standby", "d1", "d2", "d3", "d4")
-
-# Operations that a client of either program does between two restarts.
-QUIET_OPERATIONS = 6
+# Operations that each client does between two restarts.
+QUIET_OPERATIONS = 4
 
 # What the restart of one server may bring to an operation that is under way.
 OF_A_RESTART = ("UPLOAD_LOST", "UNREACHABLE", "UNAVAILABLE", "TIMEOUT", "NOT_ENOUGH_NODES")
 
-CONFIG = (NEVER_EVICTS, "repair_grace=0s", "trash_keep=5s")
+
+def content(path: str) -> bytes:
+    """Some files fit into a pack, and others need block files."""
+    return path.encode() * (10_000 if path.endswith("3") else 10)
 
 
-def replace(cluster: Cluster, name: str, folder: str) -> None:
-    """Ends a server as its supervisor does, and starts it with the programs of this folder."""
-    pid = cluster.pid(name)
-    os.kill(pid, signal.SIGTERM)
-    wait_until(lambda: has_ended(pid), 10, f"{name} ends by SIGTERM")
-    process = cluster.up_without_waiting(name, folder=folder)
+class Load(threading.Thread):
+    """Stores new files until it is stopped. Not one may fail."""
+
+    def __init__(self, name: str, store: Callable[[str, bytes], object]) -> None:
+        super().__init__(name=name, daemon=True)
+        self.store = store
+        self.stored: list[str] = []
+        self.failure: Exception | None = None
+        self.stops = threading.Event()
+        self.is_storing = threading.Lock()
+
+    def run(self) -> None:
+        while not self.stops.wait(0.3):
+            path = f"load/{self.name}-{len(self.stored)}"
+            try:
+                with self.is_storing:
+                    self.store(path, content(path))
+            except Exception as error:  # pylint: disable=broad-except
+                self.failure = error
+                return
+            self.stored.append(path)
+
+
+class Admin(Cluster):
+    """The commands of a Cluster, for the profile of a Site."""
+
+    def __init__(self, site: Site) -> None:  # pylint: disable=super-init-not-called
+        self.top = self.dir = str(site.top)
+
+
+class Upgrade:
+    """Three control hosts, three data hosts, a gateway and mounts, all of the previous release."""
+
+    def __init__(self, stack: contextlib.ExitStack, *init_options: str, witness: bool = False) -> None:
+        skip_without_fuse()
+        if os.geteuid() != 0 or not is_installed():
+            raise Skipped("it needs root and etcd")
+        self.old = previous_programs("dfs-control", "dfs-s3", "mount.dfs")
+        self.stack = stack
+        self.site = stack.enter_context(Site(*init_options, folder=self.old))
+        self.admin = Admin(self.site)
+        first = self.site.start()
+        self.controls = [first, self.site.host("h2").join(first),
+                         self.site.host("h3").join(first, *(["--witness"] if witness else []))]
+        self.data = [self.add_data_host(f"d{number}") for number in (1, 2, 3)]
+        self.wait_for_control_hosts()
+        wait_until(lambda: self.site.client("node", "list").count("ACTIVE") == 3, 20, "the data servers join")
+        self.gateway, self.s3 = self.add_gateway_host()
+        self.loads: dict[str, Load] = {}
+
+    def add_data_host(self, name: str) -> Host:
+        host = self.site.host(name)
+        add_data_server(self.site, host)
+        host.configure("data", name=name, host=name)
+        host.start("data")
+        return host
+
+    def add_gateway_host(self) -> tuple[Host, S3Client]:
+        """Its only bucket is the directory before/load."""
+        host = self.site.host("gateway")
+        host.etc.mkdir()
+        shutil.copy(self.site.first.etc / "ca.pem", host.etc)
+        self.site.client("mkdir", "before/load")
+        add_gateway(self.site, host)
+        code, out, err = run(program("dfs-auth", self.old), "access", "add", "admin", "--json",
+                             "--config", self.site.first.etc / "auth.json")
+        expect(code == 0, f"dfs-auth access add: {err.decode()}")
+        key = json.loads(out)
+        return host, S3Client(host.config("s3")["listen"], key["key"], key["secret"])
+
+    def mount(self, name: str, *options: str, folder: str | None = None) -> Mount:
+        """Each mount has its own installation, as on a host of its own."""
+        installed = self.admin.file(f"{name}-bin")
+        os.mkdir(installed)
+        for file in ("dfs", "mount.dfs"):
+            shutil.copy(program(file, folder or self.old), installed)
+        mount = Mount(self.admin, *options, name=name, folder=installed)
+        self.stack.push(lambda kind, *_: print(f"--- {name}\n{mount.log()[-1500:]}") if kind else None)
+        return self.stack.enter_context(mount)
+
+    def put(self, path: str, data: bytes) -> None:
+        write(self.admin.file("upload"), data)
+        self.admin.good("put", self.admin.file("upload"), f"before/{path}", folder=self.old)
+
+    @contextlib.contextmanager
+    def under_load(self, mount: Mount) -> Iterator[None]:
+        """Afterward, everything that was stored must be there."""
+        self.loads = {load.name: load for load in (
+            Load("mount", lambda path, data: write(mount.file("before", path), data)), Load("put", self.put),
+            Load("s3", lambda path, data: self.s3.request("PUT", f"/{path}", data).expect(200)))}
+        for load in self.loads.values():
+            load.start()
+        try:
+            self.await_writes("before the upgrade")
+            yield
+        finally:
+            for load in self.loads.values():
+                load.stops.set()
+            for load in self.loads.values():
+                load.join(harness.PATIENCE_S)
+        expect(not any(load.failure for load in self.loads.values()), "the last writes fail")
+        self.admin.good("get", "-r", "before/load", self.admin.file("back"))
+        wanted = {os.path.basename(path): content(path) for load in self.loads.values() for path in load.stored}
+        found = harness.tree(self.admin.file("back"))
+        expect(found == wanted, f"lost or changed: {[name for name in wanted if found.get(name) != wanted[name]]}")
+
+    def await_writes(self, step: str) -> None:
+        """The second write of each load has begun after the step."""
+        for load, goal in [(load, len(load.stored) + 2) for load in self.loads.values()]:
+            wait_until(lambda: load.failure or len(load.stored) >= goal, 30, f"{step}: {load.name} writes")
+            expect(load.failure is None, f"{step}: a write of {load.name} has failed: {load.failure!r}")
+
+    def metadata_hosts(self) -> list[Host]:
+        return [host for host in self.controls if "meta" in host.processes]
+
+    def wait_for_control_hosts(self) -> None:
+        self.site.first.wait_for_voters(3)
+        wait_until(lambda: self.site.count_standbys() == len(self.metadata_hosts()) - 1, 30, "the standbys are ready")
+
+    def leader(self) -> Host:
+        name = self.admin.json("meta", "leader")["name"]
+        return next(host for host in self.controls if host.name == name)
+
+    def restart(self, host: Host) -> None:
+        """Installs the current programs, and restarts the host's daemons as systemctl does."""
+        host.folder, roles = BIN, list(host.processes)
+        for process in host.processes.values():
+            process.terminate()
+        codes = {role: host.processes.pop(role).wait(harness.COMMAND_S) for role in roles}
+        expect(not any(codes.values()), f"the daemons of {host.name} exit with {codes}")
+        host.start(*roles)
+
+    def wait_for_versions(self, key: str, hosts: list[Host]) -> None:
+        wanted = collections.Counter(current_version() if host.folder == BIN else PREVIOUS_VERSION for host in hosts)
+        wait_until(lambda: self.admin.status()["versions"][key] == wanted, 30, f"the status shows {key} {wanted}")
+
+    def upgrade_control_hosts(self, after_each: Callable[[], None] = lambda: None) -> None:
+        waiting = list(self.controls)
+        while waiting:
+            leader = self.leader()  # a restart of etcd can move the leadership
+            host = next((host for host in waiting if host is not leader), leader)
+            waiting.remove(host)
+            self.restart(host)
+            self.wait_for_versions("metadata", self.metadata_hosts())
+            self.wait_for_control_hosts()
+            self.await_writes(f"upgrade {host.name}")
+            after_each()
+        expect_migrated(self.admin)
+
+    def upgrade_data_hosts(self) -> None:
+        """With as many servers as replicas, one is safe to stop only because ack is "available" by now."""
+        for host in self.data:
+            wait_until(lambda: self.admin.dfs("node", "safe-to-stop", host.name)[0] == 0, 30, f"{host.name} may stop")
+            self.restart(host)
+            self.wait_for_versions("data", self.data)
+            self.admin.wait_state(host.name, "ACTIVE", 20)
+            self.await_writes(f"upgrade {host.name}")
+
+    def upgrade_gateway(self) -> None:
+        """It is the only one, so its client has to wait."""
+        with self.loads["s3"].is_storing:
+            self.restart(self.gateway)
+            wait_until(lambda: self.gateway.log("s3").count("serving requests") == 2, 30, "the gateway starts")
+        self.await_writes("upgrade the gateway")
+
+    def replace(self, mount: Mount) -> None:
+        mount_replace.replace(mount)
+        versions = [(PREVIOUS_VERSION, current_version())]
+        wait_until(lambda: re.findall(r"replaced version ([\d.]+).* with ([\d.]+)", mount.log()) == versions, 5,
+                   f"{mount.path} logs the replacement")
+        self.await_writes(f"replace {mount.path}")
+
+    def is_streamed(self) -> bool:
+        return any(server.get("in_sync") and not server["leads"] for server in self.admin.status()["metadata"])
+
+    def expect_complete(self, checks_before: list[str]) -> None:
+        """No new check fails, and the result survives a failover."""
+        wait_until(lambda: self.admin.status()["versions"]["mixed"] is False, 30, "all servers run this release")
+        wait_until(lambda: set(self.admin.checks()) <= set(checks_before), 30, f"only {checks_before} fail")
+        is_expected = len(self.metadata_hosts()) == 3
+        wait_until(lambda: self.is_streamed() == is_expected, 30, "only three servers stream the journal")
+        self.leader().kill("meta")
+        self.await_writes("a failover")
+        expect_migrated(self.admin)
+
+
+def create_secrets(mount: Mount) -> None:
+    """Only root may read them, until they get their ACLs. Everybody may read the file "plain"."""
+    os.mkdir(mount.file("closed"))
+    for name in ("plain", *SECRETS):
+        write(mount.file(name), b"content")
+    for name, mode in (("plain", 0o644), ("secret", 0o600), ("closed", 0o700), ("closed/inside", 0o644)):
+        os.chown(mount.file(name), 0, MEMBER)
+        os.chmod(mount.file(name), mode)
+
+
+def add_acls(mount: Mount) -> None:
+    os.setxattr(mount.file("secret"), ACCESS, encode(f"u::6,u:{NAMED}:6,g::0,m::6,o::0"))
+    os.setxattr(mount.file("closed"), ACCESS, encode(f"u::7,u:{NAMED}:7,g::0,m::7,o::0"))
+
+
+def expect_access(mount: Mount, allowed: tuple[int, ...], denied: tuple[int, ...]) -> None:
+    expect_output(start_cat(mount.file("plain"), MEMBER), b"content")
+    for name in SECRETS:
+        for user in allowed:
+            expect_output(start_cat(mount.file(name), user), b"content")
+        for user in denied:
+            expect_output(start_cat(mount.file(name), user), b"Permission denied")
+
+
+def expect_posix_mode(upgrade: Upgrade, mount: Mount) -> None:
+    """In the private mode, no other client would see the file before it is closed."""
+    name = f"open-in-{os.path.basename(mount.path)}"
+    with mount_replace.pending_write(mount, name):
+        wait_until(lambda: upgrade.admin.dfs("get", name, "-")[1], 20, f"{mount.path} is in the posix mode")
+
+
+def test_default_cluster() -> None:
+    """Its mounts are in the private mode, and only one of them supports ACLs."""
+    with contextlib.ExitStack() as stack:
+        upgrade = Upgrade(stack)
+        admin = upgrade.admin
+        busy, idle, private = upgrade.mount("busy"), upgrade.mount("idle"), upgrade.mount("private", "--no-posix")
+        with_acls = upgrade.mount("with-acls", "--acl")
+        features = admin.json("features")["features"]
+        expect(not (features["acls"] or features["packs"] or upgrade.is_streamed()), f"it begins with {features}")
+        create_secrets(idle)
+        checks = admin.checks()
+        with upgrade.under_load(busy), mount_replace.programs_continue(idle, with_acls):
+            upgrade.upgrade_control_hosts()
+            expect_access(busy, allowed=(0,), denied=(NAMED, MEMBER))  # so it has cached the entries
+            add_acls(with_acls)
+            expect_access(with_acls, allowed=(0, NAMED), denied=(MEMBER,))
+            for mount in (busy, idle):
+                expect_access(mount, allowed=(), denied=(0, NAMED, MEMBER))
+            upgrade.upgrade_data_hosts()
+            upgrade.upgrade_gateway()
+
+            for mount in (busy, idle, private, with_acls):
+                name = f"pending-in-{os.path.basename(mount.path)}"
+                with mount_replace.pending_write(mount, name):
+                    upgrade.replace(mount)
+                    admin.bad(3, "NOT_FOUND", "get", name, "-")
+                expect_access(mount, allowed=(0, NAMED) if mount is with_acls else (0,), denied=(MEMBER,))
+            expect_access(upgrade.mount("new", folder=BIN), allowed=(0, NAMED), denied=(MEMBER,))
+            upgrade.expect_complete(checks)
+        for mount in (busy, idle):
+            wait_until(lambda: "posix" in mount.log().rpartition("replaced version")[2], 10,
+                       f"{mount.path} leaves the private mode")
+            expect_posix_mode(upgrade, mount)
+        with mount_replace.pending_write(private, "still-private"):
+            admin.bad(3, "NOT_FOUND", "get", "still-private", "-")
+
+
+def test_recommended_cluster() -> None:
+    """It has the stream and ACLs from the start, and they work at every step."""
+    with contextlib.ExitStack() as stack:
+        upgrade = Upgrade(stack, "--recommended")
+        busy, behind = upgrade.mount("busy"), upgrade.mount("behind", "--write-behind")
+        wait_until(upgrade.is_streamed, 30, "it begins with the stream")
+        create_secrets(busy)
+        add_acls(busy)
+        checks = upgrade.admin.checks()
+
+        def expect_acls() -> None:
+            for mount in (busy, behind):
+                expect_access(mount, allowed=(NAMED,), denied=(MEMBER,))
+
+        with upgrade.under_load(busy), mount_replace.programs_continue(busy, behind):
+            upgrade.upgrade_control_hosts(expect_acls)
+            upgrade.upgrade_data_hosts()
+            upgrade.upgrade_gateway()
+            for mount in (busy, behind):
+                with mount_replace.pending_write(mount, f"pending-in-{os.path.basename(mount.path)}"):
+                    upgrade.replace(mount)
+                expect_acls()
+            upgrade.expect_complete(checks)
+
+
+@harness.tier("soak")
+def test_cluster_with_a_witness() -> None:
+    """Its journal stays in etcd."""
+    with contextlib.ExitStack() as stack:
+        upgrade = Upgrade(stack, witness=True)
+        mount, checks = upgrade.mount("busy"), upgrade.admin.checks()
+        with upgrade.under_load(mount):
+            upgrade.upgrade_control_hosts()
+            upgrade.upgrade_data_hosts()
+            upgrade.upgrade_gateway()
+            upgrade.replace(mount)
+            upgrade.expect_complete(checks)
+
+
+def restart_daemon(cluster: Cluster, name: str) -> None:
+    cluster.stop(name)
+    process = cluster.up_without_waiting(name, folder=BIN)
 
     def all_serve() -> bool:
-        expect(process.poll() is None, f"{name} ended with {process.returncode}: {cluster.log(name)[-1000:]}")
-        code, out, _ = cluster.dfs("nodes")
+        expect(process.poll() is None, f"{name} exited with {process.returncode}: {cluster.log(name)[-1000:]}")
+        code, out, _ = cluster.dfs("node", "list")
         return code == 0 and out.count(b"ACTIVE") == 4
 
     wait_until(all_serve, 20, f"all data servers are active after the restart of {name}")
 
 
 def work_quietly(model: Model, clients: list[Client]) -> None:
-    """Until each client has done some more, without a restart."""
+    """Waits until each client has done some more operations, without a restart."""
     goals = {client: client.steps + QUIET_OPERATIONS for client in clients}
-    wait_until(lambda: model.broken or all(client.steps >= goal for client, goal in goals.items()), 30, "clients do some operations")
-
-
-def server_of(cluster: Cluster, step: str) -> str:
-    """The daemon that a step of an order means."""
-    step = step.lstrip("-")
-    if step not in ("leader", "standby"):
-        return step
-    names = {daemon["node"]: name for name, daemon in cluster.daemons().items() if daemon["role"] == "meta"}
-    if len(names) == 1:
-        return "meta"
-    leader = next(server["node"] for server in cluster.status()["metadata"] if server["leads"])
-    return next(name for node, name in names.items() if (node == leader) == (step == "leader"))
-
-
-def visible_versions(cluster: Cluster, running: dict[str, str]) -> dict[str, str]:
-    """What can be known of the versions that the daemons run."""
-    leader, reporting = server_of(cluster, "leader"), (NUMBERS[FOURTH], NUMBERS[FIFTH], current_version())
-    if running[leader] not in reporting:
-        return {**dict.fromkeys(running, "unknown"), leader: running[leader]}
-    return {**running, "auth": running["auth"] if running["auth"] in reporting else "<0.4"}
+    wait_until(lambda: model.broken or all(client.steps >= goal for client, goal in goals.items()), 30,
+               "the clients do some operations")
 
 
 def wrong_versions(cluster: Cluster, running: dict[str, str]) -> list[str]:
-    visible, daemons = visible_versions(cluster, running), cluster.daemons()
-    mixed = None if "unknown" in visible.values() else len(set(visible.values())) > 1
-    counts = {key: collections.Counter(visible[name] for name in daemons if daemons[name]["role"] == role)
+    daemons, mixed = cluster.daemons(), len(set(running.values())) > 1
+    counts = {key: collections.Counter(running[name] for name in daemons if daemons[name]["role"] == role)
               for key, role in (("metadata", "meta"), ("auth", "auth"), ("data", "data"))}
-    nodes = {daemon["node"]: visible[name] for name, daemon in daemons.items() if daemon["role"] == "data"}
+    nodes = {daemons[name]["node"]: running[name] for name in cluster.data_servers()}
 
     def ask(*words: str) -> Any:
         return json.loads(cluster.dfs(*words, "--json")[1] or "{}")
 
     pairs = ((ask("status").get("versions"), {**counts, "mixed": mixed}),
-             (b"version  MIXED: " in cluster.dfs("status")[1], bool(mixed)),
-             ({node["node"]: node["version"] or "unknown" for node in ask("node", "list")}, nodes))
+             (b"version  MIXED: " in cluster.dfs("status")[1], mixed),
+             ({node["node"]: node["version"] for node in ask("node", "list")}, nodes))
     return [f"{found} instead of {expected}" for found, expected in pairs if found != expected]
 
 
-def expect_versions(cluster: Cluster, running: dict[str, str], old: str) -> None:
-    """The leader asks the auth server only every few seconds, and may itself change on a busy machine."""
-    deadline = time.monotonic() + PATIENCE_S
+def expect_versions(cluster: Cluster, running: dict[str, str]) -> None:
+    """The leader asks the auth server only every few seconds."""
+    deadline = time.monotonic() + harness.PATIENCE_S
     while wrong := wrong_versions(cluster, running):
         expect(time.monotonic() < deadline, f"the versions of {running}: {wrong}")
         time.sleep(1)
-    expect(cluster.good("nodes", folder=old).count(b"\n") == 5, "the old dfs nodes reads the longer reply")
 
 
-def upgrade(order: str, steps: tuple[str, ...], commit: str, config: tuple[str, ...] = CONFIG,
-            metadata: int = 1, recommended: bool = False) -> None:
-    model, old = Model(), released(commit)
+def upgrade_local_cluster(order: str) -> None:
+    """Clients of both releases, and a mount of the previous one, outlast the restart of the only metadata server.
+    No acknowledged file is lost, and an operation fails only while a server restarts."""
+    skip_without_fuse()
+    model, old = Model(), previous_programs("mount.dfs")
     restarts: list[tuple[float, float]] = []
-    with Cluster(data=4, config=config, folder=old, metadata=metadata, released_defaults=not recommended) as cluster:
+    config = (NEVER_EVICTS, "repair_grace=0s", "trash_keep=5s")
+    with Cluster(data=4, config=config, folder=old) as cluster, Mount(cluster, folder=old) as mount:
         clients = [Client(cluster, model, number, number, folder) for number, folder in enumerate((old, BIN), 1)]
-        running = {name: NUMBERS[commit] for name in cluster.daemons() if not name.startswith("etcd")}
-        try:
-            with at_work(clients):
+        running = dict.fromkeys(cluster.daemons(), PREVIOUS_VERSION)
+        with at_work(clients):
+            work_quietly(model, clients)
+            for name in ORDERS[order]:
+                begin = time.monotonic()
+                restart_daemon(cluster, name)
+                restarts.append((begin, time.monotonic()))
+                running[name] = current_version()
+                write(mount.file("mounted"), name.encode())
+                expect(cluster.good("get", "mounted", "-") == name.encode(), f"the mount writes after {name}")
+                os.unlink(mount.file("mounted"))
                 work_quietly(model, clients)
-                for step in steps:
-                    begin, name = time.monotonic(), server_of(cluster, step)
-                    replace(cluster, name, old if step.startswith("-") else BIN)
-                    restarts.append((begin, time.monotonic()))
-                    running[name] = NUMBERS[commit] if step.startswith("-") else current_version()
-                    work_quietly(model, clients)
-                    expect_versions(cluster, running, old)
-        except Failed as error:
-            model.complain(str(error))
+                expect_versions(cluster, running)
         for begin, end, words in model.outages:
             if not any(begin <= last and end >= first for first, last in restarts):
                 model.complain(f"without a restart: {words}")
             elif not any(name in words for name in OF_A_RESTART):
                 model.complain(f"not as by a restart: {words}")
         if not model.broken:
-            wait_until(lambda: cluster.dfs("fsck")[0] == 0, 30, "dfs fsck finds all copies")
+            wait_until(lambda: cluster.dfs("fsck")[0] == 0, 30, "dfs fsck finds all replicas")
             check_everything(cluster, model)
+            expect_migrated(cluster)
     print(f"{order}: {model}")
     expect(not model.broken, "\n".join(f"{order}: {words}" for words in model.broken))
 
 
-def use_files(cluster: Cluster, folder: str, local: str) -> None:
-    """What the first release could do, typed with the programs in this folder."""
-    def good(*words: str, stdin: bytes | None = None) -> bytes:
-        return cluster.good(*words, stdin=stdin, folder=folder)
-
-    good("put", "-", "a/one", stdin=b"one")
-    good("put", os.path.join(local, "sub", "big"), "a/big")
-    expect(good("get", "a/one", "-") == b"one" and len(good("get", "a/big", "-")) == 3_000_000, "get")
-    expect(good("ls", "a/").split() == [b"a/big", b"a/one"] and b"a/one" in good("ls", "-l", "a/") and good("ls", "-r").split() == [b"a/big", b"a/one"], "ls")
-    expect(b"3000000 bytes" in good("stat", "a/big"), "stat")
-    good("mv", "a/one", "b/moved")
-    good("rm", "a/big")
-    good("restore", "a/big")
-    expect(len(good("versions", "a/big").splitlines()) > 0 and good("ls", "-r").split() == [b"a/big", b"b/moved"], "mv, rm, restore, versions")
-    good("rm", "a/big", "b/moved")
-    expect(good("ls") == b"", "rm leaves nothing behind")
+def test_single_metadata_server() -> None:
+    upgrade_local_cluster("mixed")
 
 
-def versions_meet(old: str) -> None:
-    """Old clients and new servers, and the other way round."""
-    with Cluster(data=3, config=(NEVER_EVICTS,), folder=old, released_defaults=True) as cluster:
-        local = local_tree(cluster)
-        use_files(cluster, BIN, local)
-        with open(cluster.path("profile.json"), encoding="utf-8") as file:
-            known = json.load(file)
-        cluster.good("login", "admin", "--password-file", cluster.path("admin.password"), "--auth", known["auth"], "--metadata", known["metadata"],
-                     "--ca", cluster.path("ca.pem"), "--profile", cluster.file("login.json"))
-        cluster.good("ls", profile=cluster.file("login.json"))
-        code, _, err = cluster.dfs("put", "-r", local, "tree")
-        expect(code == 1 and b"tree/link: REFUSED" in err and b"2 stored, 1 not stored (1 links" in err,
-               f"put -r: {err.decode()}")
-        cluster.good("get", "-r", "tree", cluster.file("back"))
-        expect(tree(cluster.file("back")) == tree(local), "a tree comes back")
-        for words in (["mkdir", "x"], ["rmdir", "tree"], ["ln", "-s", "a", "b"], ["chmod", "600", "tree/file"], ["chown", "0", "tree/file"], ["touch", "tree/file"],
-                      ["set", "tree/file", "a=b"], ["df"], ["mv", "tree/", "x"]):
-            cluster.bad(3, "protocol version 1", *words)
-        cluster.bad(3, "NOT_FOUND", "mv", "tree", "x")
-        cluster.good("rm", "-r", "tree", "--yes")
-    with Cluster(data=3, config=(NEVER_EVICTS,), released_defaults=True) as cluster:
-        local = local_tree(cluster)
-        use_files(cluster, old, local)
-        cluster.good("put", "-r", local, "tree")
-        cluster.good("mkdir", "tree/empty")
-        expect(cluster.good("ls", "tree/", folder=old).split() == [b"tree/empty/", b"tree/file", b"tree/link", b"tree/sub/"], "old clients list folders and links")
-        cluster.bad(3, "BAD_REQUEST", "get", "tree/link", "-", folder=old)
-        cluster.good("rm", "tree/link", folder=old)
-        cluster.good("mv", "tree/file", "tree/empty/file", folder=old)
-        cluster.good("put", "-r", local, "tree", folder=old)
-        expect(cluster.good("get", "tree/empty/file", "-", folder=old) == b"x" and cluster.good("get", "tree/file", "-") == b"x", "an old client stores and reads in folders")
-
-
-def old_clients_meet_sealed_files(old: str) -> None:
-    """A client of the first release cannot seal. It stores files as before, and cannot read those that are sealed."""
-    with Cluster(data=3, config=(NEVER_EVICTS, "data_transport=sealed"), released_defaults=True) as cluster:
-        with open(cluster.path("profile.json"), encoding="utf-8") as file:
-            profile = json.load(file)
-        del profile["data_transport"], profile["require_sealed"]  # keys that it does not know
-        with open(cluster.path("old.json"), "w", encoding="utf-8") as file:
-            json.dump(profile, file)
-        cluster.good("put", "-", "old", stdin=b"from an old client", folder=old, profile=cluster.path("old.json"))
-        cluster.good("put", "-", "new", stdin=b"from a new client")
-        expect(cluster.good("get", "old", "-") == b"from an old client" and cluster.good("get", "new", "-") == b"from a new client", "a new client reads both")
-        expect(cluster.good("get", "old", "-", folder=old, profile=cluster.path("old.json")) == b"from an old client", "an old client reads its file")
-        cluster.bad(3, "upgrade dfs", "get", "new", "-", folder=old, profile=cluster.path("old.json"))
-
-
-def old_data_servers_hold_sealed_files(old: str) -> None:
-    """Data servers of the first release are upgraded, and go back. Each release keeps, serves and copies what the other has stored."""
-    with Cluster(data=4, config=CONFIG, folder=old, released_defaults=True) as cluster:
-        source = cluster.random_file("source", 3_000_000)
-        cluster.good("cluster", "secret", "--config-dir", cluster.dir)
-        cluster.set("meta", "data_transport", "sealed")
-        replace(cluster, "meta", BIN)
-        steps = (((), old), (("d1", "d2"), BIN), (("d3", "d4"), BIN), (("d1", "d2", "d3", "d4"), old))
-        for number, (servers, folder) in enumerate(steps):
-            for server in servers:
-                cluster.set(server, "data_transport", None if folder == old else "sealed")  # the first release does not know the key
-                replace(cluster, server, folder)
-            cluster.good("put", source, f"f{number}")
-            if folder == old:
-                cluster.good("drain", "d1", "--wait")
-                cluster.good("undrain", "d1")
-            for each in range(number + 1):
-                cluster.good("get", f"f{each}", cluster.file("back"))
-                expect(digest(cluster.file("back")) == digest(source), f"f{each} is whole in step {number}")
-        cluster.bad(3, "upgrade dfs", "get", "f0", "-", folder=old)
-        wait_until(lambda: cluster.dfs("fsck")[0] == 0, 30, "dfs fsck finds all copies")
-
-
-def old_journal_moves(old: str) -> None:
-    """What the first release has stored goes to a journal in etcd, and back."""
-    if not etcd_rig.is_installed():
-        return
-    with etcd_rig.Etcd(members=1) as etcd, \
-            Cluster(data=3, config=(NEVER_EVICTS,), folder=old, released_defaults=True) as cluster:
-        for number in range(8):
-            cluster.good("put", cluster.random_file(f"f{number}", 1 + 70_000 * number), f"a/f{number}", folder=old)
-        cluster.good("mv", "a/f1", "b/moved", folder=old)
-        cluster.good("rm", "a/f2", folder=old)
-        before = move_journal.files_of(cluster)
-        for name in cluster.daemons():
-            cluster.stop(name)
-        move_journal.use_etcd(cluster, etcd)
-        move_journal.move(cluster, "etcd")
-        cluster.folder = BIN
-        cluster.up()
-        expect(move_journal.files_of(cluster) == before, "the files of the first release are whole with a journal in etcd")
-        cluster.stop("meta")
-        move_journal.move(cluster, "local")
-        move_journal.use_none(cluster)
-        cluster.up()
-        expect(move_journal.files_of(cluster) == before, "the files of the first release are whole after the way back")
-
-
-def local_tree(cluster: Cluster) -> str:
-    local = cluster.file("local")
-    os.makedirs(os.path.join(local, "sub"))
-    with open(os.path.join(local, "file"), "wb") as file:
-        file.write(b"x")
-    os.symlink("file", os.path.join(local, "link"))
-    os.rename(cluster.random_file("big", 3_000_000), os.path.join(local, "sub", "big"))
-    return local
-
-
-def released(commit: str, *more_targets: str) -> str:
-    programs = old_programs(commit, *more_targets)
-    if programs is None:
-        raise Skipped(f"this clone lacks the released commit {commit[:7]}; git fetch --unshallow brings it")
-    return programs
-
-
-def metadata_servers() -> int:
-    return 2 if etcd_rig.is_installed() else 1
-
-
-def replace_mount(mount: Mount, folder: str, versions: tuple[str, str]) -> None:
-    """Installs the mount.dfs of this folder, and switches to it from the first of the versions to the second."""
-    mount_replace.replace(mount, program("mount.dfs", folder))
-    wait_until(lambda: re.findall(r"replaced version ([\d.]+).* with ([\d.]+)", mount.log())[-1:] == [versions], 5,
-               f"{mount.path} logs the replacement {versions}")
-
-
-@harness.tier("gate")
-def test_from_0_5() -> None:
-    upgrade("fifth release", WHOLE_ORDER, FIFTH, CONFIG, metadata_servers(), recommended=True)
-
-
-@harness.tier("gate")
-def test_mounts_from_0_5() -> None:
-    """As in the manual, the servers are upgraded first. Each mount then returns to the release."""
-    skip_without_fuse()
-    old, versions = released(FIFTH, "mount.dfs"), (NUMBERS[FIFTH], current_version())
-    with Cluster(data=4, config=(NEVER_EVICTS,), folder=old) as cluster, contextlib.ExitStack() as stack:
-        def start(name: str, *options: str) -> Mount:
-            installed = cluster.file(f"{name}-bin")
-            os.mkdir(installed)
-            for file in ("dfs", "mount.dfs"):
-                shutil.copy(program(file, old), installed)
-            return stack.enter_context(Mount(cluster, *options, name=name, folder=installed))
-
-        other, posix = start("other"), start("posix")
-        private, behind = start("private", "--no-posix"), start("behind", "--write-behind")
-        for folder, change in ((BIN, versions), (old, versions[::-1])):
-            with mount_replace.programs_continue(posix, other):
-                for name in cluster.daemons() if folder == BIN else ():
-                    replace(cluster, name, BIN)
-                for mount in (posix, private, behind):
-                    name = f"{os.path.basename(mount.path)}-{change[0]}"
-                    with mount_replace.pending_write(mount, name):
-                        replace_mount(mount, folder, change)
-                        if mount is private:
-                            cluster.bad(3, "NOT_FOUND", "get", name, "-")
-            cluster.good("rm", "-r", "--yes", "job")
-
-
-def test_from_0_4() -> None:
-    upgrade("fourth release", RETURNING_ORDER, FOURTH, CONFIG, metadata_servers())
-
-
-def test_format_7() -> None:
-    """Only the feature converts the journal, and only once no standby runs 0.4."""
-    old = released(FOURTH)
-    if not etcd_rig.is_installed():
-        raise Skipped("a standby needs etcd")
-    with Cluster(data=4, config=(NEVER_EVICTS,), folder=old, metadata=2, released_defaults=True) as cluster:
-        first, second = server_of(cluster, "standby"), server_of(cluster, "leader")
-        replace(cluster, first, BIN)
-        cluster.stop(second)
-        cluster.good("mkdir", "-p", "d/empty")
-        cluster.good("put", "-", "d/f", stdin=b"x")
-        cluster.good("rm", "-r", "--yes", "d")
-        cluster.up_without_waiting(second, folder=old)
-        cluster.bad(3, "standby", "features", "enable", "format7")
-        cluster.bad(3, "dfs features enable format7", "snapshot", "keep", "d", "s", "1d")
-        replace(cluster, first, old)
-        expect(cluster.good("restore", "-r", "d") == b"1 file restored\n", "0.4 reads what this build has written")
-        for name in (first, second):
-            replace(cluster, name, BIN)
-        wait_until(lambda: cluster.dfs("features", "enable", "format7")[0] == 0, 10, "the feature is enabled")
-        cluster.good("mkdir", "d/empty", folder=old)
-        cluster.good("rm", "-r", "--yes", "d", folder=old)
-        leader = server_of(cluster, "leader")
-        cluster.stop(leader)
-        expect(cluster.good("restore", "-r", "d", folder=old) == b"1 file restored\n", "a client of 0.4")
-        expect(cluster.good("restore", "-r", "d") == b"1 empty directory restored\n", "the trash after a failover")
-        code = cluster.up_without_waiting(leader, folder=old).wait(timeout=harness.COMMAND_S)
-        refused = "written by a newer version" in cluster.log(leader)
-        expect(code != 0 and refused, f"0.4 refuses the journal: exit {code}")
-
-
-@harness.tier("gate")
-def test_format_8() -> None:
-    """Only the feature converts the journal, and only once no standby runs 0.5."""
-    old = released(FIFTH)
-    if not etcd_rig.is_installed():
-        raise Skipped("a standby needs etcd")
-    with Cluster(data=4, config=(NEVER_EVICTS,), folder=old, metadata=2) as cluster:
-        first, second = server_of(cluster, "standby"), server_of(cluster, "leader")
-        replace(cluster, first, BIN)
-        cluster.stop(second)
-        cluster.good("put", "-", "f", stdin=b"x")
-        cluster.up_without_waiting(second, folder=old)
-        cluster.bad(3, "standby", "features", "enable", "format8")
-        replace(cluster, second, BIN)
-        wait_until(lambda: b"dfs features enable format8" in cluster.dfs("config", "set", "risky_copies", "refuse")[2],
-                   10, "the setting needs the feature")
-        wait_until(lambda: cluster.dfs("features", "enable", "format8")[0] == 0, 10, "the feature is enabled")
-        cluster.good("config", "set", "risky_copies", "refuse")
-        leader = server_of(cluster, "leader")
-        cluster.stop(leader)
-        expect(cluster.good("get", "f", "-", folder=old) == b"x", "a client of 0.5")
-        expect(cluster.json("config", "get", "risky_copies")["value"] == "refuse", "the setting after a failover")
-        code = cluster.up_without_waiting(leader, folder=old).wait(timeout=harness.COMMAND_S)
-        expect(code != 0 and "format 8" in cluster.log(leader), f"0.5 refuses the journal: exit {code}")
-
-
-def test_from_0_3() -> None:
-    upgrade("third release", RETURNING_ORDER, THIRD, CONFIG, metadata_servers())
-
-
-def test_from_0_2() -> None:
-    upgrade("second release", SECOND_ORDER, SECOND, (*CONFIG, "data_transport=sealed"), metadata_servers())
-
-
-def test_from_0_1() -> None:
-    for order in ORDERS if os.environ.get("DFS_ALL_ORDERS") else ["mixed"]:
-        upgrade(order, ORDERS[order], FIRST)
-
-
-def test_beside_0_1() -> None:
-    old = released(FIRST)
-    versions_meet(old)
-    old_clients_meet_sealed_files(old)
-    old_data_servers_hold_sealed_files(old)
-    old_journal_moves(old)
+@harness.tier("soak")
+def test_other_orders() -> None:
+    for order in ORDERS.keys() - {"mixed"}:
+        upgrade_local_cluster(order)
 
 
 if __name__ == "__main__":
