@@ -4,7 +4,7 @@
     ci/benches/erasure.sh [--mib N] [--runs N] [--tree DIR] [--only PART...]
 
 Goals: coded data is read at 0.6 of the speed of replicas, and at 0.5 with a host down. Replicated data is as fast as in
-release 0.5, and its servers need no more memory. That goal counts as missed only if every round is worse by a tenth.
+the previous release, and its servers need no more memory. That goal is missed only if every round is worse by a tenth.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from typing import Callable
 import s3
 from erasure_rig import CONFIG, HOSTS, form_hosts, label, stored_bytes, wait_converted  # type: ignore[import]
 from harness import BIN, Cluster, wait_until  # type: ignore[import]
-from releases import FIFTH, old_programs  # type: ignore[import]
+from releases import previous_programs  # type: ignore[import]
 
 MB = 1_000_000
 SETTINGS = (*CONFIG[:2], "heartbeat_interval=2s", "repair_grace=1h")
@@ -109,7 +109,7 @@ def peak_mb(cluster: Cluster) -> float:
 
 def replica_costs(programs: str, large: pathlib.Path) -> list[float]:
     """Seconds for a GB in each direction, and the peak memory of all servers."""
-    with Cluster(data=6, config=SETTINGS[2:], folder=programs) as cluster:
+    with Cluster(data=6, config=SETTINGS[2:], folder=programs, recommended=True) as cluster:
         os.sync()
         writing = speed(lambda: cluster.good("put", large, "large", folder=programs), large.stat().st_size)
         reading, = read_speeds([lambda: cluster.good("get", "large", large.with_name("back"), folder=programs)],
@@ -118,16 +118,13 @@ def replica_costs(programs: str, large: pathlib.Path) -> list[float]:
 
 
 def replicas(large: pathlib.Path, runs: int) -> bool:
-    released = old_programs(FIFTH, optimized=True)
-    if released is None:
-        print("replicas: skipped, since this checkout lacks release 0.5")
-        return True
+    released = previous_programs(optimized=True)
     rounds = [(replica_costs(BIN, large), replica_costs(released, large)) for _ in range(runs)]
     is_met = True
     for i, what in enumerate(("s per GB written", "s per GB read", "MB of memory")):
         missed = "  MISSED" if all(new[i] > NOISE * old[i] for new, old in rounds) else ""
         print(f"replicas: {statistics.median(new[i] for new, _ in rounds):.2f} {what}, "
-              f"and {statistics.median(old[i] for _, old in rounds):.2f} in release 0.5{missed}")
+              f"and {statistics.median(old[i] for _, old in rounds):.2f} in the previous release{missed}")
         is_met &= not missed
     return is_met
 

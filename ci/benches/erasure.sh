@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Reads of coded data beside replicas and MinIO, and replicas beside release 0.5. Fails if a goal is missed.
+# Reads of coded data beside replicas and MinIO, and replicas beside the previous release. Fails if a goal is missed.
 # A private network keeps MinIO's fixed ports, and its update check, off this host's.
 set -euo pipefail
 export PYTHONPATH=tests/real

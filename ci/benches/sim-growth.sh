@@ -11,7 +11,7 @@ for count in 500 2000; do
 {
   "dfs_scenario": 1,
   "duration": "60s",
-  "cluster": {"data": 3, "clients": 1, "mounts": 1, "features": true, "mount": {"write_behind": true}},
+  "cluster": {"data": 3, "clients": 1, "mounts": 1, "mount": {"write_behind": true}},
   "workload": [{"at": "1s", "client": "c1", "untar": "tree", "file_count": $count, "size": "4KB"}]
 }
 END

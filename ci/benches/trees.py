@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """The speed and memory of the commands that copy trees, on real clusters of this host.
 
-Goals: dfs put -r and get -r take no longer than in release 0.4, and copying a million names needs at most 100 MB in the
-command. The releases take turns, each with its own servers. Times are noisy, so the first goal counts as missed only if
-this version is slower in every round.
+Goals: dfs put -r and get -r take no longer than in the previous release, and copying a million names needs at most
+100 MB in the command. The releases take turns, each with its own servers. Times are noisy, so the first goal counts as
+missed only if this version is slower in every round.
 """
 
 from __future__ import annotations
@@ -33,6 +33,13 @@ class Cost:
     command_cpu: float
     server_cpu: float
     peak_bytes: int
+
+
+class RecommendedCluster(Cluster):
+    """Release 0.6 needs the option to have the same settings."""
+
+    def up(self) -> None:
+        self.run("local", "up", "--recommended", "--data", "3", "--dir", self.dir)
 
 
 class SmallCluster(Cluster):
@@ -78,7 +85,7 @@ def check_and_remove(top: pathlib.Path, count: int, size: int) -> None:
 def report_speed(title: str, new: list[Cost], old: list[Cost]) -> bool:
     ratios = [ours.wall / theirs.wall for ours, theirs in zip(new, old)]
     met = min(ratios) <= 1
-    print(f"{title}: {statistics.median(ratios):.2f} times as long as in 0.4, from {min(ratios):.2f} to "
+    print(f"{title}: {statistics.median(ratios):.2f} times as long as before, from {min(ratios):.2f} to "
           f"{max(ratios):.2f} (goal: at most 1){'' if met else '  MISSED'}")
     for field, label in (("wall", "wall time"), ("command_cpu", "command's CPU"), ("server_cpu", "servers' CPU")):
         now, then = (statistics.median(getattr(cost, field) for cost in costs) for costs in (new, old))
@@ -91,7 +98,7 @@ def compare(options: argparse.Namespace, top: pathlib.Path, count: int, size: in
     for name in ("new", "old"):
         (top / name).mkdir()
     costs: dict[tuple[str, Cluster], list[Cost]] = collections.defaultdict(list)
-    with Cluster(options.bin, top / "new", 1) as new, Cluster(options.released, top / "old", 1) as old:
+    with Cluster(options.bin, top / "new", 1) as new, RecommendedCluster(options.released, top / "old", 1) as old:
         for number in range(options.rounds):
             for cluster in (new, old) if number % 2 else (old, new):
                 os.sync()  # so that no run pays for the writes of the previous one
@@ -136,8 +143,8 @@ def main() -> int:
     parser.add_argument("--bin", type=pathlib.Path,
                         default=pathlib.Path(os.environ.get("BUILD_RELEASE", "build/release"), "bin"))
     parts = parser.add_subparsers(dest="part", required=True)
-    part = parts.add_parser("speed", help="put -r and get -r against release 0.4")
-    part.add_argument("released", type=pathlib.Path, help="the programs of an optimized build of 0.4")
+    part = parts.add_parser("speed", help="put -r and get -r against the previous release")
+    part.add_argument("released", type=pathlib.Path, help="the programs of an optimized build of that release")
     part.add_argument("--rounds", type=int, default=6)
     part.add_argument("--small-files", type=int, default=5000)
     part.add_argument("--large-mb", type=int, default=50, help="the size of each of four large files")

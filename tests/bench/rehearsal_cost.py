@@ -2,18 +2,16 @@
 """What the rehearsals cost idle daemons, and the duration of a pass over the stored metadata.
 
 Goals: under 1% of a core for each daemon, children included, and a pass within an hour. With one control host, all CPU
-time counts. With three, the daemons also keep polling etcd, so that of an empty cluster without rehearsals, which runs
-at the same time, is subtracted.
+time counts. With three, the daemons also keep polling etcd, so the time of the daemons of an empty cluster, which runs
+alongside, is subtracted. What remains is the time of the children, and all that grows with the metadata.
 """
 
 from __future__ import annotations
 
 import argparse
-import json
 import os
 import pathlib
 import re
-import subprocess
 import sys
 import time
 
@@ -44,7 +42,7 @@ def measure_idle(site: Site, seconds: int, baseline: dict[str, int]) -> bool:
     used = {pid: [100 * (now - then) / seconds for now, then in zip(cpu_seconds(pid), before[pid])] for pid in before}
     worst = 0.0
     for name, pid in daemons(site).items():
-        cost = sum(used[pid]) - (sum(used[baseline[name]]) if name in baseline else 0)
+        cost = sum(used[pid]) - (used[baseline[name]][0] if name in baseline else 0)
         worst = max(worst, cost)
         print(f"  {name:16} {cost:.2f}% of a core (children {used[pid][1]:.2f}%; with all other work "
               f"{sum(used[pid]):.2f}%){'  MISSED' if cost >= PERCENT_GOAL else ''}", flush=True)
@@ -80,38 +78,22 @@ def add_hosts(site: Site) -> None:
     site.first.wait_for_voters(3)
 
 
-def serve_as_baseline() -> None:
-    """Runs in another process, with other programs, until its input ends."""
-    with Site(released_defaults=True) as site:
-        site.start()
-        add_hosts(site)
-        print(json.dumps(daemons(site)), flush=True)
-        sys.stdin.read()
-
-
-def measure_beside(site: Site, seconds: int, programs: str) -> bool:
-    with subprocess.Popen([sys.executable, __file__, "-"], env=os.environ | {"DFS_BIN": programs},
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as other:
-        assert other.stdout is not None
-        baseline = json.loads(other.stdout.readline())
+def measure_beside_empty(site: Site, seconds: int) -> bool:
+    with Site() as empty:
+        empty.start()
+        add_hosts(empty)
         time.sleep(45)  # the standbys load the metadata
-        met = measure_idle(site, seconds, baseline)
-        other.communicate()
-    return met
+        return measure_idle(site, seconds, daemons(empty))
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("baseline", help="the directory of programs that do not rehearse")
     parser.add_argument("--files", type=int, default=1_000_000)
     parser.add_argument("--seconds", type=int, default=120, help="of each measurement")
     options = parser.parse_args()
     expect(is_installed(), "etcd is not installed")
     harness.end_in_order()
-    if options.baseline == "-":
-        serve_as_baseline()
-        return 0
-    with Site(released_defaults=True) as site:
+    with Site() as site:
         first = site.start()
         add_data_server(site, first)
         first.start("data")
@@ -125,7 +107,7 @@ def main() -> int:
         met = measure_idle(site, options.seconds, {})
         add_hosts(site)
         print("three control hosts:", flush=True)
-        met &= measure_beside(site, options.seconds, options.baseline)
+        met &= measure_beside_empty(site, options.seconds)
     return 0 if met else 1
 
 

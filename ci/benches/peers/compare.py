@@ -30,9 +30,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--runs", type=int, help="rounds; default 5, or 3 with --delay")
     parser.add_argument("--repeat", type=int, default=1, metavar="N",
                         help="run the whole comparison N times on new clusters, and report the range of the mean")
-    parser.add_argument("--posix", action="store_true", help="also measure dfs mounted with --posix")
-    parser.add_argument("--etcd", action="store_true", help="also measure dfs with three metadata servers")
-    parser.add_argument("--baseline", metavar="DIR", help="also measure the programs in DIR, mounted with --posix")
+    parser.add_argument("--baseline", metavar="DIR", help="also measure the programs in DIR")
     parser.add_argument("--ten", action="store_true", help="leave out the four further workloads")
     parser.add_argument("--cliffs", action="store_true",
                         help="instead, count the bytes that dfs and MooseFS move at --size and at ten times that")
@@ -57,8 +55,7 @@ def arguments() -> argparse.Namespace:
 
 
 def chosen(options: argparse.Namespace) -> list[type[systems.System]]:
-    optional: dict[type[systems.System], bool] = {systems.DfsPosix: options.posix, systems.DfsEtcd: options.etcd,
-                                                  systems.DfsBaseline: bool(options.baseline)}
+    optional: dict[type[systems.System], bool] = {systems.DfsBaseline: bool(options.baseline)}
     usual = (systems.Dfs, systems.MooseFs) if options.cliffs and not options.only else tuple(systems.ALL.values())
     prefixes = tuple(only.lower() for only in options.only or [""])
     return [system for name, system in systems.ALL.items()

@@ -125,26 +125,7 @@ class DfsTuned(Dfs):
         sync_directory(self.mount)
 
 
-class DfsPosix(Dfs):
-    name = "dfs posix"
-    promise = "is mounted with --posix: a file has the same content on all mounts at all times"
-    options = ("--posix",)
-
-
-class DfsEtcd(Dfs):
-    name = "dfs etcd"
-    program = "etcd"
-    promise = "has three metadata servers, whose journal is in etcd"
-    metadata_servers = 3
-
-
-class DfsRecommended(Dfs):
-    name = "dfs recommended"
-    promise = "has the recommended settings: it syncs at every close, and encrypts with TLS"
-    settings = ("--recommended",)
-
-
-class DfsFailover(DfsRecommended):
+class DfsFailover(Dfs):
     name = "dfs failover"
     program = "etcd"
     promise = "is the same with three metadata servers"
@@ -165,9 +146,10 @@ class DfsFailoverBehind(DfsFailover):
         sync_directory(self.mount)
 
 
-class DfsBaseline(DfsPosix):
+class DfsBaseline(Dfs):
     name = "dfs baseline"
-    promise = "is another build, mounted with --posix"
+    promise = "is another build, with the same settings"
+    settings = ("--recommended",)  # which are not the defaults of release 0.6
 
     def start(self) -> None:
         os.environ["PATH"] = f"{os.environ['DFS_BASELINE']}:{os.environ['PATH']}"
@@ -314,5 +296,5 @@ class SeaweedFs(System):
         return sum(content[:64] in file.read_bytes() for file in self.top.glob("volume*/*.dat")) >= COPIES
 
 
-ALL = {system.name: system for system in (DfsRecommended, DfsFailover, DfsFailoverBehind, Dfs, DfsTuned,
-                                          DfsPosix, DfsEtcd, DfsBaseline, MooseFs, GlusterFs, SeaweedFs)}
+ALL = {system.name: system for system in (Dfs, DfsFailover, DfsFailoverBehind, DfsTuned, DfsBaseline,
+                                          MooseFs, GlusterFs, SeaweedFs)}
