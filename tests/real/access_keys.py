@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""S3 gateways and access keys: the commands of dfs-auth, and what released servers do with them."""
+"""S3 gateways and access keys: the commands of dfs-auth, and the tokens of keys."""
 
 import base64
 import json
@@ -9,10 +9,8 @@ import struct
 import sys
 
 import harness
-import releases
 from accounts import auth, write
-from discovery import restart
-from harness import Cluster, expect, program, run, wait_until
+from harness import Cluster, expect, wait_until
 from hostile import tls
 
 COVERS = ["apps/dfs_auth.c", "apps/common/auth/auth_control.*", "core/auth/access.*", "core/auth/token_jwt.*"]
@@ -66,8 +64,8 @@ def fetch(cluster, key):
     return ask(cluster, ACCESS_KEY, token_in(ask(cluster, LOGIN, b"gw", b"password")[1]), key)
 
 
-def start_auth(cluster, folder=harness.BIN):
-    cluster.up_without_waiting("auth", folder=folder)
+def start_auth(cluster):
+    cluster.up_without_waiting("auth")
     wait_until(lambda: cluster.dfs("login", "ann", "--password-file", cluster.file("password"), "--auth",
                                    cluster.setting("auth", "listen"), "--metadata", cluster.setting("meta", "listen"),
                                    "--ca", cluster.path("ca.pem"), profile=cluster.file("ann/profile.json"))[0] == 0,
@@ -110,15 +108,11 @@ def test_commands():
 
 
 @harness.tier("soak")
-def test_released_servers():
+def test_token_of_a_key():
     """Data servers accept the token of an access key, and the auth server neither renews nor exchanges it."""
-    old = releases.old_programs(releases.THIRD)
-    if old is None:
-        raise harness.Skipped("this clone lacks the release")
-    with Cluster(data=1, folder=old, released_defaults=True) as cluster:
-        restart(cluster, "meta")
+    with Cluster(data=1) as cluster:
         cluster.stop("auth")
-        password = prepare(cluster)
+        prepare(cluster)
         start_auth(cluster)
         token = token_in(fetch(cluster, b"ANN")[1])
         claims = json.loads(base64.urlsafe_b64decode(token.split(b".")[1] + b"=="))
@@ -134,21 +128,11 @@ def test_released_servers():
         expect(cluster.good("get", "s3/ann/x", "-", profile=str(profile)) == local.read_bytes(), "the data is stored")
         cluster.bad(3, "DENIED", "put", local, "home/ann/x", profile=str(profile))
 
-        for folder, words in ((harness.BIN, b"cannot be renewed"), (old, b"account was removed")):
-            cluster.stop("auth")
-            start_auth(cluster, folder)
-            ordinary = token_in(ask(cluster, LOGIN, b"ann", b"password")[1])
-            expect(ask(cluster, REFRESH, ordinary)[0] == TOKEN, "an ordinary token is renewed")
-            for request in (REFRESH, KEEP):
-                number, body = ask(cluster, request, token)
-                expect(number == STATUS and words in body, f"request {request} to {folder}: {number} {body!r}")
-
-        cluster.stop("auth")
-        expect(list(keys(cluster)) == ["ANN"], "running the released server keeps the keys")
-        code, _, err = run(program("dfs-auth", old), "user", "passwd", "ann", "--password-file", password, "--config",
-                           cluster.path("auth.json"))
-        expect(code == 0, f"a change by the released server: {err.decode()}")
-        expect(not keys(cluster) and not good(cluster, "gateway", "list"), "it drops all keys and roots")
+        ordinary = token_in(ask(cluster, LOGIN, b"ann", b"password")[1])
+        expect(ask(cluster, REFRESH, ordinary)[0] == TOKEN, "an ordinary token is renewed")
+        for request in (REFRESH, KEEP):
+            number, body = ask(cluster, request, token)
+            expect(number == STATUS and b"cannot be renewed" in body, f"request {request}: {number} {body!r}")
 
 
 if __name__ == "__main__":

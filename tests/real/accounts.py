@@ -260,7 +260,7 @@ def test_audit():
         cluster.good("mv", "a", "b")
         cluster.good("rm", "b")
         cluster.good("restore", "b")
-        cluster.good("drain", "d1")
+        cluster.good("node", "drain", "d1")
         cluster.bad(3, "LOGIN_FAILED", "login", "admin", "--password-file", cluster.path("ca.pem"))
         for name, words in (("meta", ("object=a: file renamed", "object=b: file removed", "object=b: file restored", ": data server drained")),
                             ("auth", ("status=LOGIN_FAILED user=admin from=127.0.0.1:",))):

@@ -36,7 +36,7 @@ def expect_whole(cluster, digests):
 
 def start_metadata(cluster):
     cluster.up_without_waiting("meta")
-    wait_until(lambda: cluster.dfs("nodes")[0] == 0 and set(cluster.states().values()) == {"ACTIVE"}, 30, "all data servers follow")
+    wait_until(lambda: cluster.dfs("node", "list")[0] == 0 and set(cluster.states().values()) == {"ACTIVE"}, 30, "all data servers follow")
 
 
 @harness.tier("quick")

@@ -155,7 +155,7 @@ class BadDays:
                        if was[0] is not None and was == (self.digest_of(*key), self.called_bad(*key))}
         if self.rotten:
             return True
-        code, out, _ = self.cluster.dfs("nodes", "--json")
+        code, out, _ = self.cluster.dfs("node", "list", "--json")
         if code != 0 or {node["state"] for node in json.loads(out)} != {"ACTIVE"}:
             return True
         return self.cluster.dfs("fsck")[0] != 0

@@ -80,7 +80,7 @@ def test_a_cluster_survives_years_off_and_a_wrong_clock() -> None:
         start_cluster(site, "disk1", "stolen")
         expect(364 < days_left(site, "first", "meta.pem") < 366, "the first host's certificates last a year")
         site.stop("stolen")
-        site.dfs("ca", "revoke", "stolen")
+        site.dfs("node", "forget", "stolen", "--revoke")
         before = nodes(site)
 
         restart(site, 1461, "disk1", "stolen")
@@ -126,7 +126,7 @@ def test_disks_are_adopted_and_replaced() -> None:
             return site.dfs("cluster", "token", "--config-dir", site.path("first"), "--replace", name).decode().strip()
 
         def states() -> dict[str, str]:
-            return {node["name"]: node["state"] for node in json.loads(site.dfs("nodes", "--json"))}
+            return {node["name"]: node["state"] for node in json.loads(site.dfs("node", "list", "--json"))}
 
         def stop(name: str) -> None:
             site.stop(name)
@@ -160,11 +160,11 @@ def test_disks_are_adopted_and_replaced() -> None:
         wait_until(lambda: site.active() == 2, 30, "the new disk is active")
         expect(nodes(site) == before, "IDs, names and zones are the same")
 
-        site.dfs("ca", "revoke", "disk3")
+        site.dfs("node", "forget", "disk3", "--revoke")
         time.sleep(1)
         site.join("disk3", "--replace", token=tokens["disk3"], code=3, says="was revoked")
         wait_until(lambda: any(node["name"] == "disk2" and node["blocks"] == 1
-                               for node in json.loads(site.dfs("nodes", "--json"))), 120, "the new disk is refilled")
+                               for node in json.loads(site.dfs("node", "list", "--json"))), 120, "the new disk is refilled")
 
 
 def test_a_replaced_host_stays_out() -> None:
@@ -199,7 +199,7 @@ def test_a_host_name_that_maps_to_loopback_is_not_advertised() -> None:
             ip link set lo up; ip link add eth0 type veth; ip address add 10.9.0.1/24 dev eth0; ip link set eth0 up
             echo 127.0.1.1 meta1 > hosts; mount --bind hosts /etc/hosts
             echo root:x:0:0::/:/bin/sh > passwd; mount --bind passwd /etc/passwd
-            dfs cluster init --recommended --address meta1 --config-dir etc --data-dir var > /dev/null
+            dfs cluster init --address meta1 --config-dir etc --data-dir var > /dev/null
             token=$(dfs cluster token --config-dir etc)
             dfs-auth --config etc/auth.json 2> log & trap "kill $!" EXIT
             until grep -q started log; do sleep 0.1; done

@@ -80,10 +80,9 @@ def main() -> int:
     model = Model()
     draw = random.Random(f"{options.seed} settings")
     settings = [f"data_transport={draw.choice(('tls', 'plain', 'sealed'))}"]
-    if options.seed % 2 == 0:  # odd seeds have exactly the recommended settings
+    if options.seed % 2 == 0:  # odd seeds have the default ack
         settings.append(f"ack={draw.choice(('all', 'quorum'))}")
-    with Cluster(data=DATA_SERVERS, config=(*CONFIG, *settings), faults=True,
-                 released_defaults=options.seed % 4 == 0) as cluster:
+    with Cluster(data=DATA_SERVERS, config=(*CONFIG, *settings), faults=True) as cluster:
         days = BadDays(cluster, model, options.seed, names)
         try:
             run(cluster, model, days, options.seed, options.seconds)

@@ -17,7 +17,6 @@ import ports
 from control import Host, Site
 from etcd_rig import is_installed
 from harness import expect, program, run, wait_until
-from mount_released import released
 
 COVERS = ["apps/cli/backup/*", "apps/common/backup/*", "apps/cli/setup/cmd_cluster.c", "apps/control/restored.*"]
 TIER = "gate"
@@ -37,7 +36,7 @@ def start_with_a_sealed_file(site: Site) -> Host:
     data.good("node", "join", first.address, "--token", site.made["token"], "--disk", data.top / "disk",
               "--name", "data", "--port", ports.reserve()[0])
     data.start("data")
-    wait_until(lambda: "ACTIVE" in site.client("nodes", "--json"), 10, "the data server joins")
+    wait_until(lambda: "ACTIVE" in site.client("node", "list", "--json"), 10, "the data server joins")
     site.client("put", __file__, "sealed")
     return first
 
@@ -48,7 +47,7 @@ def expect_service(site: Site, host: Host) -> None:
     profile = site.top / "profile.json"
     moved = {"auth": host.address, "metadata": host.config("meta")["listen"].replace("0.0.0.0", "127.0.0.1")}
     profile.write_text(json.dumps(json.loads(profile.read_text()) | moved))
-    wait_until(lambda: "ACTIVE" in site.client("nodes", "--json"), 10, "the data server follows")
+    wait_until(lambda: "ACTIVE" in site.client("node", "list", "--json"), 10, "the data server follows")
     expect(site.client("get", "sealed", "-") == pathlib.Path(__file__).read_text(), "the old login reads the file")
 
 
@@ -86,7 +85,7 @@ def test_restore_at_a_new_address() -> None:
         new.bad("--identity", "cluster", "restore", archive, *new.layout)
         restore = ("cluster", "restore", archive, "--identity", key)
         new.bad("not installed", *restore, *new.layout, env={"PATH": str(new.top)})
-        foreign.good("cluster", "init", "--recommended", *foreign.layout)
+        foreign.good("cluster", "init", *foreign.layout)
         foreign.bad("another cluster", *restore, *foreign.layout)
 
         (new.etc / "restored.json").mkdir(parents=True)  # interrupts it just before the end
@@ -291,18 +290,6 @@ def test_local_cluster() -> None:
         expect(b"dfs local up --dir" in cluster.good(*restore, "--yes"), "it says how to continue")
         cluster.up()
         expect(cluster.good("ls") == b"before\n" and cluster.good("get", "before", "-") == b"kept", "the old state")
-
-
-def test_old_metadata_server() -> None:
-    programs = released()
-    with Site() as site:
-        old = site.host("old")
-        run(f"{programs}/dfs", "cluster", "init", *old.layout, "--config-dir", old.etc)
-        old.configure("meta", request_timeout="12s")
-        old.processes["meta"] = subprocess.Popen([f"{programs}/dfs-meta", "--config", old.etc / "meta.json"],
-                                                 stderr=subprocess.DEVNULL)
-        wait_until(lambda: harness.http_status(old.config("meta")["http"], "/healthz") == 200, 10, "it runs")
-        old.bad("dfs meta backup", "cluster", "backup", site.top / "archive", "--recipient", key_pair(site.top / "key"))
 
 
 def test_rebuild_from_a_metadata_backup() -> None:

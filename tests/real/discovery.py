@@ -13,14 +13,13 @@ import sys
 from typing import Any
 
 import harness
-import releases
-from etcd_cluster import check, wait_well
+from etcd_cluster import check
 from etcd_rig import Etcd, is_installed
 from harness import NEVER_EVICTS, Cluster, expect, program, run, wait_until
 from mount_rig import Mount, expect_content
 from ports import free_ports
 from sealed import new_secret, sealing
-from two_metadata import SERVERS
+from stream import SERVERS
 
 COVERS = ["apps/common/map_file.*", "apps/cli/admin/cmd_leader.c", "net_real/learned.*", "net_real/etcd/member*"]
 TIER = "soak"
@@ -38,13 +37,13 @@ def lead(cluster: Cluster, name: str) -> None:
     wait_until(lambda: cluster.dfs("meta", "leader", name)[0] == 0, 10, f"{name} takes over")
 
 
-def restart(cluster: Cluster, name: str, folder: str = harness.BIN) -> None:
+def restart(cluster: Cluster, name: str) -> None:
     cluster.kill(name)
-    cluster.up_without_waiting(name, folder=folder)
+    cluster.up_without_waiting(name)
 
 
 def test_only_the_standby_is_configured() -> None:
-    with Cluster(data=1, metadata=2, config=SMALL) as cluster:
+    with Cluster(data=1, metadata=3, config=SMALL) as cluster:
         data, = cluster.states()
         lead(cluster, "meta")
         for name in ("profile", data):
@@ -86,21 +85,22 @@ def test_only_the_standby_is_configured() -> None:
 def test_handover_and_a_clone() -> None:
     """A server that becomes the leader again without a restart still has the secret that it loaded."""
     # With the default timeout, a stall of the machine would move the leadership, too.
-    with Cluster(data=1, metadata=2, config=(*SMALL, "lead_timeout=1m")) as cluster:
+    with Cluster(data=1, metadata=3, config=(*SMALL, "lead_timeout=1m")) as cluster:
         local = cluster.random_file("local", 1000)
 
         def secrets_in_use() -> object:
             cluster.good("put", local, "file")
             return sealing(cluster, "file")[1]
 
-        wait_until(lambda: len(cluster.status().get("metadata", [])) == 2, 10, "both have reported")
+        wait_until(lambda: len(cluster.status().get("metadata", [])) == 3, 10, "all have reported")
         lead(cluster, "meta")
-        wait_until(lambda: "meta2 (" in cluster.bad(3, "NOT_FOUND", "meta", "leader", "meta3"), 5, "both are listed")
+        wait_until(lambda: "meta2 (" in cluster.bad(3, "NOT_FOUND", "meta", "leader", "meta4"), 5, "all are listed")
         cluster.good("config", "set", "data_transport", "sealed")
         number = new_secret(cluster)
         wait_until(lambda: "loaded data secret" in cluster.log("meta"), 5, "the leader loads it")
-        expect(secrets_in_use() == [1], "the standby lacks the new secret")
-        cluster.kill("meta2", signal.SIGHUP)
+        expect(secrets_in_use() == [1], "the standbys lack the new secret")
+        for name in SERVERS[1:]:
+            cluster.kill(name, signal.SIGHUP)
         wait_until(lambda: secrets_in_use() == [number], 10, "the new secret is used")
         for typed, name in ((cluster.setting("meta2", "listen"), "meta2"), ("META", "meta")):
             lead(cluster, typed)
@@ -139,25 +139,6 @@ def test_every_etcd_member_is_replaced() -> None:
         restart(cluster, "meta")
         cluster.good("mv", "before", "after")
         wait_until(lambda: members() == ["e2"] and cluster.status()["journal"]["members"] == 1, 10, "e1 is not missed")
-
-
-def test_released_programs() -> None:
-    """They use the same profile and data directory, and survive a handover in a cluster that has stored settings."""
-    old = releases.old_programs(releases.SECOND)
-    if old is None:
-        raise harness.Skipped("this clone lacks the release")
-    with Cluster(data=1, metadata=2, config=SMALL, released_defaults=True) as cluster:
-        data, = cluster.states()
-        wait_well(cluster)
-        cluster.good("config", "set", "data_transport", "sealed")
-        wait_until(lambda: saved(cluster.path(f"{data}.json"), "data_transport") == "sealed", 5, "the map is saved")
-        restart(cluster, data, old)
-        for name, writer, reader in (("meta2", old, harness.BIN), ("meta", harness.BIN, old)):
-            lead(cluster, name)
-            local = pathlib.Path(cluster.random_file("local", 300_000))
-            cluster.good("put", local, name, folder=writer)
-            expect(cluster.good("get", name, "-", folder=reader) == local.read_bytes(), "the other version reads it")
-            expect(sealing(cluster, name)[0], "it is sealed")
 
 
 if __name__ == "__main__":

@@ -44,7 +44,7 @@ def test_the_configured_control_host_is_removed() -> None:
         data.good("node", "join", h2.address, "--token", site.made["token"], "--disk", data.top / "data",
                   "--port", data.address.split(":")[1])
         data.start("data")
-        wait_until(lambda: "ACTIVE" in site.client("nodes"), 10, "the data server finds the leader")
+        wait_until(lambda: "ACTIVE" in site.client("node", "list"), 10, "the data server finds the leader")
         site.client("put", __file__, "file")
         expect(not auth_refuses(h1, h2), "h2 is still trusted")
 

@@ -3,7 +3,7 @@
 
 For each published block: its bytes are synced (fdatasync or fsync), then it takes its name (renameat2, or linkat), then the directory is
 synced, and only then the answer leaves. Nothing of that happens on the thread that runs the loop.
-With packs, a small block is written to a log instead, which is then synced.
+A small block is written to a log instead, which is then synced.
 """
 
 import os
@@ -68,33 +68,23 @@ def syncs(calls):
 
 
 def test_order_of_a_put():
-    check_order_of_a_put(has_packs=True)
-
-
-def test_order_of_a_put_without_packs():
-    check_order_of_a_put(has_packs=False)
-
-
-def check_order_of_a_put(has_packs):
-    with Cluster(data=3, released_defaults=not has_packs) as cluster:
-        if has_packs:
-            wait_for_logs(cluster)
+    with Cluster(data=3) as cluster:
+        wait_for_logs(cluster)
         tracer = Trace(cluster, "d1")
         meta = Trace(cluster, "meta")
         cluster.good("put", cluster.random_file("x", 300_000), "traced")
-        cluster.good("put", cluster.random_file("y", 3_000), "small")  # its syncs are done in advance
+        cluster.good("put", cluster.random_file("y", 3_000), "small")
         answered = time.time()
         calls = tracer.end()
         meta_calls = meta.end()
         store = cluster.path("d1")
         published = [(at, rest) for _, at, name, rest in calls if name in ("renameat2", "linkat") and ".tmp-" in rest]
-        expect(len(published) == (3 if has_packs else 4), f"each block file takes its name: {published}")
-        if has_packs:
-            record, = (replica for replica in cluster.replicas("d1") if replica.is_packed)
-            written = [at for _, at, name, rest in calls if name == "pwrite64" and f"{record.path}>" in rest]
-            synced = [at for at, what in syncs(calls) if f"{record.path}>" in what]
-            expect(written and any(max(written) < at < answered for at in synced),
-                   f"the log is synced after the small block was written to it: {written} {synced}")
+        expect(len(published) == 3, f"each block file takes its name: {published}")
+        record, = (replica for replica in cluster.replicas("d1") if replica.is_packed)
+        written = [at for _, at, name, rest in calls if name == "pwrite64" and f"{record.path}>" in rest]
+        synced = [at for at, what in syncs(calls) if f"{record.path}>" in what]
+        expect(written and any(max(written) < at < answered for at in synced),
+               f"the log is synced after the small block was written to it: {written} {synced}")
         for at, rest in published:
             temporary = re.search(r'"([^"]*\.tmp-[^"]*)"', rest).group(1)
             before = [sync for sync, what in syncs(calls) if temporary in what and sync < at]

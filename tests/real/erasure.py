@@ -17,7 +17,6 @@ from erasure_rig import (CONFIG, HOSTS, expect_tree, form_hosts, label, put_tree
                          wait_well)
 from harness import NEVER_EVICTS, Cluster, Skipped, expect, program, run, wait_until
 from mount_rig import Mount
-from releases import FIFTH, old_programs
 from s3_harness import S3Cluster
 
 COVERS = ["apps/cli/admin/cmd_storage.c", "core/data/shards/*", "core/meta/admin/storage.c",
@@ -40,8 +39,6 @@ def test_conversion_and_reversal() -> None:
     with Cluster(data=6, config=STEADY) as cluster:
         form_hosts(cluster)
         files = put_tree(cluster, "cold", *SIZES, 1000)
-        cluster.bad(3, "features enable erasure", "storage", "set", "cold", "coded", "--yes")
-        cluster.good("features", "enable", "erasure")
         cluster.bad(2, "not of two hosts", "storage", "set", "cold", "coded")
         cluster.bad(2, "unknown label", "storage", "set", "cold", "cheap")
         cluster.bad(3, "this is a file", "storage", "set", "cold/0", "coded", "--yes")
@@ -99,16 +96,16 @@ def test_a_small_cluster_is_told_what_it_lacks() -> None:
         expect(cluster.json("storage", "list")["labels"] == [], "nothing was changed")
 
 
-def read_without(cluster: Cluster, files: dict[str, bytes], names: tuple[str, ...], programs: str) -> None:
+def read_without(cluster: Cluster, files: dict[str, bytes], names: tuple[str, ...]) -> None:
     """First these servers hang, and then they are dead."""
     for name in names:
         cluster.kill(name, signal.SIGSTOP)
     try:
-        expect_tree(cluster, "cold", files, programs)
+        expect_tree(cluster, "cold", files)
     finally:
         for name in names:
             cluster.kill(name)
-    expect_tree(cluster, "cold", files, programs)
+    expect_tree(cluster, "cold", files)
     cluster.up()
     wait_well(cluster)
 
@@ -117,7 +114,7 @@ def test_a_host_is_lost_and_a_disk_is_replaced() -> None:
     with Cluster(data=6, config=CONFIG) as cluster:
         form_hosts(cluster)
         files = coded(cluster)
-        read_without(cluster, files, HOSTS["middle"], harness.BIN)
+        read_without(cluster, files, HOSTS["middle"])
         before = stored_bytes(cluster, True, "d1")
         cluster.stop("d1")
         for replica in cluster.replicas("d1"):
@@ -133,15 +130,12 @@ def test_a_host_is_lost_and_a_disk_is_replaced() -> None:
 
 
 @harness.tier("soak")
-def test_any_two_disks_with_a_client_of_release_0_5() -> None:
-    release = old_programs(FIFTH)
-    if release is None:
-        raise Skipped(f"this clone lacks the commit {FIFTH[:7]}")
+def test_any_two_disks() -> None:
     with Cluster(data=6, config=CONFIG) as cluster:
         form_hosts(cluster)
         files = coded(cluster, 4 * MB, 1_600_003)
         for pair in itertools.combinations(cluster.data_servers(), 2):
-            read_without(cluster, files, pair, release)
+            read_without(cluster, files, pair)
 
 
 @harness.tier("soak")
@@ -150,7 +144,7 @@ def test_full_disks() -> None:
     with Cluster(data=6, config=(*CONFIG, "capacity=100MB", "trash_keep=0s")) as cluster:
         form_hosts(cluster)
         files = put_tree(cluster, "cold", *[10 * MB] * 16, *[2 * MB] * 5)
-        wait_until(lambda: sum(node["free_bytes"] for node in cluster.json("nodes")) <= 0.15 * 600 * MB, 30,
+        wait_until(lambda: sum(node["free_bytes"] for node in cluster.json("node", "list")) <= 0.15 * 600 * MB, 30,
                    "the cluster is 85% full")
         label(cluster, "cold")
         wait_converted(cluster)
@@ -241,7 +235,7 @@ def test_fast_disks() -> None:
 
 
 def servers_of(cluster: Cluster, path: str) -> set[str]:
-    names = {node["node"]: node["name"] for node in cluster.json("nodes")}
+    names = {node["node"]: node["name"] for node in cluster.json("node", "list")}
     return {names[replica["node"]] for block in cluster.json("stat", path)["blocks"] for replica in block["replicas"]}
 
 

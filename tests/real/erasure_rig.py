@@ -6,7 +6,7 @@ import os
 import shutil
 from typing import Any
 
-from harness import BIN, Cluster, Failed, expect, tree, wait_until
+from harness import Cluster, Failed, expect, tree, wait_until
 
 CONFIG = ("erasure_after=0s", "rebalance_bandwidth=500MB/s", "repair_grace=0s", "heartbeat_interval=2s")
 HOSTS = {"left": ("d1", "d2"), "middle": ("d3", "d4"), "right": ("d5", "d6")}
@@ -36,8 +36,8 @@ def put_tree(cluster: Cluster, directory: str, *sizes: int) -> dict[str, bytes]:
     return files
 
 
-def expect_tree(cluster: Cluster, directory: str, files: dict[str, bytes], programs: str = BIN) -> None:
-    cluster.good("get", "-r", directory, cluster.file("copy"), folder=programs)
+def expect_tree(cluster: Cluster, directory: str, files: dict[str, bytes]) -> None:
+    cluster.good("get", "-r", directory, cluster.file("copy"))
     expect(tree(cluster.file("copy")) == files, f"{directory} has other contents")
     shutil.rmtree(cluster.file("copy"))
 
@@ -56,7 +56,6 @@ def stored_bytes(cluster: Cluster, shards: bool, *servers: str) -> int:
 
 
 def label(cluster: Cluster, directory: str) -> None:
-    cluster.good("features", "enable", "erasure")
     cluster.good("storage", "set", directory, "coded", "--yes")
 
 
@@ -65,7 +64,7 @@ def wait_converted(cluster: Cluster, replica_bytes_max: int = 0, seconds: int = 
         wait_until(lambda: stored_bytes(cluster, False) <= replica_bytes_max, seconds, "the replicas are deleted")
     except Failed as failure:
         left = [(replica.name, replica.size) for replica in cluster.replicas() if not is_shard(replica.name)]
-        state = b"".join(cluster.dfs(*words)[1] for words in (("storage", "list"), ("nodes",), ("status",)))
+        state = b"".join(cluster.dfs(*words)[1] for words in (("storage", "list"), ("node", "list"), ("status",)))
         raise Failed(f"{failure}; {len(left)} are left, such as {left[:6]}\n{state.decode()}") from None
 
 

@@ -40,7 +40,7 @@ def test_each_subcommand_has_its_own_help() -> None:
         for name in LISTED.findall(offline(group, "--help")[1]):
             code, text, _ = offline(group, name, "--help")
             usage = text.splitlines()[0]
-            expect(code == 0 and (usage.startswith(f"usage: dfs {group} {name}") or name == "revoke"), text)
+            expect(code == 0 and usage.startswith(f"usage: dfs {group} {name}"), text)
             expect(options_in(text) >= COMMON | set(re.findall(r"--[a-z0-9-]+", usage)), f"missing options: {text}")
             expect(offline("help", group, name)[1] == text, f"dfs help {group} {name}")
             count += 1
@@ -61,7 +61,7 @@ def check_spellings(cluster: Cluster) -> None:
         expect(cluster.good(group, "ls") == cluster.good(group, "list"), f"dfs {group} ls and list differ")
     names = [line.split()[0] for line in cluster.good("node", "ls").decode().splitlines()[1:]]
     expect(names == ["d1", "d2", "d3", "d4"], f"{names}")
-    expect("--yes has no effect" in said(cluster, 0, "trash", "ls", "--yes"), "an ignored option")
+    expect("does not apply to" in said(cluster, 2, "trash", "ls", "--yes"), "an option of another subcommand")
     expect("does not apply" in said(cluster, 2, "quota", "list", "--size", "1GB"), "a foreign option")
 
 

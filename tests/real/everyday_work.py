@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Ordinary work on a recommended cluster with the streamed journal: import, export, mounts, S3, the trash, erasure
+"""Ordinary work on a cluster with the streamed journal: import, export, mounts, S3, the trash, erasure
 coding, snapshots, mirrors, a repair and a failover. Each result is compared with the source.
 
     everyday_work.py           at a small size that still fills the pages of listings

@@ -192,10 +192,8 @@ def test_trees() -> None:
         cluster.good("meta", "restore", cluster.file("backup.tar"), "--dir", cluster.path("meta"))
         start_metadata(cluster)
         expect_download(cluster, source, Path(cluster.file("restored")))
-        expect(cluster.json("features")["features"]
-               == {"extents": True, "acls": True, "snapshots": True, "format7": True, "packs": True, "format8": True,
-                   "stream": True, "erasure": False},
-               "the features after a restore")
+        features = cluster.json("features")["features"]
+        expect(all(features.values()), f"the features after a restore: {features}")
 
         dots = "\U0010ff2e\U0010ff2e"
         cluster.good("touch", f"dots/{dots}/x", "dots/..\U0010ff2fx", "dots/..\U0010ff00")
@@ -258,7 +256,7 @@ def test_scopes() -> None:
         cluster.good("touch", "shared/f", "drop/f", "t/ann/f")
         for old, new in (("shared/f", "t/ann/g"), ("drop/f", "t/ann/g"), ("t/a", "t/ann/g"), ("t/ann/f", "shared/g")):
             cluster.bad(3, "DENIED", "ln", old, new, profile=ann)
-        cluster.bad(3, "DENIED", "features", "enable", profile=ann)
+        cluster.bad(3, "DENIED", "config", "set", "ack", "all", profile=ann)
         expect(b"user.a" not in cluster.good("stat", "t/", profile=ann), "attributes of a directory above the scope")
 
         cluster.good("ln", "t/sparse", "t/ann/given")

@@ -23,8 +23,8 @@ ExecStop=sh -c 'sleep 2; cp /etc/hostname /mnt/state'
 """
 
 
-def set_up(site: Site, data_hosts: tuple[str, ...] = DATA_HOSTS, recommended: bool = True) -> None:
-    """Types the commands of the page, with the texts that they show. Releases before 0.5 lack --recommended."""
+def set_up(site: Site, data_hosts: tuple[str, ...] = DATA_HOSTS) -> None:
+    """Types the commands of the page, with the texts that they show."""
     shown = ""
     for name in ("meta1", *data_hosts, "client1"):
         site[name]  # pylint: disable=expression-not-assigned
@@ -36,7 +36,7 @@ def set_up(site: Site, data_hosts: tuple[str, ...] = DATA_HOSTS, recommended: bo
 
     for place, line in page_commands():
         if place == "first":
-            shown += site["meta1"].run(line if recommended else line.replace(" --recommended", ""))
+            shown += site["meta1"].run(line)
         elif place == "data":
             for name in data_hosts:
                 site[name].run(line.replace("TOKEN", secret("join token")))
@@ -45,7 +45,7 @@ def set_up(site: Site, data_hosts: tuple[str, ...] = DATA_HOSTS, recommended: bo
 
 
 def active(site: Site) -> int:
-    return sum(node["state"] == "ACTIVE" for node in json.loads(site["client1"].run("dfs nodes --json 2>/dev/null || echo []")))
+    return sum(node["state"] == "ACTIVE" for node in json.loads(site["client1"].run("dfs node list --json 2>/dev/null || echo []")))
 
 
 def stop_and_start(site: Site, control_hosts: tuple[str, ...]) -> None:

@@ -89,7 +89,7 @@ def test_a_year_of_operations() -> None:
             print("    replace a broken disk", flush=True)
             site["data2"].run("systemctl stop dfs-data@disk1; rm -r /srv/disk1 /etc/dfs/disk1.json")
             join_again(site, "data2", "disk2")
-            gone = re.findall(r"^(\S+ \(\w+\)|\S+) +(?:EVICTED|MAINTENANCE)", client.run("dfs nodes"), re.MULTILINE)
+            gone = re.findall(r"^(\S+ \(\w+\)|\S+) +(?:EVICTED|MAINTENANCE)", client.run("dfs node list"), re.MULTILINE)
             expect(len(gone) == 1, f"the old disk is listed: {gone}")
             identity = re.sub(r".*\((.*)\)", r"\1", gone[0])  # of "data2 (1234abcd)": its successor has the same name
             client.run(f"dfs node forget {identity} --yes")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Three hosts with the recommended settings are rebooted in turn, and then killed in turn, each while it is the leader.
+"""Three hosts are rebooted in turn, and then killed in turn, each while it is the leader.
 
 A fourth host works through a mount and S3, without retries. Prints the longest operations.
 """

@@ -145,7 +145,7 @@ class Lan:
     def create(self, first: Host, options: str = "") -> str:
         """Returns the line for the other hosts."""
         disks = f"--disk {DISKS[0]} --disk {DISKS[1]}"
-        self.made = first.set_up(f"dfs cluster init --recommended {disks} --start {options}")
+        self.made = first.set_up(f"dfs cluster init {disks} --start {options}")
         return str(self.made["join"])
 
     def log_in(self, client: Host, via: Host) -> None:

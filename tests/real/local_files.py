@@ -19,7 +19,8 @@ COVERS = ["net_real/local_file*", "apps/cli/transfer/transfer.*", "apps/cli/tran
 TIER = "gate"
 
 # Every command that prints, with what it needs.
-PRINTING = (["ls"], ["ls", "-l", "-r"], ["stat", "kept/a"], ["versions", "kept/a"], ["nodes"], ["status"], ["fsck"], ["explain", "kept/a"],
+PRINTING = (["ls"], ["ls", "-l", "-r"], ["stat", "kept/a"], ["versions", "kept/a"], ["node", "list"],
+            ["status"], ["fsck"], ["explain", "kept/a"],
             ["whoami"], ["put", "--help"])
 
 

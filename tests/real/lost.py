@@ -17,7 +17,7 @@ PIECE = 100_000
 
 def start_metadata(cluster):
     cluster.up_without_waiting("meta")
-    wait_until(lambda: cluster.dfs("nodes")[0] == 0 and set(cluster.states().values()) == {"ACTIVE"}, 30, "all data servers follow")
+    wait_until(lambda: cluster.dfs("node", "list")[0] == 0 and set(cluster.states().values()) == {"ACTIVE"}, 30, "all data servers follow")
 
 
 def newest_seen(cluster):

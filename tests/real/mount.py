@@ -90,8 +90,7 @@ def test_programs() -> None:
 
 def what_is_refused(mount: Mount) -> None:
     write(mount.file("a"), b"1")
-    expect_error(errno.EOPNOTSUPP if mount.cluster.released_defaults else errno.ENODATA,
-                 lambda: os.getxattr(mount.file("a"), "user.x"), "an extended attribute")
+    expect_error(errno.ENODATA, lambda: os.getxattr(mount.file("a"), "user.x"), "an extended attribute")
     expect_error(errno.ENAMETOOLONG, lambda: write(mount.file("n" * 256), b""), "a long name")
     os.unlink(mount.file("a"))
 
@@ -141,19 +140,19 @@ def mode_after_a_late_chmod(writer: Mount, changer: Mount) -> int:
 
 @harness.tier("quick")
 def test_two_hosts() -> None:
-    two_hosts(released_defaults=False)
+    two_hosts(is_private=False)
 
 
-def test_released_defaults() -> None:
-    """Mounts are then in the private mode, and have no extended attributes."""
-    two_hosts(released_defaults=True)
+def test_private_mode() -> None:
+    two_hosts(is_private=True)
 
 
-def two_hosts(released_defaults: bool) -> None:
+def two_hosts(is_private: bool) -> None:
     """A file that one host has closed is there at the next open on the other."""
-    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=released_defaults) as cluster, \
+    config = ["mount_mode=private"] if is_private else []
+    with Cluster(data=3, config=[harness.NEVER_EVICTS, *config]) as cluster, \
             Mount(cluster) as one, Mount(cluster, name="other") as two:
-        if released_defaults:
+        if is_private:
             one.programs("cp_a", "git", "sqlite_rollback", "editor", "mmap")
             what_is_refused(one)
         for number in range(20):
@@ -162,7 +161,7 @@ def two_hosts(released_defaults: bool) -> None:
             expect(read(reader.file("x")) == b"%d" % number * (number + 1), f"version {number}, read on the other host right after the close")
         with open(two.file("x"), "rb") as file:
             write(one.file("x"), b"new")
-            if released_defaults:
+            if is_private:
                 expect(file.read() == b"19" * 20, "a file that was open while another host replaced it")
             else:
                 wait_until(lambda: os.pread(file.fileno(), 99, 0) == b"new", 1, "an open file follows a replacement")
@@ -253,15 +252,14 @@ def test_nobody_answers() -> None:
 
 
 def test_nobody_answers_a_private_mount() -> None:
-    """Such a mount is soft by default."""
-    nobody_answers("--no-posix")
+    nobody_answers("--soft", "--no-posix")
 
 
-def nobody_answers(option: str) -> None:
+def nobody_answers(*options: str) -> None:
     """Every request ends, with an error at the close, and the folder can be unmounted."""
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         hasty = profile_with(cluster, "hasty.json", **HASTY)
-        with Mount(cluster, option, profile=hasty) as mount:
+        with Mount(cluster, *options, profile=hasty) as mount:
             write(mount.file("stored"), b"1" * 300_000)
             new = os.open(mount.file("new"), os.O_WRONLY | os.O_CREAT)
             for name in cluster.daemons():
@@ -282,7 +280,7 @@ def nobody_answers(option: str) -> None:
 
 def lost_at_the_end(cluster: Any, hasty: str, option: str) -> None:
     """A signal ends the mount while a program has written something that cannot be stored. The exit code says that it is lost."""
-    with Mount(cluster, option, profile=hasty) as mount:
+    with Mount(cluster, *options, profile=hasty) as mount:
         file = os.open(mount.file("lost"), os.O_WRONLY | os.O_CREAT)
         for name in cluster.daemons():
             cluster.kill(name)

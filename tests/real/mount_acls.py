@@ -14,12 +14,10 @@ import sys
 from collections.abc import Callable, Iterator
 
 import harness
-from harness import Cluster, expect, program, run, wait_until
+from harness import Cluster, expect, program, run
 from mount import login
 from mount_posix import link_open_file
-from mount_released import released
 from mount_rig import POSIX, PRIVATE, Mount, expect_content, expect_error, skip_without_fuse, write
-from releases import THIRD
 
 COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/sync/attributes.c", "core/sync/write.c",
           "apps/mount/*", "core/files/behind/*", "core/files/cache/*", "core/files/calls/*", "core/meta/names/*",
@@ -183,38 +181,6 @@ def test_random_calls() -> None:
     expect(counts["refused"] > 0 and counts["with an ACL"] > 0, f"the calls tested too little: {counts}")
 
 
-def protocols_without_acls(cluster: Cluster) -> list[int]:
-    return sorted(mount["protocol"] for mount in cluster.json("features")["mounts_without_acls"])
-
-
-@harness.tier("soak")
-def test_feature() -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster:
-        local_directory(cluster, "local")
-        with Mount(cluster, "--xattrs", name="old", folder=released(THIRD)) as old, \
-                Mount(cluster, "--xattrs", name="plain") as plain, Mount(cluster, "--acl", name="early") as early:
-            write(early.file("f"), b"content")
-            expect_error(errno.EOPNOTSUPP, lambda: os.setxattr(early.file("f"), ACCESS, encode(SHARED)), "no feature")
-            with open(old.file("f"), "rb"), open(plain.file("f"), "rb"):
-                wait_until(lambda: protocols_without_acls(cluster) == [6, 9], 5, "both mounts are listed")
-            cluster.bad(2, '"acls"', "features", "enable", "acl")
-            code, _, err = cluster.dfs("features", "enable", "acls")
-            expect(code == 2 and b"127.0.0.1" in err and b"--yes" in err, f"enable without --yes: {code} {err!r}")
-            expect(not cluster.json("features", "enable")["features"]["acls"], "acls is enabled only by name")
-            expect(b"acls: enabled" in cluster.good("features", "enable", "acls", "--yes"), "enable --yes")
-            os.setxattr(early.file("f"), ACCESS, encode(SHARED))
-            os.setxattr(old.file("f"), "user.x", b"")
-            os.chmod(old.file("f"), 0o640)
-            for mount in (old, plain):
-                expect(os.listxattr(mount.file("f")) == ["user.x"], f"the attributes in {mount.path}")
-            with Mount(cluster, name="late") as late:
-                expect("ACLs are enforced" in late.log(), late.log())
-                expect(acls_of(late.file("f")) == {ACCESS: encode("u::6,u:5001:7,g::5,g:6003:5,m::4,o::0")}, "the ACL")
-                users = ",".join(f"u:{user}:7" for user in range(1, 250))
-                large = encode(f"u::7,{users},g::5,m::7,o::0")
-                expect_error(errno.ENOSPC, lambda: os.setxattr(late.path, DEFAULT, large), "253 default entries")
-
-
 def test_narrow_scope() -> None:
     """The ACL of a directory above the account's scope is enforced, and its other attributes stay hidden."""
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
@@ -243,7 +209,7 @@ def check_cp(cluster: Cluster, mount: Mount) -> None:
 
 
 def test_put_and_get() -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         source = local_directory(cluster, "source")
         os.mkdir(f"{source}/d")
         write(f"{source}/d/plain", b"")
@@ -253,15 +219,6 @@ def test_put_and_get() -> None:
         write(f"{source}/d/f", b"content")
         os.setxattr(f"{source}/d/f", "user.x", b"")
         os.chmod(f"{source}/d/f", 0o440)
-        os.setxattr(f"{source}/d/plain", ACCESS, encode("u::6,u:5001:6,g::4,m::6,o::0"))
-        code, _, err = cluster.dfs("put", "-r", source, "before")
-        expect(code == 0 and err.count(b"features enable acls") == 1 and b"further entries: 4" in err, f"{code}: {err}")
-        cluster.good("get", "-r", "before", cluster.file("narrow"))
-        expect(os.stat(cluster.file("narrow/d/plain")).st_mode & 0o777 == 0o640, "the group must not get the mask")
-        os.removexattr(f"{source}/d/plain", ACCESS)
-        os.chmod(f"{source}/d/plain", 0o644)
-        expect(list(cluster.json("stat", "before/d/f")["xattrs"]) == ["user.x"], "the attributes without the feature")
-        cluster.good("features", "enable", "acls")
         cluster.good("put", "-r", source, "t")
         cluster.good("get", "-r", "t", cluster.file("copy"))
         expect(describe_tree(cluster.file("copy")) == describe_tree(source), f"{describe_tree(cluster.file('copy'))}")
@@ -271,6 +228,9 @@ def test_put_and_get() -> None:
             expect(acls_of(mount.file("t/d/new")) == {ACCESS: encode("u::6,u:5001:7,g::5,g:6003:5,m::4,o::0")}, "put")
             expect_content(mount.file("t/d/f"), b"content")
             check_cp(cluster, mount)
+            users = ",".join(f"u:{user}:7" for user in range(1, 250))
+            large = encode(f"u::7,{users},g::5,m::7,o::0")
+            expect_error(errno.ENOSPC, lambda: os.setxattr(mount.path, DEFAULT, large), "253 default entries")
 
 
 if __name__ == "__main__":

@@ -26,10 +26,10 @@ DENIED, ALLOWED = 1234, 1235
 UNCONNECTED = "mounted but not connected"
 
 
-def new_cluster(released_defaults: bool = False) -> Cluster:
+def new_cluster() -> Cluster:
     if os.geteuid() != 0:
         raise harness.Skipped("mounts at boot belong to root")
-    cluster = Cluster(data=1, config=[harness.NEVER_EVICTS], released_defaults=released_defaults)
+    cluster = Cluster(data=1, config=[harness.NEVER_EVICTS])
     os.chmod(cluster.top, 0o755)
     return cluster
 
@@ -58,8 +58,8 @@ def expect_output(cat: subprocess.Popen[bytes], text: bytes) -> None:
 
 def test_before_the_cluster() -> None:
     with new_cluster() as cluster:
-        with Mount(cluster, "--writeback", name="first") as mount:
-            expect("ignoring --writeback" in mount.log(), f"the posix mode accepts --writeback: {mount.log()}")
+        with Mount(cluster, "--kernel-batching", name="first") as mount:
+            expect("ignoring --kernel-batching" in mount.log(), f"the posix mode accepts it: {mount.log()}")
             os.mkdir(mount.file("top"))
             write(mount.file("top", "f"), b"secret")
             os.chmod(mount.file("top", "f"), 0o644)
@@ -85,21 +85,17 @@ def test_before_the_cluster() -> None:
             wait_until(lambda: "posix, from the cluster" in mount.log(), 1, "the mount adopts the cluster's mode")
 
 
-def test_without_acls() -> None:
-    """The kernel asks for ACLs although the cluster has none."""
-    with new_cluster(released_defaults=True) as cluster:
-        for name, options in (("plain", "bg"), ("xattrs", "bg,xattrs")):
-            with Mount(cluster, "-o", options) as mount:
-                path = mount.file(name)
-                run("sh", "-c", 'umask 027; echo content >"$0"', path)
-                expect(os.stat(path).st_mode & 0o777 == 0o640, f"{options}: the umask is ignored")
-                expect_output(start_cat(path, DENIED), b"Permission denied")
-                os.chmod(path, 0o644)
-                expect_output(start_cat(path, ALLOWED), b"content")
-                expect_error(errno.EOPNOTSUPP, lambda: os.setxattr(path, ACL, acl_that_denies(DENIED)), "setfacl")
-                if name == "plain":
-                    expect_error(errno.EOPNOTSUPP, lambda: os.setxattr(path, "user.x", b"1"), "setting an attribute")
-                expect(run("cp", "-a", path, f"{path}.copy") == (0, b"", b""), f"{options}: cp -a complains")
+def test_umask_and_acls() -> None:
+    """The kernel was promised ACLs before the mount had reached the cluster."""
+    with new_cluster() as cluster, Mount(cluster, "-o", "bg") as mount:
+        path = mount.file("f")
+        run("sh", "-c", 'umask 027; echo content >"$0"', path)
+        expect(os.stat(path).st_mode & 0o777 == 0o640, "the umask is ignored")
+        expect_output(start_cat(path, ALLOWED), b"Permission denied")
+        os.setxattr(path, ACL, acl_that_denies(DENIED))
+        expect(run("cp", "-a", path, f"{path}.copy") == (0, b"", b""), "cp -a complains")
+        expect_output(start_cat(f"{path}.copy", ALLOWED), b"content")
+        expect_output(start_cat(f"{path}.copy", DENIED), b"Permission denied")
 
 
 def test_refusals() -> None:

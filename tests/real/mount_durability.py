@@ -104,7 +104,7 @@ def test_synchronous_writes() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         expect_crash_loses_nothing(cluster, "plain-", SYNCHRONOUS)
         expect_crash_loses_nothing(cluster, "private-", SYNCHRONOUS, *PRIVATE)
-        expect_crash_loses_nothing(cluster, "writeback-", SYNCHRONOUS, *PRIVATE, "--writeback")
+        expect_crash_loses_nothing(cluster, "writeback-", SYNCHRONOUS, *PRIVATE, "--kernel-batching")
         expect_crash_loses_nothing(cluster, "option-", {"append": (APPENDS, os.write)}, "-o", "sync")
 
 
@@ -119,7 +119,7 @@ def map_and_modify(mount: Mount, name: str) -> mmap.mmap:
 
 def test_sigterm_stores_cached_pages() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
-        for name, options in (("plain", ()), ("private", PRIVATE), ("writeback", (*PRIVATE, "--writeback"))):
+        for name, options in (("plain", ()), ("private", PRIVATE), ("writeback", (*PRIVATE, "--kernel-batching"))):
             with Mount(cluster, *options) as mount, descriptors() as opened:
                 pages = map_and_modify(mount, name)
                 opened.append(os.open(mount.file(f"{name}-written"), os.O_WRONLY | os.O_CREAT))

@@ -69,9 +69,9 @@ class Run:
     def __init__(self, stack: contextlib.ExitStack, seed: int) -> None:
         self.stack = stack
         self.random = random.Random(seed)
-        metadata = 2 if etcd_rig.is_installed() else 1
-        self.cluster = stack.enter_context(Cluster(data=3, metadata=metadata, config=[harness.NEVER_EVICTS],
-                                                   released_defaults=seed % 4 == 0))
+        metadata = 3 if etcd_rig.is_installed() else 1
+        config = [harness.NEVER_EVICTS, *(["mount_mode=private"] if seed % 4 == 0 else [])]
+        self.cluster = stack.enter_context(Cluster(data=3, metadata=metadata, config=config))
         self.mounts = [stack.enter_context(Mount(self.cluster, name=f"host{host}")) for host in range(HOSTS)]
         for name, workload in WORKLOADS.items():
             os.makedirs(self.mounts[0].file(TOP, name))
@@ -181,7 +181,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=60, help="how long faults are injected (default 60)")
     parser.add_argument("--seed", type=int, default=1, help="for the order of the faults (default 1); "
-                        "multiples of 4 use the released defaults")
+                        "multiples of 4 use the private mode")
     options = parser.parse_args()
     skip_without_fuse()
     harness.end_in_order()

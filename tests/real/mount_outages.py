@@ -66,7 +66,7 @@ def test_hard() -> None:
     """Calls outlast the timeout, their programs can be killed, and a lazy unmount returns."""
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         hasty = profile_with(cluster, "hasty.json", **HASTY)
-        with Mount(cluster, "-o", "no-posix,hard", "--cache-size", "2MiB", profile=hasty) as mount, \
+        with Mount(cluster, "-o", "no-posix", "--cache-size", "2MiB", profile=hasty) as mount, \
                 Mount(cluster, "--cache-size", "2MiB", name="posix", profile=hasty) as posix, \
                 Mount(cluster, "-o", "soft", name="soft", profile=hasty) as soft:
             patient = [prepare(mount.file("hard"), "close"), prepare(posix.file("posix"), "close")]

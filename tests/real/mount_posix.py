@@ -285,15 +285,15 @@ def test_calls() -> None:
                       privileged_xattrs, unnamed_files)
 
 
-def test_calls_with_released_defaults() -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster:
-        run_on_two_mounts(cluster, ("--xattrs",), hard_links, exchanged_names, times, holes, scattered_writes,
+def test_calls_in_the_private_mode() -> None:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS, "mount_mode=private"]) as cluster:
+        run_on_two_mounts(cluster, (), hard_links, exchanged_names, times, holes, scattered_writes,
                           largest_file, xattrs, privileged_xattrs, unnamed_files)
 
 
 def test_writeback() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS, "mount_mode=private"]) as cluster:
-        with Mount(cluster, "--writeback", name="a") as a, Mount(cluster, name="b") as b:
+        with Mount(cluster, "--kernel-batching", name="a") as a, Mount(cluster, name="b") as b:
             run_cases(cluster, [a, b], holes, cached_pages_are_data, unnamed_files)
 
 

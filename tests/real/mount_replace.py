@@ -160,7 +160,8 @@ def test_programs_continue() -> None:
     with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, name="other") as other:
         # This client generates its certificate, so only the process has it.
         profile = profile_with(cluster, "own.json", certificate="", key="", token="")
-        with Mount(cluster, "-oposix,writeback,xattrs,uid=77", folder=installation(cluster), profile=profile) as mount:
+        options = "-oposix,kernel-batching,xattrs,uid=77"
+        with Mount(cluster, options, folder=installation(cluster), profile=profile) as mount:
             with programs_continue(mount, other), pending_write(mount, "pending"):
                 replace(mount)
                 shutil.copytree(mount.folder, f"{mount.folder}.2")  # an upgrade that redirects a link
@@ -181,7 +182,7 @@ def test_programs_continue() -> None:
 
 def appends_merge(mount: Mount, other: Mount) -> None:
     """They would not if the kernel's writeback cache were on."""
-    expect(mount.log().count("ignoring --writeback") == 1, f"--posix with --writeback: {mount.log()}")
+    expect(mount.log().count("ignoring --kernel-batching") == 1, f"--posix with --kernel-batching: {mount.log()}")
     with open(mount.file("appended"), "ab", buffering=0) as log:
         log.write(b"1")
         os.fsync(log)
@@ -226,7 +227,7 @@ def test_refusals() -> None:
 
 
 def test_private_mount() -> None:
-    with (Cluster(data=1, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster,
+    with (Cluster(data=1, config=[harness.NEVER_EVICTS, "mount_mode=private"]) as cluster,
           Mount(cluster, folder=installation(cluster)) as mount):
         full_quota(mount)
         with pending_write(mount, "pending"):

@@ -16,11 +16,9 @@ from collections.abc import Callable, Iterator
 
 import harness
 from harness import Cluster, expect, run, wait_until
-from mount_released import released
-from mount_replace import full_quota, install, installation, programs_continue, refused, rejected_states, replace
+from mount_replace import full_quota, installation, programs_continue, rejected_states, replace
 from mount_rig import Mount, expect_content, read, skip_without_fuse, write
 from postgres_rig import Postgres
-from releases import FOURTH
 
 SOURCES = 12
 BALANCE = "select (select sum(abalance) from pgbench_accounts) - (select sum(delta) from pgbench_history)"
@@ -140,17 +138,6 @@ def test_invalidations_and_evictions() -> None:
                     time.sleep(0.3)
                     pauses.append(replace(mount))
         print(f"    longest pause: {max(pauses)} ms")
-
-
-def test_release_0_4() -> None:
-    programs = released(FOURTH)
-    with (Cluster(data=1, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster,
-          Mount(cluster, name="old", folder=programs) as old, Mount(cluster, folder=installation(cluster)) as new):
-        install(new.folder, read(f"{programs}/mount.dfs"))
-        for mount in old, new:
-            refused(mount, "release 0.4")
-        write(old.file("f"), b"1")
-        expect_content(new.file("f"), b"1")
 
 
 if __name__ == "__main__":

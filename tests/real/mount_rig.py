@@ -18,7 +18,7 @@ from harness import COMMAND_S, PATIENCE_S, expect, program, run, wait_until
 # Checks of ordinary programs in a mounted folder.
 PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "mounted", "run.py")
 
-# The options of a mount in each mode, on a cluster with the recommended settings.
+# The options of a mount in each mode, on a default cluster.
 POSIX: tuple[str, ...] = ()
 PRIVATE = ("--no-posix",)
 

@@ -37,7 +37,7 @@ class Site:
 
     def scenario(self, duration: str, *workload: dict[str, Any], **settings: str) -> Path:
         path = self.top / "scenario.json"
-        cluster = {"recommended": True, "data": 3, "clients": 2, "config": {"heartbeat_interval": "10s", **settings}}
+        cluster = {"data": 3, "clients": 2, "config": {"heartbeat_interval": "10s", **settings}}
         path.write_text(json.dumps({"dfs_scenario": 1, "duration": duration, "settle": "10m", "cluster": cluster,
                                     "workload": workload}))
         return path
@@ -85,12 +85,13 @@ def test_failover() -> None:
 
 
 def test_damage_is_found() -> None:
-    """dfs-sim runs `dfs nodes` between the workload and the audit. Only the private mode makes the content of a
+    """dfs-sim runs `dfs node list` between the workload and the audit. Only the private mode makes the content of a
     file that is edited in place predictable."""
     with clean_site() as site:
         site.intercept("""
             mount*/mount-1\\ *) echo $$ >"$0.pid" ;;
-            nodes*) if [ ! -e "$0.empty" ]; then
+            node\\ list*)
+                    if [ ! -e "$0.empty" ]; then
                         : >"$0.empty"
                         "$dfs" put "$0" overwritten; "$dfs" put "$0.empty" emptied; "$dfs" rm removed
                         kill -9 "$(cat "$0.pid")"

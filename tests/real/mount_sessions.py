@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What an operator sees of mounts: dfs sessions, and the warning of dfs status about older clients."""
+"""What an operator sees of mounts: dfs sessions."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ import sys
 import harness
 from harness import Cluster, expect, wait_until
 from mount_rig import Mount, skip_without_fuse, write
-from releases import SECOND, old_programs
 from status_page import page_json, page_token
 from trace_host import Host
 
@@ -75,20 +74,6 @@ def test_bad_input() -> None:
             code, _, err = cluster.dfs("sessions", *words)
             expect(code == 2, f"dfs sessions {words}: exit {code}: {err.decode()}")
         cluster.bad(3, "NOT_FOUND", "sessions", "end", "--yes", "1")
-
-
-@harness.tier("soak")
-def test_old_client() -> None:
-    old = old_programs(SECOND, "mount.dfs")
-    if old is None:
-        raise harness.Skipped(f"this clone lacks commit {SECOND[:8]}")
-    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster, \
-            Mount(cluster, name="new") as new, Mount(cluster, name="old", folder=old) as released:
-        write(released.file("f"), b"1")
-        with open(new.file("f"), "rb") as file:
-            expect("OLD_CLIENT" not in cluster.checks(), "an old mount is no problem while nobody locks")
-            fcntl.flock(file, fcntl.LOCK_EX)
-        wait_until(lambda: "OLD_CLIENT" in cluster.checks(), 10, "dfs status warns of the old mount")
 
 
 if __name__ == "__main__":

@@ -92,7 +92,7 @@ def test_postgres() -> None:
     """pgbench runs while a data server and the leader are killed. Then the database recovers on a fresh mount."""
     if not etcd_rig.is_installed():
         raise harness.Skipped("etcd is not installed")
-    with Cluster(data=4, metadata=2, config=[harness.EVICTS]) as cluster:
+    with Cluster(data=4, metadata=3, config=[harness.EVICTS]) as cluster:
         os.chmod(cluster.top, 0o711)
         with Mount(cluster) as mount:
             postgres = Postgres(mount.file("db"), cluster.file("postgres.log"))
@@ -113,7 +113,7 @@ def test_postgres_snapshots() -> None:
     """Each of 20 snapshots that are taken under pgbench, with a failover among them, is a database that recovers."""
     if not etcd_rig.is_installed():
         raise harness.Skipped("etcd is not installed")
-    with Cluster(data=3, metadata=2, config=[harness.NEVER_EVICTS]) as cluster:
+    with Cluster(data=3, metadata=3, config=[harness.NEVER_EVICTS]) as cluster:
         os.chmod(cluster.top, 0o711)
         with Mount(cluster) as mount:
             postgres, committed = Postgres(mount.file("db"), cluster.file("postgres.log")), []
@@ -134,8 +134,8 @@ def test_postgres_snapshots() -> None:
 
 def test_writeback() -> None:
     """The kernel collects small writes, which only the private mode allows."""
-    with Cluster(data=3, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster, \
-            Mount(cluster, "--durability", "async", "--writeback") as mount:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS, "mount_mode=private"]) as cluster, \
+            Mount(cluster, "--durability", "async", "--kernel-batching") as mount:
         mount.programs()
 
 

@@ -2,9 +2,8 @@
 """Linux as the oracle: generated system calls on three mounts must give the same results as in a local directory.
 
 A failing trace is shrunk and printed, one call on each line. Save these lines in a file to --replay them; the files in
-traces/ are such regression tests. Without options, they and a few seeds are run, with and without extents, with
---posix, and with that and write-behind. The cluster has the recommended settings with --posix, and otherwise the
-released defaults.
+traces/ are such regression tests. Without options, they and a few seeds are run, in the private mode, in the posix
+mode, and in that with write-behind. With --seeds or --replay, the mode is private unless --posix is given.
 """
 
 from __future__ import annotations
@@ -26,14 +25,13 @@ from typing import Any
 import harness
 from harness import Cluster
 from mount_rig import Mount, end_write_leases, skip_without_fuse, sync_directory
-from releases import SECOND, old_programs
 from trace_generator import BLOCK, generate
 from trace_host import Call, Host, content
 from trace_reference import COMMANDS, READS, Mode, Reference, Step, is_error
 
 COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*", "tests/real/trace_*", "tests/real/traces/*"]
-TIER = "soak"
+TIER = "gate"
 
 HOSTS = 3
 SAVED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "traces", "*.jsonl")
@@ -240,20 +238,15 @@ def run_trace(runners: queue.Queue[Runner], trace: int | str, options: argparse.
         runners.put(runner)
 
 
-def run_traces(traces: list[int | str], options: argparse.Namespace, creator: str, mode: Mode) -> int:
-    """Returns the number of failures. `creator` has the programs that create the cluster."""
+def run_traces(traces: list[int | str], options: argparse.Namespace, mode: Mode) -> int:
+    """Returns the number of failures."""
     with contextlib.ExitStack() as stack:
         pool = concurrent.futures.ThreadPoolExecutor(options.jobs)
         stack.callback(pool.shutdown)
         config = [harness.NEVER_EVICTS, f"block_max={BLOCK // 1000}KB"]
-        is_released = creator != harness.BIN or not mode.is_posix
-        cluster = stack.enter_context(Cluster(data=3, config=config, folder=creator, released_defaults=is_released))
-        if creator != harness.BIN:
-            cluster.good("local", "down", "--dir", cluster.dir, folder=creator)
-            cluster.folder = harness.BIN
-            cluster.up()
-        features = json.loads(cluster.good("features", "--json"))["features"]
-        harness.expect(features["extents"] == (creator == harness.BIN), f"unexpected features: {features}")
+        if not mode.is_posix:
+            config.append("mount_mode=private")
+        cluster = stack.enter_context(Cluster(data=3, config=config))
         runners: queue.Queue[Runner] = queue.Queue()
         for job in range(options.jobs):
             runners.put(Runner(stack, cluster, f"job{job}", mode))
@@ -278,7 +271,6 @@ def main() -> int:
     parser.add_argument("--calls", type=int, default=200, help="calls in a generated trace (default 200)")
     parser.add_argument("--jobs", type=int, default=4, help="traces that run at a time (default 4)")
     parser.add_argument("--shrink", type=float, default=120, metavar="SECONDS", help="for each failure (default 120)")
-    parser.add_argument("--extents", choices=("on", "off"), help="off: in an upgraded cluster (default: both)")
     parser.add_argument("--posix", action="store_true", help="mount with this option, and expect what it promises")
     parser.add_argument("--write-behind", action="store_true", help="mount with this option, and kill some mounts")
     options = parser.parse_args()
@@ -287,16 +279,12 @@ def main() -> int:
     os.umask(0o022)
     traces = options.replay + options.seeds or [*seed_range("1..8"), *sorted(glob.glob(SAVED))]
     mode = Mode(options.posix, options.write_behind)
-    failures = 0
-    for extents in [options.extents] if options.extents else ["on", "off"]:
-        creator = harness.BIN if extents == "on" else old_programs(SECOND)
-        print(f"extents {extents}" if creator else "skipped without extents: this clone lacks the release", flush=True)
-        failures += run_traces(traces, options, creator, mode) if creator else 0
+    failures = run_traces(traces, options, mode)
     if not (options.replay or options.seeds or mode.options()):
         print("posix", flush=True)
-        failures += run_traces(traces, options, harness.BIN, Mode(is_posix=True))
+        failures += run_traces(traces, options, Mode(is_posix=True))
         print("write-behind", flush=True)
-        failures += run_traces([*seed_range("1..8")], options, harness.BIN, Mode(is_posix=True, write_behind=True))
+        failures += run_traces([*seed_range("1..8")], options, Mode(is_posix=True, write_behind=True))
     return 1 if failures else 0
 
 

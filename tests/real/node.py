@@ -25,7 +25,7 @@ def restart_as(cluster, name, called):
         json.dump(profile, file)
     cluster.up_without_waiting(name)
     node = cluster.daemons()[name]["node"]
-    wait_until(lambda: [one["state"] for one in cluster.json("nodes") if one["node"] == node and one["name"] == called] == ["ACTIVE"], 20,
+    wait_until(lambda: [one["state"] for one in cluster.json("node", "list") if one["node"] == node and one["name"] == called] == ["ACTIVE"], 20,
                f"{name} is called {called!r}")
 
 
@@ -38,17 +38,18 @@ def test_names():
         node = {name: daemon["node"] for name, daemon in cluster.daemons().items()}
 
         restart_as(cluster, "d2", "d1")
-        for words in (("nodes",), ("node", "list"), ("stat", "kept")):
+        for words in (("node", "list"), ("stat", "kept")):
             shown = cluster.good(*words).decode()
             expect(f"d1 ({node['d1'][:8]})" in shown and f"d1 ({node['d2'][:8]})" in shown, f"{words}: {shown}")
         refused = cluster.bad(2, "BAD_USAGE", "node", "drain", "d1")
         expect(node["d1"] in refused and node["d2"] in refused, refused)
         cluster.good("node", "drain", node["d2"][:8])
         expect([one["node"] for one in cluster.json("node", "list") if one["state"] == "DRAINING"] == [node["d2"]], "a part of the id names it")
-        cluster.good("undrain", node["d2"])
+        cluster.good("node", "undrain", node["d2"])
 
         restart_as(cluster, "d2", "\x1b[31mred\u009b2J")
-        expect(b"\x1b" not in cluster.good("nodes") and b"\xc2\x9b" not in cluster.good("nodes"), "control characters are quoted")
+        shown = cluster.good("node", "list")
+        expect(b"\x1b" not in shown and b"\xc2\x9b" not in shown, "control characters are quoted")
 
 
 def test_take_one_away():

@@ -49,7 +49,7 @@ def test_a_node_is_lost():
 def test_drain():
     with Cluster(data=4, config=(NEVER_EVICTS, "repair_grace=0s")) as cluster:
         cluster.good("put", cluster.random_file("a", 2_000_000), "a")
-        cluster.good("drain", "d1")
+        cluster.good("node", "drain", "d1")
         cluster.wait_state("d1", "DRAINING", 10)
         node = cluster.daemons()["d1"]["node"]
 
@@ -58,9 +58,9 @@ def test_drain():
                        for block in cluster.json("stat", "a")["blocks"])
 
         wait_until(is_elsewhere, 60, "three copies on the others")
-        cluster.good("undrain", node)
+        cluster.good("node", "undrain", node)
         cluster.wait_state("d1", "ACTIVE", 10)
-        cluster.bad(3, "NOT_FOUND", "drain", "d77")
+        cluster.bad(3, "NOT_FOUND", "node", "drain", "d77")
 
 
 def test_clean_leave():
@@ -161,7 +161,7 @@ def test_out_of_reach():
         cluster.bad(3, "TOKEN_MISSING", "ls")
         cluster.set("profile", "request_timeout", "1m")  # hashing a password can take seconds on a busy machine
         cluster.good("login", "admin", "--password-file", cluster.path("admin.password"))
-        cluster.bad(3, "NOT_FOUND", "drain", "d7")
+        cluster.bad(3, "NOT_FOUND", "node", "drain", "d7")
         expect(cluster.json("ls") == [], "nothing of the PUT is left")
 
 
@@ -171,7 +171,7 @@ def test_ports():
         first, second = os.path.join(top, "first"), os.path.join(top, "second")
         with socket.socket(socket.AF_UNIX) as claim:
             wait_until(lambda: bind_name(claim, "\0dfs local up"), 30, "nobody else comes up")
-            words = (harness.program("dfs"), "local", "up", "--recommended", "--data", "1", "--dir", first)
+            words = (harness.program("dfs"), "local", "up", "--data", "1", "--dir", first)
             with subprocess.Popen(words, stdout=subprocess.DEVNULL) as waiting:
                 time.sleep(0.5)
                 expect(waiting.poll() is None and not os.path.exists(os.path.join(first, "cluster.json")), "it waits")

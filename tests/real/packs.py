@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Small blocks in logs and packs on real disks: damage, drains, a full disk, and downgrades."""
+"""Small blocks in logs and packs on real disks: damage, drains, a full disk, and the erasure of deleted blocks."""
 
 from __future__ import annotations
 
@@ -9,9 +9,8 @@ import pathlib
 import sys
 
 import harness
-import releases
 from disk_rig import own_disk
-from harness import NEVER_EVICTS, Cluster, expect, program, run, tree, wait_until
+from harness import NEVER_EVICTS, Cluster, expect, run, tree, wait_until
 
 COVERS = ["core/data/store/*", "core/meta/copies/packing.*"]
 TIER = "gate"
@@ -78,11 +77,7 @@ def test_a_full_disk_can_delete() -> None:
 
 
 @harness.tier("soak")
-def test_release_5_shares_the_format() -> None:
-    old = releases.old_programs(releases.FIFTH)
-    if old is None:
-        raise harness.Skipped("this clone lacks release 0.5")
-
+def test_deleted_blocks_are_erased() -> None:
     def purge(name: str) -> None:
         path = pathlib.Path(cluster.file(name))
         secret = path.read_bytes()[:64]
@@ -98,52 +93,25 @@ def test_release_5_shares_the_format() -> None:
 
         wait_until(is_erased, 120, f"{name} is erased")
 
-    def restart(folder: str | None) -> None:
+    def restart() -> None:
         cluster.stop("d1")
-        cluster.up_without_waiting("d1", folder=folder)
+        cluster.up_without_waiting("d1")
         cluster.wait_state("d1", "ACTIVE", 20)
 
     with Cluster(data=1, config=[NEVER_EVICTS, "replication=1"]) as cluster:
         wait_for_logs(cluster)
-        cluster.good("put", "-r", make_files(cluster, "new", 200, 60000), "new")
-        purge("new/f000010")
-        restart(old)
-        cluster.good("put", "-r", make_files(cluster, "old", 200, 60000), "old")
-        expect_files(cluster, "new")
-        restart(None)
+        cluster.good("put", "-r", make_files(cluster, "first", 200, 60000), "first")
+        purge("first/f000010")
+        restart()
+        cluster.good("put", "-r", make_files(cluster, "second", 200, 60000), "second")
         names = packs(cluster, "d1")
-        purge("old/f000010")
-        restart(None)
+        purge("second/f000010")
+        restart()
         expect({pack for pack in names if pack.exists()} >= set(names[:2]), "no pack is taken for a foreign one")
-        expect(b"packs" not in cluster.dfs("status")[1], "no release finds damage")
+        expect(b"packs" not in cluster.dfs("status")[1], "no pack is damaged")
         cluster.good("fsck", "--deep")
         expect(len(cluster.replicas()) == 398, "no deleted block has returned")
-        for name in ("new", "old"):
-            expect_files(cluster, name)
-
-
-@harness.tier("soak")
-def test_release_4_needs_unpacking() -> None:
-    old = releases.old_programs(releases.FOURTH)
-    if old is None:
-        raise harness.Skipped("this clone lacks release 0.4")
-    with Cluster(data=1, config=[NEVER_EVICTS, "replication=1"], released_defaults=True) as cluster:
-        cluster.good("put", "-r", make_files(cluster, "before", 20, 1000), "before")
-        cluster.good("features", "enable", "packs")
-        wait_for_logs(cluster)
-        cluster.good("put", "-r", make_files(cluster, "in", 200, 60000), "in")
-        config = ("--config", cluster.path("d1.json"))
-        expect(run(program("dfs-data"), *config, "--unpack")[0] != 0, "a running server is not unpacked")
-        cluster.stop("d1")
-        expect(run(program("dfs-data", old), *config)[0] != 0, "release 0.4 refuses packs")
-        for _ in range(2):
-            code, _, err = run(program("dfs-data"), *config, "--unpack")
-            files = [replica for replica in cluster.replicas() if not replica.is_packed]
-            expect(code == 0 and len(files) == 220 and not packs(cluster, "d1"), f"--unpack: {err!r}")
-        cluster.up_without_waiting("d1", folder=old)
-        cluster.wait_state("d1", "ACTIVE", 20)
-        cluster.good("put", "-r", make_files(cluster, "after", 20, 1000), "after")
-        for name in ("before", "in", "after"):
+        for name in ("first", "second"):
             expect_files(cluster, name)
 
 

@@ -25,8 +25,7 @@ import harness
 import ports
 from control import Host
 from etcd_rig import is_installed
-from harness import expect, http_status, program, run, wait_until
-from mount_released import released
+from harness import expect, http_status, run, wait_until
 
 COVERS = ["apps/common/daemon/http.*", "apps/common/daemon/metrics_access.*", "apps/common/status/targets.*",
           "core/meta/targets.*", "apps/packages/alerts.yml"]
@@ -110,7 +109,7 @@ def wait_for_ports(addresses: set[str], are_open: bool) -> None:
 
 
 def wait_for_data_servers(site: Site, count: int) -> None:
-    wait_until(lambda: site.client("nodes").count("ACTIVE") == count, 10, f"{count} active data servers")
+    wait_until(lambda: site.client("node", "list").count("ACTIVE") == count, 10, f"{count} active data servers")
 
 
 def test_opening_and_closing() -> None:
@@ -197,24 +196,6 @@ def test_setting_in_the_file_without_a_control_agent() -> None:
 
 
 @harness.tier("soak")
-def test_released_data_server() -> None:
-    programs = released("825c8e7")
-    with Site(released_defaults=True) as site:
-        h1, data = site.start(), site.data_host("data")
-        site.client("config", "set", "metrics_access", "network")
-        site.client("config", "set", "replication", "1")
-        data.start("data")
-        wait_for_list([h1], targets_of([h1, data]))
-        data.kill()
-        data.processes["data"] = subprocess.Popen([program("dfs-data", programs), "--config", data.etc / "data.json"],
-                                                  stderr=subprocess.DEVNULL)
-        wait_for_list([h1], targets_of([h1]))
-        wait_for_data_servers(site, 1)
-        site.client("put", __file__, "file")
-        expect(is_closed(target(data, "data")), "it ignores the setting")
-
-
-@harness.tier("soak")
 def test_joins_failover_and_removals() -> None:
     if not is_installed():
         raise harness.Skipped("no etcd")
@@ -239,7 +220,7 @@ def test_joins_failover_and_removals() -> None:
         expect(wait_for_list(hosts, everything) == before, "servers that are down stay listed")
 
         wait_until(lambda: any(http_status(target(host, "meta"), "/readyz") == 200 for host in hosts), 20, "a leader")
-        wait_until(lambda: "EVICTED" in site.client("nodes"), 10, "the data server is evicted")
+        wait_until(lambda: "EVICTED" in site.client("node", "list"), 10, "the data server is evicted")
         site.client("node", "forget", "data", "--yes")
         hosts[0].good("control", "remove", leader.name)
         wait_for_list(hosts, targets_of(hosts))

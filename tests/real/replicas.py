@@ -7,8 +7,6 @@ import shutil
 import sys
 
 import harness
-import releases
-from discovery import restart
 from harness import NEVER_EVICTS, PATIENCE_S, Cluster, expect, program, run, wait_until
 
 COVERS = ["apps/cli/admin/cmd_fsck.c", "apps/cli/admin/deep_check.c", "apps/cli/admin/findings.*",
@@ -98,25 +96,6 @@ def test_sealed_minority_wins():
         expect(json.loads(cluster.dfs("fsck", "--deep", "--resolve", "--json")[1])["resolved"] == 1, "it is resolved")
         await_health(cluster)
         expect(cluster.good("get", "--prefer", "d1", "f", "-") == content, "the forgery is replaced")
-
-
-@harness.tier("soak")
-def test_released_servers_abstain():
-    old = releases.old_programs(releases.THIRD)
-    if old is None:
-        raise harness.Skipped("this clone lacks the release")
-    with Cluster(data=3, config=[*CONFIG, "replication=3"], folder=old, released_defaults=True) as cluster:
-        store(cluster)
-        cluster.good("fsck")
-        cluster.bad(3, "REFUSED", "fsck", "--deep")
-        for name in ("meta", "d1", "d2"):
-            restart(cluster, name)
-        await_health(cluster)
-        deep = cluster.json("fsck", "--deep")["deep"]
-        expect((deep["verified"], deep["uncompared"]) == (3, 1), f"{deep}")
-        alter(replicas(cluster)["d1"], FORGERY)
-        expect("REPLICAS_DIFFER" in failing(cluster, "fsck", "--deep"), "the others must still agree")
-        expect(cluster.dfs("fsck", folder=old)[0] == 1, "the released client fails too")
 
 
 def test_cloned_server():

@@ -630,7 +630,7 @@ def test_foreground() -> None:
         log, directory = pathlib.Path(top, "log"), pathlib.Path(top, "cluster")
         local = (program("dfs"), "local", "--dir", directory)
         for victim, number, code in ((None, signal.SIGTERM, 0), ("d1", signal.SIGKILL, 3), (None, signal.SIGKILL, -9)):
-            with foreground(log, *local, "up", "--recommended", "--foreground", "--data", 1, "--s3-listen", ANY_PORT,
+            with foreground(log, *local, "up", "--foreground", "--data", 1, "--s3-listen", ANY_PORT,
                             "--bucket", "bucket") as (process, client):
                 client.request("PUT", f"/bucket/{code}", b"kept").expect(200)
                 expect_object(client, "/bucket/0", b"kept")
@@ -663,7 +663,7 @@ def test_image() -> None:
                "".join(config["ExposedPorts"]) and not config.get("Cmd"), f"{config}")
         container = output("buildah", "from", "--pull-never", "tested")
         with foreground(pathlib.Path(top, "log"), *private, "buildah", "run", "--isolation", "chroot", container, "--",
-                        *config["Entrypoint"], "--recommended", "--s3-listen", ANY_PORT,
+                        *config["Entrypoint"], "--s3-listen", ANY_PORT,
                         "--bucket", "bucket") as (process, client):
             gateway = pathlib.Path("/proc", next(pathlib.Path(top).glob("graph/**/s3.pid")).read_text().strip())
             status = dict(line.split()[:2] for line in (gateway / "status").read_text().splitlines() if "id:" in line)

@@ -52,7 +52,6 @@ def await_commit(cluster, key, size):
 def test_unfinished_files_are_no_objects():
     mount_rig.skip_without_fuse()
     with S3Cluster() as cluster, mount_rig.Mount(cluster, "--posix") as mount:
-        cluster.good("features", "enable", "format8")
         cluster.client.request("PUT", "/bucket/page", OLD).expect(200)
         with open(mount.file("s3/bucket/page"), "wb", 0) as page, open(mount.file("s3/bucket/new"), "wb", 0) as new:
             expect_shown(cluster, "page", OLD)
@@ -85,7 +84,6 @@ def test_unfinished_files_are_no_objects():
 def test_unfinished_file_survives_a_handover():
     mount_rig.skip_without_fuse()
     with S3Cluster() as cluster, mount_rig.Mount(cluster, "--posix") as mount:
-        cluster.good("features", "enable", "format8")
         with open(mount.file("s3/bucket/new"), "wb", 0) as new:
             cluster.good("mount", "--replace", mount.path)
             new.write(b"half")
@@ -98,7 +96,6 @@ def test_redirection_is_finished_by_its_command():
     mount_rig.skip_without_fuse()
     for mode in ("--posix", "--no-posix"):
         with S3Cluster() as cluster, mount_rig.Mount(cluster, mode) as mount:
-            cluster.good("features", "enable", "format8")
             cluster.client.request("PUT", "/bucket/page", OLD).expect(200)
             with subprocess.Popen(["sh", "-c", 'exec cat >"$0"', mount.file("s3/bucket/page")],
                                   stdin=subprocess.PIPE) as shell:
@@ -111,7 +108,6 @@ def test_redirection_is_finished_by_its_command():
 def test_dead_writer_finishes_nothing():
     mount_rig.skip_without_fuse()
     with S3Cluster() as cluster:
-        cluster.good("features", "enable", "format8")
         cluster.client.request("PUT", "/bucket/page", OLD).expect(200)
         with mount_rig.Mount(cluster, "--posix") as mount, subprocess.Popen(
                 ["sh", "-c", 'exec cat >"$0"', mount.file("s3/bucket/page")], stdin=subprocess.PIPE):

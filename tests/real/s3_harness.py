@@ -169,12 +169,15 @@ def client_of(printed: bytes) -> Client:
 
 
 class S3Cluster(harness.Cluster):
-    """`client` has the key of the account admin. The gateway is the daemon "s3"."""
+    """`client` has the key of the account admin. The gateway is the daemon "s3".
+
+    With --recommended, it allows anonymous requests where a policy does, and pages from the loopback address.
+    """
 
     client: Client
 
     def __init__(self, data: int = 1, buckets: tuple[str, ...] = ("bucket",), **options: Any) -> None:
-        super().__init__(data=data, **{"config": [harness.NEVER_EVICTS], **options})
+        super().__init__(data=data, **{"config": [harness.NEVER_EVICTS], "recommended": True, **options})
         self.buckets = buckets
 
     def up(self, *options: object) -> None:

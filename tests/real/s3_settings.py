@@ -10,7 +10,6 @@ import unittest.mock
 
 import accounts
 import harness
-import releases
 from certificates import FAKETIME, wrong_clock
 from harness import Skipped, expect, wait_until
 from s3 import begin_upload, client_with_scope
@@ -474,21 +473,6 @@ def test_days():
         for target in ("/bucket", "/bucket?uploads"):
             wait_until(lambda: cluster.client.request("GET", target, skew_s=2 * 86400).texts("Key") == ["long/a"],
                        WAIT_S, f"only the short rule applies to {target}")
-
-
-@harness.tier("soak")
-def test_older_servers():
-    old = releases.old_programs(releases.FOURTH)
-    if not old:
-        raise Skipped("this clone lacks release 0.4")
-    with S3Cluster(released_defaults=True) as cluster:
-        put_policy(cluster.client, allow("GetObject")).expect(403)
-        cluster.stop("auth")
-        cluster.up_without_waiting("auth", folder=old)
-        cluster.reconfigure(anonymous="read")
-        put_policy(cluster.client, allow("GetObject")).expect(501)
-        cluster.client.request("PUT", "/bucket/a", b"a", {"origin": "https://example.org"}).expect(200)
-        cluster.client.anonymous().request("GET", "/bucket/a").expect(403)
 
 
 if __name__ == "__main__":

@@ -25,9 +25,9 @@ def send(client, head, body=b""):
         return connection.read()
 
 
-def test_released_defaults():
+def test_closed_by_default():
     """Without --recommended, the gateway allows neither anonymous requests nor pages from the loopback address."""
-    with S3Cluster(released_defaults=True) as cluster:
+    with S3Cluster(recommended=False) as cluster:
         cluster.client.request("PUT", "/bucket/a", b"a").expect(200)
         put_policy(cluster.client, allow("GetObject")).expect(403)
         cluster.client.anonymous().request("GET", "/bucket/a").expect(403)

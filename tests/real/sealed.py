@@ -69,7 +69,7 @@ def test_metadata_needs_a_secret() -> None:
 
 def start_metadata(cluster: Cluster) -> None:
     cluster.up_without_waiting("meta")
-    wait_until(lambda: cluster.dfs("nodes")[0] == 0 and set(cluster.states().values()) == {"ACTIVE"}, 30, "all data servers follow")
+    wait_until(lambda: cluster.dfs("node", "list")[0] == 0 and set(cluster.states().values()) == {"ACTIVE"}, 30, "all data servers follow")
 
 
 def blocks_with(cluster: Cluster, text: bytes) -> int:
@@ -251,13 +251,13 @@ def test_secrets_change_while_a_client_stores() -> None:
             expect(harness.digest(cluster.file("back")) == digest, f"{path} comes back")
 
 
-def test_two_metadata_servers_take_a_new_secret() -> None:
-    """They are restarted one after the other, the one that leads last, as the manual says. Files are stored between these steps, and either server opens all."""
+def test_three_metadata_servers_take_a_new_secret() -> None:
+    """They are restarted one after the other, the one that leads last, as the manual says. Files are stored between these steps, and each server opens all."""
     if not is_installed():
         raise harness.Skipped("it needs etcd")
-    with Cluster(data=3, metadata=2, config=SEALED) as cluster:
+    with Cluster(data=3, metadata=3, config=SEALED) as cluster:
         first = two_metadata.leader(cluster)
-        second = next(name for name in two_metadata.SERVERS if name != first)
+        standbys = [name for name in cluster.metadata_servers() if name != first]
         stored: list[bytes] = []
 
         def store_and_read() -> None:
@@ -267,10 +267,10 @@ def test_two_metadata_servers_take_a_new_secret() -> None:
 
         store_and_read()
         new_secret(cluster)
-        for name in (second, first):
+        for name in (*standbys, first):
             cluster.stop(name)
             cluster.up_without_waiting(name)
-            wait_until(lambda: len(cluster.status().get("metadata", [])) == 2, 20, "there are two metadata servers again")
+            wait_until(lambda: len(cluster.status().get("metadata", [])) == 3, 20, "all metadata servers report")
             store_and_read()
         cluster.kill(two_metadata.leader(cluster))
         store_and_read()

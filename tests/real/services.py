@@ -12,8 +12,7 @@ import harness
 from cluster_backup import key_pair
 from control import Site
 from harness import Cluster, expect, wait_until
-from mount_released import released
-from releases import FOURTH, current_version
+from releases import current_version
 from s3_harness import S3Cluster
 from status_page import browser, fetch, page_json, page_token, unlock, wait_for_text
 
@@ -87,22 +86,6 @@ def test_mirror() -> None:
         cluster.good(*mirror)
         entry, = cluster.status()["services"]
         expect(entry["state"] == "ok" and entry["due_ms"] == entry["succeeded_ms"] + 3_600_000, f"{entry}")
-
-
-@harness.tier("soak")
-def test_older_metadata_server() -> None:
-    """Release 0.4 reads a journal with reports, and is sent none."""
-    old = released(FOURTH)
-    with Cluster(data=1, config=[harness.NEVER_EVICTS], folder=old, released_defaults=True) as cluster:
-        backup = ("meta", "backup", cluster.path("absent/backup"))
-        for folder, is_known in ((harness.BIN, True), (old, False)):
-            cluster.kill("meta")
-            cluster.up_without_waiting("meta", folder=folder)
-            wait_until(lambda: "STARTING" not in cluster.checks(), 60, "the data server rejoins")
-            cluster.bad(3, "No such file", *backup)
-            expect(("SERVICE_FAILED" in cluster.checks()) == is_known, f"{cluster.checks()}")
-            cluster.bad(3, "REFUSED", "quota", "set", "/", "--trash", "1GB")
-            expect(cluster.dfs("config", "set", "trash_when_full", "expire")[0] != 0, "it needs format 7")
 
 
 def test_cluster_backup() -> None:

@@ -50,8 +50,7 @@ class Site:
         expect(got == code and says in err.decode(), f"dfs {' '.join(map(str, words))}: exit {got}, expected {code} with \"{says}\": {err.decode()}")
         return out
 
-    def init(self, *options: object, released_defaults: bool = False) -> None:
-        options = options if released_defaults else ("--recommended", *options)
+    def init(self, *options: object) -> None:
         out = self.dfs("cluster", "init", "--address", self.address, "--config-dir", self.path("first"), "--data-dir", self.path("data"), "--json", *options)
         self.made = json.loads(out)
         with open(self.path("password"), "w", encoding="utf-8") as file:
@@ -93,21 +92,7 @@ class Site:
         self.dfs("login", facts["user"], "--cluster", self.address, "--fingerprint", facts["fingerprint"], "--password-file", self.path("password"), code=code, says=says)
 
     def active(self) -> int:
-        return sum(node["state"] == "ACTIVE" for node in json.loads(self.dfs("nodes", "--json")))
-
-
-def test_a_cluster_without_features() -> None:
-    with Site() as site:
-        site.dfs("cluster", "token", "--no-features", code=2, says="does not apply to dfs cluster token")
-        site.init("--no-features", released_defaults=True)
-        code, _, err = run(program("dfs-meta"), "--config", site.path("first", "meta.json"), "--no-features")
-        expect(code == 2 and b"requires --make-store" in err, f"dfs-meta --no-features: exit {code}: {err!r}")
-        site.start_first_host()
-        site.login()
-        for words, is_on in ((("features",), False), (("features", "enable"), True)):
-            features = json.loads(site.dfs(*words, "--json"))["features"]
-            expect(features == {"extents": is_on, "acls": False, "snapshots": False, "format7": False,
-                                "packs": False, "format8": False, "stream": False, "erasure": False}, f"dfs {words}")
+        return sum(node["state"] == "ACTIVE" for node in json.loads(self.dfs("node", "list", "--json")))
 
 
 def test_a_cluster_by_six_commands() -> None:
@@ -120,7 +105,7 @@ def test_a_cluster_by_six_commands() -> None:
             site.start_data(name)
         site.login()
         wait_until(lambda: site.active() == 3, 10, "three data servers are active")
-        expect(b"extents: enabled" in site.dfs("features"), "a new cluster has all features")
+        expect(all(json.loads(site.dfs("features", "--json"))["features"].values()), "a new cluster has all features")
         site.dfs("put", __file__, "a/file")
         expect(b"1 file, 1 block:" in site.dfs("fsck"), "fsck counts in the singular")
         site.dfs("get", "a/file", site.path("back"))
@@ -146,7 +131,7 @@ def test_a_cluster_by_six_commands() -> None:
         site.start_data("disk1")
         wait_until(lambda: site.active() == 3, 20, "with new certificates they find each other again")
         site.dfs("get", "a/file", site.path("back"))
-        site.dfs("ca", "revoke", "disk2")
+        site.dfs("node", "forget", "disk2", "--revoke")
         wait_until(lambda: site.active() == 2, 10, "whose certificate is revoked is out")
 
 
@@ -215,7 +200,7 @@ def test_relative_paths_start_at_the_working_directory() -> None:
             return subprocess.check_output([os.path.abspath(program("dfs")), *words, "--config-dir", "first"],
                                            cwd=site.top, text=True, timeout=COMMAND_S)
 
-        out = dfs("cluster", "init", "--recommended", "--address", site.address, "--data-dir", "data")
+        out = dfs("cluster", "init", "--address", site.address, "--data-dir", "data")
         expect("dfs-meta --config first/meta.json" in out and "dfs-control --config-dir first" in out,
                f"it shows how to start without systemd: {out}")
         site.start_first_host()

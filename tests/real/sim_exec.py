@@ -26,7 +26,7 @@ SIM = harness.program("dfs-sim")
 SCRATCH = tempfile.TemporaryDirectory(prefix="dfs-exec-")
 TOP = pathlib.Path(SCRATCH.name)
 TOP.chmod(0o755)
-HARD = {"data": 3, "clients": 2, "recommended": True}
+HARD = {"data": 3, "clients": 2}
 PROGRAMS = {"git": ("git", 12_000), "sqlite": ("sqlite3", 1200)}  # job -> its program, and a lower bound of its calls
 AS_USER = ("unshare", "--map-user=1000", "--map-group=1000")
 
@@ -112,7 +112,7 @@ def test_mount_mode():
     """Only in the posix mode does another host see a file before it is closed."""
     job = 'exec 3>"$DFS_MOUNT/report"; test -e "$DFS_MOUNT_2/report"'
     for mode, code in (("posix", 0), ("private", 1)):
-        execute(code, scenario(cluster={"clients": 2, "features": True, "config": {"mount_mode": mode}}), job)
+        execute(code, scenario(cluster={"clients": 2, "config": {"mount_mode": mode}}), job)
 
 
 def test_unprivileged_user():

@@ -29,8 +29,7 @@ SIZE, FIRST_WRITES, WRITES, UPDATES = (1024 * MIB, 10_000, 100_000, 3600) if FUL
 
 
 def new_cluster(*config: str) -> Cluster:
-    """The published figures of the benchmark are those of the released defaults."""
-    return Cluster(data=3, config=[harness.NEVER_EVICTS, *config], released_defaults=FULL)
+    return Cluster(data=3, config=[harness.NEVER_EVICTS, *config])
 
 
 def received(cluster: Cluster) -> int:

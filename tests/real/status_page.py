@@ -17,6 +17,7 @@ import etcd_rig
 import harness
 from harness import Cluster, expect, wait_until
 from releases import current_version
+from stream import await_roles
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "page"))
 from browser import Browser, Page  # noqa: E402
@@ -167,22 +168,21 @@ def test_in_a_browser() -> None:
 def test_standby() -> None:
     if not etcd_rig.is_installed():
         raise harness.Skipped("etcd is not installed")
-    with browser() as chromium, Cluster(data=1, metadata=2, config=("replication=1",)) as cluster:
-        names = ("meta", "meta2")
-        for name in names:
+    with browser() as chromium, Cluster(data=1, metadata=3, config=("replication=1",)) as cluster:
+        for name in cluster.metadata_servers():
             cluster.stop(name)
             cluster.set(name, "name", f"named-{name}")
         cluster.up()
         cluster.good("put", "-", "f", stdin=b"1")
-        standby = wait_until(lambda: next((name for name in names if page_json(cluster, name)["role"] == "standby"), 0),
-                             10, "there is a standby")
-        (leader,) = set(names) - {standby}
+        roles = await_roles(cluster)
+        leader, standby = roles["leader"], roles["in sync"]
+        expect(page_json(cluster, standby)["role"] == "standby", "a standby's page names its role")
         page = chromium.visit(f"http://{cluster.setting(standby, 'http')}/")
         wait_for_text(page, "health", f"The leader is named-{leader} ")
         wait_for_text(page, "health", "1 active data server.")
         expect(page.ask("byId('figures').innerText + byId('servers').innerText") == "", "a standby shows figures")
         versions = [server["version"] for server in page_json(cluster, standby)["status"]["metadata"]]
-        expect(versions == [current_version()] * 2, f"the standby shows {versions}")
+        expect(versions == [current_version()] * 3, f"the standby shows {versions}")
         metrics = fetch(cluster, "/metrics", standby)[1]
         expect("dfs_meta_standby 1\n" in metrics and "dfs_meta_files 1\n" in metrics, metrics)
         for name in ("nodes_active", "usable_bytes", "block_copies", "check{"):
@@ -195,7 +195,7 @@ def test_standby() -> None:
         text = cluster.dfs("status", "--timeout", "2m")[1].decode()
         expect(f"named-{standby} {cluster.setting(standby, 'listen')} leader" in text and "etcd3" in text, text)
         cluster.good("node", "forget", f"named-{leader}")
-        wait_until(lambda: len(cluster.status().get("metadata", [])) == 1, 10, "the old leader is forgotten")
+        wait_until(lambda: len(cluster.status().get("metadata", [])) == 2, 10, "the old leader is forgotten")
         cluster.kill("etcd3")
         wait_for_text(page, "health", "but not etcd3;")
 

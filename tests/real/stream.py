@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The streamed journal on real daemons: the migration, failovers and backups. stream_soak.py has many more faults."""
+"""The streamed journal on real daemons: failovers and backups. stream_soak.py has many more faults."""
 
 from __future__ import annotations
 
@@ -88,13 +88,8 @@ def await_roles(cluster: Cluster, count: int = 3) -> dict[str, str]:
     return wait_until(lambda: len(found := roles(cluster)) == count and found, 30, "the journal is streamed")
 
 
-def test_migration_and_failovers() -> None:
-    with Cluster(data=1, metadata=3, config=CONFIG, released_defaults=True) as cluster, Mount(cluster) as mount, \
-            Writer(mount) as writer:
-        writer.await_progress()
-        await_servers(cluster, len(SERVERS))
-        expect(not roles(cluster), "the journal is in etcd")
-        cluster.good("config", "recommend", "--apply", "--yes")
+def test_failovers() -> None:
+    with Cluster(data=1, metadata=3, config=CONFIG) as cluster, Mount(cluster) as mount, Writer(mount) as writer:
         first = await_roles(cluster)
         expect("standby (in sync)" in cluster.dfs("status")[1].decode(), "the status names the in-sync standby")
         writer.await_progress()
@@ -159,7 +154,7 @@ def test_two_servers_must_confirm() -> None:
         await_servers(cluster, 2)
         code, _, err = cluster.dfs("features", "enable", "stream")
         expect(code != 0 and b"single disk" in err, f"it is refused: {err!r}")
-        expect(not roles(cluster), "the recommended settings leave the journal of two servers in etcd")
+        expect(not roles(cluster), "the journal of two servers stays in etcd")
         cluster.good("features", "enable", "stream", "--yes")
         standby = await_roles(cluster, 2)["in sync"]
         expect(json.loads(cluster.good("cluster", "scenario"))["cluster"]["stream_pair"], "drills use the stream too")

@@ -21,7 +21,8 @@ def answer(cluster, name, path):
 
 def active(cluster, without=None):
     """The server that leads, or None."""
-    return next((name for name in SERVERS if name != without and answer(cluster, name, "/readyz") == 200), None)
+    return next((name for name in cluster.metadata_servers()
+                 if name != without and answer(cluster, name, "/readyz") == 200), None)
 
 
 def leader(cluster):

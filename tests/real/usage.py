@@ -53,7 +53,7 @@ USAGE = (
     ("dfs get a b -", 'dfs: get: only one file can be written to standard output; unexpected argument "b"'),
     ("dfs mv x", "dfs: mv: missing argument TO; usage: dfs mv PATH... TO"),
     ("dfs stat --version 0 x", 'dfs: stat: --version: invalid version "0"; see dfs versions PATH'),
-    ("dfs nodes x", 'dfs: nodes: unexpected argument "x"; usage: dfs nodes'),
+    ("dfs df x y", 'dfs: df: unexpected argument "y"; usage: dfs df [PATH]'),
     ("dfs local upp", 'dfs: local: unknown command "upp"; did you mean "up"?'),
     ("dfs local up --data 0", "dfs: local: --data: 0 must be from 1 to 64"),
     ("dfs lost", "dfs: lost: missing subcommand; usage: dfs lost ls|rm [MARK]"),
@@ -149,8 +149,8 @@ def test_help():
     for name in ("dfs-auth", "dfs-meta", "dfs-data"):
         code, out, err = run(program(name), "--help-config")
         expect(code == 0 and b"listen" in out and b"request_timeout" in out, f"{name} --help-config")
-    for command in ("login", "logout", "whoami", "put", "get", "ls", "stat", "versions", "mv", "rm", "restore", "nodes", "local",
-                    "status", "fsck", "explain", "drain", "undrain", "bench", "mkdir", "rmdir", "ln", "chmod", "chown", "touch", "set", "df"):
+    for command in ("login", "logout", "whoami", "put", "get", "ls", "stat", "versions", "mv", "rm", "restore", "node", "local",
+                    "status", "fsck", "explain", "bench", "mkdir", "rmdir", "ln", "chmod", "chown", "touch", "set", "df"):
         code, out, err = run(program("dfs"), command, "--help")
         expect(code == 0 and err == b"" and f"usage: dfs {command}".encode() in out, f"dfs {command} --help")
         expect(run(program("dfs"), "help", command) == (0, out, b""), f"dfs help {command}")

@@ -401,7 +401,7 @@ def interrupt_until_done(host: Host, line: str) -> None:
 def test_interrupted_commands_are_repeated() -> None:
     with Lan() as lan:
         h1, h2, h3 = lan.add("h1", 1), lan.add("h2", 2), lan.add("h3", 3)
-        init = f"dfs cluster init --recommended --disk {DISKS[0]} --disk {DISKS[1]}"
+        init = f"dfs cluster init --disk {DISKS[0]} --disk {DISKS[1]}"
         interrupt_until_done(h1, init)
         line = h1.set_up(init)["join"]
         for host in (h2, h3):
