@@ -164,7 +164,8 @@ def test_disks_are_adopted_and_replaced() -> None:
         time.sleep(1)
         site.join("disk3", "--replace", token=tokens["disk3"], code=3, says="was revoked")
         wait_until(lambda: any(node["name"] == "disk2" and node["blocks"] == 1
-                               for node in json.loads(site.dfs("node", "list", "--json"))), 120, "the new disk is refilled")
+                               for node in json.loads(site.dfs("node", "list", "--json"))),
+                   120, "the new disk is refilled")
 
 
 def test_a_replaced_host_stays_out() -> None:

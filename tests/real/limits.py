@@ -86,7 +86,8 @@ def test_data_servers():
         refused(cluster.dfs("config", "set", "replication", 0), "1")
         cluster.good("put", cluster.random_file("source", 1000), "file")
         expect(cluster.copies("file") == 9, "nine replicas")
-        expect(any(node["name"] == node["zone"] == "x" * 64 for node in cluster.json("node", "list")), "the longest names")
+        expect(any(node["name"] == node["zone"] == "x" * 64 for node in cluster.json("node", "list")),
+               "the longest names")
 
 
 def test_data_secrets():

@@ -282,7 +282,8 @@ def test_fence_discards_mapped_pages() -> None:
 def test_capability_after_cached_writes() -> None:
     needs_root()
     name, capability = "security.capability", struct.pack("<5I", 0x02000001, 1 << 13, 0, 0, 0)
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, *PRIVATE, "--kernel-batching") as mount:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, \
+            Mount(cluster, *PRIVATE, "--kernel-batching") as mount:
         with opened(mount.file("program"), os.O_WRONLY | os.O_CREAT) as fd:
             os.write(fd, b"x" * 9999)
             os.setxattr(fd, name, capability)
@@ -292,7 +293,8 @@ def test_capability_after_cached_writes() -> None:
 
 
 def test_rename_publishes_cached_writes() -> None:
-    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, *PRIVATE, "--kernel-batching") as mount:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, \
+            Mount(cluster, *PRIVATE, "--kernel-batching") as mount:
         write(mount.file("config"), b"old")
         fd = os.open(mount.file("config.new"), os.O_WRONLY | os.O_CREAT)
         os.write(fd, b"new")
